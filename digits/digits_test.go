@@ -1,0 +1,42 @@
+package digits
+
+import (
+	"math"
+	"strconv"
+	"testing"
+)
+
+// TestSpread_Exact tries each value of both halves beside the least and the greatest of the other.
+func TestSpread_Exact(t *testing.T) {
+	for half := range uint64(1e4) {
+		for _, n := range []uint64{half, 9999e4 + half, half * 1e4, half*1e4 + 9999} {
+			same(t, 1e8+n)
+		}
+	}
+}
+
+// FuzzAppend has the numbers around each power of ten as seeds.
+func FuzzAppend(f *testing.F) {
+	for _, n := range []uint64{math.MaxInt64, math.MaxInt64 + 1, math.MaxUint64} {
+		f.Add(n)
+	}
+	for n, i := uint64(1), 0; i < 20; n, i = n*10, i+1 {
+		f.Add(n - 1)
+		f.Add(n)
+		f.Add(-n)
+	}
+	f.Fuzz(same)
+}
+
+func same(t *testing.T, n uint64) {
+	t.Helper()
+	for _, spare := range []int{0, room - 1, room, 2 * room} {
+		dst := append(make([]byte, 0, 1+spare), 'x')
+		if got, want := string(AppendUint(dst, n)), "x"+strconv.FormatUint(n, 10); got != want {
+			t.Fatalf("AppendUint = %s, want %s", got, want)
+		}
+		if got, want := string(AppendInt(dst, int64(n))), "x"+strconv.FormatInt(int64(n), 10); got != want {
+			t.Fatalf("AppendInt = %s, want %s", got, want)
+		}
+	}
+}
