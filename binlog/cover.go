@@ -83,7 +83,10 @@ func (c Cover) PassedBy(p event.Position) (bool, error) {
 // is before the other. The number in a file's name has six digits, and more after
 // 999999.
 func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uint64) int {
-	return cmp.Or(cmp.Compare(len(file), len(otherFile)), cmp.Compare(file, otherFile), cmp.Compare(offset, otherOffset))
+	if file == otherFile {
+		return cmp.Compare(offset, otherOffset)
+	}
+	return cmp.Or(cmp.Compare(len(file), len(otherFile)), cmp.Compare(file, otherFile))
 }
 
 // has tells whether g is not after the last transaction of its domain.

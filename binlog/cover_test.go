@@ -58,10 +58,10 @@ func TestCover_PassedBy(t *testing.T) {
 		t.Fatal(err)
 	}
 	key := set.sids[0].sid
-	read := event.Position{Flavor: event.MySQL, GTIDs: set.add(mysqlGTID{key, 5})}
+	read := event.Position{Flavor: event.MySQL, GTIDs: set.add(&mysqlGTID{key, 5})}
 	f(low, read, true)
 	f(mysql(uuidA+":1-6"), read, false)
-	read.GTIDs = set.add(mysqlGTID{key, 5}).add(mysqlGTID{key, 6})
+	read.GTIDs = set.add(&mysqlGTID{key, 5}).add(&mysqlGTID{key, 6})
 	f(mysql(uuidA+":1-6"), read, true)
 	maria := event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-7")}
 	f(maria, event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-2-8,3-1-1")}, true)

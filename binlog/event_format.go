@@ -55,7 +55,7 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 // strip returns the body of a raw event without its checksum, which it
 // verifies. Before the format is known there is but the rotate event that says
 // what file follows, and it has none. d may be nil.
-func (d *formatDescription) strip(h header, raw []byte) ([]byte, error) {
+func (d *formatDescription) strip(h *header, raw []byte) ([]byte, error) {
 	body := raw[headerSize:]
 	switch {
 	case d == nil && h.Type == typeRotate:

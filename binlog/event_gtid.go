@@ -1,13 +1,15 @@
 package binlog
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/bits"
 )
 
 // gtidEvent is what the reader keeps of a GTID event of either flavor.
 type gtidEvent struct {
-	gtid         gtid // nil for an anonymous transaction
+	gtid         gtid      // nil for an anonymous transaction
+	mysql        mysqlGTID // what that points to on MySQL
 	commitMicros int64
 	standalone   bool // MariaDB: the group is a single statement without COMMIT
 	prepares     bool // MariaDB: the group is an XA branch and ends in XA PREPARE
@@ -19,26 +21,35 @@ type gtidEvent struct {
 // the original one follows. Source: MySQL control_events.h, Gtid_event.
 const originalFollows = 1 << 55
 
-// parseGTID decodes GTID_LOG_EVENT and ANONYMOUS_GTID_LOG_EVENT. Servers
+// parse decodes a GTID event of any type.
+func (e *gtidEvent) parse(h *header, body []byte) error {
+	*e = gtidEvent{}
+	if h.Type == typeGTIDTagged {
+		return e.parseTagged(body)
+	}
+	if h.Type == typeMariaGTID {
+		return e.parseMaria(body, h.ServerID)
+	}
+	return e.parseMySQL(body, h.Type == typeAnonymousGTID)
+}
+
+// parseMySQL decodes GTID_LOG_EVENT and ANONYMOUS_GTID_LOG_EVENT. Servers
 // before 8.0.1 send no commit timestamps.
-func parseGTID(body []byte, anonymous bool) (gtidEvent, error) {
-	f := fields{b: body}
-	f.skip(1)
-	var g mysqlGTID
-	copy(g.sid.uuid[:], f.bytes(16))
-	g.gno = f.u64()
-	if f.err != nil {
-		return gtidEvent{}, fmt.Errorf("GTID event: %w", f.err)
+func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
+	const uuid, number, clock, times = 1, 17, 25, 42 // where they begin
+	if len(body) < clock {
+		return fmt.Errorf("GTID event: %w", errTruncated)
 	}
 	if anonymous {
-		return gtidEvent{}, nil
+		return nil
 	}
-	e := gtidEvent{gtid: g}
-	if len(f.b) >= 17+7 {
-		f.skip(17) // logical clock
-		e.commitMicros = commitMicros(&f)
+	e.mysql.sid.uuid, e.mysql.gno = [16]byte(body[uuid:]), binary.LittleEndian.Uint64(body[number:])
+	if e.gtid = &e.mysql; len(body) < times+7 {
+		return nil
 	}
-	return e, f.err
+	f := fields{b: body[times:]}
+	e.commitMicros = commitMicros(&f)
+	return f.err
 }
 
 func commitMicros(f *fields) int64 {
@@ -62,16 +73,15 @@ const (
 	taggedOriginal
 )
 
-// parseTaggedGTID decodes GTID_TAGGED_LOG_EVENT (MySQL 8.3), which is written
+// parseTagged decodes GTID_TAGGED_LOG_EVENT (MySQL 8.3), which is written
 // with mysql::serialization: version, size and last required field of the
 // message, then each field after its number.
-func parseTaggedGTID(body []byte) (gtidEvent, error) {
+func (e *gtidEvent) parseTagged(body []byte) error {
 	f := fields{b: body}
 	f.serial()
 	f.serial()
 	f.serial()
-	var g mysqlGTID
-	var e gtidEvent
+	g := &e.mysql
 	for len(f.b) > 0 && f.err == nil {
 		id := f.serial()
 		if id > taggedOriginal {
@@ -93,10 +103,10 @@ func parseTaggedGTID(body []byte) (gtidEvent, error) {
 		}
 	}
 	if f.err != nil || g.gno == 0 {
-		return gtidEvent{}, fmt.Errorf("tagged GTID event: %w", errTruncated)
+		return fmt.Errorf("tagged GTID event: %w", errTruncated)
 	}
 	e.gtid = g
-	return e, nil
+	return nil
 }
 
 // serial reads a number of mysql::serialization: as many bytes follow the first
@@ -129,11 +139,11 @@ const (
 	mariaRollbackAlter = 8
 )
 
-// parseMariaGTID decodes MariaDB's GTID_EVENT, which also begins the group. The number
+// parseMaria decodes MariaDB's GTID_EVENT, which also begins the group. The number
 // of the group commit and the name of the XA branch stand between the two bytes of
 // flags, where the first says so. Short events are filled up with zeros.
 // Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
-func parseMariaGTID(body []byte, serverID uint32) (gtidEvent, error) {
+func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	f := fields{b: body}
 	g := mariaGTID{seq: f.u64(), domain: f.u32(), server: serverID}
 	flags := f.u8()
@@ -145,13 +155,11 @@ func parseMariaGTID(body []byte, serverID uint32) (gtidEvent, error) {
 		f.skip(int(f.u8()) + int(f.u8()))
 	}
 	if f.err != nil {
-		return gtidEvent{}, fmt.Errorf("MariaDB GTID event: %w", f.err)
+		return fmt.Errorf("MariaDB GTID event: %w", f.err)
 	}
-	e := gtidEvent{
-		gtid: g, standalone: flags&mariaStandalone != 0, prepares: flags&mariaPreparedXA != 0, decides: flags&mariaDecidedXA != 0,
-	}
+	e.gtid, e.standalone, e.prepares, e.decides = g, flags&mariaStandalone != 0, flags&mariaPreparedXA != 0, flags&mariaDecidedXA != 0
 	if len(f.b) > 0 {
 		e.undecided = f.u8()&(mariaStartAlter|mariaRollbackAlter) != 0
 	}
-	return e, nil
+	return nil
 }

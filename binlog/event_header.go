@@ -69,7 +69,8 @@ const (
 
 const headerSize = 19
 
-// header is the common header of every event.
+// header is the common header of every event. It is passed by pointer: a processor stalls on
+// the copy of a struct whose fields were just written one by one.
 type header struct {
 	Timestamp uint32 // seconds since the epoch
 	Type      eventType
@@ -79,23 +80,21 @@ type header struct {
 	Flags     uint16
 }
 
-func (h header) artificial() bool { return h.Flags&flagArtificial != 0 }
+func (h *header) artificial() bool { return h.Flags&flagArtificial != 0 }
 
-// parseHeader reads the header of raw, a whole event.
-func parseHeader(raw []byte) (header, error) {
+// parse reads the header of raw, a whole event.
+func (h *header) parse(raw []byte) error {
 	if len(raw) < headerSize {
-		return header{}, fmt.Errorf("event of %d bytes is shorter than its header", len(raw))
+		return fmt.Errorf("event of %d bytes is shorter than its header", len(raw))
 	}
-	h := header{
-		Timestamp: binary.LittleEndian.Uint32(raw),
-		Type:      eventType(raw[4]),
-		ServerID:  binary.LittleEndian.Uint32(raw[5:]),
-		Size:      binary.LittleEndian.Uint32(raw[9:]),
-		LogPos:    binary.LittleEndian.Uint32(raw[13:]),
-		Flags:     binary.LittleEndian.Uint16(raw[17:]),
-	}
+	h.Timestamp = binary.LittleEndian.Uint32(raw)
+	h.Type = eventType(raw[4])
+	h.ServerID = binary.LittleEndian.Uint32(raw[5:])
+	h.Size = binary.LittleEndian.Uint32(raw[9:])
+	h.LogPos = binary.LittleEndian.Uint32(raw[13:])
+	h.Flags = binary.LittleEndian.Uint16(raw[17:])
 	if int64(h.Size) != int64(len(raw)) {
-		return h, fmt.Errorf("event of type %d says it has %d bytes but came with %d", h.Type, h.Size, len(raw))
+		return fmt.Errorf("event of type %d says it has %d bytes but came with %d", h.Type, h.Size, len(raw))
 	}
-	return h, nil
+	return nil
 }

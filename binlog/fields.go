@@ -28,10 +28,15 @@ func (f *fields) bytes(n int) []byte {
 func (f *fields) skip(n int) { f.bytes(n) }
 
 // uint reads an unsigned number of n <= 8 bytes.
-func (f *fields) uint(n int) uint64 {
-	var buf [8]byte
-	copy(buf[:], f.bytes(n))
-	return binary.LittleEndian.Uint64(buf[:])
+func (f *fields) uint(n int) (v uint64) {
+	if b := f.b; len(b) >= 8 {
+		f.b = b[n:]
+		return binary.LittleEndian.Uint64(b) & (1<<(8*uint(n)) - 1)
+	}
+	for i, c := range f.bytes(n) {
+		v |= uint64(c) << (8 * i)
+	}
+	return v
 }
 
 func (f *fields) u8() uint8   { return uint8(f.uint(1)) }

@@ -115,7 +115,7 @@ func FuzzPayload(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r := &reader{cfg: readerConfig{flavor: event.MySQL, tables: testTables(t), capture: captured}, tables: map[uint64]*binding{}}
 		r.format = &formatDescription{postHeader: formatBody(event.MySQL, false)[57:]}
-		if err := r.onPayload(header{}, 4, b); err != nil {
+		if err := r.onPayload(nil, 4, b); err != nil {
 			return
 		}
 		for total := 0; r.payload != nil; {
@@ -135,7 +135,8 @@ func FuzzPayload(f *testing.F) {
 func FuzzTaggedGTID(f *testing.F) {
 	f.Add(taggedBody("blue", 7))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		e, err := parseTaggedGTID(b)
+		var e gtidEvent
+		err := e.parseTagged(b)
 		if (err == nil) != (e.gtid != nil) {
 			t.Errorf("%v, %v", e, err)
 		}

@@ -10,7 +10,7 @@ import (
 // ErrBadGTID says that a stored or configured GTID set cannot be read.
 var ErrBadGTID = errors.New("GTID set is malformed")
 
-// gtid is the id of one transaction: mysqlGTID or mariaGTID.
+// gtid is the id of one transaction: *mysqlGTID or mariaGTID.
 type gtid interface {
 	String() string
 	// source names who wrote the transaction, as [Config.Sources] is asked.

@@ -28,15 +28,20 @@ type mysqlGTID struct {
 }
 
 // String prints the GTID as gtid_next would.
-func (g mysqlGTID) String() string {
-	b := appendUUID(make([]byte, 0, 64), g.sid.uuid)
-	if g.sid.tag != "" {
-		b = append(append(b, ':'), g.sid.tag...)
-	}
-	return string(strconv.AppendUint(append(b, ':'), g.gno, 10))
+func (g *mysqlGTID) String() string {
+	return string(strconv.AppendUint(g.sid.appendPrefix(make([]byte, 0, 64)), g.gno, 10))
 }
 
-func (g mysqlGTID) source() string { return g.sid.source() }
+// appendPrefix appends what stands before the number of a GTID.
+func (s sid) appendPrefix(b []byte) []byte {
+	b = append(appendUUID(b, s.uuid), ':')
+	if s.tag != "" {
+		b = append(append(b, s.tag...), ':')
+	}
+	return b
+}
+
+func (g *mysqlGTID) source() string { return g.sid.source() }
 
 // source is the server uuid, whatever the tag is.
 func (s sid) source() string { return string(appendUUID(nil, s.uuid)) }
@@ -60,21 +65,33 @@ type sidIntervals struct {
 
 // mysqlSet is an immutable set of MySQL GTIDs. Transactions of one origin
 // mostly arrive in order, so the last interval of one origin is kept apart:
-// extending it copies three words, not the set.
+// extending it copies three words, not the set. That is done for several
+// transactions in advance.
 type mysqlSet struct {
 	sids []sidIntervals // sorted by sid; never changed once shared
 	hot  int            // index into sids whose last interval really ends at end
 	end  uint64         // 0 when there is no hot interval
+	next *mysqlSet      // with end + 1; nil where it was not made yet
 }
 
 var _ gtidSet = (*mysqlSet)(nil)
 
 func (s *mysqlSet) add(g gtid) gtidSet {
-	m := g.(mysqlGTID)
-	if s.end != 0 && s.end+1 == m.gno && s.sids[s.hot].sid == m.sid {
-		return &mysqlSet{sids: s.sids, hot: s.hot, end: m.gno}
+	m := g.(*mysqlGTID)
+	switch {
+	case s.end == 0 || s.end+1 != m.gno || s.sids[s.hot].sid != m.sid:
+		return s.rebase(*m)
+	case s.next != nil:
+		return s.next
 	}
-	return s.rebase(m)
+	sets := new([groupsAtOnce]mysqlSet)
+	for i := range sets {
+		set := &sets[i]
+		if set.sids, set.hot, set.end = s.sids, s.hot, m.gno+uint64(i); i > 0 {
+			sets[i-1].next = set
+		}
+	}
+	return &sets[0]
 }
 
 // rebase folds the hot interval back, inserts g and makes its interval hot.

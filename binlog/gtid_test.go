@@ -63,7 +63,7 @@ func TestMySQLSet_Without(t *testing.T) {
 		t.Fatal(err)
 	}
 	one, _ := parseMySQLSet(uuidA + ":5")
-	grown := set.add(mysqlGTID{one.sids[0].sid, 4}).add(mysqlGTID{one.sids[0].sid, 5}).(*mysqlSet)
+	grown := set.add(&mysqlGTID{one.sids[0].sid, 4}).add(&mysqlGTID{one.sids[0].sid, 5}).(*mysqlSet)
 	if got := grown.without(one).String(); got != uuidA+":1-4" {
 		t.Errorf("of a set that grew: %s", got)
 	}
@@ -110,7 +110,7 @@ func TestMySQLSet_AgreesWithModel(t *testing.T) {
 				t.Fatal("uuid")
 			}
 			before[set] = set.String()
-			set = set.add(g)
+			set = set.add(&g)
 			if err := model.Update(g.String()); err != nil {
 				t.Fatal(err)
 			}

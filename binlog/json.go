@@ -4,7 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
-	"strconv"
+
+	"cdcd/digits"
 )
 
 // Value types of MySQL's binary JSON. Source: MySQL sql-common/json_binary.cc.
@@ -292,10 +293,10 @@ func appendEscape(dst []byte, c byte) []byte {
 	case '\r':
 		return append(dst, '\\', 'r')
 	default:
-		const digits = "0123456789ABCDEF"
-		return append(dst, '\\', 'u', '0', '0', digits[c>>4], digits[c&15])
+		const hex = "0123456789ABCDEF"
+		return append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
 	}
 }
 
 // itoa prints a number.
-func (j *jsonText) itoa(n int64) { j.dst = strconv.AppendInt(j.dst, n, 10) }
+func (j *jsonText) itoa(n int64) { j.dst = digits.AppendInt(j.dst, n) }

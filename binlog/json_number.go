@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
+
+	"cdcd/digits"
 )
 
 // number prints a number of two, four or eight bytes. Those of eight are
@@ -40,7 +42,7 @@ func (j *jsonText) numeral(t byte, n uint64) error {
 	case jsonDouble:
 		return j.double(math.Float64frombits(n))
 	default:
-		j.dst = strconv.AppendUint(j.dst, n, 10)
+		j.dst = digits.AppendUint(j.dst, n)
 	}
 	return nil
 }
@@ -75,7 +77,7 @@ func appendFraction(dst []byte, f float64) []byte {
 	if f < 0 {
 		dst = append(dst, '-')
 	}
-	dst = append(strconv.AppendUint(dst, cents/100, 10), '.', '0'+byte(cents/10%10))
+	dst = append(digits.AppendUint(dst, cents/100), '.', '0'+byte(cents/10%10))
 	if last := cents % 10; last > 0 {
 		dst = append(dst, '0'+byte(last))
 	}

@@ -79,11 +79,15 @@ type reader struct {
 	cfg    readerConfig
 	stream stream
 	format *formatDescription
+	header header // of the event that is being handled
+	groups groupMemory
+	rows   *rowsMemory
 
 	file     string
 	pos      uint64 // end of the last event
 	gtids    gtidSet
-	pending  gtid           // of the open group, nil when anonymous
+	opening  gtidEvent      // the last one
+	pending  gtid           // of the open group, nil when anonymous; a part of opening
 	prepared []event.Branch // XA branches not decided here; never changed in place
 
 	again *catchUp        // what comes that was read before; nil when nothing does
@@ -96,6 +100,7 @@ type reader struct {
 	undone   bool                 // the group was read before, and ended in ROLLBACK
 	foreign  bool                 // the group's rows are not wanted, because of who wrote them
 	undoable bool                 // rows were yielded that a ROLLBACK takes back
+	engine   engine               // of the last rows that were yielded
 	idle     bool                 // the group's statement changes nothing: an ALTER that starts, or that failed
 	origin   origin               // of the rows that follow
 	session  sqlcommenter.Session // of the group, as far as it is known
@@ -107,6 +112,7 @@ type reader struct {
 	named     map[schema.ID]Named // answers of the server, until a statement may have changed them
 
 	tables  map[uint64]*binding
+	recent  *binding       // of those, the one that was last used
 	payload *payloadStream // events inside a TRANSACTION_PAYLOAD
 	pieces  *pieces        // of a rows event that comes in parts; nil between them
 	release *release       // a decided branch, which is yielded before the next event
@@ -119,7 +125,7 @@ type reader struct {
 func newReader(cfg readerConfig, s stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*binding{}, prepared: start.Prepared, hold: cfg.hold,
-		temporary: cfg.temporary, named: map[schema.ID]Named{},
+		temporary: cfg.temporary, named: map[schema.ID]Named{}, rows: &rowsMemory{},
 	}
 	if r.hold == nil {
 		r.hold = newHold(0, "")
@@ -207,8 +213,8 @@ func (r *reader) step(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	h, err := parseHeader(raw)
-	if err != nil {
+	h := &r.header
+	if err := h.parse(raw); err != nil {
 		return r.fail(r.pos, err)
 	}
 	start := r.advance(h)
@@ -228,7 +234,7 @@ func (r *reader) step(ctx context.Context) error {
 // hold 32 bits of the end position, MariaDB 11.4 none inside of a group, and a
 // dump by GTID skips what it need not send; a server that strips checksums
 // sends four bytes less than the event has in the file.
-func (r *reader) advance(h header) uint64 {
+func (r *reader) advance(h *header) uint64 {
 	if h.artificial() || h.Type == typeHeartbeat || h.Type == typeHeartbeatV2 {
 		return r.pos
 	}
@@ -272,7 +278,7 @@ func (r *reader) fail(pos uint64, err error) error {
 
 // handle dispatches one event. Every type is handled or named as one that
 // changes no row; what is left stops the stream.
-func (r *reader) handle(h header, start uint64, body []byte) error {
+func (r *reader) handle(h *header, start uint64, body []byte) error {
 	if r.how == passedOver && !h.Type.betweenGroups() {
 		return nil
 	}
@@ -345,7 +351,7 @@ func (r *reader) onFormat(body []byte) error {
 		r.temporary.restarted(r.format != nil && r.again == nil)
 	}
 	r.format = f
-	clear(r.tables) // numbers start again when the server does
+	r.unbind() // numbers start again when the server does
 	r.pieces = nil
 	if r.txn != nil {
 		return r.broken()
@@ -379,7 +385,7 @@ func (r *reader) onRotate(body []byte) error {
 
 // onHeartbeat reports that the server is alive. A heartbeat's own position is
 // no place to resume from; the reader's is, once it is past what it knew.
-func (r *reader) onHeartbeat(h header) {
+func (r *reader) onHeartbeat(h *header) {
 	beat := event.Heartbeat{File: r.file, Offset: extend(r.pos, h.LogPos)}
 	switch {
 	case r.txn != nil || r.catchingUp():
@@ -389,6 +395,7 @@ func (r *reader) onHeartbeat(h header) {
 	default:
 		beat.Position = r.position()
 	}
+	r.rows.end() // an idle connector keeps no block
 	r.emit(beat)
 }
 

@@ -21,7 +21,7 @@ func (r *reader) statement(q queryEvent) (schema.DDL, error) {
 
 // onDDL folds the statement. Outside of a transaction it is a group of its own
 // and commits; CREATE TABLE ... SELECT is inside of one.
-func (r *reader) onDDL(h header, start uint64, d schema.DDL, about aim) error {
+func (r *reader) onDDL(h *header, start uint64, d schema.DDL, about aim) error {
 	if r.how == readAgain {
 		return errNotPrepared
 	}

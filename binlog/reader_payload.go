@@ -42,7 +42,7 @@ const (
 	maxWindow     = 128 << 20
 )
 
-func (r *reader) onPayload(_ header, start uint64, body []byte) error {
+func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 	algorithm, data, err := parsePayload(body)
 	if err != nil {
 		return err
@@ -102,8 +102,8 @@ func (r *reader) stepPayload(ctx context.Context) error {
 	if err != nil {
 		return r.fail(p.start, err)
 	}
-	h, err := parseHeader(raw)
-	if err != nil {
+	h := &r.header
+	if err := h.parse(raw); err != nil {
 		return r.fail(p.start, err)
 	}
 	if !h.Type.insidePayload() {

@@ -55,11 +55,11 @@ func (r *reader) onWhole(p *pieces) error {
 	if said := binary.LittleEndian.Uint32(p.raw[9:]); uint64(said) == uint64(p.size)+4 {
 		binary.LittleEndian.PutUint32(p.raw[9:], uint32(p.size))
 	}
-	h, err := parseHeader(p.raw)
-	if err != nil {
+	h := new(header)
+	if err := h.parse(p.raw); err != nil {
 		return err
 	}
-	if _, rows := rowsEvents[h.Type]; !rows {
+	if rowsEvents[h.Type].op == 0 {
 		return fmt.Errorf("%w: it is of type %d", errPieces, h.Type)
 	}
 	return r.handle(h, p.start, p.raw[headerSize:])

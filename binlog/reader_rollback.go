@@ -68,6 +68,22 @@ func (r *reader) broken() error {
 	return nil
 }
 
+// takesBack reports whether a ROLLBACK may take back rows of the table. The answer for the
+// last engine is kept.
+func (r *reader) takesBack(t *schema.Table) bool {
+	if t.Engine != r.engine.name {
+		stays, _ := outlivesRollback(t) // not where it is not known
+		r.engine = engine{name: t.Engine, stays: stays}
+	}
+	return !r.engine.stays
+}
+
+// engine is a storage engine; the zero value is the server's default.
+type engine struct {
+	name  string
+	stays bool // rows that were rolled back happened all the same
+}
+
 func staysRolledBack(item event.Item) (bool, error) {
 	rows, ok := item.(*event.Rows)
 	if !ok {

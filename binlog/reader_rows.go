@@ -12,22 +12,40 @@ import (
 // kept between statements and checked against the raw table map, since servers
 // send the same map again before every statement.
 type binding struct {
-	raw   []byte
-	id    schema.ID
-	table *schema.Table // nil when the table is not captured, or a sequence, or err is set
-	plan  *rowsPlan
+	raw    []byte
+	number uint64
+	id     schema.ID
+	table  *schema.Table // nil when the table is not captured, or a sequence, or err is set
+	plan   *rowsPlan
 	// period is nil where the table is not system-versioned.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
+	// checked is the tracker's version when it last had table.
+	checked schema.Version
+}
+
+// bound returns the binding of a table number, nil where there is none. Most events are of
+// the table of the one before.
+func (r *reader) bound(number uint64) *binding {
+	if r.recent == nil || r.recent.number != number {
+		r.recent = r.tables[number]
+	}
+	return r.recent
+}
+
+// unbind forgets all table numbers.
+func (r *reader) unbind() {
+	clear(r.tables)
+	r.recent = nil
 }
 
 func (r *reader) onTableMap(body []byte) error {
 	postHeader := r.format.postHeaderLen(typeTableMap)
-	if b := r.tables[tableNumber(&fields{b: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
+	if b := r.bound(tableNumber(&fields{b: body}, postHeader)); b != nil && bytes.Equal(b.raw, body) {
 		if b.table != nil {
 			r.adopt(b.id)
 		}
-		if b.current(r.cfg.tables) {
+		if r.current(b) {
 			return nil
 		}
 	}
@@ -35,7 +53,7 @@ func (r *reader) onTableMap(body []byte) error {
 	if err != nil {
 		return err
 	}
-	b := &binding{raw: retain(body), id: id}
+	b := &binding{raw: retain(body), number: number, id: id}
 	if r.cfg.capture(id) {
 		if err := r.bind(b, b.raw); err != nil {
 			b.table, b.err = nil, fmt.Errorf("table %s: %w", id, err)
@@ -45,9 +63,9 @@ func (r *reader) onTableMap(body []byte) error {
 		}
 	}
 	if len(r.tables) >= maxBindings {
-		clear(r.tables)
+		r.unbind()
 	}
-	r.tables[number] = b
+	r.tables[number], r.recent = b, b
 	return nil
 }
 
@@ -55,9 +73,23 @@ func (r *reader) onTableMap(body []byte) error {
 // always precedes its rows, so forgetting costs only a new compilation.
 const maxBindings = 4096
 
+// versioned is [Tables] whose version changes whenever a table does.
+type versioned interface{ Version() schema.Version }
+
 // current reports whether the tracker still has the version that b decodes.
-func (b *binding) current(t Tables) bool {
-	return b.err == nil && (b.table == nil || t.Table(b.id) == b.table)
+func (r *reader) current(b *binding) bool {
+	if b.err != nil || b.table == nil {
+		return b.err == nil
+	}
+	var now schema.Version
+	if t, ok := r.cfg.tables.(versioned); ok {
+		now = t.Version()
+	}
+	if (now == 0 || now != b.checked) && r.cfg.tables.Table(b.id) != b.table {
+		return false
+	}
+	b.checked = now
+	return true
 }
 
 func (r *reader) bind(b *binding, body []byte) error {
@@ -107,25 +139,25 @@ func tableNumber(f *fields, postHeaderLen int) uint64 {
 // ends a statement. Source: MySQL log_event.cc, Rows_log_event::do_apply_event.
 const dummyTable = 0xffffff
 
-func (r *reader) onRows(h header, start uint64, body []byte) error {
-	f := fields{b: body}
-	number, flags := tableNumber(&f, r.format.postHeaderLen(h.Type)), f.u16()
+func (r *reader) onRows(h *header, start uint64, body []byte) error {
+	f, postHeader := fields{b: body}, r.format.postHeaderLen(h.Type)
+	number, flags := tableNumber(&f, postHeader), f.u16()
 	if f.err != nil {
 		return fmt.Errorf("rows event: %w", f.err)
 	}
-	from := r.origin
+	var held heldRows
+	held.header, held.postHeader, held.start, held.origin, held.body = h, postHeader, start, r.origin, body
 	if flags&endsStatement != 0 {
 		r.origin.tags = nil // a session that logs no statements any more leaves the next one without
 	}
-	b := r.tables[number]
+	b := r.bound(number)
 	if b == nil {
 		if number == dummyTable {
 			return nil
 		}
 		return ErrNotInTable
 	}
-	held := heldRows{header: h, postHeader: r.format.postHeaderLen(h.Type), start: start, binding: b, origin: from, body: body}
-	switch {
+	switch held.binding = b; {
 	case b.err != nil:
 		return r.leaveOut(r.txn, held, b.err)
 	case b.table == nil:
@@ -142,7 +174,7 @@ func (r *reader) onRows(h header, start uint64, body []byte) error {
 			return err
 		}
 	}
-	rows, err := held.rows(r.txn)
+	rows, err := held.rows(r.txn, r.rows)
 	if err != nil {
 		return r.leaveOut(r.txn, held, fmt.Errorf("table %s: %w", b.id, err))
 	}
@@ -160,10 +192,8 @@ func (r *reader) leaveOut(txn *event.Txn, e heldRows, err error) error {
 	if txn != nil {
 		file = txn.File
 	}
-	rows := &event.Rows{
-		Table: &schema.Table{ID: e.binding.id}, Op: rowsEvents[e.header.Type].op,
-		Meta: metaOf(txn, file, e.header, e.start, origin{}), Size: len(e.body),
-	}
+	rows := &event.Rows{Table: &schema.Table{ID: e.binding.id}, Op: rowsEvents[e.header.Type].op, Size: len(e.body)}
+	setMeta(&rows.Meta, txn, file, e.header, e.start, &origin{})
 	if !r.cfg.leaveOut(rows, err) {
 		return err
 	}

@@ -32,7 +32,7 @@ type catalog interface {
 
 // onText handles statements that are not about the transaction itself: changes of rows,
 // and DDL.
-func (r *reader) onText(h header, start uint64, q queryEvent) error {
+func (r *reader) onText(h *header, start uint64, q queryEvent) error {
 	if r.idle {
 		return r.commit()
 	}
@@ -154,7 +154,7 @@ func (q *question) Error() string { return "the server was not asked what " + q.
 const maxNamed = 1 << 10
 
 // answer handles an event, and asks the server what that needs to know.
-func (r *reader) answer(ctx context.Context, h header, start uint64, body []byte) error {
+func (r *reader) answer(ctx context.Context, h *header, start uint64, body []byte) error {
 	for {
 		err := r.handle(h, start, body)
 		if err == nil {

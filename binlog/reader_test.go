@@ -222,7 +222,8 @@ func TestMariaGTID(t *testing.T) {
 	f := func(rest []byte, undecided bool) {
 		t.Helper()
 		body := join(le(8, 9), le(4, 3), rest)
-		e, err := parseMariaGTID(body, 7)
+		var e gtidEvent
+		err := e.parseMaria(body, 7)
 		if err != nil || e.gtid.String() != "3-7-9" || e.undecided != undecided {
 			t.Errorf("%x: %v, %v", rest, e, err)
 		}
@@ -237,7 +238,7 @@ func TestMariaGTID(t *testing.T) {
 	f(join([]byte{64}, xid), false)
 	f(join([]byte{128 | 2}, le(8, 2), xid, []byte{1, 2}), false)
 	for n := range 27 {
-		if _, err := parseMariaGTID(join(le(8, 9), le(4, 3), []byte{128 | 2}, le(8, 2), xid)[:n], 7); err == nil {
+		if err := new(gtidEvent).parseMaria(join(le(8, 9), le(4, 3), []byte{128 | 2}, le(8, 2), xid)[:n], 7); err == nil {
 			t.Errorf("no error at %d bytes", n)
 		}
 	}

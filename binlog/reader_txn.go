@@ -12,9 +12,10 @@ import (
 
 // onGTID opens a group. MySQL's group yields Begin at its BEGIN query, since a
 // DDL has none; MariaDB's GTID event is its own BEGIN.
-func (r *reader) onGTID(h header, start uint64, body []byte) error {
-	g, err := decodeGTID(h, body)
-	if err != nil {
+func (r *reader) onGTID(h *header, start uint64, body []byte) error {
+	g := &r.opening
+	r.pending = nil
+	if err := g.parse(h, body); err != nil {
 		return err
 	}
 	if g.gtid != nil && (h.Type == typeMariaGTID) != (r.cfg.flavor == event.MariaDB) {
@@ -33,9 +34,10 @@ func (r *reader) onGTID(h header, start uint64, body []byte) error {
 	}
 	r.pending, r.idle = g.gtid, g.undecided
 	r.foreign = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.source())
-	r.txn = &event.Txn{CommitMicros: g.commitMicros, File: r.file, Pos: start}
+	r.txn = r.groups.txn()
+	r.txn.CommitMicros, r.txn.File, r.txn.Pos = g.commitMicros, r.file, start
 	if g.gtid != nil {
-		r.txn.GTID = g.gtid.String()
+		r.txn.GTID = r.groups.text(g.gtid)
 	}
 	switch {
 	case g.prepares:
@@ -57,16 +59,6 @@ func (r *reader) judge(start uint64, id gtid) (err error) {
 		r.again = nil
 	}
 	return err
-}
-
-func decodeGTID(h header, body []byte) (gtidEvent, error) {
-	if h.Type == typeGTIDTagged {
-		return parseTaggedGTID(body)
-	}
-	if h.Type == typeMariaGTID {
-		return parseMariaGTID(body, h.ServerID)
-	}
-	return parseGTID(body, h.Type == typeAnonymousGTID)
 }
 
 func (r *reader) begin(start uint64) error {
@@ -138,12 +130,11 @@ func (r *reader) canEnd() error {
 
 func (r *reader) yield(items ...event.Item) {
 	for _, item := range items {
-		if rows, ok := item.(*event.Rows); ok {
-			transactional, known := rows.Table.Transactional()
-			r.undoable = r.undoable || transactional || !known
+		if rows, ok := item.(*event.Rows); ok && !r.undoable {
+			r.undoable = r.takesBack(rows.Table)
 		}
+		r.ready = append(r.ready, item)
 	}
-	r.ready = append(r.ready, items...)
 }
 
 // leave ends the group and returns the position after it.
@@ -171,7 +162,7 @@ func (r *reader) executed() {
 }
 
 // onStatement remembers the statement that the next rows come from.
-func (r *reader) onStatement(h header, body []byte) {
+func (r *reader) onStatement(h *header, body []byte) {
 	if !r.cfg.queries && !r.cfg.tagger.reads() {
 		return
 	}
@@ -187,7 +178,7 @@ func (r *reader) onStatement(h header, body []byte) {
 
 // onQuery handles the statements of a QUERY event: the ends of groups, XA, DML
 // in statement format, and DDL.
-func (r *reader) onQuery(h header, start uint64, body []byte) error {
+func (r *reader) onQuery(h *header, start uint64, body []byte) error {
 	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.reads() { // only tags depend on its session
 		return r.onBegin(start, thread, false)
 	}
@@ -223,17 +214,15 @@ func (r *reader) onRollbackQuery(stmt string) error {
 }
 
 // meta is the source metadata of the event that starts at start.
-func (r *reader) meta(h header, start uint64) event.Meta {
-	return metaOf(r.txn, r.file, h, start, r.origin)
+func (r *reader) meta(h *header, start uint64) (m event.Meta) {
+	setMeta(&m, r.txn, r.file, h, start, &r.origin)
+	return m
 }
 
-func metaOf(txn *event.Txn, file string, h header, start uint64, from origin) event.Meta {
-	m := event.Meta{
-		Txn: txn, ServerID: h.ServerID, File: file, Pos: start,
-		Micros: int64(h.Timestamp) * 1e6, Query: from.query, Tags: from.told(),
-	}
+func setMeta(m *event.Meta, txn *event.Txn, file string, h *header, start uint64, from *origin) {
+	m.Txn, m.ServerID, m.File, m.Pos = txn, h.ServerID, file, start
+	m.Micros, m.Query, m.Tags = int64(h.Timestamp)*1e6, from.query, from.told()
 	if txn != nil && txn.CommitMicros != 0 {
 		m.Micros = txn.CommitMicros
 	}
-	return m
 }

@@ -199,7 +199,7 @@ func (r *reader) releaseRows(held heldRows) error {
 			return err
 		}
 	}
-	rows, err := held.rows(out.branch.txn)
+	rows, err := held.rows(out.branch.txn, r.rows)
 	if err != nil {
 		return r.leaveOut(out.branch.txn, held, fmt.Errorf("table %s: %w", held.binding.id, err))
 	}

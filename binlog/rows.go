@@ -41,9 +41,9 @@ type rowsEvent struct {
 	partial    bool // MySQL, binlog_row_value_options=PARTIAL_JSON
 }
 
-// rowsEvents are all types of rows event. Source: MySQL binlog_event.h, MariaDB
-// log_event.h.
-var rowsEvents = map[eventType]rowsEvent{
+// rowsEvents are all types of rows event; other types have no op. Source: MySQL
+// binlog_event.h, MariaDB log_event.h.
+var rowsEvents = [256]rowsEvent{
 	typeWriteRowsV1:       {op: event.Create},
 	typeUpdateRowsV1:      {op: event.Update},
 	typeDeleteRowsV1:      {op: event.Delete},
@@ -59,30 +59,30 @@ var rowsEvents = map[eventType]rowsEvent{
 	typeMariaDeleteRowsZ2: {op: event.Delete, compressed: true},
 }
 
-// parseRowsHeader decodes the body of a rows event up to its row images, and
-// inflates those of MariaDB's compressed events.
+// parse decodes the body of a rows event up to its row images, and inflates those of
+// MariaDB's compressed events.
 // Source: MySQL rows_event.cpp, Rows_event::Rows_event.
-func parseRowsHeader(code uint8, body []byte, postHeaderLen int) (rowsHeader, error) {
-	kind, ok := rowsEvents[eventType(code)]
-	if !ok {
-		return rowsHeader{}, fmt.Errorf("event type %d is not a rows event", code)
+func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err error) {
+	kind := &rowsEvents[t]
+	if kind.op == 0 {
+		return fmt.Errorf("event type %d is not a rows event", t)
 	}
 	f := &fields{b: body}
-	h := rowsHeader{op: kind.op, partial: kind.partial, table: tableNumber(f, postHeaderLen)}
+	*h = rowsHeader{}
+	h.op, h.partial, h.table = kind.op, kind.partial, tableNumber(f, postHeaderLen)
 	f.skip(2) // flags
 	if postHeaderLen == 10 {
 		f.skip(int(f.u16()) - 2) // extra data; the length counts itself
 	}
 	h.readPresences(f)
 	if f.err != nil {
-		return rowsHeader{}, fmt.Errorf("rows event: %w", f.err)
+		return fmt.Errorf("rows event: %w", f.err)
 	}
 	h.images = f.b
-	var err error
 	if kind.compressed {
 		h.images, err = inflateMaria(f.b, maxInflated)
 	}
-	return h, err
+	return err
 }
 
 // lacking reports whether images leave out columns or parts of them.

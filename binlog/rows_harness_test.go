@@ -84,8 +84,7 @@ func readEvents(t testing.TB, path string) []recordedEvent {
 }
 
 func (e recordedEvent) isRows() bool {
-	_, ok := rowsEvents[e.header.Type]
-	return ok
+	return rowsEvents[e.header.Type].op != 0
 }
 
 // rowsOf calls f for each rows event with the table map it belongs to.
@@ -172,6 +171,16 @@ func drain(rd event.RowReader, before, after []event.Value) (int, error) {
 
 // newReader returns a reader of an event's images, in place.
 func (p *rowsPlan) newReader(h rowsHeader) (event.RowReader, error) {
-	r := new(rowsReader)
-	return r, p.open(r, &h)
+	r := &rowsReader{header: h}
+	return r, p.open(r)
+}
+
+func parseHeader(raw []byte) (h header, err error) {
+	err = h.parse(raw)
+	return h, err
+}
+
+func parseRowsHeader(code uint8, body []byte, postHeaderLen int) (h rowsHeader, err error) {
+	err = h.parse(eventType(code), body, postHeaderLen)
+	return h, err
 }

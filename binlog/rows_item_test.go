@@ -10,7 +10,7 @@ import (
 // TestRows_Recycled: the memory of recycled rows serves later events, but not where a second
 // reader has it.
 func TestRows_Recycled(t *testing.T) {
-	const n = 300
+	const n = 1000
 	h := mysqlHistory().gtid(1).begin()
 	for id := range n {
 		h = h.insert("t", id)
@@ -25,7 +25,7 @@ func TestRows_Recycled(t *testing.T) {
 		if !ok {
 			continue
 		}
-		if seen[rows] = true; id%10 == 0 {
+		if seen[rows] = true; id%100 == 0 {
 			kept[id] = rows.Again()
 		}
 		if got := images(t, rows); got != strconv.Itoa(id) {

@@ -16,7 +16,6 @@ type rowsPlan struct {
 	raw     []column  // the same, with JSON documents as they are; nil without JSON
 	json    []int     // the columns of binary JSON
 	scratch sync.Pool // *workspace, lent to readers
-	items   sync.Pool // *rowsItem
 }
 
 // compileRows checks that m describes rows of t, and prepares their decoding.
@@ -41,16 +40,17 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 	}
 	p.keepRaw()
 	p.scratch.New = func() any { return new(workspace) }
-	p.items.New = func() any { return new(rowsItem) }
 	return p, nil
 }
 
-// open makes r a reader of the event's row images. It reads the event's bytes in place.
-func (p *rowsPlan) open(r *rowsReader, h *rowsHeader) error {
+// open makes r, which has the header of an event and nothing else, a reader of its row images.
+// It reads the event's bytes in place.
+func (p *rowsPlan) open(r *rowsReader) error {
+	h := &r.header
 	if all := len(p.columns) + p.hidden; h.columns != all {
 		return fmt.Errorf("%w: rows event of %d columns for a table map of %d", event.ErrDamaged, h.columns, all)
 	}
-	*r = rowsReader{plan: p, header: *h, cursor: cursor{b: h.images}}
+	r.plan, r.cursor.b = p, h.images
 	if h.op == event.Create {
 		r.missing = event.Default
 	}

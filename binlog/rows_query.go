@@ -17,7 +17,7 @@ type origin struct {
 }
 
 // told are the tags as an event has them.
-func (o origin) told() *event.Tags {
+func (o *origin) told() *event.Tags {
 	if o.tags == nil {
 		return nil
 	}

@@ -15,7 +15,7 @@ type rowsReader struct {
 	cursor  cursor
 	read    int // rows so far
 	err     error
-	item    *rowsItem // that it is a part of; nil where that is not to be recycled
+	block   *rowsBlock // that it lies in; nil where that is not to be used again
 }
 
 // Next decodes one row change. See [event.RowReader].
@@ -39,7 +39,7 @@ func (r *rowsReader) Next(before, after []event.Value) (bool, error) {
 
 // Again returns a reader of the same event. See [event.RowReader].
 func (r *rowsReader) Again() event.RowReader {
-	r.item = nil // two read its bytes now
+	r.block = nil // two read its bytes now
 	again := *r
 	return &again
 }

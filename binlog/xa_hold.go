@@ -109,7 +109,7 @@ func (h *hold) close() error { return h.spill.close() }
 // heldRows is a rows event as it is held: all that is needed to decode it after
 // the server has gone on to other files and formats.
 type heldRows struct {
-	header     header
+	header     *header
 	postHeader int
 	start      uint64
 	binding    *binding
@@ -217,7 +217,7 @@ func (r *records) next() (heldRows, error) {
 		return heldRows{}, err
 	}
 	f := fields{b: b}
-	h := heldRows{header: header{Type: eventType(f.u8())}, postHeader: int(f.u8())}
+	h := heldRows{header: &header{Type: eventType(f.u8())}, postHeader: int(f.u8())}
 	h.header.Timestamp, h.header.ServerID, h.start = f.u32(), f.u32(), f.u64()
 	number, query, tags, body := f.u32(), int(f.u32()), int(f.u32()), int(f.u32())
 	if b, err = r.take(query + tags + body); err != nil {

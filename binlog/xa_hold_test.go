@@ -28,7 +28,7 @@ func (h *hold) stored(t testing.TB, x xid, n, size int) {
 
 func heldOf(x xid, i, size int) heldRows {
 	return heldRows{
-		header: header{Type: typeWriteRows, Timestamp: 5, ServerID: 6}, postHeader: 10, start: uint64(i), binding: &binding{},
+		header: &header{Type: typeWriteRows, Timestamp: 5, ServerID: 6}, postHeader: 10, start: uint64(i), binding: &binding{},
 		origin: origin{query: fmt.Sprintf("%s %d", x, i), tags: []string{"", string(x)}[:i%2*2]}, body: bytes.Repeat([]byte{byte(i)}, size),
 	}
 }
@@ -40,7 +40,7 @@ func (h *hold) intact(t testing.TB, x xid, n, size int) {
 	for i := range n {
 		got, err := r.next()
 		want := heldOf(x, i, size)
-		if err != nil || got.header != want.header || got.postHeader != want.postHeader || got.start != want.start ||
+		if err != nil || *got.header != *want.header || got.postHeader != want.postHeader || got.start != want.start ||
 			got.origin.query != want.origin.query || !slices.Equal(got.origin.tags, want.origin.tags) || !bytes.Equal(got.body, want.body) || got.binding != h.branches[x].bindings[i] {
 			t.Fatalf("%s, event %d: %+v, %v", x, i, got, err)
 		}

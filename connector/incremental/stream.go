@@ -47,6 +47,7 @@ type Stream struct {
 	tasks chan func() // what others have done, to be taken in between transactions
 
 	signals    *event.Signals
+	told       *event.Signals              // by the last Commit that had any
 	blocked    int                         // blocking snapshots that wait already
 	dirty      bool                        // it was changed since the last Commit
 	at         event.Commit                // the last boundary
@@ -245,7 +246,7 @@ func (e *Stream) between(ctx context.Context) error {
 		return nil
 	}
 	e.dirty = false
-	e.at.Signals = e.signals
+	e.at.Signals, e.told = e.signals, e.signals
 	e.ready = append(e.ready, e.at)
 	return nil
 }
@@ -273,9 +274,10 @@ func (e *Stream) accept(item event.Item) (event.Item, error) {
 			return nil, err
 		}
 		e.actOnRows()
-		i.Signals = e.signals
-		e.dirty = false
-		item = i
+		if e.dirty = false; e.told != e.signals {
+			i.Signals, e.told = e.signals, e.signals
+			item = i
+		}
 	case event.Rollback:
 		e.open, e.signalRows, e.window = false, nil, nil
 	case event.Heartbeat:

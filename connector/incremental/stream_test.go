@@ -1,6 +1,7 @@
 package incremental
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -240,7 +241,7 @@ func (w *world) session(t *testing.T, state event.State, got map[int][]int, read
 				r.note(t, got, reads)
 			}
 			open = nil
-			state.Position, state.Signals = i.Position, i.Signals
+			state.Position, state.Signals = i.Position, cmp.Or(i.Signals, state.Signals)
 		}
 	}
 	return state

@@ -52,7 +52,8 @@ var _ Plan = (*plan)(nil)
 
 // Append implements [Plan].
 func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
-	w := p.writer(b, r)
+	var w writer
+	w.begin(p, b, r)
 	err := w.rows(r)
 	if err != nil {
 		err = fmt.Errorf("encode %s: %w", p.table.ID, p.advised(err))
@@ -84,17 +85,21 @@ type part struct {
 	shared  *shape.Shared
 }
 
-func (p *plan) writer(b *Batch, r *event.Rows) writer {
+// begin makes w the writer of an event. It sets field after field, as a copy of a whole struct
+// costs as much as a small row.
+func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
 	s.sharers = s.sharers[:0]
-	s.event = shape.Event{Meta: &r.Meta, Time: p.json.cfg.Clock()}
-	s.line = shape.Row{Event: &s.event, Room: &s.room, Gaps: s.line.Gaps[:0]}
-	w := writer{plan: p, Batch: b, Row: &s.line, op: r.Op, lacks: r.Partial, headers: p.json.headers}
+	s.event.Meta, s.event.Time = &r.Meta, p.json.cfg.Clock()
+	gaps := s.line.Gaps[:0]
+	s.line = shape.Row{}
+	s.line.Event, s.line.Room, s.line.Gaps = &s.event, &s.room, gaps
+	w.plan, w.Batch, w.Row = p, b, &s.line
+	w.op, w.lacks, w.headers = r.Op, r.Partial, p.json.headers
 	if p.json.tag != nil && p.forms == nil && r.Meta.Tags != nil {
 		w.headers = p.json.tagged(b, *r.Meta.Tags)
 	}
-	return w
 }
 
 // part returns what writes a key or a value of this event's rows.

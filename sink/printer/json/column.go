@@ -3,6 +3,7 @@ package json
 import (
 	"strconv"
 
+	"cdcd/digits"
 	"cdcd/event"
 	"cdcd/sink/shape"
 )
@@ -56,7 +57,7 @@ func integers(r shape.IntegerReading) shape.Encoder {
 	case get == nil && r.Kind == shape.Boolean:
 		return func(dst []byte, v *event.Value) []byte { return strconv.AppendBool(dst, v.Num != 0) }
 	case get == nil:
-		return func(dst []byte, v *event.Value) []byte { return strconv.AppendInt(dst, v.Int64(), 10) }
+		return func(dst []byte, v *event.Value) []byte { return digits.AppendInt(dst, v.Int64()) }
 	case r.Kind == shape.Boolean:
 		return func(dst []byte, v *event.Value) []byte {
 			n, ok := get(v)
@@ -71,7 +72,7 @@ func integers(r shape.IntegerReading) shape.Encoder {
 		if !ok {
 			return nil
 		}
-		return strconv.AppendInt(dst, n, 10)
+		return digits.AppendInt(dst, n)
 	}
 }
 

@@ -2,8 +2,8 @@ package json
 
 import (
 	"slices"
-	"strconv"
 
+	"cdcd/digits"
 	"cdcd/sink/shape"
 )
 
@@ -66,7 +66,7 @@ func (c Converter) frame(topic string, s *shape.Schema) (frame, error) {
 	switch {
 	case c.Registry != nil:
 		id, err := c.Registry.ID(topic, string(c.appendSchema(nil, s, "")))
-		return behind(appendInt([]byte(`{"schemaId":`), id)), err
+		return behind(digits.AppendInt([]byte(`{"schemaId":`), id)), err
 	case c.Schemas:
 		return c.withSchema(s), nil
 	}
@@ -109,7 +109,7 @@ func (c *compiler) node(n *shape.Node) {
 	case shape.Constant:
 		c.Text(c.append(nil, s, &from.Value)...)
 	case shape.Number:
-		write := appendInt
+		write := digits.AppendInt
 		if s.Kind == shape.String {
 			write = appendDigits
 		}
@@ -119,7 +119,7 @@ func (c *compiler) node(n *shape.Node) {
 	case shape.Computed:
 		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.append(dst, s, v) })
 	case shape.RowNumber:
-		c.Number(appendInt)
+		c.Number(digits.AppendInt)
 	case shape.Late:
 		c.Late([]byte("null"), from)
 	}
@@ -179,6 +179,6 @@ func (c Converter) cell(text []byte, s *shape.Schema, from *shape.Column) shape.
 	return shape.NewCell(text, from, c.encoder(s, from.Reading), c.append(nil, s, &from.Null), func(dst []byte, v *shape.Value) []byte { return c.append(dst, &bare, v) })
 }
 
-func appendInt(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) }
-
-func appendDigits(dst []byte, n int64) []byte { return append(appendInt(append(dst, '"'), n), '"') }
+func appendDigits(dst []byte, n int64) []byte {
+	return append(digits.AppendInt(append(dst, '"'), n), '"')
+}

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"strconv"
 
+	"cdcd/digits"
 	"cdcd/sink/shape"
 )
 
@@ -30,7 +31,7 @@ func (c Converter) append(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	case shape.Array, shape.Struct, shape.Map:
 		return c.appendItems(dst, s, v.Items)
 	}
-	return strconv.AppendInt(dst, v.Int64(), 10)
+	return digits.AppendInt(dst, v.Int64())
 }
 
 // appendNull appends what stands for null: the default, where there is one.
