@@ -48,17 +48,6 @@ func newPackets(in io.Reader, sequence byte, limit int64) *packets {
 // next returns a message. One that is larger than maxLent is the caller's, any other is valid
 // until the next call.
 func (p *packets) next() ([]byte, error) {
-	if rest := p.buf[p.start:p.end]; len(rest) >= packetHeader && p.large == nil && rest[3] == p.sequence {
-		if end := packetHeader + packetLength(rest); end <= len(rest) {
-			p.start, p.sequence = p.start+end, p.sequence+1
-			return rest[packetHeader:end:end], nil
-		}
-	}
-	return p.await()
-}
-
-// await is next for a message that is not in buf yet.
-func (p *packets) await() ([]byte, error) {
 	for {
 		if err := p.readLarge(); err != nil {
 			return nil, err

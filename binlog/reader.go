@@ -112,12 +112,13 @@ type reader struct {
 	named     map[schema.ID]Named // answers of the server, until a statement may have changed them
 
 	tables  map[uint64]*binding
-	recent  *binding       // of those, the one that was last used
-	payload *payloadStream // events inside a TRANSACTION_PAYLOAD
-	pieces  *pieces        // of a rows event that comes in parts; nil between them
-	release *release       // a decided branch, which is yielded before the next event
-	ready   []event.Item   // items of the current event
-	taken   int            // how many of them were yielded
+	recent  *binding          // of those, the one that was last used
+	payload *payloadStream    // events inside a TRANSACTION_PAYLOAD
+	pieces  *pieces           // of a rows event that comes in parts; nil between them
+	release *release          // a decided branch, which is yielded before the next event
+	whole   event.Transaction // has the ends of the last group
+	ready   []event.Item      // items of the current event, or of a small transaction
+	taken   int               // how many of them were yielded
 }
 
 // newReader starts at position start, between two transactions; the stream
@@ -169,21 +170,6 @@ func (r *reader) resume(start event.Position) error {
 	return nil
 }
 
-// next returns the next item. After an error the reader is spent.
-func (r *reader) next(ctx context.Context) (event.Item, error) {
-	for len(r.ready) == 0 {
-		if err := r.more(ctx); err != nil {
-			return nil, err
-		}
-	}
-	item := r.ready[r.taken]
-	if r.taken++; r.taken == len(r.ready) {
-		clear(r.ready)
-		r.ready, r.taken = r.ready[:0], 0
-	}
-	return item, nil
-}
-
 // more makes items ready, or reads an event that may not give one.
 func (r *reader) more(ctx context.Context) error {
 	if r.release == nil {
@@ -193,15 +179,6 @@ func (r *reader) more(ctx context.Context) error {
 		return err
 	}
 	return r.stepRelease()
-}
-
-// emit yields an item, unless a ROLLBACK TO may still take it back.
-func (r *reader) emit(i event.Item) {
-	if len(r.saved.marks) == 0 {
-		r.yield(i)
-		return
-	}
-	r.yield(r.saved.hold(i)...)
 }
 
 // step reads and handles one event, from the payload while there is one.
@@ -393,7 +370,7 @@ func (r *reader) onHeartbeat(h *header) {
 	case r.floor != nil:
 		beat.Position = *r.floor
 	default:
-		beat.Position = r.position()
+		r.locate(&beat.Position)
 	}
 	r.rows.end() // an idle connector keeps no block
 	r.emit(beat)
@@ -411,16 +388,12 @@ func (r *reader) catchingUp() bool {
 	return r.again != nil
 }
 
-// position is where the reader stands; meaningful between transactions only.
+// locate makes p where the reader stands; meaningful between transactions only.
 // Another server may have its groups in another order: while some are to come
 // that were read before, a place in its files is none to resume from.
-func (r *reader) position() event.Position {
-	p := event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server, File: r.file, Offset: r.pos, Prepared: r.prepared}
-	if r.gtids != nil {
-		p.GTIDs = r.gtids
-	}
+func (r *reader) locate(p *event.Position) {
+	p.Flavor, p.Server, p.File, p.Offset, p.GTIDs, p.Prepared = r.cfg.flavor, r.cfg.server, r.file, r.pos, r.gtids, r.prepared
 	if r.catchingUp() {
 		p.File, p.Offset = "", 0
 	}
-	return p
 }

@@ -63,7 +63,7 @@ func (r *reader) broken() error {
 	case r.open:
 		return r.rollback("")
 	default:
-		r.leave()
+		r.end()
 	}
 	return nil
 }

@@ -66,7 +66,9 @@ func (r *reader) begin(start uint64) error {
 		return errNotPrepared
 	}
 	r.open, r.undone, r.undoable = true, len(r.cfg.undone) > 0 && r.cfg.undone[r.txn.ID()], false
-	r.emit(event.Begin{Txn: r.txn, Pos: start, Micros: r.when()})
+	b := &r.whole.Begin
+	b.Txn, b.Pos, b.Micros = r.txn, start, r.when()
+	r.emit(b)
 	return nil
 }
 
@@ -110,8 +112,11 @@ func (r *reader) commit() error {
 		return ErrUndone
 	}
 	r.yield(r.saved.drain()...)
-	micros := r.when()
-	r.yield(event.Commit{Position: r.leave(), Micros: micros})
+	c := &r.whole.Commit
+	c.Micros = r.when()
+	r.end()
+	r.locate(&c.Position)
+	r.yield(c)
 	return nil
 }
 
@@ -128,21 +133,18 @@ func (r *reader) canEnd() error {
 	return nil
 }
 
-func (r *reader) yield(items ...event.Item) {
-	for _, item := range items {
-		if rows, ok := item.(*event.Rows); ok && !r.undoable {
-			r.undoable = r.takesBack(rows.Table)
-		}
-		r.ready = append(r.ready, item)
-	}
-}
-
-// leave ends the group and returns the position after it.
-func (r *reader) leave() event.Position {
+// end ends the group.
+func (r *reader) end() {
 	r.executed()
 	r.forget()
 	r.floor = nil
-	return r.position()
+}
+
+// leave ends the group and returns the position after it.
+func (r *reader) leave() (p event.Position) {
+	r.end()
+	r.locate(&p)
+	return p
 }
 
 // forget ends the group without a trace.

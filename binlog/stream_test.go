@@ -83,6 +83,7 @@ type replay struct {
 	sources func(string) bool
 	named   func(schema.ID) Named
 	end     error // how the stream ends
+	whole   bool  // it is read as polls read it
 }
 
 // of reads h from its beginning.
@@ -99,17 +100,35 @@ func (p *replay) from(pos event.Position) *replay {
 func (p *replay) run(t testing.TB) ([]string, error) {
 	t.Helper()
 	r := p.open(t)
+	next := r.next
+	if p.whole {
+		next = r.nextWhole
+	}
 	var lines []string
 	for {
-		item, err := r.next(t.Context())
+		item, err := next(t.Context())
+		if errors.Is(err, io.EOF) && len(r.ready) > 0 { // a dump would wait for the rest
+			next = r.next
+			continue
+		}
 		if errors.Is(err, io.EOF) {
 			return lines, nil
 		}
 		if err != nil {
 			return lines, err
 		}
-		lines = append(lines, p.line(t, item))
+		for _, item := range apart(item) {
+			lines = append(lines, p.line(t, item))
+		}
 	}
+}
+
+// apart are the items that one stands for.
+func apart(item event.Item) []event.Item {
+	if t, ok := item.(*event.Transaction); ok {
+		return t.Items()
+	}
+	return []event.Item{item}
 }
 
 func (p *replay) open(t testing.TB) *reader {

@@ -199,7 +199,8 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 }
 
 // Poll is Next for an item that is on its way. It returns nil at once where the server has
-// sent all it has, and nil with more where the next item has not come by the deadline.
+// sent all it has, and nil with more where the next item has not come by the deadline. A small
+// transaction is one item.
 //
 // A server sends what it has whenever its buffer is full, and when it reaches the end of its
 // binlog. So a dump that pauses within an event or a group is not at that end.
@@ -216,7 +217,7 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 	if dump.conn.by = deadline; !behind() {
 		dump.conn.by = longAgo()
 	}
-	item, err = t.reader.next(ctx)
+	item, err = t.reader.nextWhole(ctx)
 	dump.conn.by = time.Time{}
 	switch {
 	case err == nil:
@@ -248,6 +249,8 @@ func (t *Tailer) mend(ctx context.Context, err error) error {
 // note remembers the boundary that an item marks.
 func (t *Tailer) note(item event.Item) {
 	switch i := item.(type) {
+	case *event.Transaction:
+		t.last, t.left = i.Commit.Position, nil
 	case event.Commit:
 		t.last, t.left = i.Position, nil
 	case event.Rollback:

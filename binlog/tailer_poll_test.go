@@ -29,8 +29,8 @@ func TestTailer_PollsABacklog(t *testing.T) {
 				want = append(want, fmt.Sprintf("c t %d", i))
 			}
 			l.session(t, statements...)
-			s, polled := l.open(t, cfg), 0
-			for len(got) < len(want) {
+			s, polled, commits := l.open(t, cfg), 0, 0
+			for commits < len(want) {
 				item, _, err := s.Poll(t.Context(), time.Now().Add(50*time.Microsecond))
 				if item != nil {
 					polled++
@@ -40,15 +40,17 @@ func TestTailer_PollsABacklog(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if rows, ok := item.(*event.Rows); ok {
-					got = append(got, s.line(t, rows))
+				for _, item := range apart(item) {
+					switch i := item.(type) {
+					case *event.Rows:
+						got = append(got, s.line(t, i))
+					case event.Commit:
+						commits++
+					}
 				}
 			}
 			if !slices.Equal(got, want) || polled == 0 {
 				t.Errorf("%d items by polls, and the rows %q", polled, got)
-			}
-			if _, err := s.item(t); err != nil { // the last commit
-				t.Fatal(err)
 			}
 			if item, more, err := s.Poll(t.Context(), time.Now().Add(5*time.Second)); item != nil || more || err != nil {
 				t.Errorf("at the end: %v, more %t, %v", item, more, err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/sink/format"
 )
 
 // maxHold is how long the reader waits for items that are on their way, before it hands on
@@ -19,9 +20,10 @@ type batch struct {
 	entries []entry
 	bytes   int64 // of binlog
 
-	state   event.State // of the last boundary
-	bounded bool        // it has one
-	end     int         // entries before that; 0 without one
+	tally tally
+
+	bounded bool // it has a boundary
+	end     int  // entries before the last one; 0 without one
 
 	queued event.State // the last one that was
 }
@@ -38,32 +40,42 @@ func (b *batch) full(queueBytes int64) bool {
 	return b.bytes >= enough || int64(len(b.entries))*entryOverhead >= 4*enough
 }
 
-// rows adds a task with rows.
-func (b *batch) rows(t task) { b.add(entry{task: t, bytes: int64(t.rows.Size)}) }
+// rows adds a rows event, which may be the first of its transaction.
+func (b *batch) rows(r *event.Rows, plan format.Plan, first bool) {
+	e := b.add(r.Size)
+	e.rows, e.plan, e.first = r, plan, first
+	b.tally.rows(r)
+}
 
 // note adds a note, for which size counts.
-func (b *batch) note(n note, size int) { b.add(entry{task: task{note: n}, bytes: int64(size)}) }
+func (b *batch) note(n note, size int) { b.add(size).note = n }
 
-func (b *batch) add(e entry) {
-	b.entries = append(b.entries, e)
+func (b *batch) add(size int) *entry {
+	b.entries = append(b.entries, entry{})
+	e := &b.entries[len(b.entries)-1]
+	e.bytes = int64(size)
 	b.bytes += e.bytes
+	return e
 }
 
 // boundary adds the end of a transaction.
-func (b *batch) boundary(s *event.State) { b.state, b.bounded, b.end = *s, true, len(b.entries) }
+func (b *batch) boundary() {
+	b.bounded, b.end = true, len(b.entries)
+	b.tally.boundary()
+}
 
 // dropOpen drops what it has of a transaction that has not ended.
 func (b *batch) dropOpen() { b.entries = slices.Delete(b.entries, b.end, len(b.entries)) }
 
-// flush moves the batch into the queue, which closes only with ctx. More tells that another
-// boundary is about to follow.
-func (b *batch) flush(ctx context.Context, q *queue, more bool) error {
+// flush moves the batch into the queue, which closes only with ctx. The state is that of the
+// last boundary. More tells that another one is about to follow.
+func (b *batch) flush(ctx context.Context, q *queue, s *event.State, more bool) error {
 	if b.empty() {
 		return nil
 	}
 	if b.bounded {
-		e := entry{commit: &boundary{state: b.state, more: more}, tables: tablesSince(b.queued, b.state)}
-		b.entries, b.queued = slices.Insert(b.entries, b.end, e), b.state
+		e := entry{commit: &boundary{state: *s, more: more}, tables: tablesSince(b.queued, *s)}
+		b.entries, b.queued = slices.Insert(b.entries, b.end, e), *s
 	}
 	added := q.add(ctx, b.entries)
 	clear(b.entries)

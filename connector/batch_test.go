@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -23,6 +25,9 @@ type backlog struct {
 
 func (b *backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
 	if len(b.items) > 0 || b.err != nil && !errors.Is(b.err, errBlock) {
+		if whole := b.whole(); whole != nil {
+			return whole, false, nil
+		}
 		item, err := b.Next(ctx)
 		return item, false, err
 	}
@@ -30,6 +35,28 @@ func (b *backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, boo
 		<-time.After(time.Until(deadline))
 	}
 	return nil, b.stalls, nil
+}
+
+// whole takes a transaction of few rows off the script, nil where none comes next.
+func (b *backlog) whole() *event.Transaction {
+	var t event.Transaction
+	for n, item := range b.items[:min(len(b.items), 4)] {
+		begin, begins := item.(event.Begin)
+		rows, _ := item.(*event.Rows)
+		commit, commits := item.(event.Commit)
+		switch {
+		case begins != (n == 0), !begins && !commits && rows == nil:
+			return nil
+		case begins:
+			t.Begin = begin
+		case commits:
+			t.Commit, b.items = commit, b.items[n+1:]
+			return &t
+		default:
+			t.Rows = append(t.Rows, rows)
+		}
+	}
+	return nil
 }
 
 // grouping is a recorder that notes of each boundary whether another was said to follow.
@@ -138,4 +165,36 @@ func TestBatch_HoldsNothingBack(t *testing.T) {
 	f("an item that does not come", true, maxHold)
 	f("a schema registry", false, 0, event.Begin{}, rows("late"))
 	f("the store", false, 0, event.DDL{Changes: []schema.Change{{Kind: schema.Created, Table: &schema.Table{}}}})
+}
+
+// TestBatch_Counted: the metrics count each transaction and rows event of a batch, and the
+// oldest change that is not committed is the first one after its last boundary.
+func TestBatch_Counted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewMetrics("c", nil)
+		sink := &stuck{metrics: m}
+		items := slices.Concat(changed(5*time.Second), changed(4*time.Second), changed(3*time.Second), changed(2 * time.Second)[:3])
+		p := newPipeline(t, &backlog{scripted: scripted{items: items}}, sink, numbered{}, 1<<20)
+		p.metrics = m
+		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+			t.Fatal(err)
+		}
+		waiting := m.commits.seconds()
+		sink.catchUp(len(sink.commits))
+		got := []float64{counted(t, m.transactions), counted(t, m.rows), float64(m.sourceBytes.Load()), m.lagSeconds(), waiting, m.commits.seconds()}
+		if want := []float64{3, 8, 8, 2, 5, 2}; !slices.Equal(got, want) {
+			t.Errorf("transactions, events, bytes, lag, and the oldest change before and after the commit: %v, want %v", got, want)
+		}
+	})
+}
+
+func counted(t *testing.T, c prometheus.Counter) float64 {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(c)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families[0].GetMetric()[0].GetCounter().GetValue()
 }

@@ -83,7 +83,7 @@ func (p *pipeline) beat() bool {
 // beatIdle writes a heartbeat, if it is time, together with the last state.
 func (p *pipeline) beatIdle() {
 	if p.beat() {
-		p.mark(p.state.Position)
+		p.mark(&p.state.Position)
 	}
 }
 

@@ -3,7 +3,6 @@ package connector
 import (
 	"maps"
 	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -83,17 +82,7 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// read counts a row event, which came at about that time.
-func (m *Metrics) read(r *event.Rows, now time.Time) {
-	m.rows.Inc()
-	m.sourceBytes.Add(uint64(r.Size))
-	m.lagMicros.Store(max(0, now.UnixMicro()-r.Meta.Micros))
-	m.commits.read(r.Meta.Micros)
-}
-
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
-
-func (m *Metrics) transaction() { m.transactions.Inc() }
 
 // alive notes that the server has nothing newer than what was read.
 func (m *Metrics) alive() {

@@ -33,14 +33,15 @@ type pipeline struct {
 	leaveOut func(*event.Rows, error) bool // whether rows that cannot be read are left out; nil for never
 
 	// Owned by the reading goroutine.
-	plans map[*schema.Table]format.Plan
-	batch batch
-	began time.Time   // when its first item came
-	state event.State // the last boundary
-	rows  int         // captured row events in the open transaction
-	txn   *event.Txn  // the open transaction, where it is counted
-	last  *event.Txn  // the last one that came
-	ended bool        // the source ended, and all of it was handed on up to state
+	plans  map[*schema.Table]format.Plan
+	recent tablePlan // of those, the last one that was used
+	batch  batch
+	began  time.Time   // when its first item came
+	state  event.State // the last boundary
+	rows   int         // captured row events in the open transaction
+	txn    *event.Txn  // the open transaction, where it is counted
+	last   *event.Txn  // the last one that came
+	ended  bool        // the source ended, and all of it was handed on up to state
 
 	ids           bool           // records carry the ids of their rows
 	txnMetadata   *txnMetadata   // transactions are counted; nil where they are not
@@ -135,7 +136,16 @@ func (p *pipeline) gather(ctx context.Context) (more bool, err error) {
 
 // flush hands on what was accepted. It comes before all that may take long.
 func (p *pipeline) flush(ctx context.Context, more bool) error {
-	return p.batch.flush(ctx, p.queue, more)
+	p.count()
+	return p.batch.flush(ctx, p.queue, &p.state, more)
+}
+
+// count tells the metrics what was accepted, and numbers the last boundary of that.
+func (p *pipeline) count() {
+	if boundary := p.metrics.accepted(&p.batch.tally, p.began); boundary > 0 {
+		p.state.Boundary = boundary
+	}
+	p.batch.tally = tally{}
 }
 
 // accept puts one item into the batch.
@@ -143,8 +153,10 @@ func (p *pipeline) accept(ctx context.Context, item event.Item) error {
 	switch i := item.(type) {
 	case *event.Rows:
 		return p.acceptRows(ctx, i)
+	case *event.Transaction:
+		return p.acceptTransaction(ctx, i)
 	case event.Begin:
-		p.begin(i)
+		p.begin(&i)
 	case event.DDL:
 		p.last = i.Meta.Txn
 		if err := p.changed(ctx, i); err != nil {
@@ -158,6 +170,7 @@ func (p *pipeline) accept(ctx context.Context, item event.Item) error {
 	case event.Notification:
 		return p.notify(ctx, i)
 	case event.Heartbeat:
+		p.count()
 		p.metrics.alive()
 		p.rotated(i.Position)
 		p.beatIdle()
@@ -196,7 +209,19 @@ func (p *pipeline) forget(changes []schema.Change) {
 	for _, ch := range changes {
 		gone[ch.ID], gone[ch.Previous] = true, true
 	}
+	p.recent = tablePlan{}
 	maps.DeleteFunc(p.plans, func(t *schema.Table, _ format.Plan) bool { return gone[t.ID] })
+}
+
+func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) error {
+	p.begin(&t.Begin)
+	for _, r := range t.Rows {
+		if err := p.acceptRows(ctx, r); err != nil {
+			return err
+		}
+	}
+	p.boundary(&t.Commit)
+	return nil
 }
 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
@@ -208,14 +233,23 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	if done, err := p.durable(r); done || err != nil {
 		return err
 	}
-	p.metrics.read(r, p.began)
-	p.batch.rows(task{rows: r, plan: plan, first: p.rows == 1})
+	p.batch.rows(r, plan, p.rows == 1)
 	return nil
+}
+
+// tablePlan is a table version with its plan.
+type tablePlan struct {
+	table *schema.Table
+	plan  format.Plan
 }
 
 // plan returns the table version's plan, compiled when it is first seen.
 func (p *pipeline) plan(ctx context.Context, t *schema.Table) (format.Plan, error) {
+	if t == p.recent.table {
+		return p.recent.plan, nil
+	}
 	if plan, ok := p.plans[t]; ok {
+		p.recent = tablePlan{t, plan}
 		return plan, nil
 	}
 	if err := p.flush(ctx, true); err != nil { // a schema registry may be away
@@ -229,11 +263,11 @@ func (p *pipeline) plan(ctx context.Context, t *schema.Table) (format.Plan, erro
 }
 
 // begin opens a transaction. Debezium knows no transaction of an XA branch.
-func (p *pipeline) begin(b event.Begin) {
+func (p *pipeline) begin(b *event.Begin) {
 	p.last = b.Txn
 	if p.txnMetadata != nil && !b.Branch {
 		p.txn = b.Txn
-		p.batch.note(begins(b, p.state.Split), 0)
+		p.batch.note(begins(*b, p.state.Split), 0)
 	}
 }
 
@@ -250,9 +284,9 @@ func (p *pipeline) boundary(c *event.Commit) {
 	if c.Signals != nil {
 		p.state.Signals = c.Signals
 	}
-	p.metrics.transaction()
+	p.batch.tally.transactions++
 	p.beat()
-	p.mark(c.Position)
+	p.mark(&c.Position)
 }
 
 // rotated moves the state into the file that an idle server writes now, so that
@@ -260,16 +294,15 @@ func (p *pipeline) boundary(c *event.Commit) {
 // stays: what the server skips by GTID would come again by file.
 func (p *pipeline) rotated(pos event.Position) {
 	if last := p.state.Position.File; last != "" && pos.File != last {
-		p.mark(pos)
+		p.mark(&pos)
 	}
 }
 
 // mark adds a state at pos.
-func (p *pipeline) mark(pos event.Position) {
-	p.state.Position = pos
+func (p *pipeline) mark(pos *event.Position) {
+	p.state.Position = *pos
 	p.state.Schema = p.version()
-	p.state.Boundary = p.metrics.commits.pass()
-	p.batch.boundary(&p.state)
+	p.batch.boundary()
 }
 
 // work is stage two: it encodes chunks until there are no more.

@@ -20,8 +20,8 @@ func TestQueue_BoundsStates(t *testing.T) {
 			n := 0
 			go func() {
 				for b := new(batch); ; n++ {
-					b.boundary(new(next()))
-					if b.flush(ctx, q, false) != nil {
+					b.boundary()
+					if b.flush(ctx, q, new(next()), false) != nil {
 						return
 					}
 				}

@@ -57,7 +57,7 @@ func (p *pipeline) publish(d event.DDL) {
 	if len(records) == 0 {
 		return
 	}
-	p.metrics.commits.read(d.Meta.Micros)
+	p.batch.tally.change(d.Meta.Micros)
 	p.batch.note(&changeNote{printer: p.changes.printer, txn: *d.Meta.Txn, records: records}, len(d.Text))
 }
 

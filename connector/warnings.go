@@ -78,8 +78,15 @@ func (l gapWatcher) Poll(ctx context.Context, deadline time.Time) (event.Item, b
 }
 
 func (l gapWatcher) see(item event.Item) {
-	if rows, ok := item.(*event.Rows); ok && !l.c.cfg.Filter.Signals(rows.Table.ID) {
-		l.c.disprove(rows.Table.ID.Database)
+	switch i := item.(type) {
+	case *event.Transaction:
+		for _, rows := range i.Rows {
+			l.see(rows)
+		}
+	case *event.Rows:
+		if !l.c.cfg.Filter.Signals(i.Table.ID) {
+			l.c.disprove(i.Table.ID.Database)
+		}
 	}
 }
 

@@ -8,7 +8,8 @@ import (
 )
 
 // Item is what a source yields, in binlog order. The set of implementations is
-// closed: Begin, *Rows, DDL, Commit, Rollback, Heartbeat, Notification.
+// closed: Begin, *Rows, DDL, Commit, Rollback, Heartbeat, Notification, and from a
+// [Poller] *Transaction.
 type Item interface{ item() }
 
 // Txn is what all events of one source transaction share. It is immutable once
@@ -69,6 +70,23 @@ type Commit struct {
 	Signals  *Signals  // nil where they are as before
 }
 
+// Transaction stands for the items of a small source transaction. It is valid until its source
+// is asked again; what it points to stays valid.
+type Transaction struct {
+	Begin  Begin
+	Rows   []*Rows
+	Commit Commit
+}
+
+// Items are those that it stands for.
+func (t *Transaction) Items() []Item {
+	items := append(make([]Item, 0, len(t.Rows)+2), t.Begin)
+	for _, r := range t.Rows {
+		items = append(items, r)
+	}
+	return append(items, t.Commit)
+}
+
 // Rollback takes back the rows of the open group, of which some may have
 // happened all the same: those of tables without transactions. It comes only
 // after rows, at least one of a table with transactions.
@@ -91,12 +109,13 @@ type Heartbeat struct {
 	Offset   uint64
 }
 
-func (Begin) item()     {}
-func (*Rows) item()     {}
-func (DDL) item()       {}
-func (Commit) item()    {}
-func (Rollback) item()  {}
-func (Heartbeat) item() {}
+func (Begin) item()        {}
+func (*Rows) item()        {}
+func (DDL) item()          {}
+func (Commit) item()       {}
+func (*Transaction) item() {}
+func (Rollback) item()     {}
+func (Heartbeat) item()    {}
 
 // TableVersion is a schema version, under a name that sinks may use: they know
 // events, and of tables only how far they have got.

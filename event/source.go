@@ -9,7 +9,8 @@ import (
 // can hand items on in batches, and still holds none back while the server is idle.
 type Poller interface {
 	// Poll returns the next item if it comes by the deadline. Without one, more tells
-	// whether it is on its way. It does not wait for an item that is not.
+	// whether it is on its way. It does not wait for an item that is not. It may return
+	// several items as one [Transaction].
 	Poll(ctx context.Context, deadline time.Time) (item Item, more bool, err error)
 }
 

@@ -3,6 +3,7 @@ package incremental
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -64,6 +65,7 @@ type Stream struct {
 
 	chunks  []*pendingChunk
 	reading sync.WaitGroup // chunks
+	unread  []event.Item   // of a transaction that the stream has brought as one
 	ready   []event.Item
 	ended   func() // of the goroutine that listens
 }
@@ -198,6 +200,11 @@ func (e *Stream) own(ctx context.Context) (event.Item, error) {
 
 // take reads an item of the stream and returns it, nil where something else comes first.
 func (e *Stream) take(ctx context.Context, read func(context.Context) (event.Item, error)) (event.Item, error) {
+	if len(e.unread) > 0 {
+		item := e.unread[0]
+		e.unread = e.unread[1:]
+		return e.admit(item)
+	}
 	waiting := e.wake.context(ctx)
 	if !e.open && !e.split && len(e.tasks) > 0 {
 		return nil, nil //nolint:nilnil // they came before, and the new context does not end for them
@@ -209,7 +216,31 @@ func (e *Stream) take(ctx context.Context, read func(context.Context) (event.Ite
 	if item == nil || err != nil {
 		return nil, err
 	}
-	if item, err = e.accept(item); err != nil || len(e.ready) == 0 {
+	t, whole := item.(*event.Transaction)
+	switch {
+	case !whole:
+		return e.admit(item)
+	case e.concerned(t):
+		items := t.Items()
+		e.unread = items[1:]
+		return e.admit(items[0])
+	}
+	if n := len(t.Rows); n > 0 {
+		e.meta = t.Rows[n-1].Meta
+	}
+	e.reach(&t.Commit)
+	return t, nil
+}
+
+// concerned tells whether the items of a transaction have to be looked at one by one.
+func (e *Stream) concerned(t *event.Transaction) bool {
+	return len(e.chunks) > 0 || e.told != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) })
+}
+
+// admit accepts an item and returns it, nil where something else comes first.
+func (e *Stream) admit(item event.Item) (event.Item, error) {
+	item, err := e.accept(item)
+	if err != nil || len(e.ready) == 0 {
 		return item, err
 	}
 	e.ready = append(e.ready, item)
@@ -267,9 +298,7 @@ func (e *Stream) accept(item event.Item) (event.Item, error) {
 			return nil, err
 		}
 	case event.Commit:
-		e.at = i
-		e.pass(i.Position.File, i.Position.Offset)
-		e.open, e.split = false, false
+		e.reach(&i)
 		if err := e.leave(i.Position); err != nil {
 			return nil, err
 		}
@@ -286,6 +315,13 @@ func (e *Stream) accept(item event.Item) (event.Item, error) {
 		}
 	}
 	return item, nil
+}
+
+// reach notes the end of a transaction.
+func (e *Stream) reach(c *event.Commit) {
+	e.at = *c
+	e.pass(c.Position.File, c.Position.Offset)
+	e.open, e.split = false, false
 }
 
 // idle notes how far a server is that has nothing more to send.

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 	"go.uber.org/zap"
@@ -106,6 +107,18 @@ func (s *worldSource) Next(ctx context.Context) (event.Item, error) {
 	item := s.items[0]
 	s.items = s.items[1:]
 	return item, nil
+}
+
+// Poll returns a transaction as one item.
+func (s *worldSource) Poll(ctx context.Context, _ time.Time) (event.Item, bool, error) {
+	item, err := s.Next(ctx)
+	begin, ok := item.(event.Begin)
+	if !ok {
+		return item, false, err
+	}
+	whole := &event.Transaction{Begin: begin, Rows: []*event.Rows{s.items[0].(*event.Rows)}, Commit: s.items[1].(event.Commit)}
+	s.items = nil
+	return whole, false, nil
 }
 
 func (s *worldSource) Close() error { return nil }
@@ -225,8 +238,24 @@ func (w *world) session(t *testing.T, state event.State, got map[int][]int, read
 	src.busy = func() bool { return len(e.chunks) > 0 }
 	defer func() { _ = e.Close() }()
 	var open []copiedRow
-	for range w.items() {
-		item, err := e.Next(t.Context())
+	var whole []event.Item // what is left of a transaction that came as one
+	next := func(poll bool) (item event.Item, err error) {
+		if len(whole) == 0 && poll {
+			item, _, err = e.Poll(t.Context(), time.Time{})
+		}
+		if txn, ok := item.(*event.Transaction); ok {
+			whole = txn.Items()
+		}
+		switch {
+		case len(whole) > 0:
+			item, whole = whole[0], whole[1:]
+		case item == nil && err == nil:
+			return e.Next(t.Context())
+		}
+		return item, err
+	}
+	for n := range w.items() {
+		item, err := next(n%5 > 1)
 		if errors.Is(err, io.EOF) {
 			break
 		}

@@ -1,0 +1,88 @@
+package binlog
+
+import (
+	"context"
+
+	"cdcd/event"
+)
+
+// emit yields an item, unless a ROLLBACK TO may still take it back.
+func (r *reader) emit(i event.Item) {
+	if len(r.saved.marks) == 0 {
+		r.yield(i)
+		return
+	}
+	r.yield(r.saved.hold(i)...)
+}
+
+// yield makes items ready. The Begin and the Commit of r.whole stand there as pointers, which
+// need no allocation.
+func (r *reader) yield(items ...event.Item) {
+	for _, item := range items {
+		if rows, ok := item.(*event.Rows); ok && !r.undoable {
+			r.undoable = r.takesBack(rows.Table)
+		}
+		r.ready = append(r.ready, item)
+	}
+}
+
+// next returns the next item. After an error the reader is spent.
+func (r *reader) next(ctx context.Context) (event.Item, error) {
+	for len(r.ready) == 0 {
+		if err := r.more(ctx); err != nil {
+			return nil, err
+		}
+	}
+	item := r.ready[r.taken]
+	if r.taken++; r.taken == len(r.ready) {
+		r.clearReady()
+	}
+	switch i := item.(type) {
+	case *event.Begin:
+		return *i, nil
+	case *event.Commit:
+		return *i, nil
+	}
+	return item, nil
+}
+
+func (r *reader) clearReady() {
+	clear(r.ready)
+	r.ready, r.taken = r.ready[:0], 0
+}
+
+// A transaction is small as long as it has less than this.
+const (
+	smallRows  = 32
+	smallBytes = 16 << 10
+)
+
+// nextWhole is next, but returns a small transaction of nothing but rows as one item. It reads
+// no further than to the first item of another kind: a DDL has changed the tables by then.
+func (r *reader) nextWhole(ctx context.Context) (event.Item, error) {
+	t, bytes := &r.whole, 0
+	t.Rows = t.Rows[:0]
+	for at := 0; r.taken == 0 && len(t.Rows) < smallRows && bytes < smallBytes; at++ {
+		for at == len(r.ready) {
+			if err := r.more(ctx); err != nil {
+				return nil, err
+			}
+		}
+		switch i := r.ready[at].(type) {
+		case *event.Begin:
+			continue
+		case *event.Rows:
+			if at > 0 {
+				t.Rows, bytes = append(t.Rows, i), bytes+i.Size
+				continue
+			}
+		case *event.Commit:
+			if at > 0 { // nothing is ready after the end of a group
+				r.clearReady()
+				return t, nil
+			}
+		}
+		break
+	}
+	return r.next(ctx)
+}
