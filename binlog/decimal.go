@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"cdcd/digits"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -31,16 +32,15 @@ type digitGroup struct{ digits, size uint8 }
 
 var (
 	digitBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
-	powers     = [10]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9}
+	powers     = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 )
 
-// newDecimalShape reports false for what no server has: MySQL goes to a
+// set fills an empty shape. It reports false for what no server has: MySQL goes to a
 // precision of 65 and a scale of 30, MariaDB to a scale of 38.
-func newDecimalShape(precision, scale int) (decimalShape, bool) {
+func (s *decimalShape) set(precision, scale int) bool {
 	if precision < 1 || precision > 65 || scale < 0 || scale > 38 || scale > precision {
-		return decimalShape{}, false
+		return false
 	}
-	var s decimalShape
 	whole := precision - scale
 	s.add(whole % 9)
 	for range whole / 9 {
@@ -51,13 +51,13 @@ func newDecimalShape(precision, scale int) (decimalShape, bool) {
 		s.add(9)
 	}
 	s.add(scale % 9)
-	return s, true
+	return true
 }
 
-func (s *decimalShape) add(digits int) {
-	if digits > 0 {
-		s.groups[s.n] = digitGroup{digits: uint8(digits), size: digitBytes[digits]}
-		s.size += int(digitBytes[digits])
+func (s *decimalShape) add(width int) {
+	if width > 0 {
+		s.groups[s.n] = digitGroup{digits: uint8(width), size: digitBytes[width]}
+		s.size += int(digitBytes[width])
 		s.n++
 	}
 }
@@ -130,6 +130,21 @@ func (s *decimalShape) appendPlain(dst, b []byte) []byte {
 	return dst
 }
 
+// appendScaled is appendPlain for a decimal that is small.
+func appendScaled(dst []byte, unscaled int64, scale int) []byte {
+	if unscaled < 0 {
+		dst, unscaled = append(dst, '-'), -unscaled
+	}
+	n, one := uint64(unscaled), powers[scale]
+	if dst = digits.AppendUint(dst, n/one); scale == 0 {
+		return dst
+	}
+	point := len(dst)
+	dst = digits.AppendUint(dst, one+n%one) // its first digit holds the place of the point
+	dst[point] = '.'
+	return dst
+}
+
 // point ends the whole part, which has at least one digit.
 func (s *decimalShape) point(dst []byte, start int) []byte {
 	if len(dst) == start+1 {
@@ -154,8 +169,7 @@ func (c *column) compileDecimal(def *schema.Column, w schema.WireColumn) error {
 	if p, s := declaredDecimal(def); p != precision || s != scale {
 		return fmt.Errorf("%w: DECIMAL(%d,%d) for DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
 	}
-	var ok bool
-	if c.decimal, ok = newDecimalShape(precision, scale); !ok {
+	if !c.decimal.set(precision, scale) {
 		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)
 	}
 	c.decode = decodeBigDecimal

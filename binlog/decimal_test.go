@@ -98,6 +98,9 @@ func TestDecimal_RoundTrip(t *testing.T) {
 		if text := string(s.appendPlain(nil, b)); text != plain(unscaled, scale) {
 			t.Fatalf("plain %s, want %s", text, plain(unscaled, scale))
 		}
+		if precision <= maxSmallDecimal && string(appendScaled(nil, got, scale)) != plain(unscaled, scale) {
+			t.Fatalf("scaled %s, want %s", appendScaled(nil, got, scale), plain(unscaled, scale))
+		}
 	})
 }
 
@@ -135,4 +138,9 @@ func FuzzDecimal(f *testing.F) {
 			t.Errorf("%s for %d", text, n)
 		}
 	})
+}
+
+func newDecimalShape(precision, scale int) (s decimalShape, ok bool) {
+	ok = s.set(precision, scale)
+	return s, ok
 }

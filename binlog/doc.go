@@ -11,7 +11,8 @@
 //
 //	  - stream_dump.go, stream_file.go: whole raw events from a server or a file.
 //	    dump_request.go asks for the dump, dump_packets.go frames it in a buffer that is
-//	    used again, dump_conn.go bounds the waits.
+//	    used again, dump_run.go verifies the events that came together, dump_conn.go bounds
+//	    the waits.
 //	  - reader*.go: the state machine that follows transactions, positions and
 //	    schema; the only place that knows all event types. What it does not know
 //	    stops the stream.

@@ -55,7 +55,7 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 // strip returns the body of a raw event without its checksum, which it
 // verifies. Before the format is known there is but the rotate event that says
 // what file follows, and it has none. d may be nil.
-func (d *formatDescription) strip(h *header, raw []byte) ([]byte, error) {
+func (d *formatDescription) strip(h *header, raw []byte, from stream) ([]byte, error) {
 	body := raw[headerSize:]
 	switch {
 	case d == nil && h.Type == typeRotate:
@@ -68,7 +68,7 @@ func (d *formatDescription) strip(h *header, raw []byte) ([]byte, error) {
 		return nil, errTruncated
 	}
 	end := len(raw) - d.checksum
-	if !h.artificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
+	if !h.artificial() && !from.intact() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
 		return nil, errChecksum
 	}
 	return raw[headerSize:end], nil

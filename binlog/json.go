@@ -142,24 +142,52 @@ func (c *jsonContainer) offset(i int) int {
 	return int(binary.LittleEndian.Uint32(c.b[i:]))
 }
 
+// members prints a container. Keys and short strings, which most of a document is, take no
+// call but that of appendQuoted.
 func (j *jsonText) members(c *jsonContainer) error {
-	open, shut := brackets(c.object)
-	j.dst = append(j.dst, open)
+	separator, shut := brackets(c.object)
+	b, dst := c.b, j.dst
+	if c.n == 0 {
+		dst = append(dst, separator)
+	}
 	for i := range c.n {
-		if i > 0 {
-			j.dst = append(j.dst, ',')
-		}
+		dst, separator = append(dst, separator), ','
 		if c.object {
-			if err := j.key(c, i); err != nil {
-				return err
+			start, n := c.keyAt(i)
+			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
+				return errJSON
 			}
+			dst = append(appendQuoted(dst, b[start:start+n]), ':')
 		}
+		if start, n := c.shortString(i); n > 0 && start+n <= len(b) && n <= j.unclaimed {
+			dst, j.unclaimed = appendQuoted(dst, b[start:start+n]), j.unclaimed-n
+			continue
+		}
+		j.dst = dst
 		if err := j.member(c, i); err != nil {
 			return err
 		}
+		dst = j.dst
 	}
-	j.dst = append(j.dst, shut)
+	j.dst = append(dst, shut)
 	return nil
+}
+
+// keyAt tells where key i is said to be: its entry has an offset, and a length of two bytes.
+func (c *jsonContainer) keyAt(i int) (start, n int) {
+	entry := 2*c.width + i*(c.width+2)
+	return c.offset(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))
+}
+
+// shortString tells where value i is said to be, if it is a string whose length takes one
+// byte; n is 0 otherwise.
+func (c *jsonContainer) shortString(i int) (start, n int) {
+	if entry := c.values + i*(1+c.width); c.b[entry] == jsonString {
+		if at := c.offset(entry + 1); at < len(c.b) && c.b[at] < 0x80 {
+			return at + 1, int(c.b[at])
+		}
+	}
+	return 0, 0
 }
 
 // brackets are what a container stands in.
@@ -168,17 +196,6 @@ func brackets(object bool) (open, shut byte) {
 		return '{', '}'
 	}
 	return '[', ']'
-}
-
-// key prints key i.
-func (j *jsonText) key(c *jsonContainer, i int) error {
-	key, err := j.keyOf(c, i)
-	if err != nil {
-		return err
-	}
-	j.quote(key)
-	j.dst = append(j.dst, ':')
-	return nil
 }
 
 // member prints value i.
@@ -232,50 +249,46 @@ func (j *jsonText) payload(b []byte) ([]byte, error) {
 func (j *jsonText) text(b []byte) error {
 	s, err := j.payload(b)
 	if err == nil {
-		j.quote(s)
+		j.dst = appendQuoted(j.dst, s)
 	}
 	return err
 }
 
-// quote prints s as a string. Keys and most values are short and have nothing to escape:
+// appendQuoted prints s as a string. Keys and most values are short and have nothing to escape:
 // they are copied eight bytes at a time, with what follows them in the document, and looked at
 // on the way.
-func (j *jsonText) quote(s []byte) {
+func appendQuoted(dst, s []byte) []byte {
 	const word, ones, tops = 8, 0x0101010101010101, 0x8080808080808080
-	n := len(j.dst)
-	if cap(s) < len(s)+word || cap(j.dst) < n+len(s)+2+word {
-		j.escape(s)
-		return
+	n := len(dst)
+	if cap(s) < len(s)+word || cap(dst) < n+len(s)+2+word {
+		return appendEscaped(dst, s)
 	}
-	in, out := s[:len(s)+word], j.dst[n:n+len(s)+2+word]
+	out := dst[:n+len(s)+2]
 	for i := 0; i < len(s); i += word {
-		w := binary.LittleEndian.Uint64(in[i:])
-		binary.LittleEndian.PutUint64(out[1+i:], w)
+		w := binary.LittleEndian.Uint64(s[i : i+word])
+		binary.LittleEndian.PutUint64(out[n+1+i:n+1+i+word], w)
 		// The lowest bit that is set marks the first control character, quote or backslash.
 		special := ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & tops
-		if bits.TrailingZeros64(special)/word < min(word, len(s)-i) {
-			j.escape(s)
-			return
+		if special != 0 && i+bits.TrailingZeros64(special)/word < len(s) {
+			return appendEscaped(dst, s)
 		}
 	}
-	out[0], out[1+len(s)] = '"', '"'
-	j.dst = j.dst[:n+len(s)+2]
+	out[n], out[len(out)-1] = '"', '"'
+	return out
 }
 
-// escape is quote for any string. Only what must be escaped is.
-func (j *jsonText) escape(s []byte) {
-	j.dst = append(j.dst, '"')
+// appendEscaped is appendQuoted for any string. Only what must be escaped is.
+func appendEscaped(dst, s []byte) []byte {
+	dst = append(dst, '"')
 	start := 0
 	for i, c := range s {
 		if c >= ' ' && c != '"' && c != '\\' {
 			continue
 		}
-		j.dst = append(j.dst, s[start:i]...)
-		j.dst = appendEscape(j.dst, c)
+		dst = appendEscape(append(dst, s[start:i]...), c)
 		start = i + 1
 	}
-	j.dst = append(j.dst, s[start:]...)
-	j.dst = append(j.dst, '"')
+	return append(append(dst, s[start:]...), '"')
 }
 
 func appendEscape(dst []byte, c byte) []byte {

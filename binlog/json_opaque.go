@@ -36,14 +36,19 @@ func (j *jsonText) decimal(p []byte) error {
 	if len(p) < 2 {
 		return errJSON
 	}
-	s, ok := newDecimalShape(int(p[0]), int(p[1]))
-	if !ok || len(p)-2 < s.size {
+	var s decimalShape
+	if !s.set(int(p[0]), int(p[1])) || len(p)-2 < s.size {
 		return errJSON
 	}
-	if _, err := s.unscaled(p[2:]); err != nil {
+	n, err := s.unscaled(p[2:])
+	switch {
+	case err != nil:
 		return err
+	case p[0] <= maxSmallDecimal:
+		j.dst = appendScaled(j.dst, n, int(p[1]))
+	default:
+		j.dst = s.appendPlain(j.dst, p[2:])
 	}
-	j.dst = s.appendPlain(j.dst, p[2:])
 	return nil
 }
 

@@ -198,10 +198,8 @@ func TestQuote_EveryByte(t *testing.T) {
 			text := []byte("abcdefg ijkl!#]é\x00\"\\ and more")
 			text[at] = byte(c)
 			for length := range 18 {
-				fast, slow := jsonText{dst: make([]byte, 1, 64)}, jsonText{dst: make([]byte, 1)}
-				fast.quote(text[:length])
-				slow.escape(text[:length])
-				if got, want := string(fast.dst), string(slow.dst); got != want {
+				fast, slow := appendQuoted(make([]byte, 1, 64), text[:length]), appendEscaped(make([]byte, 1), text[:length])
+				if got, want := string(fast), string(slow); got != want {
 					t.Fatalf("got %q, want %q", got, want)
 				}
 			}

@@ -3,7 +3,6 @@ package binlog
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"slices"
 )
 
@@ -74,10 +73,9 @@ func (n *jsonNode) find(key []byte) (int, bool) {
 	})
 }
 
-// keyOf claims key i: an entry of an offset and a length of two bytes.
+// keyOf claims key i.
 func (j *jsonText) keyOf(c *jsonContainer, i int) ([]byte, error) {
-	entry := 2*c.width + i*(c.width+2)
-	start, n := c.offset(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))
+	start, n := c.keyAt(i)
 	if start+n > len(c.b) {
 		return nil, errJSON
 	}
@@ -115,7 +113,7 @@ func (j *jsonText) node(n *jsonNode) error {
 			j.dst = append(j.dst, ',')
 		}
 		if n.isObject() {
-			j.quote(m.key)
+			j.dst = appendQuoted(j.dst, m.key)
 			j.dst = append(j.dst, ':')
 		}
 		if err := j.node(&m.value); err != nil {

@@ -40,6 +40,8 @@ type Tables interface {
 // checksum. The bytes are valid until the next call: see [retain]. io.EOF ends a file.
 type stream interface {
 	next(ctx context.Context) ([]byte, error)
+	// intact tells whether the last event is known to match the checksum at its end.
+	intact() bool
 	close() error
 }
 
@@ -197,7 +199,7 @@ func (r *reader) step(ctx context.Context) error {
 	start := r.advance(h)
 	body := raw[headerSize:]
 	if h.Type != typeFormatDescription {
-		if body, err = r.format.strip(h, raw); err != nil {
+		if body, err = r.format.strip(h, raw, r.stream); err != nil {
 			return r.fail(start, err)
 		}
 	}

@@ -22,6 +22,7 @@ type dumpStream struct {
 	conn    *dumpConn
 	client  *client.Conn
 	packets *packets
+	run     eventRun
 	plan    resume
 	err     error // that has ended the dump
 }
@@ -79,13 +80,28 @@ const minErrorPacket = 9
 var errLate = errors.New("the next event has not come")
 
 // begun tells whether something of the next event has come.
-func (s *dumpStream) begun() bool { return s.packets.begun() || len(s.conn.unread) > 0 }
+func (s *dumpStream) begun() bool {
+	return !s.run.empty() || s.packets.begun() || len(s.conn.unread) > 0
+}
 
 // next waits for an event. After ctx's error and after errLate it may be called again.
 func (s *dumpStream) next(ctx context.Context) ([]byte, error) {
 	if s.err != nil {
 		return nil, s.err
 	}
+	if s.run.empty() {
+		if s.run.take(s.packets); s.run.empty() {
+			return s.await(ctx)
+		}
+	}
+	return s.run.next(), nil
+}
+
+func (s *dumpStream) intact() bool { return s.run.intact() }
+
+// await is next for an event that has not come whole yet, or for what the server says in place
+// of one.
+func (s *dumpStream) await(ctx context.Context) ([]byte, error) {
 	s.conn.watch(ctx)
 	message, err := s.packets.next()
 	switch {

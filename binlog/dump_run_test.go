@@ -1,0 +1,87 @@
+package binlog
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"cdcd/event"
+)
+
+// dumpOf is a dump that has the events, and then ends.
+func dumpOf(t *testing.T, raws [][]byte, pieces func(io.Reader) io.Reader) *dumpStream {
+	t.Helper()
+	messages := make([][]byte, len(raws))
+	for i, raw := range raws {
+		messages[i] = append([]byte{0}, raw...)
+	}
+	near, far := net.Pipe()
+	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: newPackets(pieces(bytes.NewReader(packetsOf(messages...))), 1, maxReadBuffer)}
+	s.conn.watch(t.Context())
+	t.Cleanup(func() { _, _ = s.close(), far.Close() })
+	return s
+}
+
+func atOnce(r io.Reader) io.Reader { return r }
+
+func smallTransactions(n int) *history {
+	h := mysqlHistory(withChecksums)
+	for id := range n {
+		h = h.gtid(uint64(id + 1)).begin().insert("t", id).xid()
+	}
+	return h
+}
+
+// TestRun_SameEvents: events come as they were sent wherever the dump pauses, and most of them
+// are verified together.
+func TestRun_SameEvents(t *testing.T) {
+	raws := smallTransactions(2000).raws[1:] // after the format
+	s := dumpOf(t, raws, func(r io.Reader) io.Reader { return halting{r, rand.New(rand.NewPCG(1, 2))} })
+	together := 0
+	for i := 0; i < len(raws); {
+		raw, err := s.next(t.Context())
+		if errors.Is(err, errLate) {
+			continue
+		}
+		if s.intact() {
+			together++
+		}
+		if err != nil || !bytes.Equal(raw, raws[i]) {
+			t.Fatalf("event %d is %x, want %x (%v)", i, raw, raws[i], err)
+		}
+		i++
+	}
+	if together < len(raws)*9/10 {
+		t.Errorf("%d of %d events were verified together", together, len(raws))
+	}
+}
+
+// TestRun_Damaged: a wrong byte anywhere in a run stops the reader in its own transaction.
+func TestRun_Damaged(t *testing.T) {
+	const first, each = 1, 5 // events before the transactions, and in each
+	h := smallTransactions(3)
+	for n := first; n < len(h.raws); n++ {
+		for at := headerSize; at < len(h.raws[n]); at++ {
+			raws := slices.Clone(h.raws)
+			raws[n] = slices.Clone(raws[n])
+			raws[n][at] ^= 1 << (at % 8)
+			r := of(h).open(t)
+			r.stream = dumpOf(t, raws, atOnce)
+			commits := 0
+			item, err := r.next(t.Context())
+			for ; err == nil; item, err = r.next(t.Context()) {
+				if _, ok := item.(event.Commit); ok {
+					commits++
+				}
+			}
+			if !errors.Is(err, errChecksum) || commits != (n-first)/each {
+				t.Fatalf("byte %d of event %d: %v after %d transactions", at, n, err, commits)
+			}
+		}
+	}
+}
