@@ -58,6 +58,9 @@ type Batch struct {
 	// row tells, as after transforms. That registers its schemas: who fills several batches at
 	// once waits here for the earlier ones, so that a registry gets versions in order.
 	BeforeCompile func()
+	// AtOnce tells that the batch is filled without a pause. The clock is then read for its
+	// first event, and each other one is processed a nanosecond after the one before.
+	AtOnce bool
 
 	late    []late
 	scratch scratch
@@ -88,7 +91,7 @@ func (s *scratch) resize(n int) {
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() {
 	b.Data, b.Records, b.late = b.Data[:0], b.Records[:0], b.late[:0]
-	b.scratch.headers = b.scratch.headers[:0]
+	b.scratch.headers, b.scratch.event.Time = b.scratch.headers[:0], 0
 }
 
 // Identity tells the records of one rows event from all others, in every replay.

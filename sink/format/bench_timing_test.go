@@ -105,6 +105,8 @@ func benchmarkAppend(b *testing.B, op event.Op, schemas bool) {
 		b.Fatal(err)
 	}
 	reader := &repeatReader{change: rowChange{before: benchRow(1004), after: benchRow(1004)}, n: rows}
+	reader.change.after[3].Num++ // an update changes two columns
+	reader.change.after[9].Num++
 	event := &event.Rows{Table: table, Op: op, Meta: benchMeta(), Reader: reader}
 	var batch format.Batch
 	start := time.Now()

@@ -42,6 +42,7 @@ func (p *plan) compile(columns []column) (err error) {
 		return fmt.Errorf("value.converter: %w", err)
 	}
 	copy(p.programs[:], values)
+	p.programs[updated] = p.programs[updated].Repeating()
 	p.labels, err = p.json.labels(p.topic.Name, key, changes[created].Schema)
 	return err
 }

@@ -91,7 +91,11 @@ func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
 	s.sharers = s.sharers[:0]
-	s.event.Meta, s.event.Time = &r.Meta, p.json.cfg.Clock()
+	if s.event.Meta = &r.Meta; b.AtOnce && s.event.Time != 0 {
+		s.event.Time++
+	} else {
+		s.event.Time = p.json.cfg.Clock()
+	}
 	gaps := s.line.Gaps[:0]
 	s.line = shape.Row{}
 	s.line.Event, s.line.Room, s.line.Gaps = &s.event, &s.room, gaps

@@ -1,6 +1,7 @@
 package format_test
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -103,6 +104,74 @@ func TestAppend_NextEvent(t *testing.T) {
 			t.Errorf("event %d\n got %s\nwant %s", i, got, want)
 		}
 	}
+}
+
+// TestAppend_Update: whichever columns an update changes, its images are those of a delete and
+// of an insert.
+func TestAppend_Update(t *testing.T) {
+	table, before := benchTable(), benchRow(1)
+	image := func(name string, op event.Op, before, after []event.Value) string {
+		t.Helper()
+		b, err := encode(t, plainConfig(), table, op, before, after)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var images map[string]json.RawMessage
+		if err := json.Unmarshal(b.Value(0), &images); err != nil {
+			t.Fatalf("%v: %s", err, b.Value(0))
+		}
+		return string(images[name])
+	}
+	for changed := 0; changed < 1<<len(before); changed += 2 { // not the key
+		after := benchRow(1)
+		for i := range after {
+			switch v := &after[i]; {
+			case changed>>i&1 == 0:
+			case changed%3 == 0 && table.Columns[i].Nullable:
+				*v = event.Value{Kind: event.Null}
+			case v.Bytes != nil:
+				v.Bytes[2]++
+			default:
+				v.Num += 1 << 37 // a day of a date
+			}
+		}
+		got := [...]string{image("before", event.Update, before, after), image("after", event.Update, before, after)}
+		if want := [...]string{image("before", event.Delete, before, nil), image("after", event.Create, nil, after)}; got != want {
+			t.Fatalf("columns %b:\n got %s\nwant %s", changed, got, want)
+		}
+	}
+}
+
+// TestAppend_AtOnce: such a batch reads the clock once, and its times still rise.
+func TestAppend_AtOnce(t *testing.T) {
+	config, now := plainConfig(), int64(0)
+	config.Clock = func() int64 { now += 1000; return now }
+	j, err := format.NewJSON(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := benchTable()
+	plan, err := j.Plan(table)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b format.Batch
+	f := func(atOnce bool, want ...string) {
+		t.Helper()
+		b.Reset()
+		b.AtOnce = atOnce
+		for i, ns := range want {
+			if _, err := plan.Append(&b, &event.Rows{Table: table, Op: event.Create, Reader: &sliceReader{changes: []rowChange{{after: benchRow(1)}}}}); err != nil {
+				t.Fatal(err)
+			}
+			if got := string(b.Value(i)); !strings.HasSuffix(got, `"ts_ns":`+ns+"}") {
+				t.Errorf("want the time %s: %s", ns, got)
+			}
+		}
+	}
+	f(false, "1000", "2000")
+	f(true, "3000", "3001", "3002")
+	f(true, "4000", "4001")
 }
 
 // TestEnvelope has one whole record, with the times of the clock.

@@ -1,9 +1,6 @@
 package shape
 
-import (
-	"bytes"
-	"slices"
-)
+import "slices"
 
 // Builder puts a program together.
 type Builder struct {
@@ -124,7 +121,7 @@ func (b *Builder) group() {
 // take returns the text without the room that was made for more of it: there may be
 // thousands of programs.
 func (b *Builder) take() []byte {
-	text := slices.Clip(bytes.Clone(b.text))
+	text := padded(b.text)
 	b.text = b.text[:0]
 	return text
 }

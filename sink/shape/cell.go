@@ -33,13 +33,19 @@ func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) 
 	if c.Lost != nil {
 		r.lost = write(nil, c.Lost)
 	}
-	return Cell{text: text, encode: encode, index: int32(c.Index), accepts: c.Accepts, rare: r}
+	return Cell{text: padded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, rare: r}
 }
 
-func appendCells(dst []byte, cells []Cell, row []event.Value) ([]byte, error) {
+// appendCells notes in starts, unless that is nil, where each cell begins.
+func appendCells(dst []byte, cells []Cell, row []event.Value, starts []int) ([]byte, error) {
 	for i := range cells {
 		c := &cells[i]
-		dst = append(dst, c.text...)
+		if i < len(starts) {
+			starts[i] = len(dst)
+		}
+		if len(c.text) > 0 {
+			dst = appendText(dst, c.text)
+		}
 		v := &row[c.index]
 		if !c.accepts.Has(v.Kind) {
 			text, err := c.other(v.Kind)

@@ -28,6 +28,8 @@ type stepKind uint8
 const (
 	onlyText   stepKind = iota
 	ofImage             // the cells
+	ofBefore            // the cells, which the next kind copies from
+	ofAfter             // the cells, of which those are copied that did not change
 	ofNumber            // the row's number
 	ofWholeRow          // what is made of the row at once
 	opens               // bytes with their length in front
@@ -64,24 +66,27 @@ func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, e
 	for i := range steps {
 		t := &steps[i]
 		if len(t.text) > 0 {
-			dst = append(dst, t.text...)
+			dst = appendText(dst, t.text)
 		}
 		switch t.kind {
 		case onlyText:
 		case ofImage:
-			if dst, err = appendCells(dst, t.cells, r.Images[t.image]); err != nil {
-				return dst, 0, err
-			}
+			dst, err = appendCells(dst, t.cells, r.Images[t.image], nil)
+		case ofBefore:
+			dst, err = r.appendBefore(dst, t.cells)
+		case ofAfter:
+			dst, err = r.appendAfter(dst, t.cells)
 		case ofNumber:
 			dst = t.number(dst, r.Number)
 		case ofWholeRow:
-			if dst, err = t.whole(dst, r); err != nil {
-				return dst, 0, err
-			}
+			dst, err = t.whole(dst, r)
 		case opens:
 			dst = r.Room.open(dst)
 		case closes:
 			dst = r.Room.close(dst)
+		}
+		if err != nil {
+			return dst, 0, err
 		}
 		if t.shared > 0 {
 			part := t.shared - 1
@@ -94,10 +99,30 @@ func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, e
 			dst = append(dst, s.parts[part]...)
 		}
 		if len(t.end) > 0 {
-			dst = append(dst, t.end...)
+			dst = appendText(dst, t.end)
 		}
 	}
 	return dst, r.Late, nil
+}
+
+// word is how many bytes a processor copies at once.
+const word = 16
+
+// padded returns a copy of a text, with room behind a short one for appendText to read.
+func padded(text []byte) []byte {
+	if len(text) == 0 {
+		return nil
+	}
+	return append(make([]byte, 0, max(len(text), word)), text...)
+}
+
+// appendText appends a text. A short one that is padded takes no call.
+func appendText(dst, text []byte) []byte {
+	if n := len(dst); cap(text) == word && cap(dst)-n >= word {
+		*(*[word]byte)(dst[n : n+word]) = [word]byte(text[:word])
+		return dst[:n+len(text)]
+	}
+	return append(dst, text...)
 }
 
 // Unknown appends the names of the fields, with commas between them, whose values an image

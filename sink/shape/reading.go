@@ -19,6 +19,7 @@ type Room struct {
 	bytes  []byte
 	items  []Value
 	opened []int // where the bytes begin whose length is not known yet
+	starts []int // where the cells of the image before an update begin
 }
 
 // Reset frees the room for another row.
