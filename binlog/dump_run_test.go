@@ -32,7 +32,7 @@ func atOnce(r io.Reader) io.Reader { return r }
 func smallTransactions(n int) *history {
 	h := mysqlHistory(withChecksums)
 	for id := range n {
-		h = h.gtid(uint64(id + 1)).begin().insert("t", id).xid()
+		h = h.gtid(uint64(id+1)).begin().insert("t", id).xid()
 	}
 	return h
 }

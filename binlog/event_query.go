@@ -3,6 +3,7 @@ package binlog
 import (
 	"bytes"
 	"compress/zlib"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -61,13 +62,12 @@ func parseQuery(t eventType, body []byte) (queryEvent, error) {
 // parseBegin recognises the QUERY event that each transaction of MySQL begins with, without
 // decoding the rest of it.
 func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
-	f := fields{b: body}
-	thread = f.u32()
-	f.skip(4)
-	dbLen := int(f.u8())
-	f.skip(2)
-	f.skip(int(f.u16()) + dbLen + 1)
-	return thread, t == typeQuery && f.err == nil && string(f.b) == "BEGIN"
+	const database, variables, head = 8, 11, 13 // where the lengths of the two stand, and what is before both
+	if t != typeQuery || len(body) < head {
+		return 0, false
+	}
+	text := head + int(binary.LittleEndian.Uint16(body[variables:])) + int(body[database]) + 1
+	return binary.LittleEndian.Uint32(body), text < len(body) && string(body[text:]) == "BEGIN"
 }
 
 // inflateMaria inflates MariaDB's compressed event format: one byte of

@@ -59,8 +59,8 @@ var rowsEvents = [256]rowsEvent{
 	typeMariaDeleteRowsZ2: {op: event.Delete, compressed: true},
 }
 
-// parse decodes the body of a rows event up to its row images, and inflates those of
-// MariaDB's compressed events.
+// parse decodes the body of a rows event up to its row images into an empty header, and
+// inflates the images of MariaDB's compressed events.
 // Source: MySQL rows_event.cpp, Rows_event::Rows_event.
 func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err error) {
 	kind := &rowsEvents[t]
@@ -68,7 +68,6 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 		return fmt.Errorf("event type %d is not a rows event", t)
 	}
 	f := &fields{b: body}
-	*h = rowsHeader{}
 	h.op, h.partial, h.table = kind.op, kind.partial, tableNumber(f, postHeaderLen)
 	f.skip(2) // flags
 	if postHeaderLen == 10 {
@@ -99,17 +98,17 @@ func (h *rowsHeader) readPresences(f *fields) {
 	}
 	h.columns = int(n)
 	if h.op != event.Create {
-		h.before = readPresence(f, h.columns)
+		h.before.read(f, h.columns)
 	}
 	if h.op != event.Delete {
-		h.after = readPresence(f, h.columns)
+		h.after.read(f, h.columns)
 	}
 }
 
-func readPresence(f *fields, columns int) presence {
-	p := presence{bitmap: f.bytes((columns + 7) / 8)}
-	for i, b := range p.bitmap {
-		p.count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set
+func (p *presence) read(f *fields, columns int) {
+	bitmap, count := f.bytes((columns+7)/8), 0
+	for i, b := range bitmap {
+		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set
 	}
-	return p
+	p.bitmap, p.count = bitmap, count
 }

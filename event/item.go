@@ -2,7 +2,7 @@ package event
 
 import (
 	"cmp"
-	"fmt"
+	"strconv"
 
 	"cdcd/schema"
 )
@@ -32,7 +32,7 @@ func (t *Txn) ID() string {
 	if t.GTID != "" {
 		return t.GTID
 	}
-	return fmt.Sprintf("%s:%d", t.File, t.Pos)
+	return t.File + ":" + strconv.FormatUint(t.Pos, 10)
 }
 
 // Begin opens a source transaction. The rows of an XA branch follow the Begin

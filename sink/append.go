@@ -10,6 +10,9 @@ import (
 // maxVarint is the longest length in front of a record.
 const maxVarint = 5
 
+// maxFraming is more than a batch of one record has besides key, value and headers.
+const maxFraming = 2 * headerSize
+
 // Append copies the records of b after those appended before. It blocks while
 // Config.BufferBytes is exceeded, and while a topic that it sees for the first
 // time is looked up or made. It returns a *TooLargeError for a record that its
@@ -46,17 +49,15 @@ func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
 		return &PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions)}
 	}
 	p := t.partitions[n]
-	if alone(r) > t.limit {
+	if maxFraming+int(r.KeyLen)+int(r.ValueLen)+len(r.Headers) > t.limit && alone(r) > t.limit {
 		return k.addLarge(ctx, p, b, i)
 	}
 	dst, err := k.room(ctx, p, r)
 	if err != nil {
 		return err
 	}
-	body := dst.body(r)
 	dst.mark(k.ledger.boundaries)
-	dst.add(b.Data, r)
-	k.ledger.grow(body)
+	k.ledger.grow(dst.add(b.Data, r))
 	return nil
 }
 

@@ -90,13 +90,15 @@ func (b *batch) fits(r *format.Record) bool {
 	return b.records == 0 || (b.base != 0) == (r.Timestamp != 0)
 }
 
-// add frames record r, whose bytes are in data. The caller has made room for its body.
-func (b *batch) add(data []byte, r *format.Record) {
+// add frames record r, whose bytes are in data, and returns the length of its body. The caller
+// has made room for that.
+func (b *batch) add(data []byte, r *format.Record) int {
 	if b.records == 0 {
 		b.base = r.Timestamp
 	}
 	b.latest = max(b.latest, r.Timestamp)
-	buf := binary.AppendVarint(b.buf, int64(b.body(r)))
+	body := b.body(r)
+	buf := binary.AppendVarint(b.buf, int64(body))
 	buf = binary.AppendVarint(append(buf, 0), b.delta(r)) // after the attributes
 	buf = binary.AppendVarint(buf, int64(b.records))
 	buf = binary.AppendVarint(buf, int64(r.KeyLen))
@@ -116,6 +118,7 @@ func (b *batch) add(data []byte, r *format.Record) {
 	}
 	b.buf = buf
 	b.records++
+	return body
 }
 
 func recordBody(offset int32, delta int64, r *format.Record) int {

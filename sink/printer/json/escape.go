@@ -39,11 +39,13 @@ func appendSparse(dst, s []byte) []byte {
 		}
 		w := binary.LittleEndian.Uint64(s[i:])
 		binary.LittleEndian.PutUint64(dst[n:n+8], w)
-		clean := bits.TrailingZeros64(special(w)) >> 3
-		dst = dst[:n+clean]
-		if i += clean; clean == 8 {
+		marks := special(w)
+		if marks == 0 { // a branch, so that the next word need not wait for this one
+			dst, i = dst[:n+8], i+8
 			continue
 		}
+		clean := bits.TrailingZeros64(marks) >> 3
+		dst, i = dst[:n+clean], i+clean
 		if c := s[i]; c == '"' || c == '\\' {
 			dst = append(dst, '\\', c)
 			i++
