@@ -23,20 +23,24 @@ func newAhead(most, durable int64) *ahead {
 	return a
 }
 
-// ask waits until so many rows more may be read, and counts them. They are not more
-// than the bound.
-func (a *ahead) ask(ctx context.Context, rows int) error {
+// ask counts up to so many rows more as read, and returns how many. It waits until there is
+// room for all of them, or for enough to be worth a query: to wait for more would let the server
+// and Kafka work in turns.
+func (a *ahead) ask(ctx context.Context, rows int) (int, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	defer context.AfterFunc(ctx, func() { a.change(func() {}) })()
-	for !a.free && a.rows+int64(rows) > a.most {
+	for !a.free && a.rows+int64(min(rows, worthQuery)) > a.most {
 		if ctx.Err() != nil {
-			return context.Cause(ctx)
+			return 0, context.Cause(ctx)
 		}
 		a.changed.Wait()
 	}
+	if !a.free {
+		rows = min(rows, int(a.most-a.rows))
+	}
 	a.rows += int64(rows)
-	return nil
+	return rows, nil
 }
 
 // got corrects what was asked for by what goes on of it. Rows of a table that is read

@@ -7,12 +7,13 @@ import (
 	"io"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cdcd/event"
 	"cdcd/schema"
 )
 
-// asked counts the rows that queries ask for.
+// asked counts the rows that queries ask for, less those that a table did not have.
 type asked struct {
 	served
 	rows *int
@@ -24,7 +25,12 @@ func (s asked) Stream(ctx context.Context, q string, row func([]byte) error) err
 		_, _ = fmt.Sscan(m[4], &limit)
 	}
 	*s.rows += limit
-	return s.served.Stream(ctx, q, row)
+	err := s.served.Stream(ctx, q, func(packet []byte) error {
+		limit--
+		return row(packet)
+	})
+	*s.rows -= limit
+	return err
 }
 
 // TestAhead copies a table while little of it becomes durable: no more is asked for
@@ -50,6 +56,26 @@ func TestAhead(t *testing.T) {
 			r.Durable(last)
 		}
 	})
+}
+
+// TestAhead_Asks: a query is as large as there is room, unless that is too little.
+func TestAhead_Asks(t *testing.T) {
+	f := func(ahead int64, rows, want int) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			a := newAhead(maxAhead, 0)
+			a.rows = ahead
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if got, err := a.ask(ctx, rows); got != want || (err != nil) != (want == 0) || a.rows != ahead+int64(want) {
+				t.Errorf("%d rows ahead: %d of %d, want %d (%v)", ahead, got, rows, want, err)
+			}
+		})
+	}
+	f(0, maxChunk, maxChunk)
+	f(maxAhead-worthQuery, maxChunk, worthQuery)
+	f(maxAhead-worthQuery+1, maxChunk, 0)
+	f(maxAhead-10, 10, 10)
 }
 
 // TestAhead_Keyless copies tables without a key, of which nothing is durable before all

@@ -134,7 +134,11 @@ func (r *Reader) begin(t *table) {
 func (r *Reader) yield(b *batch, data []byte, marker event.Snapshot) {
 	t, meta := b.part.table, r.cfg.Meta
 	meta.Micros, meta.Snapshot = t.micros, marker
-	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: newRows(t.decoder, data), Meta: meta})
+	rows := newRows(t.decoder, data)
+	if len(data) == len(b.data) { // no other reader has a part of it
+		rows.buffer, rows.buffers = data, &r.buffers
+	}
+	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta})
 }
 
 // wrote notes that the rows of a batch were yielded.

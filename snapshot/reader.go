@@ -75,6 +75,7 @@ type Reader struct {
 	batches chan *batch
 	ahead   *ahead
 	gauge   *gauge
+	buffers buffers
 	cancel  context.CancelFunc
 	ended   sync.WaitGroup
 	err     error // of the sessions, once batches is closed

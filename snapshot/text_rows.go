@@ -25,6 +25,9 @@ type rows struct {
 	lent    *[]byte // the decoder's scratch space while rows are read
 	read    int     // rows so far
 	err     error
+
+	buffer  []byte   // all packets
+	buffers *buffers // that it goes back to; nil for none
 }
 
 // newRows returns a reader of the buffer, in place.
@@ -49,7 +52,18 @@ func (r *rows) Next(_, after []event.Value) (bool, error) {
 }
 
 // Again returns a reader of the same buffer. See [event.RowReader].
-func (r *rows) Again() event.RowReader { return newRows(r.decoder, r.packets) }
+func (r *rows) Again() event.RowReader {
+	r.buffers = nil // two read it now
+	return newRows(r.decoder, r.packets)
+}
+
+// Recycle implements [event.Recycler].
+func (r *rows) Recycle() {
+	if r.buffers != nil {
+		r.buffers.put(r.buffer)
+		r.buffers = nil
+	}
+}
 
 func (r *rows) row(after []event.Value) error {
 	if len(r.packets) < packetLength {

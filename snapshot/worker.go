@@ -21,6 +21,7 @@ const (
 	maxAhead   = 50_000   // rows, times the sessions, that a crash may have them read again
 	maxChunk   = 25_000   // rows of one query, for which an ALTER may have to wait
 	firstChunk = 2_000    // rows of a query when it is not known yet how large they are
+	worthQuery = 5_000    // rows of a query that does not wait for room for more
 	chunkBytes = 32 << 20 // of one query, as far as rows are alike
 )
 
@@ -180,14 +181,15 @@ type chunk struct {
 func (c *chunk) ended() bool { return !c.part.table.keyed || c.rows < c.limit }
 
 // ask decides on the size of the next query, and waits until it may be read.
-func (c *chunk) ask(ctx context.Context) error {
+func (c *chunk) ask(ctx context.Context) (err error) {
 	if c.rows > 0 {
 		c.limit = min(c.most, max(1, chunkBytes/(c.bytes/c.rows+1)))
 	}
 	if !c.part.table.keyed {
 		c.limit = 0
 	}
-	return c.reader.ahead.ask(ctx, c.limit)
+	c.limit, err = c.reader.ahead.ask(ctx, c.limit)
+	return err
 }
 
 func (c *chunk) read(ctx context.Context) error {
@@ -242,7 +244,7 @@ func (c *chunk) take(ctx context.Context, packet []byte) error {
 		}
 	}
 	if c.batch == nil {
-		c.batch = &batch{part: c.part, data: make([]byte, 0, batchBytes+len(packet))}
+		c.batch = &batch{part: c.part, data: c.reader.buffers.get()}
 	}
 	b := c.batch
 	b.last = len(b.data)
@@ -273,8 +275,9 @@ func (c *chunk) send(ctx context.Context) error {
 		}
 	}
 	c.batch = nil
-	if cap(b.data) > 2*len(b.data) { // there may be thousands of tables with few rows
-		b.data = bytes.Clone(b.data)
+	if data := b.data; cap(data) > 2*len(data) { // there may be thousands of tables with few rows
+		b.data = bytes.Clone(data)
+		c.reader.buffers.put(data)
 	}
 	if c.part.table.keyed {
 		c.sent += b.count
