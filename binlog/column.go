@@ -13,6 +13,7 @@ import (
 type column struct {
 	name    string
 	decode  decodeFunc
+	simple  simple
 	kind    event.Kind // of what decodeBytes and decodeText yield
 	size    int        // bytes of the value, or of the length before it
 	fsp     int        // fraction digits of temporal types
@@ -20,6 +21,16 @@ type column struct {
 	charset *charset
 	decimal decimalShape
 }
+
+// simple names the decoding functions that [cursor.whole] knows by heart.
+type simple uint8
+
+const (
+	notSimple simple = iota
+	signed           // decodeInt
+	unsigned         // decodeUint
+	prefixed         // decodeBytes
+)
 
 // decodeFunc decodes one value that is not NULL from the cursor into v. Errors
 // never name bytes of the value.

@@ -14,25 +14,25 @@ func (c *column) compileBytes(def *schema.Column, w schema.WireColumn) error {
 	if c.size = lengthSize(w); c.size < 1 || c.size > 4 {
 		return fmt.Errorf("%w: a length of %d bytes", errColumnType, c.size)
 	}
-	c.decode = decodeBytes
+	c.decode, c.simple = decodeBytes, prefixed
 	switch {
 	case w.Type == schema.WireJSON:
-		c.decode = decodeJSON
+		c.decode, c.simple = decodeJSON, notSimple
 	case w.Type == schema.WireGeometry:
 		c.kind = event.Geometry
 	case def.Type == schema.TypeVector:
 		c.kind = event.Vector
 	case def.Type == schema.TypeInet4:
-		c.decode = decodeInet4
+		c.decode, c.simple = decodeInet4, notSimple
 	case def.Type == schema.TypeInet6:
-		c.decode = decodeInet6
+		c.decode, c.simple = decodeInet6, notSimple
 	case isBinary(def) || def.Type == schema.TypeUUID:
 		c.kind = event.Binary
 	default:
 		return c.compileText(def, w)
 	}
 	if isCompressed(w) {
-		c.decode = decodeCompressed
+		c.decode, c.simple = decodeCompressed, notSimple
 	}
 	return nil
 }
@@ -74,9 +74,9 @@ func (c *column) compileText(def *schema.Column, w schema.WireColumn) error {
 	}
 	switch {
 	case isCompressed(w):
-		c.decode = decodeCompressed
+		c.decode, c.simple = decodeCompressed, notSimple
 	case c.charset.transcode != nil:
-		c.decode = decodeText
+		c.decode, c.simple = decodeText, notSimple
 	}
 	return nil
 }
@@ -116,12 +116,12 @@ func decodeJSON(c *column, r *cursor, v *event.Value) error {
 	}
 	for i := range r.documents {
 		if d := &r.documents[i]; d.of == c && bytes.Equal(d.binary, b) {
-			*v = event.Value{Kind: event.JSON, Bytes: d.text}
+			*v = event.Value{Kind: event.JSON, Num: d.form, Bytes: d.text}
 			return nil
 		}
 	}
 	err := r.document(b, v)
-	r.documents = append(r.documents, printedDocument{c, b, v.Bytes})
+	r.documents = append(r.documents, printedDocument{c, b, v.Bytes, v.Num})
 	return err
 }
 
@@ -132,9 +132,15 @@ func (c *cursor) document(b []byte, v *event.Value) error {
 	if len(b) == 0 {
 		return nil
 	}
-	start := len(c.scratch)
-	var err error
-	c.scratch, err = appendJSON(c.scratch, b)
+	start, escaped, err := len(c.scratch), false, error(nil)
+	if c.escapes {
+		c.scratch, escaped, err = appendEscapedJSON(c.scratch, b)
+	}
+	if escaped {
+		v.Num = event.Escaped
+	} else {
+		c.scratch, err = appendJSON(c.scratch, b)
+	}
 	v.Bytes = c.kept(start)
 	return err
 }

@@ -12,9 +12,9 @@ var errMember = errors.New("the value is none of the members in the definition")
 
 func (c *column) compileInt(def *schema.Column, w schema.WireColumn) {
 	c.size = map[uint8]int{schema.WireTiny: 1, schema.WireShort: 2, schema.WireInt24: 3, schema.WireLong: 4, schema.WireLongLong: 8}[w.Type]
-	c.decode = decodeInt
+	c.decode, c.simple = decodeInt, signed
 	if def.Unsigned || def.Zerofill {
-		c.decode = decodeUint
+		c.decode, c.simple = decodeUint, unsigned
 	}
 }
 

@@ -87,6 +87,9 @@ func decimalFlip(b []byte) byte {
 // unscaled returns the number without its point, which is right up to a
 // precision of 18, and checks the digits of any precision.
 func (s *decimalShape) unscaled(b []byte) (int64, error) {
+	if s.size <= 8 {
+		return s.unscaledWord(b[:s.size])
+	}
 	flip := decimalFlip(b)
 	var sum, x uint64
 	for i, at := 0, 0; i < s.n; i++ {
@@ -101,6 +104,26 @@ func (s *decimalShape) unscaled(b []byte) (int64, error) {
 		return -int64(sum), nil
 	}
 	return int64(sum), nil
+}
+
+// unscaledWord is unscaled for a decimal that fits a register.
+func (s *decimalShape) unscaledWord(b []byte) (int64, error) {
+	var w, sum uint64
+	for _, c := range b {
+		w = w<<8 | uint64(c)
+	}
+	w = w<<(uint(-8*len(b))&63) ^ 1<<63
+	sign := int64(w) >> 63 // -1 where it is negative
+	w ^= uint64(sign)
+	for _, g := range s.groups[:s.n] {
+		bits := 8 * g.size & 63
+		x, pow := w>>(-bits&63), powers[g.digits]
+		if x >= pow {
+			return 0, errDecimal
+		}
+		w, sum = w<<bits, sum*pow+x
+	}
+	return (int64(sum) ^ sign) - sign, nil
 }
 
 // appendPlain appends the number in plain notation with the scale of the

@@ -37,7 +37,7 @@ func parseFormat(body []byte) (*formatDescription, error) {
 	switch alg := rest[len(rest)-5]; alg {
 	case 0, 255:
 	case 1:
-		d.checksum = 4
+		d.checksum = checksumSize
 	default:
 		return nil, fmt.Errorf("binlog checksum algorithm %d is not known", alg)
 	}
@@ -55,23 +55,27 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 // strip returns the body of a raw event without its checksum, which it
 // verifies. Before the format is known there is but the rotate event that says
 // what file follows, and it has none. d may be nil.
-func (d *formatDescription) strip(h *header, raw []byte, from stream) ([]byte, error) {
-	body := raw[headerSize:]
+const checksumSize = 4
+
+// verify returns where the body of a raw event ends: before its checksum, which it compares.
+// A format description keeps its own. Before the format is known there is but the rotate event
+// that says what file follows, and it has none. d may be nil.
+func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
 	switch {
-	case d == nil && h.Type == typeRotate:
-		return body, nil
+	case h.Type == typeFormatDescription, d == nil && h.Type == typeRotate:
+		return len(raw), nil
 	case d == nil:
-		return nil, errNoFormat
+		return 0, errNoFormat
 	case d.checksum == 0:
-		return body, nil
-	case len(body) < d.checksum:
-		return nil, errTruncated
+		return len(raw), nil
 	}
-	end := len(raw) - d.checksum
-	if !h.artificial() && !from.intact() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
-		return nil, errChecksum
+	if end = len(raw) - checksumSize; end < headerSize {
+		return 0, errTruncated
 	}
-	return raw[headerSize:end], nil
+	if !h.artificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
+		return 0, errChecksum
+	}
+	return end, nil
 }
 
 var (

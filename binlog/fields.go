@@ -39,7 +39,16 @@ func (f *fields) uint(n int) (v uint64) {
 	return v
 }
 
-func (f *fields) u8() uint8   { return uint8(f.uint(1)) }
+func (f *fields) u8() uint8 {
+	if len(f.b) == 0 {
+		f.err = errTruncated
+		return 0
+	}
+	v := f.b[0]
+	f.b = f.b[1:]
+	return v
+}
+
 func (f *fields) u16() uint16 { return uint16(f.uint(2)) }
 func (f *fields) u32() uint32 { return uint32(f.uint(4)) }
 func (f *fields) u64() uint64 { return f.uint(8) }

@@ -3,7 +3,6 @@ package binlog
 import (
 	"encoding/binary"
 	"errors"
-	"math/bits"
 
 	"cdcd/digits"
 )
@@ -36,10 +35,26 @@ var errJSON = errors.New("the binary JSON is malformed")
 // in the stream: no white space, keys as stored, numbers in plain notation.
 // Time and output are linear in the size of b, whatever it holds.
 func appendJSON(dst, b []byte) ([]byte, error) {
+	j := jsonText{mark: plainMark}
+	return j.document(dst, b)
+}
+
+// appendEscapedJSON is appendJSON for a document that is [event.Escaped]. It appends nothing, and
+// returns false, where that cannot be.
+func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
+	j := jsonText{mark: escapedMark}
+	out, err := j.document(dst, b)
+	if j.unescaped {
+		return out[:len(dst)], false, err
+	}
+	return out, true, err
+}
+
+func (j *jsonText) document(dst, b []byte) ([]byte, error) {
 	if len(b) == 0 {
 		return dst, errJSON
 	}
-	j := jsonText{dst: dst, unclaimed: len(b)}
+	j.dst, j.unclaimed = dst, len(b)
 	err := j.value(b[0], b[1:])
 	return j.dst, err
 }
@@ -48,6 +63,9 @@ func appendJSON(dst, b []byte) ([]byte, error) {
 type jsonText struct {
 	dst   []byte
 	depth int
+	mark  quoteMark
+	// unescaped tells that a string has a character that is left to the printer of records.
+	unescaped bool
 	// unclaimed is the bytes of the document that no value has used yet. Since
 	// values do not overlap, a document that goes below zero refers to some
 	// twice, and could unfold into any size.
@@ -142,8 +160,8 @@ func (c *jsonContainer) offset(i int) int {
 	return int(binary.LittleEndian.Uint32(c.b[i:]))
 }
 
-// members prints a container. Keys and short strings, which most of a document is, take no
-// call but that of appendQuoted.
+// members prints a container. Keys, short strings and literals, which most of a document is,
+// take no call but that of quote.
 func (j *jsonText) members(c *jsonContainer) error {
 	separator, shut := brackets(c.object)
 	b, dst := c.b, j.dst
@@ -157,37 +175,46 @@ func (j *jsonText) members(c *jsonContainer) error {
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
-			dst = append(appendQuoted(dst, b[start:start+n]), ':')
+			dst = append(j.quote(dst, b, start, start+n), ':')
 		}
-		if start, n := c.shortString(i); n > 0 && start+n <= len(b) && n <= j.unclaimed {
-			dst, j.unclaimed = appendQuoted(dst, b[start:start+n]), j.unclaimed-n
-			continue
+		t, at := c.valueAt(i)
+		switch {
+		case at >= len(b):
+			return errJSON
+		case t == jsonString && b[at] < 0x80:
+			n := int(b[at])
+			if j.unclaimed -= n; at+1+n > len(b) || j.unclaimed < 0 {
+				return errJSON
+			}
+			dst = j.quote(dst, b, at+1, at+1+n)
+		case t == jsonLiteral && b[at] <= 2:
+			dst = appendLiteral(dst, b[at])
+		default:
+			j.dst = dst
+			if err := j.value(t, b[at:]); err != nil {
+				return err
+			}
+			dst = j.dst
 		}
-		j.dst = dst
-		if err := j.member(c, i); err != nil {
-			return err
-		}
-		dst = j.dst
 	}
 	j.dst = append(dst, shut)
 	return nil
+}
+
+// valueAt returns the type of value i and where it is said to be: it stands in its entry if it
+// fits there.
+func (c *jsonContainer) valueAt(i int) (t byte, at int) {
+	entry := c.values + i*(1+c.width)
+	if t = c.b[entry]; t-jsonLiteral <= byte(c.width) { // up to numbers of that size
+		return t, entry + 1
+	}
+	return t, c.offset(entry + 1)
 }
 
 // keyAt tells where key i is said to be: its entry has an offset, and a length of two bytes.
 func (c *jsonContainer) keyAt(i int) (start, n int) {
 	entry := 2*c.width + i*(c.width+2)
 	return c.offset(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))
-}
-
-// shortString tells where value i is said to be, if it is a string whose length takes one
-// byte; n is 0 otherwise.
-func (c *jsonContainer) shortString(i int) (start, n int) {
-	if entry := c.values + i*(1+c.width); c.b[entry] == jsonString {
-		if at := c.offset(entry + 1); at < len(c.b) && c.b[at] < 0x80 {
-			return at + 1, int(c.b[at])
-		}
-	}
-	return 0, 0
 }
 
 // brackets are what a container stands in.
@@ -198,32 +225,22 @@ func brackets(object bool) (open, shut byte) {
 	return '[', ']'
 }
 
-// member prints value i.
-func (j *jsonText) member(c *jsonContainer, i int) error {
-	t, b, err := c.valueAt(i)
-	if err != nil {
-		return err
-	}
-	return j.value(t, b)
-}
-
-func inlined(t byte, width int) bool {
-	switch t {
-	case jsonLiteral, jsonInt16, jsonUint16:
-		return true
-	case jsonInt32, jsonUint32:
-		return width == 4
-	default:
-		return false
-	}
-}
-
 func (j *jsonText) literal(b []byte) error {
 	if len(b) == 0 || b[0] > 2 {
 		return errJSON
 	}
-	j.dst = append(j.dst, [3]string{"null", "true", "false"}[b[0]]...)
+	j.dst = appendLiteral(j.dst, b[0])
 	return nil
+}
+
+func appendLiteral(dst []byte, literal byte) []byte {
+	switch literal {
+	case 0:
+		return append(dst, "null"...)
+	case 1:
+		return append(dst, "true"...)
+	}
+	return append(dst, "false"...)
 }
 
 // varint reads a length of at most five bytes, seven bits each, lowest first.
@@ -249,66 +266,9 @@ func (j *jsonText) payload(b []byte) ([]byte, error) {
 func (j *jsonText) text(b []byte) error {
 	s, err := j.payload(b)
 	if err == nil {
-		j.dst = appendQuoted(j.dst, s)
+		j.dst = j.quote(j.dst, s, 0, len(s))
 	}
 	return err
-}
-
-// appendQuoted prints s as a string. Keys and most values are short and have nothing to escape:
-// they are copied eight bytes at a time, with what follows them in the document, and looked at
-// on the way.
-func appendQuoted(dst, s []byte) []byte {
-	const word, ones, tops = 8, 0x0101010101010101, 0x8080808080808080
-	n := len(dst)
-	if cap(s) < len(s)+word || cap(dst) < n+len(s)+2+word {
-		return appendEscaped(dst, s)
-	}
-	out := dst[:n+len(s)+2]
-	for i := 0; i < len(s); i += word {
-		w := binary.LittleEndian.Uint64(s[i : i+word])
-		binary.LittleEndian.PutUint64(out[n+1+i:n+1+i+word], w)
-		// The lowest bit that is set marks the first control character, quote or backslash.
-		special := ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & tops
-		if special != 0 && i+bits.TrailingZeros64(special)/word < len(s) {
-			return appendEscaped(dst, s)
-		}
-	}
-	out[n], out[len(out)-1] = '"', '"'
-	return out
-}
-
-// appendEscaped is appendQuoted for any string. Only what must be escaped is.
-func appendEscaped(dst, s []byte) []byte {
-	dst = append(dst, '"')
-	start := 0
-	for i, c := range s {
-		if c >= ' ' && c != '"' && c != '\\' {
-			continue
-		}
-		dst = appendEscape(append(dst, s[start:i]...), c)
-		start = i + 1
-	}
-	return append(append(dst, s[start:]...), '"')
-}
-
-func appendEscape(dst []byte, c byte) []byte {
-	switch c {
-	case '"', '\\':
-		return append(dst, '\\', c)
-	case '\b':
-		return append(dst, '\\', 'b')
-	case '\t':
-		return append(dst, '\\', 't')
-	case '\n':
-		return append(dst, '\\', 'n')
-	case '\f':
-		return append(dst, '\\', 'f')
-	case '\r':
-		return append(dst, '\\', 'r')
-	default:
-		const hex = "0123456789ABCDEF"
-		return append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
-	}
 }
 
 // itoa prints a number.

@@ -30,7 +30,7 @@ func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	j := jsonText{dst: dst, unclaimed: len(doc) + len(diffs)}
+	j := jsonText{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
 	for f := (&fields{b: diffs}); len(f.b) > 0; {
 		d, err := readJSONDiff(f)
 		if err != nil {

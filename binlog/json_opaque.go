@@ -24,9 +24,9 @@ func (j *jsonText) opaque(b []byte) error {
 	case schema.WireDate, schema.WireTime, schema.WireTime2, schema.WireDatetime, schema.WireDatetime2, schema.WireTimestamp, schema.WireTimestamp2:
 		return j.temporal(b[0], p)
 	default:
-		j.dst = append(j.dst, '"')
+		j.dst = j.mark.append(j.dst)
 		j.dst = base64.StdEncoding.AppendEncode(j.dst, p)
-		j.dst = append(j.dst, '"')
+		j.dst = j.mark.append(j.dst)
 		return nil
 	}
 }
@@ -66,7 +66,7 @@ func (j *jsonText) temporal(t byte, p []byte) error {
 	}
 	raw := int64(binary.LittleEndian.Uint64(p))
 	n, micros := raw>>24, int(raw%(1<<24))
-	j.dst = append(j.dst, '"')
+	j.dst = j.mark.append(j.dst)
 	if t == schema.WireTime || t == schema.WireTime2 {
 		hour := int(int32(n>>12) % (1 << 10))
 		j.clock(max(hour, -hour), int(int32(n>>6)%(1<<6)), int(int32(n)%(1<<6)), micros)
@@ -77,7 +77,7 @@ func (j *jsonText) temporal(t byte, p []byte) error {
 			j.clock(int(int32(n>>12)%(1<<5)), int(int32(n>>6)%(1<<6)), int(n%(1<<6)), micros)
 		}
 	}
-	j.dst = append(j.dst, '"')
+	j.dst = j.mark.append(j.dst)
 	return nil
 }
 

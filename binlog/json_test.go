@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -38,6 +40,11 @@ func TestJSON_Text(t *testing.T) {
 		if err != nil || string(got) != want {
 			t.Errorf("%x: %s, want %s (%v)", doc, got, want, err)
 		}
+		checkEscaped(t, doc)
+	}
+	f([]byte{jsonString, 7, '\b', '\t', '\n', '\v', '\f', '\r', '\\'}, `"\b\t\n\u000B\f\r\\"`)
+	for _, s := range []string{"Zürich €", "a 😀", "cut \xe2\x82", "half \xed\xa0\x80"} {
+		f(jsonArray(append([]byte{jsonString, byte(len(s))}, s...)), `["`+s+`"]`)
 	}
 	f([]byte{jsonLiteral, 0}, "null")
 	f([]byte{jsonInt16, 0xff, 0xff}, "-1")
@@ -50,6 +57,24 @@ func TestJSON_Text(t *testing.T) {
 	f([]byte{jsonSmallObject, 1, 0, 12, 0, 11, 0, 1, 0, jsonLiteral, 2, 0, 'k'}, `{"k":false}`)
 	f([]byte{jsonLargeArray, 1, 0, 0, 0, 13, 0, 0, 0, jsonInt32, 0xff, 0xff, 0xff, 0xff}, "[-1]")
 	f(jsonArray([]byte{jsonString, 1, 'x'}, jsonArray(), []byte{jsonOpaque, schema.WireBit, 1, 5}), `["x",[],"BQ=="]`)
+}
+
+// checkEscaped compares the two forms of a document.
+func checkEscaped(t *testing.T, doc []byte) {
+	t.Helper()
+	plain, plainErr := appendJSON(nil, doc)
+	got, escaped, err := appendEscapedJSON(make([]byte, 0, 1000), doc)
+	if (err == nil) != (plainErr == nil) {
+		t.Fatalf("%x: %v, and escaped %v", doc, plainErr, err)
+	}
+	want := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(string(plain))
+	can := utf8.Valid(plain) && !bytes.ContainsFunc(plain, func(r rune) bool { return r > 0xffff })
+	if !can {
+		want = ""
+	}
+	if err == nil && (escaped != can || string(got) != want) {
+		t.Errorf("%x: escaped %t, %s, want %s", doc, escaped, got, want)
+	}
 }
 
 // TestAppendFraction prints amounts, and their neighbours, as the general way does.
@@ -180,6 +205,7 @@ func FuzzJSON(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, doc []byte) {
+		checkEscaped(t, doc)
 		out, err := appendJSON(nil, doc)
 		if len(out) > 1100*(len(doc)+1) {
 			t.Errorf("%d bytes of text for %d", len(out), len(doc))
@@ -190,17 +216,20 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-// TestQuote_EveryByte: eight bytes at a time give what one at a time does, whatever follows
-// the string.
+// TestQuote_EveryByte: eight bytes at a time give what one at a time does, whatever stands
+// around the string.
 func TestQuote_EveryByte(t *testing.T) {
 	for c := range 256 {
 		for at := range 18 {
 			text := []byte("abcdefg ijkl!#]é\x00\"\\ and more")
 			text[at] = byte(c)
 			for length := range 18 {
-				fast, slow := appendQuoted(make([]byte, 1, 64), text[:length]), appendEscaped(make([]byte, 1), text[:length])
-				if got, want := string(fast), string(slow); got != want {
-					t.Fatalf("got %q, want %q", got, want)
+				for _, mark := range []quoteMark{plainMark, escapedMark} {
+					fast, slow := jsonText{mark: mark}, jsonText{mark: mark}
+					got := fast.quote(make([]byte, 1, 64), append([]byte("\x00\"\\\xff    "), text...), 8, 8+length)
+					if want := slow.escape(make([]byte, 1), text[:length]); !bytes.Equal(got, want) || fast.unescaped != slow.unescaped {
+						t.Fatalf("got %q, want %q", got, want)
+					}
 				}
 			}
 		}

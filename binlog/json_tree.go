@@ -53,9 +53,11 @@ func (n *jsonNode) expand(j *jsonText) error {
 				return err
 			}
 		}
-		if m.value.t, m.value.raw, err = c.valueAt(i); err != nil {
-			return err
+		t, at := c.valueAt(i)
+		if at >= len(c.b) {
+			return errJSON
 		}
+		m.value.t, m.value.raw = t, c.b[at:]
 	}
 	n.open, n.raw = true, nil
 	return nil
@@ -82,21 +84,6 @@ func (j *jsonText) keyOf(c *jsonContainer, i int) ([]byte, error) {
 	return c.b[start : start+n], j.claim(n)
 }
 
-// valueAt returns the type of value i and the bytes that begin with it: it
-// stands in its entry if it fits there.
-func (c *jsonContainer) valueAt(i int) (byte, []byte, error) {
-	entry := c.values + i*(1+c.width)
-	t := c.b[entry]
-	if inlined(t, c.width) {
-		return t, c.b[entry+1 : entry+1+c.width], nil
-	}
-	start := c.offset(entry + 1)
-	if start >= len(c.b) {
-		return 0, nil, errJSON
-	}
-	return t, c.b[start:], nil
-}
-
 // node prints a value, changed or not.
 func (j *jsonText) node(n *jsonNode) error {
 	if !n.open {
@@ -113,7 +100,7 @@ func (j *jsonText) node(n *jsonNode) error {
 			j.dst = append(j.dst, ',')
 		}
 		if n.isObject() {
-			j.dst = appendQuoted(j.dst, m.key)
+			j.dst = j.escape(j.dst, m.key)
 			j.dst = append(j.dst, ':')
 		}
 		if err := j.node(&m.value); err != nil {

@@ -172,22 +172,25 @@ func (r *reader) resume(start event.Position) error {
 	return nil
 }
 
-// more makes items ready, or reads an event that may not give one.
-func (r *reader) more(ctx context.Context) error {
-	if r.release == nil {
-		return r.step(ctx)
+// more reads until more items are ready.
+func (r *reader) more(ctx context.Context) (err error) {
+	for ready := len(r.ready); len(r.ready) == ready && err == nil; {
+		switch {
+		case r.release != nil:
+			if err = ctx.Err(); err == nil {
+				err = r.stepRelease()
+			}
+		case r.payload != nil:
+			err = r.stepPayload(ctx)
+		default:
+			err = r.step(ctx)
+		}
 	}
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	return r.stepRelease()
+	return err
 }
 
-// step reads and handles one event, from the payload while there is one.
+// step reads and handles one event of the stream.
 func (r *reader) step(ctx context.Context) error {
-	if r.payload != nil {
-		return r.stepPayload(ctx)
-	}
 	raw, err := r.stream.next(ctx)
 	if err != nil {
 		return err
@@ -197,14 +200,15 @@ func (r *reader) step(ctx context.Context) error {
 		return r.fail(r.pos, err)
 	}
 	start := r.advance(h)
-	body := raw[headerSize:]
-	if h.Type != typeFormatDescription {
-		if body, err = r.format.strip(h, raw, r.stream); err != nil {
+	end := len(raw) - checksumSize
+	if f := r.format; f == nil || f.checksum == 0 || end < headerSize || h.Type == typeFormatDescription || !r.stream.intact() {
+		if end, err = f.verify(h, raw); err != nil {
 			return r.fail(start, err)
 		}
 	}
-	if err := r.answer(ctx, h, start, body); err != nil {
-		return r.fail(start, err)
+	body := raw[headerSize:end]
+	if err := r.handle(h, start, body); err != nil {
+		return r.answer(ctx, err, start, body)
 	}
 	return nil
 }

@@ -109,8 +109,8 @@ func (r *reader) stepPayload(ctx context.Context) error {
 	if !h.Type.insidePayload() {
 		return r.fail(p.start, fmt.Errorf("compressed transaction holds an event of type %d", h.Type))
 	}
-	if err := r.answer(ctx, h, p.start, raw[headerSize:]); err != nil {
-		return r.fail(p.start, err)
+	if err := r.handle(h, p.start, raw[headerSize:]); err != nil {
+		return r.answer(ctx, err, p.start, raw[headerSize:])
 	}
 	return nil
 }

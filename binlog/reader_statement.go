@@ -153,24 +153,22 @@ func (q *question) Error() string { return "the server was not asked what " + q.
 // maxNamed bounds the answers that are kept.
 const maxNamed = 1 << 10
 
-// answer handles an event, and asks the server what that needs to know.
-func (r *reader) answer(ctx context.Context, h *header, start uint64, body []byte) error {
-	for {
-		err := r.handle(h, start, body)
-		if err == nil {
-			return nil
-		}
+// answer takes an error of the event in hand. Where that is a question, it asks the server and
+// handles the event again.
+func (r *reader) answer(ctx context.Context, err error, start uint64, body []byte) error {
+	for ; err != nil; err = r.handle(&r.header, start, body) {
 		q, open := errors.AsType[*question](err)
 		if !open {
-			return err
+			return r.fail(start, err)
 		}
 		named, err := r.cfg.named(ctx, q.table)
 		if err != nil {
-			return fmt.Errorf("ask the server what table %s is: %w", q.table, err)
+			return r.fail(start, fmt.Errorf("ask the server what table %s is: %w", q.table, err))
 		}
 		if len(r.named) >= maxNamed {
 			clear(r.named)
 		}
 		r.named[q.table] = named
 	}
+	return nil
 }

@@ -111,7 +111,7 @@ func (r *reader) commit() error {
 	if r.undone {
 		return ErrUndone
 	}
-	r.yield(r.saved.drain()...)
+	r.yieldAll(r.saved.drain())
 	c := &r.whole.Commit
 	c.Micros = r.when()
 	r.end()

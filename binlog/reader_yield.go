@@ -12,23 +12,27 @@ func (r *reader) emit(i event.Item) {
 		r.yield(i)
 		return
 	}
-	r.yield(r.saved.hold(i)...)
+	r.yieldAll(r.saved.hold(i))
 }
 
-// yield makes items ready. The Begin and the Commit of r.whole stand there as pointers, which
+// yield makes an item ready. The Begin and the Commit of r.whole stand there as pointers, which
 // need no allocation.
-func (r *reader) yield(items ...event.Item) {
+func (r *reader) yield(item event.Item) {
+	if rows, ok := item.(*event.Rows); ok && !r.undoable {
+		r.undoable = r.takesBack(rows.Table)
+	}
+	r.ready = append(r.ready, item)
+}
+
+func (r *reader) yieldAll(items []event.Item) {
 	for _, item := range items {
-		if rows, ok := item.(*event.Rows); ok && !r.undoable {
-			r.undoable = r.takesBack(rows.Table)
-		}
-		r.ready = append(r.ready, item)
+		r.yield(item)
 	}
 }
 
 // next returns the next item. After an error the reader is spent.
 func (r *reader) next(ctx context.Context) (event.Item, error) {
-	for len(r.ready) == 0 {
+	if len(r.ready) == 0 {
 		if err := r.more(ctx); err != nil {
 			return nil, err
 		}
@@ -63,7 +67,7 @@ func (r *reader) nextWhole(ctx context.Context) (event.Item, error) {
 	t, bytes := &r.whole, 0
 	t.Rows = t.Rows[:0]
 	for at := 0; r.taken == 0 && len(t.Rows) < smallRows && bytes < smallBytes; at++ {
-		for at == len(r.ready) {
+		if at == len(r.ready) {
 			if err := r.more(ctx); err != nil {
 				return nil, err
 			}

@@ -44,6 +44,9 @@ func (r *rowsReader) Again() event.RowReader {
 	return &again
 }
 
+// EscapeJSON implements [event.Escaper].
+func (r *rowsReader) EscapeJSON() { r.cursor.escapes = true }
+
 // ended reports whether all images were read. An INSERT of defaults only has
 // an image of no bytes under binlog_row_image=MINIMAL; like a replica, read it
 // as one row.
@@ -104,9 +107,12 @@ func (r *rowsReader) image(columns []column, p *presence, out []event.Value) err
 	if !ok {
 		return errRowShort
 	}
-	bit, all := 0, p.count == r.header.columns
+	if p.count == len(columns) && r.plan.hidden == 0 {
+		return r.cursor.whole(columns, nulls, out)
+	}
+	bit := 0
 	for i := range columns {
-		if !all && !bitAt(p.bitmap, i) {
+		if !bitAt(p.bitmap, i) {
 			out[i] = event.Value{Kind: r.missing}
 			continue
 		}
@@ -121,8 +127,39 @@ func (r *rowsReader) image(columns []column, p *presence, out []event.Value) err
 			return fmt.Errorf("column %s: %w", c.name, err)
 		}
 	}
-	if r.plan.hidden > 0 {
-		return r.passHidden(p, nulls, bit)
+	return r.passHidden(p, nulls, bit)
+}
+
+// whole decodes an image that has every column. Integers and text, which most columns are, take
+// no call.
+func (c *cursor) whole(columns []column, nulls []byte, out []event.Value) error {
+	out = out[:len(columns)]
+	for i := range columns {
+		col, v, b := &columns[i], &out[i], c.b
+		switch {
+		case nulls[uint(i)/8]>>(uint(i)%8)&1 != 0:
+			*v = event.Value{Kind: event.Null}
+			continue
+		case col.simple == notSimple || len(b) <= 8:
+		default:
+			unused := uint(-8*col.size) & 56
+			n := binary.LittleEndian.Uint64(b) << unused
+			switch rest := b[col.size&15:]; {
+			case col.simple == signed:
+				*v, c.b = event.Value{Kind: event.Int, Num: uint64(int64(n) >> unused)}, rest
+				continue
+			case col.simple == unsigned:
+				*v, c.b = event.Value{Kind: event.Uint, Num: n >> unused}, rest
+				continue
+			case n>>unused <= uint64(len(rest)):
+				n >>= unused
+				*v, c.b = event.Value{Kind: col.kind, Bytes: rest[:n:n]}, rest[n:]
+				continue
+			}
+		}
+		if err := col.decode(col, c, v); err != nil {
+			return fmt.Errorf("column %s: %w", col.name, err)
+		}
 	}
 	return nil
 }
@@ -169,6 +206,7 @@ func (r *rowsReader) release() {
 // cursor reads values off the row images of an event.
 type cursor struct {
 	b          []byte // what is left of the images
+	escapes    bool   // documents are to be event.Escaped
 	*workspace        // the plan's, while rows are read
 }
 
@@ -182,6 +220,7 @@ type workspace struct {
 type printedDocument struct {
 	of           *column
 	binary, text []byte
+	form         uint64 // as in event.Value.Num
 }
 
 // take returns the next n bytes.

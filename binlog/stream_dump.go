@@ -86,10 +86,10 @@ func (s *dumpStream) begun() bool {
 
 // next waits for an event. After ctx's error and after errLate it may be called again.
 func (s *dumpStream) next(ctx context.Context) ([]byte, error) {
-	if s.err != nil {
-		return nil, s.err
-	}
 	if s.run.empty() {
+		if s.err != nil {
+			return nil, s.err
+		}
 		if s.run.take(s.packets); s.run.empty() {
 			return s.await(ctx)
 		}

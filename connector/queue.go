@@ -81,7 +81,7 @@ type entry struct {
 // cost is what an entry counts for in the queue's bound: its binlog, and what
 // the event and its place in the queue take besides, which is more than the
 // binlog where transactions are small.
-func (e entry) cost() int64 { return e.bytes + entryOverhead + pointer*int64(e.tables) }
+func (e *entry) cost() int64 { return e.bytes + entryOverhead + pointer*int64(e.tables) }
 
 const (
 	entryOverhead = 512
@@ -148,7 +148,8 @@ func (q *queue) take(ctx context.Context) *chunk {
 	}
 	c := q.reuse()
 	n := cut(q.waiting[q.head:])
-	for _, e := range q.waiting[q.head : q.head+n] {
+	for i := range n {
+		e := &q.waiting[q.head+i]
 		c.bytes += e.cost()
 		if e.commit != nil {
 			c.commit = e.commit
@@ -182,7 +183,8 @@ func (q *queue) drop(n int) {
 // within the limit, or up to the limit when there is none.
 func cut(entries []entry) int {
 	bytes, last := int64(0), 0
-	for i, e := range entries {
+	for i := range entries {
+		e := &entries[i]
 		bytes += e.bytes
 		if i > 0 && bytes > chunkBytes {
 			if last > 0 {
@@ -200,10 +202,11 @@ func cut(entries []entry) int {
 	return len(entries)
 }
 
-func (q *queue) reuse() *chunk {
-	c := &chunk{}
+func (q *queue) reuse() (c *chunk) {
 	if n := len(q.free); n > 0 {
 		c, q.free = q.free[n-1], q.free[:n-1]
+	} else {
+		c = new(chunk)
 	}
 	c.done = make(chan struct{})
 	return c

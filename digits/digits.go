@@ -8,7 +8,7 @@ package digits
 import (
 	"encoding/binary"
 	"math/bits"
-	"slices"
+	"strconv"
 )
 
 // AppendInt is strconv.AppendInt(dst, n, 10).
@@ -24,39 +24,36 @@ const room = 24
 
 // AppendUint is strconv.AppendUint(dst, n, 10).
 func AppendUint(dst []byte, n uint64) []byte {
+	const zeros = 0x3030_3030_3030_3030
 	at := len(dst)
 	if cap(dst)-at < room {
-		dst = slices.Grow(dst, room)
+		return strconv.AppendUint(dst, n, 10)
 	}
-	out := dst[at : at+room]
-	switch {
-	case n < 10:
+	out := (*[room]byte)(dst[at : at+room])
+	if n < 10 {
 		out[0] = '0' + byte(n)
 		return dst[:at+1]
-	case n < 1e8:
-		return dst[:at+putFirst(out, n)]
-	case n < 1e16:
-		size := putFirst(out, n/1e8)
-		put(out[size:], n%1e8)
-		return dst[:at+size+8]
 	}
-	size := putFirst(out, n/1e16)
-	put(out[size:], n/1e8%1e8)
-	put(out[size+8:], n%1e8)
-	return dst[:at+size+16]
-}
-
-const zeros = 0x3030303030303030
-
-// put writes eight digits.
-func put(out []byte, n uint64) { binary.LittleEndian.PutUint64(out, spread(n)|zeros) }
-
-// putFirst writes up to eight digits of a number above 0, and returns how many.
-func putFirst(out []byte, n uint64) int {
-	w := spread(n)
-	leading := bits.TrailingZeros64(w) & 56
-	binary.LittleEndian.PutUint64(out, (w|zeros)>>leading)
-	return 8 - leading/8
+	first := n
+	switch {
+	case n >= 1e16:
+		first = n / 1e16
+	case n >= 1e8:
+		first = n / 1e8
+	}
+	w := spread(first)
+	leading := uint(bits.TrailingZeros64(w)) & 56
+	binary.LittleEndian.PutUint64(out[:], (w|zeros)>>leading)
+	size := 8 - leading/8
+	if n >= 1e16 {
+		binary.LittleEndian.PutUint64(out[size:], spread(n/1e8%1e8)|zeros)
+		size += 8
+	}
+	if n >= 1e8 {
+		binary.LittleEndian.PutUint64(out[size:], spread(n%1e8)|zeros)
+		size += 8
+	}
+	return dst[:at+int(size)]
 }
 
 // spread gives each digit of a number below 1e8 a byte, the first one the lowest. It divides

@@ -87,6 +87,17 @@ type Recycler interface {
 	Recycle()
 }
 
+// Escaper is a [RowReader] that can spare a printer of JSON a second pass over documents.
+type Escaper interface {
+	// EscapeJSON lets values of the kind JSON be [Escaped]. It is called before Next.
+	EscapeJSON()
+}
+
+// Escaped is the Num of a JSON value whose Bytes can stand between the quotes of a JSON string:
+// each quote and backslash of the text has a backslash in front. It has no character of four
+// bytes, and no invalid one.
+const Escaped = 1
+
 // Again returns the same rows for one more goroutine to read. It is called before Next.
 func (r *Rows) Again() *Rows {
 	again := *r

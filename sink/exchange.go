@@ -111,7 +111,11 @@ func (x *exchange) renew() {
 
 // write sends small parts together and large ones straight from their buffers.
 func (x *exchange) write(w io.Writer) error {
-	buffered := bufio.NewWriterSize(w, 16<<10)
+	size := 0
+	for _, p := range x.parts {
+		size += len(p)
+	}
+	buffered := bufio.NewWriterSize(w, min(size, 16<<10))
 	for _, p := range x.parts {
 		if _, err := buffered.Write(p); err != nil {
 			return err

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/printer/json"
 	"cdcd/sink/shape"
 )
 
@@ -43,8 +45,28 @@ func (p *plan) compile(columns []column) (err error) {
 	}
 	copy(p.programs[:], values)
 	p.programs[updated] = p.programs[updated].Repeating()
+	p.escapes = p.onlyPrintsDocuments(changes[created].Parts[afterIndex])
 	p.labels, err = p.json.labels(p.topic.Name, key, changes[created].Schema)
 	return err
+}
+
+// onlyPrintsDocuments tells whether the table has JSON columns, and nothing reads them but the
+// JSON printer of values, as they are.
+func (p *plan) onlyPrintsDocuments(row *shape.Node) bool {
+	if _, ok := p.json.value.(json.Converter); !ok || p.json.cfg.SkipUnchanged {
+		return false
+	}
+	isDocument := func(c *shape.Column) bool { return p.table.Columns[c.Index].Type == schema.TypeJSON }
+	some := false
+	for _, part := range row.Parts {
+		if c := part.Source.(*shape.Column); isDocument(c) {
+			if stored, ok := c.Reading.(shape.StoredReading); !ok || !stored.Document {
+				return false
+			}
+			some = true
+		}
+	}
+	return some && !slices.ContainsFunc(p.identity, isDocument)
 }
 
 // changes are the envelopes of the table's changes, in the order of their programs.
@@ -130,8 +152,11 @@ func (j *JSON) envelope(name string, row *shape.Schema, source *shape.Node) enve
 	return envelope{schema: s, source: source, times: j.times}
 }
 
-// blockIndex is where the block of the transaction is in an envelope.
-const blockIndex = 3
+// Where the row after a change and the block of the transaction are in an envelope.
+const (
+	afterIndex = 1
+	blockIndex = 3
+)
 
 // of is the envelope of an operation.
 func (e envelope) of(op event.Op, before, after *shape.Node) *shape.Node {

@@ -31,6 +31,7 @@ type plan struct {
 	identity  []*shape.Column // what tells two rows apart
 	columns   []*shape.Column // of the value; for SkipUnchanged
 	unlogged  []int           // columns that may have changed where images leave them out; for SkipUnchanged
+	escapes   bool            // documents go nowhere but into strings of JSON
 	forms     *[kinds]forms   // after transforms, in place of programs
 	after     []*shape.Node   // the columns of a row as it is now; there
 }
@@ -54,6 +55,11 @@ var _ Plan = (*plan)(nil)
 func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 	var w writer
 	w.begin(p, b, r)
+	if p.escapes {
+		if e, ok := r.Reader.(event.Escaper); ok {
+			e.EscapeJSON()
+		}
+	}
 	err := w.rows(r)
 	if err != nil {
 		err = fmt.Errorf("encode %s: %w", p.table.ID, p.advised(err))

@@ -11,6 +11,7 @@ import (
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/printer/avro"
+	jsonprinter "cdcd/sink/printer/json"
 	"cdcd/sink/shape"
 )
 
@@ -139,6 +140,48 @@ func TestAppend_Update(t *testing.T) {
 		if want := [...]string{image("before", event.Delete, before, nil), image("after", event.Create, nil, after)}; got != want {
 			t.Fatalf("columns %b:\n got %s\nwant %s", changed, got, want)
 		}
+	}
+}
+
+// escaper is a reader that notes whether it may escape documents.
+type escaper struct {
+	sliceReader
+	asked bool
+}
+
+func (e *escaper) EscapeJSON() { e.asked = true }
+
+// TestAppend_Escaped: a reader may escape documents only where nothing else reads them, and the
+// record is the same then.
+func TestAppend_Escaped(t *testing.T) {
+	table := one(schema.Column{Type: schema.TypeJSON, Nullable: true})
+	f := func(what string, want bool, change func(*format.Config)) {
+		t.Helper()
+		config := plainConfig()
+		change(&config)
+		j, err := format.NewJSON(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := j.Plan(table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var r escaper
+		if _, err := plan.Append(new(format.Batch), &event.Rows{Table: table, Op: event.Create, Reader: &r}); err != nil || r.asked != want {
+			t.Errorf("%s: asked %t, %v", what, r.asked, err)
+		}
+	}
+	f("JSON", true, func(*format.Config) {})
+	f("with schemas", true, func(c *format.Config) { c.ValueSchemas = true })
+	f("in the key", false, func(c *format.Config) { c.KeyColumns = func(*schema.Table) []int { return []int{1} } })
+	f("compared", false, func(c *format.Config) { c.SkipUnchanged = true })
+	f("another printer", false, func(c *format.Config) { c.ValuePrinter = struct{ shape.Printer }{jsonprinter.Converter{}} })
+
+	column := table.Columns[1]
+	got := printed(t, plainConfig(), column, event.Create, event.Value{Kind: event.JSON, Num: event.Escaped, Bytes: []byte(`{\"ü\":\"\\n\"}`)})
+	if want := printed(t, plainConfig(), column, event.Create, event.Value{Kind: event.JSON, Bytes: []byte(`{"ü":"\n"}`)}); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

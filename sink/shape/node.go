@@ -91,7 +91,7 @@ func KindsOf(list ...event.Kind) (k Kinds) {
 }
 
 // Has tells whether the kind is in the set.
-func (k Kinds) Has(kind event.Kind) bool { return k>>kind&1 != 0 }
+func (k Kinds) Has(kind event.Kind) bool { return k&(1<<(kind&31)) != 0 }
 
 // Omits tells whether v is left out by the row's image, and its value not known.
 func (c *Column) Omits(v *event.Value) bool { return omits(v.Kind, c.Given != nil) }

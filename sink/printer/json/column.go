@@ -97,8 +97,11 @@ func stored(r shape.StoredReading) shape.Encoder {
 	switch {
 	case r.Document:
 		return func(dst []byte, v *event.Value) []byte {
-			if len(v.Bytes) == 0 {
+			switch {
+			case len(v.Bytes) == 0:
 				return nil
+			case v.Num == event.Escaped:
+				return append(append(append(dst, '"'), v.Bytes...), '"')
 			}
 			return appendDocument(dst, v.Bytes)
 		}

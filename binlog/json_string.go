@@ -1,0 +1,106 @@
+package binlog
+
+import (
+	"encoding/binary"
+	"slices"
+	"unicode/utf8"
+)
+
+// quote prints b[start:end] as a string. Keys and most values are short and have nothing to
+// escape: they are copied eight bytes at a time, and looked at on the way.
+func (j *jsonText) quote(dst, b []byte, start, end int) []byte {
+	const word = 8
+	n := len(dst)
+	if end < word || cap(dst)-n < end-start+2*word {
+		return j.escape(dst, b[start:end])
+	}
+	le, out := binary.LittleEndian, dst[:cap(dst)]
+	var all, special uint64
+	le.PutUint16(out[n:n+2], j.mark.bytes)
+	n += j.mark.size
+	at := start
+	for ; end-at > word; n, at = n+word, at+word {
+		w := le.Uint64(b[at : at+word])
+		le.PutUint64(out[n:n+word], w)
+		all, special = all|w, special|needsEscape(w)
+	}
+	before := uint(word-(end-at)) * 8 // bits of the last word
+	w := le.Uint64(b[end-word:end]) >> before
+	if special|needsEscape(w)<<before != 0 {
+		return j.escape(dst, b[start:end])
+	}
+	le.PutUint64(out[n:n+word], w)
+	n += end - at
+	le.PutUint16(out[n:n+2], j.mark.bytes)
+	if (all|w)&tops != 0 {
+		j.checkRunes(b[start:end])
+	}
+	return out[:n+j.mark.size]
+}
+
+// unusual sets the top bit of the first byte of w that is a control character, a quote, a
+// backslash or no ASCII, and maybe of bytes after that.
+const ones, tops = 0x0101010101010101, 0x8080808080808080
+
+// needsEscape sets the top bit of the first byte of w that is a control character, a quote or a
+// backslash, and maybe of bytes after that.
+func needsEscape(w uint64) uint64 {
+	return ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & tops
+}
+
+// checkRunes notes where a string has what no document has that is [event.Escaped].
+func (j *jsonText) checkRunes(s []byte) {
+	const startsFour = 0xf0
+	if j.mark == escapedMark && (!utf8.Valid(s) || slices.Max(s) >= startsFour) {
+		j.unescaped = true
+	}
+}
+
+// quoteMark is what a string stands in, little-endian.
+type quoteMark struct {
+	bytes uint16
+	size  int
+}
+
+var (
+	plainMark   = quoteMark{'"', 1}
+	escapedMark = quoteMark{'\\' | '"'<<8, 2} // of a document that is [event.Escaped]
+)
+
+func (m quoteMark) append(dst []byte) []byte {
+	return binary.LittleEndian.AppendUint16(dst, m.bytes)[:len(dst)+m.size]
+}
+
+// escape is quote for any string. Only what must be escaped is.
+func (j *jsonText) escape(dst, s []byte) []byte {
+	dst = j.mark.append(dst)
+	start, all := 0, byte(0)
+	for i, c := range s {
+		if all |= c; c < ' ' || c == '"' || c == '\\' {
+			dst, start = appendEscape(append(dst, s[start:i]...), c, j.mark == escapedMark), i+1
+		}
+	}
+	if all >= utf8.RuneSelf {
+		j.checkRunes(s)
+	}
+	return j.mark.append(append(dst, s[start:]...))
+}
+
+// appendEscape prints a character that a string cannot hold. Twice has that escaped again.
+func appendEscape(dst []byte, c byte, twice bool) []byte {
+	if dst = append(dst, '\\'); twice {
+		dst = append(dst, '\\')
+	}
+	switch c {
+	case '"', '\\':
+		if twice {
+			dst = append(dst, '\\')
+		}
+		return append(dst, c)
+	case '\b', '\t', '\n', '\f', '\r':
+		return append(dst, "btn fr"[c-'\b'])
+	default:
+		const hex = "0123456789ABCDEF"
+		return append(dst, 'u', '0', '0', hex[c>>4], hex[c&15])
+	}
+}
