@@ -11,7 +11,7 @@ const eventHead = packetHeader + 1
 
 // eventRun is events that have come together, in the buffer of their packets. Their checksums
 // are verified together, too: for a small event the beginning and the end of a CRC cost three
-// times what its bytes do.
+// times what its bytes do. A nil run has no events.
 type eventRun struct {
 	buf   []byte     // from the head of the first event to the end of the last one
 	ends  [128]int32 // of the events, in buf
@@ -31,7 +31,7 @@ const (
 )
 
 // empty tells whether all events were handed out.
-func (r *eventRun) empty() bool { return r.taken == r.count }
+func (r *eventRun) empty() bool { return r == nil || r.taken == r.count }
 
 // take begins another run, with the events that p has whole. It does not wait.
 func (r *eventRun) take(p *packets) {
@@ -58,8 +58,10 @@ func (r *eventRun) next() []byte {
 	return r.buf[start:end:end]
 }
 
-// intact tells whether all events of the run match their checksums.
-func (r *eventRun) intact() bool {
+// intact tells whether there are events, all of which match their checksums.
+func (r *eventRun) intact() bool { return r != nil && (r.matches || r.check()) }
+
+func (r *eventRun) check() bool {
 	if !r.checked {
 		r.checked, r.matches = true, crc32.ChecksumIEEE(r.buf[eventHead:]) == residue
 	}

@@ -48,7 +48,7 @@ func TestRun_SameEvents(t *testing.T) {
 		if errors.Is(err, errLate) {
 			continue
 		}
-		if s.intact() {
+		if s.run.intact() {
 			together++
 		}
 		if err != nil || !bytes.Equal(raw, raws[i]) {
@@ -71,7 +71,8 @@ func TestRun_Damaged(t *testing.T) {
 			raws[n] = slices.Clone(raws[n])
 			raws[n][at] ^= 1 << (at % 8)
 			r := of(h).open(t)
-			r.stream = dumpOf(t, raws, atOnce)
+			dump := dumpOf(t, raws, atOnce)
+			r.stream, r.run = dump, &dump.run
 			commits := 0
 			item, err := r.next(t.Context())
 			for ; err == nil; item, err = r.next(t.Context()) {

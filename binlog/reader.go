@@ -40,8 +40,6 @@ type Tables interface {
 // checksum. The bytes are valid until the next call: see [retain]. io.EOF ends a file.
 type stream interface {
 	next(ctx context.Context) ([]byte, error)
-	// intact tells whether the last event is known to match the checksum at its end.
-	intact() bool
 	close() error
 }
 
@@ -80,6 +78,7 @@ type readerConfig struct {
 type reader struct {
 	cfg    readerConfig
 	stream stream
+	run    *eventRun // of a dump: what its next would return, while there is something
 	format *formatDescription
 	header header // of the event that is being handled
 	groups groupMemory
@@ -129,6 +128,9 @@ func newReader(cfg readerConfig, s stream, start event.Position) (*reader, error
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*binding{}, prepared: start.Prepared, hold: cfg.hold,
 		temporary: cfg.temporary, named: map[schema.ID]Named{}, rows: &rowsMemory{},
+	}
+	if dump, ok := s.(*dumpStream); ok {
+		r.run = &dump.run
 	}
 	if r.hold == nil {
 		r.hold = newHold(0, "")
@@ -190,9 +192,11 @@ func (r *reader) more(ctx context.Context) (err error) {
 }
 
 // step reads and handles one event of the stream.
-func (r *reader) step(ctx context.Context) error {
-	raw, err := r.stream.next(ctx)
-	if err != nil {
+func (r *reader) step(ctx context.Context) (err error) {
+	var raw []byte
+	if !r.run.empty() {
+		raw = r.run.next()
+	} else if raw, err = r.stream.next(ctx); err != nil {
 		return err
 	}
 	h := &r.header
@@ -201,7 +205,7 @@ func (r *reader) step(ctx context.Context) error {
 	}
 	start := r.advance(h)
 	end := len(raw) - checksumSize
-	if f := r.format; f == nil || f.checksum == 0 || end < headerSize || h.Type == typeFormatDescription || !r.stream.intact() {
+	if f := r.format; f == nil || f.checksum == 0 || end < headerSize || h.Type == typeFormatDescription || !r.run.intact() {
 		if end, err = f.verify(h, raw); err != nil {
 			return r.fail(start, err)
 		}

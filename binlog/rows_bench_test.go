@@ -2,6 +2,7 @@ package binlog
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/golden"
 	"cdcd/schema"
+	"cdcd/sink/format"
 )
 
 // benchCase is one rows event of a recorded file, its images repeated until it
@@ -22,6 +24,7 @@ type benchCase struct {
 	images int
 	plan   *rowsPlan
 	width  int
+	table  *schema.Table
 }
 
 // benchCases takes the first INSERT into some tables of the types case.
@@ -32,7 +35,7 @@ func benchCases(b *testing.B) []benchCase {
 	for _, table := range []string{"t_int", "t_dec", "t_char", "t_time", "t_json", "t_bin"} {
 		out = append(out, newBenchCase(b, r, table))
 	}
-	return append(out, tenColumns(b, r))
+	return append(out, tenColumns(b, r, "ten", nil), tenColumns(b, r, "ten_json", orderDocument()))
 }
 
 func newBenchCase(b *testing.B, r recorded, table string) benchCase {
@@ -59,7 +62,8 @@ func newBenchCase(b *testing.B, r recorded, table string) benchCase {
 // binlog_row_event_max_size.
 func (c *benchCase) repeated(b *testing.B, m *schema.TableMap, e recordedEvent) benchCase {
 	b.Helper()
-	plan, err := compileRows(m, c.table(b, m))
+	c.table = definition(b, m)
+	plan, err := compileRows(m, c.table)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -82,9 +86,9 @@ func (c *benchCase) repeated(b *testing.B, m *schema.TableMap, e recordedEvent) 
 	return *c
 }
 
-// table is the recorded definition, with the column's charsets, where there is
+// definition is the recorded one, with the column's charsets, where there is
 // one.
-func (c *benchCase) table(b *testing.B, m *schema.TableMap) *schema.Table {
+func definition(b *testing.B, m *schema.TableMap) *schema.Table {
 	b.Helper()
 	g, err := golden.Load("types")
 	if err != nil {
@@ -93,7 +97,12 @@ func (c *benchCase) table(b *testing.B, m *schema.TableMap) *schema.Table {
 	if t := goldenTables(b, g)[m.ID.String()]; t != nil {
 		return t
 	}
-	return tableLike(m)
+	t := tableLike(m)
+	for i := range t.Columns {
+		t.Columns[i].Name = fmt.Sprint("column_", i)
+	}
+	t.Key = []int{0}
+	return t
 }
 
 // withBody returns e with another body and no checksum that would fit.
@@ -105,37 +114,63 @@ func (e recordedEvent) withBody(body []byte) recordedEvent {
 	return e
 }
 
+// orderDocument is the binary JSON of
+// {"sku":"SKU-7346c439","gift":true,"ship":{"zip":"8001","city":"Zürich"},"price":7.06,"coupon":null}.
+func orderDocument() []byte {
+	object := func(keys []string, values ...[]byte) []byte {
+		var keyEntries, valueEntries, rest []byte
+		at := func() []byte { return le(2, uint64(4+7*len(keys)+len(rest))) }
+		for _, k := range keys {
+			keyEntries, rest = join(keyEntries, at(), le(2, uint64(len(k)))), append(rest, k...)
+		}
+		for _, v := range values {
+			if v[0] == jsonLiteral {
+				valueEntries = append(valueEntries, v[0], v[1], 0)
+			} else {
+				valueEntries, rest = join(valueEntries, v[:1], at()), append(rest, v[1:]...)
+			}
+		}
+		return join([]byte{jsonSmallObject}, le(2, uint64(len(keys))), at(), keyEntries, valueEntries, rest)
+	}
+	text := func(s string) []byte { return append([]byte{jsonString, byte(len(s))}, s...) }
+	return object([]string{"sku", "gift", "ship", "price", "coupon"}, text("SKU-7346c439"), []byte{jsonLiteral, 1},
+		object([]string{"zip", "city"}, text("8001"), text("Zürich")), jsonDoubleValue(7.06), []byte{jsonLiteral, 0})
+}
+
 // tenColumns is a row as applications have it: numbers, short strings, a
-// decimal, times, two NULLs.
-func tenColumns(b *testing.B, r recorded) benchCase {
+// decimal, times, two NULLs. The last column is JSON where there is a document for it.
+func tenColumns(b *testing.B, r recorded, name string, document []byte) benchCase {
 	b.Helper()
 	c := newBenchCase(b, r, "t_int")
-	c.name = "ten"
-	m := []byte{
+	c.name = name
+	last, meta, nulls := []byte{schema.WireVarchar}, []byte{0xfc, 3}, []byte{0x10, 0x02}
+	if document != nil {
+		last, meta, nulls, document = []byte{schema.WireJSON}, []byte{4}, []byte{0x10, 0}, join(le(4, uint64(len(document))), document)
+	}
+	m := join([]byte{
 		1, 0, 0, 0, 0, 0, 1, 0, 1, 'd', 0, 1, 't', 0, 10,
 		schema.WireLongLong, schema.WireLong, schema.WireVarchar, schema.WireVarchar, schema.WireString,
-		schema.WireNewDecimal, schema.WireDatetime2, schema.WireTimestamp2, schema.WireTiny, schema.WireVarchar,
-		12, 0xfc, 3, 200, 0, schema.WireString, 40, 10, 2, 6, 0, 0xfc, 3,
-		0xff, 3,
-	}
+		schema.WireNewDecimal, schema.WireDatetime2, schema.WireTimestamp2, schema.WireTiny,
+	}, last, []byte{byte(10 + len(meta)), 0xfc, 3, 200, 0, schema.WireString, 40, 10, 2, 6, 0}, meta, []byte{0xff, 3})
 	c.tm = c.tm.withBody(m)
 	tm, err := parseTableMap(event.MySQL, m, 8)
 	if err != nil {
 		b.Fatal(err)
 	}
-	images := []byte{0x10, 0x02, 42, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 30, 0}
-	images = append(images, "thirty bytes of a customer nam\x06active"...)
-	images = append(images,
+	images := join(nulls, []byte{42, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 30, 0}, []byte("thirty bytes of a customer nam\x06active"), []byte{
 		0x80, 0, 0x30, 0x39, 50, // 12345.50
 		0x99, 0xb1, 0xc2, 0xc9, 0x38, 1, 2, 3,
-		0x5f, 0x5e, 0x10, 0, 1)
+		0x5f, 0x5e, 0x10, 0, 1,
+	}, document)
 	return c.repeated(b, tm, c.rows.withBody(rowsEventV2(10, append([]byte{0xff, 3}, images...)...)))
 }
 
-// BenchmarkRows decodes row images, on one core, here and in go-mysql.
+// BenchmarkRows decodes row images, on one core, here and in go-mysql. The decoder cdcd-print
+// also makes records of them, in JSON without schemas.
 func BenchmarkRows(b *testing.B) {
 	for _, c := range benchCases(b) {
 		b.Run("table="+c.name+"/decoder=cdcd", c.own)
+		b.Run("table="+c.name+"/decoder=cdcd-print", c.printed)
 		b.Run("table="+c.name+"/decoder=go-mysql", c.goMySQL)
 	}
 }
@@ -154,6 +189,27 @@ func (c *benchCase) own(b *testing.B) {
 			b.Fatal(err)
 		}
 		if _, err := drain(rd, before, after); err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.ReportMetric(float64(c.images)*float64(b.N)/b.Elapsed().Seconds(), "images/s")
+}
+
+func (c *benchCase) printed(b *testing.B) {
+	j, err := format.NewJSON(format.Config{TopicPrefix: "shop", Connector: "mysql", Version: "3.6.1.Final"})
+	if err != nil {
+		b.Fatal(err)
+	}
+	plan, err := j.Plan(c.table)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var batch format.Batch
+	b.ReportAllocs()
+	b.SetBytes(int64(len(c.rows.body)))
+	for b.Loop() {
+		batch.Reset()
+		if _, err := plan.Append(&batch, &event.Rows{Table: c.table, Op: event.Create, Reader: c.rows.reader(b, c.plan)}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -97,8 +97,6 @@ func (s *dumpStream) next(ctx context.Context) ([]byte, error) {
 	return s.run.next(), nil
 }
 
-func (s *dumpStream) intact() bool { return s.run.intact() }
-
 // await is next for an event that has not come whole yet, or for what the server says in place
 // of one.
 func (s *dumpStream) await(ctx context.Context) ([]byte, error) {

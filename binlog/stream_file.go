@@ -120,8 +120,6 @@ func (s *fileStream) damaged(err error) error {
 	return fmt.Errorf("%s: %w", s.file.Name(), err)
 }
 
-func (*fileStream) intact() bool { return false }
-
 func (s *fileStream) close() error {
 	f := s.file
 	s.file = nil

@@ -42,8 +42,6 @@ func (s *fakeStream) next(ctx context.Context) ([]byte, error) {
 	return s.lent, nil
 }
 
-func (*fakeStream) intact() bool { return false }
-
 func (s *fakeStream) close() error {
 	s.closed = true
 	return nil

@@ -214,9 +214,10 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 		return item, false, err
 	}
 	behind := func() bool { return t.reader.txn != nil || dump.begun() }
-	if dump.conn.by = deadline; !behind() {
-		dump.conn.by = longAgo()
+	if !behind() {
+		deadline = longAgo()
 	}
+	dump.conn.by = deadline
 	item, err = t.reader.nextWhole(ctx)
 	dump.conn.by = time.Time{}
 	switch {

@@ -45,7 +45,8 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 			end = len(out.Records)
 		}
 		var id format.Identity
-		if t.placed() {
+		identified := (ids || n.split.Part > 0) && t.placed()
+		if identified {
 			id = n.identity(ids)
 		}
 		if t.rows != nil {
@@ -53,9 +54,10 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 			n.split.Rows += int64(t.count)
 			if first := r.next(t.rows, end-start); r.stream != "" {
 				id.Stream, id.Revision, id.Copied = r.stream, first, t.rows.Op == event.Read
+				identified = true
 			}
 		}
-		if id != (format.Identity{}) {
+		if identified && id != (format.Identity{}) {
 			out.Identify(start, end, id)
 		}
 		from, t.end = t.end, end

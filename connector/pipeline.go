@@ -120,18 +120,25 @@ func (p *pipeline) read(ctx context.Context) error {
 // there are more of these.
 func (p *pipeline) gather(ctx context.Context) (more bool, err error) {
 	item, err := p.source.Next(ctx)
-	for p.began = time.Now(); item != nil && err == nil; item, more, err = event.Poll(ctx, p.source, p.began.Add(maxHold)) {
+	deadline := p.beginBatch()
+	for ; item != nil && err == nil; item, more, err = event.Poll(ctx, p.source, deadline) {
 		if p.batch.full(p.queue.maxBytes) {
 			if err := p.flush(ctx, true); err != nil {
 				return false, err
 			}
-			p.began = time.Now()
+			deadline = p.beginBatch()
 		}
 		if err := p.accept(ctx, item); err != nil {
 			return false, err
 		}
 	}
 	return more, err
+}
+
+// beginBatch notes the time, and returns until when the batch waits for items.
+func (p *pipeline) beginBatch() time.Time {
+	p.began = time.Now()
+	return p.began.Add(maxHold)
 }
 
 // flush hands on what was accepted. It comes before all that may take long.

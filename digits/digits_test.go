@@ -15,6 +15,26 @@ func TestSpread_Exact(t *testing.T) {
 	}
 }
 
+func TestReplace(t *testing.T) {
+	f := func(old, n int64, want bool) {
+		t.Helper()
+		text, result := AppendInt(nil, old), old
+		if want {
+			result = n
+		}
+		if got := Replace(text, old, n); got != want || string(text) != strconv.FormatInt(result, 10) {
+			t.Errorf("%d in place of %d: %t, %s", n, old, got, text)
+		}
+	}
+	f(1787393730461244, 1787393700000001, true)
+	f(1e8, 2e8-1, true)
+	f(2e8-1, 2e8, false)
+	f(1e8, 1e8-1, false)
+	f(1, 2, false)
+	f(-1e9-1, -1e9-2, false)
+	f(math.MaxInt64, math.MinInt64, false)
+}
+
 // FuzzAppend has the numbers around each power of ten as seeds.
 func FuzzAppend(f *testing.F) {
 	for _, n := range []uint64{math.MaxInt64, math.MaxInt64 + 1, math.MaxUint64} {

@@ -1,6 +1,10 @@
 package shape
 
-import "slices"
+import (
+	"slices"
+
+	"cdcd/digits"
+)
 
 // Builder puts a program together.
 type Builder struct {
@@ -26,6 +30,11 @@ func (b *Builder) Begin(text []byte) {
 // not known.
 func (b *Builder) FactNumber(from Number, null []byte, write func(dst []byte, n int64) []byte) {
 	b.addFact(fact{number: from, null: null, digits: write})
+}
+
+// FactDecimal is FactNumber for one that is written in decimal digits.
+func (b *Builder) FactDecimal(from Number, null []byte) {
+	b.addFact(fact{number: from, null: null, digits: digits.AppendInt, decimal: true})
 }
 
 // FactWord adds such a text.

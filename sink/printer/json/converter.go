@@ -109,11 +109,11 @@ func (c *compiler) node(n *shape.Node) {
 	case shape.Constant:
 		c.Text(c.append(nil, s, &from.Value)...)
 	case shape.Number:
-		write := digits.AppendInt
 		if s.Kind == shape.String {
-			write = appendDigits
+			c.FactNumber(from, c.appendNull(nil, s), appendDigits)
+		} else {
+			c.FactDecimal(from, c.appendNull(nil, s))
 		}
-		c.FactNumber(from, c.appendNull(nil, s), write)
 	case shape.Word:
 		c.FactWord(from, c.appendNull(nil, s), func(dst []byte, text string) []byte { return appendString(dst, []byte(text)) })
 	case shape.Computed:
