@@ -186,3 +186,35 @@ func TestGroup_WaitsForWhatFollows(t *testing.T) {
 	f("enough", 0, worthCommit, 0, true)
 	f("flushed", 0, 100, 1, true)
 }
+
+// TestGroup_Ahead: a backlog waits for the brokers with half the buffer, but only between source
+// transactions, and then has a Kafka transaction begin.
+func TestGroup_Ahead(t *testing.T) {
+	f := func(name string, want bool, held int64, brokers int, more, inside bool) {
+		t.Helper()
+		k := newGroupModel().k
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		for broker := range int32(brokers) {
+			k.sender(broker)
+		}
+		k.group.limits, k.group.more, k.held = limits{age: time.Hour, bytes: 1 << 30, stream: 1 << 30}, more, held
+		k.ledger.grow(100)
+		if k.group.boundary(at(1), time.Now()); inside {
+			k.ledger.grow(100)
+		}
+		if got := k.ahead(); got != want {
+			t.Errorf("%s: ahead is %t", name, got)
+		}
+		k.space = make(chan struct{})
+		if wait := k.group.wait(time.Now()); wait > 0 {
+			t.Errorf("%s: the transaction waits for %s while Append does", name, wait)
+		}
+	}
+	const half = 16 << 20
+	f("half", false, half, 1, true, false)
+	f("more", true, half+1, 1, true, false)
+	f("two brokers", false, half+1, 2, true, false)
+	f("no backlog", false, half+1, 1, false, false)
+	f("inside of a transaction", false, half+1, 1, true, true)
+}
