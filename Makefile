@@ -10,7 +10,7 @@ PKGS ?= ./connector ./sink ./binlog ./cluster ./cmd/cdcd ./snapshot \
 LIST = $(shell $(GO) list $(PKGS))
 # The race detector has nothing to see there: one thing happens after the other, or, in
 # internal, cdcd is tested as a process of its own.
-PLAIN := cdcd/internal/% cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
+PLAIN := cdcd/internal/% cdcd/digits cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
 	cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape cdcd/sink/transform cdcd/textfile
 # The race detector needs a C compiler; without one the tests still run. It does not watch
 # inside of what reads JSON, patterns and SQL, nor of what only tests use: that takes most

@@ -21,7 +21,8 @@
 //	    before a position.
 //	  - tablemap.go, rows*.go, column*.go: row images to event.Value. A plan is
 //	    compiled once per table version and run per row by other goroutines.
-//	    rows_item.go has the memory of an event, which is used again.
+//	    rows_item.go has the memory of rows events, which is used again, and group_memory.go
+//	    that of their transactions.
 //	  - json*.go: binary JSON to text. json_diff.go applies the differences of
 //	    partial updates, along paths (json_path.go), to a document that is taken
 //	    apart only where it changes (json_tree.go).
@@ -35,8 +36,9 @@
 //	    share an id. resume_fallback.go: the other form of the position, where the server
 //	    does not have the one. gtid_guard.go: no group is yielded twice.
 //
-// Nothing here assembles a transaction: events are yielded as they arrive. The
-// exception is an XA branch, of which nobody knows yet whether it happens.
+// Events are yielded as they arrive, so a transaction of any size takes little memory. Only
+// a small one is yielded as a whole, by Poll (reader_yield.go), and an XA branch is held, of
+// which nobody knows yet whether it happens.
 // This is the only package that imports go-mysql's replication package.
 //
 // # Replays

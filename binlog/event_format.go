@@ -52,9 +52,6 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 	return 0
 }
 
-// strip returns the body of a raw event without its checksum, which it
-// verifies. Before the format is known there is but the rotate event that says
-// what file follows, and it has none. d may be nil.
 const checksumSize = 4
 
 // verify returns where the body of a raw event ends: before its checksum, which it compares.

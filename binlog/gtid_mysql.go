@@ -84,14 +84,13 @@ func (s *mysqlSet) add(g gtid) gtidSet {
 	case s.next != nil:
 		return s.next
 	}
-	sets := new([groupsAtOnce]mysqlSet)
-	for i := range sets {
+	sets, next := new([groupsAtOnce]mysqlSet), (*mysqlSet)(nil)
+	for i := len(sets) - 1; i >= 0; i-- {
 		set := &sets[i]
-		if set.sids, set.hot, set.end = s.sids, s.hot, m.gno+uint64(i); i > 0 {
-			sets[i-1].next = set
-		}
+		set.sids, set.hot, set.end, set.next = s.sids, s.hot, m.gno+uint64(i), next
+		next = set
 	}
-	return &sets[0]
+	return next
 }
 
 // rebase folds the hot interval back, inserts g and makes its interval hot.

@@ -2,6 +2,7 @@ package binlog
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,6 +92,37 @@ func TestMariaSet_LastOfEachDomain(t *testing.T) {
 	}
 	if got, want := set.String(), "0-3-6,2-1-1"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// TestMySQLSet_InARow: sets that were made in advance are right, and so are the texts of their
+// GTIDs, also when another origin comes between.
+func TestMySQLSet_InARow(t *testing.T) {
+	var a, b mysqlGTID
+	if !parseUUID(uuidA, &a.sid.uuid) || !parseUUID(uuidB, &b.sid.uuid) {
+		t.Fatal("uuid")
+	}
+	var set gtidSet = &mysqlSet{}
+	var memory groupMemory
+	var sets []gtidSet
+	var got, want []string
+	for i := range 10 * groupsAtOnce {
+		g := &a
+		if i%(3*groupsAtOnce) < 2 {
+			g = &b
+		}
+		g.gno++
+		set = set.add(g)
+		sets, got, want = append(sets, set), append(got, memory.text(g)), append(want, g.String())
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("GTIDs %q, want %q", got, want)
+	}
+	model := &mysqlSet{}
+	for i, set := range sets {
+		if err := model.parseOrigin(want[i]); err != nil || set.String() != model.String() {
+			t.Fatalf("after %s: %s, want %s (%v)", want[i], set, model, err)
+		}
 	}
 }
 

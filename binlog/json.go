@@ -44,7 +44,7 @@ func appendJSON(dst, b []byte) ([]byte, error) {
 func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
 	j := jsonText{mark: escapedMark}
 	out, err := j.document(dst, b)
-	if j.unescaped {
+	if j.needsPrinter {
 		return out[:len(dst)], false, err
 	}
 	return out, true, err
@@ -64,8 +64,8 @@ type jsonText struct {
 	dst   []byte
 	depth int
 	mark  quoteMark
-	// unescaped tells that a string has a character that is left to the printer of records.
-	unescaped bool
+	// needsPrinter tells that a string has a character that is left to the printer of records.
+	needsPrinter bool
 	// unclaimed is the bytes of the document that no value has used yet. Since
 	// values do not overlap, a document that goes below zero refers to some
 	// twice, and could unfold into any size.
@@ -197,7 +197,8 @@ func (j *jsonText) members(c *jsonContainer) error {
 			dst = j.dst
 		}
 	}
-	j.dst = append(dst, shut)
+	dst = append(dst, shut)
+	j.dst = dst
 	return nil
 }
 

@@ -38,8 +38,6 @@ func (j *jsonText) quote(dst, b []byte, start, end int) []byte {
 	return out[:n+j.mark.size]
 }
 
-// unusual sets the top bit of the first byte of w that is a control character, a quote, a
-// backslash or no ASCII, and maybe of bytes after that.
 const ones, tops = 0x0101010101010101, 0x8080808080808080
 
 // needsEscape sets the top bit of the first byte of w that is a control character, a quote or a
@@ -52,7 +50,7 @@ func needsEscape(w uint64) uint64 {
 func (j *jsonText) checkRunes(s []byte) {
 	const startsFour = 0xf0
 	if j.mark == escapedMark && (!utf8.Valid(s) || slices.Max(s) >= startsFour) {
-		j.unescaped = true
+		j.needsPrinter = true
 	}
 }
 

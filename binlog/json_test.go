@@ -227,7 +227,7 @@ func TestQuote_EveryByte(t *testing.T) {
 				for _, mark := range []quoteMark{plainMark, escapedMark} {
 					fast, slow := jsonText{mark: mark}, jsonText{mark: mark}
 					got := fast.quote(make([]byte, 1, 64), append([]byte("\x00\"\\\xff    "), text...), 8, 8+length)
-					if want := slow.escape(make([]byte, 1), text[:length]); !bytes.Equal(got, want) || fast.unescaped != slow.unescaped {
+					if want := slow.escape(make([]byte, 1), text[:length]); !bytes.Equal(got, want) || fast.needsPrinter != slow.needsPrinter {
 						t.Fatalf("got %q, want %q", got, want)
 					}
 				}

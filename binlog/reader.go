@@ -117,7 +117,7 @@ type reader struct {
 	payload *payloadStream    // events inside a TRANSACTION_PAYLOAD
 	pieces  *pieces           // of a rows event that comes in parts; nil between them
 	release *release          // a decided branch, which is yielded before the next event
-	whole   event.Transaction // has the ends of the last group
+	small   event.Transaction // has the ends of the last group
 	ready   []event.Item      // items of the current event, or of a small transaction
 	taken   int               // how many of them were yielded
 }

@@ -20,7 +20,7 @@ type binding struct {
 	// period is nil where the table is not system-versioned.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
-	// checked is the tracker's version when it last had table.
+	// checked is the tracker's version when it last had table; 0 after a statement.
 	checked schema.Version
 }
 
@@ -73,7 +73,7 @@ func (r *reader) onTableMap(body []byte) error {
 // always precedes its rows, so forgetting costs only a new compilation.
 const maxBindings = 4096
 
-// versioned is [Tables] whose version changes whenever a table does.
+// versioned is [Tables] that number the versions of tables.
 type versioned interface{ Version() schema.Version }
 
 // current reports whether the tracker still has the version that b decodes.

@@ -22,10 +22,10 @@ func same(t testing.TB, what string, got []string, want ...string) {
 // yields reads a history that must end well.
 func yields(t testing.TB, what string, p *replay, want ...string) {
 	t.Helper()
-	if !p.whole && p.tables == nil && p.leaves == nil && p.named == nil { // a second run leaves no trace
-		polled := *p
-		polled.whole = true
-		yields(t, what+", polled", &polled, want...)
+	if !p.polled && p.tables == nil && p.leaves == nil && p.named == nil { // a second run leaves no trace
+		again := *p
+		again.polled = true
+		yields(t, what+", polled", &again, want...)
 	}
 	got, err := p.run(t)
 	if err != nil {

@@ -66,7 +66,7 @@ func (r *reader) begin(start uint64) error {
 		return errNotPrepared
 	}
 	r.open, r.undone, r.undoable = true, len(r.cfg.undone) > 0 && r.cfg.undone[r.txn.ID()], false
-	b := &r.whole.Begin
+	b := &r.small.Begin
 	b.Txn, b.Pos, b.Micros = r.txn, start, r.when()
 	r.emit(b)
 	return nil
@@ -112,7 +112,7 @@ func (r *reader) commit() error {
 		return ErrUndone
 	}
 	r.yieldAll(r.saved.drain())
-	c := &r.whole.Commit
+	c := &r.small.Commit
 	c.Micros = r.when()
 	r.end()
 	r.locate(&c.Position)

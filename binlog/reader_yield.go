@@ -15,7 +15,7 @@ func (r *reader) emit(i event.Item) {
 	r.yieldAll(r.saved.hold(i))
 }
 
-// yield makes an item ready. The Begin and the Commit of r.whole stand there as pointers, which
+// yield makes an item ready. The Begin and the Commit of r.small stand there as pointers, which
 // need no allocation.
 func (r *reader) yield(item event.Item) {
 	if rows, ok := item.(*event.Rows); ok && !r.undoable {
@@ -61,10 +61,10 @@ const (
 	smallBytes = 16 << 10
 )
 
-// nextWhole is next, but returns a small transaction of nothing but rows as one item. It reads
+// nextSmall is next, but returns a small transaction of nothing but rows as one item. It reads
 // no further than to the first item of another kind: a DDL has changed the tables by then.
-func (r *reader) nextWhole(ctx context.Context) (event.Item, error) {
-	t, bytes := &r.whole, 0
+func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
+	t, bytes := &r.small, 0
 	t.Rows = t.Rows[:0]
 	for at := 0; r.taken == 0 && len(t.Rows) < smallRows && bytes < smallBytes; at++ {
 		if at == len(r.ready) {

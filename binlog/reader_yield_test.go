@@ -13,13 +13,13 @@ import (
 	"cdcd/schema"
 )
 
-// TestReader_Whole: a transaction is one item where it is small and has nothing but rows.
-func TestReader_Whole(t *testing.T) {
+// TestReader_Small: a transaction is one item where it is small and has nothing but rows.
+func TestReader_Small(t *testing.T) {
 	f := func(what string, h *history, want int) {
 		t.Helper()
 		r, items := of(h.xid()).open(t), 0
 		for ; ; items++ {
-			if _, err := r.nextWhole(t.Context()); errors.Is(err, io.EOF) {
+			if _, err := r.nextSmall(t.Context()); errors.Is(err, io.EOF) {
 				break
 			} else if err != nil {
 				t.Fatal(err)
@@ -43,15 +43,15 @@ func TestReader_Whole(t *testing.T) {
 	f("a statement", inserts(1).query("CREATE TABLE n (id INT)"), 4)
 }
 
-// TestReader_WholeStopsAtDDL: when a Begin is yielded, the tables have seen one statement of
+// TestReader_SmallStopsAtDDL: when a Begin is yielded, the tables have seen one statement of
 // its group at most, and none of a later one.
-func TestReader_WholeStopsAtDDL(t *testing.T) {
+func TestReader_SmallStopsAtDDL(t *testing.T) {
 	p := of(mysqlHistory().gtid(1).begin().insert("t", 1).xid().
 		gtid(2).begin().query("CREATE TABLE a (id INT)").query("CREATE TABLE b (id INT)").xid())
 	r := p.open(t)
 	var got []string
 	for range 2 {
-		item, err := r.nextWhole(t.Context())
+		item, err := r.nextSmall(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,6 +59,14 @@ func TestReader_WholeStopsAtDDL(t *testing.T) {
 		got = append(got, fmt.Sprintf("%T %t %t", item, has("a"), has("b")))
 	}
 	same(t, "items", got, "*event.Transaction false false", "event.Begin true false")
+}
+
+// TestReader_TableGone: a table map that was seen before does not outlive its table, also where
+// that takes no version.
+func TestReader_TableGone(t *testing.T) {
+	h := mysqlHistory().gtid(1).begin().insert("t", 1).insert("t", 2).xid().
+		gtid(2).query("RENAME TABLE nobody TO t").gtid(3).begin().tableMap(1, "t")
+	stops(t, "renamed over", h, schema.ErrUnknownTable)
 }
 
 // lateStream is a stream that is late before each of its events.
@@ -74,14 +82,14 @@ func (s *lateStream) next(ctx context.Context) ([]byte, error) {
 	return s.stream.next(ctx)
 }
 
-// TestReader_WholeGoesOn: what was read of a transaction before an event was late is not lost.
-func TestReader_WholeGoesOn(t *testing.T) {
+// TestReader_SmallGoesOn: what was read of a transaction before an event was late is not lost.
+func TestReader_SmallGoesOn(t *testing.T) {
 	p := of(mysqlHistory().gtid(1).begin().insert("t", 1).insert("t", 2).xid())
 	r := p.open(t)
 	r.stream = &lateStream{stream: r.stream}
-	item, err := r.nextWhole(t.Context())
+	item, err := r.nextSmall(t.Context())
 	for errors.Is(err, errLate) {
-		item, err = r.nextWhole(t.Context())
+		item, err = r.nextSmall(t.Context())
 	}
 	if _, whole := item.(*event.Transaction); !whole {
 		t.Fatalf("%T, %v", item, err)

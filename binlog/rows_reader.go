@@ -108,7 +108,7 @@ func (r *rowsReader) image(columns []column, p *presence, out []event.Value) err
 		return errRowShort
 	}
 	if p.count == len(columns) && r.plan.hidden == 0 {
-		return r.cursor.whole(columns, nulls, out)
+		return r.cursor.fullImage(columns, nulls, out)
 	}
 	bit := 0
 	for i := range columns {
@@ -130,9 +130,9 @@ func (r *rowsReader) image(columns []column, p *presence, out []event.Value) err
 	return r.passHidden(p, nulls, bit)
 }
 
-// whole decodes an image that has every column. Integers and text, which most columns are, take
+// fullImage decodes an image that has every column. Integers and text, which most columns are, take
 // no call.
-func (c *cursor) whole(columns []column, nulls []byte, out []event.Value) error {
+func (c *cursor) fullImage(columns []column, nulls []byte, out []event.Value) error {
 	out = out[:len(columns)]
 	for i := range columns {
 		col, v, b := &columns[i], &out[i], c.b

@@ -83,7 +83,7 @@ type replay struct {
 	sources func(string) bool
 	named   func(schema.ID) Named
 	end     error // how the stream ends
-	whole   bool  // it is read as polls read it
+	polled  bool  // it is read as polls read it
 }
 
 // of reads h from its beginning.
@@ -101,8 +101,8 @@ func (p *replay) run(t testing.TB) ([]string, error) {
 	t.Helper()
 	r := p.open(t)
 	next := r.next
-	if p.whole {
-		next = r.nextWhole
+	if p.polled {
+		next = r.nextSmall
 	}
 	var lines []string
 	for {

@@ -218,7 +218,7 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 		deadline = longAgo()
 	}
 	dump.conn.by = deadline
-	item, err = t.reader.nextWhole(ctx)
+	item, err = t.reader.nextSmall(ctx)
 	dump.conn.by = time.Time{}
 	switch {
 	case err == nil:

@@ -14,13 +14,13 @@ const maxVarint = 5
 const maxFraming = 2 * headerSize
 
 // Append copies the records of b after those appended before. It blocks while
-// Config.BufferBytes is exceeded, or half of it in a backlog, and while a topic that it sees for the first
+// Config.BufferBytes is exceeded or a backlog outruns the brokers, and while a topic that it sees for the first
 // time is looked up or made. It returns a *TooLargeError for a record that its
 // topic would not take, and whatever ended the sink otherwise.
 func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.held > k.cfg.BufferBytes || k.ahead() { // boundaries are not held back, what follows them is
+	for k.held > k.cfg.BufferBytes || k.outruns() { // boundaries are not held back, what follows them is
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}
@@ -38,10 +38,10 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	return context.Cause(k.ctx)
 }
 
-// ahead reports whether a backlog is so far ahead of the brokers that more would only take
-// memory: half the buffer is full, and as much waits as they can have at once. That is never
-// inside of a source transaction, so all that is held can be committed meanwhile.
-func (k *Kafka) ahead() bool {
+// outruns reports whether a backlog is so far ahead of the brokers that more would only take
+// memory: half the buffer is full, and as much waits as they can have at once. It is so at a
+// boundary only, so all that is held can be committed meanwhile.
+func (k *Kafka) outruns() bool {
 	const lanes = 2 // of a broker
 	atOnce := int64(lanes * k.cfg.MaxRequestBytes * len(k.senders))
 	return k.group != nil && k.group.more && k.ledger.tail == 0 && k.held > max(2*atOnce, k.cfg.BufferBytes/2)

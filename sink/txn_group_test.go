@@ -187,9 +187,9 @@ func TestGroup_WaitsForWhatFollows(t *testing.T) {
 	f("flushed", 0, 100, 1, true)
 }
 
-// TestGroup_Ahead: a backlog waits for the brokers with half the buffer, but only between source
+// TestGroup_Outruns: a backlog waits for the brokers with half the buffer, but only between source
 // transactions, and then has a Kafka transaction begin.
-func TestGroup_Ahead(t *testing.T) {
+func TestGroup_Outruns(t *testing.T) {
 	f := func(name string, want bool, held int64, brokers int, more, inside bool) {
 		t.Helper()
 		k := newGroupModel().k
@@ -203,8 +203,8 @@ func TestGroup_Ahead(t *testing.T) {
 		if k.group.boundary(at(1), time.Now()); inside {
 			k.ledger.grow(100)
 		}
-		if got := k.ahead(); got != want {
-			t.Errorf("%s: ahead is %t", name, got)
+		if got := k.outruns(); got != want {
+			t.Errorf("%s: outruns is %t", name, got)
 		}
 		k.space = make(chan struct{})
 		if wait := k.group.wait(time.Now()); wait > 0 {

@@ -59,7 +59,8 @@ type Batch struct {
 	// once waits here for the earlier ones, so that a registry gets versions in order.
 	BeforeCompile func()
 	// AtOnce tells that the batch is filled without a pause. The clock is then read for its
-	// first event, and each other one is processed a nanosecond after the one before.
+	// first event, and each other one is processed a nanosecond after the one before. It does
+	// not count after transforms, where a record may wait for a schema registry.
 	AtOnce bool
 
 	late    []late

@@ -97,7 +97,7 @@ func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
 	s.sharers = s.sharers[:0]
-	if s.event.Meta = &r.Meta; b.AtOnce && s.event.Time != 0 {
+	if s.event.Meta = &r.Meta; b.AtOnce && p.forms == nil && s.event.Time != 0 {
 		s.event.Time++
 	} else {
 		s.event.Time = p.json.cfg.Clock()
