@@ -44,7 +44,9 @@ func (p *plan) compile(columns []column) (err error) {
 		return fmt.Errorf("value.converter: %w", err)
 	}
 	copy(p.programs[:], values)
-	p.programs[updated] = p.programs[updated].Repeating()
+	if update := p.programs[updated]; update != nil { // a printer may only look at the shapes
+		p.programs[updated] = update.Repeating()
+	}
 	p.escapes = p.onlyPrintsDocuments(changes[created].Parts[afterIndex])
 	p.labels, err = p.json.labels(p.topic.Name, key, changes[created].Schema)
 	return err
