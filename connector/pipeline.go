@@ -320,7 +320,7 @@ func (p *pipeline) work(ctx context.Context) {
 		if c = p.queue.take(ctx); c == nil {
 			return
 		}
-		c.batch.BeforeCompile, c.batch.AtOnce = awaitEarlier, true
+		c.batch.BeforeCompile = awaitEarlier
 		c.err = p.encode(c)
 		c.batch.BeforeCompile = nil
 		close(c.done)

@@ -58,10 +58,6 @@ type Batch struct {
 	// row tells, as after transforms. That registers its schemas: who fills several batches at
 	// once waits here for the earlier ones, so that a registry gets versions in order.
 	BeforeCompile func()
-	// AtOnce tells that the batch is filled without a pause. The clock is then read for its
-	// first event, and each other one is processed a nanosecond after the one before. It does
-	// not count after transforms, where a record may wait for a schema registry.
-	AtOnce bool
 
 	late    []late
 	scratch scratch
@@ -71,6 +67,7 @@ type Batch struct {
 type scratch struct {
 	before, after []event.Value
 	event         shape.Event
+	clock         clock
 	line          shape.Row
 	shared        [programs]shape.Shared // of the event
 	room          shape.Room             // of the row
@@ -92,7 +89,7 @@ func (s *scratch) resize(n int) {
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() {
 	b.Data, b.Records, b.late = b.Data[:0], b.Records[:0], b.late[:0]
-	b.scratch.headers, b.scratch.event.Time = b.scratch.headers[:0], 0
+	b.scratch.headers = b.scratch.headers[:0]
 }
 
 // Identity tells the records of one rows event from all others, in every replay.

@@ -21,6 +21,8 @@ type JSON struct {
 	tags     []transform.Header // of statements
 	tag      shape.Writer       // writes the value of a tag
 
+	systemTime bool // no other clock is configured
+
 	key, value, header shape.Printer
 
 	source *shape.Node   // the source block, without a table
@@ -34,10 +36,11 @@ type JSON struct {
 // NewJSON validates cfg and completes it with Debezium's defaults. An error
 // names the property that is wrong.
 func NewJSON(cfg Config) (*JSON, error) {
+	systemTime := cfg.Clock == nil
 	if err := cfg.complete(); err != nil {
 		return nil, err
 	}
-	j := &JSON{cfg: cfg, topics: map[string]*Topic{}}
+	j := &JSON{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
 	j.comments = cfg.Comments || cfg.Connector == "mariadb" // MariaDB's connector does not look at the property
 	j.context = j.contextHeaders()
 	j.key, j.value = cfg.KeyPrinter, cfg.ValuePrinter

@@ -97,8 +97,8 @@ func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
 	s.sharers = s.sharers[:0]
-	if s.event.Meta = &r.Meta; b.AtOnce && p.forms == nil && s.event.Time != 0 {
-		s.event.Time++
+	if s.event.Meta = &r.Meta; p.json.systemTime {
+		s.event.Time = s.clock.now()
 	} else {
 		s.event.Time = p.json.cfg.Clock()
 	}

@@ -2,8 +2,11 @@ package format_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -185,36 +188,32 @@ func TestAppend_Escaped(t *testing.T) {
 	}
 }
 
-// TestAppend_AtOnce: such a batch reads the clock once, and its times still rise.
-func TestAppend_AtOnce(t *testing.T) {
-	config, now := plainConfig(), int64(0)
-	config.Clock = func() int64 { now += 1000; return now }
-	j, err := format.NewJSON(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := benchTable()
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var b format.Batch
-	f := func(atOnce bool, want ...string) {
-		t.Helper()
-		b.Reset()
-		b.AtOnce = atOnce
-		for i, ns := range want {
+// TestAppend_SystemTime: each event has the time at which it was encoded, after short pauses and
+// long ones.
+func TestAppend_SystemTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config, table := plainConfig(), benchTable()
+		config.Clock = nil
+		j, err := format.NewJSON(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := j.Plan(table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var b format.Batch
+		for i, pause := range []time.Duration{0, 1, 999 * time.Microsecond, time.Microsecond, time.Hour, 7} {
+			<-time.After(pause)
 			if _, err := plan.Append(&b, &event.Rows{Table: table, Op: event.Create, Reader: &sliceReader{changes: []rowChange{{after: benchRow(1)}}}}); err != nil {
 				t.Fatal(err)
 			}
-			if got := string(b.Value(i)); !strings.HasSuffix(got, `"ts_ns":`+ns+"}") {
-				t.Errorf("want the time %s: %s", ns, got)
+			now := time.Now()
+			if got, want := string(b.Value(i)), fmt.Sprintf(`"ts_ms":%d,"ts_us":%d,"ts_ns":%d}`, now.UnixMilli(), now.UnixMicro(), now.UnixNano()); !strings.HasSuffix(got, want) {
+				t.Errorf("after %s: want %s in %s", pause, want, got)
 			}
 		}
-	}
-	f(false, "1000", "2000")
-	f(true, "3000", "3001", "3002")
-	f(true, "4000", "4001")
+	})
 }
 
 // TestEnvelope has one whole record, with the times of the clock.
