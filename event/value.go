@@ -1,6 +1,9 @@
 package event
 
-import "math"
+import (
+	"bytes"
+	"math"
+)
 
 // Kind says how to read a [Value].
 type Kind uint8
@@ -41,6 +44,11 @@ type Value struct {
 	Kind  Kind
 	Num   uint64
 	Bytes []byte
+}
+
+// Same reports whether two values were read alike: of one kind, with equal number and bytes.
+func (v *Value) Same(o *Value) bool {
+	return v.Kind == o.Kind && v.Num == o.Num && bytes.Equal(v.Bytes, o.Bytes)
 }
 
 // Int64 returns Num as a signed number, for Int, Decimal, Time and Timestamp.

@@ -1,7 +1,6 @@
 package format
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -250,8 +249,7 @@ func (w *writer) alike(columns []*shape.Column, before, after []event.Value) (bo
 
 func sameValues(columns []*shape.Column, a, b []event.Value) bool {
 	for _, c := range columns {
-		x, y := &a[c.Index], &b[c.Index]
-		if x.Kind != y.Kind || x.Num != y.Num || !bytes.Equal(x.Bytes, y.Bytes) {
+		if !a[c.Index].Same(&b[c.Index]) {
 			return false
 		}
 	}

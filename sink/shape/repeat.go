@@ -46,8 +46,7 @@ func (r *Row) appendAfter(dst []byte, cells []Cell) (_ []byte, err error) {
 	run := 0
 	for i := range cells {
 		c := &cells[i]
-		if a, b := &after[c.index], &before[c.index]; a.Kind == b.Kind && a.Num == b.Num && c.accepts.Has(a.Kind) &&
-			len(a.Bytes) == len(b.Bytes) && (len(a.Bytes) == 0 || bytes.Equal(a.Bytes, b.Bytes)) {
+		if v := &after[c.index]; c.accepts.Has(v.Kind) && v.Same(&before[c.index]) {
 			continue
 		}
 		if run < i {
