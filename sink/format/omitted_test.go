@@ -13,16 +13,9 @@ import (
 // which c has the given kinds.
 func lacking(t *testing.T, table *schema.Table, op event.Op, before, after []event.Value) (*format.Batch, error) {
 	t.Helper()
-	j, err := format.NewJSON(plainConfig())
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, plainConfig(), table)
 	var b format.Batch
-	_, err = plan.Append(&b, &event.Rows{
+	_, err := plan.Append(&b, &event.Rows{
 		Table: table, Op: op, Meta: benchMeta(), Partial: true, Reader: &sliceReader{changes: []rowChange{{before, after}}},
 	})
 	return &b, err
@@ -111,16 +104,9 @@ func TestAbsent_Generated(t *testing.T) {
 		config := plainConfig()
 		config.Connector, config.SkipUnchanged = connector, key == nil
 		config.KeyColumns = func(*schema.Table) []int { return key }
-		j, err := format.NewJSON(config)
-		if err != nil {
-			t.Fatal(err)
-		}
-		plan, err := j.Plan(table)
-		if err != nil {
-			t.Fatal(err)
-		}
+		plan := planOf(t, config, table)
 		var b format.Batch
-		_, err = plan.Append(&b, &event.Rows{
+		_, err := plan.Append(&b, &event.Rows{
 			Table: table, Op: event.Update, Meta: benchMeta(), Partial: true, Reader: &sliceReader{changes: []rowChange{{row, row}}},
 		})
 		if refused == "" && (err != nil || len(b.Records) != want) || refused != "" && (err == nil || !strings.Contains(err.Error(), refused)) {

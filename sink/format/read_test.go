@@ -13,14 +13,7 @@ import (
 // row 0, in whatever order they are encoded; rows of the binlog are numbered.
 func TestRead_HasNoRowNumber(t *testing.T) {
 	table := one(schema.Column{Type: schema.TypeInt})
-	j, err := format.NewJSON(plainConfig())
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, plainConfig(), table)
 	for op, want := range map[event.Op]string{event.Read: `"row":0,`, event.Create: `"row":2,`} {
 		r := &sliceReader{}
 		for id := range uint64(3) {

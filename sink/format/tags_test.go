@@ -42,15 +42,8 @@ func changesOf(table *schema.Table) (list []*event.Rows) {
 // those that name keys.
 func headersOf(t *testing.T, config format.Config) string {
 	t.Helper()
-	j, err := format.NewJSON(config)
-	if err != nil {
-		t.Fatal(err)
-	}
 	table := one(schema.Column{Type: schema.TypeInt})
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, config, table)
 	var b format.Batch
 	for i, rows := range changesOf(table) {
 		from := len(b.Records)
@@ -129,15 +122,8 @@ func TestTags(t *testing.T) {
 func TestTags_IntoTheValue(t *testing.T) {
 	config := tagged()
 	config.Transforms = chain(t, []step{{"io.debezium.transforms.HeaderToValue", map[string]string{"fields": "request", "headers": "requestId", "operation": "move"}}})
-	j, err := format.NewJSON(config)
-	if err != nil {
-		t.Fatal(err)
-	}
 	table := one(schema.Column{Type: schema.TypeInt})
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, config, table)
 	var b format.Batch
 	for _, rows := range changesOf(table)[:3] {
 		if _, err := plan.Append(&b, rows); err != nil {
@@ -159,15 +145,8 @@ func TestTags_DoNotAllocate(t *testing.T) {
 	for _, steps := range [][]step{nil, four()} {
 		config := tagged()
 		config.Transforms = chain(t, steps)
-		j, err := format.NewJSON(config)
-		if err != nil {
-			t.Fatal(err)
-		}
 		table := benchTable()
-		plan, err := j.Plan(table)
-		if err != nil {
-			t.Fatal(err)
-		}
+		plan := planOf(t, config, table)
 		var b format.Batch
 		reader := &repeatReader{change: rowChange{before: benchRow(1), after: benchRow(1)}, n: 10}
 		rows := &event.Rows{Table: table, Op: event.Update, Meta: benchMeta(), Reader: reader}

@@ -50,14 +50,7 @@ func versionedTable(declared bool) *schema.Table {
 func encodeLives(t *testing.T, config format.Config, table *schema.Table, op event.Op, changes ...rowChange) []string {
 	t.Helper()
 	config.Connector = "mariadb"
-	j, err := format.NewJSON(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	plan, err := j.Plan(table)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan := planOf(t, config, table)
 	var b format.Batch
 	n, err := plan.Append(&b, &event.Rows{
 		Table: table, Op: op, Meta: benchMeta(), Period: &event.Period{2, 3}, Reader: &sliceReader{changes: changes},
