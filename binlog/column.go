@@ -22,7 +22,7 @@ type column struct {
 	decimal decimalShape
 }
 
-// simple names the decoding functions that [cursor.small] knows by heart.
+// simple names the decoding functions that [cursor.fullImage] does without a call.
 type simple uint8
 
 const (

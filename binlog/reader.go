@@ -113,7 +113,6 @@ type reader struct {
 	named     map[schema.ID]Named // answers of the server, until a statement may have changed them
 
 	tables  map[uint64]*binding
-	recent  *binding          // of those, the one that was last used
 	payload *payloadStream    // events inside a TRANSACTION_PAYLOAD
 	pieces  *pieces           // of a rows event that comes in parts; nil between them
 	release *release          // a decided branch, which is yielded before the next event
@@ -338,7 +337,7 @@ func (r *reader) onFormat(body []byte) error {
 		r.temporary.restarted(r.format != nil && r.again == nil)
 	}
 	r.format = f
-	r.unbind() // numbers start again when the server does
+	clear(r.tables) // numbers start again when the server does
 	r.pieces = nil
 	if r.txn != nil {
 		return r.broken()

@@ -32,9 +32,6 @@ func (r *reader) onDDL(h *header, start uint64, d schema.DDL, about aim) error {
 	var changes []schema.Change
 	if about != aimTemporary {
 		clear(r.named)
-		for _, b := range r.tables {
-			b.checked = 0 // a table that becomes unknown takes no version
-		}
 		var err error
 		if changes, err = r.cfg.tables.Follow(d); err != nil {
 			return r.unread(schema.ID{}, nil, err)

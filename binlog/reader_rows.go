@@ -12,40 +12,22 @@ import (
 // kept between statements and checked against the raw table map, since servers
 // send the same map again before every statement.
 type binding struct {
-	raw    []byte
-	number uint64
-	id     schema.ID
-	table  *schema.Table // nil when the table is not captured, or a sequence, or err is set
-	plan   *rowsPlan
+	raw   []byte
+	id    schema.ID
+	table *schema.Table // nil when the table is not captured, or a sequence, or err is set
+	plan  *rowsPlan
 	// period is nil where the table is not system-versioned.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
-	// checked is the tracker's version when it last had table; 0 after a statement.
-	checked schema.Version
-}
-
-// bound returns the binding of a table number, nil where there is none. Most events are of
-// the table of the one before.
-func (r *reader) bound(number uint64) *binding {
-	if r.recent == nil || r.recent.number != number {
-		r.recent = r.tables[number]
-	}
-	return r.recent
-}
-
-// unbind forgets all table numbers.
-func (r *reader) unbind() {
-	clear(r.tables)
-	r.recent = nil
 }
 
 func (r *reader) onTableMap(body []byte) error {
 	postHeader := r.format.postHeaderLen(typeTableMap)
-	if b := r.bound(tableNumber(&fields{b: body}, postHeader)); b != nil && bytes.Equal(b.raw, body) {
+	if b := r.tables[tableNumber(&fields{b: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
 		if b.table != nil {
 			r.adopt(b.id)
 		}
-		if r.current(b) {
+		if b.current(r.cfg.tables) {
 			return nil
 		}
 	}
@@ -53,7 +35,7 @@ func (r *reader) onTableMap(body []byte) error {
 	if err != nil {
 		return err
 	}
-	b := &binding{raw: retain(body), number: number, id: id}
+	b := &binding{raw: retain(body), id: id}
 	if r.cfg.capture(id) {
 		if err := r.bind(b, b.raw); err != nil {
 			b.table, b.err = nil, fmt.Errorf("table %s: %w", id, err)
@@ -63,9 +45,9 @@ func (r *reader) onTableMap(body []byte) error {
 		}
 	}
 	if len(r.tables) >= maxBindings {
-		r.unbind()
+		clear(r.tables)
 	}
-	r.tables[number], r.recent = b, b
+	r.tables[number] = b
 	return nil
 }
 
@@ -73,23 +55,9 @@ func (r *reader) onTableMap(body []byte) error {
 // always precedes its rows, so forgetting costs only a new compilation.
 const maxBindings = 4096
 
-// versioned is [Tables] that number the versions of tables.
-type versioned interface{ Version() schema.Version }
-
 // current reports whether the tracker still has the version that b decodes.
-func (r *reader) current(b *binding) bool {
-	if b.err != nil || b.table == nil {
-		return b.err == nil
-	}
-	var now schema.Version
-	if t, ok := r.cfg.tables.(versioned); ok {
-		now = t.Version()
-	}
-	if (now == 0 || now != b.checked) && r.cfg.tables.Table(b.id) != b.table {
-		return false
-	}
-	b.checked = now
-	return true
+func (b *binding) current(t Tables) bool {
+	return b.err == nil && (b.table == nil || t.Table(b.id) == b.table)
 }
 
 func (r *reader) bind(b *binding, body []byte) error {
@@ -150,7 +118,7 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	if flags&endsStatement != 0 {
 		r.origin.tags = nil // a session that logs no statements any more leaves the next one without
 	}
-	b := r.bound(number)
+	b := r.tables[number]
 	if b == nil {
 		if number == dummyTable {
 			return nil

@@ -61,8 +61,7 @@ func TestReader_SmallStopsAtDDL(t *testing.T) {
 	same(t, "items", got, "*event.Transaction false false", "event.Begin true false")
 }
 
-// TestReader_TableGone: a table map that was seen before does not outlive its table, also where
-// that takes no version.
+// TestReader_TableGone: a table map that was seen before does not outlive its table.
 func TestReader_TableGone(t *testing.T) {
 	h := mysqlHistory().gtid(1).begin().insert("t", 1).insert("t", 2).xid().
 		gtid(2).query("RENAME TABLE nobody TO t").gtid(3).begin().tableMap(1, "t")

@@ -45,8 +45,7 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 			end = len(out.Records)
 		}
 		var id format.Identity
-		identified := (ids || n.split.Part > 0) && t.placed()
-		if identified {
+		if t.placed() {
 			id = n.identity(ids)
 		}
 		if t.rows != nil {
@@ -54,10 +53,9 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 			n.split.Rows += int64(t.count)
 			if first := r.next(t.rows, end-start); r.stream != "" {
 				id.Stream, id.Revision, id.Copied = r.stream, first, t.rows.Op == event.Read
-				identified = true
 			}
 		}
-		if identified && id != (format.Identity{}) {
+		if id != (format.Identity{}) {
 			out.Identify(start, end, id)
 		}
 		from, t.end = t.end, end

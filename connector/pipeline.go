@@ -33,15 +33,14 @@ type pipeline struct {
 	leaveOut func(*event.Rows, error) bool // whether rows that cannot be read are left out; nil for never
 
 	// Owned by the reading goroutine.
-	plans  map[*schema.Table]format.Plan
-	recent tablePlan // of those, the last one that was used
-	batch  batch
-	began  time.Time   // when its first item came
-	state  event.State // the last boundary
-	rows   int         // captured row events in the open transaction
-	txn    *event.Txn  // the open transaction, where it is counted
-	last   *event.Txn  // the last one that came
-	ended  bool        // the source ended, and all of it was handed on up to state
+	plans map[*schema.Table]format.Plan
+	batch batch
+	began time.Time   // when its first item came
+	state event.State // the last boundary
+	rows  int         // captured row events in the open transaction
+	txn   *event.Txn  // the open transaction, where it is counted
+	last  *event.Txn  // the last one that came
+	ended bool        // the source ended, and all of it was handed on up to state
 
 	ids           bool           // records carry the ids of their rows
 	txnMetadata   *txnMetadata   // transactions are counted; nil where they are not
@@ -216,7 +215,6 @@ func (p *pipeline) forget(changes []schema.Change) {
 	for _, ch := range changes {
 		gone[ch.ID], gone[ch.Previous] = true, true
 	}
-	p.recent = tablePlan{}
 	maps.DeleteFunc(p.plans, func(t *schema.Table, _ format.Plan) bool { return gone[t.ID] })
 }
 
@@ -244,19 +242,9 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	return nil
 }
 
-// tablePlan is a table version with its plan.
-type tablePlan struct {
-	table *schema.Table
-	plan  format.Plan
-}
-
 // plan returns the table version's plan, compiled when it is first seen.
 func (p *pipeline) plan(ctx context.Context, t *schema.Table) (format.Plan, error) {
-	if t == p.recent.table {
-		return p.recent.plan, nil
-	}
 	if plan, ok := p.plans[t]; ok {
-		p.recent = tablePlan{t, plan}
 		return plan, nil
 	}
 	if err := p.flush(ctx, true); err != nil { // a schema registry may be away

@@ -43,7 +43,7 @@ func (c Civil) Days() int64 {
 	return era*146097 + yearOfEra*365 + yearOfEra/4 - yearOfEra/100 + dayOfYear - 719468
 }
 
-// dateOf is the inverse of Days. Its divisions are unsigned, which takes half the time.
+// dateOf is the inverse of Days. Its divisions are unsigned, which need no correction for a sign.
 func dateOf(n int64) (year, month, day int) {
 	n += 719468
 	era := FloorDiv(n, 146097)

@@ -10,13 +10,11 @@ import (
 // maxVarint is the longest length in front of a record.
 const maxVarint = 5
 
-// maxFraming is more than a batch of one record has besides key, value and headers.
-const maxFraming = 2 * headerSize
-
 // Append copies the records of b after those appended before. It blocks while
-// Config.BufferBytes is exceeded or a backlog outruns the brokers, and while a topic that it sees for the first
-// time is looked up or made. It returns a *TooLargeError for a record that its
-// topic would not take, and whatever ended the sink otherwise.
+// Config.BufferBytes is exceeded or a backlog outruns the brokers, and while a
+// topic that it sees for the first time is looked up or made. It returns a
+// *TooLargeError for a record that its topic would not take, and whatever ended the
+// sink otherwise.
 func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -58,7 +56,7 @@ func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
 		return &PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions)}
 	}
 	p := t.partitions[n]
-	if maxFraming+int(r.KeyLen)+int(r.ValueLen)+len(r.Headers) > t.limit && alone(r) > t.limit {
+	if alone(r) > t.limit {
 		return k.addLarge(ctx, p, b, i)
 	}
 	dst, err := k.room(ctx, p, r)

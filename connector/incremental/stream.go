@@ -185,7 +185,7 @@ func (e *Stream) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 
 // own returns the next item that is not to be read from the stream, nil where there is none.
 func (e *Stream) own(ctx context.Context) (event.Item, error) {
-	if len(e.ready) == 0 && !e.open && !e.split && !e.atRest() {
+	if len(e.ready) == 0 && !e.open && !e.split {
 		if err := e.between(ctx); err != nil {
 			return nil, err
 		}
@@ -196,11 +196,6 @@ func (e *Stream) own(ctx context.Context) (event.Item, error) {
 	item := e.ready[0]
 	e.ready = e.ready[1:]
 	return item, nil
-}
-
-// atRest tells that nothing is to be done between transactions, as is the rule.
-func (e *Stream) atRest() bool {
-	return len(e.tasks)+len(e.chunks)+len(e.signals.Tables)+len(e.signals.Blocking) == 0 && !e.dirty && e.moved == nil
 }
 
 // take reads an item of the stream and returns it, nil where something else comes first.

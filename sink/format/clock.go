@@ -2,7 +2,7 @@ package format
 
 import "time"
 
-// clock tells the system's time at half the cost of time.Now, which reads the wall clock and the
+// clock tells the system's time for less than time.Now, which reads the wall clock and the
 // monotonic one. It reads the first once a millisecond at most. The zero value is ready to use.
 type clock struct {
 	read  time.Time

@@ -127,7 +127,7 @@ func (b *Builder) group() {
 	b.facts, b.ends = b.facts[:0], append(b.ends, len(b.shared))
 }
 
-// take returns the text without the room that was made for more of it: there may be
+// take returns the text, padded, without the room that was made for more of it: there may be
 // thousands of programs.
 func (b *Builder) take() []byte {
 	text := padded(b.text)
