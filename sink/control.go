@@ -145,6 +145,11 @@ func (k *Kafka) refreshLeaders(ctx context.Context) error {
 	}
 	k.stale = false // what goes stale from here on is asked for again
 	k.mu.Unlock()
+	return k.readTopics(ctx, names)
+}
+
+// readTopics is refreshLeaders for some of the topics.
+func (k *Kafka) readTopics(ctx context.Context, names []string) error {
 	resp, err := k.client.metadata(ctx, names)
 	if err == nil {
 		err = k.remake(ctx, resp)

@@ -57,6 +57,7 @@
 //	transaction timed out at the broker as if fenced
 //	leader or coordinator moved         asked for at once; the same bytes again
 //	record too large, ACL missing       the sink ends; Close aborts the transaction
+//	topic deleted during a transaction  *ResolveError, before the commit: the next owner writes it again, whole
 //	state topic deleted, or another's   the sink ends, and says so: it is never made anew behind our back
 //
 // [Reader] is the other direction: the topic of signals.

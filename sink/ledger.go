@@ -17,6 +17,7 @@ type interval struct {
 	joined  int          // of parts, those that are in the Kafka transaction
 	began   time.Time    // with Kafka
 	parts   []*partition // with a batch in it; only where transactions are written
+	spread  []string     // the topics that took its batches over some time
 
 	state   *event.State  // what Commit gave; nil for a boundary of Flush
 	reached chan struct{} // closed when Flush may return; nil for Commit

@@ -73,7 +73,7 @@ func (k *Kafka) settle(l *lane, resp *kmsg.ProduceResponse, sent bool, err error
 		k.failed(Failure{Op: "produce", Broker: l.broker, Partition: -1, Class: Classify(k.step(), err), Err: err})
 	}
 	readOutcomes(k.topics, l.taken, resp, err)
-	done := Produced{Broker: l.broker, Latency: took}
+	done, now := Produced{Broker: l.broker, Latency: took}, time.Now()
 	for _, p := range l.taken {
 		p.busy = false
 		class := Done
@@ -81,7 +81,7 @@ func (k *Kafka) settle(l *lane, resp *kmsg.ProduceResponse, sent bool, err error
 			class = k.classOf(p.outcome)
 		}
 		if class == Done {
-			k.acknowledge(p, &done)
+			k.acknowledge(p, &done, now)
 		} else {
 			p.head.doubt = p.head.doubt || sent && mayBeWritten(p.outcome)
 			k.setback(p, l.broker, class, err != nil)
@@ -156,12 +156,15 @@ func (k *Kafka) produced(done Produced) {
 }
 
 // acknowledge forgets p's head, which is in the log.
-func (k *Kafka) acknowledge(p *partition, done *Produced) {
+func (k *Kafka) acknowledge(p *partition, done *Produced, now time.Time) {
 	b := p.head
 	p.head, p.notBefore, p.written = nil, time.Time{}, p.joined
 	done.Batches++
 	done.Records += int(b.records)
 	done.Bytes += int64(len(b.buf))
+	if k.group != nil {
+		k.group.wrote(p.topic, now)
+	}
 	k.ledger.settle(b.interval)
 	k.releaseLocked(int64(cap(b.buf)))
 	k.bufs.put(b.buf)

@@ -27,6 +27,7 @@ type topic struct {
 	less       int      // bytes that a batch stays below Config.BatchSize, since Kafka refused a larger one
 	partitions []*partition
 	missing    doubt // that it was deleted
+	writing    writing
 }
 
 // topic returns the topic of a record. A new one is looked up without the lock.

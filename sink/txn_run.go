@@ -129,6 +129,9 @@ func (t *Transactional) admit(in *interval) (over bool, err error) {
 
 // commit ends the transaction and tells its state.
 func (t *Transactional) commit(in *interval) error {
+	if err := t.sameTopics(in); err != nil {
+		return err
+	}
 	ctx, cancel := t.lasting()
 	defer cancel()
 	owner, err := t.level.end(ctx, t, t.k.owner, true)

@@ -44,6 +44,7 @@ func checkTopicDeleted(t *testing.T, c *kafkatest.Cluster, topic *format.Topic, 
 	c.DeleteTopics(t, topic.Name)
 	if again {
 		c.CreateTopic(t, topic.Name, 4, nil)
+		time.Sleep(500 * time.Millisecond) // it takes records, so no request has to fail
 	}
 	err := half(x)
 	if err == nil {
