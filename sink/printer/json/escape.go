@@ -17,7 +17,14 @@ const upperHex = "0123456789ABCDEF"
 // Invalid bytes become U+FFFD.
 func appendString(dst, s []byte) []byte {
 	dst = append(dst, '"')
-	dst = appendSparse(dst, s)
+	for len(s) > 0 {
+		n := plain(s)
+		if dst = append(dst, s[:n]...); n == len(s) {
+			break
+		}
+		dst, n = appendSpecial(dst, s, n)
+		s = s[n:]
+	}
 	return append(dst, '"')
 }
 
@@ -28,52 +35,23 @@ func appendDocument(dst, s []byte) []byte {
 	return append(dst, '"')
 }
 
-// appendSparse copies eight bytes at a time and looks at them afterwards, so
-// that text with little to escape runs at the speed of a copy.
-func appendSparse(dst, s []byte) []byte {
-	i := 0
-	for i+8 <= len(s) {
-		n := len(dst)
-		if cap(dst)-n < 16 {
-			dst = slices.Grow(dst, len(s)-i+16)
-		}
-		w := binary.LittleEndian.Uint64(s[i:])
-		binary.LittleEndian.PutUint64(dst[n:n+8], w)
-		marks := special(w)
-		if marks == 0 { // a branch, so that the next word need not wait for this one
-			dst, i = dst[:n+8], i+8
-			continue
-		}
-		clean := bits.TrailingZeros64(marks) >> 3
-		dst, i = dst[:n+clean], i+clean
-		if c := s[i]; c == '"' || c == '\\' {
-			dst = append(dst, '\\', c)
+// plain is how many bytes at the start of s can be copied. It looks at eight at a time, and the
+// last eight may overlap those before them.
+func plain(s []byte) int {
+	last := len(s) - 8
+	if last < 0 {
+		i := 0
+		for i < len(s) && uint8(escapes[s[i]]) == 8 {
 			i++
-			continue
 		}
-		dst, i = appendSpecial(dst, s, i)
+		return i
 	}
-	return appendTail(dst, s, i)
-}
-
-// appendTail writes the last bytes of a text, fewer than eight, from i on.
-func appendTail(dst, s []byte, i int) []byte {
-	var w uint64
-	rest := len(s) - i
-	if len(s) >= 8 {
-		w = binary.LittleEndian.Uint64(s[len(s)-8:]) >> (64 - 8*rest)
-	} else {
-		for k, c := range s[i:] {
-			w |= uint64(c) << (8 * k)
+	for i := 0; i < last; i += 8 {
+		if marks := special(binary.LittleEndian.Uint64(s[i : i+8])); marks != 0 {
+			return i + bits.TrailingZeros64(marks)/8
 		}
 	}
-	if special(w)&(1<<(8*rest)-1) != 0 {
-		return appendDense(dst, s[i:])
-	}
-	n := len(dst)
-	dst = slices.Grow(dst, 8)
-	binary.LittleEndian.PutUint64(dst[n:n+8], w)
-	return dst[:n+rest]
+	return last + bits.TrailingZeros64(special(binary.LittleEndian.Uint64(s[last:])))/8
 }
 
 // special sets the top bit of each byte of w that cannot be copied: control
