@@ -204,13 +204,14 @@ func (c *Connector) tellSkipped(ctx context.Context, b *startPoint, out Sink) er
 // were copied before, too.
 func (c *Connector) notices(b *startPoint) *snapshot.Notices {
 	var tables []schema.ID
+	listed := map[schema.ID]bool{}
 	for _, t := range b.tracker.Tables() {
 		if c.lists(t.ID) {
-			tables = append(tables, t.ID)
+			tables, listed[t.ID] = append(tables, t.ID), true
 		}
 	}
 	for _, p := range b.copy.progress.Tables {
-		if !slices.Contains(tables, p.ID) {
+		if !listed[p.ID] {
 			tables = append(tables, p.ID) // it is gone
 		}
 	}

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"cdcd/event"
 )
@@ -180,16 +181,19 @@ func (r *Reader) view() int { return len(r.cfg.Progress.Views) - 1 }
 // note makes the progress say how far a table has come. A table that is wholly of the
 // first view is not named any more.
 func (r *Reader) note(t *table) {
-	now := *r.now
-	now.Tables = make([]*event.TableProgress, 0, len(r.now.Tables))
-	for _, p := range r.now.Tables {
-		if p.ID != t.Table.Table.ID {
-			now.Tables = append(now.Tables, p)
-			continue
-		}
-		if parts := t.progress(r.view()); len(parts) != 1 || parts[0].View != 0 {
-			now.Tables = append(now.Tables, &event.TableProgress{ID: p.ID, Parts: parts, Rows: t.rows})
-		}
+	now, id := *r.now, t.Table.Table.ID
+	i := slices.IndexFunc(now.Tables, func(p *event.TableProgress) bool { return p.ID == id })
+	if i < 0 {
+		return
+	}
+	switch parts := t.progress(r.view()); {
+	case len(parts) != 1 || parts[0].View != 0:
+		now.Tables = slices.Clone(now.Tables)
+		now.Tables[i] = &event.TableProgress{ID: id, Parts: parts, Rows: t.rows}
+	case i == 0: // as most do; no list is changed where it is
+		now.Tables = now.Tables[1:]
+	default:
+		now.Tables = slices.Concat(now.Tables[:i], now.Tables[i+1:])
 	}
 	r.now = &now
 }
