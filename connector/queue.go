@@ -133,8 +133,37 @@ func (q *queue) add(ctx context.Context, entries []entry) bool {
 	}
 	q.waiting = append(q.waiting, entries...)
 	q.size += cost
+	if q.waiting[len(q.waiting)-1].tables > 0 {
+		q.supersede()
+	}
 	q.changed.Broadcast()
 	return true
+}
+
+// supersede drops the boundary before the last entry, which is one too, if one chunk can have both:
+// only the last boundary of a chunk counts. The state after each table of a snapshot names all
+// that are left, so without this a dozen of 10,000 small tables would fill the queue.
+func (q *queue) supersede() {
+	last, earlier, bytes := len(q.waiting)-1, -1, int64(0)
+	for i := last - 1; i >= q.head; i-- {
+		e := &q.waiting[i]
+		if bytes += e.bytes; bytes > chunkBytes {
+			return
+		}
+		if e.commit != nil {
+			if earlier >= 0 {
+				break
+			}
+			earlier = i
+		}
+	}
+	if earlier < 0 {
+		return
+	}
+	dropped, kept := &q.waiting[earlier], &q.waiting[last]
+	q.size -= min(dropped.cost(), kept.cost())
+	kept.tables = max(dropped.tables, kept.tables) // it may share the lists of the other
+	q.waiting = slices.Delete(q.waiting, earlier, earlier+1)
 }
 
 // take waits for tasks and returns the next chunk, which has its place in the
