@@ -142,6 +142,15 @@ func (r *Reader) Next(ctx context.Context) (event.Item, error) {
 	return item, nil
 }
 
+// Poll implements [event.Poller]. It does not wait. Until the end there is more, so a sink may
+// commit many small tables together.
+func (r *Reader) Poll(ctx context.Context, _ time.Time) (item event.Item, more bool, err error) {
+	if len(r.ready) > 0 {
+		item, err = r.Next(ctx)
+	}
+	return item, len(r.ready) > 0 || !r.finished, err
+}
+
 // advance takes one batch in.
 func (r *Reader) advance(ctx context.Context) error {
 	select {
