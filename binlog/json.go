@@ -174,15 +174,19 @@ func (j *jsonText) members(c *jsonContainer) error {
 		dst = append(dst, separator)
 	}
 	for i := range c.n {
-		if i < len(keys) {
+		switch {
+		case i < len(keys):
 			dst = keys[i].append(dst)
-		} else if dst, separator = append(dst, separator), ','; c.object {
+		case c.object:
 			start, n := c.keyAt(i)
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
-			dst = append(j.quote(dst, b, start, start+n), ':')
+			dst = append(j.quote(append(dst, separator), b, start, start+n), ':')
+		default:
+			dst = append(dst, separator)
 		}
+		separator = ','
 		t, at := c.valueAt(i)
 		switch {
 		case at >= len(b):

@@ -40,7 +40,7 @@ func (j *jsonText) cachedKeys(c *jsonContainer) []printedKey {
 	k := &places[(size+int(names[0]))%len(places)]
 	if k.mark != j.mark || !bytes.Equal(k.names, names) || !bytes.Equal(k.entries, entries) {
 		k.entries, k.names, k.mark = append(k.entries[:0], entries...), append(k.names[:0], names...), j.mark
-		k.print(c, start)
+		k.printed = printKeys(k.printed, c, start, j.mark)
 	}
 	if len(k.printed) > 0 {
 		j.unclaimed -= size
@@ -48,25 +48,26 @@ func (j *jsonText) cachedKeys(c *jsonContainer) []printedKey {
 	return k.printed
 }
 
-// print takes keys that lie side by side from start on, as a server writes them.
-func (k *objectKeys) print(c *jsonContainer, start int) {
-	j, separator := jsonText{mark: k.mark}, byte('{')
+// printKeys fills keys anew with those of c. It leaves none unless they are short, and lie side
+// by side from start on, as a server writes them.
+func printKeys(keys []printedKey, c *jsonContainer, start int, mark quoteMark) []printedKey {
+	j, separator := jsonText{mark: mark}, byte('{')
 	var room [8 * len(printedKey{})]byte // a byte takes seven at most
-	k.printed = k.printed[:0]
+	keys = keys[:0]
 	for i := range c.n {
-		at, n := c.keyAt(i)
-		text := room[:]
-		if at == start && at+n <= len(c.b) && n < len(printedKey{}) {
-			text = append(j.quote(append(room[:0], separator), c.b, at, at+n), ':')
-		}
-		if len(text) >= len(printedKey{}) || j.needsPrinter {
-			k.printed = k.printed[:0]
-			return
-		}
 		var key printedKey
+		at, n := c.keyAt(i)
+		if at != start || at+n > len(c.b) || n >= len(key) {
+			return keys[:0]
+		}
+		text := append(j.quote(append(room[:0], separator), c.b, at, at+n), ':')
+		if len(text) >= len(key) || j.needsPrinter {
+			return keys[:0]
+		}
 		key[len(key)-1] = byte(copy(key[:], text))
-		k.printed, start, separator = append(k.printed, key), at+n, ','
+		keys, start, separator = append(keys, key), at+n, ','
 	}
+	return keys
 }
 
 // append takes no call where dst has room for all of k.
