@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -62,10 +61,7 @@ func (g *diskGuard) write(what string, f func() error) error {
 	if err := g.broken.Load(); err != nil {
 		return *err
 	}
-	watchdog := time.AfterFunc(g.limit, func() {
-		_ = g.spoil(what, fmt.Errorf("not done within %s", g.limit))
-	})
-	defer watchdog.Stop()
+	defer watchdog(g.limit, func(err error) { _ = g.spoil(what, err) })()
 	if err := f(); err != nil {
 		return g.spoil(what, err)
 	}

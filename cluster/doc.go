@@ -20,6 +20,7 @@
 //	              calls_error.go    errors on their way to another node
 //	the disk      datadir.go        whose data folder it is
 //	              disk_guard.go     a write that fails or hangs is the last
+//	              watchdog.go       limits that do not count a pause of the process
 //	the state     fsm.go            the log applied to offsets.State; snapshots
 //	              compress.go       table definitions, compressed
 //	raft          config.go         what a node is told, and the timings

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -42,15 +41,14 @@ func (fs *futures) wait() {
 	}
 }
 
-// within waits for f no longer than d.
+// within waits for f no longer than a [watchdog] of d.
 func (fs *futures) within(d time.Duration, f func() error) error {
-	done := fs.start(f)
-	t := time.NewTimer(d)
-	defer t.Stop()
+	late := make(chan error, 1)
+	defer watchdog(d, func(err error) { late <- err })()
 	select {
-	case err := <-done:
+	case err := <-fs.start(f):
 		return err
-	case <-t.C:
-		return fmt.Errorf("not done within %s", d)
+	case err := <-late:
+		return err
 	}
 }

@@ -140,9 +140,9 @@ func (n *Node) watchLeadership(ctx context.Context, notify <-chan bool) {
 // that does not come that far hands over, and if it cannot do that, ends: it
 // would lead without ever doing anything.
 func (n *Node) establish(ctx context.Context, term int) {
-	err := n.barrierWithin(ctx, establishTimeout)
+	err := inTime(ctx, n.barrier)
 	if err == nil {
-		err = n.found(ctx)
+		err = inTime(ctx, n.found)
 	}
 	if err == nil {
 		n.liveness.begin(time.Now())
@@ -160,8 +160,10 @@ func (n *Node) establish(ctx context.Context, term int) {
 	}
 }
 
-func (n *Node) barrierWithin(ctx context.Context, d time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, d)
-	defer cancel()
-	return n.barrier(ctx)
+// inTime runs one step of a new leader under a [watchdog].
+func inTime(ctx context.Context, step func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer watchdog(establishTimeout, cancel)()
+	return step(ctx)
 }

@@ -89,8 +89,6 @@ func (n *Node) found(ctx context.Context) error {
 	if !begins || l <= offsets.Level1 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
-	defer cancel()
 	return n.raise(ctx, l)
 }
 
