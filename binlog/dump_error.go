@@ -128,5 +128,15 @@ func lost(err error) error {
 	case Retryable(err):
 		return fmt.Errorf("%w: %w", errLost, err)
 	}
-	return err
+	return Dismissed(err)
+}
+
+// Dismissed returns an error of go-mysql as it is, or one that is [Retryable] where the server
+// has ended the connection. MySQL says why in a packet that answers no request. Of that go-mysql
+// reports only the wrong sequence number, in an error without a type.
+func Dismissed(err error) error {
+	if _, said := errors.AsType[*mysql.MyError](err); said || !strings.Contains(err.Error(), "invalid sequence") {
+		return err
+	}
+	return fmt.Errorf("%w: the server has ended it, as it does after wait_timeout or connect_timeout", errLost)
 }

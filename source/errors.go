@@ -39,6 +39,7 @@ const (
 	codeOldPassword     = 1251
 	codePasswordExpired = 1820
 	codeExpiredLogin    = 1862
+	codeTimedOutMaria   = 1969
 	codeAccountLocked   = 3118
 	codeNeedsTLS        = 3159
 	codeAccountLockedMy = 4151

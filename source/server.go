@@ -64,7 +64,7 @@ func connect(ctx context.Context, cfg Config, several bool) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), cfg.User, explain(err))
 	}
-	if err := s.begin(ctx, cfg, several); err != nil {
+	if err := s.begin(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
@@ -116,6 +116,8 @@ func login(ctx context.Context, cfg Config, secure *tls.Config, several bool) (*
 		err = errKeyless
 	case secure != nil && guard.greeted() && !isTLS(err):
 		err = fmt.Errorf("%w: %w", errNoHello, cause(err))
+	case guard.packets > 0: // else the first bytes were of another protocol
+		err = binlog.Dismissed(err)
 	}
 	_ = raw.Close()
 	return nil, err
@@ -173,7 +175,7 @@ func (s *Server) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 	case err != nil && ctx.Err() != nil:
 		return nil, fmt.Errorf("query the server: %w", context.Cause(ctx))
 	case err != nil:
-		return nil, fmt.Errorf("query the server: %w", err)
+		return nil, fmt.Errorf("query the server: %w", binlog.Dismissed(err))
 	}
 	return rows, nil
 }

@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"fmt"
 )
 
 // SessionSettings is what every session begins with, whatever it is for: a global variable that
@@ -33,15 +34,16 @@ func SessionSettings() []string {
 }
 
 // begin makes a session neutral, and then runs the initial statements.
-func (s *Server) begin(ctx context.Context, cfg Config, several bool) error {
-	if several {
-		if _, err := s.Ask(ctx, SessionSettings()...); err != nil {
-			return err
-		}
-		return s.initialise(ctx, cfg.InitialStatements)
-	}
+//
+// The settings go one by one. The first still runs under the server's max_statement_time. Where
+// that runs out just as one of several statements ends, MariaDB announces the answer to the next
+// and never sends it.
+func (s *Server) begin(ctx context.Context, cfg Config) error {
 	for _, statement := range SessionSettings() {
-		if _, err := s.Query(ctx, statement); err != nil {
+		switch _, err := s.Query(ctx, statement); {
+		case HasCode(err, codeTimedOutMaria): // the next session may be faster
+			return fmt.Errorf("%w: %w", ErrRefused, err)
+		case err != nil:
 			return err
 		}
 	}
