@@ -86,7 +86,8 @@ type Daemon struct {
 }
 
 // New writes the configuration of a daemon that does not run yet. It is killed
-// at the end of the test, and when that has failed the end of its log is shown.
+// at the end of the test. When that has failed, what was not ready and the end of the log
+// are shown.
 func New(t testing.TB, c Config) *Daemon {
 	t.Helper()
 	c = c.withDefaults(t)
@@ -99,6 +100,11 @@ func New(t testing.TB, c Config) *Daemon {
 		d.Connector(name, props)
 	}
 	t.Cleanup(func() {
+		if t.Failed() && d.process != nil && d.Running() {
+			if s, _ := d.Status(); len(s.Reasons) > 0 {
+				t.Logf("not ready in cdcd %s: %q", c.Node, s.Reasons)
+			}
+		}
 		d.Kill()
 		if t.Failed() {
 			t.Logf("log of cdcd %s:\n%s", c.Node, d.Log.Tail(8<<10))
