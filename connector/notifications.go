@@ -203,6 +203,9 @@ func (c *Connector) tellSkipped(ctx context.Context, b *startPoint, out Sink) er
 // They name the tables that are to be copied, and where it is gone on with those that
 // were copied before, too.
 func (c *Connector) notices(b *startPoint) *snapshot.Notices {
+	if !c.cfg.Notifications.Enabled() {
+		return nil
+	}
 	var tables []schema.ID
 	listed := map[schema.ID]bool{}
 	for _, t := range b.tracker.Tables() {
