@@ -231,6 +231,15 @@ func binlogs(t *testing.T, db *sql.DB) (names []string) {
 	return names
 }
 
+// smallRecords are properties for topics that take 4000 bytes a record. The connector leaves out
+// the definitions of other tests' tables on a shared server, which may be larger.
+func smallRecords() map[string]string {
+	return map[string]string{
+		"topic.creation.default.max.message.bytes":               "4000",
+		"schema.history.internal.store.only.captured.tables.ddl": "true",
+	}
+}
+
 // Topics that nobody makes, and records that a topic does not take.
 func TestBadInput_Topics(t *testing.T) {
 	t.Parallel()
@@ -238,9 +247,7 @@ func TestBadInput_Topics(t *testing.T) {
 	db := server.Database(t)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT, region VARCHAR(20), note TEXT, PRIMARY KEY (region, id))")
 	kafka := kafkatest.Start(t, kafkatest.Config{})
-	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7501, map[string]string{
-		"topic.creation.default.max.message.bytes": "4000",
-	}))
+	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7501, smallRecords()))
 	d.discreet()
 	d.Connector("absent", following(t, server, db, 7502, map[string]string{"topic.prefix": "absent", "topic.creation.enable": "false", "include.schema.changes": "false"}))
 	d.Start()

@@ -249,7 +249,7 @@ func TestExactly_RecordTooLarge(t *testing.T) {
 	server := mysqltest.Shared(t, mysqltest.MySQL97)
 	db, table, topic := aTable(t, server)
 	kafka := kafkatest.Start(t, kafkatest.Config{Own: true})
-	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7751, map[string]string{"topic.creation.default.max.message.bytes": "4000"}))
+	d := newDaemon(t, kafka.Bootstrap(), following(t, server, db, 7751, smallRecords()))
 	d.discreet()
 	d.Start()
 	d.Ready()
