@@ -50,7 +50,7 @@ func TestDeliver_ThroughAnyNode(t *testing.T) {
 }
 
 func TestDeliver_RunsNowhere(t *testing.T) {
-	n := opened(t, steady(t)) // without Run: it just started
+	n := opened(t, single(t)) // without Run: it just started
 	if err := n.Apply(soon(t), put); err != nil {
 		t.Fatal(err)
 	}

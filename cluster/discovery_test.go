@@ -207,7 +207,7 @@ func TestReturn_WaitsForTheMajority(t *testing.T) {
 
 // TestReturn_WhatTheLeaderSays to a node with an empty data folder.
 func TestReturn_WhatTheLeaderSays(t *testing.T) {
-	n := opened(t, steady(t))
+	n := opened(t, single(t))
 	ask := func(m member) (rejoinReply, error) { return n.serveReturn(soon(t), m) }
 	if _, err := ask(member{Node: "n2"}); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("a leader that is new: %v", err)

@@ -43,21 +43,14 @@ func soon(t testing.TB) context.Context {
 	return ctx
 }
 
-// single is the configuration of a cluster of one, which elects itself at once.
+// single is the configuration of a cluster of one, which elects itself at once. A machine
+// without CPU does not take it out of office.
 func single(t testing.TB) Config {
 	t.Helper()
 	return Config{
 		NodeID: "n1", DataDir: t.TempDir(), Listen: "127.0.0.1:0", Name: "test", MirrorInterval: time.Millisecond,
-		Timing: Timing{Heartbeat: 20 * time.Millisecond, Election: 20 * time.Millisecond, Lease: 20 * time.Millisecond},
+		Timing: Timing{Heartbeat: time.Second, Election: time.Second, Lease: time.Second},
 	}
-}
-
-// steady is a cluster of one that a machine without CPU does not take out of office.
-func steady(t testing.TB) Config {
-	t.Helper()
-	cfg := single(t)
-	cfg.Timing = Timing{Heartbeat: time.Second, Election: time.Second, Lease: time.Second}
-	return cfg
 }
 
 // opened is a node that leads, and is closed with the test.

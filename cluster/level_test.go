@@ -26,7 +26,6 @@ func TestLevel_NewCluster(t *testing.T) {
 // an operator ends the upgrade.
 func TestLevel_Finalize(t *testing.T) {
 	cfg := unpacked(t, "format2.tar.gz")
-	cfg.Timing = steady(t).Timing
 	n := opened(t, cfg)
 	if err := n.Apply(soon(t), offsets.SetLevel{Level: offsets.Newest}); n.level() != offsets.Level1 || !errors.Is(err, offsets.ErrLevel) {
 		t.Fatalf("level %d, and raising it past the leader's question: %v", n.level(), err)

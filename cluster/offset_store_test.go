@@ -16,7 +16,7 @@ import (
 // An operator sees all of a connector's tables through the running cluster, however
 // many answers that takes, forgets the last ones and adds others.
 func TestRemoteStore_Tables(t *testing.T) {
-	cfg := steady(t)
+	cfg := single(t)
 	cfg.Listen = freePorts(t, 1)[0]
 	n := opened(t, cfg)
 	var want []Table
