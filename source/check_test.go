@@ -127,7 +127,7 @@ func TestGrants(t *testing.T) {
 // TestGrants_Roles: MySQL prints what a role gives only when it is named.
 func TestGrants_Roles(t *testing.T) {
 	i := ServerInfo{Flavor: event.MySQL, Release: Release{8, 0, 36}}
-	err := inspectAccount(t.Context(), answers{
+	err := InspectAccount(t.Context(), answers{
 		"SELECT CURRENT_USER":                               {"a@%"},
 		"SELECT CURRENT_ROLE":                               {"`reader`@`%`"},
 		"SHOW GRANTS FOR CURRENT_USER() USING `reader`@`%`": {"GRANT SELECT ON *.* TO `a`@`%`", "GRANT `reader`@`%` TO `a`@`%`"},

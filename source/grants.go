@@ -72,9 +72,9 @@ func ParseGrants(lines []string) Grants {
 	return g
 }
 
-// inspectAccount asks who we are and what we may do. MySQL shows what roles give
+// InspectAccount reads the account's name and privileges. MySQL shows what roles give
 // only when they are named.
-func inspectAccount(ctx context.Context, s Querier, i *ServerInfo) error {
+func InspectAccount(ctx context.Context, s Querier, i *ServerInfo) error {
 	rows, err := s.Query(ctx, "SELECT CURRENT_USER()")
 	if err != nil {
 		return err

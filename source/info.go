@@ -99,7 +99,7 @@ func (s *Server) Inspect(ctx context.Context) (ServerInfo, error) { return inspe
 
 func inspect(ctx context.Context, s Querier) (ServerInfo, error) {
 	i := ServerInfo{}
-	for _, ask := range []func(context.Context, Querier, *ServerInfo) error{InspectVariables, inspectAccount, InspectBinlogEnd, InspectGTIDSets} {
+	for _, ask := range []func(context.Context, Querier, *ServerInfo) error{InspectVariables, InspectAccount, InspectBinlogEnd, InspectGTIDSets} {
 		if err := ask(ctx, s, &i); err != nil {
 			return ServerInfo{}, fmt.Errorf("inspect the server: %w", err)
 		}
@@ -110,7 +110,7 @@ func inspect(ctx context.Context, s Querier) (ServerInfo, error) {
 // inspected are the variables that are read; a server knows those it has.
 var inspected = []string{
 	"version", "server_id", "server_uuid", "hostname", "port", "wsrep_on", "gtid_mode", "log_bin", "binlog_format", "binlog_row_image",
-	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days",
+	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days", "binlog_expire_logs_auto_purge", "basedir", "aurora_version",
 	"binlog_storage_engine", "log_slave_updates", "log_replica_updates", "binlog_rows_query_log_events", "binlog_annotate_row_events", "collation_server", "lower_case_table_names", "default_storage_engine",
 	"time_zone", "system_time_zone",
 }
@@ -148,6 +148,10 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 	}
 	i.LowerCaseTables = int(number(v["lower_case_table_names"]))
 	i.Retention = retention(v["binlog_expire_logs_seconds"], v["expire_logs_days"])
+	if strings.EqualFold(v["binlog_expire_logs_auto_purge"], "OFF") {
+		i.Retention = 0
+	}
+	i.RDS.Is = i.RDS.Is || v["aurora_version"] != "" || strings.HasPrefix(v["basedir"], "/rdsdbbin/")
 	return nil
 }
 

@@ -21,14 +21,21 @@ type RDS struct {
 	Silent bool // the account may not ask how long binlog files are kept
 }
 
-// InspectRDS asks how long binlog files are kept on Amazon RDS and Aurora.
+// InspectRDS reads how long binlog files are kept on Amazon RDS and Aurora. It recognizes
+// them by their procedure, or by the variables that [InspectVariables] has read: an account
+// without privileges on the database mysql cannot see the procedure.
 func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
-	rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mysql' AND ROUTINE_NAME = 'rds_show_configuration'")
-	if err != nil || len(rows) == 0 {
-		return err
+	if !i.RDS.Is {
+		rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mysql' AND ROUTINE_NAME = 'rds_show_configuration'")
+		if err != nil || len(rows) == 0 {
+			return err
+		}
 	}
 	i.RDS.Is, i.Retention = true, 0
-	rows, err = s.Query(ctx, "CALL "+showRDS)
+	rows, err := s.Query(ctx, "CALL "+showRDS)
+	if _, refused := errors.AsType[*mysql.MyError](err); refused { // SELECT is granted more often than EXECUTE
+		rows, err = s.Query(ctx, "SELECT name, value FROM mysql.rds_configuration")
+	}
 	if _, refused := errors.AsType[*mysql.MyError](err); refused {
 		i.RDS.Silent = true
 		return nil

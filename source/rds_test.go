@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -10,11 +11,13 @@ import (
 	"cdcd/event"
 )
 
-// uncallable is a server on which the account may call nothing.
+const selectRDS = "SELECT name, value FROM mysql.rds_configuration"
+
+// uncallable is a server on which the account may call nothing, and read only a table that has an answer.
 type uncallable struct{ answers }
 
 func (u uncallable) Query(ctx context.Context, query string) ([][]sql.NullString, error) {
-	if strings.HasPrefix(query, "CALL") {
+	if strings.HasPrefix(query, "CALL") || strings.Contains(query, "rds_configuration") && u.answers[selectRDS] == nil {
 		return refusing{}.Query(ctx, query)
 	}
 	return u.answers.Query(ctx, query)
@@ -43,7 +46,30 @@ func TestAskRDS(t *testing.T) {
 	const fix = "; fix: CALL mysql.rds_set_configuration('binlog retention hours', 72);"
 	f("", answers{"SELECT 1 FROM information_schema.ROUTINES": nil})
 	f("'a'@'%' may not ask how long binlog files are kept; fix: GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO 'a'@'%';", uncallable{is()})
+	f("binlog files are kept for 2h0m0s only"+fix, uncallable{answers{"SELECT 1 FROM information_schema.ROUTINES": {"1"}, selectRDS: {"binlog retention hours|2"}}})
 	f("", is("binlog retention hours|168|", "source delay|0|"))
 	f("binlog files are kept for 6h0m0s only"+fix, is("binlog retention hours|6|"))
 	f("'binlog retention hours' is not set: binlog files are deleted as soon as the server does not need them itself"+fix, is("binlog retention hours||"))
+}
+
+func TestInspectVariables_Retention(t *testing.T) {
+	f := func(wantRDS bool, want time.Duration, variables ...string) {
+		t.Helper()
+		server := answers{
+			"SHOW GLOBAL VARIABLES":                     append(variables, "binlog_expire_logs_seconds|2592000"),
+			"SELECT 1 FROM information_schema.ROUTINES": nil, // the account cannot see the procedure
+			"CALL mysql.rds_show_configuration":         {"binlog retention hours|24|"},
+		}
+		var info ServerInfo
+		if err := errors.Join(InspectVariables(t.Context(), server, &info), InspectRDS(t.Context(), server, &info)); err != nil {
+			t.Fatal(err)
+		}
+		if info.RDS.Is != wantRDS || info.Retention != want {
+			t.Errorf("%q: RDS %v, retention %v", variables, info.RDS.Is, info.Retention)
+		}
+	}
+	f(false, 30*24*time.Hour, "basedir|/usr/", "binlog_expire_logs_auto_purge|ON")
+	f(false, 0, "binlog_expire_logs_auto_purge|OFF")
+	f(true, 24*time.Hour, "basedir|/rdsdbbin/mysql-8.0.39.R3/")
+	f(true, 24*time.Hour, "aurora_version|3.08.0")
 }

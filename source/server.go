@@ -167,6 +167,39 @@ func (s *Server) Query(ctx context.Context, query string) ([][]sql.NullString, e
 // Ask is Query for several statements in one go: it returns the rows of all of them,
 // in order, or the error of the first that fails. After it none is run.
 func (s *Server) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
+	var rows [][]sql.NullString
+	err := s.run(ctx, strings.Join(statements, ";"), func(r *mysql.Result) (err error) {
+		rows, err = appendRows(rows, r)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return rows, nil
+}
+
+// QueryNamed is like Query, and returns each row as a map from column name to value.
+func (s *Server) QueryNamed(ctx context.Context, query string) ([]map[string]sql.NullString, error) {
+	var named []map[string]sql.NullString
+	err := s.run(ctx, query, func(r *mysql.Result) error {
+		rows, err := appendRows(nil, r)
+		for _, row := range rows {
+			columns := make(map[string]sql.NullString, len(row))
+			for i, value := range row {
+				columns[string(r.Fields[i].Name)] = value
+			}
+			named = append(named, columns)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return named, nil
+}
+
+// run runs statements and passes each result to collect, which must not retain it.
+func (s *Server) run(ctx context.Context, statements string, collect func(*mysql.Result) error) error {
 	if s.timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.timeout)
@@ -174,36 +207,32 @@ func (s *Server) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 	}
 	stop := context.AfterFunc(ctx, func() { interrupt(s.raw) })
 	defer stop()
-	rows, err := execute(s.conn, strings.Join(statements, ";"))
-	switch {
+	switch err := execute(s.conn, statements, collect); {
 	case err != nil && ctx.Err() != nil:
-		return nil, fmt.Errorf("query the server: %w", context.Cause(ctx))
+		return fmt.Errorf("query the server: %w", context.Cause(ctx))
 	case err != nil:
-		return nil, fmt.Errorf("query the server: %w", binlog.Dismissed(err))
+		return fmt.Errorf("query the server: %w", binlog.Dismissed(err))
 	}
-	return rows, nil
+	return nil
 }
 
 var _ schema.Querier = (*Server)(nil)
 
-func execute(conn *client.Conn, text string) (rows [][]sql.NullString, err error) {
+func execute(conn *client.Conn, text string, collect func(*mysql.Result) error) (err error) {
 	defer recovered(&err)
 	var failed error
 	_, err = conn.ExecuteMultiple(text, func(r *mysql.Result, err error) {
 		if err == nil {
-			rows, err = appendRows(rows, r)
+			defer r.Close()
+			err = collect(r)
 		}
 		failed = cmp.Or(failed, err)
 	})
-	if err := cmp.Or(err, failed); err != nil {
-		return nil, err
-	}
-	return rows, nil
+	return cmp.Or(err, failed)
 }
 
-// appendRows copies the rows of a result, if it has any, and gives it back.
+// appendRows copies the rows of a result, if it has any.
 func appendRows(rows [][]sql.NullString, r *mysql.Result) ([][]sql.NullString, error) {
-	defer r.Close()
 	if r.Resultset == nil {
 		return rows, nil
 	}
@@ -234,3 +263,12 @@ func textRow(data []byte, columns int) ([]sql.NullString, error) {
 
 // Close ends the connection.
 func (s *Server) Close() error { return s.raw.Close() }
+
+// Quit logs out and closes an idle connection. Unlike with Close, the server does not log
+// an aborted connection.
+func (s *Server) Quit() error {
+	if err := s.conn.Quit(); err != nil {
+		return errors.Join(err, s.Close())
+	}
+	return nil
+}
