@@ -34,8 +34,10 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resume) e
 	if err := plan.prove(ctx, c, cfg.Flavor); err != nil {
 		return err
 	}
-	if err := register(c, cfg); err != nil {
-		return err
+	if cfg.ServerID != 0 {
+		if err := register(c, cfg); err != nil {
+			return err
+		}
 	}
 	if p := plan.ask; p.File != "" {
 		return dumpFile(c, cfg, p.File, max(uint32(p.Offset), uint32(len(magic))))

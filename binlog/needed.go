@@ -1,0 +1,188 @@
+package binlog
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"cdcd/event"
+)
+
+// NeededFile is the oldest binlog file that a reader needs to resume at a position.
+type NeededFile struct {
+	// Name is "" if the server no longer has the file.
+	Name string
+	// Next is the following file. It is "" while the server still writes to Name.
+	Next string
+	// Bytes is the total size of this file and all later ones.
+	Bytes uint64
+
+	offset uint64 // of the position, if it is in this file
+}
+
+// OldestNeeded returns the oldest file that a server must keep for a dump from p. server
+// identifies that server, like [Config.Server].
+//
+// With GTIDs, a file is not needed once all of its transactions were read. Without them, the
+// file of the position is needed even if it was read to its end.
+func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), server string, p event.Position) (NeededFile, error) {
+	files, err := listBinlogFiles(ctx, query)
+	if err != nil {
+		return NeededFile{}, err
+	}
+	start, gtids, err := resumePoints(server, p)
+	if err != nil {
+		return NeededFile{}, err
+	}
+	i := slices.IndexFunc(files, func(f listedFile) bool { return f.name == start.File && f.size >= start.Offset })
+	if gtids.GTIDs != nil {
+		read, err := countRead(ctx, query, files[i+1:], gtids)
+		if err != nil {
+			return NeededFile{}, err
+		}
+		i += read
+	}
+	if i < 0 {
+		return NeededFile{}, nil
+	}
+	needed := NeededFile{Name: files[i].name}
+	if needed.Name == start.File {
+		needed.offset = start.Offset
+	}
+	if i+1 < len(files) {
+		needed.Next = files[i+1].name
+	}
+	for _, f := range files[i:] {
+		needed.Bytes += f.size
+	}
+	return needed, nil
+}
+
+// resumePoints returns where a new dump from p starts, by file and offset and by GTIDs. Either
+// is zero if it cannot be used. Both lie before the prepared XA branches, which are read again.
+func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Position, err error) {
+	branch := slices.IndexFunc(p.Prepared, hasRows)
+	switch {
+	case p.Server != server:
+	case branch < 0:
+		byFile = event.Position{File: p.File, Offset: p.Offset}
+	case p.GTIDs == nil: // with GTIDs, the branch may have been read from another server
+		byFile = placeOf(p.Prepared[branch])
+	}
+	if p.GTIDs == nil {
+		return byFile, byGTIDs, nil
+	}
+	p.File, p.Offset = "", 0
+	plan, err := planResume(p, newHold(0, ""))
+	if plan.ask.File != "" {
+		return plan.ask, byGTIDs, err
+	}
+	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.ask.GTIDs}, err
+}
+
+// countRead returns how many of the files are preceded only by transactions that p contains.
+func countRead(ctx context.Context, query queryFunc, files []listedFile, p event.Position) (int, error) {
+	var failed error
+	unread := func(i int) bool {
+		read, err := readBefore(ctx, query, files[i].name, p)
+		failed = errors.Join(failed, err)
+		return !read
+	}
+	if len(files) == 0 || !unread(len(files)-1) { // a reader that has caught up needs no search
+		return len(files), failed
+	}
+	return sort.Search(len(files)-1, unread), failed
+}
+
+// readBefore reports whether p contains all transactions that were logged before a file.
+func readBefore(ctx context.Context, query queryFunc, file string, p event.Position) (bool, error) {
+	before := event.Position{Flavor: p.Flavor}
+	if p.Flavor == event.MariaDB {
+		rows, err := query(ctx, PlaceQuery(event.Position{File: file, Offset: uint64(len(magic))}))
+		if err != nil {
+			return false, err
+		}
+		if len(rows) == 1 && len(rows[0]) == 1 && rows[0][0].Valid {
+			before.GTIDs = event.GTIDText(rows[0][0].String)
+		}
+	} else {
+		set, err := (&offsetVerifier{query: query}).previousGTIDs(ctx, file)
+		if err != nil {
+			return false, err
+		}
+		if set != nil {
+			before.GTIDs = set
+		}
+	}
+	if before.GTIDs == nil {
+		return false, fmt.Errorf("cannot read the GTIDs before binlog file %s", file)
+	}
+	cover, err := NewCover(before)
+	if err != nil {
+		return false, err
+	}
+	return cover.PassedBy(p)
+}
+
+// LastWrite returns when the server last wrote to a file that has a successor, or an earlier
+// time. The server purges by that time, but no statement shows it.
+//
+// If rotated is true, the time is the creation of the next file. Otherwise the server was
+// restarted in between, and it is the time of the first unread event, or of the file's creation.
+// LastWrite does not interrupt other dumps, and ignores cfg.ServerID.
+func (f NeededFile) LastWrite(ctx context.Context, cfg Config) (at time.Time, rotated bool, err error) {
+	next, err := readFileTimes(ctx, cfg, f.Next, 0)
+	if err != nil || !next.atStartup {
+		return time.Unix(int64(next.created), 0), true, err
+	}
+	own, err := readFileTimes(ctx, cfg, f.Name, f.offset)
+	return time.Unix(int64(min(max(own.created, own.firstEvent), next.created)), 0), false, err
+}
+
+// fileTimes are timestamps of a binlog file, in seconds since 1970.
+type fileTimes struct {
+	created    uint32
+	atStartup  bool   // the server created the file when it started
+	firstEvent uint32 // at the requested offset; 0 if there is none
+}
+
+// readFileTimes reads the format description of a file, and the event at a nonzero offset.
+func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) (times fileTimes, err error) {
+	if offset >= 1<<32 {
+		offset = 0
+	}
+	cfg = cfg.withDefaults()
+	cfg.ServerID = 0 // identifies a client such as mysqlbinlog, which replaces no replica
+	s, err := openDump(ctx, cfg, resume{ask: event.Position{File: file, Offset: offset}})
+	if err != nil {
+		return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
+	}
+	defer func() { _ = s.close() }()
+	for described := false; ; {
+		var h header
+		raw, err := s.next(ctx)
+		if err == nil {
+			err = h.parse(raw)
+		}
+		switch {
+		case err != nil:
+			return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
+		case h.Type == typeFormatDescription:
+			format, err := parseFormat(raw[headerSize:])
+			if err != nil {
+				return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
+			}
+			times.created, times.atStartup, described = h.Timestamp, format.created != 0, true
+			if offset == 0 {
+				return times, nil
+			}
+		case described && h.Type != typeMariaStartEncryption:
+			times.firstEvent = h.Timestamp // 0 in the artificial event that announces the next file
+			return times, nil
+		}
+	}
+}
