@@ -38,6 +38,9 @@ type Config struct {
 	// on and the process must end. It must not call Close; it may cause someone
 	// else to do so.
 	OnFatal func(error)
+	// SourceReports returns the state of the database servers that this node monitors, by
+	// connector. It must not block. It may be nil.
+	SourceReports func() map[string]*SourceReport
 
 	Logger     *zap.Logger           // nil for none
 	Registerer prometheus.Registerer // nil for none

@@ -26,6 +26,8 @@ type heartbeat struct {
 	// Reports are about the connectors that run there; nil for no news, which is
 	// not the same as none.
 	Reports map[string]Report `json:"reports"`
+	// Sources accompanies Reports. Earlier releases omit and ignore it.
+	Sources map[string]*SourceReport `json:"sources,omitempty"`
 	Release
 }
 
@@ -56,6 +58,18 @@ type Report struct {
 	Unresolved bool `json:"unresolved,omitempty"`
 
 	age time.Duration // for how long the leader has had it
+}
+
+// SourceReport describes the database server of a connector. It comes from the connector's node,
+// or from the leader if the connector has none. It holds no secret and no row value.
+type SourceReport struct {
+	Replication       string   `json:"replication"`                 // running, stopped, none or unknown
+	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // of the slowest channel
+	// SecondsUntilPurge is the time until the server may purge a binlog file that the connector
+	// needs. It is nil if that is unknown, or if NeverPurged is set.
+	SecondsUntilPurge *float64 `json:"secondsUntilPurge,omitempty"`
+	NeverPurged       bool     `json:"neverPurged,omitempty"`
+	Warnings          []string `json:"warnings,omitempty"`
 }
 
 // grant is until when this node may run what is placed on it.
@@ -134,6 +148,9 @@ func (h *heartbeater) beat(ctx context.Context, report bool) error {
 	}
 	if report {
 		msg.Reports = (*n.runner.Load()).Reports()
+	}
+	if report && n.cfg.SourceReports != nil {
+		msg.Sources = n.cfg.SourceReports()
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timing.Call)
 	defer cancel()

@@ -31,6 +31,7 @@ type nodeLiveness struct {
 	release Release
 
 	reports  map[string]Report
+	sources  map[string]*SourceReport
 	reported time.Time
 }
 
@@ -65,7 +66,7 @@ func (l *liveness) hear(h heartbeat, now time.Time) error {
 	}
 	n.heard, n.leaving, n.mute, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
 	if h.Reports != nil {
-		n.reports, n.reported = h.Reports, now
+		n.reports, n.sources, n.reported = h.Reports, h.Sources, now
 	}
 	return nil
 }
@@ -132,6 +133,16 @@ func (l *liveness) reports(now time.Time) map[string]Report {
 		}
 	}
 	return all
+}
+
+// source returns what a node has reported of a connector's server, or nil if the node is silent.
+func (l *liveness) source(id, connector string, now time.Time) *SourceReport {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if n := l.nodes[id]; n != nil && now.Sub(n.heard) < l.timing.Silence {
+		return n.sources[connector]
+	}
+	return nil
 }
 
 // oldest is the age of the oldest report that a live node has sent last. A connector may have

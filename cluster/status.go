@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,6 +135,8 @@ type ConnectorView struct {
 	LagSeconds       float64 `json:"lagSeconds"`
 	CommitLagSeconds float64 `json:"commitLagSeconds"`
 	Load             float64 `json:"load"`
+	// Source is nil until the connector's database server has been checked.
+	Source *SourceReport `json:"source,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, and still
@@ -199,7 +202,11 @@ func (n *Node) view(l *liveness, now time.Time) View {
 				if !heard {
 					r.age = oldest
 				}
-				v.Connectors[name] = connectorOf(s, name, r)
+				c := connectorOf(s, name, r)
+				if l != nil {
+					c.Source = l.source(cmp.Or(c.Node, n.cfg.NodeID), name, now)
+				}
+				v.Connectors[name] = c
 			}
 		}
 	})
