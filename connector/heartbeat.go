@@ -142,6 +142,9 @@ func (a *action) run(ctx context.Context) error {
 		a.log.Error("heartbeat.action.query failed", zap.Error(err))
 	case refused.State == "42000" || refused.State == "3D000":
 		return fmt.Errorf("%w (error %d, SQL state %s)", ErrAction, refused.Code, refused.State)
+	case refused.Code == mysql.ER_OPTION_PREVENTS_STATEMENT:
+		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", refused.Code), zap.String("state", refused.State),
+			zap.String("fix", "the server is probably read-only; remove the property if the connector reads a replica"))
 	default: // its text may quote the statement
 		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", refused.Code), zap.String("state", refused.State))
 	}
