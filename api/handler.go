@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -72,8 +73,12 @@ func reasons(all map[string]Component) map[string]string {
 }
 
 // readyz answers 503 while a part is not ready, with the reasons for whoever may look.
+// With exclude=replication it ignores the state of the connectors' replicas.
 func (p health) readyz(w http.ResponseWriter, r *http.Request) {
 	reasons := reasons(p.all())
+	if slices.Contains(r.URL.Query()["exclude"], "replication") {
+		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, "replication of ") })
+	}
 	if len(reasons) == 0 {
 		_, _ = io.WriteString(w, "ok\n")
 		return

@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/internal/monitor"
 	"cdcd/schema"
 	"cdcd/sink"
 	"cdcd/source"
@@ -82,12 +83,26 @@ func examineServer(ctx context.Context, cfg config.Config) (r sink.Report, table
 		for _, g := range gaps(info, cfg.Filter, tables) {
 			r.Found = append(r.Found, sink.Finding(g.Finding))
 		}
+		examineReplication(ctx, srv, info, &cfg, &r)
 	}
 	for _, f := range examineKeys(ctx, cfg, tables) {
 		r.Found = append(r.Found, sink.Finding(f))
 	}
 	r.Found = append(r.Found, idle(ctx, srv, info, cfg.Filter, tables)...)
 	return r, tables
+}
+
+// examineReplication adds the state of the server's replication channels to a report.
+func examineReplication(ctx context.Context, srv *source.Server, info source.ServerInfo, cfg *config.Config, r *sink.Report) {
+	status := monitor.CheckReplication(ctx, srv, info, cfg)
+	for _, p := range status.Problems {
+		r.Found = append(r.Found, sink.Finding(p.Finding))
+	}
+	for _, channel := range status.Channels {
+		if channel.Running() {
+			r.Facts = append(r.Facts, fmt.Sprintf("replication is running on %s, %v behind the source", channel, max(0, channel.Lag)))
+		}
+	}
 }
 
 // idle tells which tables the lists name in vain: those that are not there, and those that

@@ -33,7 +33,8 @@ type Daemon struct {
 
 	loggers      connect.Loggers
 	topics       topicTracker
-	stopTracking context.CancelFunc // ends the telling of topics
+	monitors     monitors
+	stopTracking context.CancelFunc // stops topics and monitors
 	tracking     sync.WaitGroup
 
 	refused          refusals
@@ -85,8 +86,12 @@ func (d *Daemon) open(ctx context.Context, cfg Config, registry *prometheus.Regi
 	c := cfg.ClusterConfig()
 	c.Logger, c.Registerer = d.log.Named("cluster"), registry
 	c.OnFatal = func(err error) { d.fatal <- err }
-	d.node, err = cluster.Open(ctx, c)
-	return err
+	c.SourceReports = d.monitors.reports
+	if d.node, err = cluster.Open(ctx, c); err != nil {
+		return err
+	}
+	registry.MustRegister(&d.monitors, newStateMetric(ctx, d.node))
+	return nil
 }
 
 // run offers the node to the cluster, and the connectors of its files.
@@ -105,6 +110,7 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 		v, err := d.node.LeaderView(ctx)
 		return err == nil && opensElsewhere(v, connector), err
 	}}
+	d.tracking.Go(func() { d.monitors.run(noting, d.node, key, d.worker, d.log) }) // the state is current now
 	if err := d.checkReferences(ctx, s); err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ func (d *Daemon) Components() map[string]api.Component {
 	for _, r := range append(d.runner.starter.crashLoopsWithoutGrant(), d.runner.starter.runs()...) {
 		out[ConnectorPrefix+r.Name] = ConnectorComponent{r}
 	}
+	d.monitors.addComponents(out)
 	d.node.Read(func(s *offsets.State) {
 		stored := func(name string) bool { return s.Config(name) != nil }
 		d.refused.show(out, stored)
@@ -57,6 +58,19 @@ func (n nodeComponent) Ready() error {
 
 // Status returns the node's view of the cluster.
 func (n nodeComponent) Status() any { return n.Node.Status() }
+
+// failedComponent is a part that exists only while it is not ready.
+type failedComponent struct{ err error }
+
+// Ready returns the reason.
+func (c failedComponent) Ready() error { return c.err }
+
+// Status returns the reason as text.
+func (c failedComponent) Status() any {
+	return struct {
+		Error string `json:"error"`
+	}{c.err.Error()}
+}
 
 // ConnectorComponent shows a connector in /readyz and /status.
 type ConnectorComponent struct{ connector.Run }

@@ -75,26 +75,11 @@ func (all refusals) log(log *zap.Logger) {
 func (all refusals) show(parts map[string]api.Component, known func(connector string) bool) {
 	for _, r := range all {
 		if r.connector != "" && known(r.connector) {
-			parts["file of "+ConnectorPrefix+r.connector] = fileComponent{r.err}
+			parts["file of "+ConnectorPrefix+r.connector] = failedComponent{fmt.Errorf("refused, and the configuration that the cluster has stays: %w", r.err)}
 			continue
 		}
 		parts[ConnectorPrefix+cmp.Or(r.connector, r.file)] = ConnectorComponent{connector.Run{
 			Status: connector.Status{Phase: connector.Failed, Err: r.err}, LagSeconds: -1,
 		}}
 	}
-}
-
-// fileComponent is a file that is refused while the cluster has its connector.
-type fileComponent struct{ err error }
-
-// Ready returns what is wrong.
-func (p fileComponent) Ready() error {
-	return fmt.Errorf("refused, and the configuration that the cluster has stays: %w", p.err)
-}
-
-// Status returns the same as text.
-func (p fileComponent) Status() any {
-	return struct {
-		Error string `json:"error"`
-	}{p.Ready().Error()}
 }

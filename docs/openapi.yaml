@@ -121,7 +121,11 @@ paths:
   /healthz:
     get: {summary: Whether the process lives, responses: {"200": {description: It does}}}
   /readyz:
-    get: {summary: Whether all connectors of the node get on, responses: {"200": {description: They do}, "503": {description: Why not}}}
+    get:
+      summary: Whether all connectors of the node are reading and writing
+      parameters:
+        - {name: exclude, in: query, description: Ignore stalled replicas, schema: {type: string, enum: [replication]}}
+      responses: {"200": {description: They are}, "503": {description: Why not}}
   /status:
     get: {summary: Where the node and every connector stand, responses: {"200": {$ref: "#/components/responses/Done"}}}
 

@@ -29,6 +29,7 @@ func (s nodeStatus) lines(columns int) []string {
 	t := tabwriter.NewWriter(&text, 0, 8, 2, ' ', 0)
 	printAge(t, s.Cluster)
 	s.printTable(t)
+	s.printSources(t)
 	_ = t.Flush() // to memory: does not fail
 	lines := []string{s.headline()}
 	for line := range strings.Lines(text.String()) {
@@ -39,6 +40,7 @@ func (s nodeStatus) lines(columns int) []string {
 		lines = append(lines, event.Printable(part+": "+why[part]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
+		lines = append(lines, s.sourceWarnings(name)...)
 		lines = append(lines, s.snapshot(name, columns)...)
 		lines = append(lines, s.increments(name)...)
 	}
@@ -80,6 +82,42 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 			say("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.part(name).Phase)
 		}
 	}
+}
+
+// printSources adds a second table with the database servers, once one has been checked.
+func (s nodeStatus) printSources(t *tabwriter.Writer) {
+	printf, header := printfTo(t), "\nCONNECTOR\tREPLICATION\tREPLICA LAG\tTIME UNTIL BINLOG PURGE\n"
+	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
+		source := s.Cluster.Connectors[name].Source
+		if source == nil {
+			continue
+		}
+		replicaLag, purge := "", "unknown"
+		if source.ReplicaLagSeconds != nil {
+			replicaLag = lag(*source.ReplicaLagSeconds)
+		}
+		if source.SecondsUntilPurge != nil {
+			purge = lag(*source.SecondsUntilPurge)
+		} else if source.NeverPurged {
+			purge = "never"
+		}
+		printf("%s%s\t%s\t%s\t%s\n", header, name, source.Replication, replicaLag, purge)
+		header = ""
+	}
+}
+
+// sourceWarnings returns the warnings about a connector's server that are not among the reasons.
+func (s nodeStatus) sourceWarnings(name string) (lines []string) {
+	source := s.Cluster.Connectors[name].Source
+	if source == nil {
+		return nil
+	}
+	for _, warning := range source.Warnings {
+		if !strings.Contains(s.Reasons["replication of "+daemon.ConnectorPrefix+name], warning) {
+			lines = append(lines, event.Printable("server of "+daemon.ConnectorPrefix+name+": "+warning))
+		}
+	}
+	return lines
 }
 
 // phase says that a connector copies rows, which is a kind of running.

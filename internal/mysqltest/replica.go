@@ -10,7 +10,7 @@ func (s *Server) Follow(t testing.TB, source *Server) {
 	t.Helper()
 	change := "CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_PORT=%d, SOURCE_USER='%s', SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1"
 	if s.Flavor == MariaDB {
-		change = "CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='%s', MASTER_USE_GTID=slave_pos"
+		change = "CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='%s', MASTER_USE_GTID=slave_pos, MASTER_SSL=0"
 	}
 	s.Exec(t, fmt.Sprintf(change, source.Host, source.Port, source.User), "START REPLICA")
 }

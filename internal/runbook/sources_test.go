@@ -69,7 +69,9 @@ func readSources(t *testing.T) (all []source) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (slices.Contains([]string{"internal", "testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
+		case path.Dir(name) == "internal" && name != "internal/monitor":
+			return fs.SkipDir
+		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
 		case d.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 			return nil

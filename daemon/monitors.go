@@ -1,0 +1,190 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.uber.org/zap"
+
+	"cdcd/api"
+	"cdcd/cluster"
+	"cdcd/connector/config"
+	"cdcd/connector/property"
+	"cdcd/event"
+	"cdcd/internal/monitor"
+	"cdcd/offsets"
+	"cdcd/retry"
+)
+
+// monitors runs a [monitor.Monitor] for each connector that is placed on this node. The leader
+// also monitors the connectors that are placed nowhere, such as paused ones. The zero value
+// monitors nothing until run is called. Its methods may be called concurrently.
+type monitors struct {
+	running atomic.Pointer[map[string]runningMonitor] // replaced, never modified
+}
+
+type runningMonitor struct {
+	*monitor.Monitor
+	monitorTarget
+
+	stop context.CancelFunc
+}
+
+// monitorTarget is the state of a connector whose change calls for an immediate check.
+type monitorTarget struct {
+	revision    uint64
+	placed      bool // on this node
+	hasPosition bool
+}
+
+// monitorsInterval is how often the monitors are compared with the placement.
+const monitorsInterval = 500 * time.Millisecond
+
+// run starts and stops monitors until ctx ends, and waits for them.
+func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key, worker config.Worker, log *zap.Logger) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	var previous map[string]runningMonitor
+	for retry.Sleep(ctx, monitorsInterval) == nil {
+		current := map[string]runningMonitor{}
+		for name, target := range monitorTargets(node) {
+			r, running := previous[name]
+			if !running {
+				ctx, stop := context.WithCancel(ctx)
+				started := monitor.New(&monitoredConnector{node: node, key: key, worker: worker, name: name}, log.With(zap.String("connector", name)))
+				wg.Go(func() { started.Run(ctx) })
+				r.Monitor, r.stop = started, stop
+			} else if r.monitorTarget != target {
+				r.CheckNow()
+			}
+			r.monitorTarget = target
+			current[name] = r
+		}
+		for name, r := range previous {
+			if _, wanted := current[name]; !wanted {
+				r.stop()
+			}
+		}
+		m.running.Store(&current)
+		previous = current
+	}
+}
+
+// monitorTargets returns the connectors that a node must monitor.
+func monitorTargets(node *cluster.Node) map[string]monitorTarget {
+	self, targets := node.Status(), map[string]monitorTarget{}
+	node.Read(func(s *offsets.State) {
+		for _, name := range s.Connectors() {
+			owner := s.Placement(name).Node
+			if s.Config(name) != nil && cmp.Or(owner, self.Leader) == self.Node {
+				targets[name] = monitorTarget{revision: s.Revision(name), placed: owner != "", hasPosition: !s.Offset(name).Position.IsZero()}
+			}
+		}
+	})
+	return targets
+}
+
+// each calls f for every connector that has been checked.
+func (m *monitors) each(f func(name string, s *monitor.Status, placed bool)) {
+	running := m.running.Load()
+	if running == nil {
+		return
+	}
+	for name, r := range *running {
+		if s := r.Status(); s != nil {
+			f(name, s, r.placed)
+		}
+	}
+}
+
+// Describe sends nothing, which makes this an unchecked [prometheus.Collector].
+func (m *monitors) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements [prometheus.Collector].
+func (m *monitors) Collect(to chan<- prometheus.Metric) {
+	m.each(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
+}
+
+// maxReportedWarnings bounds the size of a heartbeat. A server may have 256 channels.
+const maxReportedWarnings = 16
+
+// reports returns the results for the leader.
+func (m *monitors) reports() map[string]*cluster.SourceReport {
+	all := map[string]*cluster.SourceReport{}
+	m.each(func(name string, s *monitor.Status, _ bool) {
+		r := &cluster.SourceReport{Replication: s.Replication()}
+		for _, c := range s.Channels {
+			if lag := c.Lag.Seconds(); lag >= 0 && (r.ReplicaLagSeconds == nil || lag > *r.ReplicaLagSeconds) {
+				r.ReplicaLagSeconds = &lag
+			}
+		}
+		if s.Purge != nil && !s.Purge.Never {
+			r.SecondsUntilPurge = new(math.Floor(s.Purge.Seconds()))
+		}
+		r.NeverPurged = s.Purge != nil && s.Purge.Never
+		for _, p := range s.Problems[:min(len(s.Problems), maxReportedWarnings)] {
+			r.Warnings = append(r.Warnings, p.String())
+		}
+		all[name] = r
+	})
+	return all
+}
+
+// addComponents adds a part for each connector of this node whose server withholds changes.
+// It is separate from the connector's own report, because moving the connector would not help.
+func (m *monitors) addComponents(parts map[string]api.Component) {
+	m.each(func(name string, s *monitor.Status, placed bool) {
+		var errs []error
+		for _, p := range s.Problems {
+			if p.Blocking {
+				errs = append(errs, errors.New(p.String()))
+			}
+		}
+		if placed && len(errs) > 0 {
+			parts["replication of "+ConnectorPrefix+name] = failedComponent{errors.Join(errs...)}
+		}
+	})
+}
+
+// monitoredConnector implements [monitor.Connector] with the cluster's state.
+type monitoredConnector struct {
+	node   *cluster.Node
+	key    property.Key
+	worker config.Worker
+	name   string
+
+	parsed   *config.Config
+	revision uint64 // of parsed
+}
+
+// Config parses each revision once, since resolving a reference may call a secret store.
+func (c *monitoredConnector) Config(refresh bool) (*config.Config, error) {
+	var sealed []byte
+	var revision uint64
+	c.node.Read(func(s *offsets.State) { sealed, revision = s.Config(c.name), s.Revision(c.name) })
+	if c.parsed != nil && revision == c.revision && !refresh {
+		return c.parsed, nil
+	}
+	props, err := openConfig(c.key, c.name, sealed)
+	if err != nil {
+		return nil, err
+	}
+	cfg, _, err := c.worker.ParseConfig(c.name, props)
+	if err != nil {
+		return nil, err
+	}
+	c.parsed, c.revision = &cfg, revision
+	return c.parsed, nil
+}
+
+// Position returns the position in raft, which is about a second behind that in Kafka.
+func (c *monitoredConnector) Position() (pos event.Position) {
+	c.node.Read(func(s *offsets.State) { pos = s.Offset(c.name).Position })
+	return pos
+}

@@ -1,0 +1,58 @@
+package daemon
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"cdcd/cluster"
+	"cdcd/connector"
+	"cdcd/offsets"
+)
+
+// stateMetric reports the state of every connector of the cluster, wherever it runs.
+type stateMetric struct {
+	view func() cluster.View
+	desc *prometheus.Desc
+}
+
+func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
+	ctx = context.WithoutCancel(ctx) // metrics are served until the node has stopped
+	return stateMetric{
+		view: func() cluster.View { return node.View(ctx) },
+		desc: prometheus.NewDesc("cdcd_connector_state", "1 for the connector's current state, 0 for the others.", []string{"connector", "state"}, nil),
+	}
+}
+
+// Describe implements [prometheus.Collector].
+func (m stateMetric) Describe(to chan<- *prometheus.Desc) { to <- m.desc }
+
+// Collect implements [prometheus.Collector].
+func (m stateMetric) Collect(to chan<- prometheus.Metric) {
+	view := m.view()
+	for name, c := range view.Connectors {
+		current := connectorState(c, view.Stale)
+		for _, state := range []string{"running", "starting", "failed", "paused", "stopped", "unassigned", "unknown"} {
+			value := 0.0
+			if state == current {
+				value = 1
+			}
+			to <- prometheus.MustNewConstMetric(m.desc, prometheus.GaugeValue, value, name, state)
+		}
+	}
+}
+
+// connectorState returns the label of a connector's state. A stale view has no phases.
+func connectorState(c cluster.ConnectorView, stale bool) string {
+	switch {
+	case c.Target != offsets.Running.String():
+		return c.Target
+	case stale:
+		return "unknown"
+	case c.Node == "":
+		return "unassigned"
+	case c.Phase == string(connector.Running), c.Phase == string(connector.Failed):
+		return c.Phase
+	}
+	return string(connector.Starting)
+}

@@ -1,0 +1,12 @@
+// Package monitor detects conditions of a database server that withhold or lose changes while
+// the binlog stream looks healthy.
+//
+//	monitor.go      the periodic checks of one connector, and their log messages
+//	replication.go  the state of each replication channel
+//	filters.go      replication filters that exclude captured tables
+//	retention.go    the time until the server may purge a needed binlog file
+//	metrics.go      the results as Prometheus metrics
+//
+// A [Monitor] needs only a connector's configuration and stored position, so it also works
+// while the connector is paused or has failed. It never affects the connector.
+package monitor

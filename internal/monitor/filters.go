@@ -1,0 +1,213 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// nameList is a filter as the server prints it: names with commas between them.
+type nameList string
+
+// contains also finds a name that contains commas.
+func (l nameList) contains(name string, foldCase bool) bool {
+	list, item := ","+string(l)+",", ","+name+","
+	if foldCase {
+		list, item = strings.ToLower(list), strings.ToLower(item)
+	}
+	return l != "" && strings.Contains(list, item)
+}
+
+// patterns compiles a list of LIKE patterns. It returns nil for an empty list.
+func (l nameList) patterns(foldCase bool) *regexp.Regexp {
+	if l == "" {
+		return nil
+	}
+	var expr strings.Builder
+	escaped := false
+	for _, r := range string(l) {
+		switch {
+		case escaped:
+			expr.WriteString(regexp.QuoteMeta(string(r)))
+		case r == '%':
+			expr.WriteString(".*")
+		case r == '_':
+			expr.WriteString(".")
+		case r == ',':
+			expr.WriteString("|")
+		case r != '\\':
+			expr.WriteString(regexp.QuoteMeta(string(r)))
+		}
+		escaped = !escaped && r == '\\'
+	}
+	flags := "(?s)"
+	if foldCase {
+		flags = "(?is)"
+	}
+	return regexp.MustCompile(flags + "^(?:" + expr.String() + ")$")
+}
+
+// filters are the replication filters of a channel.
+type filters struct {
+	doDB, ignoreDB       nameList
+	doTable, ignoreTable nameList
+	wildDo, wildIgnore   nameList
+	rewrite              string // "(from,to),…" on MySQL, "from->to,…" on MariaDB
+}
+
+// caseRules says which filters ignore letter case.
+type caseRules struct{ databases, tables, patterns bool }
+
+// caseRules returns the rules of the server.
+func (c *checker) caseRules() caseRules {
+	fold := c.info.LowerCaseTables != 0
+	switch {
+	case c.info.Flavor == event.MariaDB:
+		return caseRules{databases: fold, tables: true, patterns: true}
+	case !c.info.Release.AtLeast(5, 7, 0):
+		return caseRules{databases: fold, tables: fold, patterns: true}
+	}
+	return caseRules{fold, fold, fold}
+}
+
+// compile returns a function that names the filter that excludes a table's row events, or ""
+// if they are applied. The order of the rules is that of the MySQL manual, "How Servers
+// Evaluate Replication Filtering Rules".
+func (f filters) compile(fold caseRules) func(schema.ID) string {
+	wildDo, wildIgnore := f.wildDo.patterns(fold.patterns), f.wildIgnore.patterns(fold.patterns)
+	rewritten := f.rewrittenDatabases()
+	return func(id schema.ID) string {
+		name := id.Database + "." + id.Name
+		switch {
+		case rewritten[id.Database]:
+			return "replicate-rewrite-db"
+		case f.doDB != "" && !f.doDB.contains(id.Database, fold.databases):
+			return "replicate-do-db"
+		case f.doDB == "" && f.ignoreDB.contains(id.Database, fold.databases):
+			return "replicate-ignore-db"
+		case f.doTable.contains(name, fold.tables):
+			return ""
+		case f.ignoreTable.contains(name, fold.tables):
+			return "replicate-ignore-table"
+		case wildDo != nil && wildDo.MatchString(name):
+			return ""
+		case wildIgnore != nil && wildIgnore.MatchString(name):
+			return "replicate-wild-ignore-table"
+		case f.doTable != "":
+			return "replicate-do-table"
+		case wildDo != nil:
+			return "replicate-wild-do-table"
+		}
+		return ""
+	}
+}
+
+var rewriteRule = regexp.MustCompile(`\(([^,]*),([^)]*)\)|([^,]*)->([^,]*)`)
+
+// rewrittenDatabases returns the databases whose changes are applied to another database, and
+// that receive none in their place.
+func (f filters) rewrittenDatabases() map[string]bool {
+	rules := rewriteRule.FindAllStringSubmatch(f.rewrite, -1)
+	rewritten := map[string]bool{}
+	for _, rule := range rules {
+		rewritten[rule[1]+rule[3]] = true
+	}
+	for _, rule := range rules {
+		delete(rewritten, rule[2]+rule[4])
+	}
+	return rewritten
+}
+
+// checkFilters reports the captured tables that no channel replicates.
+func (c *checker) checkFilters(ctx context.Context) error {
+	channels := c.status.Channels
+	if len(channels) == 0 || slices.ContainsFunc(channels, func(ch Channel) bool { return ch.filters == filters{} }) {
+		*c.tables = tableList{}
+		return nil
+	}
+	tables, err := c.capturedTables(ctx)
+	if err != nil {
+		return err
+	}
+	var rules []func(schema.ID) string
+	for _, channel := range channels {
+		rules = append(rules, channel.filters.compile(c.caseRules()))
+	}
+	var excluded []string
+	options := map[string]bool{}
+	for _, id := range tables {
+		if slices.ContainsFunc(rules, func(excludes func(schema.ID) string) bool { return excludes(id) == "" }) {
+			continue
+		}
+		excluded = append(excluded, id.String())
+		for _, excludes := range rules {
+			options[excludes(id)] = true
+		}
+	}
+	c.status.FilteredTables = len(excluded)
+	if len(excluded) == 0 {
+		return nil
+	}
+	names := enumerate(excluded)
+	p := c.warn("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
+		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
+		fix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
+	// Without an include list, the connector is meant to capture whatever the replica replicates.
+	if c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
+		p.blocking()
+	}
+	return nil
+}
+
+// maxNames limits the number of tables that a message names.
+const maxNames = 10
+
+func enumerate(names []string) string {
+	if more := len(names) - maxNames; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
+// tableList caches the captured tables, because a server may have tens of thousands.
+type tableList struct {
+	ids     []schema.ID
+	expires time.Time
+}
+
+const tableListTTL = time.Minute
+
+// capturedTables returns the captured tables in order. It includes those that
+// table.include.list names but the server lacks, since a filter also excludes CREATE TABLE.
+// It omits the signal table, which may be written on the replica itself.
+func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
+	if time.Now().Before(c.tables.expires) {
+		return c.tables.ids, nil
+	}
+	rows, err := c.server.Query(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE NOT LIKE '%VIEW'")
+	if err != nil {
+		return nil, err
+	}
+	var ids []schema.ID
+	for _, row := range rows {
+		ids = append(ids, schema.ID{Database: row[0].String, Name: row[1].String})
+	}
+	filter := c.cfg.Filter
+	for _, entry := range filter.Idle(ids) {
+		if id, ok := config.LiteralName(entry); ok {
+			ids = append(ids, id)
+		}
+	}
+	ids = slices.Clone(slices.DeleteFunc(ids, func(id schema.ID) bool { return !filter.Table(id) || filter.Signals(id) }))
+	slices.SortFunc(ids, func(a, b schema.ID) int { return strings.Compare(a.String(), b.String()) })
+	*c.tables = tableList{ids, time.Now().Add(tableListTTL)}
+	return ids, nil
+}

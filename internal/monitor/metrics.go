@@ -1,0 +1,44 @@
+package monitor
+
+import (
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Collect sends the status as the metrics of a connector.
+func (s *Status) Collect(connector string, to chan<- prometheus.Metric) {
+	gauge := func(name, help string, value float64, labels prometheus.Labels) {
+		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("cdcd_"+name, help, []string{"connector"}, labels), prometheus.GaugeValue, value, connector)
+	}
+	for check, ok := range map[string]bool{"replication": s.ReplicationChecked, "retention": s.RetentionChecked} {
+		gauge("source_check_success", "1 if the last check of the database server succeeded.", boolValue(ok), prometheus.Labels{"check": check})
+	}
+	for _, c := range s.Channels {
+		name := strings.ToValidUTF8(c.Name, "?")
+		for kind, thread := range map[string]Thread{"io": c.IO, "sql": c.SQL} {
+			labels := prometheus.Labels{"channel": name, "thread": kind}
+			gauge("replica_running", "1 while the replication thread runs.", boolValue(thread.Running), labels)
+			gauge("replica_error_code", "Code of the replication thread's last error, 0 for none.", float64(thread.ErrorCode), labels)
+		}
+		labels := prometheus.Labels{"channel": name}
+		if c.Lag >= 0 {
+			gauge("replica_lag_seconds", "How far the replica is behind its source.", c.Lag.Seconds(), labels)
+		}
+		gauge("replica_configured_delay_seconds", "Intended delay of the replica.", c.Delay.Seconds(), labels)
+	}
+	if len(s.Channels) > 0 && s.ReplicationChecked {
+		gauge("replica_filtered_tables", "Captured tables that replication filters exclude.", float64(s.FilteredTables), nil)
+	}
+	if p := s.Purge; p != nil {
+		gauge("binlog_time_until_purge_seconds", "Time until the server may purge a binlog file that the connector needs.", p.Seconds(), nil)
+		gauge("binlog_retention_seconds", "How long the server keeps binlog files, 0 if that is not set.", p.Retention.Seconds(), nil)
+	}
+}
+
+func boolValue(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,261 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/source"
+)
+
+const (
+	// interval is the time between two checks. With checkTimeout it bounds the age of a Status.
+	interval     = 10 * time.Second
+	checkTimeout = 15 * time.Second
+	// rejectedInterval applies after a failure that a retry is unlikely to fix, such as a wrong
+	// password: a server may lock the account.
+	rejectedInterval = time.Minute
+	// repeatInterval is how often a problem that persists is logged again.
+	repeatInterval = time.Hour
+)
+
+// Status is the result of a check. It contains no secrets and no row values.
+type Status struct {
+	Channels       []Channel
+	FilteredTables int
+	// Purge is nil until it is known. A failed check keeps the previous value.
+	Purge    *Purge
+	Problems []*Problem
+
+	ReplicationChecked, RetentionChecked bool
+}
+
+// Replication summarizes the channels as "running", "stopped", "none" or "unknown".
+func (s *Status) Replication() string {
+	switch {
+	case slices.ContainsFunc(s.Channels, func(c Channel) bool { return !c.Running() }):
+		return "stopped"
+	case len(s.Channels) > 0:
+		return "running"
+	case s.ReplicationChecked:
+		return "none"
+	}
+	return "unknown"
+}
+
+// Problem is a condition that an operator should know of.
+type Problem struct {
+	source.Finding
+	// Blocking means that changes of captured tables do not reach the server's binlog now.
+	Blocking bool
+
+	key string // identifies the problem while the numbers in its text change
+}
+
+func (p *Problem) fix(text string) *Problem {
+	p.Fix = text
+	return p
+}
+
+func (p *Problem) blocking() { p.Blocking = true }
+
+// Connector is what a [Monitor] needs of a connector.
+type Connector interface {
+	// Config returns the current configuration. If refresh is set, the previous one did not
+	// work, and its references are resolved again.
+	Config(refresh bool) (*config.Config, error)
+	// Position returns the stored position, which is zero before the first start.
+	Position() event.Position
+}
+
+// Monitor checks the server of one connector.
+type Monitor struct {
+	connector Connector
+	log       *zap.Logger
+	status    atomic.Pointer[Status]
+	wake      chan struct{}
+
+	// The remaining fields belong to Run.
+	cfg     *config.Config
+	refresh bool
+	tables  tableList
+	history fileHistory
+	logged  map[string]loggedProblem
+}
+
+type loggedProblem struct {
+	text string
+	at   time.Time
+}
+
+// New returns a monitor that has not checked anything yet.
+func New(c Connector, log *zap.Logger) *Monitor {
+	return &Monitor{connector: c, log: log, wake: make(chan struct{}, 1)}
+}
+
+// Status returns the latest result, which must not be modified. It is nil before the first
+// check, and for a connector that does not read the binlog.
+func (m *Monitor) Status() *Status { return m.status.Load() }
+
+// Run checks the server periodically until ctx ends.
+func (m *Monitor) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		select {
+		case <-time.After(m.check(ctx)):
+		case <-m.wake:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// CheckNow requests a check without waiting for it.
+func (m *Monitor) CheckNow() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
+	}
+}
+
+// check updates the status and returns the time until the next check.
+func (m *Monitor) check(ctx context.Context) time.Duration {
+	c := &checker{tables: &m.tables, status: &Status{}}
+	if last := m.Status(); last != nil {
+		c.status.Purge = last.Purge
+	}
+	pos := m.connector.Position()
+	var err error
+	if panicked := panics.Catch(func() { err = m.inspect(ctx, c, pos) }); panicked != nil {
+		m.log.Error("the check of the database server failed", zap.Error(panicked), zap.String("stack", panicked.Stack))
+		err = panicked
+	}
+	switch {
+	case ctx.Err() != nil:
+		return 0
+	case err == nil && !m.cfg.Snapshot.Streams():
+		m.status.Store(nil)
+		return interval
+	case err != nil:
+		c.warn("failed", "cannot check replication and binlog retention: %v", err)
+	}
+	c.warnOfPurge(pos)
+	m.status.Store(c.status)
+	m.logChanges(c.status.Problems, err == nil)
+	m.refresh = err != nil
+	if errors.Is(err, source.ErrAccess) {
+		return rejectedInterval
+	}
+	return interval
+}
+
+// inspect connects for each check, so that it follows the server's address like a connector
+// that reconnects, and holds none of the account's connections in between.
+func (m *Monitor) inspect(ctx context.Context, c *checker, pos event.Position) error {
+	cfg, err := m.connector.Config(m.refresh)
+	if err != nil {
+		return err
+	}
+	if cfg != m.cfg {
+		m.cfg, m.tables = cfg, tableList{}
+	}
+	if !cfg.Snapshot.Streams() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
+	defer cancel()
+	server, err := source.Dial(ctx, cfg.Source())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = server.Quit() }()
+	c.cfg, c.server = cfg, server
+	if err := source.InspectVariables(ctx, server, &c.info); err != nil {
+		return err
+	}
+	if err := source.InspectAccount(ctx, server, &c.info); err != nil {
+		return err
+	}
+	if err := c.readVariables(ctx); err != nil {
+		return err
+	}
+	err = c.checkReplication(ctx)
+	if len(c.status.Channels) > 0 && !c.info.LogsReplicated { // the connector detects this only if replication runs when it starts
+		c.warn("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
+			fix("enable it in the server's option file, and restart the server")
+	}
+	if pos.IsZero() {
+		c.status.Purge, c.status.RetentionChecked = nil, true
+		return err
+	}
+	return errors.Join(err, c.checkRetention(ctx, pos, &m.history))
+}
+
+// logChanges logs new and resolved problems. An incomplete check resolves none.
+func (m *Monitor) logChanges(problems []*Problem, complete bool) {
+	current := map[string]loggedProblem{}
+	for _, p := range problems {
+		entry, known := m.logged[p.key]
+		if !known || time.Since(entry.at) >= repeatInterval {
+			entry = loggedProblem{p.Text, time.Now()}
+			m.log.Warn(p.Text, zap.String("fix", p.Fix))
+		}
+		current[p.key] = entry
+	}
+	for key, entry := range m.logged {
+		switch _, persists := current[key]; {
+		case persists:
+		case complete:
+			m.log.Info("an earlier warning no longer applies", zap.String("warning", entry.text))
+		default:
+			current[key] = entry
+		}
+	}
+	m.logged = current
+}
+
+// CheckReplication checks the replication of a server once.
+func CheckReplication(ctx context.Context, server *source.Server, info source.ServerInfo, cfg *config.Config) *Status {
+	c := &checker{cfg: cfg, server: server, info: info, tables: &tableList{}, status: &Status{}}
+	err := c.readVariables(ctx)
+	if err == nil {
+		err = c.checkReplication(ctx)
+	}
+	if err != nil {
+		c.warn("failed", "cannot check replication: %v", err)
+	}
+	return c.status
+}
+
+// checker holds the connection and the results of one check.
+type checker struct {
+	cfg       *config.Config
+	server    *source.Server
+	info      source.ServerInfo
+	variables map[string]string
+	tables    *tableList
+	status    *Status
+}
+
+// readVariables reads the variables that [source.ServerInfo] lacks.
+func (c *checker) readVariables(ctx context.Context) error {
+	rows, err := c.server.Query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN "+
+		"('read_only', 'gtid_slave_pos', 'group_replication_group_name', 'max_binlog_total_size', 'binlog_space_limit')")
+	c.variables = map[string]string{}
+	for _, row := range rows {
+		c.variables[row[0].String] = row[1].String
+	}
+	return err
+}
+
+func (c *checker) warn(key, format string, args ...any) *Problem {
+	p := &Problem{Finding: source.Finding{Text: fmt.Sprintf(format, args...)}, key: key}
+	c.status.Problems = append(c.status.Problems, p)
+	return p
+}

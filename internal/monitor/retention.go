@@ -1,0 +1,159 @@
+package monitor
+
+import (
+	"context"
+	"math"
+	"strconv"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/source"
+)
+
+// Purge says when the server may purge the oldest binlog file that a connector needs.
+type Purge struct {
+	// Retention is the server's setting. It is 0 if Never is set, or if there is no guarantee.
+	Retention time.Duration
+	// Never means that the server does not purge files by age.
+	Never bool
+	// Deadline is the earliest time of the purge, by the local clock.
+	Deadline time.Time
+
+	file    string // "" if it was purged
+	written bool   // the server still writes to it
+}
+
+// Seconds returns the time until the deadline. It is not negative, and infinite for Never.
+func (p Purge) Seconds() float64 {
+	if p.Never {
+		return math.Inf(1)
+	}
+	return max(0, time.Until(p.Deadline).Seconds())
+}
+
+// fileHistory is what earlier checks learned about the oldest needed file.
+type fileHistory struct {
+	server, name string
+	active       time.Time // when the server was last seen writing to it, by the server's clock
+	lastWrite    time.Time // zero until it has a successor
+}
+
+// checkRetention computes when the server may purge the oldest file that pos needs. A server
+// purges a file once its last write is older than the retention, but never the current file.
+func (c *checker) checkRetention(ctx context.Context, pos event.Position, history *fileHistory) error {
+	if err := source.InspectRDS(ctx, c.server, &c.info); err != nil {
+		return err
+	}
+	localNow := time.Now()
+	serverNow, err := c.serverTime(ctx)
+	if err != nil {
+		return err
+	}
+	file, err := c.oldestNeeded(ctx, pos)
+	if err != nil {
+		return err
+	}
+	purge := Purge{Retention: c.info.Retention, Deadline: localNow, file: file.Name, written: file.Next == ""}
+	if history.server != c.info.ServerID || history.name != file.Name || purge.written {
+		*history = fileHistory{server: c.info.ServerID, name: file.Name}
+	}
+	switch {
+	case file.Name == "":
+	case c.info.RDS.Silent:
+		c.warn("rds", "cannot read 'binlog retention hours', so the time until the binlog is purged is unknown").
+			fix("GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO " + c.info.Account + ";")
+		c.status.Purge = nil
+		return nil
+	case !purge.written && c.exceedsSizeLimit(file):
+	case purge.Retention == 0:
+		purge.Never = !c.info.RDS.Is
+	case purge.written:
+		history.active = serverNow
+		purge.Deadline = localNow.Add(purge.Retention)
+	default:
+		if err := c.readLastWrite(ctx, file, history); err != nil {
+			return err
+		}
+		// The server's clock is read in whole seconds.
+		age := max(0, serverNow.Add(time.Second).Sub(history.lastWrite))
+		purge.Deadline = localNow.Add(purge.Retention - age)
+	}
+	c.status.Purge, c.status.RetentionChecked = &purge, true
+	return nil
+}
+
+// oldestNeeded avoids listing the files for a connector that has caught up: the server opens
+// each of them, and cannot rotate its binlog meanwhile.
+func (c *checker) oldestNeeded(ctx context.Context, pos event.Position) (binlog.NeededFile, error) {
+	if err := source.InspectBinlogEnd(ctx, c.server, &c.info); err != nil {
+		return binlog.NeededFile{}, err
+	}
+	if end := c.info.Position; pos.Server == end.Server && pos.File == end.File && pos.Offset <= end.Offset && len(pos.Prepared) == 0 {
+		return binlog.NeededFile{Name: end.File}, nil
+	}
+	return binlog.OldestNeeded(ctx, c.server.Query, c.info.ServerID, pos)
+}
+
+func (c *checker) serverTime(ctx context.Context) (time.Time, error) {
+	rows, err := c.server.Query(ctx, "SELECT UNIX_TIMESTAMP()")
+	if err != nil {
+		return time.Time{}, err
+	}
+	seconds, err := strconv.ParseInt(rows[0][0].String, 10, 64)
+	return time.Unix(seconds, 0), err
+}
+
+// readLastWrite opens a dump only once for each file.
+func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, history *fileHistory) error {
+	if !history.lastWrite.IsZero() {
+		return nil
+	}
+	at, rotated, err := file.LastWrite(ctx, binlog.Config{
+		Flavor: c.info.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(),
+		TLS: c.server.TLS(), ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(), Server: c.info.ServerID, Instance: c.info.Instance,
+	})
+	if err != nil {
+		return err
+	}
+	if rotated && at.Before(history.active) { // a lagging replica dates a new file with the time of its source
+		at = history.active
+	}
+	history.lastWrite = at
+	return nil
+}
+
+// exceedsSizeLimit warns if the needed files fill half of a limit on the binlog's size. The time
+// at which they reach it cannot be predicted.
+func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
+	for _, variable := range []string{"max_binlog_total_size", "binlog_space_limit"} {
+		if limit, _ := strconv.ParseUint(c.variables[variable], 10, 64); limit > 0 && file.Bytes > limit/2 {
+			c.warn("size", "the binlog files that the connector needs take %d of the %d bytes that %s allows", file.Bytes, limit, variable).
+				fix("resume the connector, or raise " + variable)
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfPurge warns once half of the retention has passed. It also runs if the server is
+// unreachable, with the deadline from the last successful check.
+func (c *checker) warnOfPurge(pos event.Position) {
+	p := c.status.Purge
+	if p == nil || p.Never {
+		return
+	}
+	const fix = "resume the connector, or raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora)"
+	switch left := time.Until(p.Deadline); {
+	case p.file == "":
+		c.warn("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
+			fix("point database.hostname to a server that has it, or reset the offsets and take a new snapshot")
+	case left > p.Retention/2:
+	case left > 0:
+		c.warn("purge soon", "the server may purge binlog file %s in %v, and the connector still needs it", p.file, left.Round(time.Second)).fix(fix)
+	case p.written && p.Retention == 0:
+		c.warn("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").fix(fix)
+	default:
+		c.warn("purge now", "the server may purge binlog file %s at any time, and the connector still needs it", p.file).fix(fix)
+	}
+}
