@@ -33,6 +33,8 @@ type startPoint struct {
 	tls        *tls.Config    // how the statements' connection is protected
 
 	copy *copying // what is to be copied before the stream; nil for nothing
+
+	setByOperator bool // an operator set the position, so no snapshot precedes the stream
 }
 
 // close ends what the beginning holds, if there is one.
@@ -303,6 +305,7 @@ func (c *Connector) first(ctx context.Context, srv *source.Server, info source.S
 		b, fresh, err := c.found(ctx, srv, info, history, given)
 		if err == nil {
 			b.first, b.anew, b.state.Signals, b.state.Revision = true, t.abandons, t.state.Signals, t.state.Revision
+			b.setByOperator = !given.IsZero() && t.state.Schema == 0
 			if err := c.revisions.raise(ctx, srv, &b.state); err != nil {
 				return b, err
 			}

@@ -36,12 +36,15 @@ func (t *transcript) Ask(ctx context.Context, statements ...string) ([][]sql.Nul
 // text is the definition of a table as the server has it.
 func (t *transcript) text(id schema.ID) string { return t.answers[schema.ShowCreateTable(id)] }
 
-// publishFound publishes the tables that a connector finds when it begins, as
-// Debezium does at the end of its snapshot. The records are one Kafka transaction
-// with the first state: a connector that did not come so far finds its tables anew.
+// publishFound publishes DROP and CREATE statements for the tables that exist at a
+// connector's first start, as Debezium does in its snapshot. The records are committed
+// with the first state, so a connector that fails earlier reads the tables again.
+//
+// It publishes nothing if an operator set the position. No snapshot rows follow then,
+// and a consumer that applied the statements would be left with empty tables.
 func (c *Connector) publishFound(ctx context.Context, b *startPoint, out Sink) error {
 	s := newSchemaChanges(c.cfg, c.json, b.tracker)
-	if s == nil {
+	if s == nil || b.setByOperator {
 		return nil
 	}
 	var batch format.Batch
