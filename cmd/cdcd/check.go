@@ -32,6 +32,9 @@ PUT /connectors/NAME/config, or what GET /connectors?expand=info answers; the .p
 of Connect's standalone mode; Strimzi's KafkaConnector in YAML. Of a folder all files are
 read.
 
+If the file is the response to GET /connectors?expand=info&expand=status, the check also
+warns if debezium.version does not match the Debezium version in a connector's status.
+
 The exit code is 0 where all connectors run, 1 where one is refused, and 2 where the
 command line is wrong, or a file is not there.`
 
@@ -116,8 +119,12 @@ func check(yamlPath string, paths []string) (all []checked, err error) {
 		if err != nil {
 			return nil, err
 		}
+		versions := map[string]map[string]string{} // by file, then by connector
 		for _, f := range files {
-			all = append(all, judge(worker, f))
+			if versions[f.Path] == nil {
+				versions[f.Path] = readDebeziumVersions(f.Path)
+			}
+			all = append(all, judge(worker, f, versions[f.Path][f.Name]))
 		}
 	}
 	return all, nil
@@ -141,8 +148,8 @@ func connectorsIn(path, config string) ([]configfile.Connector, error) {
 	return files, nil
 }
 
-// judge says what becomes of a connector.
-func judge(worker config.Worker, f configfile.Connector) checked {
+// judge checks a connector. debeziumVersion is the version that runs it today, or "" if unknown.
+func judge(worker config.Worker, f configfile.Connector, debeziumVersion string) checked {
 	c := checked{Connector: f.Name, File: f.Path, config: f.Config, Result: runs, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
 	if f.Err != nil {
 		c.Result, c.Errors = isRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
@@ -158,6 +165,9 @@ func judge(worker config.Worker, f configfile.Connector) checked {
 	}
 	for _, name := range f.Repeated {
 		c.Warnings = append(c.Warnings, name+": is there twice, and the last one counts")
+	}
+	if w := versionWarning(worker, f.Config, debeziumVersion); w != "" {
+		c.Warnings = append(c.Warnings, w)
 	}
 	if f.Config["value.converter"] == "" && worker.Properties["value.converter"] == "" {
 		c.Differences = append(c.Differences, "value.converter: is not set: Kafka Connect takes its worker's, and cdcd writes JSON with schemas unless cdcd.yaml has another in its section worker")
