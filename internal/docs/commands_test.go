@@ -84,6 +84,12 @@ func (c checker) program(name string) func([]string) error {
 		return c.localPaths
 	case "apt-get", "install", "kcat", "rpm", "sed", "systemctl", "systemd-sysusers", "tar": // internal/packaging runs them
 		return syntaxOnly
+	case "on_connect", "on_cdcd": // functions of docs/moving.md that take a method and a path
+		return func(args []string) error { return c.route(args[0], args[1]) }
+	case "request", "require", "wait_for", "stop_connector", "resume_connector", "create_stopped", "read_offset", "1": // internal/rest runs them; 1 is "$1"
+		return syntaxOnly
+	case ":", "return", "seq", "set", "shift", "umask":
+		return syntaxOnly
 	case "cat", "cd", "echo", "git", "openssl", "printf", "sleep":
 		return syntaxOnly
 	}
@@ -183,13 +189,17 @@ func (c checker) kafkaTool(class string) func([]string) error {
 
 // jq compiles the filter without applying it.
 func (c checker) jq(args []string) error {
+	var variables []string
+	for i := slices.Index(args, "--arg"); i >= 0 && i+2 < len(args); i = slices.Index(args, "--arg") {
+		variables, args = append(variables, args[i:i+3]...), slices.Concat(args[:i], args[i+3:])
+	}
 	filter := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") })
 	if filter < 0 {
 		return nil
 	}
 	return c.optional("jq", func(c checker) error {
 		c.needProgram("jq")
-		_, err := c.run("jq", "-n", "empty | ("+args[filter]+")")
+		_, err := c.run("jq", append(variables, "-n", "empty | ("+args[filter]+")")...)
 		return err
 	})
 }

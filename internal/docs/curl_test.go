@@ -23,9 +23,12 @@ func (c checker) curl(args []string) error {
 			i++
 		case !strings.HasPrefix(arg, "-"):
 			address = arg
-		case strings.Trim(arg, "-fsSi") != "":
+		case strings.Trim(arg, "-fsSi") != "" && arg != "--fail-with-body":
 			return fmt.Errorf("unknown option %s: add it to curl in internal/docs/curl_test.go", arg)
 		}
+	}
+	if address == "@" { // "$@": a function passes on its caller's request
+		return nil
 	}
 	if !strings.Contains(address, "://") {
 		address = "http://" + address
