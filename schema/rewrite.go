@@ -58,6 +58,9 @@ type rewritten struct {
 	droppedPeriods []string // their names
 	optional       []string // columns and indexes behind IF EXISTS, which may be missing
 	made, taken    ID       // the table that a partition becomes, or that becomes one
+
+	unlogged  UnloggedChange // the effect of ALTER TABLE on rows, without the table
+	exchanged ID             // the other table of EXCHANGE PARTITION
 }
 
 // isOptional reports whether a name stands behind IF EXISTS.

@@ -65,6 +65,7 @@ func (r *rewriter) specs(tokens []token) error {
 			r.raw(",")
 			tokens = tokens[1:]
 		}
+		r.noteUnlogged(tokens)
 		if onPartitions(tokens) {
 			r.raw(noop)
 			return nil
