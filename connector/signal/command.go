@@ -5,9 +5,26 @@ import (
 	"strings"
 )
 
-// SnapshotCommand is what an operator types to have the rows of tables copied that a
-// running connector captures. They are named as data-collections are.
+// SnapshotCommand returns the shell command that requests an incremental snapshot from a
+// running connector. The collections are regular expressions, as in data-collections.
 func SnapshotCommand(connector string, collections ...string) string {
-	data, _ := json.Marshal(map[string][]string{"data-collections": collections}) // of texts alone
-	return "cdcd connectors signal " + connector + " --type execute-snapshot --data '" + strings.ReplaceAll(string(data), "'", `'\''`) + "'"
+	return snapshotCommand(connector, map[string]any{"data-collections": collections})
+}
+
+// BlockingSnapshotCommand is [SnapshotCommand] for a blocking snapshot.
+func BlockingSnapshotCommand(connector string, collections ...string) string {
+	return snapshotCommand(connector, map[string]any{"data-collections": collections, "type": "blocking"})
+}
+
+func snapshotCommand(connector string, fields map[string]any) string {
+	data, _ := json.Marshal(fields) // cannot fail for strings
+	return "cdcd connectors signal " + shellQuote(connector) + " --type execute-snapshot --data " + shellQuote(string(data))
+}
+
+// shellQuote quotes a word for a POSIX shell, if necessary.
+func shellQuote(word string) string {
+	if strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == "" {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
