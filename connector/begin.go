@@ -60,6 +60,9 @@ func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.S
 		return c.earliest(ctx, srv, info, t.state)
 	}
 	b, err := c.goOn(ctx, srv, info, t, out)
+	if err == nil {
+		err = c.loadAddedDatabases(ctx, info, b, out)
+	}
 	if err != nil {
 		b.close()
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"go.uber.org/zap"
 
@@ -51,7 +52,17 @@ func collection(id schema.ID) string {
 	if name := id.String(); strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_.") == "" {
 		return name
 	}
-	return regexp.QuoteMeta(id.String())
+	var pattern strings.Builder
+	for _, r := range id.String() {
+		// A signal trims spaces and misreads a backslash before a comma, and the CLI replaces
+		// unprintable characters.
+		if r == ' ' || r == '\\' || !unicode.IsPrint(r) {
+			fmt.Fprintf(&pattern, `\x{%x}`, r)
+		} else {
+			pattern.WriteString(regexp.QuoteMeta(string(r)))
+		}
+	}
+	return pattern.String()
 }
 
 // grantSelect is the statement that lets the account read a table.

@@ -89,6 +89,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r sink.Report, table
 		r.Found = append(r.Found, sink.Finding(f))
 	}
 	r.Found = append(r.Found, idle(ctx, srv, info, cfg.Filter, tables)...)
+	r.Found = append(r.Found, examineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }
 

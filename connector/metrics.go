@@ -18,6 +18,8 @@ type Metrics struct {
 
 	rows, records, recordBytes, transactions prometheus.Counter
 	errors, leftOut                          *prometheus.CounterVec
+	unloggedChanges                          *prometheus.CounterVec
+	cascadingKeys                            prometheus.Gauge
 
 	sourceBytes atomic.Uint64 // of row events
 	lagMicros   atomic.Int64  // source time to now, of the last event read
@@ -54,8 +56,13 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.errors = vector("class", "errors_total", "Errors that ended a session, by class.")
 	m.leftOut = vector("reason", "row_events_left_out_total",
 		"Row events of captured tables that could not be read and were left out, as the configuration says, by reason.")
+	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Captured tables whose rows a statement changed without row events, by operation.")
+	for _, reason := range unloggedReasons {
+		m.unloggedChanges.WithLabelValues(reason)
+	}
+	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.errors, m.leftOut,
+		m.rows, m.records, m.recordBytes, m.transactions, m.errors, m.leftOut, m.unloggedChanges, m.cascadingKeys,
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of those row events.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),

@@ -65,6 +65,7 @@ type Connector struct {
 	notified keptNotifications
 
 	registries registryWatch
+	cascades   cascadeWatch
 
 	again     bool                    // a session has ended in this process
 	begun     bool                    // a session has begun in this process
@@ -85,6 +86,8 @@ type Connector struct {
 
 	advised map[source.Finding]bool // what was logged of the server; true where a change has disproved it
 	gaps    []gap                   // those that no change has disproved
+
+	addedDatabasesLoaded bool // the history lacks no newly captured database
 
 	kafkaAdvised bool // what there is to know of the Kafka cluster was logged
 
@@ -251,6 +254,7 @@ func (c *Connector) session(ctx context.Context) (err error) {
 	}
 	defer begin.close()
 	defer c.adviseKafka(ctx, out, begin.tracker.Tables(), adviceAfter)()
+	defer c.watchCascades(ctx, info, begin.tracker.Tables())()
 	c.deps.Metrics.commits.begin()
 	if err := c.checkMasks(begin.tracker.Tables()); err != nil {
 		return err
@@ -289,7 +293,7 @@ func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *s
 	if err := c.checkSplitRollback(begin.state); err != nil {
 		return err
 	}
-	tailer, err := binlog.Open(ctx, end.tail(c.tail(begin)))
+	tailer, err := binlog.Open(ctx, end.tail(c.withDDLWarnings(c.tail(begin), info)))
 	if err != nil {
 		return c.explainPurged(ctx, err)
 	}

@@ -41,6 +41,7 @@ type ServerInfo struct {
 	RowImage     string
 	RowMetadata  string // "" where the server is too old for it
 	LogsQueries  bool   // statements stand beside their rows
+	LogsCascades bool   // changes by cascading foreign keys have row events
 
 	BinlogDoDB, BinlogIgnoreDB []string // the server's options of these names
 	LogsReplicated             bool     // log_slave_updates, or log_replica_updates
@@ -112,7 +113,7 @@ var inspected = []string{
 	"version", "server_id", "server_uuid", "hostname", "port", "wsrep_on", "gtid_mode", "log_bin", "binlog_format", "binlog_row_image",
 	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days", "binlog_expire_logs_auto_purge", "basedir", "aurora_version",
 	"binlog_storage_engine", "log_slave_updates", "log_replica_updates", "binlog_rows_query_log_events", "binlog_annotate_row_events", "collation_server", "lower_case_table_names", "default_storage_engine",
-	"time_zone", "system_time_zone",
+	"time_zone", "system_time_zone", "innodb_native_foreign_keys",
 }
 
 // InspectVariables fills in what the global variables say.
@@ -141,6 +142,7 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 	i.RowMetadata = strings.ToUpper(v["binlog_row_metadata"])
 	i.LogsQueries = on(v["binlog_rows_query_log_events"]) || on(v["binlog_annotate_row_events"])
 	i.LogsReplicated = on(v["log_slave_updates"]) || on(v["log_replica_updates"])
+	i.LogsCascades = strings.EqualFold(v["innodb_native_foreign_keys"], "OFF") // MySQL 9.6 added the variable
 	i.CollationServer = v["collation_server"]
 	i.DefaultEngine = v["default_storage_engine"]
 	if i.TimeZone = v["time_zone"]; i.TimeZone == "SYSTEM" {

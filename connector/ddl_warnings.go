@@ -1,0 +1,122 @@
+package connector
+
+import (
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// unloggedReasons are the label values of cdcd_unlogged_changes_total. They are exported
+// from the start, because increase() misses the first value of a new series.
+var unloggedReasons = []string{
+	"drop_partition", "truncate_partition", "exchange_partition", "convert_partition", "convert_table",
+	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database",
+}
+
+// warningTracker is the tracker of a stream. It warns of DDL that changes the rows of captured
+// tables without row events. It embeds the concrete type, because binlog also uses methods
+// that [binlog.Tables] lacks.
+type warningTracker struct {
+	*schema.Tracker
+	c    *Connector
+	info source.ServerInfo
+}
+
+// withDDLWarnings adds a warningTracker to a stream's configuration, unless the stream reads
+// table definitions on demand.
+func (c *Connector) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
+	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
+		cfg.Tables = &warningTracker{tracker, c, info}
+	}
+	return cfg
+}
+
+// Follow implements [binlog.Tables].
+func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
+	unlogged := w.UnloggedChanges(d)
+	changes, err := w.Tracker.Follow(d)
+	if err != nil {
+		return changes, err
+	}
+	w.warnUnloggedChanges(unlogged, d.Group)
+	w.warnRenamed(changes, d.Group)
+	w.queueCascadeChecks(changes)
+	return changes, nil
+}
+
+// Adopt implements [binlog.Tables].
+func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Change {
+	changes := w.Tracker.Adopt(txn, id)
+	if len(changes) > 0 {
+		w.queueCascadeChecks(changes)
+	}
+	return changes
+}
+
+func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
+	for _, ch := range changes {
+		for _, id := range []schema.ID{ch.ID, ch.Previous} {
+			if ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, id) {
+				w.c.cascades.queue(id)
+			}
+		}
+	}
+}
+
+// warnUnloggedChanges counts the changes of captured tables, and logs at most mostNamed.
+func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
+	cfg, log := &w.c.cfg, w.c.deps.Logger
+	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
+		hasRecord := ch.Operation == "TRUNCATE TABLE" && !slices.Contains(cfg.Format.Skip, event.Truncate)
+		return hasRecord || !publishesRows(cfg.Filter, ch.Table)
+	})
+	for i, ch := range changes {
+		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
+		if i < mostNamed {
+			consequence, fix := explainUnlogged(ch)
+			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
+				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
+		}
+	}
+	if more := len(changes) - mostNamed; more > 0 {
+		log.Warn("the statement changed more tables without row events", zap.Int("count", more),
+			zap.String("operation", changes[0].Operation), zap.String("position", position))
+	}
+}
+
+func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
+	const stale, missing = "consumers keep the removed rows", "consumers do not receive the added rows"
+	switch {
+	case ch.Removes && ch.Adds:
+		return stale + " and do not receive the added rows", "take a blocking snapshot of the table, then delete the stale rows in the consumers"
+	case ch.Adds:
+		return missing, "snapshot the table with an execute-snapshot signal"
+	case ch.Operation == "TRUNCATE TABLE":
+		return stale, "delete the stale rows in the consumers; set skipped.operations=none to publish future truncations"
+	}
+	return stale, "delete the stale rows in the consumers; next time, DELETE the rows first"
+}
+
+// warnRenamed warns of tables that a statement renames from an uncaptured to a captured name.
+// It ignores a name that the same statement has freed: online schema change tools swap in a
+// copy of the table that way.
+func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
+	cfg := &w.c.cfg
+	for _, ch := range changes {
+		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.copies(ch.ID) || !cfg.Snapshot.EverCopies() || cfg.Name == "" {
+			continue
+		}
+		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {
+			continue
+		}
+		w.c.deps.Logger.Warn("a table was renamed to a captured name; its existing rows are not published until it is snapshotted",
+			zap.Stringer("table", ch.ID), zap.Stringer("from", ch.Previous), zap.String("position", position),
+			zap.String("command", strings.Join(snapshotCommands(*cfg, w.info, []*schema.Table{ch.Table}), "")))
+	}
+}

@@ -1,0 +1,259 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/sink"
+	"cdcd/source"
+)
+
+// cascadeCheckDelay lets a session open its own connections first, and combines the checks
+// for a series of DDL statements.
+const cascadeCheckDelay = time.Second
+
+// cascadingKeys holds the result of [schema.CascadingKeys] for each table.
+type cascadingKeys map[schema.ID][]string
+
+// cascadeWatch reports the cascading foreign keys of captured tables. Table versions do not
+// contain foreign keys, so it queries the server: at the start of each session, and after DDL.
+// It uses its own goroutine and connection, because that takes seconds for thousands of tables.
+type cascadeWatch struct {
+	known cascadingKeys // already reported; owned by the goroutine
+
+	mu      sync.Mutex         // guards pending and wake
+	pending map[schema.ID]bool // tables to check
+	wake    chan struct{}      // nil if the session needs no checks
+}
+
+// hasUnloggedCascades reports whether a connector would miss the changes of cascading keys.
+func hasUnloggedCascades(cfg config.Config, info source.ServerInfo) bool {
+	return cfg.Snapshot.Streams() && !info.LogsCascades
+}
+
+// watchCascades checks the captured ones of tables, and those that are queued later, until
+// stop is called.
+func (c *Connector) watchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table) (stop func()) {
+	w := &c.cascades
+	if !hasUnloggedCascades(c.cfg, info) {
+		w.known = nil
+		c.deps.Metrics.cascadingKeys.Set(0)
+		return func() {}
+	}
+	wake := make(chan struct{}, 1)
+	w.reset(wake)
+	for id := range w.known { // the table may be gone
+		w.queue(id)
+	}
+	w.queue(capturedIDs(c.cfg.Filter, tables)...)
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		defer panics.Recover(ctx, nil)
+		for {
+			select {
+			case <-ctx.Done():
+			case <-wake:
+			}
+			if retry.Sleep(ctx, cascadeCheckDelay) != nil {
+				return
+			}
+			if err := c.checkCascades(ctx, info, w.take()); err != nil && ctx.Err() == nil {
+				c.deps.Logger.Warn("cannot check for cascading foreign keys", zap.Error(err))
+			}
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+		w.reset(nil)
+	}
+}
+
+func (w *cascadeWatch) reset(wake chan struct{}) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.wake, w.pending = wake, map[schema.ID]bool{}
+}
+
+// queue schedules a check of tables. It does not block.
+func (w *cascadeWatch) queue(ids ...schema.ID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.wake == nil {
+		return
+	}
+	for _, id := range ids {
+		w.pending[id] = true
+		select {
+		case w.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// take removes and returns the queued tables.
+func (w *cascadeWatch) take() []schema.ID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	ids := slices.Collect(maps.Keys(w.pending))
+	clear(w.pending)
+	return ids
+}
+
+// checkCascades reads the keys of tables, logs the new ones and updates the gauge.
+func (c *Connector) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	srv, err := source.Dial(ctx, c.cfg.Source())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = srv.Close() }()
+	found, err := readCascadingKeys(ctx, srv, info, ids)
+	for _, f := range cascadeFindings(found, c.cascades.known) {
+		c.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
+	}
+	for id, keys := range c.cascades.known {
+		if _, checked := found[id]; !checked {
+			found[id] = keys
+		}
+	}
+	maps.DeleteFunc(found, func(_ schema.ID, keys []string) bool { return len(keys) == 0 })
+	c.cascades.known = found
+	total := 0
+	for _, keys := range found {
+		total += len(keys)
+	}
+	c.deps.Metrics.cascadingKeys.Set(float64(total))
+	return err
+}
+
+// examineCascades is the same check for [Examine].
+func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []sink.Finding) {
+	if !hasUnloggedCascades(cfg, info) {
+		return nil
+	}
+	keys, err := readCascadingKeys(ctx, srv, info, capturedIDs(cfg.Filter, tables))
+	for _, f := range cascadeFindings(keys, nil) {
+		found = append(found, sink.Finding(f))
+	}
+	if err != nil {
+		found = append(found, sink.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
+	}
+	return found
+}
+
+// publishesRows reports whether a table is captured and is not the signal table.
+func publishesRows(filter *config.Filter, id schema.ID) bool {
+	return !id.IsDatabase() && filter.Table(id) && !filter.Signals(id)
+}
+
+func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID) {
+	for _, t := range tables {
+		if publishesRows(filter, t.ID) {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids
+}
+
+// cascadeFindings describes the keys that are not known yet. It names at most mostNamed.
+func cascadeFindings(found, known cascadingKeys) (findings []source.Finding) {
+	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF"
+	var added []string
+	for id, keys := range found {
+		for _, key := range keys {
+			if !slices.Contains(known[id], key) {
+				added = append(added, fmt.Sprintf("table %s has the foreign key %s", id, key))
+			}
+		}
+	}
+	slices.Sort(added)
+	for _, key := range added[:min(len(added), mostNamed)] {
+		findings = append(findings, source.Finding{Text: key + ": the server does not log cascaded changes, so consumers keep stale rows", Fix: fix})
+	}
+	if more := len(added) - mostNamed; more > 0 {
+		findings = append(findings, source.Finding{Text: fmt.Sprintf("captured tables have %d more cascading foreign keys", more), Fix: fix})
+	}
+	return findings
+}
+
+// readCascadingKeys returns an entry for each table that it could check, even with an error.
+// A table that no longer exists has no keys.
+func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
+	const batchSize = 128
+	found := cascadingKeys{}
+	// MariaDB hides this view's rows from an account that has only SELECT. Before MySQL 8.0,
+	// the view opens every table.
+	if info.Flavor == event.MySQL && info.Release.AtLeast(8, 0, 0) && len(ids) > batchSize {
+		rows, err := q.Ask(ctx, "SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS"+
+			" WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL')")
+		if err != nil {
+			return found, err
+		}
+		children := map[string]bool{}
+		for _, row := range rows {
+			children[strings.ToLower(row[0].String+"."+row[1].String)] = true
+		}
+		var candidates []schema.ID
+		for _, id := range ids {
+			if children[strings.ToLower(id.String())] {
+				candidates = append(candidates, id)
+			} else {
+				found[id] = nil
+			}
+		}
+		ids = candidates
+	}
+	var denied error
+	for batch := range slices.Chunk(ids, batchSize) {
+		if found.read(ctx, q, batch...) == nil {
+			continue
+		}
+		for _, id := range batch { // one table fails the whole batch
+			switch err := found.read(ctx, q, id); {
+			case source.IsNoSuchTable(err):
+				found[id] = nil
+			case source.IsDenied(err):
+				denied = cmp.Or(denied, err)
+			case err != nil:
+				return found, fmt.Errorf("table %s: %w", id, err)
+			}
+		}
+	}
+	return found, denied
+}
+
+// read adds the keys of tables in one round trip.
+func (k cascadingKeys) read(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
+	statements := make([]string, len(ids))
+	for i, id := range ids {
+		statements[i] = schema.ShowCreateTable(id)
+	}
+	rows, err := q.Ask(ctx, statements...)
+	if err != nil {
+		return err
+	}
+	if len(rows) != len(ids) {
+		return fmt.Errorf("the server returned %d definitions for %d tables", len(rows), len(ids))
+	}
+	for i, id := range ids {
+		k[id] = schema.CascadingKeys(rows[i][1].String)
+	}
+	return nil
+}
