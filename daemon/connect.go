@@ -3,6 +3,8 @@ package daemon
 import (
 	"context"
 
+	"go.uber.org/zap"
+
 	"cdcd/api"
 	"cdcd/api/connect"
 	"cdcd/cluster"
@@ -20,6 +22,7 @@ type connectWorker struct {
 	key      property.Key // of what the cluster stores
 	kafka    *kafkaCluster
 	settings Settings // of the daemon
+	log      *zap.Logger
 }
 
 var (

@@ -57,7 +57,12 @@ func (c connectWorker) Configure(ctx context.Context, name string, config proper
 	if replaced, err := openConfig(c.key, name, known); err == nil && revision == over {
 		change.Replaces = c.key.Digest(name, replaced)
 	}
-	return unavailable(c.node.Apply(ctx, change))
+	pending := readConfigChange(c.node, c.key, c.settings.worker(), name, config)
+	if err := c.node.Apply(ctx, change); err != nil {
+		return unavailable(err)
+	}
+	pending.warnAddedTables(context.WithoutCancel(ctx), c.log) // the change is stored, even if the client has disconnected
+	return nil
 }
 
 // Parse reads a configuration as the connector's start does.

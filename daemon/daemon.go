@@ -134,7 +134,7 @@ func (d *Daemon) serve(ctx context.Context, s Settings, rules access.Rules, regi
 	d.server, err = api.Open(ctx, api.Config{
 		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components,
 		Cluster:    func(ctx context.Context) any { return d.node.View(ctx) },
-		Connectors: connectWorker{Admin{d.node}, d.node, d.runner.key, &kafkaCluster{config: s.Kafka}, s}, Loggers: &d.loggers, Version: Version(),
+		Connectors: connectWorker{Admin{d.node}, d.node, d.runner.key, &kafkaCluster{config: s.Kafka}, s, d.log}, Loggers: &d.loggers, Version: Version(),
 		Access: rules, TLS: access.TLS(s.Config.HTTP.TLS), Logger: d.log.Named("http"), AuditLogger: ignoringLevels(d.log).Named("http"), Registerer: registry,
 	})
 	if err != nil {

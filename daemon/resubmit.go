@@ -39,6 +39,7 @@ func (d *Daemon) resubmit(ctx context.Context, s submission, files []configfile.
 	for _, r := range waiting.causedBy(offsets.ErrLevel) {
 		s.log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
 	}
+	s.fullLog = s.log
 	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // what becomes of the other files was said
 	// submitted is the level at the last attempt. It starts at 0 because the cluster may have
 	// been finalized since the caller's attempt.

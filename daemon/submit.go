@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"go.uber.org/zap"
 
@@ -33,6 +35,10 @@ type submission struct {
 	data   string // the node's folder
 	worker config.Worker
 	log    *zap.Logger
+	// fullLog is the original logger if log is restricted to errors, otherwise nil.
+	fullLog *zap.Logger
+	// checks run concurrently, because each may wait for a database server. submit sets it.
+	checks *sync.WaitGroup
 	// refused are files that may count at a later start: what was given of their
 	// connectors is kept until then.
 	refused refusals
@@ -55,6 +61,8 @@ func (s submission) submit(ctx context.Context, files []configfile.Connector) (w
 	if err != nil {
 		return nil, err
 	}
+	s.checks = new(sync.WaitGroup)
+	defer s.checks.Wait()
 	given := map[string]json.RawMessage{}
 	for _, f := range files {
 		if s.holds(before[f.Name], f) {
@@ -145,12 +153,11 @@ func (s submission) give(ctx context.Context, f configfile.Connector, before []b
 	if known != nil {
 		log.Info("the connector's file replaces the configuration in the cluster")
 	}
+	change := readConfigChange(s.to, s.key, s.worker, f.Name, f.Config)
 	if err := s.to.Apply(ctx, offsets.PutConnector{Connector: f.Name, Config: config, File: s.origin(f, known)}); err != nil {
 		return nil, fmt.Errorf("give connector %s to the cluster: %w", f.Name, err)
 	}
-	if known != nil {
-		s.tellListed(f, known)
-	}
+	s.checks.Go(func() { change.warnAddedTables(ctx, cmp.Or(s.fullLog, s.log)) })
 	return config, nil
 }
 

@@ -113,6 +113,12 @@ paths:
       summary: Send a connector a signal of Debezium's
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [type], properties: {id: {type: string}, type: {type: string}, data: {type: object}}}}}}
       responses: {"202": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}
+  /connectors/{name}/added-tables:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      summary: List the tables that a configuration would add without their existing rows, and the commands that snapshot them
+      requestBody: {$ref: "#/components/requestBodies/Config"}
+      responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "500": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/notifications:
     parameters: [{$ref: "#/components/parameters/name"}]
     get: {summary: The last notifications of a connector that this node runs, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}

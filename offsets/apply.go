@@ -54,6 +54,7 @@ func (s *State) putConnector(c PutConnector) error {
 	conn := s.ensure(c.Connector)
 	if !bytes.Equal(conn.config, c.Config) {
 		conn.config, conn.revision, conn.file = c.Config, s.index, File{}
+		conn.deleted = nil
 	}
 	if c.File != nil {
 		conn.give(*c.File)
@@ -63,6 +64,7 @@ func (s *State) putConnector(c PutConnector) error {
 
 func (s *State) deleteConnector(c DeleteConnector) error {
 	conn := s.connector(c.Connector)
+	conn.deleted = s.LastConfig(c.Connector)
 	conn.config, conn.revision, conn.target, conn.file, conn.given = nil, 0, Running, File{}, nil
 	conn.topics, conn.rested = nil, false
 	if !conn.used() {

@@ -110,3 +110,14 @@ func (s *State) Topics(name string) []string { return s.connector(name).topics }
 // Rested tells whether a connector has not run since it was stopped, or was made so as not
 // to run. Before [Level2] that is not known.
 func (s *State) Rested(name string) bool { return s.connector(name).rested }
+
+// LastConfig returns a connector's configuration, or the one that it had when it was deleted.
+// Snapshots do not contain the latter, so the result may be nil on a node that has restored one.
+// Use it only for messages: no command may depend on it.
+func (s *State) LastConfig(name string) []byte {
+	conn := s.connector(name)
+	if conn.config != nil {
+		return conn.config
+	}
+	return conn.deleted
+}

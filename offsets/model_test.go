@@ -398,5 +398,5 @@ func restored(t *rapid.T, s *State) *State {
 
 // difference tells two states apart by all that is in memory.
 func difference(a, b *State) string {
-	return cmp.Diff(a, b, cmp.AllowUnexported(State{}, connector{}, definition{}), cmpopts.EquateEmpty())
+	return cmp.Diff(a, b, cmp.AllowUnexported(State{}, connector{}, definition{}), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(connector{}, "deleted"))
 }

@@ -34,6 +34,7 @@ type connector struct {
 	tables    []ref    // ascending, without duplicates
 	topics    []string // likewise; replaced, never changed
 	rested    bool     // see Rested
+	deleted   []byte   // config before the deletion; not in snapshots, see LastConfig
 }
 
 // generation is that of the placement, or of the newest session where there was

@@ -48,6 +48,8 @@ func Register(t *Router, cfg Config) {
 	shows("/connector-plugins/{plugin}/config", c.pluginConfig)
 	// It has this node log in wherever the configuration says.
 	t.add(http.MethodPut, "/connector-plugins/{plugin}/config/validate", true, c.Access.Require(access.Administer, c.answers(serverTimeout, c.validate)))
+	// So does this one, which Kafka Connect does not have.
+	t.add(http.MethodPost, "/connectors/{name}/added-tables", true, c.Access.Require(access.Administer, c.answers(serverTimeout, c.addedTables)))
 
 	shows("/connectors", c.list)
 	shows("/connectors/{name}", c.info)

@@ -1,0 +1,35 @@
+package connect
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"cdcd/connector/property"
+	"cdcd/offsets"
+)
+
+// addedTablesFinder is an optional extension of [Worker].
+type addedTablesFinder interface {
+	AddedTables(ctx context.Context, name string, config property.Map) (tables, commands []string, err error)
+}
+
+// addedTables responds with the tables that the configuration in the body would add without
+// their existing rows, and the commands that snapshot them. It changes nothing.
+func (c rest) addedTables(r *http.Request) (reply, error) {
+	finder, supported := c.Worker.(addedTablesFinder)
+	if !supported {
+		return reply{}, plain(http.StatusNotFound)
+	}
+	sent, err := readConfig(r)
+	if err != nil {
+		return reply{}, err
+	}
+	name := r.PathValue("name")
+	old, err := c.settings(r.Context(), name)
+	if err != nil && !errors.Is(err, offsets.ErrUnknownConnector) {
+		return reply{}, err
+	}
+	tables, commands, err := finder.AddedTables(r.Context(), name, property.Unmask(sent.set, old.Config))
+	return ok(map[string][]string{"tables": append([]string{}, tables...), "commands": append([]string{}, commands...)}), err
+}

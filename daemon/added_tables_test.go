@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"net"
+	"testing"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/connector/configfile"
+	"cdcd/connector/property"
+	"cdcd/event"
+	"cdcd/internal/daemontest"
+	"cdcd/offsets"
+)
+
+// An unreachable database server causes a warning only if a list changes, and never a failure.
+func TestSubmit_AddedTablesWithoutServer(t *testing.T) {
+	f := newFiles(t, newMemory())
+	host, port, _ := net.SplitHostPort(daemontest.Address(t))
+	warnings := func(list, password string) int {
+		t.Helper()
+		core, logs := observer.New(zap.WarnLevel)
+		s := submission{to: f.to, key: f.key, data: f.data, log: zap.New(core)}
+		config := property.Map{
+			"connector.class": "MySql", "database.hostname": host, "database.port": port, "database.user": "u", "database.password": password,
+			"database.server.id": "7", "topic.prefix": "p", "table.include.list": list,
+		}
+		if _, err := s.submit(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil {
+			t.Fatal(err)
+		}
+		return logs.FilterMessageSnippet("cannot check whether the configuration adds tables").Len()
+	}
+	if warnings("shop.a", "p")+warnings("shop.a,shop.b", "p") > 0 {
+		t.Error("warned before the connector has a position")
+	}
+	f.applies(offsets.Session{Connector: "shop", ID: 1, Node: "n1"})
+	f.applies(offsets.Reset{Connector: "shop", Session: 1, Offset: offsets.Offset{N: 1, Position: event.Position{Flavor: event.MySQL, File: "f.1", Offset: 4}}})
+	if warnings("shop.a,shop.b", "new") > 0 {
+		t.Error("warned of an unchanged list")
+	}
+	if n := warnings("shop.*", "new"); n != 1 {
+		t.Errorf("got %d warnings for a changed list, want 1", n)
+	}
+}
