@@ -36,7 +36,8 @@ func restCommand(config *string, use, short string, args cobra.PositionalArgs, d
 }
 
 // each does something with every connector of files and folders, and says what came of it.
-func each(cmd *cobra.Command, paths []string, do func(configfile.Connector) (string, error)) error {
+// The notes are printed on separate lines.
+func each(cmd *cobra.Command, paths []string, do func(configfile.Connector) (done string, notes []string, err error)) error {
 	tell := printfTo(cmd.OutOrStdout())
 	var errs []error
 	for _, path := range paths {
@@ -47,12 +48,15 @@ func each(cmd *cobra.Command, paths []string, do func(configfile.Connector) (str
 				errs = append(errs, f.Err)
 				continue
 			}
-			done, err := do(f)
+			done, notes, err := do(f)
 			if err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
 				continue
 			}
 			tell("%s: %s\n", f.Name, done)
+			for _, note := range notes {
+				tell("  %s\n", note)
+			}
 		}
 	}
 	return errors.Join(errs...)
@@ -69,14 +73,19 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 	var dry bool
 	cmd := restCommand(config, "apply FILE…", "Create the connectors of files, or change them to what the files say", cobra.MinimumNArgs(1),
 		func(cmd *cobra.Command, n node, args []string) error {
-			return each(cmd, args, func(f configfile.Connector) (string, error) { return n.apply(cmd.Context(), f, dry) })
+			given := ""
+			if cmd.Flags().Changed("config") {
+				given = *config
+			}
+			return each(cmd, args, func(f configfile.Connector) (string, []string, error) { return n.apply(cmd.Context(), f, dry, given) })
 		})
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "say what would change, and change nothing")
 	return cmd
 }
 
-// apply gives the cluster a connector, and says what that has changed.
-func (n node) apply(ctx context.Context, f configfile.Connector, dry bool) (string, error) {
+// apply gives the cluster a connector, and says what that has changed. Config is the
+// value of --config, if the flag was given.
+func (n node) apply(ctx context.Context, f configfile.Connector, dry bool, config string) (what string, notes []string, err error) {
 	text, err := n.do(ctx, http.MethodGet, pathTo(f.Name, "config"), nil)
 	known := property.Map{}
 	why, refused := errors.AsType[*connect.Problem](err)
@@ -85,23 +94,27 @@ func (n node) apply(ctx context.Context, f configfile.Connector, dry bool) (stri
 		err = json.Unmarshal(text, &known)
 	}
 	if err != nil && !missing {
-		return "", err
+		return "", nil, err
 	}
 	wanted := maps.Clone(f.Config)
 	wanted["name"] = f.Name // as the answer has it
-	what := "created"
+	what, mayAddTables := "created", true
 	if !missing {
 		names := differing(known, wanted)
 		if len(names) == 0 {
-			return "unchanged", nil
+			return "unchanged", nil, nil
 		}
 		what = "changed: " + strings.Join(names, ", ")
+		mayAddTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "list") })
+	}
+	if mayAddTables {
+		notes = n.addedTablesWarning(ctx, f, config)
 	}
 	if dry {
-		return "would be " + what, nil
+		return "would be " + what, notes, nil
 	}
 	_, err = n.do(ctx, http.MethodPut, pathTo(f.Name, "config"), f.Config)
-	return what, err
+	return what, notes, err
 }
 
 // differing are the names of properties that two configurations do not have alike, salts
@@ -187,7 +200,9 @@ func (c shownConnector) print(w io.Writer) {
 func connectorsValidateCommand(config *string) *cobra.Command {
 	return restCommand(config, "validate FILE…", "Have a node look into configurations, and log in to their servers, without running them", cobra.MinimumNArgs(1),
 		func(cmd *cobra.Command, n node, args []string) error {
-			return each(cmd, args, func(f configfile.Connector) (string, error) { return "nothing is wrong", n.validate(cmd.Context(), f) })
+			return each(cmd, args, func(f configfile.Connector) (string, []string, error) {
+				return "nothing is wrong", nil, n.validate(cmd.Context(), f)
+			})
 		})
 }
 

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"cdcd/api/connect"
+	"cdcd/connector/configfile"
+)
+
+// addedTablesWarning returns the lines that apply prints if a file adds tables without their
+// existing rows. Call it before the file is applied. A non-empty config is added to the commands.
+func (n node) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
+	const maxNamed = 20
+	var added struct{ Tables, Commands []string }
+	text, err := n.do(ctx, http.MethodPost, pathTo(f.Name, "added-tables"), f.Config)
+	if err == nil {
+		err = json.Unmarshal(text, &added)
+	}
+	problem, refused := errors.AsType[*connect.Problem](err)
+	switch {
+	case refused && problem.Code == http.StatusNotFound: // a node of an earlier release
+		return nil
+	case err != nil:
+		return []string{"warning: cannot check whether the file adds tables, whose existing rows would need a snapshot: " + err.Error()}
+	case len(added.Tables) == 0:
+		return nil
+	}
+	names := strings.Join(added.Tables[:min(len(added.Tables), maxNamed)], ", ")
+	if more := len(added.Tables) - maxNamed; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	lines := []string{"warning: the existing rows of these added tables are not published: " + names}
+	if len(added.Commands) > 0 {
+		lines = append(lines, "To snapshot them, run this once the connector streams:")
+	}
+	for _, command := range added.Commands {
+		if config != "" {
+			command += " --config '" + strings.ReplaceAll(config, "'", `'\''`) + "'"
+		}
+		lines = append(lines, "  "+command)
+	}
+	return lines
+}
