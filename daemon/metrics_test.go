@@ -32,7 +32,9 @@ func TestConnectorMetrics(t *testing.T) {
 	for _, f := range families {
 		for _, m := range f.GetMetric() {
 			for _, l := range m.GetLabel() {
-				labels[l.GetName()+"="+l.GetValue()] = true
+				if l.GetName() != "reason" {
+					labels[l.GetName()+"="+l.GetValue()] = true
+				}
 			}
 		}
 	}
