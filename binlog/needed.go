@@ -21,7 +21,7 @@ type NeededFile struct {
 	// Bytes is the total size of this file and all later ones.
 	Bytes uint64
 
-	offset uint64 // of the position, if it is in this file
+	offset uint64 // the position's offset, if it is in this file
 }
 
 // OldestNeeded returns the oldest file that a server must keep for a dump from p. server

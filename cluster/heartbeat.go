@@ -64,7 +64,7 @@ type Report struct {
 // or from the leader if the connector has none. It holds no secret and no row value.
 type SourceReport struct {
 	Replication       string   `json:"replication"`                 // running, stopped, none or unknown
-	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // of the slowest channel
+	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // the largest lag of any channel
 	// SecondsUntilPurge is the time until the server may purge a binlog file that the connector
 	// needs. It is nil if that is unknown, or if NeverPurged is set.
 	SecondsUntilPurge *float64 `json:"secondsUntilPurge,omitempty"`

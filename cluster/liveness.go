@@ -135,7 +135,7 @@ func (l *liveness) reports(now time.Time) map[string]Report {
 	return all
 }
 
-// source returns what a node has reported of a connector's server, or nil if the node is silent.
+// source returns a node's report on a connector's server, or nil if the node is silent.
 func (l *liveness) source(id, connector string, now time.Time) *SourceReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()

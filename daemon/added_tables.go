@@ -25,7 +25,7 @@ var filterProperties = []string{
 	"database.whitelist", "database.blacklist", "table.whitelist", "table.blacklist",
 }
 
-// configChange is a connector's new configuration, and what was stored before it.
+// configChange is a connector's new configuration, with its previous one and its state.
 type configChange struct {
 	worker   config.Worker
 	name     string

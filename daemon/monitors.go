@@ -160,7 +160,7 @@ type monitoredConnector struct {
 	name   string
 
 	parsed   *config.Config
-	revision uint64 // of parsed
+	revision uint64 // the revision that was parsed
 }
 
 // Config parses each revision once, since resolving a reference may call a secret store.

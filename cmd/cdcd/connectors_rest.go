@@ -83,7 +83,7 @@ func connectorsApplyCommand(config *string) *cobra.Command {
 	return cmd
 }
 
-// apply gives the cluster a connector, and says what that has changed. Config is the
+// apply creates or updates a connector, and describes the change. config is the
 // value of --config, if the flag was given.
 func (n node) apply(ctx context.Context, f configfile.Connector, dry bool, config string) (what string, notes []string, err error) {
 	text, err := n.do(ctx, http.MethodGet, pathTo(f.Name, "config"), nil)

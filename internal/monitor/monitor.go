@@ -67,7 +67,7 @@ func (p *Problem) fix(text string) *Problem {
 
 func (p *Problem) blocking() { p.Blocking = true }
 
-// Connector is what a [Monitor] needs of a connector.
+// Connector provides a connector's configuration and position to a [Monitor].
 type Connector interface {
 	// Config returns the current configuration. If refresh is set, the previous one did not
 	// work, and its references are resolved again.

@@ -32,7 +32,7 @@ func (p Purge) Seconds() float64 {
 	return max(0, time.Until(p.Deadline).Seconds())
 }
 
-// fileHistory is what earlier checks learned about the oldest needed file.
+// fileHistory holds the times that earlier checks found for the oldest needed file.
 type fileHistory struct {
 	server, name string
 	active       time.Time // when the server was last seen writing to it, by the server's clock
