@@ -38,9 +38,21 @@ type runningMonitor struct {
 
 // monitorTarget is the state of a connector whose change calls for an immediate check.
 type monitorTarget struct {
-	revision    uint64
+	configVersion
+
 	placed      bool // on this node
 	hasPosition bool
+}
+
+// configVersion changes whenever a connector resolves its configuration: each session
+// resolves the references again, and may connect to another server.
+type configVersion struct {
+	revision uint64
+	session  offsets.SessionID
+}
+
+func configVersionOf(s *offsets.State, name string) configVersion {
+	return configVersion{s.Revision(name), s.Session(name).ID}
 }
 
 // monitorsInterval is how often the monitors are compared with the placement.
@@ -83,7 +95,7 @@ func monitorTargets(node *cluster.Node) map[string]monitorTarget {
 		for _, name := range s.Connectors() {
 			owner := s.Placement(name).Node
 			if s.Config(name) != nil && cmp.Or(owner, self.Leader) == self.Node {
-				targets[name] = monitorTarget{revision: s.Revision(name), placed: owner != "", hasPosition: !s.Offset(name).Position.IsZero()}
+				targets[name] = monitorTarget{configVersion: configVersionOf(s, name), placed: owner != "", hasPosition: !s.Offset(name).Position.IsZero()}
 			}
 		}
 	})
@@ -159,16 +171,16 @@ type monitoredConnector struct {
 	worker config.Worker
 	name   string
 
-	parsed   *config.Config
-	revision uint64 // the revision that was parsed
+	parsed  *config.Config
+	version configVersion // the one that was parsed
 }
 
-// Config parses each revision once, since resolving a reference may call a secret store.
+// Config parses each version once, since resolving a reference may call a secret store.
 func (c *monitoredConnector) Config(refresh bool) (*config.Config, error) {
 	var sealed []byte
-	var revision uint64
-	c.node.Read(func(s *offsets.State) { sealed, revision = s.Config(c.name), s.Revision(c.name) })
-	if c.parsed != nil && revision == c.revision && !refresh {
+	var version configVersion
+	c.node.Read(func(s *offsets.State) { sealed, version = s.Config(c.name), configVersionOf(s, c.name) })
+	if c.parsed != nil && version == c.version && !refresh {
 		return c.parsed, nil
 	}
 	props, err := openConfig(c.key, c.name, sealed)
@@ -179,7 +191,7 @@ func (c *monitoredConnector) Config(refresh bool) (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.parsed, c.revision = &cfg, revision
+	c.parsed, c.version = &cfg, version
 	return c.parsed, nil
 }
 

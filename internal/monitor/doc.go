@@ -8,5 +8,5 @@
 //	metrics.go      the results as Prometheus metrics
 //
 // A [Monitor] needs only a connector's configuration and stored position, so it also works
-// while the connector is paused or has failed. It never affects the connector.
+// while the connector is paused or has failed. It never stops or moves the connector.
 package monitor

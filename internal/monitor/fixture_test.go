@@ -28,6 +28,8 @@ type fixture struct {
 	pos     event.Position
 	monitor *Monitor
 	logs    *observer.ObservedLogs
+
+	refreshes int
 }
 
 // newFixture monitors a server with the account that docs/database.md describes.
@@ -58,7 +60,12 @@ func newFixture(t *testing.T, server *mysqltest.Server, props map[string]string)
 	return f
 }
 
-func (f *fixture) Config(bool) (*config.Config, error) { return &f.cfg, nil }
+func (f *fixture) Config(refresh bool) (*config.Config, error) {
+	if refresh {
+		f.refreshes++
+	}
+	return &f.cfg, nil
+}
 
 func (f *fixture) Position() event.Position { return f.pos }
 

@@ -20,9 +20,8 @@ const (
 	// interval is the time between two checks. With checkTimeout it bounds the age of a Status.
 	interval     = 10 * time.Second
 	checkTimeout = 15 * time.Second
-	// rejectedInterval applies after a failure that a retry is unlikely to fix, such as a wrong
-	// password: a server may lock the account.
-	rejectedInterval = time.Minute
+	// maxLoginBackoff limits the growing delay after a failed login.
+	maxLoginBackoff = time.Hour
 	// repeatInterval is how often a problem that persists is logged again.
 	repeatInterval = time.Hour
 )
@@ -85,10 +84,18 @@ type Monitor struct {
 
 	// The remaining fields belong to Run.
 	cfg     *config.Config
-	refresh bool
+	login   loginState
 	tables  tableList
 	history fileHistory
 	logged  map[string]loggedProblem
+}
+
+// loginState limits what a persistent failure to log in costs: calls to a secret store, and
+// rejected passwords, which may lock the account. It is zero after a successful login.
+type loginState struct {
+	err     error
+	backoff time.Duration
+	next    time.Time // when references are resolved again, and a rejected login is retried
 }
 
 type loggedProblem struct {
@@ -108,15 +115,17 @@ func (m *Monitor) Status() *Status { return m.status.Load() }
 // Run checks the server periodically until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
 	for ctx.Err() == nil {
+		m.check(ctx)
 		select {
-		case <-time.After(m.check(ctx)):
+		case <-time.After(interval):
 		case <-m.wake:
+			m.login.backoff, m.login.next = 0, time.Time{}
 		case <-ctx.Done():
 		}
 	}
 }
 
-// CheckNow requests a check without waiting for it.
+// CheckNow requests a check, even after a rejected login. It does not wait for it.
 func (m *Monitor) CheckNow() {
 	select {
 	case m.wake <- struct{}{}:
@@ -124,8 +133,8 @@ func (m *Monitor) CheckNow() {
 	}
 }
 
-// check updates the status and returns the time until the next check.
-func (m *Monitor) check(ctx context.Context) time.Duration {
+// check updates the status.
+func (m *Monitor) check(ctx context.Context) {
 	c := &checker{tables: &m.tables, status: &Status{}}
 	if last := m.Status(); last != nil {
 		c.status.Purge = last.Purge
@@ -138,44 +147,53 @@ func (m *Monitor) check(ctx context.Context) time.Duration {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return 0
+		return
 	case err == nil && !m.cfg.Snapshot.Streams():
 		m.status.Store(nil)
-		return interval
+		return
 	case err != nil:
 		c.warn("failed", "cannot check replication and binlog retention: %v", err)
 	}
 	c.warnOfPurge(pos)
 	m.status.Store(c.status)
 	m.logChanges(c.status.Problems, err == nil)
-	m.refresh = err != nil
-	if errors.Is(err, source.ErrAccess) {
-		return rejectedInterval
-	}
-	return interval
 }
 
-// inspect connects for each check, so that it follows the server's address like a connector
-// that reconnects, and holds none of the account's connections in between.
-func (m *Monitor) inspect(ctx context.Context, c *checker, pos event.Position) error {
-	cfg, err := m.connector.Config(m.refresh)
-	if err != nil {
-		return err
+// connect logs in for each check, so that it follows the server's address like a connector
+// that reconnects, and holds none of the account's connections in between. It returns no
+// server for a connector that does not read the binlog.
+func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error) {
+	due := !time.Now().Before(m.login.next)
+	if !due && (m.cfg == nil || errors.Is(m.login.err, source.ErrAccess)) {
+		return nil, m.login.err
 	}
+	cfg, err := m.connector.Config(due && m.login.err != nil)
 	if cfg != m.cfg {
 		m.cfg, m.tables = cfg, tableList{}
 	}
-	if !cfg.Snapshot.Streams() {
-		return nil
+	if err == nil && cfg.Snapshot.Streams() {
+		server, err = source.Dial(ctx, cfg.Source())
 	}
+	switch m.login.err = err; {
+	case err == nil:
+		m.login = loginState{}
+	case due:
+		m.login.backoff = min(max(2*m.login.backoff, interval), maxLoginBackoff)
+		m.login.next = time.Now().Add(m.login.backoff)
+	}
+	return server, err
+}
+
+// inspect runs all checks of the server.
+func (m *Monitor) inspect(ctx context.Context, c *checker, pos event.Position) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
 	defer cancel()
-	server, err := source.Dial(ctx, cfg.Source())
-	if err != nil {
+	server, err := m.connect(ctx)
+	if server == nil {
 		return err
 	}
 	defer func() { _ = server.Quit() }()
-	c.cfg, c.server = cfg, server
+	c.cfg, c.server = m.cfg, server
 	if err := source.InspectVariables(ctx, server, &c.info); err != nil {
 		return err
 	}

@@ -72,11 +72,11 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 		history.active = serverNow
 		purge.Deadline = localNow.Add(purge.Retention)
 	default:
-		if err := c.readLastWrite(ctx, file, history); err != nil {
+		if err := c.readLastWrite(ctx, file, history, serverNow); err != nil {
 			return err
 		}
 		// The server's clock is read in whole seconds.
-		age := max(0, serverNow.Add(time.Second).Sub(history.lastWrite))
+		age := serverNow.Add(time.Second).Sub(history.lastWrite)
 		purge.Deadline = localNow.Add(purge.Retention - age)
 	}
 	c.status.Purge, c.status.RetentionChecked = &purge, true
@@ -105,7 +105,7 @@ func (c *checker) serverTime(ctx context.Context) (time.Time, error) {
 }
 
 // readLastWrite opens a dump only once for each file.
-func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, history *fileHistory) error {
+func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, history *fileHistory, serverNow time.Time) error {
 	if !history.lastWrite.IsZero() {
 		return nil
 	}
@@ -116,10 +116,16 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	if err != nil {
 		return err
 	}
-	if rotated && at.Before(history.active) { // a lagging replica dates a new file with the time of its source
-		at = history.active
+	// A replica dates a new file with the time of a transaction on its source, which may be
+	// earlier or later than its own clock. An observation by that clock takes precedence.
+	switch {
+	case rotated && !history.active.IsZero():
+		history.lastWrite = history.active
+	case at.After(serverNow):
+		history.lastWrite = serverNow
+	default:
+		history.lastWrite = at
 	}
-	history.lastWrite = at
 	return nil
 }
 

@@ -230,3 +230,17 @@ func TestPurge_Restart(t *testing.T) {
 		})
 	}
 }
+
+// A replica dates a new binlog file by its source's clock, as SET timestamp does here.
+func TestPurge_SkewedClock(t *testing.T) {
+	t.Parallel()
+	for _, skew := range []string{"+ 600", "- 600"} {
+		f := startPrimary(t, mysqltest.MariaDB1011, time.Hour)
+		f.write()
+		before := f.expect().Purge.Deadline
+		f.server.Exec(t, "SET timestamp = UNIX_TIMESTAMP() "+skew, "FLUSH BINARY LOGS")
+		if deadline := f.expect().Purge.Deadline; deadline.After(before) || deadline.Before(before.Add(-5*time.Second)) {
+			t.Errorf("skew %s: the deadline moved by %v", skew, deadline.Sub(before))
+		}
+	}
+}

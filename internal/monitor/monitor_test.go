@@ -1,0 +1,27 @@
+package monitor
+
+import (
+	"testing"
+	"time"
+
+	"cdcd/internal/mysqltest"
+)
+
+// A rejected password must not be sent at every check: the server may lock the account.
+func TestMonitor_RejectedLogin(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())
+	f := newFixture(t, server, map[string]string{"database.password": "changed"})
+	f.expect("cannot check replication and binlog retention")
+	server.Exec(t, "ALTER USER cdcd IDENTIFIED BY 'changed'")
+	f.monitor.login.next = time.Now().Add(time.Hour)
+	if s := f.check(); len(s.Problems) != 1 || f.refreshes != 0 {
+		t.Errorf("during the backoff: problems %v, %d refreshes", s.Problems, f.refreshes)
+	}
+	f.monitor.login.next = time.Now()
+	f.expect()
+	f.expect()
+	if f.refreshes != 1 || f.logs.Len() != 2 {
+		t.Errorf("%d refreshes, log %v", f.refreshes, f.logs.All())
+	}
+}
