@@ -19,12 +19,12 @@ import (
 
 // AddedTables returns the server's tables that cfg captures and a previous filter did not,
 // and the shell commands that snapshot them. It omits the tables that a connector with this
-// stored state snapshots at its next start, or is configured never to snapshot. A nil previous
+// stored state snapshots at its next start, or that its snapshots exclude. A nil previous
 // filter is unknown, which is an error if the result depends on it.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
 	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied() // it resumes with its original tables
 	startsWithSnapshot := stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
-	if startsWithSnapshot || !cfg.Snapshot.EverCopies() {
+	if startsWithSnapshot {
 		return nil, nil, nil
 	}
 	if previous == nil {
@@ -91,7 +91,7 @@ const addedDatabasesTimeout = 30 * time.Second
 // begun to capture, if schema.history.internal.store.only.captured.* kept them out of the
 // history. Otherwise a signal could not snapshot such a table before its first change.
 func (c *Connector) loadAddedDatabases(ctx context.Context, info source.ServerInfo, b *startPoint, out Sink) error {
-	if b.first || b.copy != nil || c.followed() == nil || c.addedDatabasesLoaded {
+	if b.first || b.copy != nil || c.followed() == nil || c.addedDatabasesChecked {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, addedDatabasesTimeout)
@@ -109,7 +109,7 @@ func (c *Connector) loadAddedDatabases(ctx context.Context, info source.ServerIn
 		}
 		b.state.Schema = b.tracker.Version()
 	}
-	c.addedDatabasesLoaded = len(tables) == 0 // otherwise this session may end before it commits them
+	c.addedDatabasesChecked = len(tables) == 0 // otherwise this session may end before it commits them
 	return nil
 }
 

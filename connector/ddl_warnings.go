@@ -109,7 +109,7 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.c.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.copies(ch.ID) || !cfg.Snapshot.EverCopies() || cfg.Name == "" {
+		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.copies(ch.ID) || cfg.Name == "" {
 			continue
 		}
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {

@@ -189,10 +189,24 @@ func testCascadeWarnings(t *testing.T, server *mysqltest.Server, logsCascades bo
 	if err := source.InspectVariables(t.Context(), srv, &info); err != nil {
 		t.Fatal(err)
 	}
+	info.LogsCascades = false
 	found, err := readCascadingKeys(t.Context(), srv, info, ids)
 	if err != nil || len(found) != len(ids) || len(found[ids[0]]) != 1 {
 		t.Errorf("checked %d of %d tables, found %q: %v", len(found), len(ids), found[ids[0]], err)
 	}
+}
+
+// A replica logs only the cascaded changes that its source has logged.
+func TestCascadeWarnings_Replica(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own())
+	server.Exec(t, "CREATE DATABASE d", "CREATE TABLE d.t (id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES d.t (id) ON DELETE CASCADE)",
+		fmt.Sprintf("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '%s', SOURCE_PORT = %d", server.Host, server.Port))
+	report, _ := examineServer(t.Context(), liveConfig(t, server, "d.t"))
+	if !strings.Contains(fmt.Sprint(report.Found), "this replica logs cascaded changes only if its source does") {
+		t.Errorf("check --connect found %v", report.Found)
+	}
+	server.Exec(t, "RESET REPLICA ALL")
 }
 
 func TestCascadeFindings_Bounded(t *testing.T) {
@@ -200,7 +214,7 @@ func TestCascadeFindings_Bounded(t *testing.T) {
 	for i := range mostNamed + 7 {
 		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []string{"k"}
 	}
-	if got := cascadeFindings(found, nil); len(got) != mostNamed+1 || !strings.Contains(got[mostNamed].Text, "7 more") {
+	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != mostNamed+1 || !strings.Contains(got[mostNamed].Text, "7 more") {
 		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])
 	}
 }
@@ -228,7 +242,7 @@ func TestAddedTables(t *testing.T) {
 		"database added":       {lists("database.include.list", "other"), lists(), streaming, "a b", 1},
 		"equivalent list":      {onlyA, lists("table.include.list", db+`\.[ax]`), streaming, "", 0},
 		"no position":          {onlyA, lists(), event.State{}, "", 0},
-		"no snapshots":         {onlyA, lists("snapshot.mode", "no_data"), streaming, "", 0},
+		"no snapshots":         {onlyA, lists("snapshot.mode", "no_data"), streaming, "b", 1},
 		"always":               {onlyA, lists("snapshot.mode", "always"), streaming, "", 0},
 		"always, unfinished":   {onlyA, lists("snapshot.mode", "always"), snapshotting, "b", 1},
 		"signal table":         {onlyA, lists("signal.data.collection", db+".b"), streaming, "", 0},

@@ -39,17 +39,11 @@ type cascadeWatch struct {
 	wake    chan struct{}      // nil if the session needs no checks
 }
 
-// hasUnloggedCascades reports whether a connector would miss the changes of cascading keys.
-func hasUnloggedCascades(cfg config.Config, info source.ServerInfo) bool {
-	return cfg.Snapshot.Streams() && !info.LogsCascades
-}
-
 // watchCascades checks the captured ones of tables, and those that are queued later, until
 // stop is called.
 func (c *Connector) watchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table) (stop func()) {
 	w := &c.cascades
-	if !hasUnloggedCascades(c.cfg, info) {
-		w.known = nil
+	if !c.cfg.Snapshot.Streams() {
 		c.deps.Metrics.cascadingKeys.Set(0)
 		return func() {}
 	}
@@ -123,9 +117,9 @@ func (c *Connector) checkCascades(ctx context.Context, info source.ServerInfo, i
 	if err != nil {
 		return err
 	}
-	defer func() { _ = srv.Close() }()
+	defer func() { _ = srv.Quit() }()
 	found, err := readCascadingKeys(ctx, srv, info, ids)
-	for _, f := range cascadeFindings(found, c.cascades.known) {
+	for _, f := range cascadeFindings(info, found, c.cascades.known) {
 		c.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
 	}
 	for id, keys := range c.cascades.known {
@@ -145,11 +139,11 @@ func (c *Connector) checkCascades(ctx context.Context, info source.ServerInfo, i
 
 // examineCascades is the same check for [Examine].
 func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []sink.Finding) {
-	if !hasUnloggedCascades(cfg, info) {
+	if !cfg.Snapshot.Streams() {
 		return nil
 	}
 	keys, err := readCascadingKeys(ctx, srv, info, capturedIDs(cfg.Filter, tables))
-	for _, f := range cascadeFindings(keys, nil) {
+	for _, f := range cascadeFindings(info, keys, nil) {
 		found = append(found, sink.Finding(f))
 	}
 	if err != nil {
@@ -173,8 +167,8 @@ func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID
 }
 
 // cascadeFindings describes the keys that are not known yet. It names at most mostNamed.
-func cascadeFindings(found, known cascadingKeys) (findings []source.Finding) {
-	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF"
+func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []source.Finding) {
+	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
 	for id, keys := range found {
 		for _, key := range keys {
@@ -184,8 +178,12 @@ func cascadeFindings(found, known cascadingKeys) (findings []source.Finding) {
 		}
 	}
 	slices.Sort(added)
+	consequence := ": the server does not log cascaded changes, so consumers keep stale rows"
+	if info.LogsCascades {
+		consequence = ": this replica logs cascaded changes only if its source does; otherwise consumers keep stale rows"
+	}
 	for _, key := range added[:min(len(added), mostNamed)] {
-		findings = append(findings, source.Finding{Text: key + ": the server does not log cascaded changes, so consumers keep stale rows", Fix: fix})
+		findings = append(findings, source.Finding{Text: key + consequence, Fix: fix})
 	}
 	if more := len(added) - mostNamed; more > 0 {
 		findings = append(findings, source.Finding{Text: fmt.Sprintf("captured tables have %d more cascading foreign keys", more), Fix: fix})
@@ -194,10 +192,22 @@ func cascadeFindings(found, known cascadingKeys) (findings []source.Finding) {
 }
 
 // readCascadingKeys returns an entry for each table that it could check, even with an error.
-// A table that no longer exists has no keys.
+// It omits the keys if the server logs all cascaded changes, or the table no longer exists.
 func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
 	const batchSize = 128
 	found := cascadingKeys{}
+	if info.LogsCascades { // except those of a source that does not log them, which a replica cannot detect
+		channels, err := q.Ask(ctx, "SHOW REPLICA STATUS")
+		if err != nil {
+			return found, err
+		}
+		if len(channels) == 0 {
+			for _, id := range ids {
+				found[id] = nil
+			}
+			return found, nil
+		}
+	}
 	// MariaDB hides this view's rows from an account that has only SELECT. Before MySQL 8.0,
 	// the view opens every table.
 	if info.Flavor == event.MySQL && info.Release.AtLeast(8, 0, 0) && len(ids) > batchSize {

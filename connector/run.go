@@ -87,7 +87,7 @@ type Connector struct {
 	advised map[source.Finding]bool // what was logged of the server; true where a change has disproved it
 	gaps    []gap                   // those that no change has disproved
 
-	addedDatabasesLoaded bool // the history lacks no newly captured database
+	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
 
 	kafkaAdvised bool // what there is to know of the Kafka cluster was logged
 

@@ -41,7 +41,7 @@ type ServerInfo struct {
 	RowImage     string
 	RowMetadata  string // "" where the server is too old for it
 	LogsQueries  bool   // statements stand beside their rows
-	LogsCascades bool   // changes by cascading foreign keys have row events
+	LogsCascades bool   // changes by cascading foreign keys have row events, if they are made on this server
 
 	BinlogDoDB, BinlogIgnoreDB []string // the server's options of these names
 	LogsReplicated             bool     // log_slave_updates, or log_replica_updates
