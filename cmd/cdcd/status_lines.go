@@ -86,7 +86,7 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 
 // printSources adds a second table with the database servers, once one has been checked.
 func (s nodeStatus) printSources(t *tabwriter.Writer) {
-	printf, header := printfTo(t), "\nCONNECTOR\tREPLICATION\tREPLICA LAG\tTIME UNTIL BINLOG PURGE\n"
+	printf, first := printfTo(t), true
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
 		source := s.Cluster.Connectors[name].Source
 		if source == nil {
@@ -101,8 +101,11 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 		} else if source.NeverPurged {
 			purge = "never"
 		}
-		printf("%s%s\t%s\t%s\t%s\n", header, name, source.Replication, replicaLag, purge)
-		header = ""
+		if first {
+			printf("\nCONNECTOR\tREPLICATION\tREPLICA LAG\tTIME UNTIL BINLOG PURGE\n")
+			first = false
+		}
+		printf("%s\t%s\t%s\t%s\n", name, source.Replication, replicaLag, purge)
 	}
 }
 
