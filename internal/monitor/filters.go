@@ -110,6 +110,22 @@ func (f filters) compile(fold caseRules) func(schema.ID) string {
 	}
 }
 
+// ignoredNames returns the tables and patterns that the filters ignore by name. Such tables may
+// exist only on the source.
+func (f filters) ignoredNames() (ids []schema.ID) {
+	for name := range strings.SplitSeq(string(f.ignoreTable)+","+strings.ReplaceAll(string(f.wildIgnore), `\`, ""), ",") {
+		if database, table, ok := strings.Cut(name, "."); ok {
+			ids = append(ids, schema.ID{Database: database, Name: table})
+		}
+	}
+	for database := range strings.SplitSeq(string(f.ignoreDB), ",") {
+		if database != "" {
+			ids = append(ids, schema.ID{Database: database, Name: "%"})
+		}
+	}
+	return ids
+}
+
 var rewriteRule = regexp.MustCompile(`\(([^,]*),([^)]*)\)|([^,]*)->([^,]*)`)
 
 // rewrittenDatabases returns the databases whose changes are applied to another database, and
@@ -140,14 +156,23 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	var rules []func(schema.ID) string
 	for _, channel := range channels {
 		rules = append(rules, channel.filters.compile(c.caseRules()))
+		for _, id := range channel.filters.ignoredNames() {
+			same := func(t schema.ID) bool {
+				return strings.EqualFold(t.Name, id.Name) && strings.EqualFold(t.Database, id.Database)
+			}
+			if c.cfg.Filter.HasIncludeList() && !c.ignores(id) && !slices.ContainsFunc(tables, same) {
+				tables = append(slices.Clip(tables), id)
+			}
+		}
 	}
 	var excluded []string
+	certain := false // an excluded name is that of a table, and not a pattern
 	options := map[string]bool{}
 	for _, id := range tables {
 		if slices.ContainsFunc(rules, func(excludes func(schema.ID) string) bool { return excludes(id) == "" }) {
 			continue
 		}
-		excluded = append(excluded, id.String())
+		excluded, certain = append(excluded, id.String()), certain || !strings.Contains(id.String(), "%")
 		for _, excludes := range rules {
 			options[excludes(id)] = true
 		}
@@ -156,12 +181,13 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	if len(excluded) == 0 {
 		return nil
 	}
+	slices.Sort(excluded)
 	names := enumerate(excluded)
 	p := c.warn("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		fix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
 	// Without an include list, the connector is meant to capture whatever the replica replicates.
-	if c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
+	if certain && c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
 		p.blocking()
 	}
 	return nil
@@ -185,9 +211,14 @@ type tableList struct {
 
 const tableListTTL = time.Minute
 
-// capturedTables returns the captured tables in order. It includes those that
-// table.include.list names but the server lacks, since a filter also excludes CREATE TABLE.
-// It omits the signal table, which may be written on the replica itself.
+// ignores reports whether a table is not captured, or is the signal table, which may be written
+// on the replica itself.
+func (c *checker) ignores(id schema.ID) bool {
+	return !c.cfg.Filter.Table(id) || c.cfg.Filter.Signals(id)
+}
+
+// capturedTables returns the captured tables. It includes those that table.include.list names
+// but the server lacks, since a filter also excludes CREATE TABLE.
 func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 	if time.Now().Before(c.tables.expires) {
 		return c.tables.ids, nil
@@ -200,14 +231,12 @@ func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 	for _, row := range rows {
 		ids = append(ids, schema.ID{Database: row[0].String, Name: row[1].String})
 	}
-	filter := c.cfg.Filter
-	for _, entry := range filter.Idle(ids) {
+	for _, entry := range c.cfg.Filter.Idle(ids) {
 		if id, ok := config.LiteralName(entry); ok {
 			ids = append(ids, id)
 		}
 	}
-	ids = slices.Clone(slices.DeleteFunc(ids, func(id schema.ID) bool { return !filter.Table(id) || filter.Signals(id) }))
-	slices.SortFunc(ids, func(a, b schema.ID) int { return strings.Compare(a.String(), b.String()) })
+	ids = slices.Clone(slices.DeleteFunc(ids, c.ignores))
 	*c.tables = tableList{ids, time.Now().Add(tableListTTL)}
 	return ids, nil
 }

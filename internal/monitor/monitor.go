@@ -222,7 +222,11 @@ func (m *Monitor) logChanges(problems []*Problem, complete bool) {
 		entry, known := m.logged[p.key]
 		if !known || time.Since(entry.at) >= repeatInterval {
 			entry = loggedProblem{p.Text, time.Now()}
-			m.log.Warn(p.Text, zap.String("fix", p.Fix))
+			fix := zap.Skip()
+			if p.Fix != "" {
+				fix = zap.String("fix", p.Fix)
+			}
+			m.log.Warn(p.Text, fix)
 		}
 		current[p.key] = entry
 	}

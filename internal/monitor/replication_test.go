@@ -231,7 +231,7 @@ func (p pair) testFilters() {
 	if strings.HasPrefix(replica.Version, "10.5") {
 		cases = cases[:len(cases)-2]
 	}
-	f := newFixture(t, replica, map[string]string{"table.include.list": strings.Join(tables, ",") + ",a.v.*"})
+	f := newFixture(t, replica, map[string]string{"table.include.list": strings.Join(tables, ",") + ",a.v.*"}) // a.v is a view
 	for step, filters := range cases {
 		setFilters(t, replica, filters...)
 		var inserts, skipped []string
@@ -259,6 +259,8 @@ func (p pair) testFilters() {
 	setFilters(t, replica, "ignore_db=b", "ignore_table=a.missing")
 	const excludes = "a replication filter (replicate-ignore-%s) excludes captured tables: changes made to %s on"
 	newFixture(t, replica, map[string]string{"table.include.list": "a.missing,a.u"}).expect(fmt.Sprintf("!"+excludes, "table", "a.missing"))
+	newFixture(t, replica, map[string]string{"table.include.list": `a\..*`}).expect(fmt.Sprintf("!"+excludes, "table", "a.missing"))
+	newFixture(t, replica, map[string]string{"table.include.list": `a.u,b\.[^tu].*`}).expect(fmt.Sprintf(excludes, "db", "b.%"))
 	newFixture(t, replica, map[string]string{"table.include.list": "a.u", "signal.data.collection": "b.u"}).expect()
 	newFixture(t, replica, nil).expect(fmt.Sprintf(excludes, "db", "b.t_1, b.tx1, b.u"))
 	setFilters(t, replica)

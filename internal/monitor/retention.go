@@ -153,10 +153,10 @@ func (c *checker) warnOfPurge(pos event.Position) {
 	switch left := time.Until(p.Deadline); {
 	case p.file == "":
 		c.warn("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
-			fix("point database.hostname to a server that has it, or reset the offsets and take a new snapshot")
+			fix("point database.hostname to a server that has it, or take a new snapshot with cdcd offsets reset --to now or a new connector")
 	case left > p.Retention/2:
 	case left > 0:
-		c.warn("purge soon", "the server may purge binlog file %s in %v, and the connector still needs it", p.file, left.Round(time.Second)).fix(fix)
+		c.warn("purge soon", "the server may purge binlog file %s from %s on, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).fix(fix)
 	case p.written && p.Retention == 0:
 		c.warn("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").fix(fix)
 	default:
