@@ -16,7 +16,7 @@ import (
 // from the start, because increase() misses the first value of a new series.
 var unloggedReasons = []string{
 	"drop_partition", "truncate_partition", "exchange_partition", "convert_partition", "convert_table",
-	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database",
+	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database", "rename_table",
 }
 
 // warningTracker is the tracker of a stream. It warns of DDL that changes the rows of captured
@@ -44,7 +44,7 @@ func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	if err != nil {
 		return changes, err
 	}
-	w.warnUnloggedChanges(unlogged, d.Group)
+	w.warnUnloggedChanges(append(unlogged, vacatedNames(changes)...), d.Group)
 	w.warnRenamed(changes, d.Group)
 	w.queueCascadeChecks(changes)
 	return changes, nil
@@ -67,6 +67,17 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 			}
 		}
 	}
+}
+
+// vacatedNames returns the old names of renamed tables, unless the statement has given such a
+// name to another table, as online schema change tools do.
+func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
+	for _, ch := range changes {
+		if ch.Kind == schema.Renamed && !slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Kind == schema.Renamed && o.ID == ch.Previous }) {
+			vacated = append(vacated, schema.UnloggedChange{Table: ch.Previous, Operation: "RENAME TABLE", Removes: true})
+		}
+	}
+	return vacated
 }
 
 // warnUnloggedChanges counts the changes of captured tables, and logs at most mostNamed.
@@ -97,6 +108,8 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 		return stale + " and do not receive the added rows", "take a blocking snapshot of the table, then delete the stale rows in the consumers"
 	case ch.Adds:
 		return missing, "snapshot the table with an execute-snapshot signal"
+	case ch.Operation == "RENAME TABLE":
+		return "consumers keep the rows under the old name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
 	case ch.Operation == "TRUNCATE TABLE":
 		return stale, "delete the stale rows in the consumers; set skipped.operations=none to publish future truncations"
 	}

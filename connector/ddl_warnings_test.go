@@ -64,8 +64,9 @@ func TestDDLWarnings(t *testing.T) {
 			exec("ALTER TABLE $o.p DROP PARTITION p3", "DROP TABLE IF EXISTS $d.missing", "ALTER TABLE $d.t COMMENT 'DROP PARTITION p1'",
 				"RENAME TABLE $d.t TO $d.old, $d.ghost TO $d.t", "DROP TABLE $d.old") // no warning so far
 			exec("alter table `$d`.`p` /* 'literal' */ truncate partition p1", "ALTER TABLE $d.p DROP PARTITION p3",
-				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined")
-			want := []string{"TRUNCATE PARTITION p", "DROP PARTITION p", "EXCHANGE PARTITION t", "TRUNCATE TABLE t"}
+				"ALTER TABLE $o.p EXCHANGE PARTITION p1 WITH TABLE $d.t", "TRUNCATE $d.t", "RENAME TABLE $d.outside TO $d.joined",
+				"CREATE TABLE $d.made"+key, "ALTER TABLE $d.made RENAME TO $o.archived")
+			want := []string{"TRUNCATE PARTITION p", "DROP PARTITION p", "EXCHANGE PARTITION t", "TRUNCATE TABLE t", "RENAME TABLE made"}
 			if server.Flavor == mysqltest.MariaDB && v != mysqltest.MariaDB105 {
 				exec("ALTER TABLE $d.p CONVERT PARTITION p2 TO TABLE $d.made", "ALTER TABLE $d.p CONVERT TABLE $d.made TO PARTITION p2 VALUES IN (2)")
 				want = append(want, "CONVERT PARTITION p", "CONVERT PARTITION made", "CONVERT TABLE p", "CONVERT TABLE made")

@@ -191,47 +191,46 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 	return findings
 }
 
-// readCascadingKeys returns an entry for each table that it could check, even with an error.
-// It omits the keys if the server logs all cascaded changes, or the table no longer exists.
-func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
-	const batchSize = 128
-	found := cascadingKeys{}
+// selectCandidates returns the tables that may have cascading keys whose changes are not logged.
+func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) ([]schema.ID, error) {
 	if info.LogsCascades { // except those of a source that does not log them, which a replica cannot detect
-		channels, err := q.Ask(ctx, "SHOW REPLICA STATUS")
-		if err != nil {
-			return found, err
-		}
-		if len(channels) == 0 {
-			for _, id := range ids {
-				found[id] = nil
-			}
-			return found, nil
+		if channels, err := q.Ask(ctx, "SHOW REPLICA STATUS"); err != nil || len(channels) == 0 {
+			return nil, err
 		}
 	}
 	// MariaDB hides this view's rows from an account that has only SELECT. Before MySQL 8.0,
 	// the view opens every table.
-	if info.Flavor == event.MySQL && info.Release.AtLeast(8, 0, 0) && len(ids) > batchSize {
-		rows, err := q.Ask(ctx, "SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS"+
-			" WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL')")
-		if err != nil {
-			return found, err
-		}
-		children := map[string]bool{}
-		for _, row := range rows {
-			children[strings.ToLower(row[0].String+"."+row[1].String)] = true
-		}
-		var candidates []schema.ID
-		for _, id := range ids {
-			if children[strings.ToLower(id.String())] {
-				candidates = append(candidates, id)
-			} else {
-				found[id] = nil
-			}
-		}
-		ids = candidates
+	if info.Flavor != event.MySQL || !info.Release.AtLeast(8, 0, 0) || len(ids) <= cascadeBatchSize {
+		return ids, nil
+	}
+	rows, err := q.Ask(ctx, "SELECT CONSTRAINT_SCHEMA, TABLE_NAME FROM information_schema.REFERENTIAL_CONSTRAINTS"+
+		" WHERE DELETE_RULE IN ('CASCADE', 'SET NULL') OR UPDATE_RULE IN ('CASCADE', 'SET NULL')")
+	children := map[string]bool{}
+	for _, row := range rows {
+		children[strings.ToLower(row[0].String+"."+row[1].String)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(ids), func(id schema.ID) bool { return !children[strings.ToLower(id.String())] }), err
+}
+
+// cascadeBatchSize is the number of table definitions that are read in one round trip.
+const cascadeBatchSize = 128
+
+// readCascadingKeys returns an entry for each table that it could check, even with an error.
+// It omits the keys if the server logs all cascaded changes, or the table no longer exists.
+func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
+	found := cascadingKeys{}
+	candidates, err := selectCandidates(ctx, q, info, ids)
+	if err != nil {
+		return found, err
+	}
+	for _, id := range ids {
+		found[id] = nil
+	}
+	for _, id := range candidates { // they have an entry only once they are read
+		delete(found, id)
 	}
 	var denied error
-	for batch := range slices.Chunk(ids, batchSize) {
+	for batch := range slices.Chunk(candidates, cascadeBatchSize) {
 		if found.read(ctx, q, batch...) == nil {
 			continue
 		}

@@ -145,6 +145,7 @@ func (m *Manager) followLocked(s *slot) {
 		m.startLocked(*s.next)
 	} else if s.connector != nil {
 		s.connector.deps.Metrics.commits.end()
+		s.connector.deps.Metrics.cascadingKeys.Set(0)
 	}
 }
 
