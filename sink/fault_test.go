@@ -142,10 +142,10 @@ func TestCloseInSilence(t *testing.T) {
 	flush(t, k)
 	var received, closed atomic.Bool
 	c.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+		n.setMute(true) // not earlier: the request may need a new connection, and its handshake
 		received.Store(true)
 		return nil, nil, false
 	})
-	n.setMute(true)
 	numbered(t, k, orders, 1, 1, 1)
 	await(t, "the broker has received the request", received.Load)
 	go func() {
