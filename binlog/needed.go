@@ -110,7 +110,7 @@ func readBefore(ctx context.Context, query queryFunc, file string, p event.Posit
 			before.GTIDs = event.GTIDText(rows[0][0].String)
 		}
 	} else {
-		set, err := (&offsetVerifier{query: query}).previousGTIDs(ctx, file)
+		set, err := previousGTIDs(ctx, query, file)
 		if err != nil {
 			return false, err
 		}

@@ -149,7 +149,7 @@ func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
 	if offset > files[i].size {
 		return offsetInvalid, nil
 	}
-	first, err := v.listEvents(ctx, v.at.File, offset, 1)
+	first, err := listEvents(ctx, v.query, v.at.File, offset, 1)
 	my, _ := errors.AsType[*mysql.MyError](err)
 	switch {
 	case my != nil && my.Code == mysql.ER_ERROR_WHEN_EXECUTING_COMMAND:
@@ -172,7 +172,7 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	logged := v.executed // up to the end of the first file
 	if len(files) > 1 {
 		var err error
-		if logged, err = v.previousGTIDs(ctx, files[1].name); err != nil || logged == nil {
+		if logged, err = previousGTIDs(ctx, v.query, files[1].name); err != nil || logged == nil {
 			return offsetUnknown, err
 		}
 	}
@@ -187,7 +187,7 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	}
 	// gtid_purged contains unread transactions, and no file contains a read one. That is a
 	// reload, unless this binlog once logged what was read: then gtid_purged was extended.
-	previous, err := v.previousGTIDs(ctx, v.at.File)
+	previous, err := previousGTIDs(ctx, v.query, v.at.File)
 	if err != nil || previous == nil || previous.empty() || !v.read.includes(previous) {
 		return offsetUnknown, err
 	}
@@ -212,7 +212,7 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 		page = smallPage
 	}
 	for listed := page; ; listed += page {
-		events, err := v.listEvents(ctx, v.at.File, offset, page)
+		events, err := listEvents(ctx, v.query, v.at.File, offset, page)
 		if err != nil {
 			return offsetUnknown, err
 		}
@@ -288,8 +288,8 @@ func (s *mysqlSet) continues(earlier *mysqlSet) bool {
 }
 
 // previousGTIDs returns the GTIDs that were logged before a file, or nil if it does not list them.
-func (v *offsetVerifier) previousGTIDs(ctx context.Context, file string) (*mysqlSet, error) {
-	events, err := v.listEvents(ctx, file, uint64(len(magic)), 2)
+func previousGTIDs(ctx context.Context, query queryFunc, file string) (*mysqlSet, error) {
+	events, err := listEvents(ctx, query, file, uint64(len(magic)), 2)
 	if err != nil || len(events) < 2 || events[1].kind != "Previous_gtids" {
 		return nil, err
 	}
@@ -307,8 +307,8 @@ func (e listedEvent) insideTransaction() bool {
 		!slices.Contains([]string{"Anonymous_Gtid", "Format_desc", "Previous_gtids", "Rotate", "Stop", "Incident"}, e.kind)
 }
 
-func (v *offsetVerifier) listEvents(ctx context.Context, file string, offset uint64, limit int) ([]listedEvent, error) {
-	rows, err := v.query(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN %s FROM %d LIMIT %d", quoteFile(file), offset, limit))
+func listEvents(ctx context.Context, query queryFunc, file string, offset uint64, limit int) ([]listedEvent, error) {
+	rows, err := query(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN %s FROM %d LIMIT %d", quoteFile(file), offset, limit))
 	if err != nil {
 		return nil, err
 	}
