@@ -119,12 +119,8 @@ func check(yamlPath string, paths []string) (all []checked, err error) {
 		if err != nil {
 			return nil, err
 		}
-		versions := map[string]map[string]string{} // by file, then by connector
 		for _, f := range files {
-			if versions[f.Path] == nil {
-				versions[f.Path] = readDebeziumVersions(f.Path)
-			}
-			all = append(all, judge(worker, f, versions[f.Path][f.Name]))
+			all = append(all, judge(worker, f))
 		}
 	}
 	return all, nil
@@ -148,8 +144,8 @@ func connectorsIn(path, config string) ([]configfile.Connector, error) {
 	return files, nil
 }
 
-// judge checks a connector. debeziumVersion is the version that runs it today, or "" if unknown.
-func judge(worker config.Worker, f configfile.Connector, debeziumVersion string) checked {
+// judge checks a connector's configuration without connecting to a server.
+func judge(worker config.Worker, f configfile.Connector) checked {
 	c := checked{Connector: f.Name, File: f.Path, config: f.Config, Result: runs, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
 	if f.Err != nil {
 		c.Result, c.Errors = isRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
@@ -166,7 +162,7 @@ func judge(worker config.Worker, f configfile.Connector, debeziumVersion string)
 	for _, name := range f.Repeated {
 		c.Warnings = append(c.Warnings, name+": is there twice, and the last one counts")
 	}
-	if w := versionWarning(worker, f.Config, debeziumVersion); w != "" {
+	if w := versionWarning(worker, f.Config, f.PluginVersion); w != "" {
 		c.Warnings = append(c.Warnings, w)
 	}
 	if f.Config["value.converter"] == "" && worker.Properties["value.converter"] == "" {

@@ -2,35 +2,12 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 
 	"cdcd/connector/config"
 	"cdcd/sink/format"
-	"cdcd/textfile"
 )
-
-// readDebeziumVersions returns the plugin version of each connector in a saved response to
-// GET /connectors?expand=info&expand=status. The map is empty for any other file.
-func readDebeziumVersions(path string) map[string]string {
-	versions := map[string]string{}
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return versions // a pipe cannot be read twice
-	}
-	var listing map[string]struct {
-		Status struct{ Connector struct{ Version string } }
-	}
-	text, err := textfile.Read(path)
-	if err != nil || json.Unmarshal(text, &listing) != nil {
-		return versions
-	}
-	for name, connector := range listing {
-		versions[name] = connector.Status.Connector.Version
-	}
-	return versions
-}
 
 // versionWarning returns a warning if debezium.version selects other records than the running
 // Debezium version writes, and "" otherwise.

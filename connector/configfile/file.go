@@ -21,6 +21,10 @@ type Connector struct {
 	Path     string   // "" where it was read from no file
 	Repeated []string // names that the file has more than once: the last counts, as in Kafka Connect
 	Err      error    // why it cannot be used; with the path
+
+	// PluginVersion is the version that runs the connector. It is set only if the file is the
+	// response to GET /connectors?expand=info&expand=status.
+	PluginVersion string
 }
 
 // Reader reads files. The zero Reader takes one connector a file, in JSON, with name and

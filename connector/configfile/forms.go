@@ -60,12 +60,23 @@ func (f *file) document(value any, must bool) {
 		f.named(name, object)
 	case isListing(object):
 		for _, name := range slices.Sorted(maps.Keys(object)) {
-			f.document(object[name].(map[string]any)["info"], must)
+			f.addListed(object[name].(map[string]any), must)
 		}
 	case must && field(object, "config") != nil:
 		f.refuse("", errors.New(`has "config", and no "name" beside it`))
 	case must:
 		f.refuse(name, errors.New(`no connector: want {"name": …, "config": {…}}, or the properties alone, "connector.class" among them`))
+	}
+}
+
+// addListed adds the connector of one entry of a listing.
+func (f *file) addListed(entry map[string]any, must bool) {
+	first := len(f.found)
+	f.document(entry["info"], must)
+	status, _ := field(entry, "status").(map[string]any)
+	connector, _ := field(status, "connector").(map[string]any)
+	for i := first; i < len(f.found); i++ {
+		f.found[i].PluginVersion, _ = field(connector, "version").(string)
 	}
 }
 
