@@ -3,9 +3,9 @@ package connector
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"cdcd/connector/config"
+	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -42,7 +42,7 @@ func gaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table)
 	}
 	return append(found, gap{
 		Finding: source.Finding{
-			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, enumerated(left)),
+			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(left, mostNames)),
 			Fix:  fix + " in the server's own file, and restart it; or do not capture them",
 		},
 		disproved: info.Ignores,
@@ -71,10 +71,3 @@ func leftOut(info source.ServerInfo, filter *config.Filter, tables []*schema.Tab
 
 // mostNames bounds how many names a message has.
 const mostNames = 10
-
-func enumerated(names []string) string {
-	if more := len(names) - mostNames; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:mostNames], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}

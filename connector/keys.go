@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
@@ -42,11 +42,7 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []source.Fin
 			return
 		}
 		slices.Sort(columns)
-		list := strings.Join(columns[:min(len(columns), maxListedColumns)], ", ")
-		if more := len(columns) - maxListedColumns; more > 0 {
-			list += fmt.Sprintf(" and %d more", more)
-		}
-		found = append(found, source.Finding{Text: problem + ": " + list, Fix: fix})
+		found = append(found, source.Finding{Text: problem + ": " + message.List(columns, maxListedColumns), Fix: fix})
 	}
 	const twoKeys = "a row can have one key in a snapshot and another in the stream, because of these key columns"
 	add(snapshot, twoKeys, "set cdcd.snapshot.keys.as.streamed=true")

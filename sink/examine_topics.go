@@ -11,6 +11,8 @@ import (
 
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/message"
 )
 
 // topicsAtOnce bounds what one request asks of topics.
@@ -62,13 +64,7 @@ func (c *checker) tell(l lacked) {
 }
 
 // enumerated names the first of many topics.
-func enumerated(names []string) string {
-	const most = 10
-	if more := len(names) - most; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
+func enumerated(names []string) string { return message.List(names, 10) }
 
 // describe asks for topics, and for what the account may do with them.
 func (c *checker) describe(ctx context.Context, names []string) ([]kmsg.MetadataResponseTopic, error) {

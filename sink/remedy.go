@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"cdcd/internal/message"
 )
 
 // remedies writes the commands of Kafka's own tools that mend a cluster.
@@ -42,7 +44,7 @@ func shellWord(s string) string {
 	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:=/-") == "" {
 		return s
 	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	return message.ShellQuote(s)
 }
 
 // configure sets configuration of a topic, each as name=value.

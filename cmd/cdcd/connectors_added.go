@@ -4,12 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"strings"
 
 	"cdcd/api/connect"
 	"cdcd/connector/configfile"
+	"cdcd/internal/message"
 )
 
 // addedTablesWarning returns the lines that apply prints if a file adds tables without their
@@ -30,17 +29,13 @@ func (n node) addedTablesWarning(ctx context.Context, f configfile.Connector, co
 	case len(added.Tables) == 0:
 		return nil
 	}
-	names := strings.Join(added.Tables[:min(len(added.Tables), maxNamed)], ", ")
-	if more := len(added.Tables) - maxNamed; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
-	lines := []string{"warning: the existing rows of these added tables are not published: " + names}
+	lines := []string{"warning: the existing rows of these added tables are not published: " + message.List(added.Tables, maxNamed)}
 	if len(added.Commands) > 0 {
 		lines = append(lines, "To snapshot them, run this once the connector streams:")
 	}
 	for _, command := range added.Commands {
 		if config != "" {
-			command += " --config '" + strings.ReplaceAll(config, "'", `'\''`) + "'"
+			command += " --config " + message.ShellQuote(config)
 		}
 		lines = append(lines, "  "+command)
 	}

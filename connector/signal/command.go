@@ -3,6 +3,8 @@ package signal
 import (
 	"encoding/json"
 	"strings"
+
+	"cdcd/internal/message"
 )
 
 // SnapshotCommand returns the shell command that requests an incremental snapshot from a
@@ -26,5 +28,5 @@ func shellQuote(word string) string {
 	if strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-") == "" {
 		return word
 	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return message.ShellQuote(word)
 }

@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/message"
 	"cdcd/schema"
 )
 
@@ -182,7 +182,7 @@ func (c *checker) checkFilters(ctx context.Context) error {
 		return nil
 	}
 	slices.Sort(excluded)
-	names := enumerate(excluded)
+	names := message.List(excluded, maxNames)
 	p := c.warn("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		fix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
@@ -195,13 +195,6 @@ func (c *checker) checkFilters(ctx context.Context) error {
 
 // maxNames limits the number of tables that a message names.
 const maxNames = 10
-
-func enumerate(names []string) string {
-	if more := len(names) - maxNames; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
 
 // tableList caches the captured tables, because a server may have tens of thousands.
 type tableList struct {

@@ -1,0 +1,18 @@
+// Package message formats lists and shell commands in messages for operators.
+package message
+
+import (
+	"fmt"
+	"strings"
+)
+
+// List joins at most limit names with commas, and adds the number of the others.
+func List(names []string, limit int) string {
+	if more := len(names) - limit; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), more)
+	}
+	return strings.Join(names, ", ")
+}
+
+// ShellQuote quotes s as one word of a POSIX shell.
+func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
