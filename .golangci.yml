@@ -82,7 +82,7 @@ linters:
         product:
           list-mode: lax
           files: ["!$test", "!**/internal/**", "!**/cmd/**"]
-          allow: [cdcd/internal/panics, cdcd/internal/message, cdcd/internal/monitor]
+          allow: [cdcd/internal/java, cdcd/internal/panics, cdcd/internal/message, cdcd/internal/monitor]
           deny:
             - {pkg: cdcd/internal, desc: internal is for tests and tools}
             - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: the independent consumer of tests}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -107,7 +108,7 @@ func (p *parser) keyColumns() func(*schema.Table) []int {
 	if !p.v.Set(name) {
 		return nil
 	}
-	var columns []*property.Matcher
+	var columns []*java.Matcher
 	for item := range strings.SplitSeq(strings.TrimRight(p.v.Text(name), ";"), ";") {
 		if !keyItem.MatchString(item) {
 			p.fail(name, "%q: want <table>:<column>,<column>, with a semicolon between tables", item)
@@ -130,7 +131,7 @@ func (p *parser) keyColumns() func(*schema.Table) []int {
 
 // matching returns the columns of a table that the expressions match, in their
 // order. Debezium's task dies of a column that comes twice; here it counts once.
-func matching(columns []*property.Matcher, t *schema.Table) (key []int) {
+func matching(columns []*java.Matcher, t *schema.Table) (key []int) {
 	for _, m := range columns {
 		for i := range t.Columns {
 			if !t.Columns[i].Implicit && m.Match(t.ID.String()+"."+t.Columns[i].Name) && !slices.Contains(key, i) {

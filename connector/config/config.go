@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink"
 	"cdcd/sink/format"
 	"cdcd/source"
@@ -145,7 +146,7 @@ type parser struct {
 	config   Config
 	warnings []property.Warning
 	errs     []error
-	patterns property.PatternBudget // of those that the table does not check
+	patterns java.PatternBudget // of those that the table does not check
 }
 
 func (p *parser) fail(name, format string, args ...any) {

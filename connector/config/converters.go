@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -57,7 +57,7 @@ func (p *parser) converter(alias string) converter {
 }
 
 // selector reads a list of columns, nil where it is not set.
-func (p *parser) selector(name string) *property.Matcher {
+func (p *parser) selector(name string) *java.Matcher {
 	m, err := p.patterns.ParseMatcher(p.v.Text(name))
 	if err != nil {
 		p.fail(name, "%v", err)

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/schema"
 )
 
@@ -32,7 +33,7 @@ type Filter struct {
 const knownTables = 10_000
 
 // lists is a pair of which at most one is set.
-type lists struct{ include, exclude *property.Matcher }
+type lists struct{ include, exclude *java.Matcher }
 
 func (l lists) Allows(name string) bool {
 	if l.include != nil {
@@ -50,7 +51,7 @@ func newFilter(v property.Values) *Filter {
 	f := &Filter{databases: pair("database"), tables: pair("table"), columns: pair("column"), signals: signalTable(v)}
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
 	lost := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
-	for name, list := range map[string]**property.Matcher{
+	for name, list := range map[string]**java.Matcher{
 		"database.include.list": &lost.databases.include, "database.exclude.list": &lost.databases.exclude,
 		"table.include.list": &lost.tables.include, "table.exclude.list": &lost.tables.exclude,
 	} {

@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/format"
 )
 
@@ -37,7 +37,7 @@ func (p *parser) rewrite(regex, replacement string) func(string) string {
 		p.fail(replacement, "must not be empty if %s is set", regex)
 		return nil
 	}
-	r, err := property.ParseRewrite(p.v.Text(regex), p.v.Text(replacement))
+	r, err := java.ParseRewrite(p.v.Text(regex), p.v.Text(replacement))
 	if err != nil {
 		p.fail(regex, "%v", err)
 		return nil

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink"
 	"cdcd/source"
@@ -153,7 +153,7 @@ func TestFilter_Signals(t *testing.T) {
 	}
 	order := func(list, want string) {
 		t.Helper()
-		include, err := property.ParseMatcher(list)
+		include, err := java.ParseMatcher(list)
 		if err != nil {
 			t.Fatal(err)
 		}

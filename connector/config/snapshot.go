@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -19,7 +20,7 @@ type SnapshotConfig struct {
 	Mode  SnapshotMode
 	Based Based // what Mode ConfigurationBased asks for
 
-	Tables *property.Matcher // the captured tables whose rows are copied, nil for all
+	Tables *java.Matcher // the captured tables whose rows are copied, nil for all
 	// Selects are statements to read tables by, for [SnapshotConfig.Select]. They
 	// may hold values, and never print.
 	Selects map[schema.ID]property.Secret

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 )
 
@@ -142,7 +142,7 @@ func TestSnapshotConfig_Modes(t *testing.T) {
 func TestFilter_Sort(t *testing.T) {
 	f := func(list string, s SnapshotConfig, rows map[schema.ID]int64, want ...string) {
 		t.Helper()
-		include, err := property.ParseMatcher(list)
+		include, err := java.ParseMatcher(list)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,21 +5,6 @@ import (
 	"testing"
 )
 
-// FuzzRewrite checks that a text which does not match stays unchanged.
-func FuzzRewrite(f *testing.F) {
-	f.Add(`(\w+)\.(?<table>.*)`, `${table}-$1\$`, "shop.orders")
-	f.Add(`\Qa.b\E|\p{Lower}{2,3}|\u00e9`, "$0$12", "abc")
-	f.Fuzz(func(t *testing.T, regex, replacement, text string) {
-		r, err := ParseRewrite(regex, replacement)
-		if err != nil {
-			return
-		}
-		if got := r.Apply(text); !r.Matches(text) && got != text {
-			t.Errorf("%q became %q without a match", text, got)
-		}
-	})
-}
-
 // FuzzURLGuard checks that no login hides the literal password of a URL from [Mask].
 func FuzzURLGuard(f *testing.F) {
 	f.Add("svc@corp.example:", "")

@@ -1,9 +1,6 @@
 package property
 
-import (
-	"errors"
-	"strings"
-)
+import "strings"
 
 // splitList splits at commas, as Kafka's ConfigDef does: items are trimmed,
 // empty ones dropped.
@@ -15,31 +12,4 @@ func splitList(text string) []string {
 		}
 	}
 	return items
-}
-
-// splitPatterns splits a list of regular expressions at its commas. A
-// backslash takes the next character with it, so that "\," does not split; it
-// then stands for a plain comma.
-// Source: Strings.RegExSplitter.
-func splitPatterns(text string) ([]string, error) {
-	var items []string
-	add := func(item string) {
-		if item = strings.TrimSpace(item); item != "" {
-			items = append(items, strings.ReplaceAll(item, `\,`, ","))
-		}
-	}
-	start := 0
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			if i++; i == len(text) {
-				return nil, errors.New(`ends in an unfinished escape, "\"`)
-			}
-		case ',':
-			add(text[start:i])
-			start = i + 1
-		}
-	}
-	add(text[start:])
-	return items, nil
 }

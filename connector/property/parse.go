@@ -6,6 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"cdcd/internal/java"
+	"cdcd/internal/message"
 )
 
 // Error is one thing that is wrong with a configuration. The error of
@@ -78,7 +81,7 @@ type parser struct {
 	old       map[string]string // by today's names: the old ones that were set
 	lost      []string          // old names that are not taken for today's
 	unknown   []string
-	patterns  PatternBudget
+	patterns  java.PatternBudget
 	resolved  int // bytes that references have added
 	problems  []Error
 	warnings  []Warning
@@ -139,7 +142,7 @@ func (p *parser) given(name, value string) {
 	if (name == "database.user" || name == "database.password") && value != strings.TrimSpace(value) {
 		p.warn(name, "begins or ends with a blank, which is taken for a part of it")
 	}
-	shown := fmt.Sprintf("%q ", abbreviate(strings.TrimSpace(value)))
+	shown := fmt.Sprintf("%q ", message.Abbreviate(strings.TrimSpace(value)))
 	if hidden || d.Type == Password || d.pattern() || urlGuard(name, value) != open {
 		shown = ""
 	}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"cdcd/internal/message"
 )
 
 // Reference returns the references in a property's value as they were written, or "" if it
@@ -16,14 +18,14 @@ var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 // Redact removes the values of references from a message about a property. If the property
 // has a reference, every quoted string is replaced. Otherwise only those are replaced that
 // equal the value of another property with a reference.
-func (v Values) Redact(name, message string) string {
+func (v Values) Redact(name, text string) string {
 	if own := v.references[name]; own != "" {
-		return quotedString.ReplaceAllLiteralString(message, "(from "+own+")")
+		return quotedString.ReplaceAllLiteralString(text, "(from "+own+")")
 	}
-	return quotedString.ReplaceAllStringFunc(message, func(quoted string) string {
-		text, _ := strconv.Unquote(quoted)
+	return quotedString.ReplaceAllStringFunc(text, func(quoted string) string {
+		value, _ := strconv.Unquote(quoted)
 		for other, written := range v.references {
-			if text != "" && text == abbreviate(v.set[other]) && !v.index.namesSecret(other) { // no message quotes a secret
+			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.namesSecret(other) { // no message quotes a secret
 				return "(from " + written + ")"
 			}
 		}
@@ -37,5 +39,5 @@ func listReferences(value string) string {
 	for _, m := range reference.FindAllStringSubmatch(value, -1) {
 		list = append(list, shown(m[1], m[2]))
 	}
-	return abbreviate(strings.Join(list, ", "))
+	return message.Abbreviate(strings.Join(list, ", "))
 }

@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 )
 
 // Signal is one signal.
@@ -31,7 +31,7 @@ type Execute struct {
 
 // Collection names captured tables by a regular expression.
 type Collection struct {
-	*property.Matcher
+	*java.Matcher
 	Text string // as it was written
 }
 
@@ -162,7 +162,7 @@ func (f fields) execute() (Action, error) {
 		return nil, errors.New(`"data-collections" names no table`)
 	}
 	var err error
-	var budget property.PatternBudget
+	var budget java.PatternBudget
 	if e.Collections, err = collections(&budget, f.Collections); err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (f fields) stop() (Action, error) {
 	if err := f.incremental(); err != nil {
 		return nil, err
 	}
-	named, err := collections(new(property.PatternBudget), f.Collections)
+	named, err := collections(new(java.PatternBudget), f.Collections)
 	return Stop{named}, err
 }
 
@@ -203,7 +203,7 @@ func (f fields) position() (Action, error) {
 
 // collections compiles the names of tables. A comma is no separator here. Errors do not
 // quote them: what stands where a name is expected may be anything.
-func collections(budget *property.PatternBudget, texts []string) ([]Collection, error) {
+func collections(budget *java.PatternBudget, texts []string) ([]Collection, error) {
 	var out []Collection
 	for i, text := range texts {
 		m, err := budget.ParseMatcher(strings.ReplaceAll(text, ",", `\,`))

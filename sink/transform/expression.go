@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -61,9 +61,9 @@ type (
 	call struct {
 		what   expression
 		method string
-		safe   bool              // null has it, and gives null
-		arg    expression        // nil for none
-		match  *property.Rewrite // of matches
+		safe   bool          // null has it, and gives null
+		arg    expression    // nil for none
+		match  *java.Rewrite // of matches
 	}
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -37,7 +37,7 @@ func noRow() *shape.Node { return constant(ordered("", 0).Schema, shape.Value{})
 
 // evaluated is what an expression says of a record, as Java would write it.
 func evaluated(expression string, r *Record) string {
-	e, err := parseExpression(expression, new(property.PatternBudget))
+	e, err := parseExpression(expression, new(java.PatternBudget))
 	if err != nil {
 		return err.Error()
 	}
@@ -81,7 +81,7 @@ func TestExpression(t *testing.T) {
 func TestExpression_Refuses(t *testing.T) {
 	f := func(expression, want string) {
 		t.Helper()
-		if _, err := parseExpression(expression, new(property.PatternBudget)); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := parseExpression(expression, new(java.PatternBudget)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", expression, err, want)
 		}
 	}
@@ -113,7 +113,7 @@ func TestExpression_DoesNotAllocate(t *testing.T) {
 		column(0, event.Int, shape.IntegerReading{Kind: shape.Int32}, shape.Plain(shape.Int32)),
 		column(1, event.String, shape.StoredReading{Kind: shape.String}, shape.Plain(shape.String)),
 	})
-	e, err := parseExpression("value.op == 'c' && value.after.n > 2 && (value.after.name in ['a', 'b'] || value.after.name.startsWith('x'))", new(property.PatternBudget))
+	e, err := parseExpression("value.op == 'c' && value.after.n > 2 && (value.after.name in ['a', 'b'] || value.after.name.startsWith('x'))", new(java.PatternBudget))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -39,7 +39,7 @@ func TestExpression_AsGroovy(t *testing.T) {
 		if err := json.Unmarshal(lines.Bytes(), &a); err != nil {
 			t.Fatal(err)
 		}
-		e, err := parseExpression(a.Expression, new(property.PatternBudget))
+		e, err := parseExpression(a.Expression, new(java.PatternBudget))
 		if err != nil || slices.Contains(refused, a.Expression) {
 			if err == nil || !slices.Contains(refused, a.Expression) {
 				t.Errorf("%s: %v", a.Expression, err)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 )
 
 // Options are those of one transform, by their names after transforms.<name>. What is
@@ -18,7 +18,7 @@ type Options struct {
 
 	ignoreRemoved bool
 	warnings      []OptionError
-	patterns      *property.PatternBudget
+	patterns      *java.PatternBudget
 }
 
 // OptionError is about an option of a transform.
@@ -26,7 +26,7 @@ type OptionError struct{ Name, Text string }
 
 // NewOptions returns options as they are given.
 func NewOptions(set map[string]string) *Options {
-	return &Options{set: set, known: map[string]string{"type": "", "predicate": "", "negate": "false"}, patterns: new(property.PatternBudget)}
+	return &Options{set: set, known: map[string]string{"type": "", "predicate": "", "negate": "false"}, patterns: new(java.PatternBudget)}
 }
 
 // Errors are what is wrong with the options.
@@ -36,7 +36,7 @@ func (o *Options) Errors() []OptionError { return o.errs }
 func (o *Options) IgnoreRemoved() { o.ignoreRemoved = true }
 
 // UsePatternBudget makes the regular expressions of the options count against a shared budget.
-func (o *Options) UsePatternBudget(b *property.PatternBudget) { o.patterns = b }
+func (o *Options) UsePatternBudget(b *java.PatternBudget) { o.patterns = b }
 
 // Warnings name the options that are ignored for that reason.
 func (o *Options) Warnings() []OptionError { return o.warnings }
@@ -138,7 +138,7 @@ func (o *Options) requiredList(name string) []string {
 }
 
 // rewrite returns a regular expression with its replacement.
-func (o *Options) rewrite(regex, ofRegex, ofReplacement string) *property.Rewrite {
+func (o *Options) rewrite(regex, ofRegex, ofReplacement string) *java.Rewrite {
 	r, err := o.patterns.ParseRewrite(ofRegex, ofReplacement)
 	if err != nil {
 		o.fail(regex, "%v", err)

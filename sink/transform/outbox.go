@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -15,7 +15,7 @@ import (
 // Source: io.debezium.transforms.outbox.EventRouterDelegate.
 type outbox struct {
 	id, key, payload, timestamp, version, routeBy string // columns
-	topic                                         *property.Rewrite
+	topic                                         *java.Rewrite
 	placed                                        []placement
 	missing                                       string // what a placed column is that is not there
 	buries                                        bool   // an empty payload gives a tombstone

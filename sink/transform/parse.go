@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -30,7 +30,7 @@ type parser struct {
 	token
 
 	depth, tokenCount, operatorCount int
-	patterns                         *property.PatternBudget
+	patterns                         *java.PatternBudget
 }
 
 // token is a name, a number, a text, a sign, or nothing at the end.
@@ -54,7 +54,7 @@ const (
 var tokens = regexp.MustCompile(`^(?:([A-Za-z_$][\w$]*)|(\d+(?:\.\d+)?)([LlDdFf]?)|(===|!==|==~|=~|==|!=|<=|>=|&&|\|\||\?\.|\?:|!in\b|[-+*%<>!?:.,;()\[\]]))`)
 
 // parseExpression parses the whole text.
-func parseExpression(text string, patterns *property.PatternBudget) (e expression, err error) {
+func parseExpression(text string, patterns *java.PatternBudget) (e expression, err error) {
 	p := &parser{text: text, patterns: patterns}
 	defer func() {
 		if r := recover(); r != nil {
@@ -288,7 +288,7 @@ func (p *parser) slashes() {
 }
 
 // pattern reads a regular expression in quotes.
-func (p *parser) pattern() *property.Rewrite {
+func (p *parser) pattern() *java.Rewrite {
 	if p.kind != aText {
 		p.fail("want a regular expression in quotes")
 	}

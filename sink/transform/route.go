@@ -3,13 +3,13 @@ package transform
 import (
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
 // regexRouter names the topic by that which the record would go to.
 // Source: org.apache.kafka.connect.transforms.RegexRouter.
-type regexRouter struct{ topic *property.Rewrite }
+type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
 	return &regexRouter{topic: o.rewrite("regex", o.required("regex"), o.required("replacement"))}
@@ -24,11 +24,11 @@ func (t *regexRouter) Apply(_ *Context, r *Record) (bool, error) {
 // the key.
 // Source: io.debezium.transforms.ToLogicalTopicRouter.
 type logicalRouter struct {
-	topic    *property.Rewrite
+	topic    *java.Rewrite
 	unique   bool
 	field    string
-	identity *property.Rewrite // nil: the topic that the record came with
-	adjust   string            // schema.name.adjustment.mode
+	identity *java.Rewrite // nil: the topic that the record came with
+	adjust   string        // schema.name.adjustment.mode
 }
 
 func newLogicalRouter(o *Options, field string, caches ...string) Transform {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"cdcd/connector/property"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -12,8 +12,8 @@ import (
 // Source: io.debezium.transforms.ScriptingTransformation.
 type script struct {
 	expression expression
-	topics     *property.Rewrite // nil: all
-	nulls      string            // what becomes of a tombstone
+	topics     *java.Rewrite // nil: all
+	nulls      string        // what becomes of a tombstone
 }
 
 func newScript(o *Options, name string) (t script) {

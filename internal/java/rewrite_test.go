@@ -1,4 +1,4 @@
-package property
+package java
 
 import (
 	"strings"
@@ -40,4 +40,19 @@ func TestRewrite(t *testing.T) {
 	g("a", "$", "must follow $")
 	g("a", "${1}", "must follow $")
 	g("a", `b\`, "unfinished escape")
+}
+
+// FuzzRewrite checks that a text which does not match stays unchanged.
+func FuzzRewrite(f *testing.F) {
+	f.Add(`(\w+)\.(?<table>.*)`, `${table}-$1\$`, "shop.orders")
+	f.Add(`\Qa.b\E|\p{Lower}{2,3}|\u00e9`, "$0$12", "abc")
+	f.Fuzz(func(t *testing.T, regex, replacement, text string) {
+		r, err := ParseRewrite(regex, replacement)
+		if err != nil {
+			return
+		}
+		if got := r.Apply(text); !r.Matches(text) && got != text {
+			t.Errorf("%q became %q without a match", text, got)
+		}
+	})
 }

@@ -1,4 +1,4 @@
-package property
+package java
 
 import (
 	"slices"
@@ -135,22 +135,6 @@ func FuzzMatcher(f *testing.F) {
 			t.Errorf("%q on %q: the list says %v, its items %v", list, name, !some, some)
 		}
 	})
-}
-
-func TestSuggest(t *testing.T) {
-	x := newIndex()
-	f := func(name, want string) {
-		t.Helper()
-		if got := x.suggest(name); got != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
-		}
-	}
-	f("database.hostname", "database.hostname")
-	f("databse.hostname", "database.hostname")
-	f("snapshotmode", "snapshot.mode")
-	f("tombstone.on.delete", "tombstones.on.delete")
-	f("table.include", "")
-	f("completely.different", "")
 }
 
 func TestMatcher_Idle(t *testing.T) {

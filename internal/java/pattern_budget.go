@@ -1,4 +1,4 @@
-package property
+package java
 
 import (
 	"fmt"

@@ -1,10 +1,13 @@
-package property
+package java
 
 import (
 	"errors"
 	"fmt"
 	"regexp/syntax"
 	"slices"
+	"strings"
+
+	"cdcd/internal/message"
 )
 
 // Matcher is a compiled list of regular expressions. The nil Matcher is the
@@ -32,7 +35,7 @@ func (b *PatternBudget) ParseMatcher(list string) (*Matcher, error) {
 	for _, item := range items {
 		e, err := b.compile(item)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("regular expression %q: %w", abbreviate(item), err))
+			errs = append(errs, fmt.Errorf("regular expression %q: %w", message.Abbreviate(item), err))
 		}
 		if b.err != nil || len(errs) == maxErrors {
 			break
@@ -45,13 +48,31 @@ func (b *PatternBudget) ParseMatcher(list string) (*Matcher, error) {
 	return m, nil
 }
 
-// abbreviate shortens user input for a message.
-func abbreviate(text string) string {
-	const maxRunes = 100
-	if short := fmt.Sprintf("%.*s", maxRunes, text); len(short) < len(text) {
-		return short + "…"
+// splitPatterns splits a list of regular expressions at its commas. A
+// backslash takes the next character with it, so that "\," does not split; it
+// then stands for a plain comma.
+// Source: Strings.RegExSplitter.
+func splitPatterns(text string) ([]string, error) {
+	var items []string
+	add := func(item string) {
+		if item = strings.TrimSpace(item); item != "" {
+			items = append(items, strings.ReplaceAll(item, `\,`, ","))
+		}
 	}
-	return text
+	start := 0
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			if i++; i == len(text) {
+				return nil, errors.New(`ends in an unfinished escape, "\"`)
+			}
+		case ',':
+			add(text[start:i])
+			start = i + 1
+		}
+	}
+	add(text[start:])
+	return items, nil
 }
 
 // plainer says what is wrong without Go's package name in front.
@@ -64,7 +85,7 @@ func plainer(err error, pattern string) error {
 	case e.Expr == pattern:
 		return errors.New(e.Code.String())
 	}
-	return fmt.Errorf("%s: %q", e.Code, abbreviate(e.Expr))
+	return fmt.Errorf("%s: %q", e.Code, message.Abbreviate(e.Expr))
 }
 
 // Match tells whether an expression matches the whole of name. The nil Matcher

@@ -1,4 +1,4 @@
-package property
+package java
 
 import (
 	"errors"
@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"cdcd/internal/message"
 )
 
 // Rewrite replaces text as Java does with a regular expression and a replacement.
@@ -31,10 +33,10 @@ func ParseRewrite(regex, replacement string) (*Rewrite, error) {
 func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error) {
 	r, err := b.compileRewrite(regex)
 	if err != nil {
-		return nil, fmt.Errorf("regular expression %q: %w", abbreviate(regex), err)
+		return nil, fmt.Errorf("regular expression %q: %w", message.Abbreviate(regex), err)
 	}
 	if r.parts, err = parseReplacement(r.first, replacement); err != nil {
-		return nil, fmt.Errorf("replacement %q: %w", abbreviate(replacement), err)
+		return nil, fmt.Errorf("replacement %q: %w", message.Abbreviate(replacement), err)
 	}
 	return r, nil
 }

@@ -1,0 +1,19 @@
+package property
+
+import "cdcd/internal/java"
+
+// These names moved to an internal package. The aliases keep released programs compiling.
+
+// Matcher is a compiled list of Java regular expressions.
+type Matcher = java.Matcher
+
+// Rewrite is a Java regular expression with its replacement.
+type Rewrite = java.Rewrite
+
+// ParseMatcher compiles a list in the syntax of Debezium's include and exclude lists.
+func ParseMatcher(list string) (*Matcher, error) { return java.ParseMatcher(list) }
+
+// ParseRewrite compiles a Java regular expression and a replacement.
+func ParseRewrite(regex, replacement string) (*Rewrite, error) {
+	return java.ParseRewrite(regex, replacement)
+}
