@@ -94,6 +94,7 @@ func Parse(name string, props map[string]string) (Config, []property.Warning, er
 func parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) *parser {
 	v, warnings, err := read(g.props)
 	p := &parser{given: g, v: v, warnings: warnings, errs: []error{err}}
+	p.legacy = v.Choice(keyCompatibilityProperty) == "0.2"
 	c := Config{
 		Name:          name,
 		Flavor:        flavor(v.Text("connector.class")),
@@ -147,6 +148,9 @@ type parser struct {
 	warnings []property.Warning
 	errs     []error
 	patterns java.PatternBudget // of those that the table does not check
+
+	legacy         bool               // build the keys of release 0.2
+	keyDifferences []property.Warning // the arguments of the calls of legacyKeys
 }
 
 func (p *parser) fail(name, format string, args ...any) {

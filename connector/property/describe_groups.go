@@ -60,7 +60,7 @@ func grouped() (all []grouping) { //nolint:funlen // a table
 			topic.naming.strategy tombstones.on.delete event.converting.failure.handling.mode
 			decimal.handling.mode include.schema.changes include.schema.comments bigint.unsigned.handling.mode
 			time.precision.mode gtid.source.filter.dml.events gtid.source.excludes debezium.version
-			cdcd.tinyint.int16.columns`},
+			cdcd.tinyint.int16.columns cdcd.key.compatibility`},
 		{"CONNECTOR", "LOW", `
 			binary.handling.mode schema.name.adjustment.mode field.name.adjustment.mode enable.time.adjuster
 			sourceinfo.struct.maker topic.delimiter topic.transaction topic.regex topic.replacement

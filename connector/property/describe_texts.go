@@ -41,6 +41,7 @@ func purposes() map[string]string { //nolint:funlen // a table
 		"decimal.handling.mode":                                     "How DECIMAL and NUMERIC are written: precise as bytes, as double, or as string.",
 		"bigint.unsigned.handling.mode":                             "How BIGINT UNSIGNED is written: as a long, which holds the smaller half, or precise as bytes.",
 		"debezium.version":                                          "The release of Debezium whose records are written.",
+		"cdcd.key.compatibility":                                    "Whether keys and partitions are those of release 0.2 or of Debezium, if they differ.",
 		"cdcd.tinyint.int16.columns":                                "TINYINT columns that stay int16 in the records of Debezium 3.7.",
 		"time.precision.mode":                                       "How dates and times are written.",
 		"binary.handling.mode":                                      "How BINARY, VARBINARY and BLOB are written.",
