@@ -13,8 +13,8 @@ import (
 // Rewrite replaces text as Java does with a regular expression and a replacement.
 // It is immutable. Unlike the lists of names it tells upper from lower case.
 type Rewrite struct {
-	whole, first *regexp.Regexp
-	parts        []rewritten
+	re    *Regexp
+	parts []rewritten
 }
 
 // rewritten is a piece of a replacement: what a group matched, or text.
@@ -31,62 +31,70 @@ func ParseRewrite(regex, replacement string) (*Rewrite, error) {
 
 // ParseRewrite is [ParseRewrite] within the budget.
 func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error) {
-	r, err := b.compileRewrite(regex)
+	re, err := b.CompileRegexp(regex)
 	if err != nil {
-		return nil, fmt.Errorf("regular expression %q: %w", message.Abbreviate(regex), err)
+		return nil, err
 	}
-	if r.parts, err = parseReplacement(r.first, replacement); err != nil {
+	r := &Rewrite{re: re}
+	if r.parts, err = parseReplacement(re.first, replacement); err != nil {
 		return nil, fmt.Errorf("replacement %q: %w", message.Abbreviate(replacement), err)
 	}
 	return r, nil
 }
 
-func (b *PatternBudget) compileRewrite(regex string) (*Rewrite, error) {
-	if err := b.chargeText(1, len(regex)); err != nil {
-		return nil, err
+// TryMatches reports whether the expression matches the whole text.
+func (r *Rewrite) TryMatches(text string) (bool, error) { return r.re.Matches(text) }
+
+// TryApply replaces the first match if the expression matches the whole text, and otherwise
+// returns text. The first match can be shorter than the text.
+// Source: Matcher.matches, Matcher.replaceFirst.
+func (r *Rewrite) TryApply(text string) (string, error) {
+	if ok, err := r.re.Matches(text); !ok {
+		return text, err
 	}
-	text, err := toRE2(regex)
-	if err != nil {
-		return nil, err
-	}
-	if err := b.chargeProgram(text); err != nil {
-		return nil, err
-	}
-	r := &Rewrite{}
-	if r.first, err = regexp.Compile(text); err != nil {
-		return nil, plainer(err, text)
-	}
-	text = `\A(?:` + text + `)\z`
-	r.whole, err = regexp.Compile(text)
-	return r, plainer(err, text)
+	return r.ReplaceFirst(text)
 }
 
-// Matches tells whether the expression matches the whole text.
-func (r *Rewrite) Matches(text string) bool { return r.whole.MatchString(text) }
+// Matches is like [Rewrite.TryMatches], but panics with the error.
+func (r *Rewrite) Matches(text string) bool { return must(r.TryMatches(text)) }
 
-// Apply returns text with the first match replaced, if the expression matches the
-// whole of it, which a first match need not; else text as it is.
-// Source: Matcher.matches, Matcher.replaceFirst.
-func (r *Rewrite) Apply(text string) string {
-	if !r.whole.MatchString(text) {
-		return text
+// Apply is like [Rewrite.TryApply], but panics with the error.
+func (r *Rewrite) Apply(text string) string { return must(r.TryApply(text)) }
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
 	}
-	at := r.first.FindStringSubmatchIndex(text)
-	if at == nil {
-		return text
+	return v
+}
+
+// ReplaceFirst replaces the first match in text.
+func (r *Rewrite) ReplaceFirst(text string) (string, error) { return r.replace(text, 1) }
+
+// ReplaceAll replaces every match in text.
+func (r *Rewrite) ReplaceAll(text string) (string, error) { return r.replace(text, -1) }
+
+func (r *Rewrite) replace(text string, limit int) (string, error) {
+	matches, err := r.re.findAll(text, limit)
+	if len(matches) == 0 {
+		return text, err
 	}
 	var b strings.Builder
-	b.WriteString(text[:at[0]])
-	for _, p := range r.parts {
-		switch {
-		case p.group < 0:
-			b.WriteString(p.text)
-		case at[2*p.group] >= 0:
-			b.WriteString(text[at[2*p.group]:at[2*p.group+1]])
+	end := 0
+	for _, at := range matches {
+		b.WriteString(text[end:at[0]])
+		for _, p := range r.parts {
+			switch {
+			case p.group < 0:
+				b.WriteString(p.text)
+			case at[2*p.group] >= 0:
+				b.WriteString(text[at[2*p.group]:at[2*p.group+1]])
+			}
 		}
+		end = at[1]
 	}
-	b.WriteString(text[at[1]:])
-	return b.String()
+	b.WriteString(text[end:])
+	return b.String(), nil
 }
 
 // Source: Matcher.appendExpandedReplacement.

@@ -100,7 +100,9 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 	if r.Key = event.of(t.key); r.Key == nil {
 		r.Key = constant(shape.Plain(shape.String), shape.Value{})
 	}
-	r.Topic = t.topic.Apply(string(routed.Bytes))
+	if r.Topic, err = t.topic.TryApply(string(routed.Bytes)); err != nil {
+		return false, err
+	}
 	r.Value = value
 	return true, t.bury(c, r, payload)
 }

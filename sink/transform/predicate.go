@@ -15,7 +15,10 @@ func NewPredicate(class string, o *Options) (Predicate, error) {
 		if err != nil {
 			o.fail("pattern", "%v", err)
 		}
-		p = func(r *Record) bool { return topic.Matches(r.Topic) }
+		p = func(r *Record) (matches bool) {
+			matches, r.predicateErr = topic.TryMatches(r.Topic)
+			return matches
+		}
 	case "HasHeaderKey":
 		name := o.required("name")
 		p = func(r *Record) bool { return r.Header(name) != nil }

@@ -15,9 +15,9 @@ func newRegexRouter(o *Options) Transform {
 	return &regexRouter{topic: o.rewrite("regex", o.required("regex"), o.required("replacement"))}
 }
 
-func (t *regexRouter) Apply(_ *Context, r *Record) (bool, error) {
-	r.Topic = t.topic.Apply(r.Topic)
-	return true, nil
+func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {
+	r.Topic, err = t.topic.TryApply(r.Topic)
+	return true, err
 }
 
 // logicalRouter sends the changes of several tables to one topic, and tells them apart in
@@ -51,12 +51,13 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 }
 
 func (t *logicalRouter) Apply(_ *Context, r *Record) (bool, error) {
-	if !t.topic.Matches(r.Topic) {
-		return true, nil
+	old := r.Topic
+	if matches, err := t.topic.TryMatches(old); !matches {
+		return true, err
 	}
-	old, topic := r.Topic, t.topic.Apply(r.Topic)
-	if topic == "" {
-		return true, nil
+	topic, err := t.topic.ReplaceFirst(old)
+	if err != nil || topic == "" {
+		return true, err
 	}
 	r.Topic = topic
 	if r.Key != nil && !r.Key.IsNull() {
@@ -67,7 +68,9 @@ func (t *logicalRouter) Apply(_ *Context, r *Record) (bool, error) {
 		if t.unique {
 			identity := old
 			if t.identity != nil {
-				identity = t.identity.Apply(old)
+				if identity, err = t.identity.TryApply(old); err != nil {
+					return false, err
+				}
 			}
 			key.add(t.field, text(identity))
 		}

@@ -36,10 +36,12 @@ func newScript(o *Options, name string) (t script) {
 
 // decide evaluates the expression, where it has a say.
 func (t *script) decide(c *Context, r *Record) (v shape.Value, asked, keep bool, err error) {
-	switch {
-	case t.topics != nil && !t.topics.Matches(r.Topic):
-		return v, false, true, nil
-	case r.IsTombstone() && t.nulls != "evaluate":
+	if t.topics != nil {
+		if matches, err := t.topics.TryMatches(r.Topic); !matches {
+			return v, false, true, err
+		}
+	}
+	if r.IsTombstone() && t.nulls != "evaluate" {
 		return v, false, t.nulls == "keep", nil
 	}
 	evaluate := t.expression.of(r)

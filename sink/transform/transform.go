@@ -19,6 +19,8 @@ type Record struct {
 	Partition  *shape.Node // an Int32; nil, or null in a row: the key decides
 	Timestamp  *shape.Node // an Int64 in milliseconds; nil: the time of sending
 	Deleted    *shape.Node // the delete that a tombstone follows; nil where its headers are its own
+
+	predicateErr error // set by a Predicate that failed, which has no error result
 }
 
 // Header is a header of a record.
@@ -114,7 +116,11 @@ func (chain Chain) Logged(log *zap.Logger) Chain {
 func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 	for i := range chain {
 		s := &chain[i]
-		if s.Predicate != nil && s.Predicate(r) == s.Negate {
+		skip := s.Predicate != nil && s.Predicate(r) == s.Negate
+		if r.predicateErr != nil {
+			return false, &StepError{Name: s.Name, Err: r.predicateErr}
+		}
+		if skip {
 			continue
 		}
 		c.log = cmp.Or(s.log, zap.NewNop())
