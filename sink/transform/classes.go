@@ -15,7 +15,7 @@ func New(class string, o *Options) (Transform, error) {
 		if part != "Key" && part != "Value" {
 			return nil, fmt.Errorf("%s: name %s$Key or %s$Value", class, name, name)
 		}
-		return sided(o, s), nil
+		return withUntrimmed(sided, o, s), nil
 	}
 	if name == "Filter" && strings.HasPrefix(class, "org.apache.kafka.") { // both have one
 		name = kafkaFilter

@@ -13,7 +13,8 @@ import (
 
 // replaceField drops and renames fields.
 type replaceField struct {
-	side             side
+	side
+
 	exclude, include []string
 	renames          map[string]string
 	replaceNull      bool
@@ -57,7 +58,8 @@ func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
 
 // insertField adds what is known of the record, or a text.
 type insertField struct {
-	side                               side
+	side
+
 	topic, partition, timestamp, fixed insertion
 	value                              string
 	replaceNull                        bool
@@ -128,7 +130,8 @@ func orNull(s *shape.Schema, n *shape.Node) *shape.Node {
 
 // hoistField puts the whole into a struct.
 type hoistField struct {
-	side  side
+	side
+
 	field string
 }
 
@@ -145,7 +148,8 @@ func (t *hoistField) Apply(_ *Context, r *Record) (bool, error) {
 
 // extractField takes a field for the whole.
 type extractField struct {
-	side        side
+	side
+
 	path        []string
 	replaceNull bool
 }
@@ -235,7 +239,8 @@ func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
 
 // setSchemaMetadata gives a schema another name or version.
 type setSchemaMetadata struct {
-	side        side
+	side
+
 	name        string
 	version     int
 	named, has  bool
@@ -271,7 +276,8 @@ func (t *setSchemaMetadata) Apply(_ *Context, r *Record) (bool, error) {
 
 // flatten takes the fields of structs within a struct to the top.
 type flatten struct {
-	side      side
+	side
+
 	delimiter string
 }
 

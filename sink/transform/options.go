@@ -16,6 +16,8 @@ type Options struct {
 	known map[string]string // the defaults of those that were asked for
 	errs  []OptionError
 
+	hasBlanks     bool // trim has changed an option
+	keepBlanks    bool // trim has no effect, as in release 0.2
 	ignoreRemoved bool
 	warnings      []OptionError
 	patterns      *java.PatternBudget
@@ -72,6 +74,27 @@ func (o *Options) text(name, def string) string {
 		return o.set[name]
 	}
 	return def
+}
+
+// trimmed is text for Kafka Connect's own classes, whose ConfigDef trims every string.
+func (o *Options) trimmed(name, def string) string { return o.trim(o.text(name, def)) }
+
+// requiredTrimmed is required for Kafka Connect's own classes.
+func (o *Options) requiredTrimmed(name string) string { return o.trim(o.required(name)) }
+
+func (o *Options) trim(text string) string {
+	trimmed := javaTrim(text)
+	o.hasBlanks = o.hasBlanks || trimmed != text
+	if o.keepBlanks {
+		return text
+	}
+	return trimmed
+}
+
+// javaTrim removes leading and trailing spaces and control characters.
+// Source: String.trim.
+func javaTrim(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
 // required returns an option that must be set.

@@ -16,6 +16,9 @@ const (
 	ofValue side = false // …$Value
 )
 
+// writesKey implements [keyWriter] for the transforms that embed a side.
+func (s side) writesKey() bool { return s == ofKey }
+
 func (s side) of(r *Record) **shape.Node {
 	if s == ofKey {
 		return &r.Key

@@ -12,7 +12,8 @@ import (
 // timestampConverter writes a time in another form.
 // Source: org.apache.kafka.connect.transforms.TimestampConverter.
 type timestampConverter struct {
-	side        side
+	side
+
 	field       string // "" for the whole
 	target      string
 	format      *dateFormat // nil without one

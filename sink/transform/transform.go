@@ -60,7 +60,9 @@ type Context struct {
 	Answers []shape.Value
 	// Asked is the first question without an answer.
 	Asked shape.Computed
-	log   *zap.Logger // of the step
+
+	log        *zap.Logger // of the step
+	legacyKeys bool        // the step must give the keys and partitions of release 0.2
 }
 
 // errAsked ends a chain that waits for an answer.
@@ -92,7 +94,9 @@ type Step struct {
 	Transform Transform
 	Predicate Predicate // nil: always
 	Negate    bool
-	log       *zap.Logger
+
+	log        *zap.Logger
+	legacyKeys bool // see [Chain.KeepLegacyKeys]
 }
 
 // Predicate tells whether a step applies to a record.
@@ -113,7 +117,11 @@ func (chain Chain) Logged(log *zap.Logger) Chain {
 
 // Apply runs the chain. The record is dropped when keep is false. When c.Asked is set
 // nothing is decided yet.
+//
+// An error that a row causes later, in a computed field or in c.Asked, is a [StepError] too. It
+// names the output field, so a transform adds only the cause, and any other field that it read.
 func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
+	var errs rowErrors
 	for i := range chain {
 		s := &chain[i]
 		skip := s.Predicate != nil && s.Predicate(r) == s.Negate
@@ -123,10 +131,14 @@ func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 		if skip {
 			continue
 		}
-		c.log = cmp.Or(s.log, zap.NewNop())
+		c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys
+		errs.begin(s.Name, r)
 		input := *r
 		switch keep, err = s.Transform.Apply(c, r); {
-		case c.Asked != nil, err == nil && !keep:
+		case c.Asked != nil:
+			c.Asked = annotate(c.Asked, s.Name, "")
+			return false, nil
+		case err == nil && !keep:
 			return false, nil
 		case err == nil:
 			err = checkFieldNames(&input, r)
@@ -134,6 +146,7 @@ func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 		if err != nil {
 			return false, &StepError{Name: s.Name, Err: err}
 		}
+		errs.annotateRecord(r)
 	}
 	return true, nil
 }

@@ -17,7 +17,8 @@ import (
 // maskField gives fields the zero of their type, or a replacement.
 // Source: org.apache.kafka.connect.transforms.MaskField.
 type maskField struct {
-	side        side
+	side
+
 	fields      []string
 	replacement string
 	replaces    bool
@@ -80,7 +81,8 @@ func (t *maskField) mask(s *shape.Schema) (shape.Value, error) {
 // castTypes gives fields, or the whole, another type.
 // Source: org.apache.kafka.connect.transforms.Cast.
 type castTypes struct {
-	side        side
+	side
+
 	fields      map[string]shape.Kind
 	whole       shape.Kind // 0 for fields
 	replaceNull bool

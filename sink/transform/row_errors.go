@@ -1,0 +1,93 @@
+package transform
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"cdcd/sink/shape"
+)
+
+// rowErrors makes the computed fields of a record name their step and themselves in errors.
+type rowErrors struct {
+	step string
+	// annotated maps each node that was seen to its replacement. A replacement maps to itself,
+	// so later steps leave it unchanged.
+	annotated map[*shape.Node]*shape.Node
+}
+
+// begin starts a step. The nodes that exist before the first step belong to none.
+func (e *rowErrors) begin(step string, r *Record) {
+	if e.annotated == nil {
+		e.annotated = map[*shape.Node]*shape.Node{}
+		e.annotateRecord(r)
+	}
+	e.step = step
+}
+
+func (e *rowErrors) annotateRecord(r *Record) {
+	r.Key, r.Value = e.annotateNode(r.Key, "key", ""), e.annotateNode(r.Value, "value", "")
+	r.Partition, r.Timestamp = e.annotateNode(r.Partition, "partition", ""), e.annotateNode(r.Timestamp, "timestamp", "")
+	for i, h := range r.Headers {
+		if n := e.annotateNode(h.Value, "header "+h.Name, ""); n != h.Value {
+			r.Headers[i].Value = n
+		}
+	}
+}
+
+// annotateNode returns n, or a copy whose new computed parts annotate their errors. path is
+// the field's within a key, a value or a header, and "" for the whole.
+func (e *rowErrors) annotateNode(n *shape.Node, whole, path string) *shape.Node {
+	if n == nil {
+		return nil
+	}
+	compute, isComputed := n.Source.(shape.Computed)
+	if n.Source != nil && !isComputed {
+		return n
+	}
+	if done := e.annotated[n]; done != nil {
+		return done
+	}
+	result := n
+	if isComputed && e.step != "" {
+		result = &shape.Node{Schema: n.Schema, Source: annotate(compute, e.step, describePath(whole, path))}
+	}
+	for i, part := range n.Parts {
+		if part = e.annotateNode(part, whole, path+"."+n.Schema.Fields[i].Name); part == n.Parts[i] {
+			continue
+		}
+		if result == n {
+			result = &shape.Node{Schema: n.Schema, Parts: slices.Clone(n.Parts)}
+		}
+		result.Parts[i] = part
+	}
+	e.annotated[n], e.annotated[result] = result, result
+	return result
+}
+
+func describePath(whole, path string) string {
+	switch {
+	case path == "":
+		return whole
+	case whole == "value":
+		return "field " + path[1:]
+	}
+	return whole + " field " + path[1:]
+}
+
+// annotate wraps the errors of compute in a [StepError], unless an earlier step caused them.
+func annotate(compute shape.Computed, step, field string) shape.Computed {
+	return func(r *shape.Row) (shape.Value, error) {
+		v, err := compute(r)
+		if err == nil {
+			return v, nil
+		}
+		if _, ok := errors.AsType[*StepError](err); ok {
+			return v, err
+		}
+		if field != "" {
+			err = fmt.Errorf("%s: %w", field, err)
+		}
+		return v, &StepError{Name: step, Err: err}
+	}
+}
