@@ -64,6 +64,9 @@ func (p *parser) transforms() (chain transform.Chain) {
 		p.options(prefix, o)
 		chain = append(chain, step)
 	}
+	chain.KeepLegacyKeys(func(step string) bool {
+		return p.legacyKeys("transforms."+step+".type", "this transform may give other keys or partitions")
+	})
 	return chain
 }
 
