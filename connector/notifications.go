@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"
@@ -242,9 +243,9 @@ func (c *Connector) noticesOf(tables []schema.ID, gone []*event.TableProgress) *
 	n.Ends = strings.Join(names(), ",")
 	tables = slices.DeleteFunc(tables, c.cfg.Filter.Signals)
 	c.cfg.Snapshot.Arrange(c.cfg.Filter, tables, c.rowCounts)
-	ordered := format.HashSetOf
+	ordered := java.HashSetOf
 	if n.Parts {
-		ordered = format.ConcurrentOrder
+		ordered = java.ConcurrentOrder
 	}
 	n.Begins = strings.Join(ordered(names()), ",")
 	return n

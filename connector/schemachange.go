@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -215,7 +216,7 @@ func sourced(parts []part) {
 	}
 	database, tables := parts[0].Database, (*string)(nil)
 	if len(names) > 0 {
-		order := format.HashSetCopy(names)
+		order := java.HashSetCopy(names)
 		for i := range order {
 			_, order[i], _ = strings.Cut(order[i], database+".")
 		}

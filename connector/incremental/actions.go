@@ -12,8 +12,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
-	"cdcd/sink/format"
 )
 
 // rowSignal is a signal as a row of the signal table has it.
@@ -175,7 +175,7 @@ func (e *Stream) named(names []signal.Collection) (out []schema.ID, missing erro
 		}
 	}
 	// Debezium goes through a hash table.
-	ordered := format.ConcurrentOrder(slices.Sorted(maps.Keys(known)))
+	ordered := java.ConcurrentOrder(slices.Sorted(maps.Keys(known)))
 	for _, name := range names {
 		found := false
 		for _, text := range ordered {

@@ -6,16 +6,12 @@ import (
 	"crypto/sha256"
 	"crypto/sha3"
 	"crypto/sha512"
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 
+	"cdcd/internal/java"
 	"cdcd/schema"
-	"cdcd/sink/shape"
 )
 
 // HashForm is how a text becomes the bytes that are hashed.
@@ -78,63 +74,14 @@ var digests = map[string]func(dst, data []byte) []byte{
 // hashed replaces a text by its digest. What is hashed is put together after the text,
 // so that a row needs no memory of its own.
 func hashed(form HashForm, sum func(dst, data []byte) []byte, salt []byte) rewriter {
-	appendForm := appendUTF8
+	appendForm := java.AppendUTF8
 	if form == HashSerialized {
-		appendForm = appendSerialized
+		appendForm = java.AppendSerializedString
 	}
 	return func(dst []byte, start int) []byte {
 		end := len(dst)
 		dst = append(dst, salt...)
-		dst = appendForm(dst, start, end)
+		dst = appendForm(dst, dst[start:end])
 		return sum(dst[:start], dst[end:])
 	}
-}
-
-// appendUTF8 appends the text in dst[from:to] as Java encodes it: what is no character is
-// one to Java, and half of a pair is a question mark.
-func appendUTF8(dst []byte, from, to int) []byte {
-	for from < to {
-		r, size := shape.Rune(dst[from:to])
-		if from += size; utf16.IsSurrogate(r) {
-			r = '?'
-		}
-		dst = utf8.AppendRune(dst, r)
-	}
-	return dst
-}
-
-// appendSerialized appends what Java's ObjectOutputStream writes for the text in
-// dst[from:to]: modified UTF-8, in which surrogates are characters of three bytes and
-// U+0000 has two, after a header with its length.
-func appendSerialized(dst []byte, from, to int) []byte {
-	dst = append(dst, 0xAC, 0xED, 0, 5, 't', 0, 0)
-	start := len(dst)
-	for from < to {
-		r, size := shape.Rune(dst[from:to])
-		from += size
-		switch {
-		case r == 0:
-			dst = append(dst, 0xC0, 0x80)
-		case r > 0xFFFF:
-			high, low := utf16.EncodeRune(r)
-			dst = shape.AppendUnit(shape.AppendUnit(dst, uint16(high)), uint16(low))
-		default:
-			dst = shape.AppendUnit(dst, uint16(r))
-		}
-	}
-	return putLength(dst, start)
-}
-
-// putLength completes the header of what begins at start: two bytes of length, or
-// eight for a long string.
-func putLength(dst []byte, start int) []byte {
-	n := len(dst) - start
-	if n <= 0xFFFF {
-		binary.BigEndian.PutUint16(dst[start-2:], uint16(n))
-		return dst
-	}
-	dst = slices.Insert(dst, start, 0, 0, 0, 0, 0, 0)
-	dst[start-3] = '|'
-	binary.BigEndian.PutUint64(dst[start-2:], uint64(n))
-	return dst
 }

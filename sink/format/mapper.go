@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 )
@@ -118,5 +119,5 @@ func (col *column) rewrite(c *schema.Column, change rewriter) {
 
 // cutText keeps the first n UTF-16 units of a text.
 func cutText(n int) rewriter {
-	return func(dst []byte, start int) []byte { return shape.CutText(dst, start, n) }
+	return func(dst []byte, start int) []byte { return java.TruncateString(dst, start, n) }
 }

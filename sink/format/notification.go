@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -61,7 +62,7 @@ func dataOrder(data map[string]string) []string {
 	slices.Reverse(names)
 	size := 0
 	if len(names) > 0 {
-		size = sizeFor(len(names))
+		size = java.MapCapacity(len(names))
 	}
-	return shape.JavaMapOrder(append(names, connectorName), itself, size)
+	return java.SetOrder(append(names, connectorName), size)
 }

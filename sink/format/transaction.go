@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/shape"
@@ -123,7 +124,7 @@ func (c *Counts) collections(room *shape.Room) shape.Value {
 // its start; this one is as large as this transaction needs.
 func hashOrder(tables []event.TableCount) []event.TableCount {
 	out := slices.DeleteFunc(slices.Clone(tables), func(t event.TableCount) bool { return t.Events == 0 })
-	return shape.JavaMapOrder(out, func(t event.TableCount) string { return t.Table.String() }, 0)
+	return java.MapOrder(out, func(t event.TableCount) string { return t.Table.String() }, 0)
 }
 
 // Take appends the records from..to-1 of src, which are changes of one table.

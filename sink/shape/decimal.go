@@ -2,10 +2,10 @@ package shape
 
 import (
 	"encoding/binary"
-	"math/bits"
 	"strconv"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 )
 
 // DecimalReading is a DECIMAL of that precision and scale. To Kafka Connect it is the
@@ -67,7 +67,7 @@ func (l DecimalReading) AppendPlain(dst []byte, v *event.Value) ([]byte, bool) {
 	if !ok {
 		return dst, false
 	}
-	return appendPlainDecimal(dst, digits, negative, l.Scale), true
+	return java.AppendPlainDecimal(dst, digits, negative, l.Scale), true
 }
 
 // AppendNumber appends the number as BigDecimal.toString does.
@@ -77,7 +77,7 @@ func (l DecimalReading) AppendNumber(dst []byte, v *event.Value) ([]byte, bool) 
 	if !ok {
 		return dst, false
 	}
-	return appendDecimal(dst, digits, negative, l.Scale), true
+	return java.AppendDecimalDigits(dst, digits, negative, l.Scale), true
 }
 
 // Float is the nearest double.
@@ -105,78 +105,4 @@ func (l DecimalReading) digits(dst []byte, v *event.Value) (digits []byte, negat
 	default:
 		return strconv.AppendUint(dst, v.Num, 10), false, true
 	}
-}
-
-// AppendDecimal appends a decimal of Kafka Connect as BigDecimal.toString does: plain, but
-// in scientific notation where more than six zeros follow the point.
-func AppendDecimal(dst, unscaled []byte, scale int) []byte {
-	var buf [100]byte
-	digits, negative := unscaledDigits(&buf, unscaled)
-	return appendDecimal(dst, digits, negative, scale)
-}
-
-func appendDecimal(dst, digits []byte, negative bool, scale int) []byte {
-	exponent := len(digits) - 1 - scale
-	if exponent >= -6 {
-		return appendPlainDecimal(dst, digits, negative, scale)
-	}
-	if negative {
-		dst = append(dst, '-')
-	}
-	dst = append(dst, digits[0])
-	if len(digits) > 1 {
-		dst = append(dst, '.')
-		dst = append(dst, digits[1:]...)
-	}
-	dst = append(dst, 'E')
-	return strconv.AppendInt(dst, int64(exponent), 10)
-}
-
-func appendPlainDecimal(dst, digits []byte, negative bool, scale int) []byte {
-	if negative {
-		dst = append(dst, '-')
-	}
-	if whole := len(digits) - scale; whole > 0 {
-		dst = append(dst, digits[:whole]...)
-		digits = digits[whole:]
-	} else {
-		dst = append(dst, '0')
-	}
-	if scale == 0 {
-		return dst
-	}
-	dst = append(dst, '.')
-	for range scale - len(digits) {
-		dst = append(dst, '0')
-	}
-	return append(dst, digits...)
-}
-
-// unscaledDigits are the digits of a number in two's complement, of 40 bytes at most.
-func unscaledDigits(buf *[100]byte, b []byte) (digits []byte, negative bool) {
-	var limbs [5]uint64 // least significant first
-	negative = len(b) > 0 && b[0] >= 0x80
-	for i := range limbs {
-		var word [8]byte
-		if negative {
-			word = [8]byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
-		}
-		end := max(0, len(b)-8*i)
-		part := b[max(0, end-8):end]
-		copy(word[8-len(part):], part)
-		limbs[i] = binary.BigEndian.Uint64(word[:])
-	}
-	if negative {
-		negate(&limbs)
-	}
-	at := len(buf)
-	for at == len(buf) || limbs != [5]uint64{} {
-		var rest uint64
-		for i := len(limbs) - 1; i >= 0; i-- {
-			limbs[i], rest = bits.Div64(rest, limbs[i], 10)
-		}
-		at--
-		buf[at] = byte('0' + rest)
-	}
-	return buf[at:], negative
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 )
 
 // forms are the texts of a decimal, and its bytes in base64. That made of the bytes is the
@@ -24,10 +25,10 @@ func forms(t *testing.T, l DecimalReading, v event.Value) (precise, plain, numbe
 	if !ok {
 		return "", "", "", ""
 	}
-	if got := AppendDecimal(nil, unscaled, l.Scale); !bytes.Equal(got, b) {
+	if got := java.AppendDecimal(nil, unscaled, l.Scale); !bytes.Equal(got, b) {
 		t.Errorf("%s of the unscaled bytes, %s of the row", got, b)
 	}
-	return base64.StdEncoding.EncodeToString(unscaled), string(a), string(b), string(AppendFloat(nil, f, 64))
+	return base64.StdEncoding.EncodeToString(unscaled), string(a), string(b), string(java.AppendFloat(nil, f, 64))
 }
 
 func TestDecimal(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -76,7 +77,7 @@ func newVectorToJSON(*Options) Transform {
 				if i > 0 {
 					text = append(text, ", "...)
 				}
-				text = shape.AppendFloat(text, v.Items[i].Float(), size)
+				text = java.AppendFloat(text, v.Items[i].Float(), size)
 			}
 			return shape.Value{Kind: shape.String, Bytes: append(text, "] }"...)}, nil
 		})

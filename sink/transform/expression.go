@@ -311,5 +311,5 @@ func (e call) on(text, arg []byte) shape.Value {
 	case "isEmpty":
 		return shape.Flag(len(text) == 0)
 	}
-	return shape.Integer(shape.Int32, int64(shape.TextLength(text))) // size and length
+	return shape.Integer(shape.Int32, int64(java.StringLength(text))) // size and length
 }

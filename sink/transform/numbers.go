@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -118,7 +119,7 @@ func sorted(after, before bool) int {
 
 // coded is the code of a text of one letter that stands next to a number.
 func coded(v, next *shape.Value) shape.Value {
-	if v.Kind == shape.String && isNumber(next) && shape.TextLength(v.Bytes) == 1 {
+	if v.Kind == shape.String && isNumber(next) && java.StringLength(v.Bytes) == 1 {
 		letter, _ := utf8.DecodeRune(v.Bytes)
 		return shape.Integer(shape.Int32, int64(letter))
 	}
@@ -242,7 +243,7 @@ func spoken(v *shape.Value) []byte {
 	case v.Null():
 		return []byte("null")
 	case isDecimal(v):
-		return shape.AppendDecimal(nil, v.Bytes, int(v.Num)-1)
+		return java.AppendDecimal(nil, v.Bytes, int(v.Num)-1)
 	}
 	return slices.Clone(castText(*v, &shape.Schema{Kind: v.Kind}))
 }

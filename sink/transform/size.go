@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -129,7 +130,7 @@ func (t *recordSize) cut(row *shape.Node, long, others []*shape.Node, excess fun
 			share := math.Ceil(own / (own + other) * float64(over))
 			left := max(0, size-int(math.Ceil(float64(size)/own*share)))
 			if v.Kind == shape.String {
-				v.Bytes = shape.CutText(slices.Clone(v.Bytes), 0, left)
+				v.Bytes = java.TruncateString(slices.Clone(v.Bytes), 0, left)
 			} else {
 				v.Bytes = v.Bytes[:left]
 			}
@@ -155,7 +156,7 @@ func (t *recordSize) sum(long []*shape.Node, r *shape.Row) (sum float64, err err
 func (t *recordSize) size(v *shape.Value) int {
 	n := len(v.Bytes)
 	if v.Kind == shape.String {
-		n = shape.TextLength(v.Bytes)
+		n = java.StringLength(v.Bytes)
 	}
 	if n <= t.least {
 		return 0

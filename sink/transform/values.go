@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 )
@@ -171,7 +172,7 @@ func cast(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
 	case v.Kind == shape.String:
 		return parsed(strings.TrimSpace(string(v.Bytes)), to)
 	case v.Kind == shape.Bytes && s.Name == shape.DecimalName:
-		return parsed(string(shape.AppendDecimal(nil, v.Bytes, s.Scale())), to)
+		return parsed(string(java.AppendDecimal(nil, v.Bytes, s.Scale())), to)
 	case v.Kind == shape.Bytes:
 		return v, fmt.Errorf("bytes are no number")
 	}

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -121,7 +122,7 @@ func made(read shape.Appender, text bool) shape.Encoder {
 			return nil
 		}
 		if end := len(dst); text && !utf8.Valid(dst[start+1:]) {
-			dst = shape.AppendValid(dst, dst[start+1:end])
+			dst = java.AppendUTF8(dst, dst[start+1:end])
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}
 		return sized(dst, start)

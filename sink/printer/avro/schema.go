@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -272,9 +273,9 @@ func (w *schemaWriter) value(s *shape.Schema, v *shape.Value) {
 	case shape.Boolean:
 		w.text = strconv.AppendBool(w.text, v.Num != 0)
 	case shape.Float32:
-		w.text = shape.AppendFloat(w.text, v.Float(), 32)
+		w.text = java.AppendFloat(w.text, v.Float(), 32)
 	case shape.Float64:
-		w.text = shape.AppendFloat(w.text, v.Float(), 64)
+		w.text = java.AppendFloat(w.text, v.Float(), 64)
 	case shape.String:
 		w.quoted(string(valid(v.Bytes)))
 	case shape.Bytes: // each byte is the character of its number
@@ -313,7 +314,7 @@ func valid(text []byte) []byte {
 	if utf8.Valid(text) {
 		return text
 	}
-	return shape.AppendValid(nil, text)
+	return java.AppendUTF8(nil, text)
 }
 
 // appendLong appends a whole number.

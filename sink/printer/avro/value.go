@@ -6,6 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -92,7 +93,7 @@ func appendText(dst, text []byte) []byte {
 		return appendBytes(dst, text)
 	}
 	start := len(dst)
-	return sized(shape.AppendValid(append(dst, 0), text), start)
+	return sized(java.AppendUTF8(append(dst, 0), text), start)
 }
 
 // sized puts the length in front of what begins after start, where there is a byte for

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"cdcd/sink/shape"
+	"cdcd/internal/java"
 )
 
 const upperHex = "0123456789ABCDEF"
@@ -151,7 +151,7 @@ func appendRune(dst, s []byte, i int) ([]byte, int) {
 		}
 		dst = append(dst, s[start:i]...)
 		if size == 1 {
-			if r, size = shape.Rune(s[i:]); size == 1 {
+			if r, size = java.DecodeRune(s[i:]); size == 1 {
 				return append(dst, "\uFFFD"...), i + 1
 			}
 			return appendUnit(dst, uint16(r)), i + size

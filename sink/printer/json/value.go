@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"cdcd/digits"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -25,7 +26,7 @@ func (c Converter) append(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 		return appendString(dst, v.Bytes)
 	case shape.Bytes:
 		if c.DecimalNumeric && s.Name == shape.DecimalName {
-			return shape.AppendDecimal(dst, v.Bytes, s.Scale())
+			return java.AppendDecimal(dst, v.Bytes, s.Scale())
 		}
 		return appendBase64(dst, v.Bytes)
 	case shape.Array, shape.Struct, shape.Map:
@@ -75,9 +76,9 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 // appendFloat quotes what is no number in JSON.
 func appendFloat(dst []byte, f float64, size int) []byte {
 	if f-f != 0 { // infinite, or none
-		return append(shape.AppendFloat(append(dst, '"'), f, size), '"')
+		return append(java.AppendFloat(append(dst, '"'), f, size), '"')
 	}
-	return shape.AppendFloat(dst, f, size)
+	return java.AppendFloat(dst, f, size)
 }
 
 func appendBase64(dst, b []byte) []byte {

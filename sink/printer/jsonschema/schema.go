@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"strconv"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -132,7 +133,7 @@ func (w *writer) connect(s *shape.Schema) {
 	w.member("connect.parameters")
 	w.put("{")
 	key := func(p shape.Param) string { return p.Key }
-	for _, p := range shape.JavaMapOrder(shape.JavaMapOrder(s.Params, key, 0), key, len(s.Params)) { // a copy of a map
+	for _, p := range java.MapOrder(java.MapOrder(s.Params, key, 0), key, len(s.Params)) { // a copy of a map
 		w.member(p.Key)
 		w.quoted(p.Value)
 	}
@@ -175,7 +176,7 @@ func (w *writer) properties(fields []shape.Field) {
 	}
 	w.member("properties")
 	w.put("{")
-	for _, p := range shape.JavaMapOrder(list, func(p property) string { return p.Name }, 0) {
+	for _, p := range java.MapOrder(list, func(p property) string { return p.Name }, 0) {
 		w.member(p.Name)
 		w.schema(p.Schema, p.index)
 	}
@@ -192,10 +193,10 @@ func (w *writer) value(s *shape.Schema, v *shape.Value) {
 	case shape.Float64:
 		w.number(v.Float(), 64)
 	case shape.String:
-		w.quoted(string(shape.AppendValid(nil, v.Bytes)))
+		w.quoted(string(java.AppendUTF8(nil, v.Bytes)))
 	case shape.Bytes:
 		if s.Name == shape.DecimalName && w.Numeric {
-			f, _ := strconv.ParseFloat(string(shape.AppendDecimal(nil, v.Bytes, s.Scale())), 64)
+			f, _ := strconv.ParseFloat(string(java.AppendDecimal(nil, v.Bytes, s.Scale())), 64)
 			w.number(f, 64)
 			return
 		}
@@ -206,5 +207,5 @@ func (w *writer) value(s *shape.Schema, v *shape.Value) {
 }
 
 func (w *writer) number(f float64, size int) {
-	w.text = bytes.TrimSuffix(shape.AppendFloat(w.text, f, size), []byte(".0"))
+	w.text = bytes.TrimSuffix(java.AppendFloat(w.text, f, size), []byte(".0"))
 }

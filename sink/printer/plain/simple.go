@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -50,14 +51,14 @@ func appendInner(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte 
 	case shape.Boolean:
 		return strconv.AppendBool(dst, v.Num != 0)
 	case shape.Float32:
-		return shape.AppendFloat(dst, v.Float(), 32)
+		return java.AppendFloat(dst, v.Float(), 32)
 	case shape.Float64:
-		return shape.AppendFloat(dst, v.Float(), 64)
+		return java.AppendFloat(dst, v.Float(), 64)
 	case shape.String:
 		return appendQuoted(dst, v.Bytes)
 	case shape.Bytes:
 		if s.Name == shape.DecimalName {
-			return shape.AppendDecimal(dst, v.Bytes, s.Scale())
+			return java.AppendDecimal(dst, v.Bytes, s.Scale())
 		}
 		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes), '"')
 	case shape.Struct:

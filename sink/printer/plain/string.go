@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -38,9 +39,9 @@ func appendJava(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	case shape.Boolean:
 		return strconv.AppendBool(dst, v.Num != 0)
 	case shape.Float32:
-		return shape.AppendFloat(dst, v.Float(), 32)
+		return java.AppendFloat(dst, v.Float(), 32)
 	case shape.Float64:
-		return shape.AppendFloat(dst, v.Float(), 64)
+		return java.AppendFloat(dst, v.Float(), 64)
 	case shape.String:
 		return append(dst, v.Bytes...)
 	case shape.Bytes:
@@ -98,7 +99,7 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 func appendJavaBytes(dst []byte, s *shape.Schema, b []byte) []byte {
 	switch {
 	case s.Name == shape.DecimalName:
-		return shape.AppendDecimal(dst, b, s.Scale())
+		return java.AppendDecimal(dst, b, s.Scale())
 	case s.Name != "" || s.Array:
 		return append(dst, "[B@0"...)
 	}

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -177,7 +178,7 @@ func made(f field, read shape.Appender, text bool) shape.Encoder {
 			return dst[:begin]
 		}
 		if text && !utf8.Valid(dst[start+1:]) {
-			dst = shape.AppendValid(dst, dst[start+1:end])
+			dst = java.AppendUTF8(dst, dst[start+1:end])
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}
 		return shape.Sized(dst, start)

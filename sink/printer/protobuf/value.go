@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -111,7 +112,7 @@ func appendText(dst, text []byte) []byte {
 	if utf8.Valid(text) {
 		return appendBytes(dst, text)
 	}
-	return shape.Sized(shape.AppendValid(append(dst, 0), text), len(dst))
+	return shape.Sized(java.AppendUTF8(append(dst, 0), text), len(dst))
 }
 
 // appendNumber appends a field of a known message, which is left out where it is zero.
@@ -133,7 +134,7 @@ func appendDecimal(dst, unscaled []byte, scale int) []byte {
 func digits(unscaled []byte) int {
 	var buf [100]byte
 	if len(unscaled) > 8 {
-		text := shape.AppendDecimal(buf[:0], unscaled, 0)
+		text := java.AppendDecimal(buf[:0], unscaled, 0)
 		if text[0] == '-' {
 			text = text[1:]
 		}

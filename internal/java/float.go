@@ -1,4 +1,4 @@
-package shape
+package java
 
 import (
 	"bytes"
@@ -6,11 +6,10 @@ import (
 	"strconv"
 )
 
-// AppendFloat prints f as Double.toString (size 64) or Float.toString
-// (size 32): the shortest digits that read back as f, at least one of them
-// after the point, in scientific notation from 10^7 and below 10^-3. This is
-// the algorithm of JDK 19 and later; older ones print a digit too many for a
-// few numbers.
+// AppendFloat appends Double.toString (size 64) or Float.toString (size 32): the shortest
+// digits that parse as f, with at least one after the point, in scientific notation from 10^7
+// and below 10^-3. This is the algorithm of JDK 19 and later; older versions print an extra
+// digit for a few numbers.
 func AppendFloat(dst []byte, f float64, size int) []byte {
 	if size == 32 {
 		f = float64(float32(f))

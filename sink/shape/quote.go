@@ -2,23 +2,9 @@ package shape
 
 import (
 	"strings"
-	"unicode/utf8"
 )
 
-// AppendValid appends text as Java encodes it: what is no character is one to Java, and half
-// of a pair is a question mark.
-func AppendValid(dst, text []byte) []byte {
-	for i := 0; i < len(text); {
-		r, size := Rune(text[i:])
-		if i += size; r&^0x7FF == 0xD800 {
-			r = '?'
-		}
-		dst = utf8.AppendRune(dst, r)
-	}
-	return dst
-}
-
-// AppendQuoted appends a string of JSON as Jackson writes it into a text.
+// AppendQuoted appends a JSON string, escaped as Jackson does.
 func AppendQuoted(dst []byte, text string) []byte {
 	const short, letters, upperHex = "\"\\\b\t\n\f\r", `"\btnfr`, "0123456789ABCDEF"
 	dst = append(dst, '"')
