@@ -1,0 +1,5 @@
+package differential
+
+func debeziumGenerators() []generator { return nil }
+
+func debeziumDifferences() []difference { return nil }

@@ -1,0 +1,5 @@
+package differential
+
+func expressionGenerators() []generator { return nil }
+
+func expressionDifferences() []difference { return nil }

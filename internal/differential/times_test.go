@@ -1,0 +1,5 @@
+package differential
+
+func timeGenerators() []generator { return nil }
+
+func timeDifferences() []difference { return nil }
