@@ -49,13 +49,13 @@ func TestDuplicateField_Transforms(t *testing.T) {
 	f("two fields named op", unwrap, "InsertField$Value static.field=op static.value=x")
 	f("the key has two fields named id", "ByLogicalTableRouter topic.regex=.* topic.replacement=all key.field.name=id")
 	f("two fields named after_op", "ReplaceField$Value renames=op:after_op", "Flatten$Value delimiter=_")
-	f("two fields named payload", "EventRouter table.fields.additional.placement=op:envelope:payload")
+	f("two fields named payload", "EventRouter table.field.event.key= table.fields.additional.placement=op:envelope:payload")
 	f("two fields named sourceSchema", "ReplaceField$Value renames=op:sourceSchema", "ExtractSchemaToNewRecord")
 
 	// An item that is listed twice loses no data.
 	f(`"payload":"{}","__op":"c"}`, unwrap+" add.fields=op,op")
 	f(`key={"op":"mine"} `, unwrap, "ValueToKey fields=op,op")
-	f(`value={"payload":"{}","op":"mine"}`, "EventRouter table.fields.additional.placement=op:envelope,op:envelope")
+	f(`value={"payload":"{}","op":"mine"}`, "EventRouter table.field.event.key= table.fields.additional.placement=op:envelope,op:envelope")
 	f(`value={"id":7,"op":"mine",`, unwrap+" add.fields=after.id:id add.fields.prefix=")
 	f(`"payload":"{}","r":"x"}`, unwrap, "InsertField$Value static.field=r static.value=x", "InsertField$Value static.field=r static.value=x")
 	f("two fields named r", unwrap, "InsertField$Value static.field=r static.value=x", "InsertField$Value static.field=r static.value=y")
@@ -87,7 +87,7 @@ func TestDuplicateField_ColumnsThatTransformsDrop(t *testing.T) {
 		wantOutcome(t, b, err, want)
 	}
 	const unwrap, duplicate = "ExtractNewRecordState", "columns 名称 and 数量 have the same field name __"
-	f(`value="{}"`, "EventRouter")
+	f(`value="{}"`, "EventRouter table.field.event.key=")
 	f(`value={"id":7,"payload":"{}"}`, unwrap, "ReplaceField$Value include=id,payload")
 	f(duplicate, "DropHeaders headers=x")
 	f(duplicate, unwrap)

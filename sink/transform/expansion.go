@@ -1,32 +1,33 @@
 package transform
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"cdcd/sink/shape"
 )
 
-// expansion makes a struct of a text that is JSON. Its schema follows from the text, so
-// that the record is compiled for each schema that there is.
+// expansion converts a JSON string to a struct. The schema is inferred from each payload, so
+// the record is compiled once for each distinct schema.
 // Source: io.debezium.transforms.outbox.JsonSchemaData.
 type expansion struct {
-	nullBytes   bool   // null is a field of the type BYTES, else none
-	emptyTexts  bool   // an empty array is one of texts, else none
-	adjustNames string // field.name.adjustment.mode
+	nullAsBytes    bool   // a null has the type BYTES, and is not omitted
+	emptyAsStrings bool   // an empty array is an array of strings, and is not omitted
+	objectsOnly    bool   // a payload that is an array stays a string
+	adjustNames    string // field.name.adjustment.mode
 }
 
 func newExpansion(o *Options) *expansion {
 	e := &expansion{
-		nullBytes:   o.choice("table.json.payload.null.behavior", "ignore", "optional_bytes") != "ignore",
-		emptyTexts:  o.choice("table.json.payload.empty.array.behavior", "ignore", "optional_string") != "ignore",
-		adjustNames: o.choice("field.name.adjustment.mode", "none", "avro", "avro_unicode"),
+		nullAsBytes:    o.choice("table.json.payload.null.behavior", "ignore", "optional_bytes") != "ignore",
+		emptyAsStrings: o.choice("table.json.payload.empty.array.behavior", "ignore", "optional_string") != "ignore",
+		objectsOnly:    o.debezium37(), // Debezium 3.6 fails on an array
+		adjustNames:    o.choice("field.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
 	if !o.bool("table.expand.json.payload", false) {
 		return nil
@@ -35,7 +36,7 @@ func newExpansion(o *Options) *expansion {
 }
 
 // of returns the column with its JSON expanded. The column stays a string if it is not a
-// JSON object or array, has no schema, or exceeds a limit.
+// JSON object or array, has values that fit no schema, or exceeds a limit.
 func (e *expansion) of(c *Context, name string, column *shape.Node) (*shape.Node, error) {
 	answer, err := c.Ask(func(r *shape.Row) (shape.Value, error) {
 		v, err := column.Value(r)
@@ -82,6 +83,9 @@ func (e *expansion) classify(name string, text []byte) shape.Value {
 }
 
 func (e *expansion) inferEncodedSchema(name string, text []byte) (shape.Value, error) {
+	if e.objectsOnly && len(text) > 0 && text[0] != '{' {
+		return shape.Value{}, errNotExpandable
+	}
 	doc, err := parseJSONDocument(text)
 	if err != nil {
 		return shape.Value{}, err
@@ -89,6 +93,9 @@ func (e *expansion) inferEncodedSchema(name string, text []byte) (shape.Value, e
 	x := expander{expansion: e, doc: doc}
 	s, err := x.inferSchema(0)
 	if err != nil || s == nil {
+		return shape.Value{}, err
+	}
+	if err := x.fit(0, s); err != nil {
 		return shape.Value{}, err
 	}
 	if err := x.checkRecordSize(0, s); err != nil {
@@ -143,97 +150,122 @@ func (x *expander) scalarSchema(kind shape.Kind) *shape.Schema {
 	return x.scalars[kind]
 }
 
-// inferSchema returns the schema of a value, without struct names. It returns nil if the
-// value is omitted.
-func (x *expander) inferSchema(i int32) (*shape.Schema, error) {
+// kindOf returns the kind of a value, or 0 for null and for an integer of more than 64 bits.
+func (x *expander) kindOf(i int32) shape.Kind {
 	switch x.doc.first(i) {
 	case '{':
-		return x.inferStruct(i)
+		return shape.Struct
 	case '[':
-		return x.inferArray(i)
+		return shape.Array
 	case '"':
-		return x.scalarSchema(shape.String), nil
+		return shape.String
 	case 't', 'f':
-		return x.scalarSchema(shape.Boolean), nil
+		return shape.Boolean
 	case 'n':
-		if x.nullBytes {
-			return x.scalarSchema(shape.Bytes), nil
-		}
-		return nil, nil
+		return 0
 	}
-	return x.scalarSchema(numberKind(x.doc.raw(i))), nil
+	number := x.doc.raw(i)
+	if slices.ContainsFunc(number, func(c byte) bool { return c == '.' || c == 'e' || c == 'E' }) {
+		return shape.Float64
+	}
+	switch n, err := strconv.ParseInt(string(number), 10, 64); {
+	case err != nil:
+		return 0
+	case n >= math.MinInt32 && n <= math.MaxInt32:
+		return shape.Int32
+	}
+	return shape.Int64
+}
+
+func (x *expander) isNull(i int32) bool { return x.doc.first(i) == 'n' }
+
+// inferSchema returns the schema of a value, without struct names. It returns nil if the
+// value is omitted. Not every item of an array may fit the schema: see [expander.fit].
+func (x *expander) inferSchema(i int32) (*shape.Schema, error) {
+	switch kind := x.kindOf(i); {
+	case kind == shape.Struct:
+		return x.inferStruct(i)
+	case kind == shape.Array:
+		return x.inferArray(i)
+	case kind != 0:
+		return x.scalarSchema(kind), nil
+	case !x.isNull(i):
+		return nil, errNotExpandable
+	case x.nullAsBytes:
+		return x.scalarSchema(shape.Bytes), nil
+	}
+	return nil, nil
 }
 
 func (x *expander) inferStruct(i int32) (*shape.Schema, error) {
-	s, keys := &shape.Schema{Kind: shape.Struct, Optional: true}, 0
-	for key := i + 1; key < x.doc.next(i); key = x.doc.next(key + 1) {
-		keys++
-		of, err := x.inferSchema(key + 1)
-		if err != nil {
+	s := &shape.Schema{Kind: shape.Struct, Optional: true, Fields: make([]shape.Field, 0, min(x.doc.countItems(i)/2, maxPayloadFields))}
+	for key, value := range x.doc.entries(i) {
+		if err := x.addField(s, x.fieldName(key), value); err != nil {
 			return nil, err
 		}
-		if name := x.fieldName(key); of != nil && x.findField(s, name) < 0 {
-			s.Fields = append(s.Fields, shape.Field{Name: name, Schema: of})
-		}
-		if len(s.Fields) > maxPayloadFields {
-			return nil, errPayloadFields
-		}
-	}
-	if len(s.Fields) < keys && x.adjustNames != "none" {
-		return s, x.checkAdjustedKeys(i)
 	}
 	return s, nil
 }
 
-// checkAdjustedKeys returns an error if field.name.adjustment.mode gives two different keys of
-// an object one name. Expanding the object would lose one of their values.
-func (x *expander) checkAdjustedKeys(i int32) error {
-	keys := map[string]int32{} // by field name
-	for key := i + 1; key < x.doc.next(i); key = x.doc.next(key + 1) {
-		name := x.fieldName(key)
-		if other, ok := keys[name]; ok && !bytes.Equal(x.doc.unquote(other), x.doc.unquote(key)) {
-			return payloadLimitError("one key per adjusted field name")
-		}
-		keys[name] = key
+// addField appends a field with the schema of a value, unless the value is omitted.
+func (x *expander) addField(s *shape.Schema, name string, value int32) error {
+	switch field, err := x.inferSchema(value); {
+	case err != nil || field == nil:
+		return err
+	case name == "":
+		return errNotExpandable
+	case x.adjustNames != "none" && x.findField(s, name) >= 0:
+		return errPayloadKeys
+	case len(s.Fields) >= maxPayloadFields:
+		return errPayloadFields
+	default:
+		s.Fields = append(s.Fields, shape.Field{Name: name, Schema: field})
+		return nil
 	}
-	return nil
 }
 
-// inferArray requires items of one kind. It merges objects into one struct.
+// inferArray takes the schema of the items from the first item that is not null. Objects with
+// different schemas are merged into a struct that is not optional.
 func (x *expander) inferArray(i int32) (*shape.Schema, error) {
-	count := x.doc.countItems(i)
-	if count == 0 {
-		if x.emptyTexts {
+	var sample int32
+	for sample = range x.doc.items(i) {
+		if !x.isNull(sample) {
+			break
+		}
+	}
+	if sample == 0 {
+		if x.emptyAsStrings {
 			return shape.ArrayOf(x.scalarSchema(shape.String)).Maybe(), nil
 		}
 		return nil, nil
 	}
-	var items *shape.Schema
-	for item := i + 1; item < x.doc.next(i); item = x.doc.next(item) {
-		if x.doc.first(item) == 'n' {
+	items, err := x.inferSchema(sample)
+	if err != nil || items == nil {
+		return nil, cmp.Or(err, errNotExpandable)
+	}
+	for item := range x.doc.items(i) {
+		if items.Kind != shape.Struct || item == sample || x.doc.first(item) != '{' {
 			continue
 		}
-		switch of, err := x.inferSchema(item); {
-		case err != nil:
+		other, err := x.inferStruct(item)
+		if err != nil {
 			return nil, err
-		case of == nil, items != nil && items.Kind != of.Kind:
-			return nil, errNotExpandable
-		case items == nil:
-			items = of
-		default:
-			x.mergeFields(items, of)
 		}
-		if len(items.Fields) > maxPayloadFields {
+		if !items.Optional || !equalInferred(items, other) {
+			items.Optional = false
+			x.mergeFields(items, other)
+		}
+		if delete(x.indexes, other); len(items.Fields) > maxPayloadFields {
 			return nil, errPayloadFields
 		}
 	}
-	if items == nil {
-		return nil, errNotExpandable
-	}
-	if items.Kind == shape.Struct && count > 1 {
-		items.Optional = false
-	}
 	return shape.ArrayOf(items).Maybe(), nil
+}
+
+// equalInferred reports whether two inferred schemas are equal, including the order of fields.
+func equalInferred(a, b *shape.Schema) bool {
+	return a.Kind == b.Kind && a.Optional == b.Optional && (a.Kind != shape.Array || equalInferred(a.Items, b.Items)) &&
+		slices.EqualFunc(a.Fields, b.Fields, func(f, g shape.Field) bool { return f.Name == g.Name && equalInferred(f.Schema, g.Schema) })
 }
 
 // mergeFields adds the fields that into lacks, and replaces those that were only null so far.
@@ -246,38 +278,72 @@ func (x *expander) mergeFields(into, from *shape.Schema) {
 			into.Fields[i] = f
 		}
 	}
-	delete(x.indexes, from)
 }
 
-func numberKind(number []byte) shape.Kind {
-	i, err := strconv.ParseInt(string(number), 10, 64)
+// fit returns an error if a value does not have the type of schema s. It adds the nested fields
+// that only later items of an array have, which Debezium drops.
+func (x *expander) fit(i int32, s *shape.Schema) error {
 	switch {
-	case err != nil:
-		return shape.Float64
-	case i >= math.MinInt32 && i <= math.MaxInt32:
-		return shape.Int32
+	case x.isNull(i) && s.Optional:
+		return nil
+	case x.kindOf(i) != s.Kind:
+		return errNotExpandable
+	case s.Kind == shape.Struct:
+		return x.fitStruct(i, s)
+	case s.Kind == shape.Array:
+		for item := range x.doc.items(i) {
+			if err := x.fit(item, s.Items); err != nil {
+				return err
+			}
+		}
 	}
-	return shape.Int64
+	return nil
+}
+
+func (x *expander) fitStruct(i int32, s *shape.Schema) error {
+	if x.adjustNames != "none" && x.hasCollidingKeys(i) {
+		return errPayloadKeys
+	}
+	for key, value := range x.doc.entries(i) {
+		name := x.fieldName(key)
+		if x.findField(s, name) < 0 && !x.isNull(value) {
+			if err := x.addField(s, name, value); err != nil {
+				return err
+			}
+		}
+		if field := x.findField(s, name); field >= 0 {
+			if err := x.fit(value, s.Fields[field].Schema); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// hasCollidingKeys reports whether field.name.adjustment.mode gives two keys of an object the
+// same name. Expanding the object would lose one of their values.
+func (x *expander) hasCollidingKeys(i int32) bool {
+	seen := map[string]bool{}
+	for key := range x.doc.entries(i) {
+		name := x.fieldName(key)
+		if seen[name] {
+			return true
+		}
+		seen[name] = true
+	}
+	return false
 }
 
 // members returns the token of each item or field that a value has under schema s. It is 0
-// for a missing field. The first of several equal keys applies.
+// for a missing field.
 func (x *expander) members(i int32, s *shape.Schema) []int32 {
-	isObject := x.doc.first(i) == '{'
 	if s.Kind == shape.Array {
-		tokens := make([]int32, 0, x.doc.countItems(i))
-		for item := i + 1; item < x.doc.next(i); item = x.doc.next(item) {
-			if isObject {
-				item++ // the key
-			}
-			tokens = append(tokens, item)
-		}
-		return tokens
+		return slices.AppendSeq(make([]int32, 0, x.doc.countItems(i)), x.doc.items(i))
 	}
 	tokens := make([]int32, len(s.Fields))
-	for key := i + 1; isObject && key < x.doc.next(i); key = x.doc.next(key + 1) {
-		if field := x.findField(s, x.fieldName(key)); field >= 0 && tokens[field] == 0 {
-			tokens[field] = key + 1
+	for key, value := range x.doc.entries(i) {
+		if field := x.findField(s, x.fieldName(key)); field >= 0 {
+			tokens[field] = value
 		}
 	}
 	return tokens
@@ -375,7 +441,7 @@ func (e *schemaEncoder) encode(path string, s *shape.Schema) (shape.Value, error
 	}
 	v.Bytes, v.Items = []byte(path), make([]shape.Value, 0, 2*len(s.Fields))
 	prefix := ""
-	if strings.TrimSpace(path) != "" {
+	if javaTrim(path) != "" {
 		prefix = path + "."
 	}
 	for _, f := range s.Fields {

@@ -121,14 +121,19 @@ func TestExpansion_BelowLimitsIsLinear(t *testing.T) {
 
 var expandedPayloads = map[string]string{
 	`{ "a" : [ 1 , 2 ] , "b" : true } trailing`: `{"a":[1,2],"b":true}`,
-	`{"a":1,"a":2,"n":null,"e":[]}`:             `{"a":1}`,
-	`[{"a":1},null,{"b":"x"}]`:                  `[{"a":1,"b":null},null,{"a":null,"b":"x"}]`,
+	`{"a":1,"a":2,"n":null,"e":[]}`:             `{"a":2}`,
+	`[{"a":1},{"b":"x"}]`:                       `[{"a":1,"b":null},{"a":null,"b":"x"}]`,
 	`{"\u0061":"\"]}\\","f":1.5e0}`:             `{"a":"\"]}\\","f":1.5}`,
 	"{\"a\":\"\xff\"}":                          "{\"a\":\"\ufffd\"}",
 	`[1,"a"]`:                                   `"[1,\"a\"]"`,
 	`[1,]`:                                      `"[1,]"`,
 	`[1}`:                                       `"[1}"`,
 	`["a`:                                       `"[\"a"`,
+	`{"n":null,"a":[1,"x"],"n":1,"a":2}`:        `{"n":1,"a":2}`,
+	`{"a":"\ud83d\ude00\ud83d\n"}`:              `{"a":"\uD83D\uDE00\uD83D\n"}`,
+	`{"a":[[1],[],[null]]}`:                     `{"a":[[1],[],[null]]}`,
+	`{"a":[{"b":1},null,{"b":2}]}`:              `{"a":[{"b":1},null,{"b":2}]}`,
+	`[{"a":{"x":1}},{"a":{"y":2}}]`:             `[{"a":{"x":1,"y":null}},{"a":{"x":null,"y":2}}]`,
 	` [1]`:                                      `" [1]"`,
 }
 
@@ -141,6 +146,30 @@ func TestExpansion_Syntax(t *testing.T) {
 	}
 }
 
+func TestExpansion_MisfitStaysString(t *testing.T) {
+	for _, payload := range []string{
+		`{"a":[{"b":1},{"b":2.5}]}`, `{"a":[{"b":2.5},{"b":1}]}`, `{"a":[{"b":"x"},{"b":1}]}`, `{"a":[{"b":[1]},{"b":[1.5]}]}`,
+		`{"a":[{"b":1},{"b":5000000000}]}`, `{"a":[{"b":"a"},{"b":{"x":1}}]}`, `{"a":[{"b":{"x":1}},{"b":[1]}]}`,
+		`{"a":[{"b":[]},{"b":1}]}`, `{"a":[{"b":1},null,{"c":1}]}`, `{"a":12345678901234567890}`, `{"":1}`, `{"a":[null]}`,
+		`{"a":0.` + strings.Repeat("1", 1001) + `}`, `{"` + strings.Repeat("k", 50_001) + `":1}`,
+	} {
+		if s, v, _ := expandPayload(t, payload); s.Kind != shape.String || string(v.Bytes) != payload {
+			t.Errorf("%.40s: got %s, want the string", payload, printJSON(t, s, v))
+		}
+	}
+}
+
+func TestExpansion_ItemsAreOptionalUnlessMerged(t *testing.T) {
+	for payload, want := range map[string]bool{
+		`{"a":[{"q":1}]}`: true, `{"a":[{"q":1},{"q":2}]}`: true, `{"a":[{"q":1},{"q":2,"r":null}]}`: true,
+		`{"a":[{"q":1},{"r":2}]}`: false, `{"a":[{"q":1,"r":1},{"r":1,"q":1}]}`: false,
+	} {
+		if s, _, _ := expandPayload(t, payload); s.Field("a").Items.Optional != want {
+			t.Errorf("%s: optional is %t, want %t", payload, !want, want)
+		}
+	}
+}
+
 // FuzzExpansion checks that a payload is either expanded or unchanged.
 func FuzzExpansion(f *testing.F) {
 	for payload := range expandedPayloads {
@@ -149,8 +178,20 @@ func FuzzExpansion(f *testing.F) {
 	f.Add(`[{"a":[1]},{"a":{"b":2}},{` + numbered(20, `"k%d":{}`) + `}]`)
 	f.Fuzz(func(t *testing.T, payload string) {
 		s, v, _ := expandPayload(t, payload)
-		if v.Kind != s.Kind || s.Kind == shape.String && string(v.Bytes) != payload {
+		if !fitsSchema(&v, s) || s.Kind == shape.String && string(v.Bytes) != payload {
 			t.Errorf("a value of kind %d under schema %v", v.Kind, s)
 		}
 	})
+}
+
+func fitsSchema(v *shape.Value, s *shape.Schema) bool {
+	if v.Kind != s.Kind {
+		return v.Null() && s.Optional
+	}
+	for i := range v.Items {
+		if !fitsSchema(&v.Items[i], memberSchema(s, i)) {
+			return false
+		}
+	}
+	return true
 }

@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,47 +12,57 @@ import (
 	"cdcd/sink/shape"
 )
 
-// outbox is EventRouter: a row of an outbox table becomes the event that it holds.
+// outbox is EventRouter: it converts a row of an outbox table to the event in that row.
 // Source: io.debezium.transforms.outbox.EventRouterDelegate.
 type outbox struct {
-	id, key, payload, timestamp, version, routeBy string // columns
-	topic                                         *java.Rewrite
-	placed                                        []placement
-	missing                                       string // what a placed column is that is not there
-	buries                                        bool   // an empty payload gives a tombstone
-	updates                                       string // what becomes of an update
-	expand                                        *expansion
-	tracing                                       Transform
+	id, key, payload, timestamp, version, routeBy string // column names
+
+	topic            *java.Rewrite
+	placements       []placement
+	ignoreMissing    bool   // skip a placement whose column is missing
+	tombstoneOnEmpty bool   // an empty payload becomes a tombstone
+	onUpdate         string // table.op.invalid.behavior
+	expand           *expansion
+	tracing          Transform
 }
 
-// placement is a column that goes to a header, into the value, or chooses the partition.
-type placement struct{ column, place, name string }
+// placement is an item of table.fields.additional.placement.
+type placement struct{ column, target, name string }
+
+// The targets of a placement.
+const (
+	toHeader    = "header"
+	toEnvelope  = "envelope"
+	toPartition = "partition"
+)
+
+const placementOption = "table.fields.additional.placement"
 
 func newOutbox(o *Options) Transform {
 	t := &outbox{
 		id: o.text("table.field.event.id", "id"), key: o.text("table.field.event.key", "aggregateid"),
 		payload: o.text("table.field.event.payload", "payload"), timestamp: o.text("table.field.event.timestamp", ""),
 		version: o.text("table.field.event.schema.version", ""), routeBy: o.text("route.by.field", "aggregatetype"),
-		topic: o.rewrite("route.topic.regex",
-			o.text("route.topic.regex", "(?<routedByValue>.*)"), o.text("route.topic.replacement", "outbox.event.${routedByValue}")),
-		missing: o.choice("table.field.additional.missing", "error", "ignore"),
-		buries:  o.bool("route.tombstone.on.empty.payload", false),
-		updates: o.choice("table.op.invalid.behavior", "warn", "error", "fatal"),
-		expand:  newExpansion(o),
-		tracing: newTracing(o),
+		topic: o.rewrite("route.topic.regex", // Debezium passes both options to Kafka's RegexRouter
+			o.trimmed("route.topic.regex", "(?<routedByValue>.*)"), o.trimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
+		ignoreMissing:    o.choice("table.field.additional.missing", "error", "ignore") == "ignore",
+		tombstoneOnEmpty: o.bool("route.tombstone.on.empty.payload", false),
+		onUpdate:         o.choice("table.op.invalid.behavior", "warn", "error", "fatal"),
+		expand:           newExpansion(o),
+		tracing:          newTracing(o),
 	}
-	o.text("table.field.event.type", "type")
-	for _, item := range o.list("table.fields.additional.placement") {
-		parts := strings.Split(item, ":")
-		if len(parts) < 2 || len(parts) > 3 || !slices.Contains([]string{"header", "envelope", "partition"}, strings.TrimSpace(strings.ToLower(parts[1]))) {
-			o.fail("table.fields.additional.placement", "%q: want column:header, column:envelope or column:partition, and a name after another colon if you like", item)
+	o.text("table.field.event.type", "type") // Debezium does not read it either
+	for _, item := range o.debeziumList(placementOption) {
+		parts := splitTrimmed(item, ":")
+		if len(parts) < 2 || len(parts) > 3 || !slices.Contains([]string{toHeader, toEnvelope, toPartition}, strings.ToLower(parts[1])) {
+			o.fail(placementOption, "%q: want column:header, column:envelope or column:partition, optionally followed by :name", item)
 			continue
 		}
-		p := placement{column: strings.TrimSpace(parts[0]), place: strings.TrimSpace(strings.ToLower(parts[1]))}
-		if p.name = p.column; len(parts) == 3 {
-			p.name = strings.TrimSpace(parts[2])
+		p := placement{column: parts[0], target: strings.ToLower(parts[1]), name: parts[0]}
+		if len(parts) == 3 {
+			p.name = parts[2]
 		}
-		t.placed = append(t.placed, p)
+		t.placements = append(t.placements, p)
 	}
 	return t
 }
@@ -70,41 +81,37 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 	if _, err := t.tracing.Apply(c, r); err != nil {
 		return false, err
 	}
-	event, err := open(row, true)
-	if err != nil {
+	if err := t.checkColumns(row); err != nil {
 		return false, err
 	}
-	payload, id, route := event.of(t.payload), event.of(t.id), event.of(t.routeBy)
-	for name, part := range map[string]*shape.Node{t.payload: payload, t.id: id, t.routeBy: route} {
-		if part == nil {
-			return false, fmt.Errorf("the outbox has no column %s", name)
-		}
-	}
-	r.Headers = append(r.Headers, Header{Name: "id", Value: id})
+	r.Headers = append(r.Headers, Header{Name: "id", Value: row.Field(t.id).Defaulted()})
+	payload := row.Field(t.payload).Defaulted()
 	if t.expand != nil {
 		if payload, err = t.expand.of(c, t.payload, payload); err != nil {
 			return false, err
 		}
 	}
-	routed, err := c.AskNode(route)
+	route, err := askRoute(c, t.routeBy, row.Field(t.routeBy).Defaulted())
 	if err != nil {
 		return false, err
 	}
-	value, err := t.place(c, r, &event, payload, string(routed.Bytes))
-	if err != nil {
+	if route.Null() {
+		return false, fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic", t.routeBy)
+	}
+	r.Timestamp, r.Key = t.eventTime(r.Value, row), constant(shape.Plain(shape.String), shape.Value{})
+	if t.key != "" {
+		r.Key = row.Field(t.key).Defaulted()
+	}
+	if r.Topic, err = t.topic.TryApply(string(route.Bytes)); err != nil {
 		return false, err
 	}
-	if r.Timestamp, err = t.time(r, &event); err != nil {
-		return false, err
+	t.placeHeadersAndPartition(c, r, row)
+	if r.Value = payload; t.places(toEnvelope) {
+		if r.Value, err = t.envelope(c, row, payload, string(route.Bytes)); err != nil {
+			return false, err
+		}
 	}
-	if r.Key = event.of(t.key); r.Key == nil {
-		r.Key = constant(shape.Plain(shape.String), shape.Value{})
-	}
-	if r.Topic, err = t.topic.TryApply(string(routed.Bytes)); err != nil {
-		return false, err
-	}
-	r.Value = value
-	return true, t.bury(c, r, payload)
+	return true, t.tombstoneIfEmpty(c, r, payload)
 }
 
 // insertedRow returns the row of a create or a read, and nil for any other change.
@@ -114,7 +121,7 @@ func (t *outbox) insertedRow(c *Context, r *Record) (*shape.Node, error) {
 	}
 	switch knownText(r.Value, "op") {
 	case "u":
-		return nil, t.updated(c, r)
+		return nil, t.reportUpdate(c, r)
 	case "d":
 		return nil, nil
 	}
@@ -125,12 +132,11 @@ func (t *outbox) insertedRow(c *Context, r *Record) (*shape.Node, error) {
 	return row, nil
 }
 
-// updated says that rows are updated, which events are not.
-func (t *outbox) updated(c *Context, r *Record) error {
+func (t *outbox) reportUpdate(c *Context, r *Record) error {
 	level := zap.WarnLevel
-	switch t.updates {
+	switch t.onUpdate {
 	case "fatal":
-		return fmt.Errorf("a row of the outbox was updated, and table.op.invalid.behavior is fatal")
+		return errors.New("a row of the outbox was updated, and table.op.invalid.behavior is fatal")
 	case "error":
 		level = zap.ErrorLevel
 	}
@@ -138,98 +144,145 @@ func (t *outbox) updated(c *Context, r *Record) error {
 	return nil
 }
 
-// of returns a field, nil where there is none.
-func (f *fields) of(name string) *shape.Node {
-	if i := slices.Index(f.names, name); i >= 0 {
-		return f.parts[i]
+// checkColumns returns an error if a column that an option names is missing.
+func (t *outbox) checkColumns(row *shape.Node) error {
+	required := [][2]string{{"table.field.event.payload", t.payload}, {"table.field.event.id", t.id}, {"route.by.field", t.routeBy}}
+	if t.timestamp != "" {
+		required = append(required, [2]string{"table.field.event.timestamp", t.timestamp})
+	}
+	if t.version != "" && t.places(toEnvelope) {
+		required = append(required, [2]string{"table.field.event.schema.version", t.version})
+	}
+	for _, p := range t.placements {
+		if !t.ignoreMissing {
+			required = append(required, [2]string{placementOption, p.column})
+		}
+	}
+	for _, r := range required {
+		if row.Field(r[1]) == nil {
+			return fmt.Errorf("%s: the outbox has no column %s", r[0], r[1])
+		}
+	}
+	if t.key != "" && row.Field(t.key) == nil {
+		return fmt.Errorf("table.field.event.key: the outbox has no column %s; name the key column, or set an empty value for events without a key", t.key)
 	}
 	return nil
 }
 
-// place puts the additional columns where they belong, and returns the value: the payload,
-// or a struct with it where columns stand beside it.
-func (t *outbox) place(c *Context, r *Record, event *fields, payload *shape.Node, routed string) (*shape.Node, error) {
-	beside := fields{schema: &shape.Schema{Kind: shape.Struct}, names: []string{"payload"}, parts: []*shape.Node{payload}}
-	for i, p := range t.placed {
-		column := event.of(p.column)
-		switch {
-		case column == nil && t.missing == "ignore":
-			continue
+// places reports whether any placement has the target.
+func (t *outbox) places(target string) bool {
+	return slices.ContainsFunc(t.placements, func(p placement) bool { return p.target == target })
+}
+
+// askRoute returns the value of the column in route.by.field, which may be null.
+func askRoute(c *Context, name string, column *shape.Node) (shape.Value, error) {
+	v, err := c.AskNode(column)
+	if s := column.Schema; err == nil && !v.Null() && s.Kind != shape.String && (s.Kind != shape.Bytes || s.Name != "") {
+		return v, fmt.Errorf("route.by.field: column %s has the type %s; want a string", name, s)
+	}
+	return v, err
+}
+
+func (t *outbox) placeHeadersAndPartition(c *Context, r *Record, row *shape.Node) {
+	if r.Partition != nil && r.Partition.Schema.Name != partition02 {
+		r.Partition = nil
+	}
+	for _, p := range t.placements {
+		switch column := row.Field(p.column); {
 		case column == nil:
-			return nil, fmt.Errorf("table.fields.additional.placement: the outbox has no column %s", p.column)
-		}
-		switch p.place {
-		case "header":
-			r.Headers = append(r.Headers, Header{Name: p.name, Value: column})
-		case "envelope":
-			if !slices.Contains(t.placed[:i], p) { // it may be listed twice
-				beside.add(p.name, column)
+		case p.target == toHeader:
+			r.Headers = append(r.Headers, Header{Name: p.name, Value: column.Defaulted()})
+		case p.target == toPartition:
+			if c.legacyKeys {
+				column = column.Defaulted()
 			}
-		case "partition":
-			if column.Schema.Kind != shape.Int32 {
-				return nil, fmt.Errorf("table.fields.additional.placement: column %s chooses a partition and is no INT", p.column)
-			}
-			r.Partition = column
+			r.Partition = partitionFromColumn(p.column, column)
 		}
 	}
-	if len(beside.names) == 1 {
-		return payload, nil
-	}
-	name := event.schema.Name
+}
+
+// differsFrom02 reports whether a column chooses the partition. Release 0.2 used its default
+// for a NULL.
+func (t *outbox) differsFrom02() bool { return t.places(toPartition) }
+
+func partitionFromColumn(name string, column *shape.Node) *shape.Node {
+	return computed(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		switch {
+		case v.Null():
+		case v.Kind != shape.Int32:
+			return v, fmt.Errorf("%s: partition column %s has the type %s; want an INT", placementOption, name, column.Schema)
+		case v.Int64() < 0:
+			return v, fmt.Errorf("%s: partition column %s is negative", placementOption, name)
+		}
+		return v, nil
+	})
+}
+
+// envelope returns a struct with the payload and the columns that are placed beside it.
+func (t *outbox) envelope(c *Context, row, payload *shape.Node, route string) (*shape.Node, error) {
+	name := row.Schema.Name
 	dot := strings.LastIndexByte(name, '.') + 1
-	beside.schema.Name = name[:dot] + routed + "." + name[dot:]
-	if t.version != "" {
-		column := event.of(t.version)
-		if column == nil {
-			return nil, fmt.Errorf("table.field.event.schema.version: the outbox has no column %s", t.version)
+	f := fields{schema: &shape.Schema{Kind: shape.Struct, Name: name[:dot] + route + "." + name[dot:]}}
+	f.add("payload", payload)
+	for i, p := range t.placements {
+		if column := row.Field(p.column); column != nil && p.target == toEnvelope && !slices.Contains(t.placements[:i], p) {
+			f.add(p.name, column.Defaulted())
 		}
+	}
+	if t.version != "" {
+		column := row.Field(t.version)
 		version, err := c.AskNode(column)
 		if err != nil {
 			return nil, err
 		}
-		beside.schema.Version = int(version.Int64())
-	}
-	return beside.closed(), nil
-}
-
-// time is the record's: that of a column, or of the event's processing.
-func (t *outbox) time(r *Record, event *fields) (*shape.Node, error) {
-	processed, missing := requireField(r.Value, "ts_ms") // needed only if the column is NULL
-	if t.timestamp == "" {
-		return processed, nil
-	}
-	column := event.of(t.timestamp)
-	if column == nil {
-		return nil, fmt.Errorf("the outbox has no column %s", t.timestamp)
-	}
-	by, ok := map[string]int64{
-		"io.debezium.time.Timestamp": 1, "io.debezium.time.MicroTimestamp": 1e3, "io.debezium.time.NanoTimestamp": 1e6,
-	}[column.Schema.Name]
-	if !ok {
-		return nil, fmt.Errorf("table.field.event.timestamp: column %s of the type %s has no time that an event can have: take a DATETIME", t.timestamp, column.Schema)
-	}
-	return &shape.Node{Schema: shape.Plain(shape.Int64), Source: shape.Computed(func(row *shape.Row) (shape.Value, error) {
-		switch v, err := column.Value(row); {
-		case err == nil && !v.Null():
-			return shape.Integer(shape.Int64, v.Int64()/by), nil
-		case missing != nil:
-			return shape.Value{}, missing
+		if version.Kind > shape.Int64 {
+			return nil, fmt.Errorf("table.field.event.schema.version: column %s has the type %s; want an INT", t.version, column.Schema)
 		}
-		return processed.Value(row)
-	})}, nil
+		f.schema.Version = int(version.Int64())
+	}
+	return f.closed(), nil
 }
 
-// bury makes a tombstone of an event without a payload, where that is asked for.
-func (t *outbox) bury(c *Context, r *Record, payload *shape.Node) error {
-	if !t.buries {
+// eventTime returns the record's timestamp: that of the column, or else the envelope's ts_ms.
+func (t *outbox) eventTime(envelope, row *shape.Node) *shape.Node {
+	processed, missing := requireField(envelope, "ts_ms") // needed only if the column is NULL
+	if t.timestamp == "" {
+		return processed
+	}
+	column := row.Field(t.timestamp)
+	perMilli := ticksPerSecond(column.Schema.Name) / 1000
+	return &shape.Node{Schema: shape.Plain(shape.Int64), Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
+		switch v, err := column.Value(r); {
+		case err != nil:
+			return v, err
+		case v.Null() && missing != nil:
+			return v, missing
+		case v.Null():
+			return processed.Value(r)
+		case perMilli == 0 || column.Schema.Name == shape.TimestampName:
+			return v, fmt.Errorf("table.field.event.timestamp: column %s has the type %s; "+
+				"want a DATETIME, with a time.precision.mode that writes Debezium's integer timestamps", t.timestamp, column.Schema)
+		default:
+			return shape.Integer(shape.Int64, v.Int64()/perMilli), nil
+		}
+	})}
+}
+
+func (t *outbox) tombstoneIfEmpty(c *Context, r *Record, payload *shape.Node) error {
+	if !t.tombstoneOnEmpty {
 		return nil
 	}
 	empty, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
 		v, err := payload.Value(row)
-		return shape.Flag(v.Null() || v.Kind == shape.String && strings.TrimSpace(string(v.Bytes)) == ""), err
+		return shape.Flag(v.Null() || v.Kind == shape.String && isBlank(v.Bytes)), err
 	})
 	if err == nil && empty.Num != 0 {
 		r.Value = nil
 	}
 	return err
+}
+
+// isBlank reports whether String.trim would leave nothing of text.
+func isBlank(text []byte) bool {
+	return !slices.ContainsFunc(text, func(c byte) bool { return c > ' ' })
 }

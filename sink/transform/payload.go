@@ -4,7 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"iter"
+	"strconv"
+	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
+
+	"cdcd/internal/java"
 )
 
 // Limits of an outbox payload that is expanded. docs/limits.md lists them.
@@ -25,6 +31,7 @@ const (
 	errPayloadValues payloadLimitError = "1,048,576 values"
 	errPayloadFields payloadLimitError = "100,000 fields in the schema"
 	errPayloadNames  payloadLimitError = "16 MiB of field names"
+	errPayloadKeys   payloadLimitError = "one key per adjusted field name"
 )
 
 var errNotExpandable = errors.New("the payload is not a JSON object or array with consistent types")
@@ -34,6 +41,9 @@ var errNotExpandable = errors.New("the payload is not a JSON object or array wit
 type jsonDocument struct {
 	text   []byte
 	tokens []jsonToken
+	// repeated has the keys that occur more than once in their object. It maps the first
+	// occurrence to the last, whose value applies, and the others to 0.
+	repeated map[int32]int32
 }
 
 // jsonToken is a key or a value. The members of an object or array follow it.
@@ -66,7 +76,8 @@ func parseJSONDocument(text []byte) (jsonDocument, error) {
 			if !json.Valid(text[:at+1]) {
 				return jsonDocument{}, errNotExpandable
 			}
-			return d, nil
+			err := d.check()
+			return d, err
 		case '{', '[':
 			if open = append(open, len(d.tokens)); len(open) > maxPayloadDepth {
 				return jsonDocument{}, errPayloadDepth
@@ -80,6 +91,100 @@ func parseJSONDocument(text []byte) (jsonDocument, error) {
 		at = end - 1
 	}
 	return jsonDocument{}, errNotExpandable
+}
+
+// check finds repeated keys, and applies Jackson's limits to keys and scalars.
+func (d *jsonDocument) check() error {
+	const maxNumberDigits, maxKeyLength, maxStringLength = 1000, 50_000, 20_000_000
+	for i := range int32(len(d.tokens)) {
+		switch d.first(i) {
+		case '{':
+			for key := i + 1; key < d.next(i); key = d.next(key + 1) {
+				if d.isLongerThan(key, maxKeyLength) {
+					return errNotExpandable
+				}
+			}
+			d.findRepeatedKeys(i)
+		case '"':
+			if d.isLongerThan(i, maxStringLength) {
+				return errNotExpandable
+			}
+		default:
+			if raw := d.raw(i); len(raw) > maxNumberDigits && countDigits(raw) > maxNumberDigits {
+				return errNotExpandable
+			}
+		}
+	}
+	return nil
+}
+
+// isLongerThan reports whether string token i has more than limit UTF-16 units.
+func (d *jsonDocument) isLongerThan(i int32, limit int) bool {
+	return len(d.raw(i)) > limit && java.StringLength(d.unquote(i)) > limit
+}
+
+func countDigits(number []byte) (n int) {
+	for _, c := range number {
+		if '0' <= c && c <= '9' {
+			n++
+		}
+	}
+	return n
+}
+
+func (d *jsonDocument) findRepeatedKeys(object int32) {
+	const maxScanned = 16
+	var names [maxScanned][]byte
+	var keys [maxScanned]int32
+	var index map[string]int32 // of the keys after the scanned ones
+	scanned := 0
+	for key := object + 1; key < d.next(object); key = d.next(key + 1) {
+		name := d.unquote(key)
+		first := index[string(name)]
+		for k := 0; k < scanned && first == 0; k++ {
+			if bytes.Equal(names[k], name) {
+				first = keys[k]
+			}
+		}
+		switch {
+		case first != 0:
+			if d.repeated == nil {
+				d.repeated = map[int32]int32{}
+			}
+			d.repeated[first], d.repeated[key] = key, 0
+		case scanned < maxScanned:
+			names[scanned], keys[scanned] = name, key
+			scanned++
+		case index == nil:
+			index = make(map[string]int32, d.countItems(object)/2)
+			fallthrough
+		default:
+			index[string(name)] = key
+		}
+	}
+}
+
+// entries yields the tokens of each distinct key of an object and of its value.
+func (d *jsonDocument) entries(object int32) iter.Seq2[int32, int32] {
+	return func(yield func(key, value int32) bool) {
+		for key := object + 1; key < d.next(object); key = d.next(key + 1) {
+			last, repeated := d.repeated[key]
+			if !repeated {
+				last = key
+			}
+			if last != 0 && !yield(key, last+1) {
+				return
+			}
+		}
+	}
+}
+
+// items yields the tokens of the items of an array.
+func (d *jsonDocument) items(array int32) iter.Seq[int32] {
+	return func(yield func(int32) bool) {
+		for item := array + 1; item < d.next(array) && yield(item); item = d.next(item) {
+		}
+	}
 }
 
 // endOfToken returns the offset after the bracket or scalar at start. It does not validate.
@@ -117,19 +222,49 @@ func (d *jsonDocument) next(i int32) int32 { return d.tokens[i].next }
 func (d *jsonDocument) raw(i int32) []byte { return d.text[d.tokens[i].start:d.tokens[i].end] }
 
 // unquote returns the value of string token i. The result may share memory with the text.
+// Unlike encoding/json, it keeps an unpaired surrogate.
 func (d *jsonDocument) unquote(i int32) []byte {
 	raw := d.raw(i)
-	if end := len(raw) - 1; bytes.IndexByte(raw, '\\') < 0 && utf8.Valid(raw) {
-		return raw[1:end:end]
+	raw = raw[1 : len(raw)-1 : len(raw)-1]
+	if bytes.IndexByte(raw, '\\') < 0 && utf8.Valid(raw) {
+		return raw
 	}
-	var s string
-	_ = json.Unmarshal(raw, &s) // parseJSONDocument has validated it
-	return []byte(s)
+	text := make([]byte, 0, len(raw))
+	for len(raw) > 0 {
+		r, size := utf8.DecodeRune(raw)
+		if r == '\\' {
+			r, size = unescape(raw)
+		}
+		if utf16.IsSurrogate(r) {
+			text = java.AppendChar(text, uint16(r))
+		} else {
+			text = utf8.AppendRune(text, r)
+		}
+		raw = raw[size:]
+	}
+	return text
 }
 
-// countItems returns the number of items in array token i.
+// unescape decodes the valid escape sequence, or surrogate pair, at the start of text.
+func unescape(text []byte) (r rune, size int) {
+	if text[1] != 'u' {
+		return rune("\"\\/\b\f\n\r\t"[strings.IndexByte(`"\/bfnrt`, text[1])]), 2
+	}
+	unit := func(at int) rune {
+		n, _ := strconv.ParseUint(string(text[at+2:at+6]), 16, 16)
+		return rune(n)
+	}
+	if r = unit(0); utf16.IsSurrogate(r) && bytes.HasPrefix(text[6:], []byte(`\u`)) {
+		if pair := utf16.DecodeRune(r, unit(6)); pair != utf8.RuneError {
+			return pair, 12
+		}
+	}
+	return r, 6
+}
+
+// countItems returns the number of items in an array, or of keys and values in an object.
 func (d *jsonDocument) countItems(i int32) (n int) {
-	for item := i + 1; item < d.next(i); item = d.next(item) {
+	for range d.items(i) {
 		n++
 	}
 	return n

@@ -6,90 +6,94 @@ import (
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // zones, where the machine has none
+	_ "time/tzdata" // for machines without a zone database
 
 	"cdcd/event"
 	"cdcd/sink/shape"
 )
 
-// timezone moves times to another time zone.
+// timezone converts timestamps to another time zone.
 // Source: io.debezium.transforms.TimezoneConverter.
 type timezone struct {
-	zone  *time.Location
-	rules []zoneRule
-	only  bool // the rules say what is moved, else what is not
+	zone    *time.Location
+	items   []string // of include.list or exclude.list
+	include bool
+	// convertDefaults replaces a NULL with the converted default, as Debezium 3.6 does.
+	convertDefaults bool
 }
 
-// zoneRule is a table or a topic, and one of its fields or all.
-type zoneRule struct{ of, name, field string }
+// zoneRule is an item of include.list or exclude.list.
+type zoneRule struct {
+	scope string // "topic", "source" for a table, or "" for either
+	name  string
+	field string // "" for all fields
+}
+
+const envelopeSource = "source"
 
 var zoneOffset = regexp.MustCompile(`^([+-])(\d{2}):(\d{2})(?::(\d{2}))?$`)
 
 func newTimezone(o *Options) Transform {
-	t := &timezone{}
+	t := &timezone{convertDefaults: !o.debezium37()}
 	name := o.required("converted.timezone")
 	if m := zoneOffset.FindStringSubmatch(name); m != nil {
 		at, err := time.Parse("-07:00:00", m[1]+m[2]+":"+m[3]+":"+cmp.Or(m[4], "00"))
-		if err != nil {
-			o.fail("converted.timezone", "%q: want an offset as +08:00", name)
-		}
 		_, seconds := at.Zone()
+		if err != nil || max(seconds, -seconds) > 18*3600 {
+			o.fail("converted.timezone", "%q: want an offset from -18:00 to +18:00", name)
+		}
 		t.zone = time.FixedZone(name, seconds)
 	} else if zone, err := time.LoadLocation(name); err != nil || name == "" || name == "Local" {
-		o.fail("converted.timezone", "%q: want a zone as America/Los_Angeles, or an offset as +08:00", name)
+		o.fail("converted.timezone", "%q: want a zone such as America/Los_Angeles, or an offset such as +08:00", name)
 	} else {
 		t.zone = zone
 	}
-	include, exclude := o.list("include.list"), o.list("exclude.list")
-	if len(include) > 0 && len(exclude) > 0 {
-		o.fail("exclude.list", "may not be set together with include.list")
+	option := "exclude.list"
+	t.items = o.debeziumList(option)
+	if include := o.debeziumList("include.list"); len(include) > 0 {
+		if len(t.items) > 0 {
+			o.fail(option, "may not be set together with include.list")
+		}
+		option, t.items, t.include = "include.list", include, true
 	}
-	t.only = len(include) > 0
-	of := ""
-	for _, item := range append(include, exclude...) {
-		parts := strings.Split(item, ":")
-		if parts[0] == "source" || parts[0] == "topic" { // it counts for those that follow, too
-			of, parts = parts[0], parts[1:]
+	for _, item := range t.items {
+		if parts := javaSplit(item, ":"); parts[0] == "" || len(parts) > 3 || len(parts) == 3 && !isZoneScope(parts[0]) {
+			o.fail(option, "%q: want source:table, source:table:field, topic:topic, topic:topic:field or name:field", item)
 		}
-		if len(parts) == 0 || len(parts) > 2 || parts[0] == "" {
-			o.fail("include.list", "%q: want source:table, source:table:field, topic:topic, topic:topic:field or name:field", item)
-			continue
-		}
-		t.rules = append(t.rules, zoneRule{of: of, name: parts[0], field: strings.Join(parts[1:], "")})
 	}
 	return t
 }
 
-func (t *timezone) Apply(_ *Context, r *Record) (bool, error) {
-	if r.IsTombstone() || !r.IsEnvelope() {
-		return true, nil
-	}
-	change, err := open(r.Value, false)
-	if err != nil {
-		return false, err
-	}
-	fields, matched := t.fields(knownText(r.Value, "source", "table"), r.Topic)
-	if t.only && !matched {
-		return true, nil
-	}
-	for i, name := range change.names {
-		if part := change.parts[i]; slices.Contains([]string{envelopeBefore, envelopeAfter, "source"}, name) && isStruct(part) && !part.IsNull() {
-			change.parts[i] = t.moved(part, name, fields)
-		}
-	}
-	r.Value = &shape.Node{Schema: r.Value.Schema, Parts: change.parts}
-	return true, nil
+func isZoneScope(word string) bool {
+	return strings.EqualFold(word, envelopeSource) || strings.EqualFold(word, "topic")
 }
 
-// fields are those that the rules name for a table or a topic: a topic's own rules come
-// first, then the table's, then those that say neither.
-func (t *timezone) fields(table, topic string) (fields []string, matched bool) {
-	for _, by := range [][2]string{{"topic", topic}, {"source", table}, {"", topic}, {"", table}} {
-		for _, r := range t.rules {
-			if r.of == by[0] && r.name == by[1] {
+// parseZoneRules parses the items of a list. A scope also applies to the following items.
+// Debezium accepts a scope that is not in lower case, but then matches tables and topics.
+func parseZoneRules(items []string, isScope func(string) bool) (rules []zoneRule) {
+	scope := ""
+	for _, item := range items {
+		parts := javaSplit(item, ":")
+		if len(parts) > 1 && isScope(parts[0]) {
+			if scope, parts = parts[0], parts[1:]; scope != strings.ToLower(scope) {
+				scope = ""
+			}
+		}
+		rules = append(rules, zoneRule{scope: scope, name: parts[0], field: strings.Join(parts[1:], "")})
+	}
+	return rules
+}
+
+// listedFields returns the fields that the rules list for a record. Rules for its topic take
+// precedence over those for its table, and these over rules without a scope.
+func listedFields(rules []zoneRule, r *Record) (fields []string, matched bool) {
+	table := knownText(r.Value, envelopeSource, "table")
+	for _, by := range [][2]string{{"topic", r.Topic}, {envelopeSource, table}, {"", r.Topic}, {"", table}} {
+		for _, rule := range rules {
+			if rule.scope == by[0] && rule.name == by[1] {
 				matched = true
-				if r.field != "" {
-					fields = append(fields, r.field)
+				if rule.field != "" {
+					fields = append(fields, rule.field)
 				}
 			}
 		}
@@ -100,75 +104,152 @@ func (t *timezone) fields(table, topic string) (fields []string, matched bool) {
 	return nil, false
 }
 
-// moved is a struct of the change with its times moved.
-func (t *timezone) moved(n *shape.Node, name string, fields []string) *shape.Node {
-	parts := slices.Clone(n.Open())
-	for i, f := range n.Schema.Fields {
-		named := slices.Contains(fields, name+"."+f.Name) || name != "source" && slices.Contains(fields, f.Name)
-		chosen := named
-		switch {
-		case name == "source": // its times are moved only if they are named
-		case len(fields) == 0:
-			chosen = true
-		case !t.only:
-			chosen = !named
-		}
-		if !chosen {
+// fieldSelector reports whether a field of before, after or source is converted.
+type fieldSelector func(parent, field string) bool
+
+func (t *timezone) selectFields(r *Record) fieldSelector {
+	listed, matched := listedFields(parseZoneRules(t.items, isZoneScope), r)
+	byParent := map[string][]string{}
+	for _, name := range listed {
+		if parent, field, ok := strings.Cut(name, "."); ok && hasTimestamps(parent) {
+			byParent[parent] = append(byParent[parent], field)
 			continue
 		}
-		if move := t.move(f.Schema, name == "source" && slices.Contains([]string{"ts_ms", "ts_us", "ts_ns"}, f.Name), f.Name); move != nil {
-			parts[i] = computed(f.Schema, parts[i], func(v shape.Value, _ *shape.Row) (shape.Value, error) {
-				if v.Null() {
-					return v, nil
-				}
-				return move(v), nil
-			})
+		byParent[envelopeBefore], byParent[envelopeAfter] = append(byParent[envelopeBefore], name), append(byParent[envelopeAfter], name)
+	}
+	return func(parent, field string) bool {
+		switch {
+		case parent == envelopeSource && len(byParent[parent]) == 0:
+			return false
+		case len(listed) == 0:
+			return matched == t.include
 		}
+		return slices.Contains(byParent[parent], field) == t.include
+	}
+}
+
+func hasTimestamps(envelopeField string) bool {
+	return envelopeField == envelopeBefore || envelopeField == envelopeAfter || envelopeField == envelopeSource
+}
+
+func (t *timezone) Apply(c *Context, r *Record) (bool, error) {
+	if r.IsTombstone() || !r.IsEnvelope() {
+		return true, nil
+	}
+	envelope, err := open(r.Value, false)
+	if err != nil {
+		return false, err
+	}
+	selected := t.selectFields(r)
+	if c.legacyKeys {
+		selected = t.selectFields02(r)
+	}
+	for i, name := range envelope.names {
+		if part := envelope.parts[i]; hasTimestamps(name) && isStruct(part) && !part.IsNull() {
+			envelope.parts[i] = t.convertStruct(c, part, name, selected)
+		}
+	}
+	r.Value = &shape.Node{Schema: r.Value.Schema, Parts: envelope.parts}
+	return true, nil
+}
+
+func (t *timezone) convertStruct(c *Context, n *shape.Node, name string, selected fieldSelector) *shape.Node {
+	parts := slices.Clone(n.Open())
+	for i, f := range n.Schema.Fields {
+		convert := t.converter(c, name, f)
+		if convert == nil || !selected(name, f.Name) {
+			continue
+		}
+		if t.convertDefaults && !c.legacyKeys {
+			parts[i] = parts[i].Defaulted()
+		}
+		parts[i] = computed(f.Schema, parts[i], func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+			if v.Null() {
+				return v, nil
+			}
+			return convert(v), nil
+		})
 	}
 	return &shape.Node{Schema: n.Schema, Parts: parts}
 }
 
-// move is how a value of the schema is moved, nil for one that has no time zone.
-func (t *timezone) move(s *shape.Schema, epoch bool, name string) func(shape.Value) shape.Value {
-	unit := map[string]int64{
-		"io.debezium.time.Timestamp": 1e3, "io.debezium.time.MicroTimestamp": 1e6, "io.debezium.time.NanoTimestamp": 1e9, shape.TimestampName: 1e3,
-	}[s.Name]
-	switch {
-	case s.Name == "io.debezium.time.ZonedTimestamp":
-		return t.zoned
-	case unit > 0:
-		return func(v shape.Value) shape.Value { // the clock of UTC is taken for that of the zone
-			return shape.Integer(v.Kind, v.Int64()-t.offset(event.FloorDiv(v.Int64(), unit))*unit)
+// converter returns the conversion of a field, or nil if the field is not a timestamp.
+func (t *timezone) converter(c *Context, parent string, f shape.Field) func(shape.Value) shape.Value {
+	if f.Schema.Name == "io.debezium.time.ZonedTimestamp" {
+		if c.legacyKeys {
+			return t.convertZoned02
 		}
-	case epoch:
-		unit = map[string]int64{"ts_ms": 1e3, "ts_us": 1e6, "ts_ns": 1e9}[name]
+		return t.convertZoned
+	}
+	if perSecond := ticksPerSecond(f.Schema.Name); perSecond > 0 {
+		return func(v shape.Value) shape.Value { // the value is a local time of the zone
+			return shape.Integer(v.Kind, v.Int64()-t.localOffset(event.FloorDiv(v.Int64(), perSecond))*perSecond)
+		}
+	}
+	if perSecond := map[string]int64{"ts_ms": 1e3, "ts_us": 1e6, "ts_ns": 1e9}[f.Name]; perSecond > 0 && parent == envelopeSource {
 		return func(v shape.Value) shape.Value {
-			_, seconds := time.Unix(event.FloorDiv(v.Int64(), unit), 0).In(t.zone).Zone()
-			return shape.Integer(v.Kind, v.Int64()+int64(seconds)*unit)
+			return shape.Integer(v.Kind, v.Int64()+t.offsetAt(event.FloorDiv(v.Int64(), perSecond))*perSecond)
 		}
 	}
 	return nil
 }
 
-// zoned is the same moment with the offset of the zone.
-func (t *timezone) zoned(v shape.Value) shape.Value {
-	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
-	if err != nil {
-		return v
+// ticksPerSecond returns the precision of an integer timestamp type, or 0 for any other type.
+func ticksPerSecond(schemaName string) int64 {
+	switch schemaName {
+	case "io.debezium.time.Timestamp", shape.TimestampName:
+		return 1e3
+	case "io.debezium.time.MicroTimestamp":
+		return 1e6
+	case "io.debezium.time.NanoTimestamp":
+		return 1e9
 	}
-	seconds := t.offset(at.Unix())
-	return shape.Text(at.In(time.FixedZone("", int(seconds))).Format(time.RFC3339Nano))
+	return 0
 }
 
-// offset is the zone's at a clock reading, in seconds. Where the clock is set, the offset
-// of before counts, as in Java.
-func (t *timezone) offset(clock int64) int64 {
-	at := func(unix int64) int64 {
-		_, seconds := time.Unix(unix, 0).In(t.zone).Zone()
-		return int64(seconds)
+// convertZoned writes the same instant with the zone's offset. Like Debezium, it looks up the
+// offset by the local time in the value, and not by the instant.
+func (t *timezone) convertZoned(v shape.Value) shape.Value {
+	const withOffsetSeconds = time.RFC3339Nano + ":00"
+	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
+	if err != nil {
+		if at, err = time.Parse(withOffsetSeconds, string(v.Bytes)); err != nil {
+			return v // unavailable.value.placeholder
+		}
 	}
-	before, after := at(clock-86400), at(clock+86400)
-	if at(clock-before) != before && at(clock-after) == after {
+	_, own := at.Zone()
+	offset := t.localOffset(at.Unix() + int64(own))
+	text := at.UTC().Add(time.Duration(offset)*time.Second).AppendFormat(make([]byte, 0, 40), "2006-01-02T15:04:05.999999999")
+	return shape.Value{Kind: shape.String, Bytes: appendOffset(text, offset)}
+}
+
+// appendOffset appends the id of a java.time.ZoneOffset.
+func appendOffset(dst []byte, seconds int64) []byte {
+	layout := "+15:04"
+	switch {
+	case seconds == 0:
+		return append(dst, 'Z')
+	case seconds < 0:
+		layout, seconds = "-15:04", -seconds
+	}
+	if seconds%60 != 0 {
+		layout += ":05"
+	}
+	return time.Unix(seconds, 0).UTC().AppendFormat(dst, layout)
+}
+
+// offsetAt returns the zone's offset at an instant, in seconds.
+func (t *timezone) offsetAt(unix int64) int64 {
+	_, seconds := time.Unix(unix, 0).In(t.zone).Zone()
+	return int64(seconds)
+}
+
+// localOffset returns the zone's offset at a local time. In a gap or an overlap it returns the
+// offset before the transition.
+// Source: java.time.zone.ZoneRules.getOffset.
+func (t *timezone) localOffset(local int64) int64 {
+	before, after := t.offsetAt(local-86400), t.offsetAt(local+86400)
+	if t.offsetAt(local-before) != before && t.offsetAt(local-after) == after {
 		return after
 	}
 	return before

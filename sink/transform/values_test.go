@@ -62,7 +62,7 @@ func TestCast(t *testing.T) {
 func TestPartitionHash(t *testing.T) {
 	f := func(v shape.Value, s *shape.Schema, want int32) {
 		t.Helper()
-		if got := javaHash(&v, s); got != want {
+		if got := hashCode(&v, s); got != want {
 			t.Errorf("%v: got %d, want %d", v, got, want)
 		}
 	}
