@@ -57,8 +57,12 @@ func (s *Store) Level() offsets.Level { return s.node.level() }
 // Mirror stores an offset soon; it does not wait. A later one may take its
 // place before it is written. Flush tells whether it was refused.
 func (s *Store) Mirror(o offsets.Offset) {
-	if s.Level() < offsets.Level2 { // Kafka's state may be that of a cluster that was further
+	level := s.Level() // Kafka's state may come from a cluster at a higher level
+	if level < offsets.Level2 {
 		o.Revision = 0
+	}
+	if level < offsets.Level3 {
+		o.Keys = ""
 	}
 	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.owner().session, Offset: o})
 }

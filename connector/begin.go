@@ -51,7 +51,10 @@ func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.S
 	if err := out.Takeover(ctx, t); err != nil {
 		return nil, err
 	}
-	var err error
+	keysChanged, err := c.chooseKeys(ctx, t)
+	if err != nil {
+		return nil, err
+	}
 	if c.revisions, err = c.openRevisions(t.state); err != nil {
 		return nil, err
 	}
@@ -62,6 +65,11 @@ func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.S
 	b, err := c.goOn(ctx, srv, info, t, out)
 	if err == nil {
 		err = c.loadAddedDatabases(ctx, info, b, out)
+	}
+	// An idle connector commits nothing, and the property may be removed again. A split
+	// transaction is about to commit anyway.
+	if err == nil && keysChanged && !b.first && b.state.Split == nil {
+		err = c.store(ctx, out, b.state)
 	}
 	if err != nil {
 		b.close()
@@ -308,6 +316,7 @@ func (c *Connector) first(ctx context.Context, srv *source.Server, info source.S
 		b, fresh, err := c.found(ctx, srv, info, history, given)
 		if err == nil {
 			b.first, b.anew, b.state.Signals, b.state.Revision = true, t.abandons, t.state.Signals, t.state.Revision
+			b.state.Keys = t.state.Keys
 			b.setByOperator = !given.IsZero() && t.state.Schema == 0
 			if err := c.revisions.raise(ctx, srv, &b.state); err != nil {
 				return b, err

@@ -51,14 +51,14 @@ func (s Offsets) Reset(to Target, place event.Position) (event.State, error) {
 		if last.Position.IsZero() {
 			return last, fmt.Errorf("%w: raft knows no position of connector %s, which has not written from here or was reset before; choose kafka, now or a position", ErrNoReset, s.Connector)
 		}
-		last.N = n
+		last.N, last.Keys = n, s.keysAfterReset()
 		return last, nil
 	case ToKafka:
-		return event.State{}, s.keepsInKafka()
+		return event.State{Keys: s.keysAfterReset()}, s.keepsInKafka()
 	case ToNow:
-		return event.State{N: n, Revision: s.Raft.State.Revision}, nil
+		return event.State{N: n, Revision: s.Raft.State.Revision, Keys: s.keysAfterReset()}, nil
 	}
-	return event.State{N: n, Position: place, Revision: s.Raft.State.Revision}, nil
+	return event.State{N: n, Position: place, Revision: s.Raft.State.Revision, Keys: s.keysAfterReset()}, nil
 }
 
 // inKafka is the zero State when there is none.

@@ -31,6 +31,7 @@ func TestOffsets_ResetCounts(t *testing.T) {
 				t.Errorf("%s, --to %s: %v", name, to, err)
 				return
 			}
+			stored.Keys = "" // TestKeys_SurviveResets checks it
 			if got, err := s.After(stored).Next(); err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s, --to %s: goes on at %v, %v; want %v", name, to, got, err, want)
 			}

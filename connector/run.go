@@ -59,6 +59,8 @@ type Connector struct {
 	rolledBack map[string]bool // transactions that a session found to be rolled back
 	json       *format.JSON    // of the session that runs
 
+	configured format.Config // cfg.Format as New received it, before a session chose the keys
+
 	revisions revisions // how that session counts them
 
 	inbox    *incremental.Inbox // signals of channels beside the binlog
@@ -108,7 +110,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 		deps.Logger = zap.NewNop()
 	}
 	return &Connector{
-		cfg: cfg, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{}, advised: map[source.Finding]bool{},
+		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{}, advised: map[source.Finding]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 	}
 }

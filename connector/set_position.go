@@ -34,7 +34,7 @@ func (c *Connector) move(ctx context.Context, out Sink, last event.State, m *inc
 	if ctx.Err() != nil {
 		return err
 	}
-	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision}
+	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision, Keys: last.Keys}
 	if err != nil {
 		c.deps.Logger.Error("a signal to move the connector is passed over", zap.String("id", m.ID), zap.Error(err))
 		next = last

@@ -37,6 +37,7 @@ type StoredConnector struct {
 	config   config.Config
 	settings Settings
 	offsets  connector.Offsets // once looked at
+	level    offsets.Level     // of the cluster, read with offsets
 	client   *cluster.Client   // of a cluster that runs, else nil
 }
 
@@ -190,7 +191,8 @@ func (sc *StoredConnector) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: known}
+	sc.level = known.Level
+	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: storedOf(known)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
 	sc.offsets.Kafka, sc.offsets.Unread = sink.Peek(ctx, sink.TxnConfig{
@@ -199,11 +201,10 @@ func (sc *StoredConnector) load(ctx context.Context) error {
 	return nil
 }
 
-func (sc *StoredConnector) known(ctx context.Context) (connector.Stored, error) {
+func (sc *StoredConnector) known(ctx context.Context) (cluster.Stored, error) {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	known, err := sc.store.Load(ctx)
-	return storedOf(known), err
+	return sc.store.Load(ctx)
 }
 
 // waitStopped makes sure that no node of a running cluster writes for the
@@ -236,6 +237,15 @@ func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (
 func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 	if err := sc.openSession(ctx); err != nil {
 		return err
+	}
+	return sc.storeState(ctx, s)
+}
+
+// storeState stores a state in the operator's session, without the key version if the cluster
+// is not finalized.
+func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
+	if sc.level < offsets.Level3 {
+		s.Keys = ""
 	}
 	return sc.store.Reset(ctx, s)
 }

@@ -45,5 +45,5 @@ func (sc *StoredConnector) DefineTable(ctx context.Context, given *schema.Table,
 	if err := sc.store.PutTables(ctx, versions); err != nil {
 		return err
 	}
-	return sc.store.Reset(ctx, state)
+	return sc.storeState(ctx, state)
 }

@@ -137,9 +137,22 @@ type State struct {
 	// Revision is where the count of revisions stands; 0 where none are counted, as in
 	// release 0.1.
 	Revision int64 `json:"revision,omitempty"`
+	// Keys records which keys the connector writes. It is empty in the states of releases 0.1
+	// and 0.2, and until the cluster is finalized. A store must keep it.
+	Keys KeyVersion `json:"keys,omitempty"`
 	// Boundary numbers the place among those that this process has read; it is not stored.
 	Boundary uint64 `json:"-"`
 }
+
+// KeyVersion selects the key bytes, partitions and framing of a connector, in the
+// configurations in which release 0.2 differs from Debezium.
+type KeyVersion string
+
+// The key versions, which are also values of cdcd.key.compatibility.
+const (
+	LegacyKeys   KeyVersion = "0.2"
+	DebeziumKeys KeyVersion = "debezium"
+)
 
 // Split is a place inside of a source transaction that was too large for one
 // commit. It is immutable.

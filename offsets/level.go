@@ -1,9 +1,6 @@
 package offsets
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
 // Level numbers what is stored: each release that adds a command, or a field of one, has
 // one more than the release before. The level of a cluster is the highest that all of its
@@ -15,7 +12,7 @@ type Level uint64
 const (
 	Level1 Level = 1 // 0.1
 	Level2 Level = 2 // 0.2: SetLevel, Configure, Restart, NoteTopics, the file of a PutConnector, the revision of an Offset
-	Level3 Level = 3 // 0.3: connector properties that older releases ignore
+	Level3 Level = 3 // 0.3: connector properties that older releases ignore, the keys of an Offset
 	Newest       = Level3
 )
 
@@ -43,17 +40,28 @@ func Needs(c Command) Level {
 	case Configure, Restart, NoteTopics:
 		return Level2
 	case Mirror:
-		if slices.ContainsFunc(c.Entries, func(e Entry) bool { return e.Offset.Revision != 0 }) {
-			return Level2
+		level := Level1
+		for _, e := range c.Entries {
+			level = max(level, offsetLevel(e.Offset))
 		}
+		return level
 	case Reset:
-		if c.Offset.Revision != 0 {
-			return Level2
-		}
+		return offsetLevel(c.Offset)
 	case PutConnector:
 		if c.File != nil {
 			return Level2
 		}
+	}
+	return Level1
+}
+
+// offsetLevel returns the lowest level that has all fields that are set in o.
+func offsetLevel(o Offset) Level {
+	switch {
+	case o.Keys != "":
+		return Level3
+	case o.Revision != 0:
+		return Level2
 	}
 	return Level1
 }

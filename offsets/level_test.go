@@ -3,6 +3,8 @@ package offsets
 import (
 	"errors"
 	"testing"
+
+	"cdcd/event"
 )
 
 // TestLevel_OnlyRises: a snapshot of the first level has nothing that release 0.1 does not
@@ -37,6 +39,16 @@ func TestLevel_EveryUpgrade(t *testing.T) {
 		}
 		if s, err := Restore(snapshot); err != nil || s.Level() != Newest || s.Config("c") == nil {
 			t.Errorf("after %v: %v", before, err)
+		}
+	}
+}
+
+// Release 0.2 rejects an offset with a key version as corrupt.
+func TestNeeds_Keys(t *testing.T) {
+	o := Offset{N: 1, Revision: 1, Keys: event.DebeziumKeys}
+	for _, c := range []Command{Mirror{Entries: []Entry{{Offset: o}, {Offset: Offset{Revision: 1}}}}, Reset{Offset: o}} {
+		if got := Needs(c); got != Level3 {
+			t.Errorf("%T needs level %d, want 3", c, got)
 		}
 	}
 }

@@ -59,7 +59,12 @@ type Config struct {
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
 	DamagedRows   FailureMode // event.processing.failure.handling.mode
 
-	userReference string // the references in database.user, for messages
+	// Keys is the value of cdcd.key.compatibility. It is empty for auto: Format then has
+	// Debezium's keys, and the connector decides from its stored state.
+	Keys event.KeyVersion
+
+	legacy        *legacyVariant // nil if release 0.2 had the same printers and transforms
+	userReference string         // the references in database.user, for messages
 }
 
 // Delivery says whether records and position are written in Kafka transactions.
@@ -94,9 +99,11 @@ func Parse(name string, props map[string]string) (Config, []property.Warning, er
 func parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) *parser {
 	v, warnings, err := read(g.props)
 	p := &parser{given: g, v: v, warnings: warnings, errs: []error{err}}
-	p.legacy = v.Choice(keyCompatibilityProperty) == "0.2"
+	keys := keyVersion(v)
+	p.legacy = keys == event.LegacyKeys
 	c := Config{
 		Name:          name,
+		Keys:          keys,
 		Flavor:        flavor(v.Text("connector.class")),
 		Filter:        newFilter(v),
 		Sources:       p.sources(),
@@ -128,6 +135,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	p.server(&c)
 	c.Snapshot = p.snapshot(c.Flavor)
 	c.Format = p.format(&c)
+	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p
 }

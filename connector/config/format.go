@@ -39,6 +39,7 @@ func (p *parser) format(c *Config) format.Config {
 		SkipUnchanged:      v.Bool("skip.messages.without.change"),
 		KeyColumns:         p.keyColumns(),
 		KeysAsStreamed:     v.Bool("cdcd.snapshot.keys.as.streamed"),
+		LegacyKeys:         p.legacy,
 		Mappers:            p.mappers(),
 		Convert:            p.converters(),
 		Transforms:         p.transforms(),

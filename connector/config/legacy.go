@@ -1,21 +1,90 @@
 package config
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
 	"cdcd/connector/property"
+	"cdcd/event"
+	"cdcd/sink/format"
 )
 
 // keyCompatibilityProperty chooses between the keys of release 0.2 and those of Debezium.
 const keyCompatibilityProperty = "cdcd.key.compatibility"
 
+// keyVersion reads keyCompatibilityProperty. It returns "" for auto.
+func keyVersion(v property.Values) event.KeyVersion {
+	if value := v.Choice(keyCompatibilityProperty); value != "auto" {
+		return event.KeyVersion(value)
+	}
+	return ""
+}
+
 // legacyKeys reports whether the caller must build the behavior of release 0.2. Call it only
 // if the configuration may give other key bytes, partitions or framing than in that release.
 // The warning names the responsible property and the difference, which is a short clause.
+//
+// The result may affect only the printers and the transforms. After a call they are built a
+// second time, because only a session knows which variant the connector needs.
 func (p *parser) legacyKeys(name, difference string) bool {
-	d := property.Warning{Name: name, Text: difference}
+	d := property.Warning{Name: property.PublicName(name), Text: p.v.Redact(name, difference)}
 	if !slices.Contains(p.keyDifferences, d) {
 		p.keyDifferences = append(p.keyDifferences, d)
 	}
 	return p.legacy
+}
+
+// legacyVariant is the format of a configuration with the keys of release 0.2.
+type legacyVariant struct {
+	format      format.Config
+	differences []property.Warning
+	err         error // why the variant cannot be built
+}
+
+// legacyVariant builds the variant of c, or returns nil if c needs none. If the property
+// selects the keys of release 0.2, c already has them, and only the warnings are added.
+func (p *parser) legacyVariant(c *Config) *legacyVariant {
+	if len(p.keyDifferences) == 0 {
+		return nil
+	}
+	variant := &legacyVariant{differences: p.keyDifferences}
+	if p.legacy {
+		p.warnings = append(p.warnings, variant.warnings("the connector keeps")...)
+		return nil
+	}
+	second := &parser{given: p.given, v: p.v, legacy: true}
+	variant.format = second.format(c)
+	variant.err = errors.Join(second.errs...)
+	return variant
+}
+
+// warnings returns one warning for each difference. The receiver may be nil.
+func (l *legacyVariant) warnings(subjectAndVerb string) (all []property.Warning) {
+	if l == nil {
+		return nil
+	}
+	for _, d := range l.differences {
+		d.Text = fmt.Sprintf("%s the keys and partitions of release 0.2, which differ from Debezium's: %s. "+
+			"To switch, set %s=%s; existing keys may then change or move to other partitions",
+			subjectAndVerb, d.Text, keyCompatibilityProperty, event.DebeziumKeys)
+		all = append(all, d)
+	}
+	return all
+}
+
+// LegacyFormat returns c.Format with the keys of release 0.2, and a warning for each
+// difference that Parse has not reported.
+func (c Config) LegacyFormat() (format.Config, []property.Warning, error) {
+	f := c.Format
+	f.LegacyKeys = true
+	if c.legacy == nil {
+		return f, nil, nil
+	}
+	if c.legacy.err != nil {
+		return f, nil, c.legacy.err
+	}
+	old := &c.legacy.format
+	f.KeyPrinter, f.ValuePrinter, f.HeaderPrinter, f.Transforms = old.KeyPrinter, old.ValuePrinter, old.HeaderPrinter, old.Transforms
+	return f, c.legacy.warnings("the connector keeps"), nil
 }

@@ -50,9 +50,13 @@ func (w Worker) ParseConfig(name string, props map[string]string) (Config, []pro
 }
 
 // Inspect returns what ParseConfig would say of a connector that runs elsewhere: references
-// are not looked up.
+// are not looked up. It cannot read the connector's state, so it also warns about keys that
+// depend on that state.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
-	_, warnings, err := w.parse(name, props, property.Inspect)
+	c, warnings, err := w.parse(name, props, property.Inspect)
+	if c.Keys == "" {
+		warnings = append(warnings, c.legacy.warnings("if release 0.1 or 0.2 has run this connector, it keeps")...)
+	}
 	return warnings, err
 }
 

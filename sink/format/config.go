@@ -73,6 +73,8 @@ type Config struct {
 	// KeysAsStreamed makes snapshot records write key columns as streamed records do
 	// (cdcd.snapshot.keys.as.streamed).
 	KeysAsStreamed bool
+	// LegacyKeys keeps the key bytes of release 0.2 (cdcd.key.compatibility).
+	LegacyKeys bool
 
 	// Mappers change columns (column.truncate.to.N.chars, column.mask.*,
 	// column.propagate.source.type, datatype.propagate.source.type). The first
