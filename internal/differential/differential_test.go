@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,16 +16,15 @@ import (
 )
 
 const (
-	shortRound         = 800    // cases
-	coverageRound      = 10_000 // cases from which every option must be covered
-	maxReportsPerClass = 3
+	shortRound        = 800    // cases
+	coverageRound     = 10_000 // cases from which every option must be covered
+	maxReportsPerKind = 2      // of one class and error
 )
 
 // tally counts the outcomes of one generator.
 type tally struct {
 	cases, refused                       int // configurations
 	equal, bothFail, listed, unexplained int // changes
-	reports                              int
 }
 
 // round runs cases against one JVM.
@@ -38,12 +38,13 @@ type round struct {
 	listed  map[string]int    // by difference
 	covered map[string]bool   // classes, and "class option", that have produced equal records
 
-	reported *testCase // the last one; a case is reported once
+	reports  map[string]int // by kind
+	reported *testCase      // the last one; a case is reported once
 }
 
 func newRound(t *testing.T, jvm *javatest.JVM) *round {
 	t.Helper()
-	return &round{t: t, jvm: jvm, differences: differences(), tallies: map[string]*tally{}, listed: map[string]int{}, covered: map[string]bool{}}
+	return &round{t: t, jvm: jvm, differences: differences(), tallies: map[string]*tally{}, listed: map[string]int{}, covered: map[string]bool{}, reports: map[string]int{}}
 }
 
 // envNumber returns a number from the environment, or def if it is not set.
@@ -184,11 +185,16 @@ func (r *round) explain(m *mismatch, count *tally) {
 			return
 		}
 	}
-	if count.unexplained++; count.reports < maxReportsPerClass && r.reported != m.testCase {
-		count.reports, r.reported = count.reports+1, m.testCase
+	count.unexplained++
+	kind := fmt.Sprintf("%s %.90s", m.steps[len(m.steps)-1].class, variableParts.ReplaceAllString(m.javaRefused+m.javaError+m.cdcdError, ""))
+	if r.reports[kind] < maxReportsPerKind && r.reported != m.testCase {
+		r.reports[kind]++
+		r.reported = m.testCase
 		r.t.Errorf("unexplained difference: %s", m)
 	}
 }
+
+var variableParts = regexp.MustCompile(`\d|".*?"|org\.apache\.kafka\.[a-z.]*`)
 
 func (r *round) logTallies() {
 	var b strings.Builder
@@ -199,7 +205,7 @@ func (r *round) logTallies() {
 	for _, class := range slices.Sorted(maps.Keys(r.tallies)) {
 		c := r.tallies[class]
 		line(class[strings.LastIndexByte(class, '.')+1:], *c)
-		sum = tally{sum.cases + c.cases, sum.refused + c.refused, sum.equal + c.equal, sum.bothFail + c.bothFail, sum.listed + c.listed, sum.unexplained + c.unexplained, 0}
+		sum = tally{sum.cases + c.cases, sum.refused + c.refused, sum.equal + c.equal, sum.bothFail + c.bothFail, sum.listed + c.listed, sum.unexplained + c.unexplained}
 	}
 	line("all", sum)
 	for _, doc := range slices.Sorted(maps.Keys(r.listed)) {

@@ -1,8 +1,12 @@
 package differential
 
 import (
+	"math/big"
+	"regexp"
 	"slices"
 	"strings"
+
+	"cdcd/event"
 )
 
 const (
@@ -181,7 +185,8 @@ func drawHoistField(c *testCase, class string) {
 func drawInsertField(c *testCase, class string) {
 	fields, o := c.prepareStruct(class), c.nullOptions()
 	for _, kind := range []string{"topic", "partition", "timestamp", "static"} {
-		c.maybe(40, o, kind+".field", kind, kind, kind+"?", kind+"?", kind+"!", kind+"??", pick(c, fields...), "")
+		c.maybe(40, o, kind+".field", kind, kind, kind+"?", kind+"?", kind, kind+"!")
+		c.maybe(3, o, kind+".field", kind+"??", pick(c, fields...), "")
 	}
 	c.maybe(2, o, "offset.field", "offset")
 	c.maybe(90, o, "static.value", "eu", "", "5", "a b")
@@ -283,4 +288,106 @@ func drawPredicate(c *testCase, class string) {
 	c.addStep(kafkaTransforms+"Filter", filter)
 }
 
-func kafkaDifferences() []difference { return nil }
+// isSet reports whether the step of a class has one of the options.
+func (m *mismatch) isSet(class string, names ...string) bool {
+	o := m.findStep(class)
+	return slices.ContainsFunc(names, func(name string) bool { _, ok := o[name]; return ok })
+}
+
+// isBlank reports whether the step of a class has one of the options, without a value.
+func (m *mismatch) isBlank(class string, names ...string) bool {
+	o := m.findStep(class)
+	return slices.ContainsFunc(names, func(name string) bool { value, ok := o[name]; return ok && strings.TrimSpace(value) == "" })
+}
+
+func kafkaDifferences() []difference {
+	return []difference{
+		{"a tombstone or a null key reaches `MaskField`, `ValueToKey` or `HeaderFrom`", func(m *mismatch) bool {
+			return m.javaFailsWith(`Only (Map|Struct) objects supported.* for \[(mask fields|copying fields from value to key|header \w+)\], found: null`)
+		}},
+		{"`SetSchemaMetadata` gets a key or value that is not a struct", func(m *mismatch) bool {
+			return m.javaFailsWith(`Cannot list fields on non-struct type.*SetSchemaMetadata`)
+		}},
+		{"`blacklist` and `whitelist` of `ReplaceField`", func(m *mismatch) bool {
+			return m.isSet("ReplaceField", "blacklist") && !m.isSet("ReplaceField", "exclude") ||
+				m.isSet("ReplaceField", "whitelist") && !m.isSet("ReplaceField", "include")
+		}},
+		{"a required field is null after a transform, and the converter writes no schema", func(m *mismatch) bool {
+			return m.javaFailsWith(`null used for required|null value for field that is required`) && !m.writesSchemas()
+		}},
+		{"`MaskField` on a DECIMAL", func(m *mismatch) bool {
+			return m.findStep("MaskField") != nil && (m.javaFailsWith("Decimal value has mismatching scale") || m.equalAfter(normalizeDecimals))
+		}},
+		{"`MaskField` with a `replacement` on a date or time", func(m *mismatch) bool {
+			return m.javaFailsWith(`Cannot mask value of type class java.util.Date with custom`)
+		}},
+		{"`Cast` of a string with blanks around an integer", func(m *mismatch) bool {
+			return m.javaFailsWith(`Value \( +5\) was out of range`)
+		}},
+		{"`Cast` of a whole DECIMAL, date or time", func(m *mismatch) bool {
+			spec, ok := m.findStep("Cast$")["spec"]
+			return ok && !strings.Contains(spec, ":") && m.javaFailsWith(`Invalid type for (Decimal|Date|Time)|Invalid default value`)
+		}},
+		{"`StringConverter` gets a BIT or a geometry", func(m *mismatch) bool {
+			return m.equalAfter(func(text string) string { return arrayAddress.ReplaceAllString(text, "[B@0") })
+		}},
+		{"`HoistField` gets a tombstone or a null key, and", func(m *mismatch) bool {
+			hoist := slices.IndexFunc(m.steps, func(s step) bool { return strings.Contains(s.class, "HoistField") })
+			return hoist >= 0 && slices.ContainsFunc(m.steps[hoist:], func(s step) bool { return s.class != m.steps[hoist].class }) &&
+				(m.change.op == event.Delete || m.change.op == event.Update && len(m.input) > 1 || m.input != nil && m.input[0].Key == nil) &&
+				strings.Contains(describe(m.cdcd), " is null")
+		}},
+		{"a list or map in `value.literal` of `InsertHeader`", func(m *mismatch) bool {
+			return strings.IndexAny(strings.TrimSpace(m.findStep("InsertHeader")["value.literal"]), "[{") == 0 &&
+				(m.properties["header.converter"] != "" || m.findStep("HeaderToValue") != nil) && m.cdcdError == "" && stringOfLiteral.MatchString(describe(m.cdcd))
+		}},
+		{"`HeaderToValue` gets the header of `InsertHeader` with the literal `null`", func(m *mismatch) bool {
+			return m.findStep("InsertHeader") != nil && m.javaFailsWith(`fieldSchema for field \w+ cannot be null`)
+		}},
+		{"a target of `renames` in `ReplaceField`", func(m *mismatch) bool {
+			return m.cdcdError == "" && m.renamesAmbiguously()
+		}},
+		{"an empty `schema.name` of `SetSchemaMetadata`", func(m *mismatch) bool {
+			return m.isBlank("SetSchemaMetadata", "schema.name") && m.equalAfter(strings.NewReplacer(`,"name":""`, "").Replace)
+		}},
+		{"an empty field name of `InsertField`", func(m *mismatch) bool {
+			return m.isBlank("InsertField", "topic.field", "partition.field", "timestamp.field", "static.field") &&
+				(m.javaFailsWith("fieldName cannot be null") || strings.Contains(m.javaRefused, "No value specified for static field"))
+		}},
+	}
+}
+
+var (
+	arrayAddress    = regexp.MustCompile(`\[B@[0-9a-f]+`)
+	stringOfLiteral = regexp.MustCompile(`"(payload|f)":"[\[{]`)
+	decimalNumber   = regexp.MustCompile(`":-?\d+(\.\d+)?(E[+-]\d+)?`)
+)
+
+// normalizeDecimals prints the numbers in JSON objects as fractions, which have no scale.
+func normalizeDecimals(text string) string {
+	return decimalNumber.ReplaceAllStringFunc(text, func(member string) string {
+		number, _ := new(big.Rat).SetString(member[len(`":`):])
+		return `":` + number.String()
+	})
+}
+
+// writesSchemas reports whether the keys and the values both have a schema.
+func (m *mismatch) writesSchemas() bool {
+	return !slices.ContainsFunc([]string{"key", "value"}, func(side string) bool {
+		return m.properties[side+".converter"] != jsonConverter || m.properties[side+".converter.schemas.enable"] == "false"
+	})
+}
+
+// renamesAmbiguously reports whether ReplaceField has a target that is also a column or another
+// target. Kafka Connect finds the source of a field by its new name.
+func (m *mismatch) renamesAmbiguously() bool {
+	names := append(m.columnNames(), "op", "ts_ms", "after", "before", "source", "transaction")
+	for pair := range strings.SplitSeq(m.findStep("ReplaceField")["renames"], ",") {
+		from, to, _ := strings.Cut(strings.TrimSpace(pair), ":")
+		if to != from && slices.Contains(names, to) {
+			return true
+		}
+		names = append(names, to)
+	}
+	return false
+}

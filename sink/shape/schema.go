@@ -45,6 +45,10 @@ type Schema struct {
 	// Array tells that Java has these Bytes in an array, and not in a buffer: what has a
 	// name is so anyway. StringConverter writes them otherwise.
 	Array bool
+	// ZeroVersion reports that the version is set although it is 0.
+	ZeroVersion bool
+	// Schemaless reports that Kafka Connect has the value without a schema.
+	Schemaless bool
 }
 
 // Field is a field of a struct.

@@ -15,13 +15,13 @@ func New(class string, o *Options) (Transform, error) {
 		if part != "Key" && part != "Value" {
 			return nil, fmt.Errorf("%s: name %s$Key or %s$Value", class, name, name)
 		}
-		return withUntrimmed(sided, o, s), nil
+		return withLegacyVariant(o, s, func(o *Options) Transform { return sided(o, s) }), nil
 	}
 	if name == "Filter" && strings.HasPrefix(class, "org.apache.kafka.") { // both have one
 		name = kafkaFilter
 	}
 	if whole := wholeClasses()[name]; whole != nil && !parted {
-		return whole(o), nil
+		return withLegacyVariant(o, ofValue, whole), nil
 	}
 	return nil, unknown(class, name)
 }

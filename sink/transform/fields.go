@@ -22,10 +22,10 @@ type replaceField struct {
 
 func newReplaceField(o *Options, s side) Transform {
 	t := &replaceField{side: s, renames: map[string]string{}, replaceNull: o.replacesNull()}
-	t.exclude, t.include = append(o.list("exclude"), o.list("blacklist")...), append(o.list("include"), o.list("whitelist")...)
+	t.exclude, t.include = renamedList(o, "exclude", "blacklist"), renamedList(o, "include", "whitelist")
 	for _, pair := range o.list("renames") {
 		from, to, ok := strings.Cut(pair, ":")
-		if !ok || strings.Contains(to, ":") {
+		if !ok || to == "" || strings.Contains(to, ":") {
 			o.fail("renames", "%q: want old:new", pair)
 		}
 		t.renames[from] = to
@@ -33,10 +33,23 @@ func newReplaceField(o *Options, s side) Transform {
 	return t
 }
 
-func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.side.present(r)
+// renamedList reads a list that had another name until Kafka 4. The new name takes precedence.
+func renamedList(o *Options, name, oldName string) []string {
+	list, old := o.list(name), o.list(oldName)
+	if len(old) == 0 {
+		return list
+	}
+	if !o.has(name) || o.changedSince02() {
+		return append(list, old...)
+	}
+	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect beside " + name + ", as in Kafka Connect"})
+	return list
+}
+
+func (t *replaceField) Apply(c *Context, r *Record) (bool, error) {
+	n, err := t.nonNull(c, r, c.legacyKeys)
 	if n == nil {
-		return true, nil
+		return true, err
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
@@ -52,7 +65,7 @@ func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		kept.names, kept.parts = append(kept.names, name), append(kept.parts, f.parts[i])
 	}
-	*t.side.of(r) = kept.closed()
+	*t.of(r) = kept.closed()
 	return true, nil
 }
 
@@ -69,6 +82,14 @@ type insertField struct {
 // and "!" where it is not.
 type insertion string
 
+func readInsertion(o *Options, name string) insertion {
+	i := insertion(o.trimmed(name, ""))
+	if i != "" && (i.name() == "" || len(i.name()) < len(i)-1) {
+		o.fail(name, "%q: want a field name, and at most one ? or ! after it", i)
+	}
+	return i
+}
+
 func (i insertion) name() string { return strings.TrimRight(string(i), "?!") }
 
 func (i insertion) schema(s *shape.Schema) *shape.Schema {
@@ -80,9 +101,9 @@ func (i insertion) schema(s *shape.Schema) *shape.Schema {
 
 func newInsertField(o *Options, s side) Transform {
 	t := &insertField{
-		side: s, topic: insertion(o.text("topic.field", "")), partition: insertion(o.text("partition.field", "")),
-		timestamp: insertion(o.text("timestamp.field", "")), fixed: insertion(o.text("static.field", "")),
-		value: o.text("static.value", ""), replaceNull: o.replacesNull(),
+		side: s, topic: readInsertion(o, "topic.field"), partition: readInsertion(o, "partition.field"),
+		timestamp: readInsertion(o, "timestamp.field"), fixed: readInsertion(o, "static.field"),
+		value: o.trimmed("static.value", ""), replaceNull: o.replacesNull(),
 	}
 	switch {
 	case o.has("offset.field"):
@@ -95,10 +116,10 @@ func newInsertField(o *Options, s side) Transform {
 	return t
 }
 
-func (t *insertField) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.side.present(r)
+func (t *insertField) Apply(c *Context, r *Record) (bool, error) {
+	n, err := t.nonNull(c, r, c.legacyKeys)
 	if n == nil {
-		return true, nil
+		return true, err
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
@@ -116,7 +137,7 @@ func (t *insertField) Apply(_ *Context, r *Record) (bool, error) {
 	if t.fixed != "" {
 		f.add(t.fixed.name(), constant(t.fixed.schema(shape.Plain(shape.String)), shape.Text(t.value)))
 	}
-	*t.side.of(r) = f.closed()
+	*t.of(r) = f.closed()
 	return true, nil
 }
 
@@ -128,45 +149,33 @@ func orNull(s *shape.Schema, n *shape.Node) *shape.Node {
 	return with(n, s)
 }
 
-// hoistField puts the whole into a struct.
-type hoistField struct {
-	side
-
-	field string
-}
-
-func newHoistField(o *Options, s side) Transform {
-	return &hoistField{side: s, field: o.required("field")}
-}
-
-func (t *hoistField) Apply(_ *Context, r *Record) (bool, error) {
-	if n := *t.side.of(r); n != nil {
-		*t.side.of(r) = (&shape.Schema{Kind: shape.Struct}).Struct([]string{t.field}, []*shape.Node{n})
-	}
-	return true, nil
-}
-
 // extractField takes a field for the whole.
 type extractField struct {
 	side
 
 	path        []string
 	replaceNull bool
+	legacy      bool
 }
 
 func newExtractField(o *Options, s side) Transform {
-	return &extractField{side: s, path: fieldPath(o, "field"), replaceNull: o.replacesNull()}
+	t := &extractField{side: s, path: fieldPath(o, "field"), replaceNull: o.replacesNull()}
+	t.legacy = len(t.path) > 1 && o.changedSince02()
+	return t
 }
 
 // fieldPath reads a path to a field. In version 2 of the syntax dots lead into structs, and
 // backticks hold together what has dots itself.
 // Source: FieldSyntaxVersion, SingleFieldPath.
 func fieldPath(o *Options, name string) (path []string) {
-	text := o.required(name)
+	text := o.requiredTrimmed(name)
 	if o.choice("field.syntax.version", "V1", "V2") == "V1" {
 		return []string{text}
 	}
-	for text != "" {
+	if strings.Contains(text, "\\`") {
+		o.fail(name, "%q: an escaped backtick is not supported", text)
+	}
+	for {
 		part, rest, more := strings.Cut(text, ".")
 		if strings.HasPrefix(text, "`") {
 			end := strings.Index(text[1:], "`.")
@@ -176,7 +185,7 @@ func fieldPath(o *Options, name string) (path []string) {
 			case len(text) > 1 && strings.HasSuffix(text, "`"):
 				part, rest, more = text[1:len(text)-1], "", false
 			default:
-				o.fail(name, "%q: a backtick has no other one", text)
+				o.fail(name, "%q: a backtick is not closed", text)
 				return nil
 			}
 		}
@@ -189,21 +198,22 @@ func fieldPath(o *Options, name string) (path []string) {
 }
 
 func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
-	n := *t.side.of(r)
+	n := *t.of(r)
 	if n == nil {
 		return true, nil
 	}
+	inNull := false // a null struct has no defaults
 	for _, name := range t.path {
 		field := n.Field(name)
 		if field == nil {
 			return false, fmt.Errorf("there is no field %s", strings.Join(t.path, "."))
 		}
-		n = field
+		n, inNull = field, n.IsNull() && !t.legacy
 	}
-	if t.replaceNull {
+	if t.replaceNull && !inNull {
 		n = n.Defaulted()
 	}
-	*t.side.of(r) = n
+	*t.of(r) = n
 	return true, nil
 }
 
@@ -245,21 +255,23 @@ type setSchemaMetadata struct {
 	version     int
 	named, has  bool
 	replaceNull bool
+	legacy      bool
 }
 
 func newSetSchemaMetadata(o *Options, s side) Transform {
 	t := &setSchemaMetadata{
-		side: s, name: o.text("schema.name", ""), version: o.int("schema.version", 0),
+		side: s, name: o.trimmed("schema.name", ""), version: o.int("schema.version", 0),
 		named: o.has("schema.name"), has: o.has("schema.version"), replaceNull: o.replacesNull(),
 	}
 	if !t.named && !t.has {
 		o.fail("schema.name", "neither schema.name nor schema.version is set")
 	}
+	t.legacy = (t.replaceNull || t.has && t.version == 0) && o.changedSince02()
 	return t
 }
 
 func (t *setSchemaMetadata) Apply(_ *Context, r *Record) (bool, error) {
-	n := *t.side.of(r)
+	n := *t.of(r)
 	if n == nil {
 		return true, nil
 	}
@@ -268,9 +280,13 @@ func (t *setSchemaMetadata) Apply(_ *Context, r *Record) (bool, error) {
 		s.Name = t.name
 	}
 	if t.has {
-		s.Version = t.version
+		s.Version, s.ZeroVersion = t.version, t.version == 0 && !t.legacy
 	}
-	*t.side.of(r) = with(n, &s)
+	if t.replaceNull && !t.legacy && n.Source == nil {
+		f, _ := open(n, true) // a node without a source is a struct
+		n = &shape.Node{Parts: f.parts}
+	}
+	*t.of(r) = with(n, &s)
 	return true, nil
 }
 
@@ -279,25 +295,26 @@ type flatten struct {
 	side
 
 	delimiter string
+	legacy    bool
 }
 
 func newFlatten(o *Options, s side) Transform {
-	return &flatten{side: s, delimiter: o.text("delimiter", ".")}
+	return &flatten{side: s, delimiter: o.trimmed("delimiter", "."), legacy: s == ofValue && o.changedSince02()}
 }
 
-func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.side.present(r)
+func (t *flatten) Apply(c *Context, r *Record) (bool, error) {
+	n, err := t.nonNull(c, r, c.legacyKeys)
 	if n == nil {
-		return true, nil
+		return true, err
 	}
 	if n.Schema.Kind != shape.Struct {
-		return false, fmt.Errorf("it takes structs, and not the type %s", n.Schema)
+		return false, fmt.Errorf("want a struct, not %s", n.Schema)
 	}
 	flat := fields{schema: n.Schema}
 	if err := t.collect(&flat, "", n, n.Schema.Optional); err != nil {
 		return false, err
 	}
-	*t.side.of(r) = flat.closed()
+	*t.of(r) = flat.closed()
 	return true, nil
 }
 
@@ -316,11 +333,13 @@ func (t *flatten) collect(into *fields, prefix string, n *shape.Node, optional b
 			}
 			continue
 		case shape.Map:
-			return fmt.Errorf("field %s: it does not take the type MAP", name)
+			return fmt.Errorf("field %s: cannot flatten a MAP", name)
 		}
 		s := *n.Schema.Fields[i].Schema
-		s.Optional = may
-		into.names, into.parts = append(into.names, name), append(into.parts, with(part.Defaulted(), &s))
+		if s.Optional = may; !n.IsNull() || t.legacy { // a null struct has no defaults
+			part = part.Defaulted()
+		}
+		into.names, into.parts = append(into.names, name), append(into.parts, with(part, &s))
 	}
 	return nil
 }

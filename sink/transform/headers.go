@@ -1,11 +1,9 @@
 package transform
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
-	"strings"
 
 	"cdcd/sink/shape"
 )
@@ -14,27 +12,19 @@ import (
 // Source: org.apache.kafka.connect.transforms.InsertHeader.
 type insertHeader struct {
 	name  string
-	value *shape.Node
+	value *shape.Node // nil for null
 }
 
 func newInsertHeader(o *Options) Transform {
-	return &insertHeader{name: o.required("header"), value: text(headerLiteral(o.required("value.literal")))}
-}
-
-// headerLiteral is a literal as a header has it: Kafka Connect reads it first.
-// Source: org.apache.kafka.connect.data.Values.parseString.
-func headerLiteral(text string) string {
-	var inner string
-	if json.Unmarshal([]byte(text), &inner) == nil {
-		return inner
+	name, literal := o.requiredTrimmed("header"), o.requiredTrimmed("value.literal")
+	value, err := parseLiteral(literal)
+	if old := text(literalAs02(literal)); !reflect.DeepEqual(value, old) && o.changedSince02() {
+		value, err = old, nil
 	}
-	var compact bytes.Buffer
-	if strings.HasPrefix(text, "[") || strings.HasPrefix(text, "{") {
-		if json.Compact(&compact, []byte(text)) == nil {
-			return compact.String()
-		}
+	if err != nil {
+		o.fail("value.literal", "%v", err)
 	}
-	return text
+	return &insertHeader{name: name, value: value}
 }
 
 func (t *insertHeader) Apply(_ *Context, r *Record) (bool, error) {
@@ -81,10 +71,10 @@ func pairs(o *Options) (fields, headers []string, moves bool) {
 	return fields, headers, moves
 }
 
-func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.side.present(r)
+func (t *headerFrom) Apply(c *Context, r *Record) (bool, error) {
+	n, err := t.nonNull(c, r, c.legacyKeys)
 	if n == nil {
-		return true, nil
+		return true, err
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
@@ -101,7 +91,7 @@ func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
 		for _, name := range t.fields {
 			f.remove(name)
 		}
-		*t.side.of(r) = f.closed()
+		*t.of(r) = f.closed()
 	}
 	return true, nil
 }

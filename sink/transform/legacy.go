@@ -2,9 +2,9 @@ package transform
 
 import "slices"
 
-// changedSince02 is a transform that may write other bytes than in release 0.2. It reproduces
+// legacyTransform is a transform that may write other bytes than in release 0.2. It reproduces
 // that release if Context.legacyKeys is set.
-type changedSince02 interface {
+type legacyTransform interface {
 	// differsFrom02 reports whether the options allow a difference.
 	differsFrom02() bool
 }
@@ -22,37 +22,45 @@ func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 		if !reachesKey && (!ok || !w.writesKey()) {
 			continue
 		}
-		if t, ok := s.Transform.(changedSince02); ok && t.differsFrom02() {
+		if t, ok := s.Transform.(legacyTransform); ok && t.differsFrom02() {
 			chain[i].legacyKeys = keep(s.Name)
 		}
 	}
 }
 
-// untrimmed is a transform whose options have surrounding blanks, which release 0.2 kept.
-type untrimmed struct {
+// changedSince02 is an alternative to differsFrom02, for constructors. It notes that the options
+// may give other bytes than in release 0.2, so the transform is built a second time. It returns
+// true in that second build, which must reproduce the release.
+func (o *Options) changedSince02() (legacy bool) {
+	o.changed = true
+	return o.as02
+}
+
+// legacyPair is a transform with its variant for release 0.2.
+type legacyPair struct {
 	side
 
 	current, legacy Transform
 }
 
-// withUntrimmed builds a transform, and its variant for release 0.2 if an option was trimmed.
-func withUntrimmed(build func(*Options, side) Transform, o *Options, s side) Transform {
-	t := build(o, s)
-	if !o.hasBlanks {
+// withLegacyVariant builds a transform, and its variant if it calls [Options.changedSince02].
+func withLegacyVariant(o *Options, s side, build func(*Options) Transform) Transform {
+	t := build(o)
+	if !o.changed {
 		return t
 	}
 	old := NewOptions(o.set)
-	old.keepBlanks = true
-	legacy := build(old, s)
+	old.as02 = true
+	legacy := build(old)
 	if len(old.errs) > 0 {
 		return t // release 0.2 refused these options
 	}
-	return &untrimmed{side: s, current: t, legacy: legacy}
+	return &legacyPair{side: s, current: t, legacy: legacy}
 }
 
-func (*untrimmed) differsFrom02() bool { return true }
+func (*legacyPair) differsFrom02() bool { return true }
 
-func (t *untrimmed) Apply(c *Context, r *Record) (bool, error) {
+func (t *legacyPair) Apply(c *Context, r *Record) (bool, error) {
 	if c.legacyKeys {
 		return t.legacy.Apply(c, r)
 	}

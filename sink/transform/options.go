@@ -16,8 +16,7 @@ type Options struct {
 	known map[string]string // the defaults of those that were asked for
 	errs  []OptionError
 
-	hasBlanks     bool // trim has changed an option
-	keepBlanks    bool // trim has no effect, as in release 0.2
+	changed, as02 bool // see changedSince02
 	ignoreRemoved bool
 	warnings      []OptionError
 	patterns      *java.PatternBudget
@@ -83,19 +82,14 @@ func (o *Options) trimmed(name, def string) string { return o.trim(o.text(name, 
 func (o *Options) requiredTrimmed(name string) string { return o.trim(o.required(name)) }
 
 func (o *Options) trim(text string) string {
-	trimmed := javaTrim(text)
-	o.hasBlanks = o.hasBlanks || trimmed != text
-	if o.keepBlanks {
-		return text
+	if trimmed := javaTrim(text); trimmed != text && !o.changedSince02() {
+		return trimmed
 	}
-	return trimmed
+	return text
 }
 
-// javaTrim removes leading and trailing spaces and control characters.
-// Source: String.trim.
-func javaTrim(text string) string {
-	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
-}
+// javaTrim is String.trim.
+func javaTrim(text string) string { return java.Trim(text) }
 
 // required returns an option that must be set.
 func (o *Options) required(name string) string {

@@ -19,6 +19,8 @@ const (
 // writesKey implements [keyWriter] for the transforms that embed a side.
 func (s side) writesKey() bool { return s == ofKey }
 
+func (s side) operand() side { return s }
+
 func (s side) of(r *Record) **shape.Node {
 	if s == ofKey {
 		return &r.Key
@@ -35,6 +37,29 @@ func (s side) present(r *Record) *shape.Node {
 	return nil
 }
 
+// nonNull is present for a key or value that may also be null in some rows, such as a column.
+// Release 0.2 did not ask, so a legacy transform does not either.
+func (s side) nonNull(c *Context, r *Record, legacy bool) (*shape.Node, error) {
+	n := s.present(r)
+	if n == nil || n.Source == nil || legacy {
+		return n, nil
+	}
+	if _, late := n.Source.(shape.Late); late {
+		return n, nil
+	}
+	if _, known := n.Known(); known {
+		return n, nil
+	}
+	isNull, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
+		v, err := n.Value(row)
+		return shape.Flag(v.Null()), err
+	})
+	if err != nil || isNull.Num != 0 {
+		return nil, err
+	}
+	return n, nil
+}
+
 // fields are those of a struct, to be changed.
 type fields struct {
 	schema *shape.Schema
@@ -47,7 +72,7 @@ type fields struct {
 // for.
 func open(n *shape.Node, replaceNull bool) (f fields, err error) {
 	if n.Schema.Kind != shape.Struct {
-		return f, fmt.Errorf("it takes structs, and not the type %s", n.Schema)
+		return f, fmt.Errorf("want a struct, not %s", n.Schema)
 	}
 	f.schema, f.parts, f.none = n.Schema, slices.Clone(n.Open()), n.IsNull()
 	for i, field := range n.Schema.Fields {

@@ -2,7 +2,10 @@ package transform
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+
+	"cdcd/internal/java"
 )
 
 // NewPredicate returns the predicate of a class of Kafka Connect.
@@ -11,7 +14,7 @@ func NewPredicate(class string, o *Options) (Predicate, error) {
 	var p Predicate
 	switch class[strings.LastIndexByte(class, '.')+1:] {
 	case "TopicNameMatches":
-		topic, err := o.patterns.ParseRewrite(o.required("pattern"), "")
+		topic, err := o.patterns.ParseRewrite(java.Trim(o.required("pattern")), "")
 		if err != nil {
 			o.fail("pattern", "%v", err)
 		}
@@ -20,8 +23,10 @@ func NewPredicate(class string, o *Options) (Predicate, error) {
 			return matches
 		}
 	case "HasHeaderKey":
-		name := o.required("name")
-		p = func(r *Record) bool { return r.Header(name) != nil }
+		name := java.Trim(o.required("name"))
+		p = func(r *Record) bool {
+			return slices.ContainsFunc(r.Headers, func(h Header) bool { return h.Name == name })
+		}
 	case "RecordIsTombstone":
 		p = (*Record).IsTombstone
 	default:

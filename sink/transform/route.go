@@ -12,7 +12,7 @@ import (
 type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
-	return &regexRouter{topic: o.rewrite("regex", o.required("regex"), o.required("replacement"))}
+	return &regexRouter{topic: o.rewrite("regex", javaTrim(o.required("regex")), javaTrim(o.required("replacement")))}
 }
 
 func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {

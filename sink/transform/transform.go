@@ -132,6 +132,7 @@ func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 			continue
 		}
 		c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys
+		unhoistNulls(s.Transform, r)
 		errs.begin(s.Name, r)
 		input := *r
 		switch keep, err = s.Transform.Apply(c, r); {

@@ -51,7 +51,7 @@ func TestCast(t *testing.T) {
 	f(shape.Real(shape.Float64, 70000.5), shape.Int16, "4464")
 	f(shape.Flag(true), shape.Int64, "1")
 	f(shape.Text(" 12 "), shape.Int8, "12")
-	f(shape.Text("300"), shape.Int8, "a text is no number of 8 bits")
+	f(shape.Text("300"), shape.Int8, "the string is not an integer of 8 bits")
 	f(shape.Text("TRUE"), shape.Boolean, "true")
 	f(shape.Integer(shape.Int64, 2), shape.Boolean, "true")
 	f(shape.Raw([]byte{1, 2}), shape.String, "AQI=")

@@ -236,7 +236,7 @@ func (w *schemaWriter) properties(s *shape.Schema) {
 	if s.Doc != nil {
 		w.member("connect.doc", *s.Doc)
 	}
-	if s.Version != 0 {
+	if s.Version != 0 || s.ZeroVersion {
 		w.put(`,"connect.version":` + strconv.Itoa(s.Version))
 	}
 	for i, p := range s.Params {

@@ -70,6 +70,8 @@ func (c Converter) frame(topic string, s *shape.Schema) (frame, error) {
 	case c.Registry != nil:
 		id, err := c.Registry.ID(topic, string(c.appendSchema(nil, s, "")))
 		return behind(digits.AppendInt([]byte(`{"schemaId":`), id)), err
+	case c.Schemas && s.Schemaless:
+		return behind([]byte(`{"schema":null`)), nil
 	case c.Schemas:
 		return c.withSchema(s), nil
 	}

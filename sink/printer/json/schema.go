@@ -25,7 +25,7 @@ func (c Converter) appendSchema(dst []byte, s *shape.Schema, field string) []byt
 	if s.Name != "" {
 		dst = appendMember(dst, "name", s.Name)
 	}
-	if s.Version != 0 {
+	if s.Version != 0 || s.ZeroVersion {
 		dst = append(dst, `,"version":`...)
 		dst = strconv.AppendInt(dst, int64(s.Version), 10)
 	}

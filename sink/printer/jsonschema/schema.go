@@ -119,7 +119,7 @@ func (w *writer) meaning(s *shape.Schema) {
 
 // connect writes what only Kafka Connect reads.
 func (w *writer) connect(s *shape.Schema) {
-	if s.Version != 0 {
+	if s.Version != 0 || s.ZeroVersion {
 		w.member("connect.version")
 		w.put(strconv.Itoa(s.Version))
 	}

@@ -33,8 +33,11 @@ func (Simple) Gap(f shape.Field) (int, shape.Writer) {
 }
 
 func appendSimple(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
-	if v.Kind == shape.String {
+	switch {
+	case v.Kind == shape.String:
 		return append(dst, v.Bytes...)
+	case v.Kind == shape.Bytes && s.Name != shape.DecimalName:
+		return base64.StdEncoding.AppendEncode(dst, v.Bytes)
 	}
 	return appendInner(dst, s, v, late)
 }

@@ -1,0 +1,38 @@
+package transform
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"cdcd/sink/shape"
+)
+
+// castAs02 is cast in release 0.2. It converted a decimal as a string, trimmed strings, and
+// rounded to 64 bits before it rounded to 32.
+func castAs02(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
+	switch {
+	case v.Null():
+	case to == shape.Boolean && s.Name == shape.DecimalName:
+		return shape.Flag(false), nil
+	case to == shape.Boolean && v.Kind == shape.String:
+		v.Bytes = bytes.TrimSpace(v.Bytes)
+	case to == shape.Float32:
+		wide, err := cast(v, s, shape.Float64)
+		return shape.Real(to, wide.Float()), err
+	}
+	return cast(v, s, to)
+}
+
+// literalAs02 is the string that release 0.2 made of a header literal.
+func literalAs02(literal string) string {
+	var unquoted string
+	if json.Unmarshal([]byte(literal), &unquoted) == nil {
+		return unquoted
+	}
+	var compact bytes.Buffer
+	if strings.IndexAny(literal, "[{") == 0 && json.Compact(&compact, []byte(literal)) == nil {
+		return compact.String()
+	}
+	return literal
+}

@@ -1,0 +1,100 @@
+package transform
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"cdcd/internal/java"
+	"cdcd/sink/shape"
+)
+
+// maskField replaces fields with the zero of their type, or with a replacement.
+// Source: org.apache.kafka.connect.transforms.MaskField.
+type maskField struct {
+	side
+
+	fields      []string
+	replacement string // "" for none
+	replaceNull bool
+	legacy      bool
+}
+
+func newMaskField(o *Options, s side) Transform {
+	t := &maskField{side: s, fields: o.requiredList("fields"), replacement: o.trimmed("replacement", ""), replaceNull: o.replacesNull()}
+	if o.has("replacement") && t.replacement == "" {
+		o.fail("replacement", "must not be empty")
+	}
+	if _, isNumber := java.ParseDecimal(t.replacement); isNumber {
+		t.legacy = o.changedSince02()
+	}
+	return t
+}
+
+func (t *maskField) Apply(c *Context, r *Record) (bool, error) {
+	n, err := t.nonNull(c, r, t.legacy)
+	if n == nil {
+		return true, err
+	}
+	f, err := open(n, t.replaceNull)
+	if err != nil {
+		return false, err
+	}
+	for i, name := range f.names {
+		if !slices.Contains(t.fields, name) {
+			continue
+		}
+		part := f.parts[i]
+		mask, err := t.mask(part.Schema)
+		if _, late := part.Source.(shape.Late); late { // it is not null, but cannot be read yet
+			if err != nil {
+				return false, fmt.Errorf("field %s: %w", name, err)
+			}
+			f.parts[i] = constant(part.Schema, mask)
+			continue
+		}
+		f.parts[i] = computed(part.Schema, part, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+			if v.Null() {
+				return v, nil
+			}
+			return mask, err
+		})
+	}
+	*t.of(r) = &shape.Node{Schema: n.Schema, Parts: f.parts}
+	return true, nil
+}
+
+// mask returns the value that replaces those of a schema.
+func (t *maskField) mask(s *shape.Schema) (shape.Value, error) {
+	switch {
+	case s.Kind == shape.Struct, s.Kind == shape.Bytes && s.Name != shape.DecimalName:
+		return shape.Value{}, fmt.Errorf("cannot mask the type %s", s)
+	case t.replacement == "" && s.Kind == shape.Bytes:
+		return shape.Raw([]byte{0}), nil
+	case t.replacement == "":
+		return shape.Value{Kind: s.Kind}, nil
+	case s.Kind == shape.String:
+		return shape.Text(t.replacement), nil
+	case s.Kind == shape.Boolean, s.Kind == shape.Array, s.Kind == shape.Map:
+		return shape.Value{}, fmt.Errorf("cannot mask the type %s with a replacement", s)
+	case s.Kind == shape.Bytes && t.legacy:
+		return shape.Value{Kind: shape.Bytes}, nil
+	}
+	number, ok := java.ParseDecimal(t.replacement)
+	switch {
+	case !ok:
+		return shape.Value{}, errors.New("the replacement is not a number")
+	case s.Kind == shape.Float32:
+		return shape.Real(s.Kind, number.Float(64)), nil
+	case s.Kind != shape.Bytes:
+		return ofDecimal(number, s.Kind), nil
+	}
+	number, exact := number.Rescale(s.Scale())
+	if !exact || len(number.Bytes()) > maxDecimalBytes {
+		return shape.Value{}, fmt.Errorf("the replacement does not fit a DECIMAL of scale %d", s.Scale())
+	}
+	return shape.Raw(number.Bytes()), nil
+}
+
+// maxDecimalBytes is the size of the largest decimal that the printers write.
+const maxDecimalBytes = 40
