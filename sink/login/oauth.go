@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -79,10 +80,10 @@ func tokenFile(path string) (string, error) {
 
 // granted is the answer of an endpoint, as RFC 6749 has it.
 type granted struct {
-	AccessToken string `json:"access_token"`
-	IDToken     string `json:"id_token"`
-	ExpiresIn   int64  `json:"expires_in"`
-	Error       string `json:"error"`
+	AccessToken string          `json:"access_token"`
+	IDToken     string          `json:"id_token"`
+	ExpiresIn   json.RawMessage `json:"expires_in"` // a number, or a string with one
+	Error       string          `json:"error"`
 }
 
 func (o *OAuth) fetch(ctx context.Context) (token string, life time.Duration, err error) {
@@ -104,7 +105,7 @@ func (o *OAuth) fetch(ctx context.Context) (token string, life time.Duration, er
 		return "", 0, err
 	}
 	var g granted
-	malformed := json.Unmarshal(body, &g) != nil
+	_ = json.Unmarshal(body, &g) // only the token is required, and is checked below
 	switch {
 	case status >= 400 && status < 500 && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout:
 		return "", 0, fmt.Errorf("%w: %d %s; check the client's id, secret and scope", ErrRefused, status, g.Error)
@@ -113,14 +114,15 @@ func (o *OAuth) fetch(ctx context.Context) (token string, life time.Duration, er
 	case g.AccessToken == "":
 		g.AccessToken = g.IDToken
 	}
-	if malformed || g.AccessToken == "" {
+	if g.AccessToken == "" {
 		return "", 0, errors.New("its answer has no access_token: is this the token endpoint?")
 	}
-	life = time.Duration(g.ExpiresIn) * time.Second
-	if life == 0 {
-		life = time.Until(expiry(g.AccessToken))
+	seconds, err := strconv.ParseFloat(strings.Trim(string(g.ExpiresIn), `"`), 64)
+	if err != nil || seconds == 0 {
+		return g.AccessToken, time.Until(expiry(g.AccessToken)), nil //nolint:nilerr // expires_in is optional
 	}
-	return g.AccessToken, life, nil
+	const year = 365 * 24 * 3600 // keeps the duration from overflowing
+	return g.AccessToken, time.Duration(min(seconds, year) * float64(time.Second)), nil
 }
 
 // expiry is when a token says that it expires; the zero time where it cannot be read.

@@ -96,6 +96,18 @@ func TestOAuth_Expiry(t *testing.T) {
 	}
 }
 
+// Version 1 of Microsoft Entra's endpoint returns expires_in as a string.
+func TestOAuth_ExpiresInAsString(t *testing.T) {
+	o := newEndpoint(t, `{"access_token":"t#","expires_in":"3599"}`).client()
+	token(t, o)
+	if left := time.Until(o.renew); left > 49*time.Minute || left < 47*time.Minute {
+		t.Errorf("renewed in %s", left)
+	}
+	if got := token(t, newEndpoint(t, `{"access_token":"t#","expires_in":{}}`).client()); got != "t1" {
+		t.Errorf("with an invalid expires_in: %s", got)
+	}
+}
+
 func TestOAuth_Refuses(t *testing.T) {
 	f := func(answer, want string, refused bool) {
 		t.Helper()
