@@ -11,7 +11,7 @@ import (
 // findApicurio asks over Apicurio's own API, version 2. A subject is an artifact there.
 // Source: DefaultSchemaResolver.
 func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
-	artifacts := c.artifacts()
+	artifacts := c.artifacts(s)
 	artifact := artifacts + "/" + url.PathEscape(s.Subject)
 	r := request{method: http.MethodPost, body: []byte(s.Text), header: http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json"}}}
 	switch c.cfg.Find {
@@ -29,9 +29,9 @@ func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
 	return c.told(s, c.idOf(answer), err)
 }
 
-// artifacts is the path of all subjects.
-func (c *Client) artifacts() string {
-	return "/groups/" + url.PathEscape(cmp.Or(c.cfg.Group, "default")) + "/artifacts"
+// artifacts returns the path of the artifacts in a schema's group.
+func (c *Client) artifacts(s Schema) string {
+	return "/groups/" + url.PathEscape(cmp.Or(c.cfg.Group, s.Group, "default")) + "/artifacts"
 }
 
 // meta is what the registry says of a version.

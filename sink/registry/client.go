@@ -38,7 +38,10 @@ type Client struct {
 }
 
 // Schema is a schema under a subject.
-type Schema struct{ Subject, Text string }
+type Schema struct {
+	Subject, Text string
+	Group         string // of Apicurio's artifact, unless the configuration names one
+}
 
 // New returns a client. It opens no connection.
 func New(cfg Config) *Client {
@@ -77,7 +80,7 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	as := s
 	if c.cfg.API == Apicurio && c.cfg.Find != Latest {
-		as.Subject = "" // its client knows schemas by their text, and asks under the first subject only
+		as.Subject, as.Group = "", "" // its client knows schemas by their text, and asks under the first subject only
 	}
 	if id, ok := c.knows(as); ok {
 		return id, nil
@@ -196,7 +199,9 @@ func (c *Client) try(ctx context.Context, s Schema, r request, answer any) (agai
 	case passes(response.StatusCode):
 		return true, fmt.Errorf("%s answers %s%s", base, response.Status, reason(body, ": "))
 	case response.StatusCode != http.StatusOK:
-		return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, Reason: reason(body, "")}
+		return false, &RefusedError{
+			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, Reason: reason(body, ""), remedy: c.remedyFor(body),
+		}
 	}
 	if err := json.Unmarshal(body, answer); err != nil {
 		return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: base + " does not answer as a schema registry: check the URL"}

@@ -30,6 +30,13 @@ type Config struct {
 	// Same tells whether values of two schemas of that type are written alike. Avro needs none.
 	Same func(ours, there string) bool
 
+	// OtherSpelling returns an equivalent text under which a schema may already be registered.
+	// It may be nil.
+	OtherSpelling func(text string) string
+	// DisabledRules overrides whether a rule is disabled. A key is the name of a rule, its type
+	// between underscores, or _default_.
+	DisabledRules map[string]bool
+
 	Find      Find
 	ID        int64 // of the schema, with [Fixed]
 	Normalize bool  // normalize.schemas

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -20,29 +21,56 @@ func (c *Client) findConfluent(ctx context.Context, s Schema) (int64, error) {
 		return c.existing(ctx, s, subject+"/versions/latest", 0)
 	case Fixed:
 		return c.existing(ctx, s, fmt.Sprintf("/schemas/ids/%d?subject=%s", c.cfg.ID, url.QueryEscape(s.Subject)), c.cfg.ID)
-	case LookUp:
-		return c.post(ctx, s, fmt.Sprintf("%s?normalize=%t&deleted=false", subject, c.cfg.Normalize))
-	case Register:
+	case LookUp, Register:
 	}
-	return c.post(ctx, s, fmt.Sprintf("%s/versions?normalize=%t", subject, c.cfg.Normalize))
+	lookUp := fmt.Sprintf("%s?normalize=%t&deleted=false", subject, c.cfg.Normalize)
+	// The own spelling comes first, so that a subject with both keeps the id that cdcd has used.
+	for _, text := range c.spellings(s.Text) {
+		id, err := c.post(ctx, s, text, lookUp)
+		if refused, ok := errors.AsType[*RefusedError](err); !ok || refused.Status == 0 {
+			return id, err
+		}
+	}
+	if c.cfg.Find == LookUp {
+		return c.post(ctx, s, s.Text, lookUp)
+	}
+	return c.post(ctx, s, s.Text, fmt.Sprintf("%s/versions?normalize=%t", subject, c.cfg.Normalize))
 }
 
-func (c *Client) post(ctx context.Context, s Schema, path string) (int64, error) {
+// spellings returns the texts under which a schema may be registered, or nil if it has only one.
+func (c *Client) spellings(text string) []string {
+	if c.cfg.OtherSpelling == nil || c.cfg.Normalize {
+		return nil
+	}
+	if other := c.cfg.OtherSpelling(text); other != text {
+		return []string{text, other}
+	}
+	return nil
+}
+
+// post sends a text of the schema s, and returns the id in the response.
+func (c *Client) post(ctx context.Context, s Schema, text, path string) (int64, error) {
 	var body bytes.Buffer
 	e := json.NewEncoder(&body)
 	e.SetEscapeHTML(false)
 	question := struct {
 		Type   string `json:"schemaType,omitempty"`
 		Schema string `json:"schema"`
-	}{c.cfg.Type, s.Text}
+	}{c.cfg.Type, text}
 	if err := e.Encode(question); err != nil {
 		return 0, err
 	}
-	var answer struct{ ID *int64 }
+	var answer struct {
+		ID      *int64
+		RuleSet ruleSet
+	}
 	err := c.ask(ctx, s, request{
 		method: http.MethodPost, path: path, body: body.Bytes(),
 		header: http.Header{"Content-Type": {mediaType}, "Accept": {mediaType + ", application/json"}},
 	}, &answer)
+	if err == nil {
+		err = c.checkRules(s, answer.RuleSet)
+	}
 	return c.told(s, answer.ID, err)
 }
 
@@ -61,10 +89,14 @@ func (c *Client) told(s Schema, id *int64, err error) (int64, error) {
 // its values are.
 func (c *Client) existing(ctx context.Context, s Schema, path string, id int64) (int64, error) {
 	var answer struct {
-		ID     int64
-		Schema string
+		ID      int64
+		Schema  string
+		RuleSet ruleSet
 	}
 	if err := c.get(ctx, s, path, &answer); err != nil {
+		return 0, err
+	}
+	if err := c.checkRules(s, answer.RuleSet); err != nil {
 		return 0, err
 	}
 	if id == 0 {

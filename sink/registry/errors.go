@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -32,6 +33,8 @@ type RefusedError struct {
 	// Breaks are what the subject's latest schema has otherwise, where its compatibility is
 	// the reason.
 	Breaks []Break
+
+	remedy string // for the registry's error code; it replaces that for the status
 }
 
 // Error returns the subject, the reason and what to do.
@@ -43,18 +46,35 @@ func (e *RefusedError) Error() string {
 	for _, b := range e.Breaks {
 		reason += fmt.Sprintf("; column %s: %s", b.Column(), b)
 	}
-	if what := remedies[e.Status]; what != "" {
+	if what := cmp.Or(e.remedy, remedies[e.Status]); what != "" {
 		reason += "; " + what
 	}
 	return fmt.Sprintf("the schema of subject %s has no id in the schema registry of %s: %s", e.Subject, e.Name, reason)
 }
 
 var remedies = map[int]string{
-	http.StatusUnauthorized:        "check the credentials",
-	http.StatusForbidden:           "grant the right to register schemas, or register them yourself and turn registration off",
-	http.StatusNotFound:            "register the schema, have the connector register it, or check the URL",
-	http.StatusConflict:            "the subject's compatibility does not allow the change: relax it for this change",
-	http.StatusUnprocessableEntity: "names that are not valid in Avro are changed by schema.name.adjustment.mode=avro and field.name.adjustment.mode=avro",
+	http.StatusUnauthorized: "check the credentials",
+	http.StatusForbidden:    "grant the right to register schemas, or register them yourself and turn registration off",
+	http.StatusNotFound:     "register the schema, have the connector register it, or check the URL",
+	http.StatusConflict:     "the subject's compatibility does not allow the change: relax it for this change",
+}
+
+// remedyFor returns the advice for the error code in a response, or "". Several unrelated
+// errors share the status 422.
+func (c *Client) remedyFor(body []byte) string {
+	var response struct {
+		Code int `json:"error_code"`
+	}
+	_ = json.Unmarshal(body, &response) // a response without a code gets no advice
+	switch {
+	case response.Code == 42201 && c.cfg.Type == "":
+		return "if a name is not valid in Avro, set schema.name.adjustment.mode=avro and field.name.adjustment.mode=avro"
+	case response.Code == 42205:
+		return "set the mode of the subject or the registry to READWRITE"
+	case response.Code == 42209:
+		return "exclude columns, or raise the registry's size limit for schemas"
+	}
+	return ""
 }
 
 // passes tells whether a status may be another one soon.

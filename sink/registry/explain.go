@@ -18,7 +18,7 @@ func (c *Client) explained(ctx context.Context, s Schema, err error) error {
 	var latest string
 	if c.cfg.API == Apicurio {
 		var schema json.RawMessage
-		err = c.get(ctx, s, c.artifacts()+"/"+url.PathEscape(s.Subject), &schema)
+		err = c.get(ctx, s, c.artifacts(s)+"/"+url.PathEscape(s.Subject), &schema)
 		latest = string(schema)
 	} else {
 		var version struct{ Schema string }

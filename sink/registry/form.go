@@ -6,29 +6,48 @@ import (
 	"strings"
 )
 
-// sameForm tells whether values of two schemas of Avro have the same bytes and the same
-// names: what the schemas say besides may differ.
+// sameForm reports whether values of two Avro schemas have the same bytes and the same names.
+// If both schemas give a value a logical type, the types and their scales must be equal too.
 // Source: the parsing canonical form of Avro's specification.
 func sameForm(a, b string) bool {
 	x, okX := canonical(a)
 	y, okY := canonical(b)
-	return okX && okY && x == y
+	if !okX || !okY || x.String() != y.String() {
+		return false
+	}
+	for at, logical := range x.logicalTypes {
+		if other, ok := y.logicalTypes[at]; ok && other != logical {
+			return false
+		}
+	}
+	return true
 }
 
-func canonical(schema string) (string, bool) {
+// canonicalForm is the text of a schema without its annotations.
+type canonicalForm struct {
+	strings.Builder
+
+	logicalTypes map[int]logicalType // by the offset of the type in the text
+}
+
+type logicalType struct {
+	name  string
+	scale float64
+}
+
+func canonical(schema string) (*canonicalForm, bool) {
 	var tree any
 	if json.Unmarshal([]byte(schema), &tree) != nil {
-		return "", false
+		return nil, false
 	}
-	var b strings.Builder
-	ok := appendForm(&b, tree, "")
-	return b.String(), ok
+	b := &canonicalForm{logicalTypes: map[int]logicalType{}}
+	return b, appendForm(b, tree, "")
 }
 
 var primitives = []string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}
 
 // appendForm appends what counts of a schema within a namespace; false where it is none.
-func appendForm(b *strings.Builder, schema any, space string) bool {
+func appendForm(b *canonicalForm, schema any, space string) bool {
 	switch s := schema.(type) {
 	case string:
 		if !slices.Contains(primitives, s) {
@@ -52,7 +71,7 @@ func appendForm(b *strings.Builder, schema any, space string) bool {
 	return false
 }
 
-func appendObject(b *strings.Builder, s map[string]any, space string) bool {
+func appendObject(b *canonicalForm, s map[string]any, space string) bool {
 	if within, ok := s["namespace"].(string); ok {
 		space = within
 	}
@@ -85,6 +104,10 @@ func appendObject(b *strings.Builder, s map[string]any, space string) bool {
 	case "enum", "fixed": // which no record has
 		return false
 	default:
+		if logical, ok := s["logicalType"].(string); ok {
+			scale, _ := s["scale"].(float64)
+			b.logicalTypes[b.Len()] = logicalType{logical, scale}
+		}
 		return appendForm(b, kind, space)
 	}
 }

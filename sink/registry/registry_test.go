@@ -2,7 +2,9 @@ package registry
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -119,10 +121,100 @@ func TestRefused(t *testing.T) {
 	f(409, `{"message":"incompatible, details: [{errorType:'MISSING'}, {oldSchema: '{\"type\":\"record\",\"fields\":[{\"default\":\"s3cret\"}]}'}, {compatibility: 'BACKWARD'}]"}`,
 		"{errorType:'MISSING'}", "{oldSchema: '{…}'}", "BACKWARD", "compatibility does not allow")
 	f(409, `{"message":"Unable to read schema:\n {\n \"type\" : \"}\", \"default\" : \"s3cret\" } at /"}`, "Unable to read schema: {…} at /")
-	f(422, `{"message":"Invalid schema {\\\"default\\\":\"s3cret"}`, "Invalid schema {…}", "schema.name.adjustment.mode")
+	f(422, `{"error_code":42201,"message":"Invalid schema {\\\"default\\\":\"s3cret"}`, "Invalid schema {…}", "schema.name.adjustment.mode")
 	f(200, `<html>`, "does not answer as a schema registry")
 	f(200, `{}`, "no id")
 	f(307, ``, "307")
+}
+
+func TestRefused_AdviceByErrorCode(t *testing.T) {
+	f := func(schemaType string, code int, ending string) {
+		t.Helper()
+		c := New(Config{Type: schemaType, URLs: []string{server(t, answers(422, fmt.Sprintf(`{"error_code":%d,"message":"no"}`, code)))}})
+		if _, err := c.ID(t.Context(), key); err == nil || !strings.HasSuffix(err.Error(), ending) {
+			t.Errorf("%s %d: %v", schemaType, code, err)
+		}
+	}
+	f("", 42201, "field.name.adjustment.mode=avro")
+	f("PROTOBUF", 42201, ": no")
+	f("", 42205, "READWRITE")
+	f("", 42209, "size limit for schemas")
+	f("", 42208, ": no")
+}
+
+func TestSameForm_LogicalTypes(t *testing.T) {
+	f := func(ours, there string, want bool) {
+		t.Helper()
+		const schema = `{"type":"record","name":"a","fields":[{"name":"b","type":["null",%s]}]}`
+		if sameForm(fmt.Sprintf(schema, ours), fmt.Sprintf(schema, there)) != want {
+			t.Errorf("%s and %s: want %t", ours, there, want)
+		}
+	}
+	const price = `{"type":"bytes","logicalType":"decimal","scale":2,"precision":10}`
+	f(price, `{"type":"bytes","logicalType":"decimal","scale":4,"precision":10}`, false)
+	f(price, `{"type":"bytes","logicalType":"decimal","precision":10}`, false)
+	f(price, `{"type":"bytes","logicalType":"decimal","scale":2,"precision":12}`, true)
+	f(price, `"bytes"`, true)
+	f(`{"type":"long","logicalType":"timestamp-millis"}`, `{"type":"long","logicalType":"timestamp-micros"}`, false)
+	f(`"long"`, `{"type":"long","logicalType":"timestamp-micros"}`, true)
+}
+
+// A schema with an encryption rule must not be used to write clear text.
+func TestRules(t *testing.T) {
+	f := func(cfg Config, rules string, refused bool) {
+		t.Helper()
+		cfg.URLs = []string{server(t, answers(200, fmt.Sprintf(`{"id":9,"schema":%q,"ruleSet":{%s}}`, schemaText, rules)))}
+		if _, err := New(cfg).ID(t.Context(), key); (err != nil) != refused || refused && !strings.Contains(err.Error(), `rule "r"`) {
+			t.Errorf("find %d, %s: %v", cfg.Find, rules, err)
+		}
+	}
+	const (
+		encrypt = `"domainRules":[{"name":"r","kind":"TRANSFORM","type":"ENCRYPT","mode":"WRITEREAD","tags":["PII"]}]`
+		check   = `"domainRules":[{"name":"r","kind":"CONDITION","type":"CEL","mode":"WRITE"}]`
+	)
+	for _, find := range []Find{Register, LookUp, Latest, Fixed} {
+		f(Config{Find: find}, encrypt, true)
+		f(Config{Find: find}, `"encodingRules":[{"name":"r","type":"ENCRYPT_PAYLOAD","mode":"WRITEREAD"}]`, true)
+		f(Config{Find: find}, check, find != LookUp)
+	}
+	disabled := strings.Replace(encrypt, `"mode"`, `"disabled":true,"mode"`, 1)
+	f(Config{}, disabled, false)
+	f(Config{}, strings.Replace(check, "WRITE", "READ", 1), false)
+	f(Config{}, `"enableAt":"GATEWAY",`+encrypt, false)
+	f(Config{}, `"migrationRules":[{"name":"r","type":"JSONATA","mode":"UPGRADE"}]`, false)
+	f(Config{DisabledRules: map[string]bool{"_ENCRYPT_": true}}, encrypt, false)
+	f(Config{DisabledRules: map[string]bool{"_default_": true, "r": false}}, disabled, true)
+}
+
+// A subject that has a schema in another spelling must keep its id.
+func TestOtherSpelling(t *testing.T) {
+	f := func(find Find, existing map[string]int, want int64) {
+		t.Helper()
+		url := server(t, func(w http.ResponseWriter, r *http.Request) {
+			var body struct{ Schema string }
+			if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
+				t.Error(err)
+			}
+			switch id, ok := existing[body.Schema]; {
+			case ok:
+				_, _ = fmt.Fprintf(w, `{"id":%d}`, id)
+			case strings.HasSuffix(r.URL.Path, "/versions") && body.Schema == "own":
+				_, _ = io.WriteString(w, `{"id":3}`)
+			default:
+				w.WriteHeader(http.StatusNotFound)
+			}
+		})
+		c := New(Config{URLs: []string{url}, Find: find, OtherSpelling: func(string) string { return "other" }})
+		if id, err := c.ID(t.Context(), Schema{Subject: "s", Text: "own"}); id != want || (err != nil) != (want == 0) {
+			t.Errorf("find %d in %v: %d, %v", find, existing, id, err)
+		}
+	}
+	for _, find := range []Find{Register, LookUp} {
+		f(find, map[string]int{"other": 1}, 1)
+		f(find, map[string]int{"other": 1, "own": 2}, 2)
+	}
+	f(Register, nil, 3)
+	f(LookUp, nil, 0)
 }
 
 // TestRefused_Explained: what an ALTER has broken is told by cdcd, whatever the registry says.

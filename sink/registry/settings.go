@@ -19,7 +19,7 @@ func (c *Client) Settings(ctx context.Context) (s Settings, err error) {
 	var level struct{ CompatibilityLevel, Config string }
 	if c.cfg.API == Apicurio {
 		var artifacts struct{}
-		if err := c.get(ctx, Schema{}, c.artifacts()+"?limit=1", &artifacts); err != nil {
+		if err := c.get(ctx, Schema{}, c.artifacts(Schema{})+"?limit=1", &artifacts); err != nil {
 			return s, err
 		}
 		err = c.get(ctx, Schema{}, "/admin/rules/COMPATIBILITY", &level)
