@@ -3,6 +3,7 @@ package avro_test
 import (
 	"bytes"
 	"encoding/hex"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -127,4 +128,61 @@ func TestBareBytes(t *testing.T) {
 	f(true, shape.Plain(shape.Bytes), "0102")
 	f(true, shape.Plain(shape.Bytes).Maybe(), "02040102")
 	f(false, shape.Plain(shape.Bytes), "040102")
+}
+
+func TestSchema_RecordNames(t *testing.T) {
+	structOf := func(name string, fields ...*shape.Schema) *shape.Schema {
+		s := &shape.Schema{Kind: shape.Struct, Name: name}
+		for i, f := range fields {
+			s.Fields = append(s.Fields, shape.Field{Name: string(rune('a' + i)), Schema: f})
+		}
+		return s
+	}
+	f := func(want string, fields ...*shape.Schema) {
+		t.Helper()
+		text := schemaOf(t, avro.Converter{NoMeta: true}, structOf("V", fields...)).Text
+		if got := strings.Join(regexp.MustCompile(`\b(V|W|ConnectDefault)\d*`).FindAllString(text, -1), " "); got != want {
+			t.Errorf("got %s, want %s: %s", got, want, text)
+		}
+	}
+	text, number := shape.Plain(shape.String), shape.Plain(shape.Int32)
+	documented := &shape.Schema{Kind: shape.String, Doc: new("d")}
+	f("V W W", structOf("W", text), structOf("W", documented).Maybe())
+	f("V W W2 W W2", structOf("W", text), structOf("W", text, number), structOf("W", text), structOf("W", text, number))
+	f("V W W2", structOf("W", text), structOf("W", text.Maybe()))
+	f("V V2", structOf("V", text))
+	f("V ConnectDefault ConnectDefault2 ConnectDefault", structOf("", text), structOf("", documented), structOf("", text).Maybe())
+}
+
+// Apicurio's converter registers the record of an optional struct, and Confluent's the union.
+func TestBareRecords(t *testing.T) {
+	one := shape.Integer(shape.Int32, 1)
+	s := shape.StructOf("r", shape.Field{Name: "a", Schema: shape.Plain(shape.Int32).Maybe()}).Maybe()
+	for _, n := range []*shape.Node{
+		{Schema: s, Parts: []*shape.Node{{Schema: s.Fields[0].Schema, Source: shape.Constant{Value: one}}}},
+		{Schema: s, Source: shape.Constant{Value: shape.Fields(one)}},
+	} {
+		for bare, want := range map[bool]string{true: "0202", false: "020202"} {
+			c := avro.Converter{BareRecords: bare}
+			if got, text := record(t, c, n, shape.Fields(one)), schemaOf(t, c, s).Text; got != want || (text[0] == '{') != bare {
+				t.Errorf("bare %t: %s, %s", bare, got, text)
+			}
+		}
+	}
+}
+
+func TestWidenFloatDefaults(t *testing.T) {
+	tenth := &shape.Schema{
+		Kind: shape.Float32, Default: new(shape.Real(shape.Float32, 0.1)),
+		Doc: new(`},"type":"float","default":0.1`), Params: []shape.Param{{Key: "comment", Value: `{"}`}},
+	}
+	double := &shape.Schema{Kind: shape.Float64, Default: new(shape.Real(shape.Float64, 0.1))}
+	s := shape.StructOf("r", shape.Field{Name: "a", Schema: tenth}, shape.Field{Name: "b", Schema: tenth.Maybe()}, shape.Field{Name: "c", Schema: double})
+	for _, c := range []avro.Converter{{}, {NoMeta: true}, {FieldDocs: true}} {
+		text := schemaOf(t, c, s).Text
+		want := strings.Replace(text, `,"default":0.1}`, `,"default":0.10000000149011612}`, 2)
+		if got := avro.WidenFloatDefaults(text); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
 }

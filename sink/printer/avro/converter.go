@@ -15,6 +15,17 @@ type Converter struct {
 	// BareBytes has a value that is nothing but bytes stand without its length, as
 	// Confluent's serializer does.
 	BareBytes bool
+	// FieldDocs is discard.type.doc.default: a field has the doc of its schema.
+	FieldDocs bool
+	// BareRecords writes an optional struct that is the whole key or value as a record instead
+	// of a union, as Apicurio's converter does.
+	BareRecords bool
+	// ScaleLast puts the precision and scale of a decimal after its logicalType, as release 3
+	// of Apicurio's converter does.
+	ScaleLast bool
+	// LegacyNames gives different structs with one name the same record, as release 0.2 did.
+	// Such a schema does not describe the bytes, but its id keeps keys in their partitions.
+	LegacyNames bool
 	// Register returns what stands in front of each value of a schema. It is asked when a
 	// record is compiled, and never for a row; nil: nothing does.
 	Register func(Schema) ([]byte, error)
@@ -47,8 +58,18 @@ func (c Converter) Labels(topic string, s *shape.Schema) ([]shape.Label, error) 
 }
 
 func (c Converter) schema(topic string, s *shape.Schema) (Schema, error) {
-	text, err := c.schemaText(s)
+	text, err := c.schemaText(c.topLevel(s))
 	return Schema{Topic: topic, Name: c.fullName(s), Text: text}, err
+}
+
+// topLevel returns the schema that is registered for a whole key or value.
+func (c Converter) topLevel(s *shape.Schema) *shape.Schema {
+	if !c.BareRecords || s.Kind != shape.Struct || !s.Optional {
+		return s
+	}
+	required := *s
+	required.Optional = false
+	return &required
 }
 
 // Writer implements [shape.Printer].
@@ -57,6 +78,7 @@ func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 	if err != nil {
 		return nil, err
 	}
+	s = c.topLevel(s)
 	return func(dst []byte, v *shape.Value) []byte {
 		if c.isBare(s) {
 			return append(append(dst, front...), v.Bytes...)
@@ -127,9 +149,11 @@ type compiler struct {
 
 func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
 	c.Builder = shape.Builder{}
+	s := c.topLevel(n.Schema)
 	if n.Source == nil {
 		c.Begin(front)
-		c.node(n)
+		c.Text(unionOf(s).value...)
+		c.fields(n)
 		return c.Program()
 	}
 	c.Whole(func(dst []byte, r *shape.Row) (_ []byte, err error) {
@@ -140,10 +164,10 @@ func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
 			return dst, nil
 		}
 		dst = append(dst, front...)
-		if c.isBare(n.Schema) {
+		if c.isBare(s) {
 			return append(dst, r.Whole.Bytes...), nil
 		}
-		return c.append(dst, n.Schema, &r.Whole), nil
+		return c.append(dst, s, &r.Whole), nil
 	})
 	return c.Program()
 }

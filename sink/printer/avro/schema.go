@@ -39,7 +39,7 @@ const (
 // schemaText is the schema of Avro, as it is registered.
 // Source: AvroData.fromConnectSchema, org.apache.avro.Schema.toString.
 func (c Converter) schemaText(s *shape.Schema) (string, error) {
-	w := schemaWriter{Converter: c, known: map[string]bool{}}
+	w := schemaWriter{Converter: c, records: newRecordNames()}
 	w.schema(s, "")
 	return string(w.text), w.err
 }
@@ -49,11 +49,14 @@ func (c Converter) fullName(s *shape.Schema) string {
 	if s.Kind != shape.Struct {
 		return ""
 	}
-	space, name := c.names(s)
-	if space == "" {
+	return qualify(c.names(s))
+}
+
+func qualify(namespace, name string) string {
+	if namespace == "" {
 		return name
 	}
-	return space + "." + name
+	return namespace + "." + name
 }
 
 // names cuts the name of a struct in two.
@@ -111,9 +114,9 @@ func isAlphanumeric(ch byte) bool {
 type schemaWriter struct {
 	Converter
 
-	text  []byte
-	known map[string]bool // the records that were written: each once, and by its name from then on
-	err   error           // why the schema is invalid in Avro
+	text    []byte
+	records recordNames
+	err     error // why the schema is invalid in Avro
 }
 
 func (w *schemaWriter) put(text string) { w.text = append(w.text, text...) }
@@ -158,12 +161,15 @@ func (w *schemaWriter) bare(s *shape.Schema, space string) {
 	case s.Kind == shape.Map:
 		w.put(`,"values":`)
 		w.schema(s.Items, space)
-	case s.Name == shape.DecimalName:
+	case s.Name == shape.DecimalName && !w.ScaleLast:
 		w.put(`,"scale":` + strconv.Itoa(s.Scale()) + `,"precision":` + digits(s))
 	}
 	w.properties(s)
 	if name := logical[s.Name]; name != "" {
 		w.member("logicalType", name)
+	}
+	if s.Name == shape.DecimalName && w.ScaleLast {
+		w.put(`,"precision":` + digits(s) + `,"scale":` + strconv.Itoa(s.Scale()))
 	}
 	if len(w.text) == plain {
 		w.text = w.text[:start]
@@ -185,15 +191,14 @@ func digits(s *shape.Schema) string {
 
 func (w *schemaWriter) record(s *shape.Schema, space string) {
 	within, name := w.names(s)
-	full := w.fullName(s)
-	if w.known[full] {
-		if within == space {
-			full = name
+	name, defined := w.records.assign(within, name, s, w.LegacyNames)
+	if defined {
+		if within != space {
+			name = qualify(within, name)
 		}
-		w.quoted(full)
+		w.quoted(name)
 		return
 	}
-	w.known[full] = true
 	w.put(`{"type":"record"`)
 	w.member("name", name)
 	if within != space {
@@ -214,6 +219,9 @@ func (w *schemaWriter) record(s *shape.Schema, space string) {
 		w.quoted(field)
 		w.put(`,"type":`)
 		w.schema(f.Schema, within)
+		if w.FieldDocs && f.Schema.Doc != nil {
+			w.member("doc", *f.Schema.Doc)
+		}
 		switch {
 		case f.Schema.Default != nil:
 			w.put(`,"default":`)

@@ -10,6 +10,9 @@ type Converter struct {
 	Payload shape.Printer
 	Numeric bool // decimal.format=NUMERIC, which Payload has, too
 	Closed  bool // object.additional.properties=false
+	// LegacyNumbers prints numeric defaults as doubles, as release 0.2 did. The id of such a
+	// schema keeps keys in their partitions.
+	LegacyNumbers bool
 	// Register returns what stands in front of each value of a schema. It is asked when a
 	// record is compiled, and never for a row; nil: nothing does.
 	Register func(Schema) ([]byte, error)

@@ -1,6 +1,7 @@
 package jsonschema
 
 import (
+	"fmt"
 	"testing"
 
 	"cdcd/sink/printer/json"
@@ -66,4 +67,24 @@ func TestSame(t *testing.T) {
 	f(`{"properties":{"title":{"type":"string"}},"type":"object"}`, false)
 	f(`{"properties":{},"type":"object"}`, false)
 	f(`no schema`, false)
+}
+
+func TestSame_DecimalScale(t *testing.T) {
+	const schema = `{"properties":{"m":{"oneOf":[{"type":"null"},{"type":"string","connect.parameters":{%s}}]}}}`
+	ours := fmt.Sprintf(schema, `"scale":"2"`)
+	if Same(ours, fmt.Sprintf(schema, `"scale":"4"`)) || !Same(ours, ours) || !Same(ours, fmt.Sprintf(schema, "")) {
+		t.Error("only a different scale must make a difference")
+	}
+}
+
+func TestNumber(t *testing.T) {
+	for java, want := range map[string]string{
+		"100.00": "100", "0.00": "0", "-0.0": "0", "-0.0001": "-0.0001", "0E-8": "0E-8", "1.0E-4": "0.00010",
+		"1.0E20": "1.0E+20", "1.23456789E7": "12345678.9", "18446744073709551615": "18446744073709551615",
+	} {
+		var w writer
+		if w.number([]byte(java)); string(w.text) != want {
+			t.Errorf("%s: got %s, want %s", java, w.text, want)
+		}
+	}
 }

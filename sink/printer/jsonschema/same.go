@@ -2,25 +2,46 @@ package jsonschema
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 )
 
-// Same tells whether two schemas have the same fields with the same types. Their titles,
-// descriptions and defaults, and what only Kafka Connect reads, may differ.
+// Same reports whether two schemas have the same fields with the same types. Titles,
+// descriptions, defaults and Kafka Connect's annotations may differ, except the scale of a
+// decimal that is written as bytes.
 func Same(ours, there string) bool {
-	a, okA := form(ours)
-	b, okB := form(there)
-	return okA && okB && a == b
+	var a, b any
+	if json.Unmarshal([]byte(ours), &a) != nil || json.Unmarshal([]byte(there), &b) != nil {
+		return false
+	}
+	ourScales, theirScales := map[string]string{}, map[string]string{}
+	collectScales(ourScales, "", a)
+	collectScales(theirScales, "", b)
+	for path, scale := range theirScales {
+		if own, ok := ourScales[path]; ok && own != scale {
+			return false
+		}
+	}
+	return reflect.DeepEqual(essence(a), essence(b))
 }
 
-func form(schema string) (string, bool) {
-	var tree any
-	if json.Unmarshal([]byte(schema), &tree) != nil {
-		return "", false
+// collectScales adds the scales of the decimals that are written as bytes, by their path.
+func collectScales(scales map[string]string, path string, schema any) {
+	switch s := schema.(type) {
+	case []any:
+		for _, alternative := range s {
+			collectScales(scales, path, alternative)
+		}
+	case map[string]any:
+		parameters, _ := s["connect.parameters"].(map[string]any)
+		if scale, ok := parameters["scale"].(string); ok && s["type"] == "string" {
+			scales[path] = scale
+		}
+		for name, member := range s {
+			collectScales(scales, path+"/"+name, member)
+		}
 	}
-	text, err := json.Marshal(essence(tree))
-	return string(text), err == nil
 }
 
 // essence is what a schema says of values: the members that do, with their names in the

@@ -2,8 +2,10 @@ package jsonschema
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"strconv"
+	"strings"
 
 	"cdcd/internal/java"
 	"cdcd/sink/shape"
@@ -183,21 +185,25 @@ func (w *writer) properties(fields []shape.Field) {
 	w.put("}")
 }
 
-// value writes a default. A number loses the zeros at its end.
+// value writes a default.
 func (w *writer) value(s *shape.Schema, v *shape.Value) {
 	switch v.Kind {
 	case shape.Boolean:
 		w.text = strconv.AppendBool(w.text, v.Num != 0)
 	case shape.Float32:
-		w.number(v.Float(), 32)
+		w.number(java.AppendFloat(nil, v.Float(), 32))
 	case shape.Float64:
-		w.number(v.Float(), 64)
+		w.number(java.AppendFloat(nil, v.Float(), 64))
 	case shape.String:
 		w.quoted(string(java.AppendUTF8(nil, v.Bytes)))
 	case shape.Bytes:
 		if s.Name == shape.DecimalName && w.Numeric {
-			f, _ := strconv.ParseFloat(string(java.AppendDecimal(nil, v.Bytes, s.Scale())), 64)
-			w.number(f, 64)
+			text := java.AppendDecimal(nil, v.Bytes, s.Scale())
+			if w.LegacyNumbers {
+				f, _ := strconv.ParseFloat(string(text), 64)
+				text = java.AppendFloat(nil, f, 64)
+			}
+			w.number(text)
 			return
 		}
 		w.quoted(base64.StdEncoding.EncodeToString(v.Bytes))
@@ -206,6 +212,20 @@ func (w *writer) value(s *shape.Schema, v *shape.Value) {
 	}
 }
 
-func (w *writer) number(f float64, size int) {
-	w.text = bytes.TrimSuffix(java.AppendFloat(w.text, f, size), []byte(".0"))
+// number writes a number that Java has printed. Confluent's converter removes trailing zeros
+// unless there is an exponent, parses the result as a BigDecimal, and prints that.
+func (w *writer) number(text []byte) {
+	if w.LegacyNumbers {
+		w.text = append(w.text, bytes.TrimSuffix(text, []byte(".0"))...)
+		return
+	}
+	mantissa, exponent, scientific := strings.Cut(string(text), "E")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	if !scientific {
+		fraction = strings.TrimRight(fraction, "0")
+	}
+	power, _ := strconv.Atoi(exponent) // 0 without an exponent
+	digits := strings.TrimLeft(whole+fraction, "-0")
+	negative := digits != "" && whole[0] == '-'
+	w.text = java.AppendDecimalDigits(w.text, []byte(cmp.Or(digits, "0")), negative, len(fraction)-power)
 }

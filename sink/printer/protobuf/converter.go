@@ -13,6 +13,10 @@ type Converter struct {
 	Wrappers  bool // wrapper.for.nullables
 	KeepNulls bool // ignore.default.for.nullables
 	Scrub     bool // scrub.invalid.names
+	// LegacySchemas registers the schemas of release 0.2, whose ids keep keys in their
+	// partitions: wrappers.proto without json_name, and one message for sibling structs with
+	// one name.
+	LegacySchemas bool
 	// Register returns what stands in front of each value of a schema. It is asked when a
 	// record is compiled, and never for a row; nil: nothing does.
 	Register func(Schema) ([]byte, error)
@@ -41,6 +45,9 @@ func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 func (c Converter) appendWhole(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	if s.Kind == shape.Struct {
 		return c.appendFields(dst, s, v.Items)
+	}
+	if !isScalar(s) {
+		return appendLogical(dst, s, v)
 	}
 	f := value(s)
 	return c.append(dst, &f, v)

@@ -2,6 +2,7 @@ package protobuf
 
 import (
 	"fmt"
+	"strings"
 
 	"cdcd/sink/shape"
 )
@@ -52,20 +53,27 @@ func isScalar(s *shape.Schema) bool {
 	return !is && s.Kind < shape.Array
 }
 
-// wrapperSchema is that of a whole key or value that is a single value.
-func wrapperSchema(topic string, s *shape.Schema) (Schema, []byte, error) {
-	if !isScalar(s) {
-		return Schema{}, nil, fmt.Errorf("a key or a value is a message in Protobuf, and %s is none: leave it within its struct", s)
+// wrapperSchema returns the schema and the message indexes of a key or value that is not a struct.
+//
+// For a decimal, date or time, Confluent's converter also registers wrappers.proto, but writes
+// the well-known message of that type. The file lacks this message, so the indexes are empty.
+func (c Converter) wrapperSchema(topic string, s *shape.Schema) (Schema, []byte, error) {
+	if s.Kind >= shape.Array {
+		return Schema{}, nil, fmt.Errorf("cannot write %s as a whole key or value in Protobuf; keep it in a struct", s)
 	}
 	w := wrappers[s.Kind]
 	indexes := []byte{0}
-	if w.index > 0 {
-		indexes = []byte{2, 2 * w.index} // one of them, both as zigzag varints
+	if w.index > 0 && isScalar(s) {
+		indexes = []byte{2, 2 * w.index} // the count and the index, as zigzag varints
 	}
-	return Schema{Topic: topic, Name: "google.protobuf." + w.name, Text: wrappersText}, indexes, nil
+	text := wrappersText
+	if !c.LegacySchemas {
+		text = strings.ReplaceAll(text, " = 1;", ` = 1 [json_name = "value"];`)
+	}
+	return Schema{Topic: topic, Name: "google.protobuf." + w.name, Text: text}, indexes, nil
 }
 
-// wrappersText is how the converter writes that file.
+// wrappersText is wrappers.proto without the options of its fields.
 const wrappersText = `syntax = "proto3";
 package google.protobuf;
 

@@ -3,6 +3,7 @@ package protobuf
 import (
 	"bytes"
 	"encoding/hex"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -114,8 +115,7 @@ func TestSchema_Refuses(t *testing.T) {
 	f(structOf("a.my-b"), `"my-b" is no name`)
 	f(structOf("a", shape.Field{Name: "Point", Schema: text}, shape.Field{Name: "place", Schema: point}), "two things of the name Point")
 	f(structOf("a", shape.Field{Name: "l", Schema: shape.ArrayOf(shape.ArrayOf(text))}), "field l: is a list of lists")
-	f(price, "BYTES org.apache.kafka.connect.data.Decimal is none")
-	f(shape.ArrayOf(text), "ARRAY is none")
+	f(shape.ArrayOf(text), "cannot write ARRAY as a whole key or value")
 }
 
 // written is what a converter writes of a field, whole and from a column that holds it.
@@ -219,6 +219,8 @@ func TestSingle(t *testing.T) {
 	f(shape.Plain(shape.Float64), shape.Real(shape.Float64, 1.5), "00"+"09000000000000f83f")
 	f(number, shape.Integer(shape.Int32, 5), "0208"+"0805")
 	f(text, shape.Text("a"), "020e"+"0a0161")
+	f(price, shape.Raw([]byte{0x04, 0xe2}), "00"+"0a0204e2"+"1004"+"1814") // a confluent.type.Decimal
+	f(shape.Logical(shape.Int32, shape.DateName), shape.Integer(shape.Int32, 0), "00"+"08b20f"+"1001"+"1801")
 }
 
 // TestGap: a field that is known late comes with the message that it belongs to.
@@ -252,8 +254,38 @@ func TestSame(t *testing.T) {
 	f("", false)
 }
 
+// A registry that normalizes schemas qualifies the names of types.
+func TestSame_QualifiedTypes(t *testing.T) {
+	const schema = "package p.t; message E { %s before = 1; %s price = 2; message V { int32 a = 1; } } message V { int64 a = 1; }"
+	f := func(row, decimal string, want bool) {
+		t.Helper()
+		if Same(fmt.Sprintf(schema, "V", "confluent.type.Decimal"), fmt.Sprintf(schema, row, decimal)) != want {
+			t.Errorf("%s and %s: want %t", row, decimal, want)
+		}
+	}
+	f(".p.t.E.V", ".confluent.type.Decimal", true)
+	f("E.V", "confluent.type.Decimal", true)
+	f("p.t.E.V", "confluent.type.Decimal", true)
+	f(".p.t.V", "confluent.type.Decimal", false)
+	f("V", ".other.Decimal", false)
+}
+
+func TestSchema_DifferentStructsWithOneName(t *testing.T) {
+	row := func(fields ...shape.Field) *shape.Schema { return structOf("t.Value", fields...) }
+	id, added := shape.Field{Name: "id", Schema: number}, shape.Field{Name: "x", Schema: text}
+	s := structOf("t.Envelope", shape.Field{Name: "a", Schema: row(id)}, shape.Field{Name: "b", Schema: row(id, added)},
+		shape.Field{Name: "c", Schema: row(id)}, shape.Field{Name: "d", Schema: row(id, added)})
+	got, _, err := Converter{}.schema("t", s)
+	for _, want := range []string{"Value a = 1;\n  Value2 b = 2;\n  Value c = 3;\n  Value2 d = 4;", "message Value2 {\n    int32 id = 1;\n    string x = 2;"} {
+		if err != nil || !strings.Contains(got.Text, want) {
+			t.Errorf("want %s in %s, %v", want, got.Text, err)
+		}
+	}
+}
+
 func FuzzSame(f *testing.F) {
 	f.Add("message A { int32 b = 1 [(m) = { k: \"];\" }]; } // c")
+	f.Add("package a.b; message A { .a.b.A.B c = 1; message B { } } } = {")
 	f.Add("[[]]/*\"'option;")
 	f.Fuzz(func(t *testing.T, s string) {
 		if !Same(s, s) || !Same(s+"\n", "// c\n"+s) && !strings.Contains(s, "/") {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cdcd/sink/shape"
@@ -27,7 +28,7 @@ var types = [...]string{
 // Source: ProtobufData.fromConnectSchema, ProtobufSchemaUtils.toString.
 func (c Converter) schema(topic string, s *shape.Schema) (Schema, []byte, error) {
 	if s.Kind != shape.Struct {
-		return wrapperSchema(topic, s)
+		return c.wrapperSchema(topic, s)
 	}
 	w := file{Converter: c, names: names{scrub: c.Scrub}}
 	var name string
@@ -76,7 +77,7 @@ func (s scope) add(name string) error {
 func (w *file) message(name string, s *shape.Schema, indent string) ([]string, error) {
 	var fields strings.Builder
 	var nested []string
-	known, within := scope{}, scope{}
+	known, within := map[string]*shape.Schema{}, scope{}
 	for i, f := range s.Fields {
 		name := w.part(f.Name)
 		if err := within.add(name); err != nil {
@@ -120,7 +121,7 @@ func (w *file) label(s *shape.Schema) string {
 var errNested = errors.New("is a list of lists, which Protobuf does not have: leave the field out")
 
 // fieldType is the type of a field, and the message that it needs, nil where there is one.
-func (w *file) fieldType(s *shape.Schema, field string, known scope, indent string) (kind string, message []string, err error) {
+func (w *file) fieldType(s *shape.Schema, field string, known map[string]*shape.Schema, indent string) (kind string, message []string, err error) {
 	if s.Kind == shape.Array {
 		if s = s.Items; s.Kind == shape.Array {
 			return "", nil, errNested
@@ -145,12 +146,27 @@ func (w *file) fieldType(s *shape.Schema, field string, known scope, indent stri
 	default:
 		return types[s.Kind], nil, nil
 	}
-	if known[kind] {
-		return kind, nil, nil
+	for base, n := kind, 2; known[kind] != nil; n++ {
+		if w.LegacySchemas || w.sameMessage(known[kind], s) {
+			return kind, nil, nil
+		}
+		kind = base + strconv.Itoa(n) // a different struct has this name
 	}
-	known[kind] = true
+	known[kind] = s
 	message, err = w.message(kind, s, indent)
 	return kind, message, err
+}
+
+// sameMessage reports whether the values of two schemas have the same fields and types.
+func (c Converter) sameMessage(a, b *shape.Schema) bool {
+	if a == b || a == nil || b == nil {
+		return a == b
+	}
+	return a.Kind == b.Kind && logical[a.Name] == logical[b.Name] && c.sameMessage(a.Items, b.Items) &&
+		slices.EqualFunc(a.Fields, b.Fields, func(x, y shape.Field) bool {
+			return x.Name == y.Name && (x.Schema.Optional == y.Schema.Optional || !c.Optional && !c.Wrappers) &&
+				c.sameMessage(x.Schema, y.Schema)
+		})
 }
 
 // entryFields are the fields of a map's entries.

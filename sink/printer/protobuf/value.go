@@ -44,10 +44,8 @@ func isZero(s *shape.Schema, v *shape.Value) bool {
 func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	start := len(dst)
 	switch s.Name {
-	case shape.DecimalName:
-		return shape.Sized(appendDecimal(append(dst, 0), v.Bytes, s.Scale()), start)
-	case shape.DateName, shape.TimeName, shape.TimestampName:
-		return shape.Sized(appendTime(append(dst, 0), s.Name, v.Int64()), start)
+	case shape.DecimalName, shape.DateName, shape.TimeName, shape.TimestampName:
+		return shape.Sized(appendLogical(append(dst, 0), s, v), start)
 	}
 	switch v.Kind {
 	case shape.Float32:
@@ -62,6 +60,14 @@ func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byt
 		return shape.Sized(c.appendFields(append(dst, 0), s, v.Items), start)
 	}
 	return binary.AppendUvarint(dst, v.Num)
+}
+
+// appendLogical appends the fields of the well-known message for a decimal, date or time.
+func appendLogical(dst []byte, s *shape.Schema, v *shape.Value) []byte {
+	if s.Name == shape.DecimalName {
+		return appendDecimal(dst, v.Bytes, s.Scale())
+	}
+	return appendTime(dst, s.Name, v.Int64())
 }
 
 // appendFields appends what a message has within it.
