@@ -17,7 +17,7 @@ func TestExamineRegistries(t *testing.T) {
 	r := registrytest.Start(t)
 	configs := map[string]config.Config{
 		"Confluent": parsed(t, "value.converter", confluentAvro, "value.converter.schema.registry.url", r.URL()),
-		"Apicurio": parsed(t, "value.converter", apicurioAvro, "value.converter.apicurio.registry.url", r.Native(),
+		"Apicurio": parsed(t, "value.converter", apicurioAvro, "value.converter.apicurio.registry.url", r.Native(), "value.converter.cdcd.apicurio.version", "2",
 			"value.converter.apicurio.registry.auto-register", "true"), // else the registry has the schemas already
 	}
 	for name, cfg := range configs {

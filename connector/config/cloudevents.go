@@ -58,13 +58,9 @@ func (p *parser) eventData(prefix string) (shape.Printer, string) {
 	url := prefix + "apicurio.registry.url"
 	if !p.v.Set(url) {
 		url = prefix + "schema.registry.url"
-		return p.confluent(side, prefix), withoutUser(p.v.Text(url))
+		return p.confluentAvro(side, prefix), withoutUser(p.v.Text(url))
 	}
-	r := p.apicurio(side, prefix)
-	if r.front == nil { // there are no headers for what is within a value
-		r.front, r.labels = eightBytes, nil
-	}
-	return r, withoutUser(p.v.Text(url))
+	return p.apicurioAvro(side, prefix, false), withoutUser(p.v.Text(url))
 }
 
 func withoutUser(urls string) string {

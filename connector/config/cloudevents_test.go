@@ -19,7 +19,7 @@ func TestParseConfig_CloudEvents(t *testing.T) {
 	if c.Registry != "http://r:1/, http://s:1" || !c.Apart || !c.Extensions || c.Adjust != "avro" {
 		t.Errorf("%+v", c)
 	}
-	r := parse(side+"data.serializer.type", "avro", side+"avro.apicurio.registry.url", url, side+"avro.apicurio.auth.username", "me", side+"avro.apicurio.auth.password", "s3cret").Data.(registryPrinter)
+	r := parse(side+"data.serializer.type", "avro", side+"avro.cdcd.apicurio.version", "2", side+"avro.apicurio.registry.url", url, side+"avro.apicurio.auth.username", "me", side+"avro.apicurio.auth.password", "s3cret").Data.(registryPrinter)
 	if cfg := r.registry(); cfg.API != registry.Apicurio || cfg.Header.Get("Authorization") == "" || r.labels != nil || len(r.front(1)) != 9 {
 		t.Errorf("%+v", cfg)
 	}
@@ -57,9 +57,12 @@ func TestParseConfig_CloudEventsRefuses(t *testing.T) {
 // TestParseConfig_ExtJSON: a payload has the number of its schema beside it.
 func TestParseConfig_ExtJSON(t *testing.T) {
 	const side = "value.converter.apicurio.registry."
-	r, got := asked(t, `{"globalId":258,"contentId":3}`, "value.converter", apicurioJSON, side+"url", "http://URL/v2", side+"auto-register", "true")
-	if r.Header.Get("X-Registry-ArtifactType") != "KCONNECT" || string(got) != `{"schemaId":258,"payload":{}}` {
-		t.Errorf("%v, %s", r.Header, got)
+	for version, want := range map[string]string{"2": `{"schemaId":258,"payload":{}}`, "3": `{"schemaId":3,"payload":{}}`} {
+		r, got := asked(t, `{"globalId":258,"contentId":3}`, "value.converter", apicurioJSON, "value.converter.cdcd.apicurio.version", version,
+			side+"url", "http://URL/v2", side+"auto-register", "true")
+		if r.Header.Get("X-Registry-ArtifactType") != "KCONNECT" || string(got) != want {
+			t.Errorf("release %s: %v, %s", version, r.Header, got)
+		}
 	}
 	_, _, err := Parse("shop", shop("value.converter", apicurioJSON, side+"url", "http://r:1", side+"find-latest", "true"))
 	if err == nil || !strings.Contains(err.Error(), side+"find-latest") {

@@ -133,6 +133,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	}
 	c.Signals.Kafka = c.Signals.Kafka.beside(c.Sink.Kafka)
 	p.server(&c)
+	p.checkConnectorOptions()
 	c.Snapshot = p.snapshot(c.Flavor)
 	c.Format = p.format(&c)
 	c.legacy = p.legacyVariant(&c)

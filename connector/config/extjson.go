@@ -1,8 +1,7 @@
 package config
 
 import (
-	"strings"
-
+	"cdcd/sink/printer/avro"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
@@ -16,7 +15,7 @@ type numberedJSON struct {
 	json.Converter
 
 	registry func() registry.Config // as with [registered]
-	side     string
+	subject  func(topic string) (string, error)
 }
 
 // extJSON reads Apicurio's ExtJsonConverter of keys or values.
@@ -24,9 +23,11 @@ func (p *parser) extJSON(name, prefix string) shape.Printer {
 	if latest := prefix + "apicurio.registry.find-latest"; p.v.Bool(latest) && !p.v.Bool(prefix+"apicurio.registry.auto-register") {
 		p.fail(latest, "is not there with ExtJsonConverter: want auto-register=true, or the schema in the registry")
 	}
-	c := p.apicurio(name, prefix).registry()
-	c.Artifact, c.GlobalID = "KCONNECT", true
+	c := p.apicurioRegistry(name, prefix)
+	c.Artifact, c.GlobalID = "KCONNECT", p.apicurioRelease(prefix, true) == 2
+	artifact := p.apicurioArtifacts(name, prefix, false)
+	subject := func(topic string) (string, error) { return artifact.subject(avro.Schema{Topic: topic}) }
 	text := p.json(name, prefix)
 	text.Schemas = false
-	return numberedJSON{Converter: text, registry: func() registry.Config { return c }, side: strings.TrimSuffix(name, ".converter")}
+	return numberedJSON{Converter: text, registry: func() registry.Config { return c }, subject: subject}
 }

@@ -18,6 +18,8 @@ func (p *parser) jsonSchema(name, prefix string) registryPrinter {
 		Payload: json.Converter{KeepNulls: p.v.Bool(prefix + "ignore.default.for.nullables"), DecimalNumeric: numeric},
 		Numeric: numeric,
 		Closed:  !p.v.Bool(prefix + "object.additional.properties"),
+
+		LegacyNumbers: numeric && p.legacyKeySchema(name, prefix+"decimal.format", "the schema of a key with a DECIMAL default may get another id"),
 	}
 	r := p.confluent(name, prefix).describedBy("JSON", jsonschema.Same)
 	r.as = func(register func(avro.Schema) ([]byte, error)) shape.Printer {

@@ -37,6 +37,7 @@ func (p *parser) printerOf(name, prefix string) shape.Printer {
 	case "", "JsonConverter":
 		return p.json(name, prefix)
 	case "StringConverter":
+		p.checkStringEncoding(name, prefix)
 		return plain.String{}
 	case "ShortConverter":
 		return plain.Number{Kind: shape.Int16}

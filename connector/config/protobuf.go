@@ -16,6 +16,9 @@ func (p *parser) protobuf(name, prefix string) registryPrinter {
 		KeepNulls: p.v.Bool(prefix + "ignore.default.for.nullables"),
 		Scrub:     p.v.Bool(prefix + "scrub.invalid.names"),
 	}
+	singleValue := p.countTransforms("ExtractField$Key", "EventRouter") > 0 &&
+		p.legacyKeySchema(name, name, "the schema of a key that is a single value gets another id")
+	c.LegacySchemas = p.legacyStructNames(name) || singleValue
 	r := p.confluent(name, prefix).describedBy("PROTOBUF", protobuf.Same)
 	r.as = func(register func(avro.Schema) ([]byte, error)) shape.Printer {
 		c.Register = func(s protobuf.Schema) ([]byte, error) { return register(avro.Schema(s)) }

@@ -40,6 +40,7 @@ type registryPrinter struct {
 
 	registry func() registry.Config // a function, since fmt prints one as an address
 	subject  func(avro.Schema) (string, error)
+	group    func(avro.Schema) string     // of Apicurio's artifact; nil for the configured one
 	front    func(id int64) []byte        // of each value; nil: nothing
 	labels   func(id int64) []shape.Label // of each record; nil: none
 
@@ -50,9 +51,9 @@ type registryPrinter struct {
 func (p *parser) registered(class, name, prefix string) shape.Printer {
 	switch class {
 	case confluentAvro:
-		return p.confluent(name, prefix)
+		return p.confluentAvro(name, prefix)
 	case apicurioAvro:
-		return p.apicurio(name, prefix)
+		return p.apicurioAvro(name, prefix, true)
 	case confluentProtobuf:
 		return p.protobuf(name, prefix)
 	case confluentJSON:
@@ -65,15 +66,33 @@ func (p *parser) registered(class, name, prefix string) shape.Printer {
 // tells whether values of two of them are written alike.
 func (r registryPrinter) describedBy(kind string, same func(ours, there string) bool) registryPrinter {
 	c := r.registry()
-	c.Type, c.Same = kind, same
+	c.Type, c.Same, c.OtherSpelling = kind, same, nil
 	r.registry = func() registry.Config { return c }
 	return r
 }
 
-// confluent reads Confluent's AvroConverter of keys or values.
+// confluentAvro reads Confluent's AvroConverter of keys or values.
+func (p *parser) confluentAvro(name, prefix string) registryPrinter {
+	r, docs := p.confluent(name, prefix), prefix+"discard.type.doc.default"
+	r.Converter = avro.Converter{
+		NoMeta:      !p.v.Bool(prefix + "connect.meta.data"),
+		KeepNulls:   p.v.Bool(prefix + "ignore.default.for.nullables"),
+		Scrub:       p.v.Bool(prefix + "scrub.invalid.names"),
+		FieldDocs:   p.v.Bool(docs) && !p.legacyKeySchema(name, docs, "the schema of a key with a column comment gets another id"),
+		BareBytes:   true,
+		LegacyNames: p.legacyStructNames(name),
+	}
+	return r
+}
+
+// confluent reads the options that Confluent's three converters share.
 func (p *parser) confluent(name, prefix string) registryPrinter {
 	v, side := p.v, strings.TrimSuffix(name, ".converter")
-	c := registry.Config{Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: p.credentials(prefix)}
+	c := registry.Config{
+		Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: p.credentials(prefix),
+		OtherSpelling: avro.WidenFloatDefaults, DisabledRules: p.disabledRules(prefix + "rule.executors"),
+	}
+	p.checkConfluentOptions(prefix)
 	p.registryURLs(&c, prefix+"schema.registry.url")
 	p.registryTLS(&c, prefix+"schema.registry.")
 	if !v.Bool(prefix + "auto.register.schemas") {
@@ -88,57 +107,10 @@ func (p *parser) confluent(name, prefix string) registryPrinter {
 	}
 	naming := p.subjects(prefix + side + ".subject.name.strategy")
 	return registryPrinter{
-		Converter: p.avro(prefix, true),
-		registry:  func() registry.Config { return c },
-		subject:   func(s avro.Schema) (string, error) { return naming.Subject(s.Topic, side, s.Name) },
-		front:     fourBytes,
-		id32:      true,
-	}
-}
-
-// apicurio reads Apicurio's AvroConverter of keys or values.
-func (p *parser) apicurio(name, prefix string) registryPrinter {
-	v, side, own := p.v, strings.TrimSuffix(name, ".converter"), prefix
-	prefix += "apicurio.registry."
-	c := registry.Config{Name: name, API: registry.Apicurio, Header: http.Header{}, GlobalID: v.Choice(prefix+"use-id") == "globalId", Group: v.Text(prefix + "artifact.group-id")}
-	if user := v.Text(own + "apicurio.auth.username"); user != "" {
-		c.Header.Set("Authorization", basic(user+":"+v.Secret(own+"apicurio.auth.password").Reveal()))
-	}
-	p.registryURLs(&c, prefix+"url")
-	p.registryTLS(&c, prefix+"request.")
-	if !v.Bool(prefix + "auto-register") {
-		c.Find = registry.LookUp
-		if v.Bool(prefix + "find-latest") {
-			c.Find = registry.Latest
-		}
-	}
-	r := registryPrinter{
-		Converter: p.avro(own, false),
-		registry:  func() registry.Config { return c },
-		subject:   func(s avro.Schema) (string, error) { return registry.ByTopic.Subject(s.Topic, side, s.Name) },
-		front:     eightBytes,
-	}
-	switch {
-	case v.Bool(prefix + "as-confluent"):
-		r.front, r.id32 = fourBytes, true
-	case v.Bool(prefix + "headers.enabled"):
-		r.front, r.labels = nil, func(id int64) []shape.Label {
-			return []shape.Label{
-				{Name: "apicurio." + side + "." + v.Choice(prefix+"use-id"), Value: binary.BigEndian.AppendUint64(nil, uint64(id))},
-				{Name: "apicurio." + side + ".encoding", Value: []byte("BINARY")},
-			}
-		}
-	}
-	return r
-}
-
-// avro reads what decides the bytes and the schema.
-func (p *parser) avro(prefix string, bare bool) avro.Converter {
-	return avro.Converter{
-		NoMeta:    !p.v.Bool(prefix + "connect.meta.data"),
-		KeepNulls: bare && p.v.Bool(prefix+"ignore.default.for.nullables"),
-		Scrub:     bare && p.v.Bool(prefix+"scrub.invalid.names"),
-		BareBytes: bare,
+		registry: func() registry.Config { return c },
+		subject:  func(s avro.Schema) (string, error) { return naming.Subject(s.Topic, side, s.Name) },
+		front:    fourBytes,
+		id32:     true,
 	}
 }
 
@@ -181,14 +153,25 @@ func (p *parser) credentials(prefix string) http.Header {
 		}
 		h.Set(name, value)
 	}
-	for _, prefix := range []string{prefix, prefix + "schema.registry."} { // the latter counts
+	// Each option may have the prefix schema.registry., independently of the others.
+	plain, long := prefix, prefix+"schema.registry."
+	secretName := func(prefix, option string) string {
+		for _, prefix := range []string{prefix, long, plain} {
+			if p.v.Set(prefix + option) {
+				return prefix + option
+			}
+		}
+		return prefix + option
+	}
+	for _, prefix := range []string{plain, long} { // the latter takes precedence
 		from := prefix + "basic.auth.credentials.source"
 		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
 		case "", "URL":
 		case "USER_INFO":
-			user := p.v.Secret(prefix + "basic.auth.user.info").Reveal()
+			name := secretName(prefix, "basic.auth.user.info")
+			user := p.v.Secret(name).Reveal()
 			if !strings.Contains(user, ":") {
-				p.fail(prefix+"basic.auth.user.info", "want user:password")
+				p.fail(name, "want user:password")
 			}
 			h.Set("Authorization", basic(user))
 		default:
@@ -198,9 +181,10 @@ func (p *parser) credentials(prefix string) http.Header {
 		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
 		case "":
 		case "STATIC_TOKEN":
-			token := strings.TrimSpace(p.v.Secret(prefix + "bearer.auth.token").Reveal())
+			name := secretName(prefix, "bearer.auth.token")
+			token := strings.TrimSpace(p.v.Secret(name).Reveal())
 			if token == "" {
-				p.fail(prefix+"bearer.auth.token", "is not set")
+				p.fail(name, "is not set")
 			}
 			h.Set("Authorization", "Bearer "+token)
 		default:

@@ -22,6 +22,7 @@ func TestRegistry_IDOutOfRange(t *testing.T) {
 		url := "value.converter.schema.registry.url"
 		if class == apicurioAvro {
 			url = "value.converter.apicurio.registry.url"
+			more = append(more, "value.converter.cdcd.apicurio.version", "2")
 		}
 		c := parsed(t, append([]string{"value.converter", class, url, s.URL}, more...)...)
 		if err := OpenRegistries(t.Context(), &c.Format, nil); err != nil {
@@ -38,5 +39,5 @@ func TestRegistry_IDOutOfRange(t *testing.T) {
 	f(-1, false, confluentAvro)
 	f(1<<32+5, true, apicurioAvro)
 	f(-1, false, apicurioAvro)
-	f(1<<32+5, false, apicurioAvro, "value.converter.apicurio.registry.as-confluent", "true")
+	f(1<<32+5, false, apicurioAvro, "value.converter.apicurio.registry.as-confluent", "true", "value.converter.apicurio.registry.headers.enabled", "false")
 }

@@ -56,7 +56,11 @@ func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry
 	case numberedJSON:
 		client, err := open(p.registry())
 		p.Registry = numbers(func(topic, schema string) (int64, error) {
-			return client.ID(ctx, registry.Schema{Subject: topic + "-" + p.side, Text: schema})
+			subject, err := p.subject(topic)
+			if err != nil {
+				return 0, err
+			}
+			return client.ID(ctx, registry.Schema{Subject: subject, Text: schema})
 		})
 		return p.Converter, err
 	case cloudevents.Converter:
@@ -95,7 +99,11 @@ func (r registryPrinter) asking(ctx context.Context, client SchemaIDs) shape.Pri
 		if err != nil {
 			return 0, err
 		}
-		id, err := client.ID(ctx, registry.Schema{Subject: subject, Text: s.Text})
+		schema := registry.Schema{Subject: subject, Text: s.Text}
+		if r.group != nil {
+			schema.Group = r.group(s)
+		}
+		id, err := client.ID(ctx, schema)
 		if err == nil && r.id32 && id > math.MaxInt32 {
 			return 0, &registry.RefusedError{
 				Name: r.registry().Name, Subject: subject,

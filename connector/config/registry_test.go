@@ -68,6 +68,9 @@ func TestParseConfig_Registry(t *testing.T) {
 	f("/subjects/t-value/versions", user, side+"schema.registry.url", "http://me:s3cret@URL/")
 	f("/subjects/t-value/versions", user, side+"basic.auth.credentials.source", "USER_INFO", side+"basic.auth.user.info", "me:s3cret")
 	f("/subjects/t-value/versions", user, side+"schema.registry.basic.auth.credentials.source", "USER_INFO", side+"schema.registry.basic.auth.user.info", "me:s3cret")
+	f("/subjects/t-value/versions", user, side+"basic.auth.credentials.source", "USER_INFO", side+"schema.registry.basic.auth.user.info", "me:s3cret")
+	f("/subjects/t-value/versions", user, side+"schema.registry.basic.auth.credentials.source", "USER_INFO", side+"basic.auth.user.info", "me:s3cret")
+	f("/subjects/t-value/versions", "Bearer s3cret", side+"bearer.auth.credentials.source", "STATIC_TOKEN", side+"schema.registry.bearer.auth.token", "s3cret")
 	f("/subjects/t-value/versions", "Bearer s3cret", side+"bearer.auth.credentials.source", "STATIC_TOKEN", side+"bearer.auth.token", "s3cret\n")
 	f("/subjects/t-value/versions", "s3cret", side+"request.header.authorization", "s3cret")
 }
@@ -101,7 +104,7 @@ func TestParseConfig_RegistryTLS(t *testing.T) {
 		"key.converter.schema.registry.ssl.truststore.":           {confluentAvro, "key.converter.schema.registry.url"},
 		"key.converter.apicurio.registry.request.ssl.truststore.": {apicurioAvro, "key.converter.apicurio.registry.url"},
 	} {
-		props := []string{"key.converter", class[0], class[1], s.URL, prefix + "location", file, prefix + "type", "PKCS12", prefix + "password", "s3cret"}
+		props := []string{"key.converter.cdcd.apicurio.version", "2", "key.converter", class[0], class[1], s.URL, prefix + "location", file, prefix + "type", "PKCS12", prefix + "password", "s3cret"}
 		trusts(props...)
 		c := parsed(t, props...)
 		if err := os.Rename(file, file+".away"); err != nil {
@@ -116,19 +119,6 @@ func TestParseConfig_RegistryTLS(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-}
-
-func TestParseConfig_Apicurio(t *testing.T) {
-	const side = "value.converter.apicurio."
-	f := func(path, front string, changes ...string) {
-		t.Helper()
-		r, got := asked(t, `{"globalId":258,"contentId":3}`, append([]string{"value.converter", apicurioAvro, side + "registry.url", "http://URL/v2"}, changes...)...)
-		if r.URL.Path != path || string(got) != front {
-			t.Errorf("%q: %s, %x", changes, r.URL, got)
-		}
-	}
-	f("/v2/groups/default/artifacts/t-value/meta", "")
-	f("/v2/groups/g/artifacts", "\x00\x00\x00\x00\x00\x00\x00\x00\x03", side+"registry.auto-register", "true", side+"registry.artifact.group-id", "g", side+"registry.headers.enabled", "false", side+"registry.use-id", "contentId")
 }
 
 // TestParseConfig_RegistryRefuses names the property, and no secret.
@@ -156,7 +146,7 @@ func TestParseConfig_RegistryRefuses(t *testing.T) {
 // TestParseConfig_AvroNames: with an AvroConverter of either side fields have valid names.
 func TestParseConfig_AvroNames(t *testing.T) {
 	for want, changes := range map[format.NameMode][]string{
-		format.NamesAvro:        {"key.converter", apicurioAvro, "key.converter.apicurio.registry.url", "http://r:1"},
+		format.NamesAvro:        {"key.converter", apicurioAvro, "key.converter.apicurio.registry.url", "http://r:1", "key.converter.cdcd.apicurio.version", "2"},
 		format.NamesAvroUnicode: {"value.converter", confluentAvro, "value.converter.schema.registry.url", "http://r:1", "field.name.adjustment.mode", "avro_unicode"},
 		format.NamesAsTheyAre:   {"value.converter", "StringConverter"},
 	} {

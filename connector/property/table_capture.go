@@ -69,7 +69,7 @@ func naming() []Definition {
 		supported("topic.key.field.regex", Text, "").note("with a regex strategy"),
 		supported("topic.key.field.replacement", Text, "").note("with a regex strategy"),
 		supported("extended.headers.enabled", Bool, "true"),
-		warned("sourceinfo.struct.maker", Class, "io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "the source block is Debezium's own").
+		refused("sourceinfo.struct.maker", Class, "io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "the source block is Debezium's own").
 			works("io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "io.debezium.connector.mariadb.MariaDbSourceInfoStructMaker"),
 		ignored("source.struct.version", Text, "", "Debezium does not read it either"),
 	}

@@ -7,11 +7,12 @@ import (
 )
 
 const (
-	jsonConverter = "org.apache.kafka.connect.json.JsonConverter"
-	noOption      = "the converters that cdcd has know no such option"
-	daemonKafka   = "the Kafka cluster is set in cdcd.yaml, and for one connector by producer.override.bootstrap.servers"
-	noLogin       = "cdcd's producer connects without it: leave it out"
-	twoFollow     = "the connector's own records have no other options"
+	jsonConverter  = "org.apache.kafka.connect.json.JsonConverter"
+	noOption       = "the converters that cdcd has know no such option"
+	daemonKafka    = "the Kafka cluster is set in cdcd.yaml, and for one connector by producer.override.bootstrap.servers"
+	noLogin        = "cdcd's producer connects without it: leave it out"
+	byteSerializer = "org.apache.kafka.common.serialization.ByteArraySerializer"
+	twoFollow      = "the connector's own records have no other options"
 )
 
 // printers are the converters that cdcd writes records as, with and without their package.
@@ -81,7 +82,7 @@ func converters() []Definition {
 			supported(name+".delegate.converter.type.schemas.enable", Bool, "true"),
 			supported(name+".delegate.converter.type.decimal.format", Choice, "BASE64").of("BASE64", "NUMERIC"),
 			supported(name+".delegate.converter.type.replace.null.with.default", Bool, "true"),
-			warned(name+".converter.encoding", Text, "UTF-8", "text is in UTF-8").works("UTF-8", "UTF8"),
+			warned(name+".converter.encoding", Text, "UTF-8", "another encoding is refused with `StringConverter`").works("UTF-8", "UTF8"),
 			ignored(name+".schemas.cache.size", Int, "1000", "schemas are rendered once a table version"),
 			ignored(name+".plugin.version", Text, "", "cdcd has one version of it"),
 			warned(name+".schema.registry.<option>", Text, "", noOption),
@@ -142,6 +143,9 @@ func producer() []Definition {
 		refused("producer.override.security.<option>", Text, "", noLogin),
 		refused("producer.override.sasl.<option>", Password, "", noLogin),
 		refused("producer.override.ssl.<option>", Password, "", noLogin),
+		warned("producer.override.interceptor.classes", List, "", "interceptors do not run; one that may change records is refused"),
+		refused("producer.override.key.serializer", Class, byteSerializer, "the converter writes the bytes"),
+		refused("producer.override.value.serializer", Class, byteSerializer, "the converter writes the bytes"),
 		warned("producer.override.*", Text, "", "cdcd's producer has no such setting"),
 		ignored("admin.override.*", Text, "", daemonKafka),
 		ignored("consumer.override.*", Text, "", daemonKafka),

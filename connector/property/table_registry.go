@@ -5,6 +5,9 @@ const (
 	asAvro     = "of `AvroConverter`"
 	forReaders = "counts only where Kafka Connect reads"
 	asSame     = "changes nothing in these records"
+
+	selectsSchema = "refused if it would select the schema, which needs `auto.register.schemas=false`"
+	noRules       = "refused with Confluent's converters, because cdcd cannot run rules"
 )
 
 // registryConverters are the classes that register their schemas.
@@ -21,6 +24,7 @@ func registryOptions(name, side string) []Definition {
 		supported(name+".connect.meta.data", Bool, "true").note(asAvro),
 		supported(name+".scrub.invalid.names", Bool, "false").note(asAvro + " and `ProtobufConverter`"),
 		supported(name+".ignore.default.for.nullables", Bool, "false").note("of Confluent's converters: NULL stays NULL in a column with a default"),
+		supported(name+".discard.type.doc.default", Bool, "false").since(3).note("of Confluent's `AvroConverter`: a field has the `doc` of its type or column"),
 		ignored(name+".enhanced.avro.schema.support", Bool, "false", asSame),
 		ignored(name+".generalized.sum.type.support", Bool, "false", asSame),
 		ignored(name+".allow.optional.map.keys", Bool, "false", asSame),
@@ -31,6 +35,13 @@ func registryOptions(name, side string) []Definition {
 		supported(name+".auto.register.schemas", Bool, "true").note("without it the schema must be there"),
 		supported(name+".use.latest.version", Bool, "false").note("counts with `auto.register.schemas=false`; the subject's latest schema must have the same fields and types"),
 		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).note("counts with `auto.register.schemas=false`; the schema must have the same fields and types"),
+		warned(name+".use.schema.guid", Text, "", selectsSchema),
+		warned(name+".use.latest.with.metadata", Text, "", selectsSchema),
+		warned(name+".context.name.strategy", Class, "io.confluent.kafka.serializers.context.NullContextNameStrategy", "another class is refused with Confluent's converters"),
+		warned(name+".execution.environment", Text, "CLIENT", "another value is refused with Confluent's converters"),
+		warned(name+".rule.executors", List, "", noRules),
+		supported(name+".rule.executors.<rule>.disabled", Bool, "").since(3).note("`true` writes records although their schema has this [rule](formats.md#the-registry)"),
+		warned(name+".rule.executors.<option>", Text, "", noRules),
 		supported(name+".normalize.schemas", Bool, "false"),
 		ignored(name+".latest.compatibility.strict", Bool, "true", "the latest schema must have the same fields and types"),
 		supported(name+"."+side+".subject.name.strategy", Class, "io.confluent.kafka.serializers.subject.TopicNameStrategy").
@@ -54,19 +65,46 @@ func registryOptions(name, side string) []Definition {
 		supported(tls+"keystore.certificate.chain", Text, "").note("the client's certificate in PEM"),
 		supported(tls+"keystore.key", Password, "").note("its key in PEM"),
 		supported(tls+"endpoint.identification.algorithm", Text, "https").note("the name in the certificate is always checked, which Confluent's client does not do by default"))
-	rows = append(rows, storeOptions(name+".apicurio.registry.request.ssl.")...)
-	return append(rows,
-		supported(name+".apicurio.registry.url", Text, "").note("of Apicurio's `AvroConverter`: its API of version 2, `…/apis/registry/v2`"),
-		supported(name+".apicurio.registry.auto-register", Bool, "false").note("without it the schema must be there"),
-		supported(name+".apicurio.registry.find-latest", Bool, "false").note("counts without `auto-register`; the latest schema must have the same fields and types"),
-		supported(name+".apicurio.registry.as-confluent", Bool, "false").note("ids of 4 bytes, as Confluent's converter writes them"),
-		supported(name+".apicurio.registry.headers.enabled", Bool, "true").note("the id stands in headers of the record"),
-		supported(name+".apicurio.registry.use-id", Choice, "globalId").of("globalId", "contentId"),
-		ignored(name+".apicurio.registry.serializer.dereference-schema", Bool, "true", "schemas are registered in one piece"),
-		supported(name+".apicurio.registry.artifact.group-id", Text, "default"),
+	return append(rows, apicurioOptions(name, side)...)
+}
+
+// apicurioOptions are the options of Apicurio's converters.
+func apicurioOptions(name, side string) []Definition {
+	const (
+		serde      = "io.apicurio.registry.serde."
+		otherClass = "a class that is not Apicurio's default is refused with its converters"
+		otherValue = "another value is refused with Apicurio's `AvroConverter`"
+	)
+	option := name + ".apicurio.registry."
+	return append(storeOptions(option+"request.ssl."),
+		supported(name+".cdcd.apicurio.version", Choice, "").since(3).of("2", "3").
+			note("of cdcd: the [release of Apicurio's converter](formats.md#apicurios-wire-format) to reproduce. Unset, it is 2, with a warning if that matters"),
+		supported(option+"url", Text, "").note("version 2 of Apicurio's API, `…/apis/registry/v2`; version 3 is refused"),
+		supported(option+"auto-register", Bool, "false").note("without it the schema must be there"),
+		warned(option+"auto-register.if-exists", Text, "RETURN_OR_UPDATE", "cdcd reuses a version with the same content, and otherwise creates one"),
+		supported(option+"find-latest", Bool, "false").note("counts without `auto-register`; the latest schema must have the same fields and types"),
+		supported(option+"headers.enabled", Bool, "true").note("the id is in a header instead of before the data. The default of release 3 is `false`"),
+		supported(option+"headers."+side+".globalId.name", Text, "").since(3).note("renames the header `apicurio."+side+".globalId`"),
+		supported(option+"headers."+side+".contentId.name", Text, "").since(3).note("renames the header `apicurio."+side+".contentId`"),
+		supported(option+"as-confluent", Bool, "false").note("of release 2: an id of 4 bytes before the data. It needs `headers.enabled=false`"),
+		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("the size of an id before the data; Apicurio's own classes only. The default of release 3 is `Default4ByteIdHandler`"),
+		supported(option+"use-id", Choice, "globalId").of("globalId", "contentId").note("the default of release 3 is `contentId`"),
+		supported(option+"artifact-resolver-strategy", Class, serde+"strategy.TopicIdStrategy").since(3).
+			note("also `SimpleTopicIdStrategy`, and with Avro `RecordIdStrategy`, `TopicRecordIdStrategy` and `QualifiedRecordIdStrategy`"),
+		supported(option+"artifact.group-id", Text, "default"),
+		supported(option+"artifact.artifact-id", Text, "").since(3),
+		warned(option+"artifact.version", Text, "", "refused with Apicurio's converters"),
+		warned(option+"dereference-schema", Bool, "true", "schemas are registered in one piece"),
+		ignored(option+"serializer.dereference-schema", Bool, "true", "schemas are registered in one piece"),
+		warned(option+"avro.encoding", Text, "BINARY", otherValue),
+		warned(option+"use-schema-from-headers", Bool, "false", otherValue),
+		warned(option+"avro-datum-provider", Class, serde+"avro.DefaultAvroDatumProvider", otherClass),
+		warned(option+"converter.serializer", Class, serde+"avro.AvroKafkaSerializer", otherClass),
+		warned(option+"headers.handler", Class, serde+"headers.DefaultHeadersHandler", otherClass),
+		warned(option+"schema-resolver", Class, "io.apicurio.registry.resolver.DefaultSchemaResolver", otherClass),
 		supported(name+".apicurio.auth.username", Text, ""),
 		supported(name+".apicurio.auth.password", Password, ""),
-		warned(name+".apicurio.registry.<option>", Text, "", noOption))
+		warned(option+"<option>", Text, "", noOption))
 }
 
 // storeOptions are the files of certificates, as Kafka's clients name them.

@@ -70,7 +70,7 @@ func history() []Definition {
 		ignored("schema.history.internal.kafka.bootstrap.servers", List, "", ownHistory),
 		ignored("schema.history.internal.kafka.topic", Text, "", ownHistory),
 		ignored("schema.history.internal.*", Text, "", ownHistory),
-		ignored("internal.schema.history.internal.ddl.filter", Text, "", "cdcd has its own list of what concerns no table"),
+		warned("internal.schema.history.internal.ddl.filter", Text, "", "cdcd parses every statement; refused unless `include.schema.changes=false`"),
 	}
 }
 

@@ -1,0 +1,203 @@
+package config
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"net/http"
+	"strings"
+
+	"cdcd/sink/printer/avro"
+	"cdcd/sink/registry"
+	"cdcd/sink/shape"
+)
+
+const (
+	apicurioOptions = "apicurio.registry."
+	apicurioVersion = "cdcd.apicurio.version"
+)
+
+// apicurioAvro reads Apicurio's AvroConverter of keys or values. Within CloudEventsConverter it
+// cannot write headers.
+func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrinter {
+	side, options := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions
+	framingOf := func(release int) apicurioFraming { return p.apicurioFraming(release, side, options, hasHeaders) }
+	release := p.apicurioRelease(prefix, framingOf(2) != framingOf(3))
+	framing := framingOf(release)
+	p.checkApicurioAvroOptions(options, framing.header != "")
+	if framing.header == "" && framing.size == 0 {
+		p.fail(options+"id-handler", "is not supported: want one of Apicurio's own handlers")
+	}
+	if old := p.legacyFraming(side, options, hasHeaders); release == 2 && old != framing &&
+		p.legacyKeys(name, "Apicurio's converter writes the schema id in another place or size") {
+		framing = old
+	}
+	if dereference := options + "dereference-schema"; release == 3 && !p.v.Set(dereference) {
+		p.warn(dereference, "is not set, but cdcd registers each schema in one piece, as with true: a schema with nested records gets another id than from Apicurio's converter")
+	}
+
+	c := p.apicurioRegistry(name, prefix)
+	c.GlobalID = framing.id == "globalId"
+	r := p.apicurioArtifacts(name, prefix, true)
+	r.registry = func() registry.Config { return c }
+	r.Converter = avro.Converter{
+		NoMeta: !p.v.Bool(prefix + "connect.meta.data"),
+		BareRecords: p.countTransforms("ExtractField$Key") == 0 ||
+			!p.legacyKeySchema(name, name, "a key that is an optional struct is written without a union"),
+		ScaleLast:   release == 3,
+		LegacyNames: p.legacyStructNames(name),
+	}
+	switch framing.size {
+	case 4:
+		r.front, r.id32 = fourBytes, true
+	case 8:
+		r.front = eightBytes
+	default:
+		r.labels = func(id int64) []shape.Label {
+			return []shape.Label{
+				{Name: framing.header, Value: binary.BigEndian.AppendUint64(nil, uint64(id))},
+				{Name: "apicurio." + side + ".encoding", Value: []byte("BINARY")},
+			}
+		}
+	}
+	return r
+}
+
+// apicurioRelease returns the major release of the converter to reproduce. If it matters and
+// the configuration does not show it, a warning asks for it.
+func (p *parser) apicurioRelease(prefix string, matters bool) int {
+	name := prefix + apicurioVersion
+	var handler apicurioIDHandler // each class exists in only one release
+	if option := prefix + apicurioOptions + "id-handler"; p.v.Set(option) {
+		handler = apicurioIDHandlers()[strings.TrimSpace(p.v.Text(option))]
+	}
+	switch {
+	case p.v.Choice(name) == "3" || !p.v.Set(name) && handler.release == 3:
+		if !p.legacyKeys(name, "release 3 of Apicurio's converter writes other schema ids") {
+			return 3
+		}
+	case matters && !p.v.Set(name) && handler.release == 0:
+		p.warn(name, "is not set, so records have the format of release 2 of Apicurio's converter; "+
+			"release 3, which Debezium 3.6 uses, writes the schema id differently. Set it to 2 or 3")
+	}
+	return 2
+}
+
+// apicurioFraming describes how a record carries its schema id.
+type apicurioFraming struct {
+	id     string // globalId or contentId
+	size   int    // of the id before the data; 0 if it is in a header
+	header string // the name of that header
+}
+
+// apicurioIDHandler describes a class that writes the schema id before the data.
+type apicurioIDHandler struct{ release, size int }
+
+func apicurioIDHandlers() map[string]apicurioIDHandler {
+	const serde = "io.apicurio.registry.serde."
+	return map[string]apicurioIDHandler{
+		serde + "DefaultIdHandler": {2, 8}, serde + "Legacy4ByteIdHandler": {2, 4},
+		serde + "Default4ByteIdHandler": {3, 4}, serde + "OptimisticFallbackIdHandler": {3, 4}, serde + "Legacy8ByteIdHandler": {3, 8},
+	}
+}
+
+// apicurioFraming reads the framing with the defaults of a release. Headers take precedence
+// over the options for an id before the data.
+// Source: AbstractKafkaSerializer.serialize in release 2, KafkaSerializer.serialize in release 3.
+func (p *parser) apicurioFraming(release int, side, options string, hasHeaders bool) apicurioFraming {
+	f, inHeaders := apicurioFraming{id: p.v.Choice(options + "use-id"), size: 8}, p.v.Bool(options+"headers.enabled")
+	if release == 3 {
+		f.size, inHeaders = 4, inHeaders && p.v.Set(options+"headers.enabled")
+		if !p.v.Set(options + "use-id") {
+			f.id = "contentId"
+		}
+	}
+	switch handler := options + "id-handler"; {
+	case inHeaders && hasHeaders:
+		name := strings.TrimSpace(p.v.Text(options + "headers." + side + "." + f.id + ".name"))
+		f.size, f.header = 0, cmp.Or(name, "apicurio."+side+"."+f.id)
+	case release == 2 && p.v.Bool(options+"as-confluent"):
+		f.size = 4
+	case p.v.Set(handler):
+		f.size = apicurioIDHandlers()[strings.TrimSpace(p.v.Text(handler))].size
+	}
+	return f
+}
+
+// legacyFraming returns the framing of release 0.2, which preferred as-confluent to headers and
+// ignored id-handler and the names of headers.
+func (p *parser) legacyFraming(side, options string, hasHeaders bool) apicurioFraming {
+	id := p.v.Choice(options + "use-id")
+	switch {
+	case p.v.Bool(options + "as-confluent"):
+		return apicurioFraming{id: id, size: 4}
+	case p.v.Bool(options+"headers.enabled") && hasHeaders:
+		return apicurioFraming{id: id, header: "apicurio." + side + "." + id}
+	}
+	return apicurioFraming{id: id, size: 8}
+}
+
+// apicurioRegistry reads how to reach the registry and how to find a schema in it.
+func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
+	v, options := p.v, prefix+apicurioOptions
+	p.checkApicurioOptions(options)
+	c := registry.Config{Name: name, API: registry.Apicurio, Header: http.Header{}}
+	if v.Set(options + "artifact.group-id") {
+		c.Group = v.Text(options + "artifact.group-id")
+	}
+	if user := v.Text(prefix + "apicurio.auth.username"); user != "" {
+		c.Header.Set("Authorization", basic(user+":"+v.Secret(prefix+"apicurio.auth.password").Reveal()))
+	}
+	p.registryURLs(&c, options+"url")
+	if len(c.URLs) > 0 && strings.HasSuffix(c.URLs[0], "/apis/registry/v3") {
+		p.fail(options+"url", "version 3 of Apicurio's API is not supported; use /apis/registry/v2, which Apicurio 3 also serves, and set %s=3", prefix+apicurioVersion)
+	}
+	p.registryTLS(&c, options+"request.")
+	if !v.Bool(options + "auto-register") {
+		c.Find = registry.LookUp
+		if v.Bool(options + "find-latest") {
+			c.Find = registry.Latest
+		}
+	}
+	return c
+}
+
+// apicurioArtifacts returns a printer with only the functions that name the artifact of a
+// schema and its group. The strategies that use the name of the record need Avro.
+// Source: AbstractSchemaResolver.resolveArtifactReference.
+func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registryPrinter) {
+	side, option := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions+"artifact-resolver-strategy"
+	strategy := strings.TrimPrefix(strings.TrimSpace(p.v.Text(option)), "io.apicurio.registry.serde.")
+	if strategy = cmp.Or(strategy, "strategy.TopicIdStrategy"); strategy != "strategy.TopicIdStrategy" &&
+		p.legacyKeySchema(name, option, "the schema of a key is registered as another artifact") {
+		strategy = "strategy.TopicIdStrategy"
+	}
+	namespace := func(s avro.Schema) string { return s.Name[:max(0, strings.LastIndexByte(s.Name, '.'))] }
+	byRecord := func(artifact func(avro.Schema) string) func(avro.Schema) (string, error) {
+		return func(s avro.Schema) (string, error) {
+			if s.Name == "" {
+				return "", errors.New("cannot name the artifact after the record, because the " + side + " is not a struct; use TopicIdStrategy")
+			}
+			return artifact(s), nil
+		}
+	}
+	switch {
+	case strategy == "strategy.TopicIdStrategy":
+		r.subject = func(s avro.Schema) (string, error) { return s.Topic + "-" + side, nil }
+	case strategy == "strategy.SimpleTopicIdStrategy":
+		r.subject = func(s avro.Schema) (string, error) { return s.Topic, nil }
+	case isAvro && strategy == "avro.strategy.QualifiedRecordIdStrategy":
+		r.subject = byRecord(func(s avro.Schema) string { return s.Name })
+	case isAvro && strategy == "avro.strategy.RecordIdStrategy":
+		r.group, r.subject = namespace, byRecord(func(s avro.Schema) string { return simpleClassName(s.Name) })
+	case isAvro && strategy == "avro.strategy.TopicRecordIdStrategy":
+		r.group, r.subject = namespace, byRecord(func(s avro.Schema) string { return s.Topic + "-" + simpleClassName(s.Name) })
+	default:
+		p.fail(option, "want Apicurio's TopicIdStrategy or SimpleTopicIdStrategy, or with Avro RecordIdStrategy, TopicRecordIdStrategy or QualifiedRecordIdStrategy")
+	}
+	option = prefix + apicurioOptions + "artifact.artifact-id"
+	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "the schema of a key is registered as another artifact") {
+		r.subject = func(avro.Schema) (string, error) { return id, nil }
+	}
+	return r
+}
