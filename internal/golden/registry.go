@@ -39,6 +39,7 @@ func StartRegistry(t *testing.T, c *Case) *Registry {
 			}
 		}
 		w.WriteHeader(http.StatusUnprocessableEntity)
+		_, _ = io.WriteString(w, `{"error_code":42201}`) // an invalid schema
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /subjects/{subject}/versions", func(w http.ResponseWriter, q *http.Request) {
