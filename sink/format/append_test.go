@@ -3,6 +3,7 @@ package format_test
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -13,6 +14,7 @@ import (
 	"cdcd/sink/format"
 	jsonprinter "cdcd/sink/printer/json"
 	"cdcd/sink/shape"
+	"cdcd/sink/transform"
 )
 
 // TestAppend_NextEvent: what an event shares with the last one is kept, and nothing else.
@@ -142,4 +144,32 @@ func TestAppend_SystemTime(t *testing.T) {
 			}
 		}
 	})
+}
+
+// afterAsZero is a transform that changes how column 1 is read in the after image only.
+type afterAsZero struct{}
+
+func (afterAsZero) Apply(_ *transform.Context, r *transform.Record) (bool, error) {
+	replace := func(n *shape.Node, i int, part *shape.Node) *shape.Node {
+		return &shape.Node{Schema: n.Schema, Parts: slices.Replace(slices.Clone(n.Parts), i, i+1, part)}
+	}
+	after := r.Value.Parts[1]
+	column := *after.Parts[1].Source.(*shape.Column)
+	column.Reading = shape.ConstantReading{Value: shape.Integer(shape.Int32, 0)}
+	r.Value = replace(r.Value, 1, replace(after, 1, &shape.Node{Schema: after.Parts[1].Schema, Source: &column}))
+	return true, nil
+}
+
+func TestAppend_UnchangedColumnIsNotCopiedIfATransformReadsItDifferently(t *testing.T) {
+	config := plainConfig()
+	config.Transforms = transform.Chain{{Name: "zero", Transform: afterAsZero{}}}
+	b, err := encode(t, config, benchTable(), event.Update, benchRow(1), benchRow(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`"before":{"id":1,"customer_id":4711,`, `"after":{"id":1,"customer_id":0,`} {
+		if !strings.Contains(string(b.Value(0)), want) {
+			t.Errorf("want %s in %s", want, b.Value(0))
+		}
+	}
 }

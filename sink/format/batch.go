@@ -18,38 +18,42 @@ type Record struct {
 	// Start is where the key begins; the value follows it directly. A length of
 	// -1 is a Kafka null.
 	Start, KeyLen, ValueLen int32
-	// Block is how many bytes before the end of the value its transaction block
-	// belongs, which is null so far; 0 where it has none. After transforms it is below
-	// zero, and -1-Block the place in the batch's late.
+	// Block is how many bytes before the end of the value the transaction block belongs, or 0.
+	//
+	// Deprecated: A [Plan] records this itself, also for blocks that transforms have moved.
+	// [Batch.Take] reads Block only in other records.
 	Block int32
 	// Headers are the record's headers as a v2 record batch holds them: varint
 	// count, then per header varint length, name, varint length (-1 for null),
 	// value. Shared between records; never written to.
 	Headers []byte
-	// Hash is toPositive(murmur2(key)), or of the topic name for a null key, so
-	// that a keyless table stays in order; partition = Hash mod partitions. After
-	// [Exactly] it is the partition itself.
+	// Hash is toPositive(murmur2(key)), or that of the topic name for a null key, so that a
+	// table without a key stays in order. Use [Record.Partition]: Hash is no hash if Pinned is set.
 	Hash uint32
 	// Row is the index of the record's row in its rows event.
 	Row int32
 	// Timestamp is the record's time in milliseconds; 0 is that of sending.
 	Timestamp int64
-
+	// Pinned is true if the record goes to the partition PinnedTo, whatever its key.
+	Pinned    bool
 	sharesKey bool // a tombstone whose key is the bytes of the previous record's key
+	PinnedTo  int32
+
+	late *lateRecord // nil if [Batch.Take] has nothing to count or fill in
 }
 
-// Partition is where the record goes, of so many partitions; false where there are fewer than
-// the one that a transform has chosen.
+// Partition returns the record's partition in a topic of count partitions. It returns false if
+// the record is pinned to a partition that does not exist.
 func (r *Record) Partition(count int) (int, bool) {
-	if r.Hash&Exactly == 0 {
+	n, pinned := r.legacyPartition()
+	if r.Pinned {
+		n, pinned = int(r.PinnedTo), true
+	}
+	if !pinned {
 		return int(r.Hash % uint32(count)), true
 	}
-	n := int(r.Hash &^ Exactly)
-	return n, n < count
+	return n, n >= 0 && n < count
 }
-
-// Exactly is the bit of [Record].Hash that says that the others are the partition.
-const Exactly = 1 << 31
 
 // Batch is the encoded records of one or more row events, in order. The zero
 // value is ready to use; Reset keeps the memory.
@@ -65,7 +69,7 @@ type Batch struct {
 	// once waits here for the earlier ones, so that a registry gets versions in order.
 	BeforeCompile func()
 
-	late    []late
+	late    []lateRecord
 	scratch scratch
 }
 
@@ -74,14 +78,23 @@ type scratch struct {
 	before, after []event.Value
 	event         shape.Event
 	clock         clock
-	line          shape.Row
-	shared        [programs]shape.Shared // of the event
-	room          shape.Room             // of the row
-	sharers       []sharer               // of the event, after transforms
-	answer        []byte                 // of the row to what they ask
-	newKey        []byte
-	tag           shape.Value
-	headers       []byte // headers that records of the batch refer to
+	row           shape.Row
+	room          shape.Room // of the row
+
+	// A feed's key and value may be in room, so its row has another.
+	feedRoom shape.Room
+	feedMeta event.Meta // always zero
+
+	states     [feedRecord + 1][]formState // by kind
+	statesUsed [feedRecord + 1]int32       // how many of them belong to the current event
+
+	// The headers that were last encoded for the whole event.
+	lastList    *headerList
+	lastHeaders []byte
+
+	answer  []byte // to a [decisionNode]
+	header  []byte // the value of one header
+	headers []byte // headers that records of the batch refer to
 }
 
 // resize makes room for rows of n columns.
@@ -122,9 +135,7 @@ func (b *Batch) Identify(from, to int, id Identity) {
 		if tombstone := r.ValueLen < 0 && i > from && b.Records[i-1].Row == r.Row; !id.Copied && !tombstone {
 			id.Revision = first + int64(i-from)
 		}
-		start := len(s.headers)
-		s.headers = id.prepend(s.headers, id.Seq+int64(r.Row), r.Headers)
-		r.Headers = s.headers[start:len(s.headers):len(s.headers)]
+		r.Headers = s.keepHeaders(id.prepend(s.headers, id.Seq+int64(r.Row), r.Headers))
 	}
 }
 

@@ -1,9 +1,10 @@
 package format_test
 
 import (
+	"fmt"
+	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -75,53 +76,84 @@ func benchMeta() event.Meta {
 	}
 }
 
-// BenchmarkAppend encodes events of a hundred row changes. An update has two
-// row images, the other operations one; rows/s counts changes.
+// BenchmarkAppend encodes events of a hundred row changes, and of one.
 func BenchmarkAppend(b *testing.B) {
-	for _, schemas := range []bool{false, true} {
+	router := step{"org.apache.kafka.connect.transforms.RegexRouter", map[string]string{"regex": `.*`, "replacement": "all"}}
+	filter := step{"io.debezium.transforms.Filter", map[string]string{"language": "jsr223.groovy", "condition": "value.op == 'd' || value.after.id > 0"}}
+	for _, c := range []struct {
+		name   string
+		change func(*format.Config)
+	}{
+		{"plain", func(*format.Config) {}},
+		{"schemas", func(c *format.Config) { c.KeySchemas, c.ValueSchemas = true, true }},
+		{"tags", func(c *format.Config) { c.Tags = []string{"user", "trace"} }},
+		{"metadata", func(c *format.Config) { c.Counted = true }},
+		{"router", func(c *format.Config) { c.Transforms = chain(b, []step{router}) }},
+		{"filter", func(c *format.Config) { c.Transforms = chain(b, []step{router, filter}) }},
+		{"four", func(c *format.Config) { c.Transforms = chain(b, four()) }},
+	} {
+		config := format.Config{TopicPrefix: "shop", Connector: "mysql", Version: "3.6.1.Final", Tombstones: true, ContextHeaders: true, TaskID: "0", RunID: "r", TimeAdjuster: true}
+		c.change(&config)
 		for _, op := range []event.Op{event.Create, event.Update, event.Delete} {
-			name := "schemas=false/op=" + string(op)
-			if schemas {
-				name = "schemas=true/op=" + string(op)
+			for _, rows := range []int{100, 1} {
+				b.Run(fmt.Sprintf("config=%s/op=%c/rows=%d", c.name, op, rows), func(b *testing.B) { benchmarkAppend(b, config, op, rows) })
 			}
-			b.Run(name, func(b *testing.B) { benchmarkAppend(b, op, schemas) })
 		}
 	}
 }
 
-func benchmarkAppend(b *testing.B, op event.Op, schemas bool) {
+func benchmarkAppend(b *testing.B, config format.Config, op event.Op, n int) {
 	b.Helper()
-	const rows = 100
-	j, err := format.NewJSON(format.Config{
-		TopicPrefix: "shop", Connector: "mysql", Version: "3.6.1.Final", KeySchemas: schemas, ValueSchemas: schemas,
-		Tombstones: true, ContextHeaders: true, TaskID: "0", RunID: "r", TimeAdjuster: true,
-	})
-	if err != nil {
-		b.Fatal(err)
-	}
 	table := benchTable()
-	plan, err := j.Plan(table)
-	if err != nil {
-		b.Fatal(err)
-	}
-	reader := &repeatReader{change: rowChange{before: benchRow(1004), after: benchRow(1004)}, n: rows}
+	plan := planOf(b, config, table)
+	reader := &repeatReader{change: rowChange{before: benchRow(1004), after: benchRow(1004)}, n: n}
 	reader.change.after[3].Num++ // an update changes two columns
 	reader.change.after[9].Num++
-	event := &event.Rows{Table: table, Op: op, Meta: benchMeta(), Reader: reader}
-	var batch format.Batch
-	start := time.Now()
+	rows := &event.Rows{Table: table, Op: op, Meta: benchMeta(), Reader: reader}
+	rows.Meta.Tags = &event.Tags{"alice", "4bf92f3577b34da6"}
+	var batch, counted format.Batch
+	counts := format.NewCounts(rows.Meta.Txn.GTID, nil)
 	b.ReportAllocs()
 	for b.Loop() {
 		batch.Reset()
-		reader.left = rows
-		if _, err := plan.Append(&batch, event); err != nil {
+		reader.left = n
+		rows.Meta.Pos += 300
+		rows.Meta.Txn.CommitMicros += 50
+		_, err := plan.Append(&batch, rows)
+		if config.Counted && err == nil {
+			counted.Reset()
+			err = counted.Take(&batch, 0, len(batch.Records), table.ID, counts)
+		}
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
-	b.SetBytes(int64(len(batch.Data)))
-	b.ReportMetric(float64(rows*b.N)/time.Since(start).Seconds(), "rows/s")
-	b.ReportMetric(float64(time.Since(start).Nanoseconds())/float64(rows*b.N), "ns/row")
-	b.ReportMetric(float64(batch.Records[0].ValueLen), "value-bytes")
+}
+
+// BenchmarkPlan compiles a table, and reports the memory that its plan retains.
+func BenchmarkPlan(b *testing.B) {
+	config := plainConfig()
+	config.KeySchemas, config.ValueSchemas, config.ContextHeaders = true, true, true
+	j, err := format.NewJSON(config)
+	if err != nil {
+		b.Fatal(err)
+	}
+	heap := func() float64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return float64(m.HeapAlloc)
+	}
+	table, plans, before := benchTable(), []format.Plan{}, heap()
+	for b.Loop() {
+		plan, err := j.Plan(table)
+		if err != nil {
+			b.Fatal(err)
+		}
+		plans = append(plans, plan)
+	}
+	b.ReportMetric((heap()-before)/float64(len(plans)), "retained-B")
+	runtime.KeepAlive(plans)
 }
 
 func (r *repeatReader) Again() event.RowReader { again := *r; return &again }

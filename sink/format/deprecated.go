@@ -18,3 +18,31 @@ func HashSetOf(names []string) []string { return java.HashSetOf(names) }
 //
 // Deprecated: cdcd no longer uses this function.
 func ConcurrentOrder(names []string) []string { return java.ConcurrentOrder(names) }
+
+// Exactly is a bit of [Record].Hash. If it is set, the other bits are the partition.
+//
+// Deprecated: Use [Record].Pinned.
+const Exactly = 1 << 31
+
+func (r *Record) legacyPartition() (int, bool) { return int(r.Hash &^ Exactly), r.Hash&Exactly != 0 }
+
+// setLegacyPartition mirrors PinnedTo in Hash. Heartbeats have always had a Hash of 0.
+func (r *Record) setLegacyPartition() {
+	if r.Hash = uint32(r.PinnedTo); r.Hash != 0 {
+		r.Hash |= Exactly
+	}
+}
+
+func (r *Record) setLegacyBlock(fromEnd int) { r.Block = int32(fromEnd) }
+
+// appendLegacyValue appends a value. If r.Block is set, it counts r and fills in the block.
+func (c *Counts) appendLegacyValue(dst, value []byte, r *Record, table int) []byte {
+	if r.Block <= 0 {
+		return append(dst, value...)
+	}
+	c.add(table, 1)
+	at := len(value) - int(r.Block)
+	r.Block = 0
+	dst = c.block.write(append(dst, value[:at]...), c.lastBlock(table))
+	return append(dst, value[at+c.block.size:]...)
+}

@@ -8,8 +8,8 @@
 // Connect's JsonConverter, byte for byte. Each family of column types has a
 // file of its own (integer.go, decimal.go, …) that holds its Connect schema,
 // its defaults and its encoders; column.go puts a column together from them,
-// envelope.go and source.go what surrounds the columns, and plan.go runs the
-// result.
+// and envelope.go and source.go what surrounds the columns. form.go compiles each
+// kind of record, plan.go turns row changes into records, and record.go writes one.
 //
 // Rows of a snapshot ([event.Read]) print as Debezium prints what JDBC brings
 // it, which is not always what it prints for the same value in the binlog:

@@ -10,10 +10,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// compile makes the shapes of the table's records, and the programs that write them.
+// compile builds the shapes of the table's records and their forms.
 // Source: TableSchemaBuilder, Envelope.
-func (p *plan) compile(columns []column) (err error) {
-	name := shape.AdjustSchemaName(string(p.json.cfg.SchemaNames), p.topic.Name)
+func (p *plan) compile(columns []column) error {
+	name := shape.AdjustSchemaName(string(p.json.cfg.SchemaNames), p.topic)
 	changes, err := p.changes(name, columns)
 	if err != nil {
 		return err
@@ -22,35 +22,18 @@ func (p *plan) compile(columns []column) (err error) {
 	if err != nil {
 		return err
 	}
-	p.after = changes[created].Parts[afterIndex].Parts
-	if p.json.formed() {
-		p.transform(changes, streamed, copied)
-		return nil
-	}
-	var key *shape.Schema
-	if streamed != nil { // keys come first: a schema registry sees them in this order
-		key = streamed.Schema
-		keys, err := p.json.key.Compile(p.topic.Name, streamed, copied)
-		if err != nil {
-			return fmt.Errorf("key.converter: %w", err)
+	after := changes[createRecord].Parts[afterIndex]
+	p.after = after.Parts
+	if !p.json.rewritesRecords() {
+		p.escapes = p.onlyPrintsDocuments(after)
+	} else {
+		for kind, change := range changes {
+			if !p.json.cfg.Counted || recordKind(kind) == readRecord { // transforms must see that the block is null
+				change.Parts[blockIndex] = &shape.Node{Schema: p.json.block.Schema, Source: shape.Constant{}}
+			}
 		}
-		headers, err := p.json.header.Compile(p.topic.Name, streamed)
-		if err != nil {
-			return err
-		}
-		copy(p.programs[streamedKey:], slices.Concat(keys, headers))
 	}
-	values, err := p.json.value.Compile(p.topic.Name, changes...)
-	if err != nil {
-		return fmt.Errorf("value.converter: %w", err)
-	}
-	copy(p.programs[:], values)
-	if update := p.programs[updated]; update != nil { // a printer may only look at the shapes
-		p.programs[updated] = update.Repeating()
-	}
-	p.escapes = p.onlyPrintsDocuments(changes[created].Parts[afterIndex])
-	p.labels, err = p.json.labels(p.topic.Name, key, changes[created].Schema)
-	return err
+	return p.json.initFormSets(p.forms[:], p.formInputs(changes, streamed, copied), p.table.ID.String())
 }
 
 // onlyPrintsDocuments tells whether the table has JSON columns, and nothing reads them but the
@@ -72,7 +55,7 @@ func (p *plan) onlyPrintsDocuments(row *shape.Node) bool {
 	return some && !slices.ContainsFunc(p.identity, isDocument)
 }
 
-// changes are the envelopes of the table's changes, in the order of their programs.
+// changes returns the envelopes of the table's changes, by [recordKind].
 func (p *plan) changes(name string, columns []column) ([]*shape.Node, error) {
 	row := &shape.Schema{Kind: shape.Struct, Name: name + ".Value", Optional: true}
 	before, after, old := &shape.Node{Schema: row}, &shape.Node{Schema: row}, &shape.Node{Schema: row}
@@ -113,11 +96,11 @@ func (p *plan) changes(name string, columns []column) ([]*shape.Node, error) {
 	none := &shape.Node{Schema: row, Source: shape.Constant{}}
 	e := p.json.envelope(name, row, p.json.origin(p.table.ID))
 	return []*shape.Node{
-		created:   e.of(event.Create, none, after),
-		updated:   e.of(event.Update, before, after),
-		deleted:   e.of(event.Delete, before, none),
-		copied:    e.of(event.Read, none, old),
-		truncated: e.of(event.Truncate, none, none),
+		createRecord:   e.of(event.Create, none, after),
+		updateRecord:   e.of(event.Update, before, after),
+		deleteRecord:   e.of(event.Delete, before, none),
+		readRecord:     e.of(event.Read, none, old),
+		truncateRecord: e.of(event.Truncate, none, none),
 	}, nil
 }
 

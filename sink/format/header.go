@@ -1,8 +1,10 @@
 package format
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
@@ -24,18 +26,164 @@ func (j *JSON) contextHeaders() []transform.Header {
 	return list
 }
 
-// encodeHeaders writes headers that no row decides as a v2 record holds them, count first.
-func (j *JSON) encodeHeaders(list []transform.Header) ([]byte, error) {
-	dst := binary.AppendVarint(nil, int64(len(list)))
-	for _, h := range list {
-		write, err := j.header.Writer("", h.Value.Schema)
+// header is a compiled header.
+type header struct {
+	name     string
+	constant []byte         // name and value, encoded, if they are the same in every record
+	program  *shape.Program // otherwise
+	perRow   bool           // the value can differ between the rows of an event
+	tag      shape.Word     // for a tag: the header is omitted if this is null
+}
+
+// headerList is the compiled headers of a record.
+type headerList struct {
+	all      []*header
+	constant []byte // count and headers, encoded, if all are constant
+	perRow   bool
+	late     []lateHeader
+}
+
+// compileCommonHeaders compiles the context and tag headers, which all tables share.
+func (j *JSON) compileCommonHeaders() (err error) {
+	c := j.newCompiler("")
+	if j.contextOnly, err = c.compileHeaders(j.context); err != nil {
+		return err
+	}
+	if j.contextAndTags, err = c.compileHeaders(slices.Concat(j.context, j.tags)); err != nil {
+		return err
+	}
+	for _, tag := range j.tags {
+		c.headers[tag].tag = tag.Value.Source.(shape.Word)
+	}
+	j.commonHeaders = c.headers
+	return nil
+}
+
+func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, error) {
+	switch j := c.json; {
+	case j.commonHeaders == nil:
+	case slices.Equal(headers, j.context):
+		return j.contextOnly, nil
+	case slices.Equal(headers, slices.Concat(j.context, j.tags)):
+		return j.contextAndTags, nil
+	}
+	list := &headerList{all: make([]*header, len(headers)), constant: binary.AppendVarint(nil, int64(len(headers)))}
+	for i, h := range headers {
+		compiled, err := c.compileHeader(h)
+		if err == nil && isLate(h.Value) {
+			late := lateHeader{index: i, field: h.Value.Source.(shape.Late).Field}
+			late.write, err = c.json.header.Writer(c.topic, h.Value.Schema)
+			list.late = append(list.late, late)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("header.converter: header %s: %w", h.Name, err)
 		}
-		v, _ := h.Value.Known()
-		dst = appendHeader(dst, h.Name, write(nil, &v))
+		list.all[i], list.perRow = compiled, list.perRow || compiled.perRow
+		if list.constant != nil && compiled.constant != nil {
+			list.constant = append(list.constant, compiled.constant...)
+		} else {
+			list.constant = nil
+		}
 	}
-	return dst, nil
+	return list, nil
+}
+
+func (c *compiler) compileHeader(h transform.Header) (*header, error) {
+	if cached := cmp.Or(c.json.commonHeaders[h], c.headers[h]); cached != nil {
+		return cached, nil
+	}
+	if h.Value == nil || isLate(h.Value) {
+		return &header{constant: appendNullHeader(nil, h.Name)}, nil
+	}
+	programs, err := c.json.header.Compile(c.topic, h.Value)
+	if err != nil {
+		return nil, err
+	}
+	_, isWord := h.Value.Source.(shape.Word)
+	_, isNumber := h.Value.Source.(shape.Number)
+	compiled := &header{name: h.Name, program: programs[0], perRow: !isWord && !isNumber}
+	if _, known := h.Value.Known(); known {
+		s, shared := new(scratch), new(shape.Shared)
+		compiled.program.Share(shared, s.beginEvent(&s.room).Event)
+		constant, err := s.appendHeaderValue(nil, compiled, shared)
+		if err != nil {
+			return nil, err
+		}
+		compiled = &header{constant: constant}
+	}
+	c.headers[h] = compiled
+	return compiled, nil
+}
+
+// prepareHeaders writes what the headers of a form share in the current event.
+func (s *scratch) prepareHeaders(state *formState) (err error) {
+	list := state.form.headers
+	if list == s.lastList { // as for the tombstone after a delete
+		state.headers = s.lastHeaders
+		return nil
+	}
+	if missing := len(list.all) - len(state.header); missing > 0 {
+		state.header = append(state.header, make([]shape.Shared, missing)...)
+	}
+	for i, h := range list.all {
+		if h.program != nil {
+			h.program.Share(&state.header[i], &s.event)
+		}
+	}
+	if !list.perRow {
+		state.headers, err = s.encodeHeaders(state)
+		s.lastList, s.lastHeaders = list, state.headers
+	}
+	return err
+}
+
+// encodeHeaders returns the headers of the current row, as a v2 record holds them.
+func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
+	all, count := state.form.headers.all, int64(0)
+	for _, h := range all {
+		if h.isPresent(&s.event) {
+			count++
+		}
+	}
+	dst := binary.AppendVarint(s.headers, count)
+	for i, h := range all {
+		if h.constant != nil {
+			dst = append(dst, h.constant...)
+		} else if h.isPresent(&s.event) {
+			if dst, err = s.appendHeaderValue(dst, h, &state.header[i]); err != nil {
+				return nil, fmt.Errorf("header %s: %w", h.name, err)
+			}
+		}
+	}
+	return s.keepHeaders(dst), nil
+}
+
+func (h *header) isPresent(e *shape.Event) (present bool) {
+	if h.tag == nil {
+		return true
+	}
+	_, present = h.tag(e)
+	return present
+}
+
+// appendHeaderValue runs the program of a header, and appends its name and value.
+func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.Shared) (_ []byte, err error) {
+	s.row.Null = false
+	if s.header, _, err = h.program.Append(s.header[:0], shared, &s.row); err != nil || s.row.Null {
+		return appendNullHeader(dst, h.name), err
+	}
+	return appendHeader(dst, h.name, s.header), nil
+}
+
+// keepHeaders takes s.headers with one record's headers appended, and returns that record's.
+func (s *scratch) keepHeaders(extended []byte) []byte {
+	start := len(s.headers)
+	s.headers = extended
+	return slices.Clip(extended[start:])
+}
+
+func appendNullHeader(dst []byte, name string) []byte {
+	return binary.AppendVarint(appendName(dst, name), -1)
 }
 
 func appendName(dst []byte, name string) []byte {
@@ -48,7 +196,7 @@ func appendHeader[V string | []byte](dst []byte, name string, value V) []byte {
 	return append(dst, value...)
 }
 
-// prepend puts one header in front of encoded ones.
+// prependHeader puts one header in front of encoded ones.
 func prependHeader(dst []byte, name string, value, others []byte) []byte {
 	count, n := binary.Varint(others)
 	dst = binary.AppendVarint(dst, count+1)

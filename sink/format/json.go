@@ -17,9 +17,11 @@ type JSON struct {
 	cfg      Config
 	comments bool               // column comments are part of the schema
 	context  []transform.Header // the context headers of every record
-	headers  []byte             // the same, encoded
 	tags     []transform.Header // of statements
-	tag      shape.Writer       // writes the value of a tag
+
+	// The context and tag headers, compiled.
+	commonHeaders               map[transform.Header]*header
+	contextOnly, contextAndTags *headerList
 
 	systemTime bool // no other clock is configured
 
@@ -42,7 +44,7 @@ func NewJSON(cfg Config) (*JSON, error) {
 	}
 	j := &JSON{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
 	j.comments = cfg.Comments || cfg.Connector == "mariadb" // MariaDB's connector does not look at the property
-	j.context = j.contextHeaders()
+	j.context, j.tags = j.contextHeaders(), tagHeaders(cfg.Tags)
 	j.key, j.value = cfg.KeyPrinter, cfg.ValuePrinter
 	if j.key == nil {
 		j.key = json.Converter{Schemas: cfg.KeySchemas, KeepNulls: cfg.KeepNulls, DecimalNumeric: cfg.DecimalNumeric}
@@ -53,14 +55,8 @@ func NewJSON(cfg Config) (*JSON, error) {
 	if j.header = cfg.HeaderPrinter; j.header == nil {
 		j.header = plain.Simple{}
 	}
-	var err error
-	if j.headers, err = j.encodeHeaders(j.context); err != nil {
+	if err := j.compileCommonHeaders(); err != nil {
 		return nil, err
-	}
-	if j.tags = tagHeaders(cfg.Tags); j.tags != nil {
-		if j.tag, err = j.header.Writer("", shape.Plain(shape.String)); err != nil {
-			return nil, fmt.Errorf("header.converter: %w", err)
-		}
 	}
 	j.source, j.block, j.times = j.sourceBlock(), transactionBlock(), processed()
 	return j, nil
@@ -74,12 +70,11 @@ func (j *JSON) Plan(t *schema.Table) (Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
-	topic, err := j.topic(t.ID)
+	topic, err := j.Topic(t)
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
 	p := &plan{json: j, table: t, topic: topic}
-	p.topicHash = keyHash([]byte(p.topic.Name))
 	if err := p.compile(columns); err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
@@ -103,10 +98,24 @@ func (j *JSON) columns(t *schema.Table) ([]column, error) {
 	return columns, nil
 }
 
-// topic interns the data topic of a table.
-func (j *JSON) topic(id schema.ID) (*Topic, error) {
-	name, err := j.cfg.topic(id)
-	return j.intern(name), err
+// Topic returns the topic of t before transforms.
+func (j *JSON) Topic(t *schema.Table) (string, error) { return j.cfg.topic(t.ID) }
+
+// Feeds reports whether topic is that of t before transforms.
+func (j *JSON) Feeds(t *schema.Table, topic string) bool {
+	name, err := j.Topic(t)
+	return err == nil && name == topic
+}
+
+// Keyed reports whether the records of t have a key.
+func (j *JSON) Keyed(t *schema.Table) bool { return len(j.keyColumns(t)) > 0 }
+
+// now returns the processing time of an event, in nanoseconds.
+func (j *JSON) now(s *scratch) int64 {
+	if j.systemTime {
+		return s.clock.now()
+	}
+	return j.cfg.Clock()
 }
 
 func (j *JSON) intern(name string) *Topic {

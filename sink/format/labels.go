@@ -6,57 +6,41 @@ import (
 	"cdcd/sink/shape"
 )
 
-// converterHeaders are the headers that the converters of a record add after its others, each one's
-// as a v2 record holds them.
-type converterHeaders struct{ key, value label }
-
-type label struct {
-	count int64
-	text  []byte
+// converterHeaders are the encoded headers that a [shape.Labeler] adds for a key or a value.
+type converterHeaders struct {
+	count   int64
+	encoded []byte
 }
 
-// labels asks the converters for what they say in headers. A nil schema is that of null.
-func (j *JSON) labels(topic string, key, value *shape.Schema) (l converterHeaders, err error) {
-	if l.key, err = labelOf(j.key, topic, key); err == nil {
-		l.value, err = labelOf(j.value, topic, value)
-	}
-	return l, err
-}
-
-func labelOf(p shape.Printer, topic string, s *shape.Schema) (l label, err error) {
+// compileLabels returns nil if the converter adds no headers.
+func compileLabels(p shape.Printer, topic string, s *shape.Schema) (l *converterHeaders, err error) {
 	labeler, ok := p.(shape.Labeler)
 	if !ok || s == nil {
-		return l, nil
+		return nil, nil
 	}
 	list, err := labeler.Labels(topic, s)
-	for _, h := range list {
-		l.text = appendHeader(l.text, h.Name, h.Value)
+	if len(list) == 0 {
+		return nil, err
 	}
-	l.count = int64(len(list))
+	l = &converterHeaders{count: int64(len(list))}
+	for _, h := range list {
+		l.encoded = appendHeader(l.encoded, h.Name, h.Value)
+	}
 	return l, err
 }
 
-// add returns the headers of a record with these after them, without those of a key or a
-// value that is null. They live in the batch's scratch space until it is reset.
-func (l *converterHeaders) add(b *Batch, headers []byte, hasKey, hasValue bool) []byte {
-	if l.key.count+l.value.count == 0 {
-		return headers
+// appendLabels appends the converters' headers to a record's, except for a null key or value.
+func (s *scratch) appendLabels(r *Record, key, value *converterHeaders) {
+	if key == nil || r.KeyLen < 0 {
+		key = &converterHeaders{}
 	}
-	key, value := l.key, l.value
-	if !hasKey {
-		key = label{}
-	}
-	if !hasValue {
-		value = label{}
+	if value == nil || r.ValueLen < 0 {
+		value = &converterHeaders{}
 	}
 	if key.count+value.count == 0 {
-		return headers
+		return
 	}
-	count, n := binary.Varint(headers)
-	s := &b.scratch
-	start := len(s.headers)
-	s.headers = binary.AppendVarint(s.headers, count+key.count+value.count)
-	s.headers = append(s.headers, headers[max(n, 0):]...)
-	s.headers = append(append(s.headers, key.text...), value.text...)
-	return s.headers[start:len(s.headers):len(s.headers)]
+	count, n := binary.Varint(r.Headers)
+	dst := binary.AppendVarint(s.headers, count+key.count+value.count)
+	r.Headers = s.keepHeaders(append(append(append(dst, r.Headers[n:]...), key.encoded...), value.encoded...))
 }

@@ -60,7 +60,7 @@ func reprint(t *testing.T, c *golden.Case, want golden.Record, schemas bool) {
 	if value := string(b.Value(0)); value != *want.Value {
 		t.Errorf("value\n got %s\nwant %s", value, *want.Value)
 	}
-	if r := b.Records[0]; r.Topic.Name != want.Topic || r.Headers != nil || len(b.Records) != 1 {
+	if r := b.Records[0]; r.Topic.Name != want.Topic || len(decodeHeaders(r.Headers)) > 0 || len(b.Records) != 1 {
 		t.Errorf("record %+v of topic %s", r, r.Topic.Name)
 	}
 }

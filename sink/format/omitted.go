@@ -18,7 +18,7 @@ func (col *column) inKey(c *schema.Column) omitted { return omitted{given: col.g
 
 // inAfter is for a row as it is now. The placeholder says that the value is not
 // known. In a column that cannot hold it, that is NULL, if the column can be
-// NULL; see also [writer.unknown].
+// NULL; see also [writer.markUnavailable].
 func (col *column) inAfter(c *schema.Column) omitted {
 	o := omitted{given: col.given(c), lost: col.absent}
 	if o.lost == nil && c.Nullable {
@@ -95,28 +95,30 @@ func (col *column) implicit(c *schema.Column) *shape.Value {
 	}
 }
 
-// unknown returns the headers of a record whose row after the change is not
-// known in full: cdcd.unavailable, which names the fields, in front of the
-// others. Without it NULL could not be told from what is not known.
-func (w *writer) unknown(headers []byte) []byte {
-	after := w.Images[shape.After]
-	if after == nil {
-		return headers
-	}
-	names := unavailable(w.after, after)
-	if len(names) == 0 {
-		return headers
-	}
+// markUnavailable prepends the header cdcd.unavailable to the last record if its after image
+// omits values. The header lists the fields, so that consumers can tell them from NULL.
+func (w *writer) markUnavailable(after []event.Value) {
 	s := &w.scratch
-	start := len(s.headers)
-	s.headers = prependHeader(s.headers, "cdcd.unavailable", names, headers)
-	return s.headers[start:len(s.headers):len(s.headers)]
+	names := s.header[:0]
+	for _, field := range w.after {
+		if c, ok := field.Source.(*shape.Column); ok && c.Omits(&after[c.Index]) {
+			names = append(append(names, ','), c.Name...)
+		}
+	}
+	if s.header = names; len(names) == 0 {
+		return
+	}
+	r := &w.Records[len(w.Records)-1]
+	r.Headers = s.keepHeaders(prependHeader(s.headers, "cdcd.unavailable", names[1:], r.Headers))
+	if r.late != nil {
+		r.late.prepended = 1
+	}
 }
 
 // unsure tells that an update may have changed a column that its images leave out:
 // MariaDB from 11.8 on logs generated columns for inserts only.
 func (w *writer) unsure(after []event.Value) bool {
-	return w.lacks && slices.ContainsFunc(w.unlogged, func(i int) bool { return after[i].Kind == event.Absent })
+	return w.partial && slices.ContainsFunc(w.unlogged, func(i int) bool { return after[i].Kind == event.Absent })
 }
 
 // advised adds to an error about a missing column what to do.

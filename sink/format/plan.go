@@ -1,9 +1,7 @@
 package format
 
 import (
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"cdcd/event"
@@ -21,32 +19,16 @@ type Plan interface {
 
 // plan writes the records of one table version. It is immutable.
 type plan struct {
-	json      *JSON
-	table     *schema.Table
-	topic     *Topic
-	topicHash uint32 // stands for the hash of a null key
-	programs  [programs]*shape.Program
-	labels    converterHeaders
-	identity  []*shape.Column // what tells two rows apart
-	columns   []*shape.Column // of the value; for SkipUnchanged
-	unlogged  []int           // columns that may have changed where images leave them out; for SkipUnchanged
-	escapes   bool            // documents go nowhere but into strings of JSON
-	forms     *[kinds]forms   // after transforms, in place of programs
-	after     []*shape.Node   // the columns of the after image
+	json     *JSON
+	table    *schema.Table
+	topic    string // before transforms
+	forms    [tableKinds]formSet
+	identity []*shape.Column // what tells two rows apart
+	columns  []*shape.Column // of the value; for SkipUnchanged
+	unlogged []int           // columns that may have changed where images leave them out; for SkipUnchanged
+	escapes  bool            // documents go nowhere but into strings of JSON
+	after    []*shape.Node   // the columns of the after image
 }
-
-// The programs of a plan. Those of keys are nil for a table without one.
-const (
-	created = iota
-	updated
-	deleted
-	copied
-	truncated
-	streamedKey
-	copiedKey
-	keyHeader
-	programs
-)
 
 var _ Plan = (*plan)(nil)
 
@@ -59,7 +41,7 @@ func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 			e.EscapeJSON()
 		}
 	}
-	err := w.rows(r)
+	err := w.writeRows(r)
 	if err != nil {
 		err = fmt.Errorf("encode %s: %w", p.table.ID, p.advised(err))
 	}
@@ -72,103 +54,50 @@ type writer struct {
 	*Batch
 	*shape.Row // in scratch
 
-	op    event.Op // of the event, or of the row that is read
-	row   int
-	lacks bool           // rows may lack values
-	ready [programs]bool // what these programs write for all rows is in scratch
-	// headers are those that no row decides, encoded; not used after transforms.
-	headers []byte
-
-	// What the next records are: set by turn.
-	says       event.Op
-	key, value part
+	op      event.Op // of the event, or of the current row of a system-versioned table
+	row     int
+	partial bool // rows may omit values
 }
 
-// part writes keys or values.
-type part struct {
-	program *shape.Program // nil: null
-	shared  *shape.Shared
-}
-
-// begin makes w the writer of an event. It sets field after field, as a copy of a whole struct
-// costs as much as a small row.
+// begin makes w the writer of an event. It sets the fields one by one, because copying a whole
+// struct costs as much as a small row.
 func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
-	s.sharers, b.Dropped = s.sharers[:0], 0
-	if s.event.Meta = &r.Meta; p.json.systemTime {
-		s.event.Time = s.clock.now()
-	} else {
-		s.event.Time = p.json.cfg.Clock()
-	}
-	gaps := s.line.Gaps[:0]
-	s.line = shape.Row{}
-	s.line.Event, s.line.Room, s.line.Gaps = &s.event, &s.room, gaps
-	w.plan, w.Batch, w.Row = p, b, &s.line
-	w.op, w.lacks, w.headers = r.Op, r.Partial, p.json.headers
-	if p.json.tag != nil && p.forms == nil && r.Meta.Tags != nil {
-		w.headers = p.json.tagged(b, *r.Meta.Tags)
-	}
+	s.event.Meta, s.event.Time, b.Dropped = &r.Meta, p.json.now(s), 0
+	w.plan, w.Batch, w.Row = p, b, s.beginEvent(&s.room)
+	w.op, w.partial = r.Op, r.Partial
 }
 
-// part returns what writes a key or a value of this event's rows.
-func (w *writer) part(program int) part {
-	p, shared := w.programs[program], &w.scratch.shared[program]
-	if p != nil && !w.ready[program] {
-		p.Share(shared, w.Event)
-		w.ready[program] = true
-	}
-	return part{program: p, shared: shared}
-}
-
-// turn says what the next records are: of which operation, and of which images.
-func (w *writer) turn(op event.Op, key, before, after, other []event.Value) {
-	w.says = op
+// setImages sets the rows that the next records read.
+func (w *writer) setImages(key, before, after, other []event.Value) {
 	images := &w.Images
 	images[shape.Key], images[shape.Before], images[shape.After], images[shape.Other] = key, before, after, other
-	if w.forms != nil {
-		return
-	}
-	switch op {
-	case event.Create:
-		w.key, w.value = w.part(streamedKey), w.part(created)
-	case event.Update:
-		w.key, w.value = w.part(streamedKey), w.part(updated)
-	case event.Delete:
-		w.key, w.value = w.part(streamedKey), w.part(deleted)
-	case event.Read:
-		w.key, w.value = w.part(copiedKey), w.part(copied)
-	case event.Truncate:
-		w.key, w.value = part{}, w.part(truncated)
-	}
 }
 
-// changes has the next records tell of changes of the writer's operation.
-func (w *writer) changes(before, after []event.Value) {
+// setChange sets the images for a change of the writer's operation.
+func (w *writer) setChange(before, after []event.Value) {
 	switch w.op {
 	case event.Delete:
-		w.turn(w.op, before, before, nil, nil)
+		w.setImages(before, before, nil, nil)
 	case event.Update:
-		w.turn(w.op, after, before, after, nil)
+		w.setImages(after, before, after, nil)
 	case event.Create, event.Read:
-		w.turn(w.op, after, nil, after, nil)
+		w.setImages(after, nil, after, nil)
 	case event.Truncate:
-		w.turn(w.op, nil, nil, nil, nil)
 	}
 }
 
-func (w *writer) rows(r *event.Rows) error {
+func (w *writer) writeRows(r *event.Rows) error {
 	skip := slices.Contains(w.json.cfg.Skip, w.op)
 	before, after := w.scratch.before, w.scratch.after
 	switch {
 	case w.op == event.Truncate:
-		return w.truncate(skip)
+		return w.writeTruncate(skip)
 	case r.Period != nil:
-		return w.versioned(r)
-	case !skip:
-		w.changes(before, after)
+		return w.writeVersioned(r)
 	}
-	for ; ; w.row++ {
+	for w.setChange(before, after); ; w.row++ {
 		ok, err := r.Next(before, after)
 		if err != nil || !ok {
 			return err
@@ -176,40 +105,41 @@ func (w *writer) rows(r *event.Rows) error {
 		if skip {
 			continue
 		}
-		if err := w.change(before, after); err != nil {
+		if err := w.writeChange(before, after); err != nil {
 			return err
 		}
 	}
 }
 
-// truncate prints the one record of a table that was emptied, which counts as a
-// row. It has neither a key nor a tombstone.
+// writeTruncate writes the record of a truncated table, which counts as a row. It has neither
+// a key nor a tombstone.
 // Source: BinlogChangeRecordEmitter.emitTruncateRecord.
-func (w *writer) truncate(skip bool) (err error) {
+func (w *writer) writeTruncate(skip bool) (err error) {
 	if !skip {
-		w.changes(nil, nil)
-		err = w.emit(w.headers)
+		err = w.writeRecord(truncateRecord)
 	}
 	w.row = 1
 	return err
 }
 
-// change prints one row change.
+// writeChange writes the records of one row change.
 // Source: RelationalChangeRecordEmitter.
-func (w *writer) change(before, after []event.Value) error {
+func (w *writer) writeChange(before, after []event.Value) error {
 	switch w.op {
-	case event.Delete:
-		return w.delete(w.headers)
+	case event.Create:
+		return w.writeRecord(createRecord)
 	case event.Update:
-		return w.update(before, after)
-	case event.Create, event.Read:
-		return w.emit(w.headers)
+		return w.writeUpdate(before, after)
+	case event.Delete:
+		return w.writeDelete(deleteRecord, tombstoneRecord)
+	case event.Read:
+		return w.writeRecord(readRecord)
 	case event.Truncate:
 	}
 	return fmt.Errorf("rows of operation %q", w.op)
 }
 
-func (w *writer) update(before, after []event.Value) error {
+func (w *writer) writeUpdate(before, after []event.Value) error {
 	if w.json.cfg.SkipUnchanged && !w.unsure(after) {
 		if same, err := w.alike(w.columns, before, after); same || err != nil {
 			return err
@@ -219,13 +149,13 @@ func (w *writer) update(before, after []event.Value) error {
 	case err != nil:
 		return err
 	case !same:
-		return w.move(before, after)
+		return w.writeKeyChange(before, after)
 	}
-	return w.emit(w.headers)
+	return w.writeRecord(updateRecord)
 }
 
-// alike tells whether two rows are one to Debezium, which compares what it made of the
-// values: those that became the same are the same.
+// alike reports whether two rows are equal in the columns. Like Debezium, it compares the
+// converted values.
 func (w *writer) alike(columns []*shape.Column, before, after []event.Value) (bool, error) {
 	if sameValues(columns, before, after) {
 		return true, nil
@@ -256,96 +186,51 @@ func sameValues(columns []*shape.Column, a, b []event.Value) bool {
 	return true
 }
 
-// move prints an update of the key as a delete of the old and a create of the
-// new one; each names the other in a header.
-func (w *writer) move(before, after []event.Value) error {
-	toNew, err := w.keyHeaders("__debezium.newkey", after)
-	if err != nil {
+// writeKeyChange writes an update of the key as a delete of the old key and a create of the
+// new one. Each has the other key in a header.
+func (w *writer) writeKeyChange(before, after []event.Value) error {
+	defer w.setChange(before, after)
+	w.setImages(before, before, nil, after)
+	if err := w.writeDelete(oldKeyDelete, oldKeyTombstone); err != nil {
 		return err
 	}
-	toOld, err := w.keyHeaders("__debezium.oldkey", before)
-	if err != nil {
-		return err
-	}
-	defer w.changes(before, after)
-	w.turn(event.Delete, before, before, nil, after)
-	if err := w.delete(toNew); err != nil {
-		return err
-	}
-	w.turn(event.Create, after, nil, after, before)
-	return w.emit(toOld)
+	w.setImages(after, nil, after, before)
+	return w.writeRecord(newKeyCreate)
 }
 
-// keyHeaders returns the context headers after one that holds a key. They
-// live in the batch's scratch space until it is reset.
-func (w *writer) keyHeaders(name string, row []event.Value) ([]byte, error) {
-	if w.forms != nil {
-		return nil, nil // they are among the forms
+// writeDelete writes a delete and its tombstone.
+func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
+	if err := w.writeRecord(kind); err != nil || !w.json.cfg.Tombstones {
+		return err
 	}
-	s := &w.scratch
 	w.Room.Reset()
-	w.Images[shape.Key] = row
-	key, err := w.part(keyHeader), error(nil)
-	if s.newKey, _, err = key.program.Append(s.newKey[:0], key.shared, w.Row); err != nil {
-		return nil, err
-	}
-	start := len(s.headers)
-	s.headers = prependHeader(s.headers, name, s.newKey, w.headers)
-	return s.headers[start:len(s.headers):len(s.headers)], nil
-}
-
-// delete prints a delete and its tombstone, which shares the key's bytes.
-func (w *writer) delete(headers []byte) error {
-	if err := w.emit(headers); err != nil || !w.json.cfg.Tombstones {
+	tombstone, err := w.selectForm(&w.forms[tombstoneKind], tombstoneKind)
+	if tombstone == nil || err != nil {
 		return err
 	}
-	if w.forms != nil {
-		return w.transformed(true)
+	var keyOf *Record
+	if w.forms[kind].only != nil { // the delete was not rewritten or dropped
+		keyOf = &w.Records[len(w.Records)-1]
 	}
-	tombstone := w.Records[len(w.Records)-1]
-	tombstone.ValueLen, tombstone.Block, tombstone.sharesKey = -1, 0, true
-	tombstone.Headers = w.labels.add(w.Batch, headers, tombstone.KeyLen >= 0, false)
-	w.Records = append(w.Records, tombstone)
-	return nil
+	return w.appendRecord(tombstone, w.row, keyOf, false)
 }
 
-// emit appends one record.
-func (w *writer) emit(headers []byte) (err error) {
+// writeRecord writes one record that is not a tombstone.
+func (w *writer) writeRecord(kind recordKind) error {
 	w.Room.Reset()
-	if w.op != event.Read { // a row that was copied has no number within its event
+	if kind != readRecord { // a snapshot row has no number within its event
 		w.Number = int64(w.row)
 	}
-	if w.forms != nil {
-		return w.transformed(false)
-	}
-	out := Record{Topic: w.topic, Start: int32(len(w.Data)), KeyLen: -1, Hash: w.topicHash, Row: int32(w.row)}
-	if w.key.program != nil {
-		if w.Data, _, err = w.key.program.Append(w.Data, w.key.shared, w.Row); err != nil {
-			return err
+	state, err := w.selectForm(&w.forms[kind], kind)
+	if state == nil || err != nil {
+		if w.json.cfg.Counted { // Debezium counts a change before the transforms run
+			w.Dropped++
 		}
-		key := w.Data[out.Start:]
-		out.KeyLen, out.Hash = int32(len(key)), keyHash(key)
-	}
-	if w.lacks {
-		headers = w.unknown(headers)
-	}
-	out.Headers = w.labels.add(w.Batch, headers, out.KeyLen >= 0, true)
-	value, late := len(w.Data), 0
-	if w.Data, late, err = w.value.program.Append(w.Data, w.value.shared, w.Row); err != nil {
 		return err
 	}
-	if len(w.Data) > maxData {
-		return errTooLarge
+	err = w.appendRecord(state, w.row, nil, w.json.cfg.Counted)
+	if w.partial && err == nil && w.Images[shape.After] != nil {
+		w.markUnavailable(w.Images[shape.After])
 	}
-	out.ValueLen = int32(len(w.Data) - value)
-	if late > 0 {
-		out.Block = int32(len(w.Data) - late)
-	}
-	w.Records = append(w.Records, out)
-	return nil
+	return err
 }
-
-// maxData is how much a batch holds: a record has places in it as int32.
-const maxData = math.MaxInt32
-
-var errTooLarge = errors.New("the rows of one event exceed 2 GiB once they are printed")

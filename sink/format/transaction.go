@@ -61,7 +61,7 @@ func (t *Transactions) Counts(id string, tables []event.TableCount) *Counts {
 	c := NewCounts(id, tables)
 	block := t.json.block
 	block.Path = []int{blockIndex}
-	c.gap, c.block = t.json.value.Gap(block)
+	c.block.size, c.block.write = t.json.value.Gap(block)
 	return c
 }
 
@@ -73,10 +73,9 @@ type Counts struct {
 	total  int64
 	index  map[schema.ID]int // into Tables
 
-	gap   int          // how many bytes stand where a block belongs
-	block shape.Writer // writes one
+	block lateField // for [Record].Block
 	room  shape.Room
-	last  shape.Value // the result of place
+	last  shape.Value // the result of lastBlock
 }
 
 // NewCounts is [Transactions.Counts] for JSON.
@@ -86,7 +85,7 @@ func NewCounts(id string, tables []event.TableCount) *Counts {
 		c.index[t.Table] = i
 		c.total += t.Events
 	}
-	c.gap, c.block = json.Converter{}.Gap(transactionBlock())
+	c.block.size, c.block.write = json.Converter{}.Gap(transactionBlock())
 	return c
 }
 
@@ -127,104 +126,55 @@ func hashOrder(tables []event.TableCount) []event.TableCount {
 	return java.MapOrder(out, func(t event.TableCount) string { return t.Table.String() }, 0)
 }
 
-// Take appends the records from..to-1 of src, which are changes of one table.
-// With counts each envelope gets its block: how many events the transaction and
-// the table had with it. Only now, in the order of the binlog, is that known; so
-// the block is put in while the record is copied.
+// Take appends the records from..to-1 of src, which are changes of one table. If c is not nil,
+// it counts them and fills in their transaction blocks. The caller must thus take records in
+// binlog order.
 func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error {
 	at := 0
 	if c != nil {
 		at = c.table(table)
 	}
 	for i := from; i < to; i++ {
-		r := src.Records[i]
-		if r.sharesKey && i > from {
-			r.Start = b.Records[len(b.Records)-1].Start
-			b.Records = append(b.Records, r)
+		b.Records = append(b.Records, src.Records[i])
+		r := &b.Records[len(b.Records)-1]
+		if r.sharesKey = r.sharesKey && i > from; r.sharesKey {
+			r.Start = b.Records[len(b.Records)-2].Start
 			continue
 		}
-		r.Start, r.sharesKey = int32(len(b.Data)), false
+		r.Start = int32(len(b.Data))
 		b.Data = append(b.Data, src.Key(i)...)
-		value := src.Value(i)
+		start, value := len(b.Data), src.Value(i)
 		switch {
-		case r.Block < 0:
-			if c == nil {
-				b.Data = append(b.Data, value...)
-			} else {
-				b.fillLate(&r, value, &src.late[-1-r.Block], c, at)
-			}
-			if r.ValueLen >= 0 {
-				r.ValueLen = int32(len(b.Data)) - r.Start - max(r.KeyLen, 0)
-			}
-			r.Block = 0
-		case c == nil || r.Block == 0:
+		case c == nil:
 			b.Data = append(b.Data, value...)
+		case r.late == nil:
+			b.Data = c.appendLegacyValue(b.Data, value, r, at)
 		default:
-			c.add(at, 1)
-			before := len(b.Data)
-			b.Data = c.splice(b.Data, value, len(value)-int(r.Block), at)
-			r.ValueLen = int32(len(b.Data) - before)
+			c.add(at, r.late.changes)
+			block := c.lastBlock(at)
+			b.Data = r.late.appendValue(b.Data, value, block)
+			if r.late.form.headers.late != nil {
+				r.Headers = b.scratch.fillHeaders(r.Headers, r.late, block)
+			}
+			r.setLegacyBlock(0)
+		}
+		if r.late = nil; r.ValueLen >= 0 {
+			r.ValueLen = int32(len(b.Data) - start)
 		}
 		if len(b.Data) > maxData {
 			return errTooLarge
 		}
-		b.Records = append(b.Records, r)
 	}
 	return nil
 }
 
-// fillLate counts a transformed record, and appends its value with the transaction block.
-func (b *Batch) fillLate(r *Record, value []byte, l *late, c *Counts, table int) {
-	c.add(table, l.changes)
-	block := c.place(table)
-	b.Data = l.fill(b.Data, value, block)
-	if l.form.lateHeaders != nil {
-		r.Headers = b.fillHeaders(r.Headers, l, block)
-	}
-}
-
-// splice copies a value with the block at pos.
-func (c *Counts) splice(dst, value []byte, pos, table int) []byte {
-	dst = c.block(append(dst, value[:pos]...), c.place(table))
-	return append(dst, value[pos+c.gap:]...)
-}
-
-// place is the block of the event that was counted last. It is valid until the next call.
-func (c *Counts) place(table int) *shape.Value {
+// lastBlock returns the block of the change that was counted last. It is valid until the next
+// call.
+func (c *Counts) lastBlock(table int) *shape.Value {
 	c.room.Reset()
 	c.last = c.room.Fields(3)
 	block := &c.last
 	block.Items[0] = c.room.Text(c.ID)
 	block.Items[1], block.Items[2] = shape.Integer(shape.Int64, c.total), shape.Integer(shape.Int64, c.Tables[table].Events)
 	return block
-}
-
-// blockField returns the part of a block that [shape.Late].Field selects.
-func blockField(block *shape.Value, field int) *shape.Value {
-	if field == 0 {
-		return block
-	}
-	return &block.Items[field-1]
-}
-
-// fill copies a value with all that was missing.
-func (l *late) fill(dst, value []byte, block *shape.Value) []byte {
-	at, start := 0, len(dst)
-	fields, next := l.form.fields, 0 // one may be there twice, as text and as a number: they are in order
-	for _, g := range l.gaps {
-		for i := range fields {
-			f := &fields[(next+i)%len(fields)]
-			if f.field != g.Field {
-				continue
-			}
-			dst = f.write(append(dst, value[at:g.At]...), blockField(block, f.field))
-			at, next = g.At+f.size, next+i+1
-			break
-		}
-	}
-	dst = append(dst, value[at:]...)
-	if l.form.complete != nil && len(value) > 0 {
-		return l.form.complete(dst, start, block)
-	}
-	return dst
 }

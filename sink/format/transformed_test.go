@@ -68,38 +68,3 @@ func TestAppend_TransformsDoNotAllocate(t *testing.T) {
 		t.Errorf("%d records, the first on %s", len(b.Records), r.Topic.Name)
 	}
 }
-
-// BenchmarkAppend_Transforms encodes updates without a chain, with one that changes the
-// topic only, with one that also looks at a column of each row, and with four transforms.
-func BenchmarkAppend_Transforms(b *testing.B) {
-	router := step{"org.apache.kafka.connect.transforms.RegexRouter", map[string]string{"regex": `.*`, "replacement": "all"}}
-	filter := step{"io.debezium.transforms.Filter", map[string]string{"language": "jsr223.groovy", "condition": "value.after.id > 0 && value.op != 'd'"}}
-	for _, c := range []struct {
-		name  string
-		steps []step
-	}{{"none", nil}, {"router", []step{router}}, {"filter", []step{router, filter}}, {"four", four()}} {
-		b.Run("transforms="+c.name, func(b *testing.B) {
-			config := plainConfig()
-			config.Transforms = chain(b, c.steps)
-			j, err := format.NewJSON(config)
-			if err != nil {
-				b.Fatal(err)
-			}
-			table := benchTable()
-			plan, err := j.Plan(table)
-			if err != nil {
-				b.Fatal(err)
-			}
-			reader := &repeatReader{change: rowChange{before: benchRow(1004), after: benchRow(1004)}, n: 100}
-			rows := &event.Rows{Table: table, Op: event.Update, Meta: benchMeta(), Reader: reader}
-			var batch format.Batch
-			for b.Loop() {
-				batch.Reset()
-				reader.left = reader.n
-				if _, err := plan.Append(&batch, rows); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}

@@ -6,9 +6,9 @@ import (
 	"cdcd/event"
 )
 
-// versioned prints the rows of a system-versioned table as SELECT shows them. Those of
+// writeVersioned writes the rows of a system-versioned table as SELECT shows them. Those of
 // its history give no records, and count as others do.
-func (w *writer) versioned(r *event.Rows) error {
+func (w *writer) writeVersioned(r *event.Rows) error {
 	before, after := w.scratch.before, w.scratch.after
 	for ; ; w.row++ {
 		ok, err := r.Next(before, after)
@@ -24,8 +24,8 @@ func (w *writer) versioned(r *event.Rows) error {
 		if w.op == event.Delete && r.Op == event.Update {
 			complete(before, after)
 		}
-		w.changes(before, after)
-		if err := w.change(before, after); err != nil {
+		w.setChange(before, after)
+		if err := w.writeChange(before, after); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,51 @@
+package format
+
+import (
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// feed writes the records of a topic that belongs to no table, such as heartbeats.
+type feed struct {
+	json  *JSON
+	forms [1]formSet
+	err   error // from a converter that rejects the schemas
+}
+
+// feed returns the writer of a topic. If pinned is true, all records go to partition 0.
+func (j *JSON) feed(topic string, key, value *shape.Schema, pinned bool, headers ...transform.Header) *feed {
+	r := transform.Record{Topic: topic, Key: given(key, 0), Value: given(value, 1), Headers: headers}
+	if pinned {
+		r.Partition = &shape.Node{Schema: shape.Plain(shape.Int32), Source: shape.Constant{Value: shape.Integer(shape.Int32, 0)}}
+	}
+	f := &feed{json: j}
+	f.err = j.initFormSets(f.forms[:], []formInput{{Record: r}}, "")
+	return f
+}
+
+// given returns a node that reads [shape.Row].Given.
+func given(s *shape.Schema, i int) *shape.Node {
+	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) { return r.Given[i], nil })}
+}
+
+// common returns the schema of a struct that all Debezium connectors share.
+func (j *JSON) common(name string, fields ...shape.Field) *shape.Schema {
+	return shape.StructOf(shape.AdjustSchemaName(string(j.cfg.SchemaNames), "io.debezium.connector.common."+name), fields...)
+}
+
+// add appends a record. number is its index among the records of one binlog position.
+func (f *feed) add(b *Batch, key, value *shape.Value, number int) error {
+	if f.err != nil {
+		return f.err
+	}
+	s := &b.scratch
+	s.event = shape.Event{Meta: &s.feedMeta, Time: f.json.now(s)}
+	s.feedRoom.Reset()
+	row := s.beginEvent(&s.feedRoom)
+	row.Given[0], row.Given[1] = *key, *value
+	state, err := b.selectForm(&f.forms[0], feedRecord)
+	if state == nil || err != nil {
+		return err
+	}
+	return b.appendRecord(state, number, nil, false)
+}

@@ -1,0 +1,192 @@
+package format
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// formTree is a decision tree that selects a form by the row values that the transforms ask
+// for. It compiles a form when the first row needs it.
+type formTree struct {
+	json  *JSON
+	table string
+	input formInput
+	root  atomic.Pointer[decisionNode]
+
+	mu     sync.Mutex // held while nodes are added or evicted; guards the fields below
+	leaves int
+	size   int // estimated bytes of all nodes
+}
+
+// decisionNode reads one row value and selects a child, or is a leaf with a form.
+type decisionNode struct {
+	ask  shape.Computed // nil in a leaf
+	form *form          // nil if the record is dropped
+	size int            // estimated bytes, without the children
+
+	mu       sync.RWMutex
+	children map[string]*decisionNode // by the encoded value; guarded by mu
+}
+
+func (n *decisionNode) child(answer []byte) *decisionNode {
+	n.mu.RLock()
+	defer n.mu.RUnlock()
+	return n.children[string(answer)]
+}
+
+// lookup returns the form for the current row of b, or nil if the record is dropped.
+func (f *formTree) lookup(b *Batch) (*form, error) {
+	at, s := f.root.Load(), &b.scratch
+	for at != nil && at.ask != nil {
+		v, err := at.ask(&s.row)
+		if err != nil {
+			return nil, err
+		}
+		s.answer = v.Append(s.answer[:0])
+		at = at.child(s.answer)
+	}
+	if at != nil {
+		return at.form, nil
+	}
+	if b.BeforeCompile != nil {
+		b.BeforeCompile()
+	}
+	return f.grow(&s.row)
+}
+
+// grow adds the nodes that a row needs, and returns its form.
+func (f *formTree) grow(r *shape.Row) (*form, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.trim()
+	at, err := f.root.Load(), error(nil)
+	if at == nil {
+		if at, err = f.newNode(nil); err != nil {
+			return nil, err
+		}
+		f.root.Store(at)
+	}
+	var answers []shape.Value
+	for at.ask != nil {
+		v, err := at.ask(r)
+		if err != nil {
+			return nil, err
+		}
+		answers = append(answers, v.Clone())
+		key := v.Append(nil)
+		next := at.child(key)
+		if next == nil {
+			if next, err = f.newNode(answers); err != nil {
+				return nil, err
+			}
+			f.insert(at, key, next)
+		}
+		at = next
+	}
+	return at.form, nil
+}
+
+// newNode runs the transforms with the answers so far.
+func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
+	r, c := f.input.Record, transform.Context{Answers: answers}
+	r.Headers = slices.Clone(r.Headers)
+	if f.input.tags != nil { // transforms can test whether a header exists
+		mask, err := c.Ask(tagMask)
+		if err != nil {
+			return &decisionNode{ask: c.Asked}, nil //nolint:nilerr // the error means that there is no answer yet
+		}
+		r.Headers = appendTags(r.Headers, f.input.tags, mask.Num)
+	}
+	switch keep, err := f.json.cfg.Transforms.ForTable(f.table).Apply(&c, &r); {
+	case err != nil:
+		return nil, err
+	case c.Asked != nil:
+		return &decisionNode{ask: c.Asked}, nil
+	case !keep:
+		return &decisionNode{}, nil
+	}
+	if err := checkRoutedTopic(r.Topic, len(answers) > 0); err != nil {
+		return nil, err
+	}
+	compiled, err := f.json.newCompiler(r.Topic).compileForm(&r, f.input.images)
+	fields := len(r.Headers)
+	for _, n := range []*shape.Node{r.Key, r.Value} {
+		if n != nil {
+			fields += countFields(n.Schema)
+		}
+	}
+	return &decisionNode{form: compiled, size: formBytes + fields*fieldBytes}, err
+}
+
+// A [formTree] is a cache. It evicts entries while it exceeds both maxCachedForms and
+// maxCachedBytes, so it holds many small forms and a useful number of large ones. It also evicts
+// above hardCachedBytes, because one form of an outbox payload can take megabytes.
+const (
+	maxCachedForms  = 1000
+	maxCachedBytes  = 32 << 20
+	hardCachedBytes = 64 << 20
+)
+
+// Estimates of retained memory, rounded up from measurements with the JSON converter.
+const (
+	nodeBytes  = 128
+	formBytes  = 1024
+	fieldBytes = 256
+)
+
+// countFields returns the number of fields in a schema, at any depth.
+func countFields(s *shape.Schema) int {
+	if s == nil {
+		return 0
+	}
+	n := len(s.Fields) + countFields(s.Items)
+	for _, f := range s.Fields {
+		n += countFields(f.Schema)
+	}
+	return n
+}
+
+// insert adds a child to the tree. The caller holds f.mu.
+func (f *formTree) insert(parent *decisionNode, answer []byte, child *decisionNode) {
+	child.size += nodeBytes + len(answer)
+	f.size += child.size
+	if child.ask == nil {
+		f.leaves++
+	}
+	parent.mu.Lock()
+	defer parent.mu.Unlock()
+	if parent.children == nil {
+		parent.children = map[string]*decisionNode{}
+	}
+	parent.children[string(answer)] = child
+}
+
+// trim evicts entries until the tree is within its limits. The caller holds f.mu.
+func (f *formTree) trim() {
+	for f.leaves > maxCachedForms && f.size > maxCachedBytes || f.leaves > 1 && f.size > hardCachedBytes {
+		f.evict(f.root.Load())
+	}
+}
+
+// evict removes one leaf below parent, and the nodes that this leaves empty. Map iteration
+// picks the leaf at random. Unlike LRU, that needs no write on a hit, and keeps most hits if
+// rows cycle through slightly more values than fit.
+func (f *formTree) evict(parent *decisionNode) {
+	for answer, child := range parent.children {
+		if f.evict(child); len(child.children) > 0 {
+			return
+		}
+		f.size -= child.size
+		if child.ask == nil {
+			f.leaves--
+		}
+		parent.mu.Lock()
+		delete(parent.children, answer)
+		parent.mu.Unlock()
+		return
+	}
+}

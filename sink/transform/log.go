@@ -1,0 +1,21 @@
+package transform
+
+import (
+	"slices"
+
+	"go.uber.org/zap"
+)
+
+// ForTable returns a chain whose log entries name the table, unless that is "".
+func (chain Chain) ForTable(table string) Chain {
+	if table == "" {
+		return chain
+	}
+	chain = slices.Clone(chain)
+	for i := range chain {
+		if s := &chain[i]; s.log != nil {
+			s.log = s.log.WithLazy(zap.String("table", table))
+		}
+	}
+	return chain
+}
