@@ -21,9 +21,7 @@ type Offsets struct {
 // Next is where the next start goes on as things are, or why it stops.
 func (s Offsets) Next() (event.State, error) {
 	claim := s.Kafka.Claim()
-	if s.Delivery == config.Disabled {
-		claim.ProducerID = -1
-	}
+	claim.AtLeastOnce = s.Delivery == config.Disabled
 	return Decide(s.Connector, claim, s.Raft)
 }
 

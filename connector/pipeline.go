@@ -375,9 +375,15 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	return err
 }
 
-// where says which rows are meant, without anything that they hold.
+// where returns the position and the table of rows, for errors.
 func where(r *event.Rows) string {
-	return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, gtidOf(r.Meta), r.Table.ID)
+	switch {
+	case r.Op != event.Read:
+		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, gtidOf(r.Meta), r.Table.ID)
+	case r.Meta.Snapshot == event.IncrementalRead:
+		return "incremental snapshot, table " + r.Table.ID.String()
+	}
+	return "snapshot, table " + r.Table.ID.String()
 }
 
 func gtidOf(m event.Meta) string {
@@ -421,7 +427,7 @@ func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
 	}
 	p.metrics.encoded(c)
 	if err := p.sink.Append(ctx, &c.batch); err != nil {
-		return refused(c, err)
+		return annotateRejected(c, err)
 	}
 	if c.commit == nil {
 		p.base.Revision = p.revisions.last
@@ -442,13 +448,14 @@ func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
 	return p.sink.Commit(ctx, s)
 }
 
-// refused says whose record the sink does not take.
-func refused(c *chunk, err error) error {
-	large, ok := errors.AsType[*sink.TooLargeError](err)
-	if !ok {
-		return err
+// annotateRejected adds the table and the position to the sink's error about one record.
+func annotateRejected(c *chunk, err error) error {
+	var r *event.Rows
+	if e, ok := errors.AsType[*sink.TooLargeError](err); ok {
+		r = c.source(e.Index)
+	} else if e, ok := errors.AsType[*sink.PartitionError](err); ok {
+		r = c.source(e.Index)
 	}
-	r := c.source(large.Index)
 	if r == nil {
 		return err
 	}

@@ -92,9 +92,9 @@ func Decide(connector string, c sink.Claim, known Stored) (event.State, error) {
 	adopts := plain && known.State.N == 0
 	to := func(to string) string { return sink.ResetCommand(connector, to) }
 	switch {
-	case adopts && c.ProducerID < 0:
+	case adopts && !c.Transactional():
 		return event.State{}, fmt.Errorf("%w. Set exactly.once.support=required, or go on without what Kafka knows with %s", ErrNoKafkaState, to("now"))
-	case c.ProducerID < 0:
+	case !c.Transactional():
 		return known.State, nil
 	case c.Last == nil && adopts:
 		return event.State{}, fmt.Errorf("%w; and raft was told to forget its own. Begin as at a first start with %s, or anywhere with a position in place of now", ErrStateLost, to("now"))

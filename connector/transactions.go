@@ -42,7 +42,7 @@ type endNote struct {
 	ms  int64
 }
 
-func (*beginNote) encode(*format.Batch) error { return nil } // see transactions.task
+func (*beginNote) encode(*format.Batch) error { return nil } // see txnMetadata.task
 func (*endNote) encode(*format.Batch) error   { return nil }
 func (n *beginNote) group() string            { return n.txn.ID() }
 func (n *endNote) group() string              { return n.txn.ID() }
@@ -101,11 +101,13 @@ func (m *txnMetadata) task(t *task, src *format.Batch, from int, split event.Spl
 		m.now = nil
 		return m.printer.End(&m.spare, now, n.ms)
 	case nil:
-		err := m.spare.Take(src, from, t.end, t.rows.Table.ID, m.now)
+		if err := m.spare.Take(src, from, t.end, t.rows.Table.ID, m.now); err != nil {
+			return fmt.Errorf("%s: %w", where(t.rows), err)
+		}
 		if m.now != nil && t.dropped > 0 {
 			m.now.Add(t.rows.Table.ID, t.dropped)
 		}
-		return err
+		return nil
 	default:
 		return m.spare.Take(src, from, t.end, schema.ID{}, nil)
 	}

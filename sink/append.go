@@ -53,7 +53,7 @@ func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
 	}
 	n, ok := r.Partition(len(t.partitions))
 	if !ok {
-		return &PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions)}
+		return &PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions), Index: i}
 	}
 	p := t.partitions[n]
 	if alone(r) > t.limit {

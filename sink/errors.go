@@ -18,14 +18,16 @@ var (
 	ErrDeliveryTimeout = errors.New("not delivered in time")
 )
 
-// PartitionError is about a partition that a transform has chosen and a topic does not have.
+// PartitionError reports a record that a transform sent to a partition that does not exist.
 type PartitionError struct {
 	Topic            string
 	Partition, Count int
+	Index            int // of the record in the format.Batch
 }
 
+// Error omits the partition, which may be the value of a column.
 func (e *PartitionError) Error() string {
-	return fmt.Sprintf("sink: a transform has chosen partition %d of topic %s, which has %d: give the topic more, or mend the transform", e.Partition, e.Topic, e.Count)
+	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has %d; add partitions, or correct the transform", e.Topic, e.Count)
 }
 
 // TooLargeError is a record that the topic does not take. The record was not

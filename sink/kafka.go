@@ -113,7 +113,7 @@ func plainly(ctx context.Context, o Owner) (Grant, error) {
 	if err := o.Confirm(ctx); err != nil {
 		return Grant{}, fmt.Errorf("%w: %w", ErrNotOwner, err)
 	}
-	return o.Begin(ctx, Claim{ProducerID: -1, Epoch: -1})
+	return o.Begin(ctx, Claim{AtLeastOnce: true, ProducerID: -1, Epoch: -1})
 }
 
 // Commit marks a boundary. Once every record appended before it is acknowledged,

@@ -18,7 +18,9 @@ type Owner interface {
 
 // Claim is what a sink found in Kafka when it took over.
 type Claim struct {
-	// Producer, -1 and -1 where there are no transactions.
+	// AtLeastOnce is true if the sink uses no Kafka transactions. Read it with [Claim.Transactional].
+	AtLeastOnce bool
+	// ProducerID and Epoch identify the transactional producer. Without one, both are -1.
 	ProducerID int64
 	Epoch      int16
 	// Last is the last committed state, nil when there is none. Nobody can
@@ -28,6 +30,10 @@ type Claim struct {
 	// it is.
 	Foreign error
 }
+
+// Transactional reports whether the sink uses Kafka transactions. A sink that was written
+// before AtLeastOnce existed sets only a negative ProducerID.
+func (c Claim) Transactional() bool { return !c.AtLeastOnce && c.ProducerID >= 0 }
 
 // Grant is what an owner may write.
 type Grant struct {

@@ -92,7 +92,7 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 		partition, _ := r.Partition(partitions)
 		s.records = append(s.records, record{
 			topic: r.Topic.Name, key: bytes.Clone(b.Key(i)), value: bytes.Clone(b.Value(i)), headers: headers, timestamp: r.Timestamp,
-			partition: partition, keyed: r.KeyLen >= 0 && r.Hash != 0 && r.Hash&format.Exactly == 0, // heartbeats and schema changes have 0
+			partition: partition, keyed: r.KeyLen >= 0 && !r.Pinned,
 		})
 	}
 	return nil

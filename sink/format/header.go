@@ -151,7 +151,7 @@ func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
 			dst = append(dst, h.constant...)
 		} else if h.isPresent(&s.event) {
 			if dst, err = s.appendHeaderValue(dst, h, &state.header[i]); err != nil {
-				return nil, fmt.Errorf("header %s: %w", h.name, err)
+				return nil, err
 			}
 		}
 	}

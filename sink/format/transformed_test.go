@@ -3,6 +3,9 @@ package format_test
 import (
 	"testing"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
 	"cdcd/event"
 	"cdcd/sink/format"
 	"cdcd/sink/transform"
@@ -66,5 +69,17 @@ func TestAppend_TransformsDoNotAllocate(t *testing.T) {
 	}
 	if r := b.Records[0]; r.Topic.Name != "orders" || len(b.Records) != 10 {
 		t.Errorf("%d records, the first on %s", len(b.Records), r.Topic.Name)
+	}
+}
+
+func TestTransforms_WarningNamesTheTable(t *testing.T) {
+	core, logs := observer.New(zap.WarnLevel)
+	config := plainConfig()
+	config.Transforms = chain(t, []step{{"io.debezium.transforms.outbox.EventRouter", nil}}).Logged(zap.New(core))
+	if _, err := encode(t, config, benchTable(), event.Update, benchRow(1), benchRow(1)); err != nil {
+		t.Fatal(err)
+	}
+	if logs.FilterField(zap.String("table", "shop.orders")).Len() != 1 {
+		t.Errorf("got %v, want one warning with the table", logs.All())
 	}
 }
