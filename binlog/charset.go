@@ -38,6 +38,19 @@ func charsetNamed(name string) (*charset, error) {
 	return nil, fmt.Errorf("character set %q is not supported", name)
 }
 
+// DecodeText converts text in a character set of the server to UTF-8, as for a row. It
+// returns false if the character set is unknown, or if text is invalid UTF-8.
+func DecodeText(charsetName string, text []byte) (string, bool) {
+	c, err := charsetNamed(charsetName)
+	if err != nil {
+		return "", false
+	}
+	if c.transcode != nil {
+		text = c.transcode(nil, text)
+	}
+	return string(text), utf8.Valid(text)
+}
+
 // utf8 returns b in UTF-8: b itself where that is the same, else text in the
 // scratch space.
 func (c *charset) utf8(r *cursor, b []byte) []byte {

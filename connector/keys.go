@@ -30,11 +30,12 @@ func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table)
 // keyFindings returns one finding for each reason why a row may have two keys, or two rows
 // one key.
 func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []source.Finding) {
-	var snapshot, text, adjusted []string
+	var snapshot, text, adjusted, defaults []string
 	for _, t := range tables {
 		if t != nil && f.capture(t.ID) {
 			h := f.keyHazards(t)
 			snapshot, text, adjusted = appendColumnNames(snapshot, t, h.Snapshot), appendColumnNames(text, t, h.Text), appendColumnNames(adjusted, t, h.Adjusted)
+			defaults = appendColumnNames(defaults, t, h.HexDefault)
 		}
 	}
 	add := func(columns []string, problem, fix string) {
@@ -49,6 +50,8 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []source.Fin
 	add(text, twoKeys, "choose other key columns in message.key.columns or in the transform")
 	add(adjusted, "two rows can have the same key, because years below 100 are written as 1970 to 2069 in these key columns",
 		"set enable.time.adjuster=false if these columns can hold such years")
+	add(defaults, "the connector keeps the keys of release 0.2, so the default of these columns is published in hex instead of as text",
+		"set cdcd.key.compatibility=debezium; existing keys may then change or move to other partitions")
 	return found
 }
 

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -40,6 +41,7 @@ func (p *parser) format(c *Config) format.Config {
 		KeyColumns:         p.keyColumns(),
 		KeysAsStreamed:     v.Bool("cdcd.snapshot.keys.as.streamed"),
 		LegacyKeys:         p.legacy,
+		DecodeText:         binlog.DecodeText,
 		Mappers:            p.mappers(),
 		Convert:            p.converters(),
 		Transforms:         p.transforms(),

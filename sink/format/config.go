@@ -75,6 +75,9 @@ type Config struct {
 	KeysAsStreamed bool
 	// LegacyKeys keeps the key bytes of release 0.2 (cdcd.key.compatibility).
 	LegacyKeys bool
+	// DecodeText converts a default that is written in hex from its column's character set
+	// to UTF-8. If it is nil, such a default is published as it is written.
+	DecodeText func(charset string, text []byte) (string, bool)
 
 	// Mappers change columns (column.truncate.to.N.chars, column.mask.*,
 	// column.propagate.source.type, datatype.propagate.source.type). The first

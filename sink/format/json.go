@@ -88,7 +88,7 @@ func (j *JSON) columns(t *schema.Table) ([]column, error) {
 			continue // in no record
 		}
 		var err error
-		if columns[i], err = j.column(t.ID, &t.Columns[i]); err != nil {
+		if columns[i], err = j.column(t.ID, j.withTextDefault(t, i)); err != nil {
 			return nil, err
 		}
 	}

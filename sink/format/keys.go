@@ -40,6 +40,8 @@ type KeyHazards struct {
 	// Adjusted columns have the same bytes for the years 99 and 1999, because of
 	// [Config.TimeAdjuster].
 	Adjusted []int
+	// HexDefault columns keep a default in hex because of [Config.LegacyKeys].
+	HexDefault []int
 }
 
 // KeyHazards checks the key columns of t, and the columns that transforms add to the key.
@@ -65,6 +67,7 @@ func (j *JSON) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 			h.Adjusted = append(h.Adjusted, i)
 		}
 	}
+	h.HexDefault = j.keptHexDefaults(t)
 	return h
 }
 

@@ -1,0 +1,79 @@
+package format
+
+import (
+	"slices"
+	"strings"
+
+	"cdcd/schema"
+)
+
+// withTextDefault returns a column of t, with its default decoded if that is text in hex.
+// MySQL shows a default in hex if utf8mb3 cannot represent it, as with an emoji. The table
+// version keeps the literal, because a connector with legacy keys still publishes it.
+func (j *JSON) withTextDefault(t *schema.Table, i int) *schema.Column {
+	d, ok := j.decodeDefault(&t.Columns[i])
+	if !ok || j.keepsLegacyBytes(t, i) {
+		return &t.Columns[i]
+	}
+	c := t.Columns[i]
+	c.Default = d
+	return &c
+}
+
+// keptHexDefaults returns the columns whose default is not decoded because of legacy keys.
+func (j *JSON) keptHexDefaults(t *schema.Table) (columns []int) {
+	for i := range t.Columns {
+		if _, ok := j.decodeDefault(&t.Columns[i]); ok && j.keepsLegacyBytes(t, i) {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+// keepsLegacyBytes reports whether a column may reach a key that must stay as in release 0.2.
+// A default is part of the key's schema, and replaces NULL.
+func (j *JSON) keepsLegacyBytes(t *schema.Table, i int) bool {
+	return j.cfg.LegacyKeys && (slices.Contains(j.keyColumns(t), i) || j.cfg.Transforms.KeysFromValues())
+}
+
+// decodeDefault returns the text of a hex literal that is the default of a text column, and
+// false for any other default. Bytes that are not valid text yield no default.
+func (j *JSON) decodeDefault(c *schema.Column) (schema.Default, bool) {
+	if c.Default.Kind != schema.DefaultLiteral || c.Default.Quoted || j.cfg.DecodeText == nil || !holdsText(c.Type) {
+		return schema.Default{}, false
+	}
+	stored, ok := hexLiteral(c.Default.Text)
+	if !ok {
+		return schema.Default{}, false
+	}
+	charset, unit := c.Charset, 1
+	switch charset {
+	case "", "binary": // JSON, and ENUM or SET with binary labels
+		charset = "utf8mb4"
+	case "ucs2", "utf16", "utf16le":
+		unit = 2
+	case "utf32":
+		unit = 4
+	}
+	for len(stored)%unit != 0 { // the server pads a short literal on the left
+		stored = slices.Insert(stored, 0, 0)
+	}
+	text, ok := j.cfg.DecodeText(charset, stored)
+	if !ok {
+		return schema.Default{Kind: schema.DefaultExpression}, true
+	}
+	if c.Type == schema.TypeChar {
+		text = strings.TrimRight(text, " ")
+	}
+	return schema.Default{Kind: schema.DefaultLiteral, Text: text, Quoted: true}, true
+}
+
+func holdsText(t schema.Type) bool {
+	switch t {
+	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText,
+		schema.TypeEnum, schema.TypeSet, schema.TypeJSON:
+		return true
+	default:
+		return false
+	}
+}
