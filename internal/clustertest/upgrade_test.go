@@ -7,9 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/event"
 	"cdcd/internal/daemontest"
 	"cdcd/internal/released"
 	"cdcd/offsets"
+	"cdcd/sink"
 )
 
 // TestUpgrade upgrades a cluster of each release node by node under load, with a failover
@@ -42,6 +44,7 @@ func testUpgrade(t *testing.T, release released.Release) {
 	n := r.Nodes[0]
 	r.goesBackTo(string(release))
 	r.setNewProperty(n, http.StatusBadRequest)
+	r.awaitKeyVersion("")
 	if out, err := n.Command("cluster", "finalize"); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -50,6 +53,7 @@ func testUpgrade(t *testing.T, release released.Release) {
 	if long {
 		r.failover()
 	}
+	r.awaitKeyVersion(event.LegacyKeys)
 	if daemontest.Everything() {
 		r.refuses(n, old)
 	}
@@ -70,6 +74,33 @@ func (r *rig) setNewProperty(n *Node, want int) {
 	if code, body := n.Configure(r.db, props); code != want {
 		r.t.Fatalf("setting a new property returned %d, want %d: %s", code, want, body)
 	}
+}
+
+// awaitKeyVersion waits until the newest state record has a key version. No record may have
+// another one.
+func (r *rig) awaitKeyVersion(want event.KeyVersion) {
+	r.t.Helper()
+	var newest event.KeyVersion
+	tail := r.kafka.Tail(r.stateTopic())
+	r.Until(30*time.Second, "the state has the key version "+string(want), func() bool {
+		records, err := tail.Next(r.t.Context())
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		for _, record := range records {
+			var envelope struct{ Data sink.StateRecord }
+			if string(record.Key) != "state" {
+				continue
+			}
+			if err := json.Unmarshal(record.Value, &envelope); err != nil {
+				r.t.Fatal(err)
+			}
+			if newest = envelope.Data.State.Keys; newest != "" && newest != want {
+				r.t.Fatalf("a state record has the key version %q, want %q", newest, want)
+			}
+		}
+		return newest == want
+	})
 }
 
 // goesBackTo checks which release every node can go back to, as the leader says.
