@@ -3,21 +3,23 @@ package e2e
 import (
 	"database/sql"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"cdcd/internal/daemontest"
 	"cdcd/internal/kafkatest"
 	"cdcd/internal/mysqltest"
-	"cdcd/internal/registrytest"
 )
 
 // TestScripted runs the cases of testdata/scripted, whose README describes the format. They
@@ -96,7 +98,7 @@ func (c *scriptedCase) startServers() map[string]string {
 	t := c.t
 	text := c.read("connector.json")
 	if strings.Contains(text, "http://registry") {
-		text = strings.ReplaceAll(text, "http://registry", "http://"+registrytest.Start(t).Addr())
+		text = strings.ReplaceAll(text, "http://registry", startMockRegistry(t))
 	}
 	var own map[string]string
 	if err := json.Unmarshal([]byte(text), &own); err != nil {
@@ -116,6 +118,20 @@ func (c *scriptedCase) startServers() map[string]string {
 		"database.user": c.followed.User, "database.password": c.followed.Password,
 	})
 	return props
+}
+
+// startMockRegistry returns the URL of a mock of Apicurio Registry that accepts every schema.
+// The real one takes longer to start than all cases take to run.
+func startMockRegistry(t *testing.T) string {
+	t.Helper()
+	var ids atomic.Int64
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /apis/registry/v2/groups/default/artifacts", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, `{"globalId":%[1]d,"contentId":%[1]d}`, ids.Add(1))
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 // runScript runs the statements and directives of a script.
