@@ -62,10 +62,13 @@ test: fetch ## run every test on real servers (PKGS=./binlog narrows it)
 
 test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
-test-all: test combinations ## the same, on older servers too (MySQL 5.6 and 5.7, MariaDB 10.5 and 11.4), and an hour of faults
+test-all: test combinations differential ## the same, on older servers too (MySQL 5.6 and 5.7, MariaDB 10.5 and 11.4), and an hour of faults
 
 combinations: ## run 50,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
+
+differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
+	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/differential -count=1 -v -timeout=1h
 
 # How long make chaos goes on, and with how many brokers.
 CHAOS_MINUTES ?= 20
@@ -132,4 +135,4 @@ package: build ## a tarball, a deb and an rpm in dist (FORMATS=deb for one of th
 fetch: ## download the test servers into the cache, once
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo test test-all combinations chaos failover scale parity lint fmt bench bench-quick build install package fetch
+.PHONY: help demo test test-all combinations differential chaos failover scale parity lint fmt bench bench-quick build install package fetch

@@ -110,6 +110,7 @@
           <sourceDirectories>
             <directory>src</directory>
             <directory>example</directory>
+            <directory>../../internal/javatest</directory>
           </sourceDirectories>
         </configuration>
       </plugin>

@@ -128,7 +128,7 @@ public final class Oracle {
   /** Rebuilds the record that Debezium passes to the first transform. */
   private SourceRecord read(JsonNode record, int offsetEntries, List<SourceRecord> earlier)
       throws IOException {
-    SchemaAndValue key = read(record.get("Key"));
+    final SchemaAndValue key = read(record.get("Key"));
     SchemaAndValue value = read(record.get("Value"));
     ConnectHeaders headers = new ConnectHeaders();
     for (JsonNode header : record.path("Headers")) {

@@ -1,5 +1,5 @@
 // Command fetch downloads the servers that tests, the demo and benchmarks run,
-// so that no test waits for a download: MySQL, MariaDB, Kafka, a schema registry and
+// so that no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, Debezium's classes and
 // Python's deserializers, and with CDCD_TEST_ALL older and newer servers too. What is in the cache already
 // is left there.
 package main
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cdcd/internal/fetch"
+	"cdcd/internal/javatest"
 	"cdcd/internal/kafkatest"
 	"cdcd/internal/mysqltest"
 	"cdcd/internal/pythontest"
@@ -56,6 +57,10 @@ func run(ctx context.Context) error {
 	}
 	get("Kafka", func() (string, error) { return kafkatest.Fetch(ctx) })
 	get("registry", func() (string, error) { return registrytest.Fetch(ctx) })
+	get("Java classes", func() (string, error) {
+		_, err := javatest.Fetch(ctx)
+		return "Kafka Connect, Debezium and Groovy", err
+	})
 	get("Python", func() (string, error) {
 		_, err := pythontest.Fetch(ctx, fetch.Announce)
 		return "with Confluent's deserializers", err
