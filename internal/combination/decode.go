@@ -2,6 +2,7 @@ package combination
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
@@ -132,12 +133,13 @@ func (d *decoder) decodeConfluentAvro(data []byte) (any, error) {
 func (d *decoder) decodeApicurio(r *record, side string, data []byte) (any, error) {
 	prefix := side + ".converter.apicurio.registry."
 	switch {
+	case d.properties[prefix+"headers.enabled"] != "false":
 	case d.properties[prefix+"as-confluent"] == "true":
 		return d.decodeFramed(compileAvro, 4, data)
-	case d.properties[prefix+"headers.enabled"] == "false":
+	default:
 		return d.decodeFramed(compileAvro, 8, data)
 	}
-	id := r.header("apicurio." + side + "." + d.properties[prefix+"use-id"])
+	id := r.header("apicurio." + side + "." + cmp.Or(d.properties[prefix+"use-id"], "globalId"))
 	if len(id) != 8 {
 		return nil, errors.New("no header with the schema id")
 	}

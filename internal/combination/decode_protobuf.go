@@ -7,6 +7,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/bufbuild/protocompile"
@@ -56,6 +57,11 @@ func compileProtobuf(text string) (decodeFunc, error) {
 	}
 	files, err := compileProto(imports, map[string]string{"record.proto": fieldMeta.ReplaceAllString(text, ";")})
 	return func(data []byte) (any, error) {
+		// Like Confluent's converter, cdcd writes a lone decimal, date or time as its own message,
+		// with the id of wrappers.proto and the index of DoubleValue, whose field has the tag 9.
+		if strings.Contains(text, "package google.protobuf;") && len(data) > 1 && data[0] == 0 && data[1] != 9 {
+			return data, nil
+		}
 		descriptor, data, err := selectMessage(files[0], data)
 		if err != nil {
 			return nil, err

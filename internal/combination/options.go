@@ -103,8 +103,8 @@ const (
 func converters() []weighted {
 	return []weighted{
 		{16, "org.apache.kafka.connect.json.JsonConverter; schemas.enable=<true|true|false>; " + jsonOptions},
-		{8, "io.confluent.connect.avro.AvroConverter; " + confluentURL + "; connect.meta.data=<|false>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<|true>"},
-		{3, "io.apicurio.registry.utils.converter.AvroConverter; " + apicurioURL + "; apicurio.registry.<headers.enabled=false|as-confluent=true|use-id=contentId|use-id=globalId>"},
+		{8, "io.confluent.connect.avro.AvroConverter; " + confluentURL + "; connect.meta.data=<|false>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<|true>; discard.type.doc.default=<|true>"},
+		{3, "io.apicurio.registry.utils.converter.AvroConverter; " + apicurioURL + "; apicurio.registry.headers.enabled=<|false>; apicurio.registry.as-confluent=<|true>; apicurio.registry.use-id=<|contentId>"},
 		{2, "io.apicurio.registry.utils.converter.ExtJsonConverter; " + apicurioURL},
 		{5, "io.confluent.connect.protobuf.ProtobufConverter; " + confluentURL + "; <optional|wrapper>.for.nullables=<|true>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<true|true|>"},
 		{4, "io.confluent.connect.json.JsonSchemaConverter; " + confluentURL + "; decimal.format=<|NUMERIC>; object.additional.properties=<|false>; ignore.default.for.nullables=<|true>"},
