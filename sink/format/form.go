@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/sink/printer/json"
+	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -99,6 +101,7 @@ func (j *JSON) newCompiler(topic string) *compiler {
 // compileForm compiles a record after the transforms. images is as in [formInput].
 func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *form, err error) {
 	j := c.json
+	r.Key, r.Value = writableBy(j.key, r.Key), writableBy(j.value, r.Value)
 	if err := j.checkLate(r); err != nil {
 		return nil, err
 	}
@@ -126,6 +129,16 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	}
 	f.headers, err = c.compileHeaders(r.Headers)
 	return f, err
+}
+
+// writableBy returns n, or nil if n has no schema and the printer needs one. Only HoistField
+// builds such a node, from null.
+func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
+	c, isJSON := p.(json.Converter)
+	if _, isString := p.(plain.String); n != nil && n.Schema.Schemaless && !isString && (!isJSON || c.Registry != nil) {
+		return nil
+	}
+	return n
 }
 
 // envelop replaces the record's value with the one that the converter builds from the record.
