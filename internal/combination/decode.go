@@ -133,6 +133,8 @@ func (d *decoder) decodeConfluentAvro(data []byte) (any, error) {
 func (d *decoder) decodeApicurio(r *record, side string, data []byte) (any, error) {
 	prefix := side + ".converter.apicurio.registry."
 	switch {
+	case d.properties[prefix+"as-confluent"] == "true" && d.properties["cdcd.key.compatibility"] == "0.2":
+		return d.decodeFramed(compileAvro, 4, data)
 	case d.properties[prefix+"headers.enabled"] != "false":
 	case d.properties[prefix+"as-confluent"] == "true":
 		return d.decodeFramed(compileAvro, 4, data)

@@ -25,21 +25,20 @@ type suite struct {
 	productive                  int // completed, with records
 	toggled, restarted          int // cases in which the comparison covered records
 	records                     int
-	excepted                    map[string]int
 	reported                    map[string]bool
 }
 
 // Run runs the test cases that the environment selects. See the package documentation.
 func Run(t *testing.T, run RunFunc) {
 	t.Helper()
-	s := &suite{t: t, run: run, cache: schemaCache{}, excepted: map[string]int{}, reported: map[string]bool{}}
+	s := &suite{t: t, run: run, cache: schemaCache{}, reported: map[string]bool{}}
 	first, count := selectSeeds(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and collections would take a third of the time
 	for i := uint64(0); i < count && len(s.reported) < maxReports; i++ {
 		s.runCase(first+i, count == 1)
 	}
-	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles and %d restarts; exceptions %v",
-		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted, s.excepted)
+	t.Logf("%d cases from seed %d: %d refused, %d stopped, %d completed (%d with records); %d records; compared %d toggles and %d restarts",
+		count, first, s.refused, s.stopped, s.completed, s.productive, s.records, s.toggled, s.restarted)
 	if count >= defaultCases && !t.Failed() && min(s.productive, s.toggled, s.restarted) < int(count)/2 {
 		t.Error("fewer than half of the cases complete and compare records; the templates draw too many invalid configurations")
 	}
@@ -91,10 +90,6 @@ func (s *suite) runCase(seed uint64, verbose bool) {
 	if v == nil {
 		return
 	}
-	if name := findException(v); name != "" {
-		s.excepted[name]++
-		return
-	}
 	// One fault usually fails many cases. Report each message once.
 	if kind := v.property + regexp.MustCompile(`\d+`).ReplaceAllString(v.summary, ""); !s.reported[kind] {
 		s.reported[kind] = true
@@ -124,7 +119,7 @@ func (s *suite) reduce(c testCase, v *violation) *violation {
 	for i := range slices.Backward(c.configuration) {
 		smaller := c
 		smaller.configuration = slices.Delete(slices.Clone(c.configuration), i, i+1)
-		if _, again := s.newChecker(smaller).check(); again != nil && again.property == v.property && findException(again) == "" {
+		if _, again := s.newChecker(smaller).check(); again != nil && again.property == v.property {
 			c, v = smaller, again
 		}
 	}
