@@ -132,17 +132,14 @@ func (c *cursor) document(b []byte, v *event.Value) error {
 	if len(b) == 0 {
 		return nil
 	}
-	if c.keys == nil {
-		c.keys = new(keyCache)
-	}
 	start, escaped, err := len(c.scratch), false, error(nil)
 	if c.escapes {
-		c.scratch, escaped, err = appendEscapedJSON(c.scratch, b, c.keys)
+		c.scratch, escaped, err = appendEscapedJSON(c.scratch, b)
 	}
 	if escaped {
 		v.Num = event.Escaped
 	} else {
-		c.scratch, err = appendJSON(c.scratch, b, c.keys)
+		c.scratch, err = appendJSON(c.scratch, b)
 	}
 	v.Bytes = c.kept(start)
 	return err

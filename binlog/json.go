@@ -33,16 +33,16 @@ var errJSON = errors.New("the binary JSON is malformed")
 
 // appendJSON appends the text of a binary JSON document as Debezium prints it
 // in the stream: no white space, keys as stored, numbers in plain notation.
-// Time and output are linear in the size of b, whatever it holds. keys may be nil.
-func appendJSON(dst, b []byte, keys *keyCache) ([]byte, error) {
-	j := jsonText{mark: plainMark, keys: keys}
+// Time and output are linear in the size of b, whatever it holds.
+func appendJSON(dst, b []byte) ([]byte, error) {
+	j := jsonText{mark: plainMark}
 	return j.document(dst, b)
 }
 
 // appendEscapedJSON is appendJSON for a document that is [event.Escaped]. It appends nothing, and
 // returns false, where that cannot be.
-func appendEscapedJSON(dst, b []byte, keys *keyCache) ([]byte, bool, error) {
-	j := jsonText{mark: escapedMark, keys: keys}
+func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
+	j := jsonText{mark: escapedMark}
 	out, err := j.document(dst, b)
 	if j.needsPrinter {
 		return out[:len(dst)], false, err
@@ -64,7 +64,6 @@ type jsonText struct {
 	dst   []byte
 	depth int
 	mark  quoteMark
-	keys  *keyCache
 	// needsPrinter tells that a string has a character that is left to the printer of records.
 	needsPrinter bool
 	// unclaimed is the bytes of the document that no value has used yet. Since
@@ -166,24 +165,17 @@ func (c *jsonContainer) offset(i int) int {
 func (j *jsonText) members(c *jsonContainer) error {
 	separator, shut := brackets(c.object)
 	b, dst := c.b, j.dst
-	var keys []printedKey
-	if c.object {
-		keys = j.cachedKeys(c)
-	}
 	if c.n == 0 {
 		dst = append(dst, separator)
 	}
 	for i := range c.n {
-		switch {
-		case i < len(keys):
-			dst = keys[i].append(dst)
-		case c.object:
+		if c.object {
 			start, n := c.keyAt(i)
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
 			dst = append(j.quote(append(dst, separator), b, start, start+n), ':')
-		default:
+		} else {
 			dst = append(dst, separator)
 		}
 		separator = ','

@@ -184,7 +184,7 @@ func FuzzJSONDiff(f *testing.F) {
 		if err != nil || len(diffs) > 0 {
 			return
 		}
-		if whole, err := appendJSON(nil, doc, nil); err != nil || !bytes.Equal(whole, got) {
+		if whole, err := appendJSON(nil, doc); err != nil || !bytes.Equal(whole, got) {
 			t.Errorf("%s without a difference, %s (%v)", got, whole, err)
 		}
 	})

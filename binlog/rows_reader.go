@@ -215,7 +215,6 @@ type cursor struct {
 type workspace struct {
 	scratch   []byte            // text that had to be converted
 	documents []printedDocument // most updates leave them as they are
-	keys      *keyCache         // outlasts the row; nil until there is a document
 }
 
 // printedDocument is the binary JSON of a column, and its text.
