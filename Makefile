@@ -111,7 +111,7 @@ bench: fetch ## measure Debezium, a plain program and cdcd in turns, in 15 minut
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Latency|Start|Idle')
 
 bench-quick: fetch ## measure cdcd alone in two minutes, stage by stage and as a whole
-	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/schemas=false|Pipeline|Broker/codec=none' \
+	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \
 		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink
 	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Latency')
 
