@@ -109,6 +109,7 @@ linters:
         # where all must be told apart, the default is an error.
         - '^cdcd/schema\.(Type|DefaultKind)$'
         - '^cdcd/(event|sink/shape)\.Kind$'
+        - '^cdcd/sink/transform/internal/expression\.class$'
     forbidigo:
       analyze-types: true
       forbid:

@@ -1,92 +1,130 @@
 package transform
 
 import (
-	"errors"
+	"fmt"
 	"strings"
 
 	"cdcd/internal/java"
 	"cdcd/sink/shape"
+	"cdcd/sink/transform/internal/expression"
 )
 
-// script is an expression that decides about a record.
-// Source: io.debezium.transforms.ScriptingTransformation.
-type script struct {
-	expression expression
-	topics     *java.Rewrite // nil: all
-	nulls      string        // what becomes of a tombstone
+// scriptLanguages maps the names of JSR 223 script engines to their languages.
+var scriptLanguages = map[string]expression.Language{
+	"groovy": expression.Groovy, "Groovy": expression.Groovy,
+	"graal.js": expression.GraalJS,
+
+	"Graal.js": expression.JavaScript, "graal-js": expression.JavaScript, "Graal-js": expression.JavaScript,
+	"Graal.JS": expression.JavaScript, "Graal-JS": expression.JavaScript, "GraalJS": expression.JavaScript,
+	"GraalJSPolyglot": expression.JavaScript, "nashorn": expression.JavaScript, "Nashorn": expression.JavaScript,
+	"js": expression.JavaScript, "JS": expression.JavaScript, "javascript": expression.JavaScript,
+	"JavaScript": expression.JavaScript, "ecmascript": expression.JavaScript, "ECMAScript": expression.JavaScript,
 }
 
-func newScript(o *Options, name string) (t script) {
-	language := o.required("language")
-	if language = strings.TrimPrefix(language, "jsr223."); strings.HasPrefix(language, "wasm") {
-		o.fail("language", "a WebAssembly module is not run: write the condition as an expression, with jsr223.groovy")
-	}
+// script is the common part of the transforms that evaluate an expression.
+// Source: io.debezium.transforms.ScriptingTransformation.
+type script struct {
+	option       string // the name of the option that contains the expression
+	expression   *expression.Expression
+	topics       *java.Regexp // nil: all
+	nullHandling string
+}
+
+func newScript(o *Options, option string, result shape.Kind) script {
+	t := script{option: option, nullHandling: o.choice("null.handling.mode", "keep", "drop", "evaluate")}
 	var err error
-	if t.expression, err = parseExpression(o.required(name), o.patterns); err != nil {
-		o.fail(name, "%v", err)
-	}
 	if regex := o.text("topic.regex", ""); regex != "" {
-		if t.topics, err = o.patterns.ParseRewrite(regex, ""); err != nil {
+		if t.topics, err = o.patterns.CompileRegexp(regex); err != nil {
 			o.fail("topic.regex", "%v", err)
 		}
 	}
-	t.nulls = o.choice("null.handling.mode", "keep", "drop", "evaluate")
+	name, source := o.required("language"), o.required(option)
+	engine, isJSR223 := strings.CutPrefix(name, "jsr223.")
+	switch language, known := scriptLanguages[engine]; {
+	case !o.has("language") || !o.has(option):
+	case strings.HasPrefix(name, "wasm."):
+		o.fail("language", "WebAssembly modules are not supported; write an expression with jsr223.groovy")
+	case !isJSR223 || !known:
+		o.fail("language", "unknown language %q; use jsr223.groovy or jsr223.graal.js", name)
+	default:
+		if t.expression, err = expression.Parse(source, language, result, o.patterns); err != nil {
+			o.fail(option, "%v", err)
+		}
+	}
 	return t
 }
 
-// decide evaluates the expression, where it has a say.
-func (t *script) decide(c *Context, r *Record) (v shape.Value, asked, keep bool, err error) {
+// applies reports whether the expression is evaluated for a record. If not, keep reports whether
+// the record passes unchanged or is dropped.
+func (t *script) applies(r *Record) (applies, keep bool, err error) {
 	if t.topics != nil {
-		if matches, err := t.topics.TryMatches(r.Topic); !matches {
-			return v, false, true, err
+		if matches, err := t.topics.Matches(r.Topic); !matches {
+			return false, true, err
 		}
 	}
-	if r.IsTombstone() && t.nulls != "evaluate" {
-		return v, false, t.nulls == "keep", nil
+	if r.IsTombstone() && t.nullHandling != "evaluate" {
+		return false, t.nullHandling == "keep", nil
 	}
-	evaluate := t.expression.of(r)
-	if v, err = evaluate(nil); errors.Is(err, errRow) {
-		v, err = c.Ask(shape.Computed(evaluate))
-	}
-	return v, true, true, err
+	return true, true, nil
 }
 
-// filter keeps the records for which a condition holds.
+// evaluate returns the result of the expression. It asks for the row only if the result depends on it.
+func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
+	headers := make(map[string]*shape.Node, len(r.Headers))
+	for _, h := range r.Headers {
+		headers[h.Name] = h.Value
+	}
+	plan := t.expression.Plan(&expression.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: headers})
+	if v, constant, err := plan.Constant(); constant {
+		return v, t.annotate(err)
+	}
+	return c.Ask(func(row *shape.Row) (shape.Value, error) {
+		v, err := plan.Evaluate(row)
+		return v, t.annotate(err)
+	})
+}
+
+func (t *script) annotate(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", t.option, err)
+}
+
+// filter keeps the records for which a condition is true.
 // Source: io.debezium.transforms.Filter.
 type filter struct{ script }
 
-func newFilter(o *Options) Transform { return &filter{newScript(o, "condition")} }
+func newFilter(o *Options) Transform { return &filter{newScript(o, "condition", shape.Boolean)} }
 
 func (t *filter) Apply(c *Context, r *Record) (bool, error) {
-	v, asked, keep, err := t.decide(c, r)
-	switch {
-	case err != nil || !asked:
+	if applies, keep, err := t.applies(r); !applies {
 		return keep, err
-	case v.Kind != shape.Boolean:
-		return false, errors.New("condition: it is neither true nor false")
 	}
-	return v.Num != 0, nil
+	v, err := t.evaluate(c, r)
+	return v.Num != 0, err
 }
 
-// contentRouter sends records to the topic that an expression names.
+// contentRouter sends records to the topic that an expression returns. Null keeps the topic.
 // Source: io.debezium.transforms.ContentBasedRouter.
 type contentRouter struct{ script }
 
-func newContentRouter(o *Options) Transform { return &contentRouter{newScript(o, "topic.expression")} }
-
-func (t *contentRouter) Apply(c *Context, r *Record) (bool, error) {
-	v, asked, keep, err := t.decide(c, r)
-	switch {
-	case err != nil || !asked || v.Null():
-		return keep, err
-	case v.Kind != shape.String:
-		return false, errors.New("topic.expression: it gives no text, which the name of a topic is")
-	}
-	r.Topic = string(v.Bytes)
-	return true, nil
+func newContentRouter(o *Options) Transform {
+	return &contentRouter{newScript(o, "topic.expression", shape.String)}
 }
 
-// drop drops every record: a predicate says which.
+func (t *contentRouter) Apply(c *Context, r *Record) (bool, error) {
+	if applies, keep, err := t.applies(r); !applies {
+		return keep, err
+	}
+	v, err := t.evaluate(c, r)
+	if err == nil && !v.Null() {
+		r.Topic = string(v.Bytes)
+	}
+	return true, err
+}
+
+// drop drops every record. A predicate selects the records.
 // Source: org.apache.kafka.connect.transforms.Filter.
 type drop struct{}
 

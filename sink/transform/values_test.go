@@ -37,7 +37,7 @@ func TestCast(t *testing.T) {
 	f := func(v shape.Value, to shape.Kind, want string) {
 		t.Helper()
 		got, err := cast(v, shape.Plain(v.Kind), to)
-		text := string(spoken(&got))
+		text := string(castText(got, shape.Plain(to)))
 		if err != nil {
 			text = err.Error()
 		}

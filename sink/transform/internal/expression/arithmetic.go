@@ -1,0 +1,99 @@
+package expression
+
+import (
+	"errors"
+	"math"
+	"math/big"
+)
+
+var errDivisionByZero = errors.New("division by zero")
+
+// calculate applies +, -, *, / or % to two numbers. The result has the wider class of the two,
+// and at least Integer or Double. Integers and Longs overflow, and their quotient is a BigDecimal.
+// Source: org.codehaus.groovy.runtime.typehandling.NumberMath.
+func (f *frame) calculate(operator byte, a, b *value) (value, error) {
+	if err := f.spendOnDecimals(a, b); err != nil {
+		return value{}, err
+	}
+	wider := max(a.class, b.class, classInteger)
+	switch {
+	case wider >= classFloat:
+		return double(calculateFloats(operator, a.toFloat(), b.toFloat())), nil
+	case (operator == '/' || operator == '%') && !groovyTruth(b):
+		return value{}, errDivisionByZero
+	case operator == '/':
+		return divideDecimals(a, b).check(classBigDecimal)
+	case wider == classBigInteger && operator == '%': // BigInteger.mod
+		if b.decimal().unscaled.Sign() < 0 {
+			return value{}, errors.New("the modulus is negative")
+		}
+		return bigNumber(wider, new(big.Int).Mod(a.decimal().unscaled, b.decimal().unscaled), 0), nil
+	case wider >= classBigInteger:
+		return calculateDecimals(operator, a.decimal(), b.decimal()).check(wider)
+	}
+	switch operator {
+	case '+':
+		return integer(wider, a.num+b.num), nil
+	case '-':
+		return integer(wider, a.num-b.num), nil
+	case '*':
+		return integer(wider, a.num*b.num), nil
+	}
+	return integer(wider, a.num%b.num), nil
+}
+
+func calculateFloats(operator byte, x, y float64) float64 {
+	switch operator {
+	case '+':
+		return x + y
+	case '-':
+		return x - y
+	case '*':
+		return x * y
+	case '/':
+		return x / y
+	}
+	return math.Mod(x, y)
+}
+
+// groovyNegate implements the unary minus, which keeps the class.
+func groovyNegate(_ *frame, args []value) (value, error) {
+	switch v := &args[0]; {
+	case v.isIntegral():
+		return integer(v.class, -v.num), nil
+	case v.isFloating():
+		return floating(v.class, -v.toFloat()), nil
+	case v.isNumber():
+		return bigNumber(v.class, new(big.Int).Neg(v.decimal().unscaled), int(v.scale)), nil
+	case v.class == classList:
+		return value{}, unsupported(*v)
+	}
+	return value{}, undefinedFor(args...)
+}
+
+func absMethod(f *frame, args []value) (value, error) {
+	v := &args[0]
+	switch {
+	case !v.isNumber():
+		return value{}, undefinedFor(args...)
+	case v.isIntegral():
+		v.class = max(v.class, classInteger)
+	}
+	if math.Signbit(v.toFloat()) {
+		return groovyNegate(f, args)
+	}
+	return *v, nil
+}
+
+func intdivMethod(_ *frame, args []value) (value, error) {
+	a, b := &args[0], &args[1]
+	switch {
+	case max(a.class, b.class) == classBigInteger:
+		return value{}, unsupported(args...)
+	case !a.isIntegral() || !b.isIntegral():
+		return value{}, undefinedFor(args...)
+	case b.num == 0:
+		return value{}, errDivisionByZero
+	}
+	return integer(max(a.class, b.class, classInteger), a.num/b.num), nil
+}

@@ -1,0 +1,229 @@
+package expression
+
+import (
+	"bytes"
+	"errors"
+	"math"
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"cdcd/internal/java"
+)
+
+// toFloat implements Number.doubleValue.
+func (v *value) toFloat() float64 {
+	const maxExactInteger, maxExactPower = 1 << 53, 22
+	switch {
+	case v.isFloating():
+		return math.Float64frombits(uint64(v.num))
+	case v.ref == nil && v.scale == 0:
+		return float64(v.num)
+	case v.ref == nil && v.num < maxExactInteger && v.num > -maxExactInteger && v.scale > 0 && v.scale <= maxExactPower:
+		return float64(v.num) / math.Pow10(int(v.scale))
+	}
+	x, _ := strconv.ParseFloat(string(v.decimal().appendTo(nil)), 64) // an overflow is infinite, as in Java
+	return x
+}
+
+// toLong implements Number.longValue: a Float or Double saturates, and other numbers overflow.
+func (v *value) toLong() int64 {
+	switch {
+	case v.isIntegral():
+		return v.num
+	case v.isFloating():
+		return saturate(v.toFloat(), math.MinInt64, math.MaxInt64)
+	}
+	whole, _ := truncatedQuotient(v.decimal(), decimal{big.NewInt(1), 0}, 0)
+	return int64(whole.unscaled.And(whole.unscaled, new(big.Int).SetUint64(math.MaxUint64)).Uint64())
+}
+
+func saturate(x float64, lowest, highest int64) int64 {
+	switch {
+	case math.IsNaN(x):
+		return 0
+	case x <= float64(lowest):
+		return lowest
+	case x >= float64(highest):
+		return highest
+	}
+	return int64(x)
+}
+
+// convertNumber converts a number to another class.
+// Source: DefaultGroovyMethods.asType(Number, Class).
+func convertNumber(v *value, to class) (value, error) {
+	switch {
+	case v.class == to:
+		return *v, nil
+	case v.isFloating() && to < classLong:
+		return integer(to, saturate(v.toFloat(), math.MinInt32, math.MaxInt32)), nil
+	case to <= classLong:
+		return integer(to, v.toLong()), nil
+	case to == classBigDecimal && !v.isFloating():
+		return value{class: to, num: v.num, scale: v.scale, ref: v.ref}, nil
+	case to == classFloat && v.isIntegral():
+		return floating(to, float64(float32(v.num))), nil
+	case to == classFloat && v.isFloating(), to == classDouble && v.class != classFloat:
+		return floating(to, v.toFloat()), nil
+	}
+	return parseNumber(appendNumber(nil, v), to) // 0.1f becomes 0.1d, not 0.10000000149011612d
+}
+
+func appendNumber(dst []byte, v *value) []byte {
+	switch v.class {
+	case classFloat:
+		return java.AppendFloat(dst, v.toFloat(), 32)
+	case classDouble:
+		return java.AppendFloat(dst, v.toFloat(), 64)
+	case classBigInteger, classBigDecimal:
+		return v.decimal().appendTo(dst)
+	}
+	return strconv.AppendInt(dst, v.num, 10)
+}
+
+var floatSyntax = regexp.MustCompile(`^(?:[-+]?(NaN)|([-+]?Infinity)|([-+]?(?:(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|0[xX](?:[[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][-+]?\d+))[fFdD]?)$`)
+
+// parseNumber implements toInteger and the similar methods of a string.
+func parseNumber(s []byte, to class) (value, error) {
+	text := string(trim(s))
+	if to >= classFloat {
+		m := floatSyntax.FindStringSubmatch(text)
+		if m == nil {
+			return value{}, errNotANumber
+		}
+		x, _ := strconv.ParseFloat(m[1]+m[2]+m[3], 32<<(to-classFloat)) // an overflow is infinite, as in Java
+		return floating(to, x), nil
+	}
+	text = strings.Map(asciiDigit, text)
+	if to == classBigDecimal {
+		return parseDecimal(text)
+	}
+	n, err := strconv.ParseInt(text, 10, 8<<(to-classByte))
+	if err != nil {
+		return value{}, errNotANumber
+	}
+	return integer(to, n), nil
+}
+
+// asciiDigit maps the digits of other scripts, which Java's parsers accept, to ASCII.
+func asciiDigit(r rune) rune {
+	for _, digits := range unicode.Nd.R16 {
+		if r >= rune(digits.Lo) && r <= rune(digits.Hi) {
+			return '0' + (r-rune(digits.Lo))%10
+		}
+	}
+	return r
+}
+
+// toNumber returns a method such as toInteger, which converts a number or parses a string.
+func toNumber(to class) function {
+	return func(f *frame, args []value) (value, error) {
+		v := &args[0]
+		if err := errors.Join(f.spendOnDecimals(v, v), f.spend(64*len(v.bytes))); err != nil {
+			return value{}, err
+		}
+		switch {
+		case v.isNumber():
+			return convertNumber(v, to)
+		case v.isText():
+			return parseNumber(v.bytes, to)
+		}
+		return value{}, undefinedFor(*v)
+	}
+}
+
+// numberValue returns a method such as Number.intValue.
+func numberValue(to class) function {
+	convert := toNumber(to)
+	return func(f *frame, args []value) (value, error) {
+		switch v := &args[0]; {
+		case !v.isNumber():
+			return value{}, undefinedFor(*v)
+		case v.isFloating() && to == classDouble:
+			return double(v.toFloat()), nil
+		}
+		return convert(f, args)
+	}
+}
+
+// isNumberMethod returns a method such as isInteger.
+func isNumberMethod(c class) function {
+	convert := toNumber(c)
+	return onText(func(f *frame, args []value) (value, error) {
+		_, err := convert(f, args)
+		if errors.Is(err, errNotANumber) {
+			return boolean(false), nil
+		}
+		return boolean(true), err
+	})
+}
+
+func toBooleanMethod(_ *frame, args []value) (value, error) {
+	switch v := &args[0]; {
+	case v.class == classBoolean:
+		return *v, nil
+	case v.isText():
+		s := trim(v.bytes)
+		return boolean(bytes.EqualFold(s, []byte("true")) || bytes.EqualFold(s, []byte("y")) || string(s) == "1"), nil
+	}
+	return value{}, undefinedFor(args...)
+}
+
+var numberTypes = map[string]class{
+	"byte": classByte, "short": classShort, "int": classInteger, "long": classLong, "float": classFloat, "double": classDouble,
+	"Byte": classByte, "Short": classShort, "Integer": classInteger, "Long": classLong, "Float": classFloat, "Double": classDouble,
+	"BigDecimal": classBigDecimal,
+}
+
+// isPrimitiveType distinguishes int from Integer, and so on.
+func isPrimitiveType(name string) bool { return name >= "a" }
+
+// conversionTo returns the function of `as typeName`, or nil if the type is not supported.
+func conversionTo(typeName string) function {
+	var convert function
+	switch to, isNumber := numberTypes[typeName]; {
+	case isNumber:
+		convert = toNumber(to)
+	case typeName == "String":
+		convert = toStringMethod
+	case typeName == "boolean" || typeName == "Boolean":
+		convert = func(_ *frame, args []value) (value, error) { return boolean(groovyTruth(&args[0])), nil }
+	default:
+		return nil
+	}
+	if isPrimitiveType(typeName) {
+		return convert
+	}
+	return keepingNull(convert)
+}
+
+// keepingNull returns a function that is null if its first operand is null.
+func keepingNull(apply function) function {
+	return func(f *frame, args []value) (value, error) {
+		if args[0].isNull() {
+			return value{}, nil
+		}
+		return apply(f, args)
+	}
+}
+
+// declarationOf returns the conversion of values that are assigned to a variable of a type, or nil
+// if the type is not supported.
+func declarationOf(typeName string) function {
+	convert := conversionTo(typeName)
+	switch typeName {
+	case "String", "boolean", "Boolean":
+		return convert
+	case "int", "long", "Integer", "Long":
+		return func(f *frame, args []value) (value, error) {
+			if args[0].isText() { // unlike as, an assignment takes the code of a single character
+				return value{}, unsupported(args...)
+			}
+			return convert(f, args)
+		}
+	}
+	return nil
+}

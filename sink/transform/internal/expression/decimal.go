@@ -1,0 +1,209 @@
+package expression
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"math/bits"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"cdcd/internal/java"
+)
+
+// maxDigits limits the precision and the scale of a BigDecimal. docs/limits.md lists it.
+const maxDigits = 10_000
+
+// decimal is the number unscaled × 10^-scale, as in java.math.BigDecimal. It is immutable.
+type decimal struct {
+	unscaled *big.Int
+	scale    int
+}
+
+// bigNumber returns a BigInteger or a BigDecimal.
+func bigNumber(c class, unscaled *big.Int, scale int) value {
+	if unscaled.IsInt64() {
+		return value{class: c, num: unscaled.Int64(), scale: int32(scale)}
+	}
+	return value{class: c, ref: unscaled, scale: int32(scale)}
+}
+
+// check returns d as a value if it is within maxDigits.
+func (d decimal) check(c class) (value, error) {
+	const maxBits = maxDigits * 3322 / 1000
+	if d.unscaled.BitLen() > maxBits || d.scale > maxDigits || d.scale < -maxDigits {
+		return value{}, errTooManyDigits()
+	}
+	return bigNumber(c, d.unscaled, d.scale), nil
+}
+
+func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
+
+// spendOnDecimals accounts for an operation on two numbers that may be long.
+func (f *frame) spendOnDecimals(a, b *value) error {
+	if a.ref == nil && b.ref == nil && max(a.scale, -a.scale, b.scale, -b.scale) < 100 {
+		return nil
+	}
+	return f.spend(workPerClockCheck / 64)
+}
+
+// decimal converts a number that is not a Float or a Double.
+func (v *value) decimal() decimal {
+	if n := refOf[big.Int](v); n != nil {
+		return decimal{n, int(v.scale)}
+	}
+	return decimal{big.NewInt(v.num), int(v.scale)}
+}
+
+// decimalFromBytes decodes Kafka Connect's form: the unscaled value in two's complement.
+func decimalFromBytes(b []byte, scale int32) value {
+	negative := len(b) > 0 && b[0] >= 0x80
+	if len(b) > 8 {
+		n := new(big.Int).SetBytes(b)
+		if negative {
+			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), 8*uint(len(b))))
+		}
+		return bigNumber(classBigDecimal, n, int(scale))
+	}
+	v := value{class: classBigDecimal, scale: scale}
+	if negative {
+		v.num = -1
+	}
+	for _, c := range b {
+		v.num = v.num<<8 | int64(c)
+	}
+	return v
+}
+
+var (
+	decimalSyntax = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+))(?:[eE]([-+]?\d+))?$`)
+	errNotANumber = errors.New("the string is not a number of that type")
+)
+
+// parseDecimal implements new BigDecimal(String).
+func parseDecimal(text string) (value, error) {
+	m := decimalSyntax.FindStringSubmatch(text)
+	if m == nil {
+		return value{}, errNotANumber
+	}
+	exponent, err := strconv.ParseInt(cmp.Or(m[2], "0"), 10, 32)
+	switch {
+	case err != nil:
+		return value{}, errNotANumber
+	case len(m[1]) > maxDigits:
+		return value{}, errTooManyDigits()
+	}
+	whole, fraction, _ := strings.Cut(m[1], ".")
+	unscaled, _ := new(big.Int).SetString(whole+fraction, 10)
+	return decimal{unscaled, len(fraction) - int(exponent)}.check(classBigDecimal)
+}
+
+// appendTo implements BigDecimal.toString.
+func (d decimal) appendTo(dst []byte) []byte {
+	digits, negative := new(big.Int).Abs(d.unscaled).Append(nil, 10), d.unscaled.Sign() < 0
+	if d.scale >= 0 {
+		return java.AppendDecimalDigits(dst, digits, negative, d.scale)
+	}
+	dst = java.AppendPlainDecimal(dst, digits, negative, len(digits)-1)
+	return strconv.AppendInt(append(dst, "E+"...), int64(len(digits)-1-d.scale), 10)
+}
+
+func (d decimal) precision() int { return len(new(big.Int).Abs(d.unscaled).Text(10)) }
+
+// shifted returns n × 10^digits.
+func shifted(n *big.Int, digits int) *big.Int {
+	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
+	return power.Mul(power, n)
+}
+
+// align returns the unscaled values at the larger scale. The caller may modify them.
+func align(a, b decimal) (x, y *big.Int, scale int) {
+	scale = max(a.scale, b.scale)
+	return shifted(a.unscaled, scale-a.scale), shifted(b.unscaled, scale-b.scale), scale
+}
+
+// compareDecimals compares numbers that are not Floats or Doubles. It does not allocate if both
+// fit in 64 bits and their scales are close.
+func compareDecimals(a, b *value) int {
+	if a.scale > b.scale {
+		return -compareDecimals(b, a)
+	}
+	if shift := b.scale - a.scale; a.ref == nil && b.ref == nil && shift <= 19 {
+		sign := cmp.Compare(a.num, 0)
+		if other := cmp.Compare(b.num, 0); sign != other {
+			return cmp.Compare(sign, other)
+		}
+		high, low := bits.Mul64(uint64(a.num*int64(sign)), uint64(math.Pow10(int(shift))))
+		if high > 0 {
+			return sign
+		}
+		return sign * cmp.Compare(low, uint64(b.num*int64(sign)))
+	}
+	x, y, _ := align(a.decimal(), b.decimal())
+	return x.Cmp(y)
+}
+
+// calculateDecimals applies +, -, * or %. The divisor is not zero.
+func calculateDecimals(operator byte, a, b decimal) decimal {
+	if operator == '*' {
+		return decimal{new(big.Int).Mul(a.unscaled, b.unscaled), a.scale + b.scale}
+	}
+	x, y, scale := align(a, b)
+	switch operator {
+	case '+':
+		return decimal{x.Add(x, y), scale}
+	case '-':
+		return decimal{x.Sub(x, y), scale}
+	}
+	// The scale of the remainder follows from that of BigDecimal.divideToIntegralValue.
+	quotient := decimal{x.Quo(x, y), 0}.towardScale(a.scale - b.scale)
+	return calculateDecimals('-', a, calculateDecimals('*', quotient, b))
+}
+
+// towardScale adds or removes trailing zeros to get as close to the preferred scale as possible.
+func (d decimal) towardScale(preferred int) decimal {
+	if d.scale <= preferred || d.unscaled.Sign() == 0 {
+		return decimal{shifted(d.unscaled, preferred-d.scale), preferred}
+	}
+	digits := d.unscaled.Text(10)
+	zeros := min(len(digits)-len(strings.TrimRight(digits, "0")), d.scale-preferred)
+	return decimal{new(big.Int).Quo(d.unscaled, shifted(big.NewInt(1), zeros)), d.scale - zeros}
+}
+
+// truncatedQuotient returns a/b at the given scale, and whether it is exact.
+func truncatedQuotient(a, b decimal, scale int) (quotient decimal, exact bool) {
+	shift := scale - a.scale + b.scale
+	x, y := shifted(a.unscaled, max(shift, 0)), shifted(b.unscaled, max(-shift, 0))
+	_, remainder := x.QuoRem(x, y, new(big.Int))
+	return decimal{x, scale}, remainder.Sign() == 0
+}
+
+// round removes the given number of digits, rounding half up.
+func (d decimal) round(digits int) decimal {
+	if digits <= 0 {
+		return d
+	}
+	n := shifted(big.NewInt(5*int64(d.unscaled.Sign())), digits-1)
+	return decimal{n.Quo(n.Add(n, d.unscaled), shifted(big.NewInt(1), digits)), d.scale - digits}
+}
+
+// divideDecimals returns the exact quotient if there is one. Otherwise it rounds twice: to ten
+// more digits than the longer operand has, and then to a scale of at least ten.
+// Source: BigDecimalMath.divideImpl.
+func divideDecimals(dividend, divisor *value) decimal {
+	const extraPrecision, minScale = 10, 10
+	a, b := dividend.decimal(), divisor.decimal()
+	preferred := a.scale - b.scale
+	// A terminating quotient needs at most one more digit for each factor 2 or 5 of the divisor.
+	if q, exact := truncatedQuotient(a, b, preferred+b.unscaled.BitLen()); exact {
+		return q.towardScale(preferred)
+	}
+	precision := max(a.precision(), b.precision()) + extraPrecision
+	q, _ := truncatedQuotient(a, b, preferred+precision+b.precision()+1)
+	q = q.round(q.precision() - precision)
+	q = q.round(q.precision() - precision) // 99…9 may have become 100…0
+	return q.round(q.scale - max(a.scale, b.scale, minScale))
+}

@@ -1,0 +1,110 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"cdcd/internal/java"
+	"cdcd/sink/shape"
+)
+
+// Language selects the syntax and the semantics of an expression.
+type Language uint8
+
+const (
+	// Groovy is Groovy 4.
+	Groovy Language = 1 << iota
+	// GraalJS is JavaScript with the proxy objects that Debezium passes to GraalJS: a struct has
+	// properties, but no methods.
+	GraalJS
+	// JavaScript is JavaScript on any other engine. A struct also has its Java methods.
+	JavaScript
+
+	anyJavaScript = GraalJS | JavaScript
+	anyLanguage   = Groovy | anyJavaScript
+)
+
+// ErrUnsupported reports an operation that may be valid in the language, but that this package
+// does not implement for the types of its operands.
+var ErrUnsupported = errors.New("cdcd does not support this operation")
+
+// Expression is a parsed expression. It is immutable.
+type Expression struct {
+	source    string
+	language  Language
+	result    shape.Kind
+	root      node
+	variables int
+}
+
+// Record is the shape of the records to which a plan applies.
+type Record struct {
+	Topic      string
+	Key, Value *shape.Node            // nil: null, without a schema
+	Headers    map[string]*shape.Node // the last header of each name
+}
+
+// Parse parses an expression that must return a value of the given kind: [shape.Boolean], or
+// [shape.String], which may also be null. Its regular expressions count against patterns.
+func Parse(source string, language Language, result shape.Kind, patterns *java.PatternBudget) (*Expression, error) {
+	e := &Expression{source: source, language: language, result: result}
+	if err := e.parse(patterns); err != nil {
+		return nil, err
+	}
+	// Planning without a record finds the unsupported operations on literals.
+	p := newPlanner(e, nil)
+	p.plan(e.root)
+	if p.unsupported != nil {
+		return nil, p.unsupported
+	}
+	return e, nil
+}
+
+// Plan is an expression for one shape of record. It is safe for concurrent use.
+type Plan struct {
+	expression *Expression
+	evaluate   evaluator
+	frames     sync.Pool
+}
+
+// Plan prepares the expression for the records of one shape.
+func (e *Expression) Plan(r *Record) *Plan {
+	return &Plan{
+		expression: e,
+		evaluate:   newPlanner(e, r).plan(e.root).evaluate,
+		frames:     sync.Pool{New: func() any { return newFrame(e) }},
+	}
+}
+
+// Constant returns the result or the error of the expression if it is the same for all rows.
+func (p *Plan) Constant() (v shape.Value, ok bool, err error) {
+	if v, err = p.Evaluate(nil); errors.Is(err, errNeedsRow) {
+		return v, false, nil
+	}
+	return v, true, err
+}
+
+// Evaluate returns the result for a row. The result may refer to the row's memory.
+func (p *Plan) Evaluate(row *shape.Row) (shape.Value, error) {
+	f := p.frames.Get().(*frame) //nolint:errcheck // the pool contains only frames
+	f.row = row
+	v, err := p.evaluate(f)
+	f.reset()
+	p.frames.Put(f)
+
+	isCondition := p.expression.result == shape.Boolean
+	switch {
+	case err != nil:
+		return shape.Value{}, err
+	case isCondition && v.class == classBoolean:
+		return shape.Flag(v.flag), nil
+	case isCondition:
+		return shape.Value{}, fmt.Errorf("the expression returned %s instead of a Boolean", v.class)
+	case v.class == classString:
+		return shape.Value{Kind: shape.String, Bytes: v.bytes}, nil
+	case v.isNull():
+		return shape.Value{}, nil
+	}
+	return shape.Value{}, fmt.Errorf("the expression returned %s instead of a String", v.class)
+}

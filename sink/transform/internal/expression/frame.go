@@ -1,0 +1,95 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"time"
+	"unsafe"
+
+	"cdcd/sink/shape"
+)
+
+// Limits of one evaluation. docs/limits.md lists them.
+const (
+	// An evaluation may allocate maxMemory, plus memoryPerColumnByte times the size of the
+	// largest value that it reads.
+	maxMemory           = 32 << 20
+	memoryPerColumnByte = 16
+	maxDuration         = 10 * time.Second
+
+	// workPerClockCheck is the number of bytes that are processed between two readings of the
+	// clock. A typical evaluation never reads it.
+	workPerClockCheck = 1 << 20
+	valueSize         = int(unsafe.Sizeof(value{}))
+)
+
+// errLimit is wrapped by the errors for all limits of an evaluation.
+var errLimit = errors.New("the expression exceeds the limit")
+
+// frame is the state of one evaluation.
+type frame struct {
+	row       *shape.Row // nil while planning
+	variables []value
+	arena     []value // operands, and the items of lists and structs
+	returned  bool    // a return statement has run
+	usage
+}
+
+type usage struct {
+	allocated     int
+	largestColumn int
+	work          int // since the clock was read
+	deadline      time.Time
+}
+
+func newFrame(e *Expression) *frame { return &frame{variables: make([]value, e.variables)} }
+
+// reset prepares the frame for another row, and drops its references to this one.
+func (f *frame) reset() {
+	clear(f.variables)
+	clear(f.arena)
+	f.row, f.arena, f.returned, f.usage = nil, f.arena[:0], false, usage{}
+}
+
+// reserve returns n null values that are valid until the frame is reset.
+func (f *frame) reserve(n int) []value {
+	start := len(f.arena)
+	if start+n > cap(f.arena) { // earlier values stay in the old array
+		f.arena, start = make([]value, 0, max(2*cap(f.arena), n, 16)), 0
+	}
+	f.arena = f.arena[:start+n]
+	return f.arena[start : start+n : start+n]
+}
+
+func (f *frame) memoryLimit() int { return maxMemory + memoryPerColumnByte*f.largestColumn }
+
+// allocate accounts for size bytes of memory. Call it before the memory is allocated.
+func (f *frame) allocate(size int) error {
+	if f.allocated += size; f.allocated > f.memoryLimit() {
+		return errMemoryLimit()
+	}
+	return f.spend(size)
+}
+
+func errMemoryLimit() error {
+	return fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20)
+}
+
+// spend accounts for the time that it takes to process size bytes.
+func (f *frame) spend(size int) error {
+	if f.work += size; f.work < workPerClockCheck {
+		return nil
+	}
+	return f.checkDeadline()
+}
+
+func (f *frame) checkDeadline() error {
+	switch now := time.Now(); {
+	case f.deadline.IsZero():
+		f.deadline = now.Add(maxDuration)
+	case now.After(f.deadline):
+		return fmt.Errorf("%w of %v for one row", errLimit, maxDuration)
+	}
+	f.work = 0
+	return nil
+}

@@ -1,0 +1,352 @@
+package expression
+
+import (
+	"bytes"
+	"cmp"
+
+	"cdcd/internal/java"
+	"cdcd/sink/shape"
+)
+
+// method is a method of any class. The parser does not know the class of the receiver, so apply
+// checks it. Methods with a regular expression are in parser.resolveRegexpMethod.
+type method struct {
+	name                       string
+	languages                  Language
+	minArguments, maxArguments int
+	apply                      function // args[0] is the receiver
+}
+
+// javaStructs are the languages in which a struct has its Java methods.
+const javaStructs = Groovy | JavaScript
+
+var methods = []method{
+	{"equals", Groovy, 1, 1, equalsMethod},
+	{"toString", Groovy, 0, 0, toStringMethod},
+
+	// Strings, lists and headers.
+	{"size", Groovy, 0, 0, sizeMethod},
+	{"isEmpty", Groovy, 0, 0, isEmptyMethod},
+	{"contains", Groovy, 1, 1, containsMethod},
+	{"indexOf", Groovy, 1, 2, indexOfMethod},
+	{"first", Groovy, 0, 0, endItem(0)},
+	{"last", Groovy, 0, 0, endItem(-1)},
+	{"join", Groovy, 1, 1, joinMethod},
+	{"containsKey", Groovy, 1, 1, containsKeyMethod},
+
+	// Strings.
+	{"length", Groovy, 0, 0, onText(sizeMethod)},
+	{"isBlank", Groovy, 0, 0, onText(isBlankMethod)},
+	{"startsWith", Groovy, 1, 1, onTexts(search(bytes.HasPrefix))},
+	{"endsWith", Groovy, 1, 1, onTexts(search(bytes.HasSuffix))},
+	{"equalsIgnoreCase", Groovy, 1, 1, onText(equalsIgnoreCaseMethod)},
+	{"lastIndexOf", Groovy, 1, 1, lastIndexOfMethod},
+	{"toLowerCase", anyLanguage, 0, 0, onText(caseMethod(false))},
+	{"toUpperCase", anyLanguage, 0, 0, onText(caseMethod(true))},
+	{"trim", Groovy, 0, 0, onText(trimMethod)},
+	{"substring", Groovy, 1, 2, onText(substringMethod)},
+	{"take", Groovy, 1, 1, cutMethod(true)},
+	{"drop", Groovy, 1, 1, cutMethod(false)},
+	{"replace", Groovy, 2, 2, onTexts(replaceLiteralMethod)},
+	{"tokenize", Groovy, 0, 1, onTexts(tokenizeMethod)},
+	{"isInteger", Groovy, 0, 0, isNumberMethod(classInteger)},
+	{"isLong", Groovy, 0, 0, isNumberMethod(classLong)},
+	{"isNumber", Groovy, 0, 0, isNumberMethod(classBigDecimal)},
+	{"toBoolean", Groovy, 0, 0, toBooleanMethod},
+
+	// Numbers and dates.
+	{"toInteger", Groovy, 0, 0, toNumber(classInteger)},
+	{"toLong", Groovy, 0, 0, toNumber(classLong)},
+	{"toDouble", Groovy, 0, 0, toNumber(classDouble)},
+	{"toBigDecimal", Groovy, 0, 0, toNumber(classBigDecimal)},
+	{"intValue", Groovy, 0, 0, numberValue(classInteger)},
+	{"longValue", Groovy, 0, 0, numberValue(classLong)},
+	{"doubleValue", Groovy, 0, 0, numberValue(classDouble)},
+	{"abs", Groovy, 0, 0, absMethod},
+	{"intdiv", Groovy, 1, 1, intdivMethod},
+	{"getTime", Groovy, 0, 0, getTimeMethod},
+	{"matches", Groovy, 0, 0, matcherMatches},
+
+	// Structs and schemas.
+	{"get", javaStructs, 1, 1, getMethod},
+	{"getWithoutDefault", javaStructs, 1, 1, getWithoutDefaultMethod},
+	{"getInt8", javaStructs, 1, 1, typedGetter(shape.Int8)},
+	{"getInt16", javaStructs, 1, 1, typedGetter(shape.Int16)},
+	{"getInt32", javaStructs, 1, 1, typedGetter(shape.Int32)},
+	{"getInt64", javaStructs, 1, 1, typedGetter(shape.Int64)},
+	{"getFloat32", javaStructs, 1, 1, typedGetter(shape.Float32)},
+	{"getFloat64", javaStructs, 1, 1, typedGetter(shape.Float64)},
+	{"getBoolean", javaStructs, 1, 1, typedGetter(shape.Boolean)},
+	{"getString", javaStructs, 1, 1, typedGetter(shape.String)},
+	{"getArray", javaStructs, 1, 1, typedGetter(shape.Array)},
+	{"getStruct", javaStructs, 1, 1, typedGetter(shape.Struct)},
+	{"schema", javaStructs, 0, 0, schemaGetter("schema")},
+	{"name", anyLanguage, 0, 0, schemaGetter("name")},
+	{"version", anyLanguage, 0, 0, schemaGetter("version")},
+	{"isOptional", anyLanguage, 0, 0, schemaGetter("optional")},
+	{"field", anyLanguage, 1, 1, schemaField},
+
+	// JavaScript.
+	{"toString", anyJavaScript, 0, 0, jsTemplate},
+	{"includes", anyJavaScript, 1, 1, jsIncludes},
+	{"indexOf", anyJavaScript, 1, 1, jsIndexOf},
+	{"startsWith", anyJavaScript, 1, 1, jsOnStrings(search(bytes.HasPrefix))},
+	{"endsWith", anyJavaScript, 1, 1, jsOnStrings(search(bytes.HasSuffix))},
+	{"trim", anyJavaScript, 0, 0, onText(jsTrim)},
+	{"substring", anyJavaScript, 1, 2, jsSubstring(false)},
+	{"slice", anyJavaScript, 1, 2, jsSubstring(true)},
+	{"split", anyJavaScript, 1, 1, onText(jsSplit)},
+}
+
+// call applies the method. Only equals and toString of Groovy accept a null receiver.
+func (m method) call(f *frame, args []value) (value, error) {
+	if args[0].isNull() && (m.languages != Groovy || m.name != "equals" && m.name != "toString") {
+		return value{}, errNullReceiver
+	}
+	if err := f.spend(len(args[0].bytes)); err != nil {
+		return value{}, err
+	}
+	return m.apply(f, args)
+}
+
+// onText restricts a method to a string as its receiver.
+func onText(apply function) function {
+	return func(f *frame, args []value) (value, error) {
+		switch v := &args[0]; {
+		case v.isText():
+			return apply(f, args)
+		case v.isNull():
+			return value{}, errNullReceiver
+		case v.isSequence():
+			return value{}, unsupported(*v)
+		}
+		return value{}, undefinedFor(args[0])
+	}
+}
+
+// onTexts restricts a method to strings as its receiver and its arguments.
+func onTexts(apply function) function {
+	return onText(func(f *frame, args []value) (value, error) {
+		for i := range args {
+			if args[i].isNull() {
+				return value{}, errNullOperand
+			}
+			if !args[i].isText() {
+				return value{}, unsupported(args...)
+			}
+		}
+		return apply(f, args)
+	})
+}
+
+// equalsMethod is Object.equals, except that Groovy compares a list with a sequence as == does.
+func equalsMethod(f *frame, args []value) (value, error) {
+	a, b := &args[0], &args[1]
+	equal := f.javaEquals
+	switch {
+	case a.class == classList && b.class == classList:
+		equal = f.equal
+	case a.isSequence() && b.isSequence():
+		return value{}, unsupported(args...)
+	}
+	result, err := equal(a, b)
+	return boolean(result), err
+}
+
+func sizeMethod(_ *frame, args []value) (value, error) {
+	switch v := &args[0]; {
+	case v.isText():
+		return count(java.StringLength(v.bytes)), nil
+	case v.isSequence():
+		return count(v.length()), nil
+	case v.class == classHeaders:
+		return count(len(refOf[Record](v).Headers)), nil
+	case v.class == classMap || v.class == classRange || v.class == classMatcher:
+		return value{}, unsupported(*v)
+	}
+	return value{}, undefinedFor(args...)
+}
+
+func isEmptyMethod(_ *frame, args []value) (value, error) {
+	switch v := &args[0]; v.class {
+	case classString, classGString, classList, classRange, classMap, classHeaders:
+		return boolean(!groovyTruth(v)), nil
+	}
+	return value{}, undefinedFor(args...)
+}
+
+func search(find func(s, part []byte) bool) function {
+	return func(_ *frame, args []value) (value, error) {
+		return boolean(find(searchable(args[0].bytes, args[1].bytes))), nil
+	}
+}
+
+var containsText = onTexts(search(bytes.Contains))
+
+func containsMethod(f *frame, args []value) (value, error) {
+	switch args[0].class {
+	case classList, classRange:
+		found, err := f.isIn(&args[1], &args[0])
+		return boolean(found), err
+	case classStringArray:
+		i, err := f.indexOfItem(&args[0], &args[1], (*frame).equal)
+		return boolean(i >= 0), err
+	}
+	return containsText(f, args)
+}
+
+func indexOfMethod(f *frame, args []value) (value, error) {
+	v, part := &args[0], &args[1]
+	switch {
+	case v.class == classList && len(args) == 2:
+		i, err := f.indexOfItem(v, part, (*frame).javaEquals)
+		return count(i), err
+	case !v.isText() || !part.isText():
+	case len(args) == 2:
+		return count(indexOf(v.bytes, part.bytes, 0)), nil
+	case args[2].isInt():
+		return count(indexOf(v.bytes, part.bytes, int(args[2].num))), nil
+	}
+	return value{}, unsupported(args...)
+}
+
+func lastIndexOfMethod(_ *frame, args []value) (value, error) {
+	if !args[0].isText() || !args[1].isText() {
+		return value{}, unsupported(args...)
+	}
+	s, part := searchable(args[0].bytes, args[1].bytes)
+	if i := bytes.LastIndex(s, part); i >= 0 {
+		return count(java.StringLength(s[:i])), nil
+	}
+	return count(-1), nil
+}
+
+// endItem returns the method first for the index 0, and last for -1.
+func endItem(index int64) function {
+	return func(_ *frame, args []value) (value, error) {
+		if args[0].class != classList && args[0].class != classStringArray {
+			return value{}, unsupported(args...)
+		}
+		if i, ok := normalizeIndex(index, len(args[0].items)); ok {
+			return args[0].items[i], nil
+		}
+		return value{}, errOutOfRange
+	}
+}
+
+func joinMethod(f *frame, args []value) (value, error) {
+	if !args[0].isSequence() || !args[1].isText() {
+		return value{}, unsupported(args...)
+	}
+	s, err := f.appendItems(nil, &args[0], args[1].bytes)
+	return str(s), err
+}
+
+func containsKeyMethod(f *frame, args []value) (value, error) {
+	if args[0].class != classHeaders {
+		return value{}, unsupported(args...)
+	}
+	found, err := f.isIn(&args[1], &args[0])
+	return boolean(found), err
+}
+
+func isBlankMethod(_ *frame, args []value) (value, error) {
+	return boolean(len(bytes.TrimLeftFunc(args[0].bytes, isWhitespace)) == 0), nil
+}
+
+func equalsIgnoreCaseMethod(_ *frame, args []value) (value, error) {
+	if !args[1].isText() && !args[1].isNull() {
+		return value{}, undefinedFor(args...)
+	}
+	return boolean(args[1].isText() && equalIgnoringCase(args[0].bytes, args[1].bytes)), nil
+}
+
+func caseMethod(upper bool) function {
+	return func(f *frame, args []value) (value, error) {
+		if err := f.allocate(len(args[0].bytes)); err != nil {
+			return value{}, err
+		}
+		return str(changeCase(args[0].bytes, upper)), nil
+	}
+}
+
+func trimMethod(_ *frame, args []value) (value, error) { return str(trim(args[0].bytes)), nil }
+
+func substringMethod(f *frame, args []value) (value, error) {
+	s, last := args[0].bytes, &args[len(args)-1]
+	switch {
+	case !args[1].isInt() || !last.isInt():
+		return value{}, undefinedFor(args...)
+	case len(args) == 2:
+		return f.substring(s, int(args[1].num), java.StringLength(s))
+	}
+	return f.substring(s, int(args[1].num), int(last.num))
+}
+
+// cutMethod returns the method take or drop.
+func cutMethod(take bool) function {
+	return func(f *frame, args []value) (value, error) {
+		if args[0].class != classString || !args[1].isInt() {
+			return value{}, unsupported(args...)
+		}
+		length := java.StringLength(args[0].bytes)
+		cut := min(max(int(args[1].num), 0), length)
+		if take {
+			return f.substring(args[0].bytes, 0, cut)
+		}
+		return f.substring(args[0].bytes, cut, length)
+	}
+}
+
+func replaceLiteralMethod(f *frame, args []value) (value, error) {
+	return f.replace(args[0].bytes, args[1].bytes, args[2].bytes, -1)
+}
+
+// tokenizeMethod splits at each of the delimiters, and omits empty parts.
+// Source: java.util.StringTokenizer.
+func tokenizeMethod(f *frame, args []value) (value, error) {
+	s, delimiters := args[0].bytes, []byte(" \t\n\r\f")
+	if len(args) > 1 {
+		delimiters = args[1].bytes
+	}
+	if hasSurrogate(delimiters) {
+		return value{}, unsupported(args...)
+	}
+	var parts [][]byte
+	for part := range bytes.FieldsFuncSeq(s, func(r rune) bool { return bytes.ContainsRune(delimiters, r) }) {
+		if err := cmp.Or(f.allocate(valueSize/2), f.spend(len(part)*len(delimiters))); err != nil {
+			return value{}, err
+		}
+		parts = append(parts, part)
+	}
+	return makeStrings(f, classList, parts)
+}
+
+func getTimeMethod(_ *frame, args []value) (value, error) {
+	if args[0].class != classDate {
+		return value{}, undefinedFor(args...)
+	}
+	return integer(classLong, args[0].num), nil
+}
+
+func getMethod(f *frame, args []value) (value, error) {
+	switch v, key := &args[0], &args[1]; {
+	case v.class == classStruct && key.isText():
+		return f.readField(v, key.bytes, true)
+	case v.class == classHeaders && key.class == classString:
+		return lookUpHeader(v, key.bytes), nil
+	case v.class != classList || key.class != classInteger:
+		return value{}, unsupported(args...)
+	case key.num < 0 || int(key.num) >= len(v.items):
+		return value{}, errOutOfRange
+	default:
+		return v.items[key.num], nil
+	}
+}
+
+func getWithoutDefaultMethod(f *frame, args []value) (value, error) {
+	if args[0].class != classStruct || !args[1].isText() {
+		return value{}, undefinedFor(args...)
+	}
+	return f.readField(&args[0], args[1].bytes, false)
+}

@@ -1,0 +1,222 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"cdcd/sink/shape"
+)
+
+// evaluator computes a node for the row of a frame.
+type evaluator func(f *frame) (value, error)
+
+// planned is a node for one shape of record.
+type planned struct {
+	evaluate evaluator
+	constant *value // nil if the node depends on the row, has a side effect or fails
+}
+
+func constant(v value) planned {
+	return planned{constant: &v, evaluate: func(*frame) (value, error) { return v, nil }}
+}
+
+func failing(err error) planned {
+	return planned{evaluate: func(*frame) (value, error) { return value{}, err }}
+}
+
+// errNeedsRow is returned by an evaluation without a row that has to read the row.
+var errNeedsRow = errors.New("the value depends on the row")
+
+// unreadFieldError is errNeedsRow from an operation whose result is the value of a node. The
+// planner replaces the operation with a direct read of that node.
+type unreadFieldError struct{ node *shape.Node }
+
+func (*unreadFieldError) Error() string { return errNeedsRow.Error() }
+func (*unreadFieldError) Unwrap() error { return errNeedsRow }
+
+// planner turns the syntax tree into evaluators. It runs every operation whose operands are constant.
+type planner struct {
+	expression  *Expression
+	record      *Record // nil: all bindings are unknown
+	frame       *frame  // never reset, so it owns the items of constant lists
+	constants   map[*variable]*value
+	unsupported error // the first constant operation that is unsupported or exceeds a limit
+}
+
+func newPlanner(e *Expression, r *Record) *planner {
+	return &planner{expression: e, record: r, frame: newFrame(e), constants: map[*variable]*value{}}
+}
+
+func (p *planner) plan(n node) planned {
+	switch n := n.(type) {
+	case *literal:
+		return constant(n.value)
+	case *binding:
+		return p.planBinding(n.name)
+	case *variable:
+		if v := p.constants[n]; v != nil {
+			return constant(*v)
+		}
+		return planned{evaluate: func(f *frame) (value, error) { return f.variables[n.slot], nil }}
+	case *assignment:
+		return p.planAssignment(n)
+	case *operation:
+		return p.planOperation(n)
+	case *fallback:
+		return p.planFallback(n)
+	case *conditional:
+		return p.planConditional(n)
+	case *block:
+		return p.planBlock(n)
+	case *returnStatement:
+		result := p.plan(n.value).evaluate
+		return planned{evaluate: func(f *frame) (value, error) {
+			f.returned = true
+			return result(f)
+		}}
+	}
+	panic(fmt.Sprintf("expression: unknown node %T", n))
+}
+
+func (p *planner) planAssignment(n *assignment) planned {
+	assigned := p.plan(n.value)
+	if assigned.constant != nil && !n.target.reassigned {
+		p.constants[n.target] = assigned.constant
+		return assigned
+	}
+	return planned{evaluate: func(f *frame) (v value, err error) {
+		v, err = assigned.evaluate(f)
+		f.variables[n.target.slot] = v
+		return v, err
+	}}
+}
+
+func (p *planner) planOperation(n *operation) planned {
+	operands, allConstant := make([]planned, len(n.operands)), true
+	for i, operand := range n.operands {
+		operands[i] = p.plan(operand)
+		allConstant = allConstant && operands[i].constant != nil
+	}
+	evaluate := p.operationEvaluator(n, operands)
+	if !allConstant {
+		return planned{evaluate: evaluate}
+	}
+	v, err := evaluate(p.frame)
+	if unread, ok := errors.AsType[*unreadFieldError](err); ok {
+		return p.planRead(unread.node)
+	}
+	switch {
+	case err == nil:
+		return constant(v)
+	case errors.Is(err, errNeedsRow):
+		return planned{evaluate: evaluate}
+	case p.unsupported == nil && (errors.Is(err, ErrUnsupported) || errors.Is(err, errLimit)):
+		p.unsupported = err
+	}
+	return failing(err)
+}
+
+func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator {
+	source := p.expression.source[n.start:n.end]
+	return func(f *frame) (v value, err error) {
+		args := f.reserve(len(operands))
+		for i := range operands {
+			if c := operands[i].constant; c != nil {
+				args[i] = *c
+			} else if args[i], err = operands[i].evaluate(f); err != nil {
+				return v, err
+			}
+			if i == 0 && (n.safe && args[0].isNull() || n.shortCircuits && args[0].isSkipped()) {
+				return value{class: classUndefined, flag: true}, nil
+			}
+		}
+		if v, err = n.apply(f, args); err != nil {
+			err = fmt.Errorf("cannot evaluate %s: %w", abbreviate(source), err)
+		}
+		return v, err
+	}
+}
+
+// abbreviate shortens source text to one line. It keeps the end, which is the part that failed.
+func abbreviate(source string) string {
+	const maxLength = 80
+	if len(source) > maxLength {
+		source = "…" + strings.ToValidUTF8(source[len(source)-maxLength:], "")
+	}
+	return strings.Join(strings.Fields(source), " ")
+}
+
+func (p *planner) planFallback(n *fallback) planned {
+	finish := func(v value) value {
+		if n.toBoolean {
+			return boolean(groovyTruth(&v))
+		}
+		return v
+	}
+	left := p.plan(n.left)
+	if left.constant != nil && n.keepsLeft(left.constant) {
+		return constant(finish(*left.constant))
+	}
+	right := p.plan(n.right)
+	switch {
+	case left.constant != nil && right.constant != nil:
+		return constant(finish(*right.constant))
+	case left.constant != nil:
+		return planned{evaluate: func(f *frame) (value, error) {
+			v, err := right.evaluate(f)
+			return finish(v), err
+		}}
+	}
+	return planned{evaluate: func(f *frame) (v value, err error) {
+		result := &f.reserve(1)[0] // a local variable would escape to the heap
+		if *result, err = left.evaluate(f); err == nil && !n.keepsLeft(result) {
+			*result, err = right.evaluate(f)
+		}
+		return finish(*result), err
+	}}
+}
+
+func (p *planner) planConditional(n *conditional) planned {
+	condition, truth := p.plan(n.condition), truthOf(p.expression.language)
+	switch {
+	case condition.constant == nil:
+	case truth(condition.constant):
+		return p.plan(n.then)
+	default:
+		return p.plan(n.otherwise)
+	}
+	then, otherwise := p.plan(n.then).evaluate, p.plan(n.otherwise).evaluate
+	return planned{evaluate: func(f *frame) (v value, err error) {
+		result := &f.reserve(1)[0]
+		switch *result, err = condition.evaluate(f); {
+		case err != nil:
+			return v, err
+		case truth(result):
+			return then(f)
+		}
+		return otherwise(f)
+	}}
+}
+
+func (p *planner) planBlock(n *block) planned {
+	var steps []evaluator
+	last := constant(value{})
+	for _, statement := range n.statements {
+		if last.constant == nil {
+			steps = append(steps, last.evaluate)
+		}
+		last = p.plan(statement)
+	}
+	if len(steps) == 0 {
+		return last
+	}
+	return planned{evaluate: func(f *frame) (value, error) {
+		for _, step := range steps {
+			if v, err := step(f); err != nil || f.returned {
+				return v, err
+			}
+		}
+		return last.evaluate(f)
+	}}
+}

@@ -1,0 +1,156 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"cdcd/internal/java"
+)
+
+// prepareMatch checks the subject of a match, and accounts for its time. A backtracking pattern can
+// be slow on a short subject, so the clock is read after every few matches.
+func (f *frame) prepareMatch(subject []byte) error {
+	if hasSurrogate(subject) {
+		return fmt.Errorf("%w for a string that contains half of a surrogate pair", ErrUnsupported)
+	}
+	return f.spend(workPerClockCheck/4 + 64*len(subject))
+}
+
+func (f *frame) matches(re *java.Regexp, subject []byte) (value, error) {
+	if err := f.prepareMatch(subject); err != nil {
+		return value{}, err
+	}
+	matches, err := re.Matches(string(subject))
+	return boolean(matches), err
+}
+
+// matchOperator implements ==~, which matches the whole string form of any value but null.
+func matchOperator(re *java.Regexp) function {
+	return func(f *frame, args []value) (value, error) {
+		subject, err := f.toString(&args[0])
+		if err != nil || args[0].isNull() {
+			return boolean(false), err
+		}
+		return f.matches(re, subject)
+	}
+}
+
+// findOperator implements =~, for which null is the string "null".
+func findOperator(re *java.Regexp) function {
+	return func(f *frame, args []value) (value, error) {
+		subject, err := f.toString(&args[0])
+		if err == nil {
+			err = f.prepareMatch(subject)
+		}
+		if err != nil {
+			return value{}, err
+		}
+		found, err := re.Find(string(subject))
+		return value{class: classMatcher, bytes: subject, ref: re, flag: found}, err
+	}
+}
+
+// firstMatch implements matcher[0]: the matched string, or a list of it and its groups.
+func (f *frame) firstMatch(matcher *value) (value, error) {
+	if err := f.prepareMatch(matcher.bytes); err != nil {
+		return value{}, err
+	}
+	offsets, err := refOf[java.Regexp](matcher).Groups(string(matcher.bytes))
+	switch {
+	case err != nil:
+		return value{}, err
+	case offsets == nil:
+		return value{}, errors.New("the regular expression does not match")
+	}
+	if err := f.allocate(len(offsets) / 2 * valueSize); err != nil {
+		return value{}, err
+	}
+	groups := f.reserve(len(offsets) / 2)
+	for i := range groups {
+		if start, end := offsets[2*i], offsets[2*i+1]; start >= 0 {
+			groups[i] = str(matcher.bytes[start:end:end])
+		}
+	}
+	if len(groups) == 1 {
+		return groups[0], nil
+	}
+	return makeList(f, groups)
+}
+
+// matcherMatches implements Matcher.matches.
+func matcherMatches(f *frame, args []value) (value, error) {
+	if args[0].class != classMatcher {
+		return value{}, undefinedFor(args...)
+	}
+	return f.matches(refOf[java.Regexp](&args[0]), args[0].bytes)
+}
+
+func matchesMethod(re *java.Regexp) function {
+	return onText(func(f *frame, args []value) (value, error) { return f.matches(re, args[0].bytes) })
+}
+
+func splitMethod(re *java.Regexp) function {
+	return onText(func(f *frame, args []value) (value, error) {
+		limit := 0
+		if len(args) > 2 {
+			if !args[2].isInt() {
+				return value{}, undefinedFor(args...)
+			}
+			limit = int(args[2].num)
+		}
+		if err := errors.Join(f.prepareMatch(args[0].bytes), f.allocate(2*len(args[0].bytes))); err != nil {
+			return value{}, err
+		}
+		parts, err := re.Split(string(args[0].bytes), limit)
+		if err != nil {
+			return value{}, err
+		}
+		return makeStrings(f, classStringArray, parts)
+	})
+}
+
+// makeStrings returns a list or an array of strings.
+func makeStrings[S string | []byte](f *frame, c class, parts []S) (value, error) {
+	if err := f.allocate(len(parts) * valueSize); err != nil {
+		return value{}, err
+	}
+	items := make([]value, len(parts))
+	for i, part := range parts {
+		items[i] = str([]byte(part))
+	}
+	return value{class: c, items: items}, nil
+}
+
+// replaceMethod implements replaceAll and replaceFirst.
+func replaceMethod(rewrite *java.Rewrite, pattern, replacement string, all bool) function {
+	// The groups of different matches can overlap only within a lookaround.
+	references := strings.Count(replacement, "$")
+	overlaps := all && references > 0 && (strings.Contains(pattern, "(?=") || strings.Contains(pattern, "(?<="))
+	return onText(func(f *frame, args []value) (value, error) {
+		subject := args[0].bytes
+		replace, matches, copies := rewrite.ReplaceFirst, 1, 1+references
+		if all {
+			replace, matches = rewrite.ReplaceAll, len(subject)+1
+		}
+		if overlaps {
+			copies *= matches
+		}
+		// The size of the result is known only afterwards. Its upper bound is rarely reached, so
+		// it is compared with a multiple of the limit.
+		if bound := float64(matches)*float64(len(replacement)) + float64(copies)*float64(len(subject)); bound > 8*float64(f.memoryLimit()) {
+			return value{}, errMemoryLimit()
+		}
+		if err := f.prepareMatch(subject); err != nil {
+			return value{}, err
+		}
+		result, err := replace(string(subject))
+		if err == nil {
+			err = f.allocate(len(result))
+		}
+		if err != nil {
+			return value{}, err
+		}
+		return str([]byte(result)), nil
+	})
+}

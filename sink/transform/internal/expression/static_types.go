@@ -1,0 +1,71 @@
+package expression
+
+// Groovy is typed dynamically, but its compiler uses the types of number literals, conversions and
+// typed variables in comparisons and in conditional expressions. This file reproduces both.
+
+// staticType is the number type that Groovy's compiler knows for a node. The zero value is Object.
+type staticType struct {
+	class     class
+	primitive bool
+}
+
+func staticTypeNamed(name string) staticType {
+	if c := numberTypes[name]; c != classNull && c != classBigDecimal {
+		return staticType{class: c, primitive: isPrimitiveType(name)}
+	}
+	return staticType{}
+}
+
+func staticTypeOf(n node) staticType {
+	switch n := n.(type) {
+	case *literal:
+		if n.value.isIntegral() || n.value.isFloating() {
+			return staticType{class: n.value.class, primitive: true}
+		}
+	case *variable:
+		return n.staticType
+	case *operation:
+		return n.staticType
+	case *binding, *assignment, *fallback, *conditional, *block, *returnStatement:
+	}
+	return staticType{}
+}
+
+// widening returns the conversion of both results of a conditional expression to the wider of their
+// types, or nil. The result of true ? 1 : 2L is a Long.
+// Source: WideningCategories.lowestUpperBound.
+func widening(a, b node) function {
+	x, y := staticTypeOf(a).class, staticTypeOf(b).class
+	if x == y || x == classNull || y == classNull {
+		return nil
+	}
+	return keepingNull(numberValue(max(x, y)))
+}
+
+// widen applies the result of widening to a conditional expression.
+func (p *parser) widen(start int, n node, convert function) node {
+	if convert == nil {
+		return n
+	}
+	return p.operation(start, convert, n)
+}
+
+// primitiveOperator is groovyOperator for two operands of primitive types. Groovy compiles their
+// comparison to other bytecode, for which -0.0 equals 0.0, and NaN is greater than any operand.
+func primitiveOperator(operator string) function {
+	apply, holds := groovyOperator(operator), relation(operator)
+	switch operator {
+	case "==", "!=":
+		holds = [4]bool{operator == "!=", operator == "==", operator == "!="}
+	case "<", "<=", ">", ">=":
+	default:
+		return apply
+	}
+	return func(f *frame, args []value) (value, error) {
+		a, b := &args[0], &args[1]
+		if !a.isNumber() || !b.isNumber() || !a.isFloating() && !b.isFloating() {
+			return apply(f, args)
+		}
+		return boolean(holds[min(compareFloats(a.toFloat(), b.toFloat()), 1)+1]), nil
+	}
+}

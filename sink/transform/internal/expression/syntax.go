@@ -1,0 +1,62 @@
+package expression
+
+// node is a node of the syntax tree. A statement is a node, too: it has a value in Groovy.
+//
+//sumtype:decl
+type node interface{ isNode() }
+
+// function computes an operation from its evaluated operands. It may keep args, which remain
+// valid until the frame is reset.
+type function func(f *frame, args []value) (value, error)
+
+type (
+	literal struct{ value value }
+	// binding is a variable that Debezium defines, such as value or topic.
+	binding struct{ name string }
+	// variable is a local variable. All its uses share one node.
+	variable struct {
+		slot       int
+		declaredAs function // converts an assigned value; nil for def
+		staticType staticType
+		final      bool
+		reassigned bool
+	}
+	assignment struct {
+		target *variable
+		value  node
+	}
+	// operation is an operator, a method call or a property access that evaluates all its operands.
+	operation struct {
+		apply      function
+		operands   []node
+		start, end int // in the source
+		// opaque is the class of the result if that is always a GString or a Matcher, which
+		// Debezium rejects as the result of an expression.
+		opaque     class
+		staticType staticType
+		// shortCircuits is set behind ?. in JavaScript: if the receiver is skipped, so is the
+		// operation.
+		shortCircuits bool
+		safe          bool // the operator is ?. in JavaScript
+	}
+	// fallback returns left if keepsLeft is true for it, and otherwise evaluates right.
+	fallback struct {
+		left, right   node
+		keepsLeft     func(v *value) bool
+		toBoolean     bool // the result is converted to a Boolean, as by Groovy's && and ||
+		parenthesized bool
+	}
+	conditional     struct{ condition, then, otherwise node }
+	block           struct{ statements []node }
+	returnStatement struct{ value node }
+)
+
+func (*literal) isNode()         {}
+func (*binding) isNode()         {}
+func (*variable) isNode()        {}
+func (*assignment) isNode()      {}
+func (*operation) isNode()       {}
+func (*fallback) isNode()        {}
+func (*conditional) isNode()     {}
+func (*block) isNode()           {}
+func (*returnStatement) isNode() {}

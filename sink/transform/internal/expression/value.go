@@ -1,0 +1,183 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+)
+
+// class is the Java class of a value. It decides the result of most operations.
+type class uint8
+
+// The comments name the fields of value that a class uses.
+const (
+	classNull      class = iota
+	classUndefined       // JavaScript only; flag: the result of ?. on null
+	classBoolean         // flag
+
+	classByte       // num
+	classShort      // num
+	classInteger    // num
+	classLong       // num
+	classBigInteger // num, or ref: *big.Int if it does not fit
+	classBigDecimal // the unscaled value as in classBigInteger, and scale
+	classFloat      // num: the bits of a float64
+	classDouble     // as classFloat
+
+	classString      // bytes; flag: Java has interned it
+	classGString     // bytes
+	classDate        // num: milliseconds since the epoch
+	classByteBuffer  // bytes
+	classByteArray   // bytes
+	classList        // items
+	classStringArray // items
+	classRange       // items: the two bounds; flag: the second is excluded
+	classMap         // num: the number of entries
+	classStruct      // ref: *shape.Node; or ref: *shape.Schema, and items: the fields without defaults
+	classSchema      // ref: *shape.Schema
+	classField       // ref: *shape.Field
+	classHeaders     // ref: *Record
+	classHeader      // ref: *shape.Node
+	classMatcher     // bytes: the subject; ref: *java.Regexp; flag: the subject contains a match
+	// classNullProxy is what Debezium passes to GraalJS for a null key or value. It is not null, but
+	// reading a property of it fails.
+	classNullProxy
+)
+
+func (c class) String() string {
+	return [...]string{
+		"null", "undefined", "Boolean", "Byte", "Short", "Integer", "Long", "BigInteger", "BigDecimal", "Float", "Double",
+		"String", "GString", "Date", "ByteBuffer", "byte[]", "List", "String[]", "Range", "Map", "Struct", "Schema", "Field",
+		"HashMap", "RecordHeader", "Matcher", "ProxyObject",
+	}[c]
+}
+
+// instancesOf lists the classes for each type that instanceof supports.
+var instancesOf = map[string][]class{
+	"Boolean": {classBoolean}, "Byte": {classByte}, "Short": {classShort}, "Integer": {classInteger}, "Long": {classLong},
+	"BigInteger": {classBigInteger}, "BigDecimal": {classBigDecimal}, "Float": {classFloat}, "Double": {classDouble},
+	"Number": {classByte, classShort, classInteger, classLong, classBigInteger, classBigDecimal, classFloat, classDouble},
+	"String": {classString}, "GString": {classGString}, "CharSequence": {classString, classGString},
+	"Date": {classDate}, "List": {classList, classRange}, "Collection": {classList, classRange}, "Map": {classMap, classHeaders},
+
+	"java.nio.ByteBuffer":                  {classByteBuffer},
+	"org.apache.kafka.connect.data.Struct": {classStruct},
+}
+
+// value is an immutable Java object. The zero value is null.
+type value struct {
+	class class
+	flag  bool
+	scale int32
+	num   int64
+	bytes []byte // a string is in UTF-8, with three bytes for an unpaired surrogate
+	items []value
+	ref   any
+}
+
+func boolean(b bool) value   { return value{class: classBoolean, flag: b} }
+func str(s []byte) value     { return value{class: classString, bytes: s} }
+func double(x float64) value { return floating(classDouble, x) }
+func count(n int) value      { return value{class: classInteger, num: int64(n)} }
+
+// integer narrows n to a class from classByte to classLong, as a Java cast does.
+func integer(c class, n int64) value {
+	unused := 64 - 8<<(c-classByte)
+	return value{class: c, num: n << unused >> unused}
+}
+
+func floating(c class, x float64) value {
+	switch {
+	case math.IsNaN(x):
+		x = math.NaN() // one bit pattern, as in Double.equals
+	case c == classFloat:
+		x = float64(float32(x))
+	}
+	return value{class: c, num: int64(math.Float64bits(x))}
+}
+
+func makeList(_ *frame, items []value) (value, error) {
+	return value{class: classList, items: items}, nil
+}
+
+// refOf returns the object that a value refers to, or nil if it has another type.
+func refOf[T any](v *value) *T {
+	ref, _ := v.ref.(*T)
+	return ref
+}
+
+func (v *value) isNull() bool     { return v.class <= classUndefined }
+func (v *value) isSkipped() bool  { return v.class == classUndefined && v.flag }
+func (v *value) isNumber() bool   { return v.class >= classByte && v.class <= classDouble }
+func (v *value) isInt() bool      { return v.class >= classByte && v.class <= classInteger }
+func (v *value) isIntegral() bool { return v.class >= classByte && v.class <= classLong }
+func (v *value) isFloating() bool { return v.class == classFloat || v.class == classDouble }
+func (v *value) isText() bool     { return v.class == classString || v.class == classGString }
+
+// isSequence reports whether the value is a list or an array.
+func (v *value) isSequence() bool { return v.class >= classByteArray && v.class <= classStringArray }
+
+// length returns the length of a sequence.
+func (v *value) length() int { return len(v.items) + len(v.bytes) }
+
+// item returns an item of a sequence.
+func (v *value) item(i int) value {
+	if v.class == classByteArray {
+		return integer(classByte, int64(v.bytes[i]))
+	}
+	return v.items[i]
+}
+
+func truthOf(language Language) func(v *value) bool {
+	if language == Groovy {
+		return groovyTruth
+	}
+	return jsTruth
+}
+
+// groovyTruth converts a value to a Boolean: null, zero and empty values are false.
+// Source: DefaultTypeTransformation.castToBoolean.
+func groovyTruth(v *value) bool {
+	switch v.class {
+	case classNull:
+		return false
+	case classBoolean, classMatcher:
+		return v.flag
+	case classByte, classShort, classInteger, classLong, classBigInteger, classBigDecimal, classMap:
+		return v.num != 0 || v.ref != nil
+	case classFloat, classDouble:
+		return jsTruth(v)
+	case classString, classGString, classByteArray, classList, classStringArray:
+		return v.length() > 0
+	case classRange:
+		return !v.flag || v.items[0].num != v.items[1].num
+	case classHeaders:
+		return len(refOf[Record](v).Headers) > 0
+	}
+	return true
+}
+
+var (
+	errNullReceiver = errors.New("the receiver is null; use ?. or test for null first")
+	errNullOperand  = errors.New("an operand is null")
+	errOutOfRange   = errors.New("the index is out of range")
+)
+
+// unsupported returns ErrUnsupported with the classes of the operands.
+func unsupported(operands ...value) error {
+	return fmt.Errorf("%w for %s", ErrUnsupported, classNames(operands))
+}
+
+// undefinedFor returns the error for operands on which the real engine fails, too.
+func undefinedFor(operands ...value) error {
+	return fmt.Errorf("the operation is not defined for %s", classNames(operands))
+}
+
+func classNames(operands []value) string {
+	names := make([]string, len(operands))
+	for i := range operands {
+		names[i] = operands[i].class.String()
+	}
+	return strings.Join(names, " and ")
+}
