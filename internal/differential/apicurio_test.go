@@ -69,6 +69,7 @@ func drawApicurio(c *testCase, url string) {
 	case 0:
 		c.addStep(connect+"ExtractField$Value", options{"field": "after"})
 	case 1:
+		c.key = []string{"id"} // a hoisted null key has no schema, and stays null in cdcd
 		for range 2 {
 			c.addStep(connect+"HoistField$Key", options{"field": "f"})
 		}

@@ -47,7 +47,7 @@ var (
 
 // Labels implements [shape.Labeler].
 func (c Converter) Labels(topic string, s *shape.Schema) ([]shape.Label, error) {
-	if c.Label == nil {
+	if c.Label == nil || s.Schemaless {
 		return nil, nil
 	}
 	schema, err := c.schema(topic, s)
@@ -113,7 +113,9 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	fronts := map[*shape.Schema][]byte{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		if v, ok := n.Known(); ok && v.Null() { // null to Kafka, too, and no schema is registered
+		// HoistField makes a schemaless value of a null. It stays a Kafka null, because a schema for
+		// it would be incompatible with the subject.
+		if n.IsNull() || n.Schema.Schemaless {
 			programs[i] = null()
 			continue
 		}

@@ -78,8 +78,8 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	fronts := map[*shape.Schema][]byte{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		if n.IsNull() { // null to Kafka, too, and no schema is registered
-			programs[i] = session.program(nil, n)
+		if n.IsNull() || n.Schema.Schemaless { // a Kafka null, which needs no schema
+			programs[i] = session.program(nil, &shape.Node{Schema: n.Schema, Source: shape.Constant{}})
 			continue
 		}
 		front, known := fronts[n.Schema]
