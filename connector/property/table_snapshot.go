@@ -17,7 +17,7 @@ func snapshotModes() []Definition {
 			note("`schema_only` and `never` are old names of `no_data`, `schema_only_recovery` of `recovery`; `custom` is refused"),
 		ignored("snapshot.mode.custom.name", Text, "", noClasses),
 		supported("snapshot.mode.configuration.based.snapshot.data", Bool, "false").note("at every start, as in Debezium"),
-		ignored("snapshot.mode.configuration.based.snapshot.schema", Bool, "false", ownHistory),
+		ignored("snapshot.mode.configuration.based.snapshot.schema", Bool, "false", "cdcd always reads the table definitions at the first start, and publishes them with `include.schema.changes`"),
 		supported("snapshot.mode.configuration.based.start.stream", Bool, "false"),
 		ignored("snapshot.mode.configuration.based.snapshot.on.schema.error", Bool, "false", ownHistory),
 		supported("snapshot.mode.configuration.based.snapshot.on.data.error", Bool, "false").note("starts over where the server no longer has the stored position"),
