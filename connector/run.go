@@ -144,8 +144,12 @@ func (c *Connector) Run(ctx context.Context) error {
 const unwindTimeout = 10 * time.Second
 
 func (c *Connector) panicked(err *panics.Error) {
-	c.deps.Metrics.failed("panic")
-	c.deps.Logger.Error("connector failed", zap.String("class", "panic"), zap.Error(err),
+	class := "panic"
+	if err.Unwrap() != nil { // passed to panics.Abort, so not a bug
+		class = "fatal"
+	}
+	c.deps.Metrics.failed(class)
+	c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err),
 		zap.Stringer("position", c.Status().State.Position), zap.String("stack", err.Stack))
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cdcd/event"
+	"cdcd/internal/panics"
 )
 
 func main() {
@@ -33,7 +34,8 @@ func exitCode(err error) int {
 }
 
 // run executes one command line; it is all of main that tests can call.
-func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err error) {
+	defer panics.RecoverAbort(&err)
 	root := &cobra.Command{
 		Use:           "cdcd",
 		Short:         "Change data capture from MySQL and MariaDB to Kafka, with Debezium's events",
@@ -44,7 +46,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.ExecuteContext(ctx)
+	err = root.ExecuteContext(ctx)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // asked to stop
 	}

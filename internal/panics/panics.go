@@ -21,24 +21,52 @@ type Error struct {
 
 	reason   string
 	location string
+	aborted  error // the argument of Abort
 }
+
+type abort struct{ error }
+
+// Abort fails the connector or request with err. It is for a function that cannot return an
+// error because its signature is released. err must not contain row values.
+func Abort(err error) { panic(abort{err}) }
+
+// RecoverAbort stores the error of an [Abort] in *err, and lets any other panic continue. It
+// must be deferred directly.
+func RecoverAbort(err *error) {
+	switch value := recover().(type) {
+	case nil:
+	case abort:
+		*err = value.error
+	default:
+		panic(value)
+	}
+}
+
+// Unwrap returns the error that was passed to [Abort], or nil.
+func (e *Error) Unwrap() error { return e.aborted }
 
 // newError must be called from the deferred function, while the stack is that of the panic.
 func newError(value any, location string) *Error {
 	e := &Error{Stack: stack(), reason: fmt.Sprintf("value of type %T", value), location: location}
-	if err, ok := value.(runtime.Error); ok {
-		e.reason = err.Error()
+	switch v := value.(type) {
+	case runtime.Error:
+		e.reason = v.Error()
+	case abort:
+		e.aborted = v.error
 	}
 	return e
 }
 
 // Error returns the reason and the location, without the stack.
 func (e *Error) Error() string {
-	text := "internal error: panic: " + e.reason
+	location := ""
 	if e.location != "" {
-		text += " (" + e.location + ")"
+		location = " (" + e.location + ")"
 	}
-	return text + "; this is a bug in cdcd, report it with the stack from the log"
+	if e.aborted != nil {
+		return e.aborted.Error() + location
+	}
+	return "internal error: panic: " + e.reason + location + "; this is a bug in cdcd, report it with the stack from the log"
 }
 
 // maxFrames limits the length of a stack in the log.

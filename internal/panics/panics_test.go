@@ -32,6 +32,24 @@ func TestSupervise_PanicInAnotherGoroutine(t *testing.T) {
 	}
 }
 
+func TestAbort_IsNotReportedAsABug(t *testing.T) {
+	abort := func(context.Context) error {
+		Abort(io.EOF)
+		return nil
+	}
+	err := Supervise(t.Context(), time.Hour, abort, func(*Error) {})
+	if !errors.Is(err, io.EOF) || err.Error() != "EOF" {
+		t.Errorf("got %v", err)
+	}
+	other := Catch(func() {
+		defer RecoverAbort(&err)
+		readPastEnd(nil)
+	})
+	if other == nil {
+		t.Error("RecoverAbort stopped another panic")
+	}
+}
+
 func TestSupervise_DoesNotWaitForADeadlock(t *testing.T) {
 	var mu sync.Mutex
 	defer mu.Unlock()
