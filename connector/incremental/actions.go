@@ -92,6 +92,10 @@ func (e *Stream) receive(s Request) {
 
 // act does what a signal asks for. The error is an [ErrNotCaptured].
 func (e *Stream) act(s signal.Signal) error {
+	if err := e.checkPatterns(s.Action); err != nil {
+		e.log.Warn("a signal is passed over", zap.String("id", s.ID), zap.Error(err))
+		return fmt.Errorf("%w: %w", ErrNotCaptured, err)
+	}
 	switch a := s.Action.(type) {
 	case signal.Execute:
 		return e.execute(s.ID, a)
@@ -112,6 +116,36 @@ func (e *Stream) act(s signal.Signal) error {
 		}
 		e.log.Warn("a signal to move the connector is passed over: it has no id, or was followed before", zap.String("id", s.ID))
 	case signal.Window: // a watermark, see marked
+	}
+	return nil
+}
+
+// checkPatterns returns an error if a name in a signal cannot be matched within the limits. If
+// that failed the connector, it would read the same signal and fail again after each restart.
+func (e *Stream) checkPatterns(action signal.Action) error {
+	var patterns []signal.Collection
+	switch a := action.(type) {
+	case signal.Execute:
+		patterns = slices.Clone(a.Collections)
+		for _, c := range a.Conditions {
+			patterns = append(patterns, c.Collection)
+		}
+	case signal.Stop:
+		patterns = a.Collections
+	}
+	if len(patterns) == 0 {
+		return nil
+	}
+	for _, t := range e.cfg.Known() {
+		if !e.cfg.Capture(t.ID) {
+			continue
+		}
+		name := t.ID.String()
+		for _, c := range patterns {
+			if _, err := c.TryMatch(name); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -5,12 +5,33 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/dlclark/regexp2/v2"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/signal"
 	"cdcd/event"
+	"cdcd/schema"
 )
+
+// A signal that failed the connector would do so again after each restart.
+func TestSignal_SlowPatternIsSkipped(t *testing.T) {
+	t.Parallel()
+	defer regexp2.StopTimeoutClock()
+	s, err := signal.Parse("a", "execute-snapshot", `{"data-collections": ["(?!x)(.+.?)+!"]}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	core, logs := observer.New(zap.WarnLevel)
+	e := &Stream{log: zap.New(core)}
+	e.cfg.Capture = func(schema.ID) bool { return true }
+	e.cfg.Known = func() []*schema.Table {
+		return []*schema.Table{{ID: schema.ID{Database: "shop", Name: strings.Repeat("t", 64)}}}
+	}
+	if err := e.act(s); err == nil || !strings.Contains(err.Error(), "time limit") || logs.Len() != 1 {
+		t.Errorf("got %v and %d log entries", err, logs.Len())
+	}
+}
 
 func TestLogSignal_Truncated(t *testing.T) {
 	logged := func(id, message string) observer.LoggedEntry {

@@ -2,17 +2,19 @@ package java
 
 import (
 	"errors"
-	"fmt"
-	"regexp/syntax"
 	"slices"
 	"strings"
-
-	"cdcd/internal/message"
 )
 
 // Matcher is a compiled list of regular expressions. The nil Matcher is the
 // list that was not given. It is immutable.
-type Matcher struct{ items []*expression }
+//
+// It ignores the case of all letters, and Debezium only that of ASCII letters. Following Debezium
+// would publish columns that a running connector excludes or masks.
+//
+// A method without an error result passes a [*MatchError] to panics.Abort, which fails the
+// connector or the check.
+type Matcher struct{ items []*Regexp }
 
 // ParseMatcher compiles a list as Debezium's include and exclude lists are
 // written: Java regular expressions separated by commas, "\," for a comma
@@ -33,14 +35,14 @@ func (b *PatternBudget) ParseMatcher(list string) (*Matcher, error) {
 	m := &Matcher{}
 	var errs []error
 	for _, item := range items {
-		e, err := b.compile(item)
+		re, err := b.compile(item, regexpFlags{ignoreCase: true, unicodeCase: true})
 		if err != nil {
-			errs = append(errs, fmt.Errorf("regular expression %q: %w", message.Abbreviate(item), err))
+			errs = append(errs, err)
 		}
 		if b.err != nil || len(errs) == maxErrors {
 			break
 		}
-		m.items = append(m.items, e)
+		m.items = append(m.items, re)
 	}
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
@@ -64,7 +66,7 @@ func splitPatterns(text string) ([]string, error) {
 		switch text[i] {
 		case '\\':
 			if i++; i == len(text) {
-				return nil, errors.New(`ends in an unfinished escape, "\"`)
+				return nil, errUnfinishedEscape
 			}
 		case ',':
 			add(text[start:i])
@@ -75,37 +77,31 @@ func splitPatterns(text string) ([]string, error) {
 	return items, nil
 }
 
-// plainer says what is wrong without Go's package name in front.
-// It quotes the invalid part unless that is the whole pattern, which the caller quotes.
-func plainer(err error, pattern string) error {
-	e, ok := errors.AsType[*syntax.Error](err)
-	switch {
-	case !ok:
-		return err
-	case e.Expr == pattern:
-		return errors.New(e.Code.String())
-	}
-	return fmt.Errorf("%s: %q", e.Code, message.Abbreviate(e.Expr))
+// Match reports whether an expression matches the whole name. The nil Matcher matches nothing.
+func (m *Matcher) Match(name string) bool { return must(m.TryMatch(name)) }
+
+// TryMatch is like [Matcher.Match], but returns the error.
+func (m *Matcher) TryMatch(name string) (bool, error) {
+	i, err := m.index(name)
+	return m != nil && i < len(m.items), err
 }
 
-// Match tells whether an expression matches the whole of name. The nil Matcher
-// matches nothing.
-func (m *Matcher) Match(name string) bool {
-	return m != nil && m.Index(name) < len(m.items)
-}
+// Index returns the position of the first expression that matches the whole name. It returns
+// the length of the list if none does, and 0 for the nil Matcher.
+func (m *Matcher) Index(name string) int { return must(m.index(name)) }
 
-// Index returns the place in the list of the first expression that matches the
-// whole of name: the length of the list when none does, 0 for the nil Matcher.
-func (m *Matcher) Index(name string) int {
+func (m *Matcher) index(name string) (int, error) {
 	if m == nil {
-		return 0
+		return 0, nil
 	}
-	for i, e := range m.items {
-		if e.match(name) {
-			return i
+	for i, re := range m.items {
+		if matches, err := re.Matches(name); err != nil {
+			return len(m.items), err
+		} else if matches {
+			return i, nil
 		}
 	}
-	return len(m.items)
+	return len(m.items), nil
 }
 
 // Idle returns the expressions, as they were written, that match none of names.
@@ -114,9 +110,9 @@ func (m *Matcher) Idle(names []string) []string {
 		return nil
 	}
 	var idle []string
-	for _, e := range m.items {
-		if !slices.ContainsFunc(names, e.match) {
-			idle = append(idle, e.text)
+	for _, re := range m.items {
+		if !slices.ContainsFunc(names, func(name string) bool { return must(re.Matches(name)) }) {
+			idle = append(idle, re.pattern)
 		}
 	}
 	return idle

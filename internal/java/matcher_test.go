@@ -72,41 +72,18 @@ func TestMatcher(t *testing.T) {
 	f(`shop.(?=a)(?!ab)[a-z()|]+`, "shop", false)
 	f(`(?!x)(a|b)`, "b", true)
 	f(`(?!x)`, "", true)
+	f(`.*\.(?!tmp_)\w+|other`, "shop.TMP_1", false)
+	f(`.*(?<!_old)`, "shop.t_OLD", false)
+	f(`.*(?<!_old)`, "shop.t", true)
+	f(`shop\.änderung`, "shop.Änderung", true)
+	f(`(ä)\1`, "äÄ", true)
 }
 
-func TestMatcher_RefusesWhatGoReadsDifferently(t *testing.T) {
-	f := func(list, want string) {
-		t.Helper()
-		if _, err := ParseMatcher(list); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error %v, want %s", list, err, want)
-		}
+func TestMatcher_ListsEveryInvalidExpression(t *testing.T) {
+	_, err := ParseMatcher(`x,(,y,t\d{1,3}`)
+	if err == nil || !strings.Contains(err.Error(), `"("`) || !strings.Contains(err.Error(), `write {n\,m}`) {
+		t.Errorf("got %v", err)
 	}
-	f(`a*(?!b)c`, "only at the beginning")
-	f(`.*\.(?!b)c`, "only at the beginning")
-	f(`(a(?!b))c`, "only at the beginning")
-	f(`(?!a)b(?!c)d`, "negative lookahead")
-	f(`(?!a)b|c`, "not beside alternatives")
-	f(`a|b(?!c)d`, "only at the beginning")
-	f(`(?!a`, "missing )")
-	f(`(?!(?<!x))`, "negative lookbehind")
-	f(`(?<!b)`, "negative lookbehind")
-	f(`(?<=b)`, "lookbehind")
-	f(`(?>a)`, "atomic group")
-	f(`(a)\1`, "back-reference")
-	f(`\k<x>`, `\k`)
-	f(`\v`, `\v`)
-	f(`\012`, `\0`)
-	f(`[a[bc]]`, "within another")
-	f(`[a-z&&[^b]]`, "intersection")
-	f(`(?U)a`, "flags")
-	f(`(?x: a)`, "flags")
-	f(`a*+`, "invalid nested repetition")
-	f(`[a`, "not closed")
-	f(`a)`, "unexpected )")
-	f(`\u12`, "four hexadecimal")
-	f(`\p{javaLowerCase}`, "invalid character class")
-	f(`a\`, "unfinished escape")
-	f(`x,(,y`, `"("`)
 }
 
 // FuzzMatcher: no list may end the process, and what is accepted splits and
@@ -122,6 +99,10 @@ func FuzzMatcher(f *testing.F) {
 		if err != nil {
 			return
 		}
+		whole, err := m.TryMatch(name)
+		if err != nil {
+			return
+		}
 		items, _ := splitPatterns(list)
 		some := false
 		for _, item := range items {
@@ -129,9 +110,13 @@ func FuzzMatcher(f *testing.F) {
 			if err != nil {
 				return // a comma that was escaped in another way
 			}
-			some = some || one.Match(name)
+			matches, err := one.TryMatch(name)
+			if err != nil {
+				return
+			}
+			some = some || matches
 		}
-		if m.Match(name) != some {
+		if whole != some {
 			t.Errorf("%q on %q: the list says %v, its items %v", list, name, !some, some)
 		}
 	})

@@ -1,9 +1,6 @@
 package java
 
-import (
-	"fmt"
-	"regexp/syntax"
-)
+import "fmt"
 
 // Limits of the regular expressions that share a budget. docs/limits.md lists them.
 const (
@@ -38,30 +35,9 @@ func (b *PatternBudget) chargeText(patterns, bytes int) error {
 	return b.err
 }
 
-// chargeProgram checks the syntax of a Go pattern and counts its size before it is compiled.
-func (b *PatternBudget) chargeProgram(pattern string) error {
-	parsed, err := syntax.Parse(pattern, syntax.Perl)
-	if err != nil {
-		return plainer(err, pattern)
-	}
-	b.growth += max(0, programSize(parsed)-2*len(pattern))
+// chargeProgram counts the size of a pattern of the given length before it is compiled.
+func (b *PatternBudget) chargeProgram(t *translation, length int) error {
+	b.growth += max(0, t.size-2*length) + t.compileCost
 	b.checkLimit(b.growth, maxPatternGrowth, "instructions for repetitions; write + or * instead of {n,m}")
 	return b.err
-}
-
-// programSize estimates the instructions of a compiled pattern. A large character class, such
-// as \pL, counts as several.
-func programSize(re *syntax.Regexp) int {
-	const runesPerInstruction = 32
-	size := 0
-	for _, sub := range re.Sub {
-		size += programSize(sub)
-	}
-	switch re.Op { //nolint:exhaustive // the other operators all cost the same
-	case syntax.OpLiteral:
-		return len(re.Rune)
-	case syntax.OpRepeat:
-		return size*max(re.Min, re.Max, 1) + max(re.Max-re.Min, 0)
-	}
-	return size + 1 + len(re.Rune)/runesPerInstruction
 }

@@ -1,187 +1,190 @@
 package java
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
+	"sync"
+	"unicode"
 	"unicode/utf8"
+
+	"cdcd/internal/message"
 )
 
-// toRE2 rewrites a Java regular expression for Go's package regexp. What is
-// written differently is converted; what would mean something else there, or
-// cannot be said, is an error. Whatever Go does not know either is left for
-// regexp.Compile to refuse.
-func toRE2(java string) (string, error) {
-	t := javaRegexp{rest: java}
-	for t.rest != "" {
-		if err := t.step(); err != nil {
-			return "", err
-		}
-	}
-	if t.class {
-		return "", errors.New("character class is not closed")
-	}
-	return t.out.String(), nil
+// Regexp is a compiled java.util.regex.Pattern. It is safe for concurrent use.
+//
+// It matches with package regexp, in linear time, if that gives Java's result for the pattern
+// and the text. Otherwise it backtracks, and a match can fail with a [*MatchError].
+type Regexp struct {
+	pattern string
+	traits
+	groups      []captureGroup // from group 1
+	whole, part engines
 }
 
-// javaRegexp is a translation under way.
-type javaRegexp struct {
-	rest  string
-	out   strings.Builder
-	class bool // inside of [ ]
+// engines compiles a pattern for each engine at its first use.
+type engines struct {
+	linear       func() (*regexp.Regexp, error)
+	backtracking func() (*backtracker, error)
 }
 
-// take moves n bytes of rest away and returns them.
-func (t *javaRegexp) take(n int) string {
-	s := t.rest[:n]
-	t.rest = t.rest[n:]
-	return s
+// MatchError reports a match without a result, such as one that exceeded the time limit.
+type MatchError struct {
+	Pattern string
+	Reason  string // contains neither the pattern nor the text
 }
 
-func (t *javaRegexp) copy(n int) { t.out.WriteString(t.take(n)) }
+func (e *MatchError) Error() string {
+	return fmt.Sprintf("cannot match regular expression %q: %s", message.Abbreviate(e.Pattern), e.Reason)
+}
 
-func (t *javaRegexp) step() error {
-	switch c := t.rest[0]; {
-	case c == '\\':
-		return t.escape()
-	case t.class:
-		return t.inClass()
-	case c == '[':
-		t.openClass()
-		return nil
-	case strings.HasPrefix(t.rest, "(?"):
-		return t.group()
+// CompileRegexp compiles a Java regular expression.
+func CompileRegexp(pattern string) (*Regexp, error) { return new(PatternBudget).CompileRegexp(pattern) }
+
+// CompileRegexp is [CompileRegexp] within the budget.
+func (b *PatternBudget) CompileRegexp(pattern string) (*Regexp, error) {
+	if err := b.chargeText(1, len(pattern)); err != nil {
+		return nil, patternError(pattern, err)
 	}
-	t.copy(1)
-	return nil
+	return b.compile(pattern, regexpFlags{})
 }
 
-// openClass copies "[", "[^" and a "]" that comes first, which is literal.
-func (t *javaRegexp) openClass() {
-	t.class = true
-	t.copy(1)
-	if strings.HasPrefix(t.rest, "^") {
-		t.copy(1)
-	}
-	if strings.HasPrefix(t.rest, "]") {
-		t.copy(1)
-	}
+func patternError(pattern string, err error) error {
+	return fmt.Errorf("regular expression %q: %w", message.Abbreviate(pattern), err)
 }
 
-func (t *javaRegexp) inClass() error {
-	switch {
-	case t.rest[0] == '[':
-		return errors.New("a character class within another is not supported: write one class, or an alternative (a|b)")
-	case strings.HasPrefix(t.rest, "&&"):
-		return errors.New("the intersection of character classes (&&) is not supported: write the characters out")
-	case t.rest[0] == ']':
-		t.class = false
+func (b *PatternBudget) compile(pattern string, flags regexpFlags) (*Regexp, error) {
+	t, err := translate(pattern, flags)
+	if err == nil {
+		err = b.chargeProgram(t, len(pattern))
 	}
-	t.copy(1)
-	return nil
-}
-
-// special are the groups that need backtracking.
-var special = []struct{ open, name string }{
-	{"(?=", "lookahead"},
-	{"(?!", "negative lookahead"},
-	{"(?<=", "lookbehind"},
-	{"(?<!", "negative lookbehind"},
-	{"(?>", "an atomic group"},
-}
-
-var groupFlags = regexp.MustCompile(`\A\(\?[a-zA-Z-]*[dxuU][a-zA-Z-]*[:)]`)
-
-func (t *javaRegexp) group() error {
-	for _, s := range special {
-		if strings.HasPrefix(t.rest, s.open) {
-			return fmt.Errorf("%s, %s…), is not supported here: use an exclude list instead", s.name, s.open)
-		}
-	}
-	if m := groupFlags.FindString(t.rest); m != "" {
-		return fmt.Errorf("flags %s are not supported: i, m and s are", m)
-	}
-	t.copy(2)
-	return nil
-}
-
-// posix are Java's names of ASCII classes.
-var posix = map[string]string{
-	"Lower": "lower", "Upper": "upper", "Alpha": "alpha", "Digit": "digit", "Alnum": "alnum",
-	"Punct": "punct", "Graph": "graph", "Print": "print", "Blank": "blank", "Cntrl": "cntrl",
-	"XDigit": "xdigit", "Space": "space", "ASCII": "ascii",
-}
-
-// elsewhere are escapes that mean something else in Go, or nothing.
-const elsewhere = "hHvVRXNGkec"
-
-func (t *javaRegexp) escape() error {
-	r, size := utf8.DecodeRuneInString(t.rest[1:])
-	switch {
-	case size == 0:
-		return errors.New(`ends in an unfinished escape, "\"`)
-	case r >= utf8.RuneSelf:
-		t.take(1)
-		t.copy(size)
-	case r >= '1' && r <= '9' && !t.class:
-		return fmt.Errorf(`back-reference \%c is not supported`, r)
-	case r == '0' || strings.ContainsRune(elsewhere, r):
-		return fmt.Errorf(`escape \%c is not supported`, r)
-	case r == 'Q':
-		return t.quote()
-	case r == 'Z':
-		t.take(2)
-		t.out.WriteString(`\z`)
-	case r == 'u':
-		return t.unicode()
-	case r == 'p' || r == 'P':
-		t.property()
-	default:
-		t.copy(2)
-	}
-	return nil
-}
-
-// quote writes what stands between \Q and \E.
-func (t *javaRegexp) quote() error {
-	if t.class {
-		return errors.New(`\Q within a character class is not supported`)
-	}
-	text, after, _ := strings.Cut(t.rest[2:], `\E`)
-	t.rest = after
-	t.out.WriteString(regexp.QuoteMeta(text))
-	return nil
-}
-
-func (t *javaRegexp) unicode() error {
-	if len(t.rest) < 6 {
-		return errors.New(`\u needs four hexadecimal digits`)
-	}
-	n, err := strconv.ParseUint(t.rest[2:6], 16, 16)
 	if err != nil {
-		return errors.New(`\u needs four hexadecimal digits`)
+		return nil, patternError(pattern, err)
 	}
-	t.take(6)
-	fmt.Fprintf(&t.out, `\x{%04x}`, n)
-	return nil
+	re := &Regexp{pattern: pattern, traits: t.traits, groups: t.groups}
+	re.whole = newEngines(t, `\A(?:`, `)\z`)
+	re.part = newEngines(t, "", "")
+	if re.needsBacktracking {
+		_, err = re.whole.backtracking()
+	} else {
+		_, err = re.whole.linear()
+	}
+	if err != nil {
+		return nil, patternError(pattern, err)
+	}
+	return re, nil
 }
 
-func (t *javaRegexp) property() {
-	name, _, ok := strings.Cut(strings.TrimPrefix(t.rest[2:], "{"), "}")
-	class, known := posix[name]
-	if !ok || !known || t.rest[2] != '{' {
-		t.copy(2)
-		return
+func newEngines(t *translation, prefix, suffix string) engines {
+	linear, backtracking := t.linear, t.backtracking
+	return engines{
+		linear: sync.OnceValues(func() (*regexp.Regexp, error) {
+			re, err := regexp.Compile(prefix + linear + suffix)
+			return re, withoutPattern(err)
+		}),
+		backtracking: sync.OnceValues(func() (*backtracker, error) {
+			return compileBacktracker(prefix + backtracking + suffix)
+		}),
 	}
-	if t.rest[1] == 'P' {
-		class = "^" + class
+}
+
+// isLinear reports whether package regexp decides like Java if the pattern matches text.
+func (re *Regexp) isLinear(text string) bool {
+	switch {
+	case re.needsBacktracking:
+		return false
+	case re.hasLineStart && text == "":
+		return false
+	case re.hasLineAnchor && strings.ContainsAny(text, lineTerminators):
+		return false
 	}
-	t.take(len(name) + 4)
-	class = "[:" + class + ":]"
-	if !t.class {
-		class = "[" + class + "]"
+	return !re.hasWordBoundary || !strings.ContainsFunc(text, isCombiningMark)
+}
+
+func isCombiningMark(r rune) bool { return r >= utf8.RuneSelf && unicode.Is(unicode.Mn, r) }
+
+func isCasedNonASCII(r rune) bool { return r >= utf8.RuneSelf && unicode.SimpleFold(r) != r }
+
+func (re *Regexp) backtrackerFor(e *engines, text string) (*backtracker, error) {
+	if re.hasFoldedReference && strings.ContainsFunc(text, isCasedNonASCII) {
+		return nil, errFoldedReference
 	}
-	t.out.WriteString(class)
+	return e.backtracking()
+}
+
+func (re *Regexp) matchError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &MatchError{Pattern: re.pattern, Reason: err.Error()}
+}
+
+// Matches reports whether the expression matches the whole text.
+func (re *Regexp) Matches(text string) (bool, error) { return re.match(&re.whole, text) }
+
+// Find reports whether the expression matches a part of text.
+func (re *Regexp) Find(text string) (bool, error) { return re.match(&re.part, text) }
+
+func (re *Regexp) match(e *engines, text string) (matches bool, err error) {
+	if re.isLinear(text) {
+		linear, err := e.linear()
+		return err == nil && linear.MatchString(text), re.matchError(err)
+	}
+	b, err := re.backtrackerFor(e, text)
+	if err == nil {
+		matches, err = b.match(text)
+	}
+	return matches, re.matchError(err)
+}
+
+// Groups returns the start and end offsets of the first match and of each of its groups, or
+// nil if there is no match. The offsets of a group that did not participate are -1.
+func (re *Regexp) Groups(text string) ([]int, error) {
+	matches, err := re.findAll(text, 1)
+	if len(matches) == 0 {
+		return nil, err
+	}
+	return matches[0], nil
+}
+
+// findAll returns the offsets of the first limit matches, or of all if limit is negative.
+func (re *Regexp) findAll(text string, limit int) (matches [][]int, err error) {
+	// Package regexp skips an empty repetition, and an empty match right after another match.
+	if re.isLinear(text) && !re.hasEmptyLoop && (limit == 1 || !re.matchesEmpty) {
+		linear, err := re.part.linear()
+		if err != nil {
+			return nil, re.matchError(err)
+		}
+		return linear.FindAllStringSubmatchIndex(text, limit), nil
+	}
+	b, err := re.backtrackerFor(&re.part, text)
+	if err == nil {
+		matches, err = b.findAll(text, len(re.groups), limit)
+	}
+	return matches, re.matchError(err)
+}
+
+// Split splits text around the matches. A positive limit is the maximum number of parts. If
+// limit is zero, trailing empty parts are removed.
+// Source: Pattern.split.
+func (re *Regexp) Split(text string, limit int) ([]string, error) {
+	matches, err := re.findAll(text, -1)
+	if err != nil {
+		return nil, err
+	}
+	var parts []string
+	end := 0
+	for _, at := range matches {
+		if limit > 0 && len(parts) == limit-1 {
+			break
+		}
+		if at[1] > 0 { // an empty match at the start yields no part
+			parts, end = append(parts, text[end:at[0]]), at[1]
+		}
+	}
+	parts = append(parts, text[end:])
+	for limit == 0 && end > 0 && len(parts) > 0 && parts[len(parts)-1] == "" {
+		parts = parts[:len(parts)-1]
+	}
+	return parts, nil
 }

@@ -4,21 +4,21 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"cdcd/internal/message"
+	"cdcd/internal/panics"
 )
 
 // Rewrite replaces text as Java does with a regular expression and a replacement.
-// It is immutable. Unlike the lists of names it tells upper from lower case.
+// It is immutable. Unlike a [Matcher], it is case-sensitive.
 type Rewrite struct {
 	re    *Regexp
-	parts []rewritten
+	parts []replacementPart
 }
 
-// rewritten is a piece of a replacement: what a group matched, or text.
-type rewritten struct {
+// replacementPart is literal text or a reference to a group.
+type replacementPart struct {
 	text  string
 	group int // -1 for text
 }
@@ -36,7 +36,7 @@ func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error
 		return nil, err
 	}
 	r := &Rewrite{re: re}
-	if r.parts, err = parseReplacement(re.first, replacement); err != nil {
+	if r.parts, err = parseReplacement(re.groups, replacement); err != nil {
 		return nil, fmt.Errorf("replacement %q: %w", message.Abbreviate(replacement), err)
 	}
 	return r, nil
@@ -55,15 +55,15 @@ func (r *Rewrite) TryApply(text string) (string, error) {
 	return r.ReplaceFirst(text)
 }
 
-// Matches is like [Rewrite.TryMatches], but panics with the error.
+// Matches is like [Rewrite.TryMatches], but passes an error to [panics.Abort].
 func (r *Rewrite) Matches(text string) bool { return must(r.TryMatches(text)) }
 
-// Apply is like [Rewrite.TryApply], but panics with the error.
+// Apply is like [Rewrite.TryApply], but passes an error to [panics.Abort].
 func (r *Rewrite) Apply(text string) string { return must(r.TryApply(text)) }
 
 func must[T any](v T, err error) T {
 	if err != nil {
-		panic(err)
+		panics.Abort(err)
 	}
 	return v
 }
@@ -98,12 +98,12 @@ func (r *Rewrite) replace(text string, limit int) (string, error) {
 }
 
 // Source: Matcher.appendExpandedReplacement.
-func parseReplacement(re *regexp.Regexp, text string) (parts []rewritten, err error) {
+func parseReplacement(groups []captureGroup, text string) (parts []replacementPart, err error) {
 	for text != "" {
-		part := rewritten{group: -1}
+		part := replacementPart{group: -1}
 		switch {
 		case text[0] == '$':
-			part.group, text, err = groupOf(re, text[1:])
+			part.group, text, err = cutGroupReference(groups, text[1:])
 		case text[0] != '\\':
 			n := strings.IndexAny(text, `$\`)
 			if n < 0 {
@@ -111,7 +111,7 @@ func parseReplacement(re *regexp.Regexp, text string) (parts []rewritten, err er
 			}
 			part.text, text = text[:n], text[n:]
 		case len(text) == 1:
-			err = errors.New(`ends in an unfinished escape, "\"`)
+			err = errUnfinishedEscape
 		default:
 			part.text, text = text[1:2], text[2:]
 		}
@@ -125,29 +125,16 @@ func parseReplacement(re *regexp.Regexp, text string) (parts []rewritten, err er
 
 var groupName = regexp.MustCompile(`\A\{([a-zA-Z][a-zA-Z0-9]*)\}`)
 
-// groupOf reads the number or the name of a group behind a dollar. Of digits it takes
-// as many as make the number of a group that there is.
-func groupOf(re *regexp.Regexp, text string) (group int, rest string, err error) {
+// cutGroupReference reads the number or the name of a group after a dollar sign.
+func cutGroupReference(groups []captureGroup, text string) (number int, rest string, err error) {
 	if m := groupName.FindStringSubmatch(text); m != nil {
-		group = slices.Index(re.SubexpNames(), m[1])
-		if group < 0 {
-			return 0, "", fmt.Errorf("the expression has no group %q", m[1])
-		}
-		return group, text[len(m[0]):], nil
+		number, err = groupNumber(groups, m[1])
+		rest = text[len(m[0]):]
+	} else if number, rest = cutGroupNumber(text, len(groups)); number < 0 {
+		err = errors.New("a number or a name in braces must follow $")
 	}
-	n := 0
-	for ; n < len(text) && text[n] >= '0' && text[n] <= '9'; n++ {
-		next := group*10 + int(text[n]-'0')
-		if n > 0 && next > re.NumSubexp() {
-			break
-		}
-		group = next
+	if err != nil {
+		return 0, "", err
 	}
-	switch {
-	case n == 0:
-		return 0, "", errors.New("a number or a name in braces must follow $")
-	case group > re.NumSubexp():
-		return 0, "", fmt.Errorf("the expression has no group %d", group)
-	}
-	return group, text[n:], nil
+	return number, rest, checkGroupReference(groups, number)
 }

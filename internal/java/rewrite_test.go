@@ -27,6 +27,10 @@ func TestRewrite(t *testing.T) {
 	f(`(a)`, `$10\$1\\`, "a", `a0$1\`)
 	f(`(.)(.)(.)(.)(.)(.)(.)(.)(.)(.)`, "$10$11", "abcdefghij", "ja1")
 	f(`.*`, "", "a", "")
+	f(`^((?!\.notes).)*$`, "all", "p.db.posts", "all")
+	f(`^((?!\.notes).)*$`, "all", "p.db.notes", "p.db.notes")
+	f(`(?<a>.)(?=.)(.)(?<c>.)`, "$3$2$1${c}", "xyz", "zyxz") // named groups count in their order
+	f(`(.*)*`, "[$1]", "ab", "[]")
 	g := func(regex, replacement, want string) {
 		t.Helper()
 		if _, err := ParseRewrite(regex, replacement); err == nil || !strings.Contains(err.Error(), want) {
@@ -34,7 +38,8 @@ func TestRewrite(t *testing.T) {
 		}
 	}
 	g("(", "x", `regular expression "(": `)
-	g("a(?=b)", "x", "lookahead")
+	g("(?!(a))b", "$1", "negative lookahead")
+	g("(?=(a))x|.", "$1", "optional or repeated")
 	g("a", "$1", "the expression has no group 1")
 	g("a", "${b}", `the expression has no group "b"`)
 	g("a", "$", "must follow $")
@@ -46,12 +51,17 @@ func TestRewrite(t *testing.T) {
 func FuzzRewrite(f *testing.F) {
 	f.Add(`(\w+)\.(?<table>.*)`, `${table}-$1\$`, "shop.orders")
 	f.Add(`\Qa.b\E|\p{Lower}{2,3}|\u00e9`, "$0$12", "abc")
+	f.Add(`(?i)(?<!a)(\w++)\b\1(?>[^\d&&[a-f\x{e9}]]|$)*`, "$1", "é\r\n")
 	f.Fuzz(func(t *testing.T, regex, replacement, text string) {
 		r, err := ParseRewrite(regex, replacement)
 		if err != nil {
 			return
 		}
-		if got := r.Apply(text); !r.Matches(text) && got != text {
+		matches, err := r.TryMatches(text)
+		if err != nil {
+			return
+		}
+		if got, _ := r.TryApply(text); !matches && got != text {
 			t.Errorf("%q became %q without a match", text, got)
 		}
 	})

@@ -1,0 +1,347 @@
+package java
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Limits of one regular expression.
+const (
+	maxRepeat  = 1000
+	maxNesting = 1000
+	maxRanges  = 4 << 20 // of characters, in all its classes and literals
+)
+
+// rangesPerInstruction lets a large character class, such as \pL, count as several instructions.
+const rangesPerInstruction = 16
+
+// translation is a Java pattern in the syntax of each engine. Every character is written as an
+// explicit set, so the flags and predefined classes of the engines have no influence.
+type translation struct {
+	linear, backtracking string
+	traits
+	groups []captureGroup
+	size   int // estimated instructions
+	// compileCost is in instructions. The compile time of regexp2 is quadratic in the quantifiers.
+	compileCost int
+}
+
+// traits are the properties of a pattern that decide which engine matches it.
+type traits struct {
+	needsBacktracking  bool // a lookaround, atomic group, possessive quantifier or back-reference
+	hasLineAnchor      bool // $, \Z or (?m)^
+	hasLineStart       bool // (?m)^, which does not match an empty text
+	hasWordBoundary    bool
+	hasFoldedReference bool // a back-reference that ignores the case of ASCII letters only
+	hasEmptyLoop       bool // a repetition whose body can match the empty string
+	matchesEmpty       bool
+}
+
+type regexpFlags struct {
+	ignoreCase, multiline, dotAll bool
+	unicodeCase                   bool // ignoreCase applies to all letters
+}
+
+// fragment describes a part of the pattern that has been translated.
+type fragment struct {
+	size     int  // estimated instructions
+	nullable bool // it can match the empty string
+	asserts  bool // it contains an anchor, a lookaround or a back-reference
+}
+
+// regexpParser translates a pattern in one pass.
+// Source: java.util.regex.Pattern.
+type regexpParser struct {
+	rest                 string
+	flags                regexpFlags
+	linear, backtracking strings.Builder
+	traits
+	groups        []captureGroup
+	references    []int // the groups of the back-references
+	inLookbehind  bool
+	depth, ranges int
+	quantifiers   int
+}
+
+func translate(pattern string, flags regexpFlags) (*translation, error) {
+	if !utf8.ValidString(pattern) {
+		return nil, errors.New("invalid UTF-8")
+	}
+	p := &regexpParser{rest: expandQuotes(pattern), flags: flags}
+	f, err := p.parseAlternatives()
+	if err != nil {
+		return nil, err
+	}
+	if p.rest != "" {
+		return nil, errors.New("unexpected )")
+	}
+	for _, group := range p.references {
+		if err := checkGroupReference(p.groups, group); err != nil {
+			return nil, err
+		}
+	}
+	p.matchesEmpty = f.nullable
+	cost := 0
+	if p.needsBacktracking || p.hasLineAnchor || p.hasWordBoundary {
+		cost = p.quantifiers * p.quantifiers / 100
+	}
+	return &translation{
+		linear: p.linear.String(), backtracking: p.backtracking.String(),
+		traits: p.traits, groups: p.groups, size: max(f.size, p.ranges/rangesPerInstruction), compileCost: cost,
+	}, nil
+}
+
+func (p *regexpParser) accept(prefix string) (found bool) {
+	p.rest, found = strings.CutPrefix(p.rest, prefix)
+	return found
+}
+
+func (p *regexpParser) next() rune {
+	r, size := utf8.DecodeRuneInString(p.rest)
+	p.rest = p.rest[size:]
+	return r
+}
+
+func (p *regexpParser) emit(text string) {
+	p.linear.WriteString(text)
+	p.backtracking.WriteString(text)
+}
+
+func (p *regexpParser) enter() error {
+	if p.depth++; p.depth > maxNesting {
+		return errors.New("expression nests too deeply")
+	}
+	return nil
+}
+
+func (p *regexpParser) leave() { p.depth-- }
+
+// countRanges bounds the work on character classes before the budget is charged.
+func (p *regexpParser) countRanges(set runeSet) error {
+	if p.ranges += len(set); p.ranges > maxRanges {
+		return errors.New("expression too large")
+	}
+	return nil
+}
+
+func (p *regexpParser) parseAlternatives() (fragment, error) {
+	firstGroup := len(p.groups)
+	all, err := p.parseSequence()
+	branches := false
+	for err == nil && p.accept("|") {
+		p.emit("|")
+		var f fragment
+		f, err = p.parseSequence()
+		all = fragment{all.size + f.size + 1, all.nullable || f.nullable, all.asserts || f.asserts}
+		branches = true
+	}
+	if branches {
+		p.markGroups(firstGroup, groupOptional)
+	}
+	return all, err
+}
+
+func (p *regexpParser) parseSequence() (fragment, error) {
+	all := fragment{nullable: true}
+	for p.rest != "" && p.rest[0] != '|' && p.rest[0] != ')' {
+		if found, err := p.parseFlags(')'); err != nil {
+			return all, err
+		} else if found {
+			continue
+		}
+		start := atomStart{firstGroup: len(p.groups), isGroup: p.rest[0] == '(', captures: p.atCaptureGroup()}
+		f, err := p.parseAtom()
+		if err == nil && p.atQuantifier() {
+			f, err = p.parseQuantifier(f, start)
+		}
+		if err != nil {
+			return all, err
+		}
+		all = fragment{all.size + f.size, all.nullable && f.nullable, all.asserts || f.asserts}
+	}
+	return all, nil
+}
+
+// parseAtom translates what a quantifier can follow, and emits it as one atom.
+func (p *regexpParser) parseAtom() (fragment, error) {
+	switch {
+	case p.atQuantifier():
+		return fragment{}, fmt.Errorf("%c has nothing to repeat", p.rest[0])
+	case p.rest[0] == '(':
+		return p.parseGroup()
+	case strings.HasPrefix(p.rest, `\b{g}`):
+		return fragment{}, errors.New(`\b{g} is not supported`)
+	case len(p.rest) > 1 && p.rest[0] == '\\' && strings.IndexByte("k123456789", p.rest[1]) >= 0:
+		return p.parseBackReference()
+	}
+	if linear, backtracking := p.parseAnchor(); linear != "" {
+		p.linear.WriteString("(?:" + linear + ")")
+		p.backtracking.WriteString("(?:" + backtracking + ")")
+		return fragment{size: 1 + len(backtracking)/16, nullable: true, asserts: true}, nil
+	}
+	set, err := p.parseSet()
+	if err != nil {
+		return fragment{}, err
+	}
+	set = set.normalize()
+	p.emit(set.pattern())
+	return fragment{size: 1 + len(set)/rangesPerInstruction}, nil
+}
+
+// parseSet reads an atom that matches one character.
+func (p *regexpParser) parseSet() (runeSet, error) {
+	switch {
+	case p.accept("["):
+		return p.parseClass()
+	case p.accept("."):
+		var excluded runeSet
+		if !p.flags.dotAll {
+			for _, r := range lineTerminators {
+				excluded = append(excluded, runeRange{r, r})
+			}
+		}
+		return excluded.complement(), nil
+	}
+	if set, ok, err := p.parseNamedClass(); ok {
+		return set, err
+	}
+	r, err := p.parseCharacter()
+	return p.fold(runeRange{r, r}), err
+}
+
+// Java's anchors in the syntax of regexp2. No anchor matches between \r and \n. A combining
+// mark on a letter or digit is a word character.
+const (
+	lineBreak = `[\r\x85\u2028\u2029]|(?<!\r)\n`
+	inputEnd  = `(?=(?:\r\n|` + lineBreak + `)?\z)`
+	lineEnd   = `(?=\z|` + lineBreak + `)`
+	lineStart = `(?!\z)(?:\A|(?<=[\n\x85\u2028\u2029])|(?<=\r)(?!\n))`
+
+	wordBefore = `[0-9A-Z_a-z]|[\p{L}\p{Nd}]\p{Mn}+`
+	wordAfter  = `[0-9A-Z_a-z]|\p{Mn}(?<=[\p{L}\p{Nd}]\p{Mn}+)`
+	wordEdge   = `(?<=` + wordBefore + `)(?!` + wordAfter + `)|(?<!` + wordBefore + `)(?=` + wordAfter + `)`
+)
+
+// parseAnchor reads an anchor, if one comes next. Its linear form is valid only for the texts
+// that [Regexp.isLinear] accepts.
+func (p *regexpParser) parseAnchor() (linear, backtracking string) {
+	switch {
+	case p.flags.multiline && p.accept("^"):
+		p.hasLineAnchor, p.hasLineStart = true, true
+		return `\A`, lineStart
+	case p.flags.multiline && p.accept("$"):
+		p.hasLineAnchor = true
+		return `\z`, lineEnd
+	case p.accept("^"), p.accept(`\A`):
+		return `\A`, `\A`
+	case p.accept("$"), p.accept(`\Z`):
+		p.hasLineAnchor = true
+		return `\z`, inputEnd
+	case p.accept(`\z`):
+		return `\z`, `\z`
+	case p.accept(`\b`):
+		p.hasWordBoundary = true
+		return `\b`, wordEdge
+	case p.accept(`\B`):
+		p.hasWordBoundary = true
+		return `\B`, `(?!` + wordEdge + `)`
+	}
+	return "", ""
+}
+
+// atQuantifier reports whether a quantifier comes next. Java rejects a brace without a digit;
+// release 0.2 accepted it as a literal.
+func (p *regexpParser) atQuantifier() bool {
+	return p.rest != "" && strings.IndexByte("?*+", p.rest[0]) >= 0 ||
+		len(p.rest) > 1 && p.rest[0] == '{' && isDigit(rune(p.rest[1]))
+}
+
+const unbounded = -1
+
+var repeatCount = regexp.MustCompile(`\A\{(\d+)(,?)(\d*)\}`)
+
+func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
+	switch {
+	case p.accept("?"):
+		return 0, 1, nil
+	case p.accept("*"):
+		return 0, unbounded, nil
+	case p.accept("+"):
+		return 1, unbounded, nil
+	}
+	m := repeatCount.FindStringSubmatch(p.rest)
+	if m == nil {
+		return 0, 0, errors.New(`repetition is not closed; in a list, write {n\,m} for {n,m}`)
+	}
+	p.accept(m[0])
+	least, _ = strconv.Atoi(m[1]) // the largest int if it overflows
+	most, _ = strconv.Atoi(m[3])
+	switch {
+	case m[2] == "":
+		most = least
+	case m[3] == "":
+		most = unbounded
+	}
+	if max(least, most) > maxRepeat || most != unbounded && most < least {
+		return 0, 0, errors.New("invalid repeat count")
+	}
+	return least, most, nil
+}
+
+// atomStart describes an atom before it is read.
+type atomStart struct {
+	firstGroup        int // the index of its first capturing group
+	isGroup, captures bool
+}
+
+// mergeBarrier matches everywhere. It keeps regexp2 from merging nested repetitions, which
+// changes the meaning of (?:a++)? and (?:a{2,4})+.
+const mergeBarrier = `(?!\z.)`
+
+// parseQuantifier translates the quantifier of body.
+func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment, error) {
+	firstGroup := start.firstGroup
+	least, most, err := p.parseRepeatCount()
+	if err != nil {
+		return body, err
+	}
+	p.quantifiers++
+	loops := most == unbounded || most > 1
+	switch {
+	case p.inLookbehind && most == unbounded:
+		return body, errors.New("a lookbehind needs a maximum length; write {0,100} instead of *")
+	case least > 1 && body.nullable && body.asserts:
+		return body, errors.New("a minimum count above 1 is not supported on an anchor, lookaround or back-reference that can match the empty string")
+	case most == unbounded:
+		p.emit(fmt.Sprintf("{%d,}", least))
+	default:
+		p.emit(fmt.Sprintf("{%d,%d}", least, most))
+	}
+	switch {
+	case p.accept("?"):
+		p.emit("?")
+	case p.accept("+"):
+		if start.isGroup && least > 1 { // Java also makes each repetition atomic
+			return body, errors.New("a possessive minimum count above 1 is not supported on a group; write (?>...) around the group")
+		}
+		p.emit("+" + mergeBarrier)
+		err = p.makeAtomic(firstGroup)
+	}
+	if least == 0 {
+		p.markGroups(firstGroup, groupOptional)
+	}
+	if loops {
+		p.hasEmptyLoop = p.hasEmptyLoop || body.nullable
+		if start.captures && !body.nullable { // Java may discard an empty repetition
+			firstGroup++
+		}
+		p.markGroups(firstGroup, groupInLoop)
+	}
+	const tooLarge = 1 << 30 // for any budget, and safe to multiply and add
+	size := min(body.size*max(least, most, 1)+max(most-least, 1), tooLarge)
+	return fragment{size, body.nullable || least == 0, body.asserts}, err
+}
