@@ -1,275 +1,253 @@
 package transform
 
 import (
+	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
-// timestampConverter writes a time in another form.
+const millisPerDay int64 = event.MicrosPerDay / 1000
+
+// timestampConverter converts a time to another representation.
 // Source: org.apache.kafka.connect.transforms.TimestampConverter.
 type timestampConverter struct {
 	side
 
-	field       string // "" for the whole
+	field       string // "" for the whole key or value
 	target      string
-	format      *dateFormat // nil without one
-	unit        int64       // of unix times, in a second
+	pattern     string
+	format      *java.DateFormat // nil without a pattern
+	unit        time.Duration    // of Unix times
 	replaceNull bool
 }
 
 func newTimestampConverter(o *Options, s side) Transform {
-	t := &timestampConverter{
-		side: s, field: o.text("field", ""), target: o.text("target.type", ""), replaceNull: o.replacesNull(),
-		unit: map[string]int64{"milliseconds": 1e3, "seconds": 1, "microseconds": 1e6, "nanoseconds": 1e9}[o.choice("unix.precision", "milliseconds", "seconds", "microseconds", "nanoseconds")],
+	units := map[string]time.Duration{
+		"seconds": time.Second, "milliseconds": time.Millisecond, "microseconds": time.Microsecond, "nanoseconds": time.Nanosecond,
 	}
-	switch t.target {
-	case "string", "unix", "Date", "Time", "Timestamp":
-	default:
+	t := &timestampConverter{
+		side: s, field: o.trimmed("field", ""), target: o.trimmed("target.type", ""), pattern: o.trimmed("format", ""),
+		unit:        units[o.choice("unix.precision", "milliseconds", "seconds", "microseconds", "nanoseconds")],
+		replaceNull: o.replacesNull(),
+	}
+	if t.targetSchema() == nil {
 		o.fail("target.type", "%q: want one of string, unix, Date, Time, Timestamp", t.target)
 	}
-	if pattern := o.text("format", ""); strings.TrimSpace(pattern) != "" {
-		var err error
-		if t.format, err = parseDateFormat(pattern); err != nil {
-			o.fail("format", "%v", err)
-		}
+	if strings.TrimSpace(t.pattern) != "" {
+		t.format = compileDateFormat(o, "format", t.pattern)
 	} else if t.target == "string" {
 		o.fail("format", "is required by target.type=string")
 	}
 	return t
 }
 
-func (t *timestampConverter) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.side.present(r)
+func compileDateFormat(o *Options, name, pattern string) *java.DateFormat {
+	f, err := java.CompileDateFormat(pattern, time.Now())
+	if err != nil {
+		o.fail(name, "%q: %v", pattern, err)
+	}
+	return f
+}
+
+func (t *timestampConverter) targetSchema() *shape.Schema {
+	switch t.target {
+	case "string":
+		return shape.Plain(shape.String)
+	case "unix":
+		return shape.Plain(shape.Int64)
+	case "Date":
+		return shape.Logical(shape.Int32, shape.DateName)
+	case "Time":
+		return shape.Logical(shape.Int32, shape.TimeName)
+	case "Timestamp":
+		return shape.Logical(shape.Int64, shape.TimestampName)
+	}
+	return nil
+}
+
+// timeConversions are the operations of a timestampConverter whose results differ in release 0.2.
+type timeConversions struct {
+	parse    func(text []byte) (int64, error) // nil without a pattern
+	format   func(dst []byte, millis int64) []byte
+	multiply func(n, factor int64) int64
+	days     func(millis int64) (int64, error)
+}
+
+func (t *timestampConverter) conversions() timeConversions {
+	c := timeConversions{multiply: saturatedProduct, days: connectDays}
+	if t.format != nil {
+		c.parse, c.format = t.format.Parse, t.format.Append
+	}
+	return c
+}
+
+// connectDays returns the value of Kafka Connect's Date, which wraps around at 32 bits.
+func connectDays(millis int64) (int64, error) {
+	days := event.FloorDiv(millis, millisPerDay)
+	if days < math.MinInt64/millisPerDay {
+		return 0, errors.New("the time is out of range for a Date; check unix.precision")
+	}
+	return int64(int32(days)), nil //nolint:gosec // Java's cast
+}
+
+// Source: java.util.concurrent.TimeUnit.convert.
+func saturatedProduct(n, factor int64) int64 {
+	switch limit := math.MaxInt64 / factor; {
+	case n > limit:
+		return math.MaxInt64
+	case n < -limit:
+		return math.MinInt64
+	}
+	return n * factor
+}
+
+func (c *timeConversions) convertUnit(n int64, from, to time.Duration) int64 {
+	if from > to {
+		return c.multiply(n, int64(from/to))
+	}
+	return n / int64(to/from)
+}
+
+func (t *timestampConverter) Apply(c *Context, r *Record) (keep bool, err error) {
+	n, conversions := *t.of(r), t.conversions()
+	if c.legacyKeys {
+		n, conversions = t.present(r), t.legacyConversions()
+	}
 	if n == nil {
 		return true, nil
 	}
 	if t.field == "" {
-		whole, err := t.converted(n)
-		*t.side.of(r) = whole
+		*t.of(r), err = t.convert(n, &conversions)
 		return true, err
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
-	for i, name := range f.names {
-		if name == t.field {
-			if f.parts[i], err = t.converted(f.parts[i]); err != nil {
-				return false, fmt.Errorf("field %s: %w", name, err)
-			}
+	switch i := slices.Index(f.names, t.field); {
+	case i < 0:
+	case n.IsNull(): // the field may have any type
+		f.parts[i] = constant(t.schemaFor(f.parts[i]), shape.Value{})
+	default:
+		if f.parts[i], err = t.convert(f.parts[i], &conversions); err != nil {
+			return false, fmt.Errorf("field %s: %w", t.field, err)
 		}
 	}
-	made := f.closed()
-	made.Schema.Optional = n.Schema.Optional
-	*t.side.of(r) = made
+	converted := f.closed()
+	converted.Schema.Optional = n.Schema.Optional
+	*t.of(r) = converted
 	return true, nil
 }
 
-// converted is a part with the target's type.
-func (t *timestampConverter) converted(n *shape.Node) (*shape.Node, error) {
-	read, err := t.reader(n.Schema)
+// schemaFor returns the schema of n after the conversion, which has no default.
+func (t *timestampConverter) schemaFor(n *shape.Node) *shape.Schema {
+	if n.Schema.Optional {
+		return t.targetSchema().Maybe()
+	}
+	return t.targetSchema()
+}
+
+// convert returns n with the target type.
+func (t *timestampConverter) convert(n *shape.Node, c *timeConversions) (*shape.Node, error) {
+	toMillis, err := t.reader(n.Schema, c)
 	if err != nil {
 		return nil, err
 	}
-	var s *shape.Schema
-	switch t.target {
-	case "string":
-		s = shape.Plain(shape.String)
-	case "unix":
-		s = shape.Plain(shape.Int64)
-	case "Date":
-		s = shape.Logical(shape.Int32, shape.DateName)
-	case "Time":
-		s = shape.Logical(shape.Int32, shape.TimeName)
-	default:
-		s = shape.Logical(shape.Int64, shape.TimestampName)
-	}
-	if n.Schema.Optional {
-		s = s.Maybe()
-	}
-	return computed(s, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+	return computed(t.schemaFor(n), n, func(v shape.Value, row *shape.Row) (shape.Value, error) {
 		if v.Null() {
 			return v, nil
 		}
-		ms, err := read(v)
+		millis, err := toMillis(v)
 		if err != nil {
-			return v, err
+			return shape.Value{}, err
 		}
-		return t.write(ms), nil
+		return t.targetValue(millis, c, row)
 	}), nil
 }
 
-// reader reads a value as milliseconds since the epoch.
-func (t *timestampConverter) reader(s *shape.Schema) (func(v shape.Value) (int64, error), error) {
-	const day = event.MicrosPerDay / 1000
+// reader returns the function that converts a value of the schema to milliseconds since the epoch.
+func (t *timestampConverter) reader(s *shape.Schema, c *timeConversions) (func(shape.Value) (int64, error), error) {
 	switch {
 	case s.Name == shape.DateName:
-		return func(v shape.Value) (int64, error) { return v.Int64() * day, nil }, nil
+		return func(v shape.Value) (int64, error) { return v.Int64() * millisPerDay, nil }, nil
 	case s.Name == shape.TimeName, s.Name == shape.TimestampName:
 		return func(v shape.Value) (int64, error) { return v.Int64(), nil }, nil
 	case s.Kind == shape.Int64:
-		return func(v shape.Value) (int64, error) {
-			if t.unit < 1e3 {
-				return v.Int64() * 1e3, nil
-			}
-			return v.Int64() / (t.unit / 1e3), nil
-		}, nil
-	case s.Kind == shape.String && t.format != nil:
-		return func(v shape.Value) (int64, error) { return t.format.parse(string(v.Bytes)) }, nil
-	case s.Kind == shape.String:
-		return nil, fmt.Errorf("the option format is needed to read a text")
+		return func(v shape.Value) (int64, error) { return c.convertUnit(v.Int64(), t.unit, time.Millisecond), nil }, nil
+	case s.Kind != shape.String:
+		return nil, fmt.Errorf("cannot convert the type %s; want INT64, STRING, or Kafka Connect's Date, Time or Timestamp (time.precision.mode=connect)", s)
 	}
-	return nil, fmt.Errorf("the type %s is no time: an INT64, a text or a time of Kafka Connect is", s)
+	return func(v shape.Value) (int64, error) {
+		if c.parse == nil {
+			return 0, errors.New("the option format is required to parse a string")
+		}
+		millis, err := c.parse(v.Bytes)
+		if err != nil {
+			return 0, fmt.Errorf("cannot parse with format %q: %w", t.pattern, err)
+		}
+		return millis, nil
+	}, nil
 }
 
-func (t *timestampConverter) write(ms int64) shape.Value {
-	const day = event.MicrosPerDay / 1000
+// targetValue returns a time in the target type. row is nil for a constant.
+func (t *timestampConverter) targetValue(millis int64, c *timeConversions, row *shape.Row) (shape.Value, error) {
 	switch t.target {
 	case "string":
-		return shape.Value{Kind: shape.String, Bytes: t.format.append(nil, ms)}
-	case "unix":
-		if t.unit < 1e3 {
-			return shape.Integer(shape.Int64, ms/1e3)
+		if row == nil {
+			return shape.Text(string(c.format(nil, millis))), nil
 		}
-		return shape.Integer(shape.Int64, ms*(t.unit/1e3))
+		return row.Room.Number(millis, c.format), nil
+	case "unix":
+		return shape.Integer(shape.Int64, c.convertUnit(millis, time.Millisecond, t.unit)), nil
 	case "Date":
-		return shape.Integer(shape.Int32, event.FloorDiv(ms, day))
+		days, err := c.days(millis)
+		return shape.Integer(shape.Int32, days), err
 	case "Time":
-		return shape.Integer(shape.Int32, ms-event.FloorDiv(ms, day)*day)
+		return shape.Integer(shape.Int32, millis-event.FloorDiv(millis, millisPerDay)*millisPerDay), nil
 	}
-	return shape.Integer(shape.Int64, ms)
+	return shape.Integer(shape.Int64, millis), nil
 }
 
-// timestampRouter names the topic by the record's time.
+// timestampRouter adds the record's timestamp to the topic name.
 // Source: org.apache.kafka.connect.transforms.TimestampRouter.
 type timestampRouter struct {
-	topic string
-	time  *dateFormat
+	topic  string
+	format *java.DateFormat
 }
 
+var errNoTimestamp = errors.New("the record has no timestamp; an earlier transform must set one, as EventRouter does")
+
 func newTimestampRouter(o *Options) Transform {
-	t := &timestampRouter{topic: o.text("topic.format", "${topic}-${timestamp}")}
-	var err error
-	if t.time, err = parseDateFormat(o.text("timestamp.format", "yyyyMMdd")); err != nil {
-		o.fail("timestamp.format", "%v", err)
+	return &timestampRouter{
+		topic:  o.trimmed("topic.format", "${topic}-${timestamp}"),
+		format: compileDateFormat(o, "timestamp.format", o.trimmed("timestamp.format", "yyyyMMdd")),
 	}
-	return t
 }
 
 func (t *timestampRouter) Apply(c *Context, r *Record) (bool, error) {
-	if r.Timestamp == nil {
-		return false, fmt.Errorf("the record has no time yet: a transform in front of this one must give it one, as EventRouter does")
+	timestamp := r.Timestamp
+	if timestamp == nil {
+		return false, errNoTimestamp
 	}
-	stamp, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
-		v, err := r.Timestamp.Value(row)
-		return shape.Value{Kind: shape.String, Bytes: t.time.append(nil, v.Int64())}, err
+	formatted, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
+		v, err := timestamp.Value(row)
+		switch {
+		case err != nil:
+			return v, err
+		case v.Null():
+			return v, errNoTimestamp
+		}
+		return shape.Value{Kind: shape.String, Bytes: t.format.Append(nil, v.Int64())}, nil
 	})
 	if err == nil {
-		r.Topic = strings.NewReplacer("${topic}", r.Topic, "${timestamp}", string(stamp.Bytes)).Replace(t.topic)
+		r.Topic = strings.ReplaceAll(strings.ReplaceAll(t.topic, "${topic}", r.Topic), "${timestamp}", string(formatted.Bytes))
 	}
 	return true, err
-}
-
-// dateFormat is a pattern of java.text.SimpleDateFormat, in UTC.
-type dateFormat struct {
-	layout string // of package time
-	parts  []datePart
-}
-
-// datePart is a run of one letter, or text.
-type datePart struct {
-	letter byte // 0 for text
-	text   string
-}
-
-// layouts are what the letters of a pattern are to package time, by how many there are.
-var layouts = map[string]string{
-	"yyyy": "2006", "yy": "06", "y": "2006", "MMMM": "January", "MMM": "Jan", "MM": "01", "M": "1", "dd": "02", "d": "2", "DDD": "002",
-	"HH": "15", "hh": "03", "h": "3", "mm": "04", "m": "4", "ss": "05", "s": "5", "SSS": "000", "a": "PM",
-	"EEEE": "Monday", "EEE": "Mon", "EE": "Mon", "E": "Mon", "XXX": "Z07:00", "XX": "Z0700", "X": "Z07", "Z": "-0700", "z": "MST",
-}
-
-func parseDateFormat(pattern string) (*dateFormat, error) {
-	f := &dateFormat{}
-	for rest := pattern; rest != ""; {
-		c := rest[0]
-		switch {
-		case c == '\'':
-			text, after, ok := quotedDate(rest)
-			if !ok {
-				return nil, fmt.Errorf("%q: a quote is not closed", pattern)
-			}
-			f.parts, rest = append(f.parts, datePart{text: text}), after
-		case c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z':
-			n := len(rest) - len(strings.TrimLeft(rest, string(c)))
-			if _, ok := layouts[rest[:n]]; !ok && rest[:n] != "H" {
-				return nil, fmt.Errorf("%q: %s is not known: yyyy, MM, dd, HH, mm, ss, SSS, EEE, a, XXX and their like are", pattern, rest[:n])
-			}
-			f.parts, rest = append(f.parts, datePart{letter: c, text: rest[:n]}), rest[n:]
-		default:
-			f.parts, rest = append(f.parts, datePart{text: rest[:1]}), rest[1:]
-		}
-	}
-	for _, p := range f.parts {
-		switch {
-		case p.letter == 0:
-			f.layout += p.text
-		case p.text == "H":
-			f.layout += "15"
-		case p.letter == 'S':
-			f.layout += "000" // Go takes a fraction after a point or a comma
-		default:
-			f.layout += layouts[p.text]
-		}
-	}
-	return f, nil
-}
-
-// quotedDate reads a text in quotes, in which two are one. Two alone are a quote.
-func quotedDate(pattern string) (text, rest string, ok bool) {
-	if rest, ok = strings.CutPrefix(pattern, "''"); ok {
-		return "'", rest, true
-	}
-	for rest = pattern[1:]; ; rest = rest[1:] {
-		part, after, closed := strings.Cut(rest, "'")
-		if !closed {
-			return "", "", false
-		}
-		if text += part; !strings.HasPrefix(after, "'") {
-			return text, after, true
-		}
-		text, rest = text+"'", after
-	}
-}
-
-func (f *dateFormat) append(dst []byte, ms int64) []byte {
-	at := time.UnixMilli(ms).UTC()
-	for _, p := range f.parts {
-		switch {
-		case p.letter == 0:
-			dst = append(dst, p.text...)
-		case p.letter == 'S':
-			dst = fmt.Appendf(dst, "%03d", at.Nanosecond()/1e6)
-		case p.text == "H":
-			dst = fmt.Appendf(dst, "%d", at.Hour())
-		case p.letter == 'z':
-			dst = append(dst, "UTC"...)
-		default:
-			dst = at.AppendFormat(dst, layouts[p.text])
-		}
-	}
-	return dst
-}
-
-// parse reads a text. The error does not have it: it is a value of a row.
-func (f *dateFormat) parse(text string) (int64, error) {
-	at, err := time.Parse(f.layout, text)
-	if err != nil {
-		return 0, fmt.Errorf("a text does not match the format")
-	}
-	return at.UnixMilli(), nil
 }

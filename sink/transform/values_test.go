@@ -6,32 +6,6 @@ import (
 	"cdcd/sink/shape"
 )
 
-// TestDateFormat has the letters that people use, both ways.
-func TestDateFormat(t *testing.T) {
-	const moment = 1614834367089 // 2021-03-04T05:06:07.089Z
-	f := func(pattern, want string, back int64) {
-		t.Helper()
-		d, err := parseDateFormat(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := string(d.append(nil, moment)); got != want {
-			t.Errorf("%s: got %s, want %s", pattern, got, want)
-		}
-		if got, err := d.parse(want); err != nil || got != back {
-			t.Errorf("%s: %s reads as %d, %v", pattern, want, got, err)
-		}
-	}
-	f("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", "2021-03-04T05:06:07.089Z", moment)
-	f("yyyy-MM-dd HH:mm:ss", "2021-03-04 05:06:07", moment-89)
-	f("dd/MM/yy hh:mm a", "04/03/21 05:06 AM", moment-7089)
-	f("EEE, d MMM yyyy H 'o''clock'", "Thu, 4 Mar 2021 5 o'clock", moment-6*60_000-7089)
-	f("yyyyMMdd", "20210304", moment-5*3600_000-6*60_000-7089)
-	if _, err := parseDateFormat("yyyy-QQ"); err == nil {
-		t.Error("a letter that is none was taken")
-	}
-}
-
 // TestCast has Java's rules for what does not fit.
 func TestCast(t *testing.T) {
 	f := func(v shape.Value, to shape.Kind, want string) {
