@@ -42,32 +42,23 @@ type legacyVariant struct {
 	err         error // why the variant cannot be built
 }
 
-// legacyVariant builds the variant of c, or returns nil if c needs none. If the property
-// selects the keys of release 0.2, c already has them, and only the warnings are added.
+// legacyVariant builds the variant of c, or returns nil if c needs none or already has the keys
+// of release 0.2.
 func (p *parser) legacyVariant(c *Config) *legacyVariant {
-	if len(p.keyDifferences) == 0 {
-		return nil
-	}
-	variant := &legacyVariant{differences: p.keyDifferences}
-	if p.legacy {
-		p.warnings = append(p.warnings, variant.warnings("the connector keeps")...)
+	if len(p.keyDifferences) == 0 || p.legacy {
 		return nil
 	}
 	second := &parser{given: p.given, v: p.v, legacy: true}
-	variant.format = second.format(c)
-	variant.err = errors.Join(second.errs...)
-	return variant
+	f := second.format(c)
+	return &legacyVariant{format: f, differences: p.keyDifferences, err: errors.Join(second.errs...)}
 }
 
-// warnings returns one warning for each difference. The receiver may be nil.
-func (l *legacyVariant) warnings(subjectAndVerb string) (all []property.Warning) {
-	if l == nil {
-		return nil
-	}
-	for _, d := range l.differences {
-		d.Text = fmt.Sprintf("%s the keys and partitions of release 0.2, which differ from Debezium's: %s. "+
+// legacyWarnings returns one warning for each difference. condition precedes its text.
+func legacyWarnings(condition string, differences []property.Warning) (all []property.Warning) {
+	for _, d := range differences {
+		d.Text = fmt.Sprintf("%sthe connector keeps the keys, partitions and framing of release 0.2, which differ from Debezium's: %s. "+
 			"To switch, set %s=%s; existing keys may then change or move to other partitions",
-			subjectAndVerb, d.Text, keyCompatibilityProperty, event.DebeziumKeys)
+			condition, d.Text, keyCompatibilityProperty, event.DebeziumKeys)
 		all = append(all, d)
 	}
 	return all
@@ -86,5 +77,5 @@ func (c Config) LegacyFormat() (format.Config, []property.Warning, error) {
 	}
 	old := &c.legacy.format
 	f.KeyPrinter, f.ValuePrinter, f.HeaderPrinter, f.Transforms = old.KeyPrinter, old.ValuePrinter, old.HeaderPrinter, old.Transforms
-	return f, c.legacy.warnings("the connector keeps"), nil
+	return f, legacyWarnings("", c.legacy.differences), nil
 }

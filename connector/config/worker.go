@@ -54,8 +54,8 @@ func (w Worker) ParseConfig(name string, props map[string]string) (Config, []pro
 // depend on that state.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
 	c, warnings, err := w.parse(name, props, property.Inspect)
-	if c.Keys == "" {
-		warnings = append(warnings, c.legacy.warnings("if release 0.1 or 0.2 has run this connector, it keeps")...)
+	if c.Keys == "" && c.legacy != nil {
+		warnings = append(warnings, legacyWarnings("if it first ran before the cluster was finalized to release 0.3, ", c.legacy.differences)...)
 	}
 	return warnings, err
 }
@@ -64,6 +64,9 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 	g := w.complete(props)
 	p := parse(name, g, read)
 	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.inherits(warning.Name) })
+	if p.legacy { // also for the worker's converters, because the connector chose the keys
+		warnings = append(warnings, legacyWarnings("", p.keyDifferences)...)
+	}
 	for _, option := range g.idle {
 		warnings = append(warnings, property.Warning{Name: property.PublicName(option), Text: "has no effect without " + converterOf(option) + " beside it, as in Kafka Connect: the worker's converter counts, with its own options"})
 	}
