@@ -17,7 +17,7 @@ func TestBatch_EmptyIsNotNull(t *testing.T) {
 
 // Released programs read and set Hash and Block.
 func TestRecord_DeprecatedFieldsKeepTheirMeaning(t *testing.T) {
-	built := format.Record{Hash: format.Exactly | 7} //nolint:staticcheck // the subject of the test
+	built := format.Record{Hash: format.Exactly | 7}
 	if n, ok := built.Partition(6); n != 7 || ok {
 		t.Errorf("got partition %d, %t; want 7, which does not exist", n, ok)
 	}
@@ -25,7 +25,7 @@ func TestRecord_DeprecatedFieldsKeepTheirMeaning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	value, block := string(b.Value(0)), int(b.Records[0].Block) //nolint:staticcheck // the subject of the test
+	value, block := string(b.Value(0)), int(b.Records[0].Block)
 	if !strings.HasSuffix(value[:len(value)-block], `"transaction":`) {
 		t.Errorf("Block is %d in %s", block, value)
 	}

@@ -45,7 +45,7 @@ func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node)
 		newKeyCreate:    {Key: streamed, Value: changes[createRecord], Headers: toOld},
 	}
 	inputs := make([]formInput, len(records))
-	for kind, r := range records {
+	for kind, r := range &records {
 		r.Topic = p.topic
 		inputs[kind] = formInput{Record: r, tags: p.json.tags}
 	}
