@@ -2,6 +2,7 @@ package expression
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"math"
 	"math/big"
@@ -122,7 +123,7 @@ func asciiDigit(r rune) rune {
 func toNumber(to class) function {
 	return func(f *frame, args []value) (value, error) {
 		v := &args[0]
-		if err := errors.Join(f.spendOnDecimals(v, v), f.spend(64*len(v.bytes))); err != nil {
+		if err := cmp.Or(f.spendOnDecimals(v, v), f.spend(64*len(v.bytes))); err != nil {
 			return value{}, err
 		}
 		switch {

@@ -51,13 +51,15 @@ func (f *frame) reset() {
 	f.row, f.arena, f.returned, f.usage = nil, f.arena[:0], false, usage{}
 }
 
-// reserve returns n null values that are valid until the frame is reset.
+// reserve returns n null values that are valid until the frame is reset. Their size counts at the
+// next check of the limits.
 func (f *frame) reserve(n int) []value {
 	start := len(f.arena)
 	if start+n > cap(f.arena) { // earlier values stay in the old array
 		f.arena, start = make([]value, 0, max(2*cap(f.arena), n, 16)), 0
 	}
 	f.arena = f.arena[:start+n]
+	f.allocated += n * valueSize
 	return f.arena[start : start+n : start+n]
 }
 
@@ -71,6 +73,15 @@ func (f *frame) allocate(size int) error {
 	return f.spend(size)
 }
 
+// checkWorstCase is for a result whose size is known only afterwards. The upper bound is rarely
+// reached, so it may be a multiple of the limit.
+func (f *frame) checkWorstCase(size float64) error {
+	if size > 8*float64(f.memoryLimit()) {
+		return errMemoryLimit()
+	}
+	return nil
+}
+
 func errMemoryLimit() error {
 	return fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20)
 }
@@ -80,11 +91,13 @@ func (f *frame) spend(size int) error {
 	if f.work += size; f.work < workPerClockCheck {
 		return nil
 	}
-	return f.checkDeadline()
+	return f.checkLimits()
 }
 
-func (f *frame) checkDeadline() error {
+func (f *frame) checkLimits() error {
 	switch now := time.Now(); {
+	case f.allocated > f.memoryLimit():
+		return errMemoryLimit()
 	case f.deadline.IsZero():
 		f.deadline = now.Add(maxDuration)
 	case now.After(f.deadline):

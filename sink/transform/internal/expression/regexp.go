@@ -1,12 +1,16 @@
 package expression
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
 
 	"cdcd/internal/java"
 )
+
+// matchSize estimates the memory for the positions of one match.
+const matchSize = 64
 
 // prepareMatch checks the subject of a match, and accounts for its time. A backtracking pattern can
 // be slow on a short subject, so the clock is read after every few matches.
@@ -92,17 +96,17 @@ func matchesMethod(re *java.Regexp) function {
 
 func splitMethod(re *java.Regexp) function {
 	return onText(func(f *frame, args []value) (value, error) {
-		limit := 0
+		s, limit := args[0].bytes, 0
 		if len(args) > 2 {
 			if !args[2].isInt() {
 				return value{}, undefinedFor(args...)
 			}
 			limit = int(args[2].num)
 		}
-		if err := errors.Join(f.prepareMatch(args[0].bytes), f.allocate(2*len(args[0].bytes))); err != nil {
+		if err := cmp.Or(f.checkWorstCase(float64(len(s)*matchSize)), f.prepareMatch(s), f.allocate(2*len(s))); err != nil {
 			return value{}, err
 		}
-		parts, err := re.Split(string(args[0].bytes), limit)
+		parts, err := re.Split(string(s), limit)
 		if err != nil {
 			return value{}, err
 		}
@@ -136,12 +140,8 @@ func replaceMethod(rewrite *java.Rewrite, pattern, replacement string, all bool)
 		if overlaps {
 			copies *= matches
 		}
-		// The size of the result is known only afterwards. Its upper bound is rarely reached, so
-		// it is compared with a multiple of the limit.
-		if bound := float64(matches)*float64(len(replacement)) + float64(copies)*float64(len(subject)); bound > 8*float64(f.memoryLimit()) {
-			return value{}, errMemoryLimit()
-		}
-		if err := f.prepareMatch(subject); err != nil {
+		worstCase := float64(matches)*float64(matchSize+len(replacement)) + float64(copies)*float64(len(subject))
+		if err := cmp.Or(f.checkWorstCase(worstCase), f.prepareMatch(subject)); err != nil {
 			return value{}, err
 		}
 		result, err := replace(string(subject))
