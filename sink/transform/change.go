@@ -9,7 +9,7 @@ import (
 	"cdcd/sink/shape"
 )
 
-// readToInsert calls copied rows created ones.
+// readToInsert changes the operation of snapshot rows from r to c.
 // Source: io.debezium.connector.mysql.transforms.ReadToInsertEvent.
 type readToInsert struct{}
 
@@ -34,12 +34,15 @@ func (readToInsert) Apply(_ *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// schemaChangeFilter drops records of the schema change topic by what they change.
+// schemaChangeFilter drops records of the schema change topic by their type.
 // Source: io.debezium.transforms.SchemaChangeEventFilter.
 type schemaChangeFilter struct{ dropped []string }
 
 func newSchemaChangeFilter(o *Options) Transform {
-	t := &schemaChangeFilter{dropped: o.requiredList("schema.change.event.exclude.list")}
+	t := &schemaChangeFilter{dropped: o.debeziumList("schema.change.event.exclude.list")}
+	if len(t.dropped) == 0 {
+		o.fail("schema.change.event.exclude.list", "is required")
+	}
 	for _, kind := range t.dropped {
 		if !slices.Contains([]string{"CREATE", "ALTER", "DROP", "TRUNCATE", "DATABASE"}, kind) {
 			o.fail("schema.change.event.exclude.list", "%q: want CREATE, ALTER, DROP, TRUNCATE or DATABASE", kind)
@@ -69,7 +72,7 @@ func (t *schemaChangeFilter) Apply(c *Context, r *Record) (bool, error) {
 	return !slices.Contains(t.dropped, string(kind.Bytes)), err
 }
 
-// sourceSchema adds to a change what its columns are in the database.
+// sourceSchema adds the SQL types of the columns to an envelope.
 // Source: io.debezium.transforms.ExtractSchemaToNewRecord.
 type sourceSchema struct{ adjust string }
 
@@ -100,37 +103,40 @@ func (t *sourceSchema) Apply(_ *Context, r *Record) (bool, error) {
 	}
 	columns := shape.List()
 	for _, f := range after.Schema.Fields {
-		column, err := described(f.Schema)
+		column, err := describeColumn(f)
 		if err != nil {
 			return false, err
 		}
 		columns.Items = append(columns.Items, column)
 	}
-	table, _ := source.Known()
-	change.add("sourceSchema", constant(t.schema(), shape.Fields(table, shape.Fields(columns))))
+	s := t.schema()
+	change.add("sourceSchema", &shape.Node{Schema: s, Parts: []*shape.Node{
+		with(source, s.Fields[0].Schema), constant(s.Fields[1].Schema, shape.Fields(columns)),
+	}})
 	closed := change.closed()
 	closed.Schema.Optional = r.Value.Schema.Optional
 	r.Value = closed
 	return true, nil
 }
 
-// described is what column.propagate.source.type tells of a column.
-func described(s *shape.Schema) (shape.Value, error) {
-	told := map[string]string{}
-	for _, p := range s.Params {
-		told[strings.TrimPrefix(p.Key, "__debezium.source.column.")] = p.Value
-	}
-	if told["name"] == "" || told["type"] == "" {
-		return shape.Value{}, fmt.Errorf("it needs column.propagate.source.type=.* or datatype.propagate.source.type=.*")
-	}
-	number := func(name string) shape.Value {
-		n, err := strconv.Atoi(told[name])
-		if err != nil {
-			return shape.Value{}
+// describeColumn returns the parameters that column.propagate.source.type adds to a field.
+func describeColumn(f shape.Field) (shape.Value, error) {
+	params := map[string]shape.Value{}
+	for _, p := range f.Schema.Params {
+		name, ok := strings.CutPrefix(p.Key, "__debezium.source.column.")
+		if !ok {
+			continue
 		}
-		return shape.Integer(shape.Int32, int64(n))
+		params[name] = shape.Text(p.Value)
+		if name == "length" || name == "scale" {
+			n, _ := strconv.Atoi(p.Value)
+			params[name] = shape.Integer(shape.Int32, int64(n))
+		}
 	}
-	return shape.Fields(shape.Text(told["name"]), shape.Text(told["type"]), number("length"), number("scale"), shape.TextOrNull(told["comment"])), nil
+	if params["name"].Kind == 0 || params["type"].Kind == 0 {
+		return shape.Value{}, fmt.Errorf("field %s has no source type; set column.propagate.source.type=.* or datatype.propagate.source.type=.*", f.Name)
+	}
+	return shape.Fields(params["name"], params["type"], params["length"], params["scale"], params["comment"]), nil
 }
 
 func (t *sourceSchema) schema() *shape.Schema {

@@ -8,127 +8,192 @@ import (
 	"cdcd/sink/shape"
 )
 
-// headerToValue copies or moves headers into fields, also within structs.
+// headerToValue copies or moves headers into fields of the value, at any depth.
 // Source: io.debezium.transforms.HeaderToValue.
 type headerToValue struct {
 	fields, headers []string
-	moves           bool
+	move            bool
+}
+
+// headerField is the value of a header with the path of its field.
+type headerField struct {
+	path  []string
+	value *shape.Node
 }
 
 func newHeaderToValue(o *Options) Transform {
-	t := &headerToValue{}
-	t.fields, t.headers, t.moves = pairs(o)
+	t := &headerToValue{fields: o.debeziumList("fields"), headers: o.debeziumList("headers")}
+	switch {
+	case len(t.fields) == 0:
+		o.fail("fields", "is required")
+	case len(t.headers) != len(t.fields):
+		o.fail("headers", "has %d names, and fields has %d", len(t.headers), len(t.fields))
+	}
+	t.move = o.choice("operation", "move", "copy") == "move"
+	o.required("operation")
 	return t
 }
 
-func (t *headerToValue) Apply(_ *Context, r *Record) (bool, error) {
-	n := ofValue.present(r)
-	if n == nil {
+func (t *headerToValue) Apply(c *Context, r *Record) (_ bool, err error) {
+	isListed := func(h Header) bool { return slices.Contains(t.headers, h.Name) }
+	if !slices.ContainsFunc(r.Headers, isListed) {
 		return true, nil
 	}
-	for i, name := range t.headers {
-		value := r.Header(name)
-		if value == nil {
-			continue
+	if r.IsTombstone() {
+		if t.move {
+			r.Deleted = nil // the delete has got a copy of the headers
 		}
-		var err error
-		if n, err = insert(n, strings.Split(t.fields[i], "."), value); err != nil {
-			return false, fmt.Errorf("fields: %s: %w", t.fields[i], err)
-		}
+		return true, nil
 	}
-	if r.Value = n; t.moves {
-		r.Headers = slices.DeleteFunc(r.Headers, func(h Header) bool { return slices.Contains(t.headers, h.Name) })
+	if c.legacyKeys {
+		r.Value, err = t.insert02(r)
+	} else {
+		r.Value, err = insertFields(r.Value, t.listedHeaders(r), true)
 	}
-	return true, nil
+	if t.move {
+		r.Headers = slices.DeleteFunc(r.Headers, isListed)
+	}
+	return true, err
 }
 
-// insert puts a value into a struct, or into one that it holds.
-func insert(n *shape.Node, path []string, value *shape.Node) (*shape.Node, error) {
+// listedHeaders returns the listed headers in the order of the record.
+func (t *headerToValue) listedHeaders(r *Record) (list []headerField) {
+	for _, h := range r.Headers {
+		for i, name := range t.headers {
+			if name == h.Name && h.Value != nil {
+				list = append(list, headerField{strings.Split(t.fields[i], "."), h.Value})
+			}
+		}
+	}
+	return list
+}
+
+// insertFields sets the fields of a struct first, and then those of nested structs, which it
+// creates if necessary. If keepSchemas is set, an overwritten field keeps its schema if the
+// new value fits it.
+func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.Node, error) {
 	f, err := open(n, true)
 	if err != nil {
 		return nil, err
 	}
-	if len(path) > 1 {
-		inner := n.Field(path[0])
-		if inner == nil {
-			inner = &shape.Node{Schema: (&shape.Schema{Kind: shape.Struct}).Maybe()}
+	var parents []string
+	nested := map[string][]headerField{}
+	for _, in := range list {
+		name, value := in.path[0], in.value
+		if len(in.path) > 1 {
+			if nested[name] = append(nested[name], headerField{in.path[1:], value}); len(nested[name]) == 1 {
+				parents = append(parents, name)
+			}
+			continue
 		}
-		if value, err = insert(inner, path[1:], value); err != nil {
-			return nil, err
+		if i := slices.Index(f.names, name); i >= 0 && keepSchemas && sameScalarType(f.parts[i].Schema, value.Schema) {
+			value = with(value, f.parts[i].Schema)
 		}
-		value.Schema.Optional = inner.Schema.Optional
+		f.set(name, value)
 	}
-	f.set(path[0], value)
+	for _, name := range parents {
+		parent := &shape.Node{Schema: shape.Plain(shape.Struct).Maybe()}
+		if i := slices.Index(f.names, name); i >= 0 {
+			parent = f.parts[i]
+		}
+		filled, err := insertFields(parent, nested[name], keepSchemas)
+		if err != nil {
+			return nil, fmt.Errorf("field %s: %w", name, err)
+		}
+		filled.Schema.Optional = parent.Schema.Optional
+		f.set(name, filled)
+	}
 	return f.closed(), nil
 }
 
-// changed lists in headers which columns an update has changed, and which not.
-// Source: io.debezium.transforms.ExtractChangedRecordState.
-type changed struct{ changed, unchanged string }
-
-func newChanged(o *Options) Transform {
-	return &changed{changed: strings.TrimSpace(o.text("header.changed.name", "")), unchanged: strings.TrimSpace(o.text("header.unchanged.name", ""))}
+// sameScalarType reports whether the values of two schemas are scalars of the same Java class.
+func sameScalarType(a, b *shape.Schema) bool {
+	class := func(s *shape.Schema) string {
+		if strings.HasPrefix(s.Name, "org.apache.kafka.connect.data.") {
+			return s.Name
+		}
+		return ""
+	}
+	return a.Kind == b.Kind && a.Kind < shape.Array && class(a) == class(b) && a.Scale() == b.Scale()
 }
 
-func (t *changed) Apply(_ *Context, r *Record) (_ bool, err error) {
-	before, after := null, null
+// changedFields adds headers that list the changed and the unchanged columns of an update.
+// Source: io.debezium.transforms.ExtractChangedRecordState.
+type changedFields struct{ changedHeader, unchangedHeader string }
+
+func newChanged(o *Options) Transform {
+	return &changedFields{changedHeader: o.text("header.changed.name", ""), unchangedHeader: o.text("header.unchanged.name", "")}
+}
+
+func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
+	var before, after *shape.Node
 	switch {
-	case r.IsTombstone(): // it has the headers of the delete in front of it
-	case !r.IsEnvelope():
+	case r.IsTombstone() && r.Deleted != nil: // it shares the headers of its delete
+	case r.IsTombstone() || !r.IsEnvelope():
 		return true, nil
 	default:
 		if before, after, err = requireImages(r.Value); err != nil {
 			return false, err
 		}
 	}
-	for i, name := range []string{t.changed, t.unchanged} {
-		if name == "" {
+	for i, name := range []string{t.changedHeader, t.unchangedHeader} {
+		if c.legacyKeys {
+			name = strings.TrimSpace(name)
+		}
+		if javaTrim(name) == "" {
 			continue
 		}
-		list, err := compared(name, before, after, i == 1)
-		if err != nil {
-			return false, err
+		s := &shape.Schema{Kind: shape.Array, Name: name, Optional: true, Items: shape.Plain(shape.String).Maybe()}
+		list := constant(s, shape.List())
+		if before != nil && !before.IsNull() && !after.IsNull() {
+			if list.Source, err = compareImages(before, after, i == 0); err != nil {
+				return false, err
+			}
 		}
 		r.Headers = append(r.Headers, Header{Name: name, Value: list})
 	}
 	return true, nil
 }
 
-// null is a row that there is not.
-var null = &shape.Node{Source: shape.Constant{}}
-
-// compared is the list of the fields that are the same in both rows, or are not.
-func compared(name string, before, after *shape.Node, same bool) (*shape.Node, error) {
-	list := shape.ArrayOf(shape.Plain(shape.String).Maybe())
-	list.Name, list.Optional = name, true
-	if before.IsNull() || after.IsNull() {
-		return constant(list, shape.List()), nil
-	}
+// compareImages computes the names of the changed or the unchanged fields. A field that only
+// one image has counts as changed.
+func compareImages(before, after *shape.Node, wantChanged bool) (shape.Computed, error) {
 	if !isStruct(before) || !isStruct(after) {
 		return nil, fmt.Errorf("the fields before and after must be structs, not %s and %s", before.Schema, after.Schema)
 	}
-	now := after.Open()
-	old := make([]*shape.Node, len(now))
-	for i, f := range after.Schema.Fields {
-		if old[i] = before.Field(f.Name); old[i] == nil {
-			return nil, fmt.Errorf("cannot compare after.%[1]s: the record has no field before.%[1]s", f.Name)
+	type pair struct {
+		name          shape.Value
+		before, after *shape.Node
+	}
+	var pairs []pair
+	for i, part := range after.Open() {
+		name := after.Schema.Fields[i].Name
+		pairs = append(pairs, pair{shape.Text(name), before.Field(name), part})
+	}
+	for _, f := range before.Schema.Fields {
+		if after.Schema.Field(f.Name) == nil {
+			pairs = append(pairs, pair{name: shape.Text(f.Name)})
 		}
 	}
-	return &shape.Node{Schema: list, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
-		names := shape.List()
-		for i, f := range after.Schema.Fields {
-			a, err := old[i].Value(r)
-			if err != nil {
-				return a, err
+	return func(r *shape.Row) (shape.Value, error) {
+		names := r.Room.Values(len(pairs))[:0]
+		for _, p := range pairs {
+			changed := true
+			if p.before != nil {
+				a, err := p.before.Value(r)
+				if err != nil {
+					return a, err
+				}
+				b, err := p.after.Value(r)
+				if err != nil {
+					return b, err
+				}
+				changed = !a.Equal(&b)
 			}
-			b, err := now[i].Value(r)
-			if err != nil {
-				return b, err
-			}
-			if a.Equal(&b) == same {
-				names.Items = append(names.Items, shape.Text(f.Name))
+			if changed == wantChanged {
+				names = append(names, p.name)
 			}
 		}
-		return names, nil
-	})}, nil
+		return shape.List(names...), nil
+	}, nil
 }

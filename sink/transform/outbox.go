@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,7 +53,11 @@ func newOutbox(o *Options) Transform {
 		tracing:          newTracing(o),
 	}
 	o.text("table.field.event.type", "type") // Debezium does not read it either
-	for _, item := range o.debeziumList(placementOption) {
+	items := javaSplit(o.text(placementOption, ""), ",")
+	if len(items) == 1 && javaTrim(items[0]) == "" {
+		return t
+	}
+	for _, item := range items {
 		parts := splitTrimmed(item, ":")
 		if len(parts) < 2 || len(parts) > 3 || !slices.Contains([]string{toHeader, toEnvelope, toPartition}, strings.ToLower(parts[1])) {
 			o.fail(placementOption, "%q: want column:header, column:envelope or column:partition, optionally followed by :name", item)
@@ -61,6 +66,9 @@ func newOutbox(o *Options) Transform {
 		p := placement{column: parts[0], target: strings.ToLower(parts[1]), name: parts[0]}
 		if len(parts) == 3 {
 			p.name = parts[2]
+		}
+		if p.name == "" && p.target == toEnvelope {
+			o.fail(placementOption, "%q: the field name is empty", item)
 		}
 		t.placements = append(t.placements, p)
 	}
@@ -144,29 +152,39 @@ func (t *outbox) reportUpdate(c *Context, r *Record) error {
 	return nil
 }
 
-// checkColumns returns an error if a column that an option names is missing.
+// checkColumns returns an error if a column that an option names is missing or has the wrong type.
 func (t *outbox) checkColumns(row *shape.Node) error {
-	required := [][2]string{{"table.field.event.payload", t.payload}, {"table.field.event.id", t.id}, {"route.by.field", t.routeBy}}
+	var errs []error
+	check := func(option, name string, kinds ...shape.Kind) {
+		switch s := row.Schema.Field(name); {
+		case s == nil:
+			errs = append(errs, fmt.Errorf("%s: the outbox has no column %s", option, name))
+		case kinds != nil && !slices.Contains(kinds, s.Kind):
+			errs = append(errs, fmt.Errorf("%s: column %s has the type %s; want %s", option, name, s, shape.Plain(kinds[0])))
+		}
+	}
+	check("table.field.event.payload", t.payload)
+	check("table.field.event.id", t.id)
+	check("route.by.field", t.routeBy)
+	if t.key != "" && row.Schema.Field(t.key) == nil {
+		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox has no column %s; name the key column, or set an empty value for events without a key", t.key))
+	}
 	if t.timestamp != "" {
-		required = append(required, [2]string{"table.field.event.timestamp", t.timestamp})
+		check("table.field.event.timestamp", t.timestamp, shape.Int64)
 	}
 	if t.version != "" && t.places(toEnvelope) {
-		required = append(required, [2]string{"table.field.event.schema.version", t.version})
+		check("table.field.event.schema.version", t.version, shape.Int32, shape.Int8, shape.Int16, shape.Int64)
 	}
 	for _, p := range t.placements {
-		if !t.ignoreMissing {
-			required = append(required, [2]string{placementOption, p.column})
+		switch {
+		case t.ignoreMissing && row.Schema.Field(p.column) == nil:
+		case p.target == toPartition:
+			check(placementOption, p.column, shape.Int32)
+		default:
+			check(placementOption, p.column)
 		}
 	}
-	for _, r := range required {
-		if row.Field(r[1]) == nil {
-			return fmt.Errorf("%s: the outbox has no column %s", r[0], r[1])
-		}
-	}
-	if t.key != "" && row.Field(t.key) == nil {
-		return fmt.Errorf("table.field.event.key: the outbox has no column %s; name the key column, or set an empty value for events without a key", t.key)
-	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 // places reports whether any placement has the target.
@@ -176,11 +194,10 @@ func (t *outbox) places(target string) bool {
 
 // askRoute returns the value of the column in route.by.field, which may be null.
 func askRoute(c *Context, name string, column *shape.Node) (shape.Value, error) {
-	v, err := c.AskNode(column)
-	if s := column.Schema; err == nil && !v.Null() && s.Kind != shape.String && (s.Kind != shape.Bytes || s.Name != "") {
-		return v, fmt.Errorf("route.by.field: column %s has the type %s; want a string", name, s)
+	if s := column.Schema; s.Kind != shape.String && (s.Kind != shape.Bytes || s.Name != "") {
+		return shape.Value{}, fmt.Errorf("route.by.field: column %s has the type %s; want a string", name, s)
 	}
-	return v, err
+	return c.AskNode(column)
 }
 
 func (t *outbox) placeHeadersAndPartition(c *Context, r *Record, row *shape.Node) {
@@ -207,12 +224,8 @@ func (t *outbox) differsFrom02() bool { return t.places(toPartition) }
 
 func partitionFromColumn(name string, column *shape.Node) *shape.Node {
 	return computed(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
-		switch {
-		case v.Null():
-		case v.Kind != shape.Int32:
-			return v, fmt.Errorf("%s: partition column %s has the type %s; want an INT", placementOption, name, column.Schema)
-		case v.Int64() < 0:
-			return v, fmt.Errorf("%s: partition column %s is negative", placementOption, name)
+		if v.Int64() < 0 {
+			return v, fmt.Errorf("a transform chose a negative partition from column %s", name)
 		}
 		return v, nil
 	})
@@ -230,15 +243,11 @@ func (t *outbox) envelope(c *Context, row, payload *shape.Node, route string) (*
 		}
 	}
 	if t.version != "" {
-		column := row.Field(t.version)
-		version, err := c.AskNode(column)
+		version, err := c.AskNode(row.Field(t.version))
 		if err != nil {
 			return nil, err
 		}
-		if version.Kind > shape.Int64 {
-			return nil, fmt.Errorf("table.field.event.schema.version: column %s has the type %s; want an INT", t.version, column.Schema)
-		}
-		f.schema.Version = int(version.Int64())
+		f.schema.Version, f.schema.ZeroVersion = int(version.Int64()), !version.Null() && version.Int64() == 0
 	}
 	return f.closed(), nil
 }

@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"fmt"
 	"strings"
 
 	"cdcd/internal/java"
@@ -20,16 +21,23 @@ func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {
 	return true, err
 }
 
-// logicalRouter sends the changes of several tables to one topic, and tells them apart in
-// the key.
+// logicalRouter sends the changes of several tables to one topic, and adds a field to the key
+// that identifies the table.
 // Source: io.debezium.transforms.ToLogicalTopicRouter.
 type logicalRouter struct {
 	topic    *java.Rewrite
 	unique   bool
 	field    string
-	identity *java.Rewrite // nil: the topic that the record came with
+	identity *java.Rewrite // nil: the original topic
 	adjust   string        // schema.name.adjustment.mode
+
+	// identity02 is set if key.field.regex has surrounding blanks, which release 0.2 removed.
+	identity02 *java.Rewrite
 }
+
+func (*logicalRouter) writesKey() bool { return true }
+
+func (t *logicalRouter) differsFrom02() bool { return t.identity02 != nil }
 
 func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 	t := &logicalRouter{
@@ -37,20 +45,24 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 		unique: o.bool("key.enforce.uniqueness", true), field: o.text("key.field.name", field),
 		adjust: o.choice("schema.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
-	for _, size := range caches { // there is none here
+	for _, size := range caches { // cdcd needs no cache
 		o.int(size, 16)
 	}
-	regex, replacement := strings.TrimSpace(o.text("key.field.regex", "")), o.text("key.field.replacement", "")
-	if regex != "" {
-		if strings.TrimSpace(replacement) == "" {
-			o.fail("key.field.replacement", "must not be empty if key.field.regex is set")
-		}
-		t.identity = o.rewrite("key.field.regex", regex, replacement)
+	regex, replacement := o.text("key.field.regex", ""), o.text("key.field.replacement", "")
+	if javaTrim(regex) == "" {
+		return t
+	}
+	if javaTrim(replacement) == "" {
+		o.fail("key.field.replacement", "must not be empty if key.field.regex is set")
+	}
+	t.identity = o.rewrite("key.field.regex", regex, replacement)
+	if trimmed := strings.TrimSpace(regex); trimmed != regex {
+		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // after an error, release 0.2 did not run
 	}
 	return t
 }
 
-func (t *logicalRouter) Apply(_ *Context, r *Record) (bool, error) {
+func (t *logicalRouter) Apply(c *Context, r *Record) (bool, error) {
 	old := r.Topic
 	if matches, err := t.topic.TryMatches(old); !matches {
 		return true, err
@@ -59,37 +71,47 @@ func (t *logicalRouter) Apply(_ *Context, r *Record) (bool, error) {
 	if err != nil || topic == "" {
 		return true, err
 	}
-	r.Topic = topic
-	if r.Key != nil && !r.Key.IsNull() {
-		key, err := open(r.Key, false)
-		if err != nil {
-			return false, err
-		}
-		if t.unique {
-			identity := old
-			if t.identity != nil {
-				if identity, err = t.identity.TryApply(old); err != nil {
-					return false, err
-				}
-			}
-			key.add(t.field, text(identity))
-		}
-		r.Key = t.named(&key, topic+".Key")
+	r.Topic, r.Deleted = topic, nil // the delete has got a copy of the headers
+	if r.Key, err = t.routeKey(c, ofKey.present(r), old, topic); err != nil {
+		return false, err
 	}
 	if !r.IsTombstone() && r.IsEnvelope() {
-		return true, t.envelope(r, topic)
+		return true, t.renameEnvelope(r, topic)
 	}
 	return true, nil
 }
 
-// named is a struct with another name, as optional as it was.
-func (t *logicalRouter) named(f *fields, name string) *shape.Node {
+func (t *logicalRouter) routeKey(c *Context, n *shape.Node, oldTopic, topic string) (*shape.Node, error) {
+	if n == nil {
+		return nil, nil
+	}
+	key, err := open(n, false)
+	if err != nil {
+		return nil, fmt.Errorf("key: %w", err)
+	}
+	if t.unique {
+		identity, rewrite := oldTopic, t.identity
+		if c.legacyKeys {
+			rewrite = t.identity02
+		}
+		if rewrite != nil {
+			if identity, err = rewrite.TryApply(oldTopic); err != nil {
+				return nil, err
+			}
+		}
+		key.add(t.field, text(identity))
+	}
+	return t.renamed(&key, topic+".Key"), nil
+}
+
+// renamed returns the struct with another schema name. It stays optional or required.
+func (t *logicalRouter) renamed(f *fields, name string) *shape.Node {
 	n := f.closed()
 	n.Schema.Name, n.Schema.Optional = shape.AdjustSchemaName(t.adjust, name), f.schema.Optional
 	return n
 }
 
-func (t *logicalRouter) envelope(r *Record, topic string) error {
+func (t *logicalRouter) renameEnvelope(r *Record, topic string) error {
 	change, err := open(r.Value, true)
 	if err != nil {
 		return err
@@ -103,6 +125,6 @@ func (t *logicalRouter) envelope(r *Record, topic string) error {
 		s.Name = shape.AdjustSchemaName(t.adjust, topic+".Value")
 		change.parts[i] = with(part, &s)
 	}
-	r.Value = t.named(&change, topic+".Envelope")
+	r.Value = t.renamed(&change, topic+".Envelope")
 	return nil
 }

@@ -10,39 +10,63 @@ import (
 	"cdcd/sink/shape"
 )
 
-// recordSize cuts the long columns of a record that is too large.
+// recordSize truncates the long columns of a record that is too large.
 // Source: io.debezium.transforms.EnforceRecordSize.
 type recordSize struct {
-	limit, least int
-	ratio        float64
+	maxBytes, minFieldSize int
+	ratio                  float64
 }
 
 func newRecordSize(o *Options) Transform {
-	t := &recordSize{limit: o.int("max.bytes", 0), least: o.int("min.field.size", 25000)}
+	t := &recordSize{maxBytes: o.int("max.bytes", 0), minFieldSize: o.int("min.field.size", 25000)}
 	var err error
-	if t.ratio, err = strconv.ParseFloat(o.text("compression.ratio", "1.0"), 64); err != nil || t.ratio <= 0 {
+	if t.ratio, err = strconv.ParseFloat(javaTrim(o.text("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
 		o.fail("compression.ratio", "want a number above 0")
 	}
-	if t.limit <= 0 {
+	if t.maxBytes <= 0 {
 		o.fail("max.bytes", "want a number above 0")
 	}
-	if t.least < 0 {
+	if t.minFieldSize < 0 {
 		o.fail("min.field.size", "want a number that is not negative")
 	}
 	return t
 }
 
-func (t *recordSize) Apply(_ *Context, r *Record) (bool, error) {
+// differsFrom02 is always true: release 0.2 did not truncate a record that lacks one of the two
+// images, or a default.
+func (*recordSize) differsFrom02() bool { return true }
+
+func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
 	if r.IsTombstone() || r.Value.Schema.Kind != shape.Struct {
 		return true, nil
 	}
 	before, after := r.Value.Field(envelopeBefore), r.Value.Field(envelopeAfter)
-	if !isStruct(before) || !isStruct(after) {
+	if !isStruct(before) && !isStruct(after) || c.legacyKeys && isStruct(before) != isStruct(after) {
 		return true, nil
 	}
+	envelope, err := open(r.Value, false)
+	if err != nil {
+		return false, err
+	}
+	excess := t.excess(r)
+	inBefore, inAfter := truncatableColumns(c, before), truncatableColumns(c, after)
+	for i, name := range envelope.names {
+		switch name {
+		case envelopeBefore:
+			envelope.parts[i] = t.truncateRow(before, inBefore, inAfter, excess)
+		case envelopeAfter:
+			envelope.parts[i] = t.truncateRow(after, inAfter, inBefore, excess)
+		}
+	}
+	r.Value = &shape.Node{Schema: r.Value.Schema, Parts: envelope.parts}
+	return true, nil
+}
+
+// excess returns a node with the bytes by which the record's estimated size exceeds max.bytes.
+func (t *recordSize) excess(r *Record) *shape.Node {
 	fixed := int64(len(r.Topic)+8) + 100*int64(len(r.Headers))
 	key, value := r.Key, r.Value
-	excess := func(row *shape.Row) (int64, error) {
+	n := &shape.Node{Schema: shape.Plain(shape.Int64), Source: shape.Computed(func(row *shape.Row) (shape.Value, error) {
 		size := fixed + offsetSize(row.Event.Meta)
 		for _, n := range []*shape.Node{key, value} {
 			if n == nil {
@@ -50,31 +74,17 @@ func (t *recordSize) Apply(_ *Context, r *Record) (bool, error) {
 			}
 			v, err := n.Value(row)
 			if err != nil {
-				return 0, err
+				return v, err
 			}
-			size += estimate(n.Schema, &v)
+			size += estimateSize(n.Schema, &v)
 		}
-		return int64(math.Ceil(float64(size)*t.ratio)) - int64(t.limit), nil
-	}
-	change, err := open(r.Value, false)
-	if err != nil {
-		return false, err
-	}
-	long := [2][]*shape.Node{t.long(before), t.long(after)}
-	for i, name := range change.names {
-		switch name {
-		case envelopeBefore:
-			change.parts[i] = t.cut(before, long[0], long[1], excess)
-		case envelopeAfter:
-			change.parts[i] = t.cut(after, long[1], long[0], excess)
-		}
-	}
-	r.Value = &shape.Node{Schema: r.Value.Schema, Parts: change.parts}
-	return true, nil
+		return shape.Integer(shape.Int64, int64(math.Ceil(float64(size)*t.ratio))-int64(t.maxBytes)), nil
+	})}
+	return n.Cached()
 }
 
-// offsetSize is what Debezium counts for the source's partition and offset: 100 for each
-// entry. A copied row does not tell whether the server has GTIDs; most have them.
+// offsetSize returns what Debezium counts for the source partition and offset: 100 bytes per
+// entry. For a snapshot row it assumes that the server has GTIDs.
 // Source: BinlogOffsetContext.getOffset.
 func offsetSize(m *event.Meta) int64 {
 	switch {
@@ -88,51 +98,50 @@ func offsetSize(m *event.Meta) int64 {
 	return 700 // server; file, pos, ts_sec, server_id, event, row
 }
 
-// long are the columns of a row that may be cut.
-func (t *recordSize) long(row *shape.Node) (parts []*shape.Node) {
-	for _, part := range row.Open() {
-		if part.Schema.Kind == shape.String || part.Schema.Kind == shape.Bytes && part.Schema.Name != shape.DecimalName {
-			parts = append(parts, part)
+// truncatableColumns returns the string and binary fields of a row, with their defaults. The
+// entries of other fields are nil.
+func truncatableColumns(c *Context, row *shape.Node) []*shape.Node {
+	if !isStruct(row) {
+		return nil
+	}
+	columns := slices.Clone(row.Open())
+	for i, part := range columns {
+		switch s := part.Schema; {
+		case s.Kind != shape.String && (s.Kind != shape.Bytes || s.Name == shape.DecimalName):
+			columns[i] = nil
+		case !c.legacyKeys:
+			columns[i] = part.Defaulted()
 		}
 	}
-	return parts
+	return columns
 }
 
-// cut is a row whose long columns give what is in excess. The rows before and after the
-// change share it by how long their columns are, and so do the columns of a row.
-func (t *recordSize) cut(row *shape.Node, long, others []*shape.Node, excess func(*shape.Row) (int64, error)) *shape.Node {
-	if row.IsNull() {
+// truncateRow removes a share of the excess from each long column. The excess is divided between
+// the two images, and then between the columns of each, in proportion to their lengths.
+func (t *recordSize) truncateRow(row *shape.Node, columns, otherImage []*shape.Node, excess *shape.Node) *shape.Node {
+	if len(columns) == 0 {
 		return row
 	}
 	parts := slices.Clone(row.Open())
-	for i, part := range parts {
-		if !slices.Contains(long, part) {
+	for i, column := range columns {
+		if column == nil {
 			continue
 		}
-		parts[i] = &shape.Node{Schema: part.Schema, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
-			v, err := part.Value(r)
-			size := t.size(&v)
-			if err != nil || size == 0 {
-				return v, err
-			}
-			over, err := excess(r)
-			if err != nil || over <= 0 {
-				return v, err
-			}
-			own, err := t.sum(long, r)
+		original := parts[i]
+		parts[i] = &shape.Node{Schema: original.Schema, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
+			v, err := column.Value(r)
 			if err != nil {
 				return v, err
 			}
-			other, err := t.sum(others, r)
-			if err != nil {
+			switch length, err := t.truncatedLength(r, t.length(&v), columns, otherImage, excess); {
+			case err != nil:
 				return v, err
-			}
-			share := math.Ceil(own / (own + other) * float64(over))
-			left := max(0, size-int(math.Ceil(float64(size)/own*share)))
-			if v.Kind == shape.String {
-				v.Bytes = java.TruncateString(slices.Clone(v.Bytes), 0, left)
-			} else {
-				v.Bytes = v.Bytes[:left]
+			case length >= 0 && v.Kind == shape.String:
+				v.Bytes = java.TruncateString(slices.Clone(v.Bytes), 0, length)
+			case length >= 0:
+				v.Bytes = v.Bytes[:length]
+			case column != original:
+				return original.Value(r) // a null stays null
 			}
 			return v, nil
 		})}
@@ -140,35 +149,55 @@ func (t *recordSize) cut(row *shape.Node, long, others []*shape.Node, excess fun
 	return &shape.Node{Schema: row.Schema, Parts: parts}
 }
 
-// sum is how long the values are that may be cut.
-func (t *recordSize) sum(long []*shape.Node, r *shape.Row) (sum float64, err error) {
-	for _, part := range long {
-		v, err := part.Value(r)
+// truncatedLength returns the new length of a value, or -1 if it is not truncated.
+func (t *recordSize) truncatedLength(r *shape.Row, length int, columns, otherImage []*shape.Node, excess *shape.Node) (int, error) {
+	if length == 0 {
+		return -1, nil
+	}
+	over, err := excess.Value(r)
+	if err != nil || over.Int64() <= 0 {
+		return -1, err
+	}
+	own, err := t.totalLength(r, columns)
+	if err != nil {
+		return -1, err
+	}
+	other, err := t.totalLength(r, otherImage)
+	share := math.Ceil(own / (own + other) * float64(over.Int64()))
+	return max(0, length-int(math.Ceil(float64(length)/own*share))), err
+}
+
+func (t *recordSize) totalLength(r *shape.Row, columns []*shape.Node) (sum float64, err error) {
+	for _, column := range columns {
+		if column == nil {
+			continue
+		}
+		v, err := column.Value(r)
 		if err != nil {
 			return 0, err
 		}
-		sum += float64(t.size(&v))
+		sum += float64(t.length(&v))
 	}
 	return sum, nil
 }
 
-// size is how long a value is that may be cut, 0 for a shorter one.
-func (t *recordSize) size(v *shape.Value) int {
+// length returns the length of a value, or 0 if it does not exceed min.field.size.
+func (t *recordSize) length(v *shape.Value) int {
 	n := len(v.Bytes)
-	if v.Kind == shape.String {
+	if v.Kind == shape.String && n > t.minFieldSize {
 		n = java.StringLength(v.Bytes)
 	}
-	if n <= t.least {
+	if n <= t.minFieldSize {
 		return 0
 	}
 	return n
 }
 
-// estimate is about how much memory Java needs for a value.
+// estimateSize returns Debezium's estimate of the memory that Java needs for a value.
 // Source: io.debezium.util.ApproximateStructSizeCalculator.
-func estimate(s *shape.Schema, v *shape.Value) int64 {
+func estimateSize(s *shape.Schema, v *shape.Value) int64 {
 	switch {
-	case v.Kind == shape.Pending: // the transaction's block, null unless it is asked for
+	case v.Kind == shape.Pending: // the transaction block is not known yet
 		return 0
 	case s.Kind == shape.String && !v.Null():
 		return 56 + int64(len(v.Bytes))
@@ -188,7 +217,7 @@ func estimate(s *shape.Schema, v *shape.Value) int64 {
 		case s.Kind == shape.Map && i%2 == 0:
 			of = s.Keys
 		}
-		size += 8 + estimate(of, &v.Items[i])
+		size += 8 + estimateSize(of, &v.Items[i])
 	}
 	return size
 }

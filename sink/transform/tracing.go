@@ -8,15 +8,15 @@ import (
 	"cdcd/sink/shape"
 )
 
-// tracing adds the trace context that a column holds to the headers, as the application
-// wrote it: there is no tracer here, and no span between the application's and a consumer's.
+// tracing copies the trace context in a column to the headers. Unlike Debezium, it creates
+// no spans.
 // Source: io.debezium.transforms.tracing.ActivateTracingSpan.
 type tracing struct{ column string }
 
 func newTracing(o *Options) Transform {
 	t := &tracing{column: o.text("tracing.span.context.field", "tracingspancontext")}
-	o.text("tracing.operation.name", "debezium-read") // of a span
-	o.bool("tracing.with.context.field.only", false)  // the others would begin a trace
+	o.text("tracing.operation.name", "debezium-read") // only names a span
+	o.bool("tracing.with.context.field.only", false)  // cdcd never starts a trace
 	return t
 }
 
@@ -51,11 +51,11 @@ func (t *tracing) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// traceparent is the W3C's form: version, trace, span and flags.
+// traceparent matches the W3C format: version, trace, span and flags.
 var traceparent = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
-// traceContext reads the traceparent and the tracestate in a text of java.util.Properties.
-// Without the one there is no other.
+// traceContext returns the traceparent and the tracestate in serialized java.util.Properties.
+// Both are empty if the traceparent is invalid.
 func traceContext(text string) (context [2]string) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
@@ -67,7 +67,7 @@ func traceContext(text string) (context [2]string) {
 		if strings.HasPrefix(value, "=") || strings.HasPrefix(value, ":") {
 			value = strings.TrimSpace(value[1:])
 		}
-		value = strings.ReplaceAll(value, `\`, "") // in front of signs that mean something there
+		value = strings.ReplaceAll(value, `\`, "") // Properties.store escapes = and :
 		switch line[:end] {
 		case "traceparent":
 			context[0] = value

@@ -8,11 +8,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// unwrap is ExtractNewRecordState: the row in place of the change.
+// unwrap is ExtractNewRecordState: it replaces an envelope with its row.
 // Source: io.debezium.transforms.ExtractNewRecordState.
 type unwrap struct {
-	deletes         string // what becomes of a delete
-	tombstones      bool   // the one after it stays
+	onDelete        string
+	keepTombstones  bool
 	fields, headers []reference
 	routeBy         string
 	dropHeader      string
@@ -21,44 +21,43 @@ type unwrap struct {
 	replaceNull     bool
 }
 
-// What becomes of a delete.
+// The values of unwrap.onDelete.
 const (
-	dropped    = "drop"
-	nulled     = "null" // with a schema
-	buried     = "tombstone"
-	rewritten  = "rewrite" // the row as it was, and that it is deleted
-	deletedRow = "__deleted"
+	deleteDrop      = "drop"
+	deleteToNull    = "null"      // a null value with the row's schema
+	deleteTombstone = "tombstone" // a null value without a schema
+	deleteRewrite   = "rewrite"   // the old row, with the field __deleted
 )
 
-// The rows of a change.
+// The row images of an envelope.
 const envelopeBefore, envelopeAfter = "before", "after"
 
 func newUnwrap(o *Options) Transform {
 	u := &unwrap{
-		fields:         references(o, "add.fields"),
-		headers:        references(o, "add.headers"),
+		fields:         parseReferences(o, "add.fields"),
+		headers:        parseReferences(o, "add.headers"),
 		routeBy:        o.text("route.by.field", ""),
-		dropHeader:     strings.TrimSpace(o.text("drop.fields.header.name", "")),
+		dropHeader:     o.text("drop.fields.header.name", ""),
 		dropFromKey:    o.bool("drop.fields.from.key", false),
 		keepCompatible: o.bool("drop.fields.keep.schema.compatible", true),
 		replaceNull:    o.replacesNull(),
 	}
 	switch mode := o.choice("delete.tombstone.handling.mode", "tombstone", "drop", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"); mode {
 	case "tombstone":
-		u.deletes = nulled
+		u.onDelete = deleteToNull
 	case "rewrite-with-tombstone":
-		u.deletes, u.tombstones = rewritten, true
+		u.onDelete, u.keepTombstones = deleteRewrite, true
 	case "delete-to-tombstone":
-		u.deletes = buried
+		u.onDelete = deleteTombstone
 	default:
-		u.deletes = mode
+		u.onDelete = mode
 	}
-	u.removedOptions(o)
+	u.readRemovedOptions(o)
 	return u
 }
 
-// removedOptions reads the two options that Debezium 3.2 took out.
-func (u *unwrap) removedOptions(o *Options) {
+// readRemovedOptions reads the two options that Debezium 3.2 removed.
+func (u *unwrap) readRemovedOptions(o *Options) {
 	if o.ignoreRemoved {
 		for _, name := range []string{"delete.handling.mode", "drop.tombstones"} {
 			if o.has(name) {
@@ -70,55 +69,62 @@ func (u *unwrap) removedOptions(o *Options) {
 	drops, mode := o.bool("drop.tombstones", true), o.choice("delete.handling.mode", "drop", "none", "rewrite")
 	if o.has("drop.tombstones") || o.has("delete.handling.mode") {
 		if o.has("delete.tombstone.handling.mode") {
-			o.fail("delete.tombstone.handling.mode", "takes the place of drop.tombstones and delete.handling.mode: leave them out")
+			o.fail("delete.tombstone.handling.mode", "replaces drop.tombstones and delete.handling.mode; remove them")
 		}
-		u.tombstones = !drops
-		if u.deletes = mode; mode == "none" {
-			u.deletes = nulled
+		u.keepTombstones = !drops
+		if u.onDelete = mode; mode == "none" {
+			u.onDelete = deleteToNull
 		}
 	}
 }
 
 func (u *unwrap) Apply(c *Context, r *Record) (bool, error) {
 	if r.IsTombstone() {
-		if r.Deleted != nil { // a tombstone and the delete in front of it share their headers
-			if err := u.addHeaders(r, r.Deleted); err != nil {
-				return false, err
-			}
-		}
-		for _, h := range u.headers {
-			if h.field == "op" {
-				r.Headers = append(r.Headers, Header{Name: h.name, Value: text("d")})
-			}
-		}
-		return u.tombstones, nil
+		return u.keepTombstones, u.addTombstoneHeaders(c, r)
 	}
 	if !r.IsEnvelope() {
 		return true, nil
 	}
-	change := r.Value
-	if err := u.addHeaders(r, change); err != nil {
+	envelope := r.Value
+	if err := u.addHeaders(c, r, envelope); err != nil {
 		return false, err
 	}
-	after, err := requireField(change, envelopeAfter)
+	after, err := requireField(envelope, envelopeAfter)
 	if err != nil {
 		return false, err
 	}
 	if !after.IsNull() {
-		return u.row(c, r, change, after, "false")
+		return true, u.unwrapUpsert(c, r, envelope, after)
 	}
-	before, err := requireField(change, envelopeBefore)
-	if err != nil || before.IsNull() { // both are null in a truncate
+	before, err := requireField(envelope, envelopeBefore)
+	if err != nil || before.IsNull() || u.onDelete == deleteDrop { // both images of a truncate are null
 		return false, err
 	}
-	return u.deleted(c, r, change, before)
+	return true, u.unwrapDelete(c, r, envelope, before)
 }
 
-func (u *unwrap) addHeaders(r *Record, change *shape.Node) error {
-	for _, h := range u.headers {
-		value, err := h.of(change)
-		if err != nil {
+// addTombstoneHeaders also adds the headers of the preceding delete, if both records still
+// share their headers.
+func (u *unwrap) addTombstoneHeaders(c *Context, r *Record) error {
+	if r.Deleted != nil {
+		if err := u.addHeaders(c, r, r.Deleted); err != nil {
 			return err
+		}
+	}
+	r.Deleted = nil // the unwrapped delete has a copy of the headers
+	for _, h := range u.headers {
+		if h.field == "op" {
+			r.Headers = append(r.Headers, Header{Name: h.name, Value: text("d")})
+		}
+	}
+	return nil
+}
+
+func (u *unwrap) addHeaders(c *Context, r *Record, envelope *shape.Node) error {
+	for _, h := range u.headers {
+		value, err := h.resolve(c, envelope)
+		if err != nil {
+			return fmt.Errorf("add.headers: %w", err)
 		}
 		if value != nil {
 			r.Headers = append(r.Headers, Header{Name: h.name, Value: value})
@@ -127,47 +133,67 @@ func (u *unwrap) addHeaders(r *Record, change *shape.Node) error {
 	return nil
 }
 
-func (u *unwrap) deleted(c *Context, r *Record, change, before *shape.Node) (bool, error) {
-	switch u.deletes {
-	case dropped:
-		return false, nil
-	case rewritten:
-		return u.row(c, r, change, before, "true")
-	case buried:
-		r.Value = nil
-	case nulled:
-		r.Value = change.Field(envelopeAfter)
+func (u *unwrap) unwrapUpsert(c *Context, r *Record, envelope, after *shape.Node) (err error) {
+	if r.Value = after; u.onDelete == deleteRewrite {
+		if r.Value, err = u.markDeleted(after, "false"); err != nil {
+			return err
+		}
 	}
-	return true, u.route(c, r, before)
+	if err := u.route(c, r, r.Value); err != nil {
+		return err
+	}
+	if err := u.addFields(c, r, envelope); err != nil {
+		return err
+	}
+	return u.dropFields(c, r)
 }
 
-// row puts a row in the place of the change.
-func (u *unwrap) row(c *Context, r *Record, change, row *shape.Node, deleted string) (bool, error) {
-	rewrites := u.deletes == rewritten
-	f, err := open(row, rewrites && u.replaceNull)
+// unwrapDelete drops fields before it adds fields, unlike unwrapUpsert.
+func (u *unwrap) unwrapDelete(c *Context, r *Record, envelope, before *shape.Node) (err error) {
+	if err := u.route(c, r, before); err != nil {
+		return err
+	}
+	switch u.onDelete {
+	case deleteTombstone:
+		r.Value = nil
+	case deleteToNull:
+		r.Value = envelope.Field(envelopeAfter)
+	case deleteRewrite:
+		if r.Value, err = u.markDeleted(before, "true"); err != nil {
+			return err
+		}
+	}
+	if err := u.dropFields(c, r); err != nil || r.IsTombstone() {
+		return err
+	}
+	return u.addFields(c, r, envelope)
+}
+
+func (u *unwrap) markDeleted(row *shape.Node, deleted string) (*shape.Node, error) {
+	f, err := open(row, u.replaceNull)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	if rewrites {
-		f.add(deletedRow, optionalText(deleted))
+	f.add("__deleted", optionalText(deleted))
+	return f.closed(), nil
+}
+
+func (u *unwrap) addFields(c *Context, r *Record, envelope *shape.Node) error {
+	f, err := open(r.Value, false)
+	if err != nil {
+		return err
 	}
-	if err := u.route(c, r, row); err != nil {
-		return false, err
-	}
-	for i, a := range u.fields {
-		if slices.Contains(u.fields[:i], a) {
-			continue // listed twice
-		}
-		value, err := a.of(change)
+	for i, ref := range u.fields {
+		value, err := ref.resolve(c, envelope)
 		if err != nil {
-			return false, err
+			return fmt.Errorf("add.fields: %w", err)
 		}
-		if value != nil {
-			f.add(a.name, value)
+		if value != nil && !slices.Contains(u.fields[:i], ref) {
+			f.add(ref.name, value)
 		}
 	}
 	r.Value = f.closed()
-	return true, u.drop(c, r)
+	return nil
 }
 
 // route sends the record to the topic that a column names.
@@ -179,94 +205,112 @@ func (u *unwrap) route(c *Context, r *Record, row *shape.Node) error {
 	if field == nil {
 		return fmt.Errorf("route.by.field: there is no field %s", u.routeBy)
 	}
-	topic, err := c.AskNode(field)
-	if err == nil && strings.TrimSpace(string(topic.Bytes)) != "" {
+	topic, err := askRoute(c, u.routeBy, field)
+	if err == nil && !isBlank(topic.Bytes) {
 		r.Topic = string(topic.Bytes)
 	}
 	return err
 }
 
-// drop leaves out the fields that a header lists.
-func (u *unwrap) drop(c *Context, r *Record) error {
-	header := r.Header(u.dropHeader)
-	if u.dropHeader == "" || header == nil {
+// dropFields removes the fields that the first header named drop.fields.header.name lists.
+func (u *unwrap) dropFields(c *Context, r *Record) error {
+	if javaTrim(u.dropHeader) == "" {
 		return nil
+	}
+	var header *shape.Node
+	if c.legacyKeys {
+		header = u.dropHeader02(r)
+	} else if i := slices.IndexFunc(r.Headers, func(h Header) bool { return h.Name == u.dropHeader }); i >= 0 {
+		header = r.Headers[i].Value
+	}
+	if header == nil {
+		return nil
+	}
+	if header.Schema.Kind != shape.Array && !header.IsNull() {
+		return fmt.Errorf("drop.fields.header.name: header %s has the type %s; want an array of field names", u.dropHeader, header.Schema)
 	}
 	list, err := c.AskNode(header)
 	if err != nil || len(list.Items) == 0 {
 		return err
 	}
 	for _, s := range []side{ofKey, ofValue} {
-		n := s.present(r)
-		if n == nil || s == ofKey && !u.dropFromKey {
-			continue
-		}
-		f, err := open(n, false)
-		if err != nil {
-			return err
-		}
-		count := len(f.names)
-		for i, name := range slices.Clone(f.names) {
-			listed := slices.ContainsFunc(list.Items, func(v shape.Value) bool { return string(v.Bytes) == name })
-			if listed && (!u.keepCompatible || n.Schema.Fields[i].Schema.Optional) {
-				f.remove(name)
+		if n := s.present(r); n != nil && (s == ofValue || u.dropFromKey) {
+			if *s.of(r), err = u.withoutFields(c, n, list.Items); err != nil {
+				return err
 			}
-		}
-		if len(f.names) < count {
-			*s.of(r) = f.closed()
 		}
 	}
 	return nil
 }
 
-// reference is a field of the change that is added to the row, or to the headers.
+// withoutFields removes fields as ReplaceField does, which also replaces nulls with defaults.
+func (u *unwrap) withoutFields(c *Context, n *shape.Node, names []shape.Value) (*shape.Node, error) {
+	f, err := open(n, !c.legacyKeys)
+	if err != nil {
+		return nil, err
+	}
+	for _, field := range n.Schema.Fields {
+		listed := slices.ContainsFunc(names, func(v shape.Value) bool { return string(v.Bytes) == field.Name })
+		if listed && (!u.keepCompatible || field.Schema.Optional) {
+			f.remove(field.Name)
+		}
+	}
+	if len(f.names) == len(n.Schema.Fields) && (u.keepCompatible || c.legacyKeys) {
+		return n, nil
+	}
+	return f.closed(), nil
+}
+
+// reference is an item of add.fields or add.headers.
 type reference struct{ parent, field, name string }
 
-// references reads a list of "field", "struct.field" and either with ":name".
-func references(o *Options, name string) (list []reference) {
-	prefix := o.text(name+".prefix", "__")
-	for _, item := range o.list(name) {
-		path, alias, named := strings.Cut(item, ":")
+// parseReferences reads a list of "field" or "struct.field", each with an optional ":name".
+func parseReferences(o *Options, option string) (list []reference) {
+	prefix := o.text(option+".prefix", "__")
+	for _, item := range o.debeziumList(option) {
+		path, alias, _ := strings.Cut(item, ":")
 		parent, field, nested := strings.Cut(path, ".")
-		r := reference{parent: parent, field: field, name: prefix + alias}
 		if !nested {
-			r.parent, r.field = parentOf(path), path
+			parent, field = defaultParent(path), path
 		}
-		if !named {
-			r.name = prefix + strings.ReplaceAll(path, ".", "_")
+		if alias == "" {
+			alias = strings.ReplaceAll(path, ".", "_")
 		}
-		list = append(list, r)
+		list = append(list, reference{parent: parent, field: field, name: prefix + alias})
 	}
 	return list
 }
 
-// parentOf is the struct of a change that has a field, "" for the change itself.
-func parentOf(field string) string {
+// defaultParent returns the struct that an unqualified field belongs to, or "" for the envelope.
+func defaultParent(field string) string {
 	switch field {
 	case "id", "total_order", "data_collection_order":
 		return "transaction"
 	case "op", "ts_ms", "ts_us", "ts_ns":
 		return ""
 	}
-	return "source"
+	return envelopeSource
 }
 
-// of returns the field, nil where there is none. It may be null then.
-func (a reference) of(change *shape.Node) (*shape.Node, error) {
-	from := change
-	if a.parent != "" {
-		if from = change.Field(a.parent); from == nil {
-			return nil, fmt.Errorf("a change has no %s, which %s.%s asks for", a.parent, a.parent, a.field)
+// resolve returns the field with an optional schema, or nil if it does not exist. If the parent
+// lacks the field, the envelope's field of that name is used.
+func (ref reference) resolve(c *Context, envelope *shape.Node) (*shape.Node, error) {
+	parent := envelope
+	if ref.parent != "" {
+		if parent = envelope.Field(ref.parent); !isStruct(parent) {
+			return nil, fmt.Errorf("cannot read %s.%s: the record has no struct %[1]s", ref.parent, ref.field)
 		}
 	}
-	field := from.Field(a.field)
+	field := parent.Field(ref.field)
 	if field == nil {
-		field = change.Field(a.field) // where another transform has put it
-	}
-	if field == nil {
-		return nil, nil
+		if field = envelope.Field(ref.field); field == nil {
+			return nil, nil
+		}
 	}
 	s := basics(field.Schema)
 	s.Optional = true
+	if parent.IsNull() && !c.legacyKeys {
+		return constant(s, shape.Value{}), nil
+	}
 	return with(field, s), nil
 }

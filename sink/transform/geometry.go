@@ -1,0 +1,153 @@
+package transform
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+	"strconv"
+
+	"cdcd/sink/shape"
+)
+
+// The flags in the type of an extended WKB geometry.
+const (
+	wkbHasZ    = 0x80000000
+	wkbHasM    = 0x40000000
+	wkbHasSRID = 0x20000000
+)
+
+const wkbHeaderSize = 5 // the byte order and the type
+
+var errGeometry = errors.New("the geometry is not valid WKB")
+
+// mapGeometries returns a transform that converts a copy of the WKB of each geometry. A POINT
+// column has another schema, and is not converted.
+func mapGeometries(convert func(wkb []byte, srid *shape.Value, version int) ([]byte, error)) Transform {
+	return fieldMapper(func(n *shape.Node) *shape.Node {
+		if f := n.Schema.Fields; n.Schema.Name != "io.debezium.data.geometry.Geometry" || len(f) < 2 || f[0].Name != "wkb" || f[1].Name != "srid" {
+			return nil
+		}
+		return computed(n.Schema, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+			if v.Null() {
+				return v, nil
+			}
+			wkb, err := convert(slices.Clone(v.Items[0].Bytes), &v.Items[1], n.Schema.Version)
+			fields := slices.Clone(v.Items)
+			fields[0] = shape.Raw(wkb)
+			return shape.Fields(fields...), err
+		})
+	})
+}
+
+// newSwapGeometry swaps the first two coordinates of each point.
+// Source: io.debezium.transforms.SwapGeometryCoordinates.
+func newSwapGeometry(o *Options) Transform {
+	srids := []int64{4326, 3857, 4269}
+	if o.has("srids") {
+		srids = nil
+		for _, item := range o.debeziumList("srids") {
+			srid, err := strconv.ParseInt(item, 10, 32)
+			if err != nil {
+				o.fail("srids", "%q: want a number", item)
+			}
+			srids = append(srids, srid)
+		}
+	}
+	return mapGeometries(func(wkb []byte, srid *shape.Value, _ int) ([]byte, error) {
+		if srid.Null() || !slices.Contains(srids, srid.Int64()) {
+			return wkb, nil
+		}
+		if rest, ok := swapCoordinates(wkb); !ok || len(rest) > 0 {
+			return nil, errGeometry
+		}
+		return wkb, nil
+	})
+}
+
+func wkbByteOrder(wkb []byte) binary.ByteOrder {
+	if wkb[0] == 1 {
+		return binary.LittleEndian
+	}
+	return binary.BigEndian
+}
+
+// wkbStep processes a part of a geometry at the start of b, and returns the bytes after it.
+type wkbStep func(b []byte) (rest []byte, ok bool)
+
+// swapCoordinates is the step that swaps the coordinates of a geometry in place.
+func swapCoordinates(b []byte) (rest []byte, ok bool) {
+	if len(b) < wkbHeaderSize+4 { // an SRID, a count or a coordinate always follows
+		return nil, false
+	}
+	order := wkbByteOrder(b)
+	kind := order.Uint32(b[1:])
+	if b = b[wkbHeaderSize:]; kind&wkbHasSRID != 0 {
+		b = b[4:]
+	}
+	size := 16
+	for _, flag := range []uint32{wkbHasZ, wkbHasM} {
+		if kind&flag != 0 {
+			size += 8
+		}
+	}
+	point := func(b []byte) ([]byte, bool) {
+		if len(b) < size {
+			return nil, false
+		}
+		x := [8]byte(b)
+		copy(b, b[8:16])
+		copy(b[8:], x[:])
+		return b[size:], true
+	}
+	switch kind & 0xff {
+	case 1: // a point
+		return point(b)
+	case 2: // a line string
+		return repeatStep(b, order, point)
+	case 3: // a polygon
+		return repeatStep(b, order, func(ring []byte) ([]byte, bool) { return repeatStep(ring, order, point) })
+	case 4, 5, 6, 7: // collections
+		return repeatStep(b, order, swapCoordinates)
+	}
+	return nil, false
+}
+
+// repeatStep reads a count, and runs step that many times.
+func repeatStep(b []byte, order binary.ByteOrder, step wkbStep) (rest []byte, ok bool) {
+	if len(b) < 4 {
+		return nil, false
+	}
+	rest, ok = b[4:], true
+	for n := order.Uint32(b); n > 0 && ok; n-- {
+		rest, ok = step(rest)
+	}
+	return rest, ok
+}
+
+// newGeometryFormat adds the SRID to the WKB, or removes it. The option names the target format
+// in Debezium 3.7, whose geometry schema has version 2, and the source format in Debezium 3.6.
+// Source: io.debezium.transforms.GeometryFormatTransformer.
+func newGeometryFormat(o *Options) Transform {
+	ewkb := o.choice("format", "wkb", "ewkb") == "ewkb"
+	return mapGeometries(func(wkb []byte, srid *shape.Value, version int) ([]byte, error) {
+		if len(wkb) < wkbHeaderSize+4 {
+			return nil, errGeometry
+		}
+		order := wkbByteOrder(wkb)
+		kind := order.Uint32(wkb[1:])
+		hasSRID, wantSRID := kind&wkbHasSRID != 0, ewkb
+		if version < 2 {
+			wantSRID = !ewkb && !hasSRID
+		}
+		switch {
+		case hasSRID && !wantSRID:
+			order.PutUint32(wkb[1:], kind&^wkbHasSRID)
+			wkb = slices.Delete(wkb, wkbHeaderSize, wkbHeaderSize+4)
+		case wantSRID && !hasSRID && !srid.Null():
+			order.PutUint32(wkb[1:], kind|wkbHasSRID)
+			wkb = slices.Insert(wkb, wkbHeaderSize, 0, 0, 0, 0)
+			order.PutUint32(wkb[wkbHeaderSize:], uint32(srid.Num))
+		}
+		return wkb, nil
+	})
+}
