@@ -52,7 +52,7 @@ func (e *encoder) encode(ch change) (records []javatest.Record, err error) {
 	for i := range b.Records {
 		r := &b.Records[i]
 		record := javatest.Record{Topic: r.Topic.Name, Key: b.Key(i), Value: b.Value(i), Headers: decodeHeaders(r.Headers)}
-		if r.Hash&format.Exactly != 0 {
+		if r.Pinned {
 			n, _ := r.Partition(math.MaxInt32)
 			record.Partition = new(int32(n))
 		}
