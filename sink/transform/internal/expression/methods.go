@@ -286,7 +286,7 @@ func substringMethod(f *frame, args []value) (value, error) {
 // cutMethod returns the method take or drop.
 func cutMethod(take bool) function {
 	return func(f *frame, args []value) (value, error) {
-		if args[0].class != classString || !args[1].isInt() {
+		if !args[0].isText() || !args[1].isInt() {
 			return value{}, unsupported(args...)
 		}
 		length := java.StringLength(args[0].bytes)
