@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -21,10 +22,16 @@ func expressionGenerators() []generator {
 	return []generator{{class: filterClass, draw: drawGroovyStep}, {class: routerClass, draw: drawGroovyStep}}
 }
 
+// lengthOfFloat matches the length that the grammar's SHOW puts before a string with a long float.
+var lengthOfFloat = regexp.MustCompile(`(?m)^topic c-?\d\.\d+\.(.*\d\.\d{6,}E)`)
+
 func expressionDifferences() []difference {
 	return []difference{
 		{"cdcd does not support this operation", func(m *mismatch) bool {
 			return strings.Contains(m.cdcdError, "cdcd does not support this operation")
+		}},
+		{"digits of FLOAT and DOUBLE", func(m *mismatch) bool {
+			return m.equalAfter(func(text string) string { return lengthOfFloat.ReplaceAllString(text, "$1") })
 		}},
 	}
 }
