@@ -44,7 +44,7 @@ var tokenPattern = regexp.MustCompile(`^(?:([A-Za-z_$][\w$]*)` +
 // keywords are Groovy's reserved words, other than the literals.
 var keywords = strings.Fields(`abstract as assert boolean break byte case catch char class const continue def
 	default do double else enum extends final finally float for goto if implements import in instanceof int
-	interface long native new non package permits private protected public record return sealed short static
+	interface long native new package private protected public return short static
 	strictfp super switch synchronized this threadsafe throw throws trait transient try var void volatile while yield`)
 
 // lexer splits the source into tokens. It reports an error by a panic with a *syntaxError.
