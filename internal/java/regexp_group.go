@@ -160,10 +160,10 @@ func (p *regexpParser) parseGroup() (fragment, error) {
 	case "(?>":
 		err = p.makeAtomic(firstGroup)
 	case "(?=":
-		p.needsBacktracking, f.nullable, f.asserts = true, true, true
+		p.needsBacktracking, f.nullable, f.earlyEmpty = true, true, true
 		p.markGroups(firstGroup, groupAtomic)
 	case "(?!", "(?<=", "(?<!":
-		p.needsBacktracking, f.nullable, f.asserts = true, true, true
+		p.needsBacktracking, f.nullable, f.earlyEmpty = true, true, true
 		p.markGroups(firstGroup, groupUnreliable)
 	}
 	return f, err
@@ -194,7 +194,7 @@ func (p *regexpParser) parseBackReference() (f fragment, err error) {
 		flag, p.hasFoldedReference = "i", !p.flags.unicodeCase
 	}
 	p.emit(fmt.Sprintf(`(?%s:\k<%d>)`, flag, number))
-	return fragment{size: 1, nullable: true, asserts: true}, nil
+	return fragment{size: 1, nullable: true, earlyEmpty: true}, nil
 }
 
 // cutGroupNumber reads one digit, and more digits while they form the number of one of the

@@ -50,7 +50,9 @@ type regexpFlags struct {
 type fragment struct {
 	size     int  // estimated instructions
 	nullable bool // it can match the empty string
-	asserts  bool // it contains an anchor, a lookaround or a back-reference
+	// earlyEmpty is set if an empty match may depend on the position, or be tried before a
+	// longer match. Java ends a repetition at an empty match, even below the minimum count.
+	earlyEmpty bool
 }
 
 // regexpParser translates a pattern in one pass.
@@ -136,7 +138,7 @@ func (p *regexpParser) parseAlternatives() (fragment, error) {
 		p.emit("|")
 		var f fragment
 		f, err = p.parseSequence()
-		all = fragment{all.size + f.size + 1, all.nullable || f.nullable, all.asserts || f.asserts}
+		all = fragment{all.size + f.size + 1, all.nullable || f.nullable, all.earlyEmpty || f.earlyEmpty || all.nullable}
 		branches = true
 	}
 	if branches {
@@ -161,7 +163,7 @@ func (p *regexpParser) parseSequence() (fragment, error) {
 		if err != nil {
 			return all, err
 		}
-		all = fragment{all.size + f.size, all.nullable && f.nullable, all.asserts || f.asserts}
+		all = fragment{all.size + f.size, all.nullable && f.nullable, all.earlyEmpty || f.earlyEmpty}
 	}
 	return all, nil
 }
@@ -181,7 +183,7 @@ func (p *regexpParser) parseAtom() (fragment, error) {
 	if linear, backtracking := p.parseAnchor(); linear != "" {
 		p.linear.WriteString("(?:" + linear + ")")
 		p.backtracking.WriteString("(?:" + backtracking + ")")
-		return fragment{size: 1 + len(backtracking)/16, nullable: true, asserts: true}, nil
+		return fragment{size: 1 + len(backtracking)/16, nullable: true, earlyEmpty: true}, nil
 	}
 	set, err := p.parseSet()
 	if err != nil {
@@ -314,8 +316,8 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	switch {
 	case p.inLookbehind && most == unbounded:
 		return body, errors.New("a lookbehind needs a maximum length; write {0,100} instead of *")
-	case least > 1 && body.nullable && body.asserts:
-		return body, errors.New("a minimum count above 1 is not supported on an anchor, lookaround or back-reference that can match the empty string")
+	case least > 1 && body.nullable && body.earlyEmpty:
+		return body, errors.New("a minimum count above 1 is not supported on a possibly empty group with an anchor, lookaround, back-reference, lazy quantifier or empty alternative")
 	case most == unbounded:
 		p.emit(fmt.Sprintf("{%d,}", least))
 	default:
@@ -324,6 +326,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	switch {
 	case p.accept("?"):
 		p.emit("?")
+		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 	case p.accept("+"):
 		if start.isGroup && least > 1 { // Java also makes each repetition atomic
 			return body, errors.New("a possessive minimum count above 1 is not supported on a group; write (?>...) around the group")
@@ -343,5 +346,5 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	}
 	const tooLarge = 1 << 30 // for any budget, and safe to multiply and add
 	size := min(body.size*max(least, most, 1)+max(most-least, 1), tooLarge)
-	return fragment{size, body.nullable || least == 0, body.asserts}, err
+	return fragment{size, body.nullable || least == 0, body.earlyEmpty}, err
 }

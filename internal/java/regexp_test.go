@@ -88,6 +88,8 @@ func TestRegexp_Refused(t *testing.T) {
 	f(`(?<!a*)`, "maximum length")
 	f(`(?<=(?>a))`, "in a lookbehind")
 	f(`(?:.a*){2}+`, "possessive minimum count")
+	f(`(a*?){2}`, "minimum count")
+	f(`(|a){2}`, "minimum count")
 	f(`(?:^|a){2}`, "minimum count")
 	f(`(?=)((a{1000}){1000}){1000}`, "limit of 100000 instructions")
 	f("(?=)"+strings.Repeat(`a*`, 4000), "limit of 100000 instructions")
