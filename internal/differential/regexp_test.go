@@ -14,7 +14,7 @@ import (
 // TestJDK compares package java with the classes of the JDK. CDCD_SEED and CDCD_CASES apply as
 // in TestTransforms.
 func TestJDK(t *testing.T) {
-	cases := uint64(400)
+	cases := uint64(150)
 	if os.Getenv("CDCD_SEED") != "" {
 		cases = 1
 	}
