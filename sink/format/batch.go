@@ -92,6 +92,7 @@ type scratch struct {
 	lastList    *headerList
 	lastHeaders []byte
 
+	tag     shape.Value
 	answer  []byte // to a [decisionNode]
 	header  []byte // the value of one header
 	headers []byte // headers that records of the batch refer to

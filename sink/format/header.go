@@ -32,7 +32,10 @@ type header struct {
 	constant []byte         // name and value, encoded, if they are the same in every record
 	program  *shape.Program // otherwise
 	perRow   bool           // the value can differ between the rows of an event
-	tag      shape.Word     // for a tag: the header is omitted if this is null
+
+	// A tag has a writer instead of a program, and is omitted if the statement does not set it.
+	writeTag shape.Writer
+	tagIndex int
 }
 
 // headerList is the compiled headers of a record.
@@ -52,8 +55,12 @@ func (j *JSON) compileCommonHeaders() (err error) {
 	if j.contextAndTags, err = c.compileHeaders(slices.Concat(j.context, j.tags)); err != nil {
 		return err
 	}
-	for _, tag := range j.tags {
-		c.headers[tag].tag = tag.Value.Source.(shape.Word)
+	for i, tag := range j.tags {
+		h := c.headers[tag]
+		h.program, h.tagIndex = nil, i
+		if h.writeTag, err = j.header.Writer("", tag.Value.Schema); err != nil {
+			return fmt.Errorf("header.converter: header %s: %w", tag.Name, err)
+		}
 	}
 	j.commonHeaders = c.headers
 	return nil
@@ -139,31 +146,29 @@ func (s *scratch) prepareHeaders(state *formState) (err error) {
 
 // encodeHeaders returns the headers of the current row, as a v2 record holds them.
 func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
-	all, count := state.form.headers.all, int64(0)
+	all := state.form.headers.all
+	count := int64(len(all))
 	for _, h := range all {
-		if h.isPresent(&s.event) {
-			count++
+		if h.writeTag != nil && tagValue(&s.event, h.tagIndex) == "" {
+			count--
 		}
 	}
 	dst := binary.AppendVarint(s.headers, count)
 	for i, h := range all {
-		if h.constant != nil {
+		switch {
+		case h.constant != nil:
 			dst = append(dst, h.constant...)
-		} else if h.isPresent(&s.event) {
+		case h.writeTag == nil:
 			if dst, err = s.appendHeaderValue(dst, h, &state.header[i]); err != nil {
 				return nil, err
 			}
+		case tagValue(&s.event, h.tagIndex) != "":
+			s.tag.Kind, s.tag.Bytes = shape.String, append(s.tag.Bytes[:0], tagValue(&s.event, h.tagIndex)...)
+			s.header = h.writeTag(s.header[:0], &s.tag)
+			dst = appendHeader(dst, h.name, s.header)
 		}
 	}
 	return s.keepHeaders(dst), nil
-}
-
-func (h *header) isPresent(e *shape.Event) (present bool) {
-	if h.tag == nil {
-		return true
-	}
-	_, present = h.tag(e)
-	return present
 }
 
 // appendHeaderValue runs the program of a header, and appends its name and value.

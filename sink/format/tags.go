@@ -10,15 +10,20 @@ import (
 func tagHeaders(names []string) (list []transform.Header) {
 	for i, name := range names {
 		value := &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Word(func(e *shape.Event) (string, bool) {
-			if e.Meta.Tags == nil || i >= len(*e.Meta.Tags) {
-				return "", false
-			}
-			tag := (*e.Meta.Tags)[i]
+			tag := tagValue(e, i)
 			return tag, tag != ""
 		})}
 		list = append(list, transform.Header{Name: name, Value: value})
 	}
 	return list
+}
+
+// tagValue returns "" if the event's statement does not set tag i.
+func tagValue(e *shape.Event, i int) string {
+	if e.Meta.Tags == nil || i >= len(*e.Meta.Tags) {
+		return ""
+	}
+	return (*e.Meta.Tags)[i]
 }
 
 // tagMask returns a bit for each tag that the row's statement sets. There are at most 64 tags.
