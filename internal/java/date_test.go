@@ -99,7 +99,7 @@ func FuzzDateFormat(f *testing.F) {
 			return
 		}
 		format.Append(nil, millis)
-		full := compileDate(t, "G y-D H:m:s.S")
+		full := compileDate(t, "G yyyy-D H:m:s.S")
 		if got, err := full.Parse(full.Append(nil, millis)); err == nil && got != millis {
 			t.Errorf("%d became %d", millis, got)
 		}
