@@ -119,7 +119,7 @@ func (o *OAuth) fetch(ctx context.Context) (token string, life time.Duration, er
 	}
 	seconds, err := strconv.ParseFloat(strings.Trim(string(g.ExpiresIn), `"`), 64)
 	if err != nil || seconds == 0 {
-		return g.AccessToken, time.Until(expiry(g.AccessToken)), nil //nolint:nilerr // expires_in is optional
+		return g.AccessToken, time.Until(expiry(g.AccessToken)), nil // expires_in is optional
 	}
 	const year = 365 * 24 * 3600 // keeps the duration from overflowing
 	return g.AccessToken, time.Duration(min(seconds, year) * float64(time.Second)), nil
