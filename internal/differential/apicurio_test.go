@@ -69,7 +69,8 @@ func drawApicurio(c *testCase, url string) {
 	case 0:
 		c.addStep(connect+"ExtractField$Value", options{"field": "after"})
 	case 1:
-		c.key = []string{"id"} // a hoisted null key has no schema, and stays null in cdcd
+		// A hoisted null key stays null in cdcd, so every record needs a key.
+		c.key, c.properties["skipped.operations"] = []string{"id"}, "t"
 		for range 2 {
 			c.addStep(connect+"HoistField$Key", options{"field": "f"})
 		}
