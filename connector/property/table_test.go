@@ -132,7 +132,7 @@ Every property that Debezium 3.6 and Kafka Connect know for a MySQL or MariaDB c
 - **today**: an old name. A configuration of Debezium 1.x, which has no ` + "`topic.prefix`" + `, is taken as it was meant there, with warnings. Beside a ` + "`topic.prefix`" + ` old names have no effect, as in Debezium since 2.0, and a warning says what is published.
 - **since**: the release that added the property. After an upgrade from an earlier release, it can be set only once the cluster is [finalized](cluster.md#to-a-new-release).
 
-A name that is not here is named in a warning, and refused where it looks like one that masks or truncates columns, or that says what is captured. Any value may be a reference: ` + "`${env:NAME}`, `${file:/path}` and [others](secrets.md)" + `. Names of databases, tables and columns are matched by Java regular expressions, without case and in full; lookahead works at the beginning and after plain characters (` + "`shop\\.(?!tmp_).*`" + `); lookbehind, back-references and nested character classes are refused.
+A name that is not here is named in a warning, and refused where it looks like one that masks or truncates columns, or that says what is captured. Any value may be a reference: ` + "`${env:NAME}`, `${file:/path}` and [others](secrets.md)" + `. Names of databases, tables and columns are matched by Java regular expressions, without case and in full. [A few constructs](transforms.md#regular-expressions) are refused.
 `)
 	for _, s := range Table() {
 		fmt.Fprintf(&b, "\n## %s\n\n| property | type | default | cdcd |\n|---|---|---|---|\n", s.Title)

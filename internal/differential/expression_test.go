@@ -27,7 +27,7 @@ var lengthOfFloat = regexp.MustCompile(`(?m)^topic c-?\d\.\d+\.(.*\d\.\d{6,}E)`)
 
 func expressionDifferences() []difference {
 	return []difference{
-		{"cdcd does not support this operation", func(m *mismatch) bool {
+		{"does not support this operation", func(m *mismatch) bool {
 			return strings.Contains(m.cdcdError, "cdcd does not support this operation")
 		}},
 		{"digits of FLOAT and DOUBLE", func(m *mismatch) bool {

@@ -13,7 +13,7 @@ var unseen = []string{
 	"sink: closed", "sink: aborted", "sink: exchange was abandoned", "sink: the login of the connection expires",
 	"sink: printed the records asked for", "the stream is there", "the stream stops for a blocking snapshot",
 	"the connector is not to run here any more", "a transform asks for a value of the row", "the value depends on the row",
-	"the payload is not a JSON object or array with consistent types", "no credentials here",
+	"the payload is not a JSON object or array with consistent types", "no credentials here", "the literal is a string",
 }
 
 // TestRunbook: docs/runbook.md explains each message that an operator may look up, once,

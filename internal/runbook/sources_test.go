@@ -69,7 +69,7 @@ func readSources(t *testing.T) (all []source) {
 		switch {
 		case err != nil:
 			return err
-		case path.Dir(name) == "internal" && name != "internal/monitor":
+		case path.Dir(name) == "internal" && name != "internal/monitor" && name != "internal/java":
 			return fs.SkipDir
 		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir

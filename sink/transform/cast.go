@@ -199,7 +199,7 @@ func ofString(text string, to shape.Kind) (shape.Value, error) {
 	case shape.Float32, shape.Float64:
 		f, ok := java.ParseFloat(text, bitSize(to))
 		if !ok {
-			return shape.Value{}, errors.New("the string is not a number")
+			return shape.Value{}, errors.New("cannot parse the string as a float")
 		}
 		return shape.Real(to, f), nil
 	}

@@ -112,7 +112,7 @@ func TestRowError_NamesTransformAndField(t *testing.T) {
 		}
 	}
 	f("transforms.c: key field s: the string is not an integer of 32 bits", "Cast$Key|spec=s:int32", "MaskField$Key|fields=s")
-	f("transforms.c: field s: the string is not a number", "Cast$Value|spec=s:float32", "ReplaceField$Value|renames=s:x", "ValueToKey|fields=x")
+	f("transforms.c: field s: cannot parse the string as a float", "Cast$Value|spec=s:float32", "ReplaceField$Value|renames=s:x", "ValueToKey|fields=x")
 	f("transforms.m: key field m: the replacement does not fit a DECIMAL of scale 2", "MaskField$Key|fields=m|replacement=0.001")
 }
 

@@ -21,9 +21,9 @@ const maxLiteralDepth = 100
 
 var (
 	errNotTyped    = errors.New("the literal is a string")
-	errLiteralDate = errors.New("Kafka Connect would read a part of it as a lenient date or time; write a valid one, or start it with a letter") //nolint:staticcheck // a name
-	errLiteralSize = errors.New("a number or the nesting in it exceeds a limit")
-	errLiteralMix  = errors.New("it mixes dates, times or large numbers with other types, which Kafka Connect would convert")
+	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would read as another one")
+	errLiteralSize = errors.New("the literal is nested too deeply, or has too large a number")
+	errLiteralMix  = errors.New("the literal mixes dates or times with numbers, which Kafka Connect would convert")
 )
 
 // typedLiteral is a parsed literal. The zero value is null.
