@@ -87,7 +87,7 @@ func (p *Plan) Constant() (v shape.Value, ok bool, err error) {
 
 // Evaluate returns the result for a row. The result may refer to the row's memory.
 func (p *Plan) Evaluate(row *shape.Row) (shape.Value, error) {
-	f := p.frames.Get().(*frame) //nolint:errcheck // the pool contains only frames
+	f := p.frames.Get().(*frame)
 	f.row = row
 	v, err := p.evaluate(f)
 	f.reset()

@@ -96,6 +96,7 @@ const (
 	precedenceMatch
 	precedenceEquality
 	precedenceRelation
+	precedenceType
 	precedenceRange
 	precedenceSum
 	precedenceProduct
@@ -121,8 +122,10 @@ func (p *parser) precedence() int {
 	case p.language != Groovy:
 	case p.is("=~", "==~"):
 		return precedenceMatch
-	case p.is("in", "!in", "as", "instanceof", "!instanceof"):
+	case p.is("in", "!in"):
 		return precedenceRelation
+	case p.is("as", "instanceof", "!instanceof"):
+		return precedenceType
 	case p.is("..", "..<"):
 		return precedenceRange
 	}
