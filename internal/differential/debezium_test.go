@@ -150,6 +150,7 @@ func drawHeaderToValue(c *testCase, class string) {
 	c.properties["extended.headers.enabled"] = "true"
 	headers := []string{"__debezium.context.runId", "__debezium.context.taskId", "__debezium.newkey"}
 	fields := []string{"f", "g", "h", "a.x", "a.y", "b.x"}
+	var special [][2]string // a header with a field that exists, or that Debezium cannot create
 	if c.chance(50) {
 		c.addStep(changedClass, options{"header.changed.name": "changed"})
 		headers = append(headers, "changed", "changed")
@@ -160,11 +161,17 @@ func drawHeaderToValue(c *testCase, class string) {
 			"add.headers":                    "op,source.ts_ms:ts,after." + column + ":column" + pick(c, "", ",table:op"),
 			"delete.tombstone.handling.mode": pick(c, "rewrite", "rewrite-with-tombstone", "tombstone"), replaceNull: "false",
 		})
-		headers, fields = append(headers, "__op", "__ts", "__column", "__column"), append(fields, column, pick(c, "id", "s"), pick(c, "id.x", "c.d.e"))
+		headers = append(headers, "__op", "__ts", "__column", "__column")
+		special = [][2]string{{"__column", column}, {"__column", column}, {"__op", "s"}, {"__column", pick(c, "id", "s")}, {"__ts", pick(c, "id.x", "c.d.e")}}
 	} else {
-		fields = append(fields, "op", "source.x", "source.name", pick(c, "after.x", "source.z.x"))
+		fields = append(fields, "source.x")
+		special = [][2]string{{headers[0], pick(c, "op", "source.name")}, {headers[0], pick(c, "after.x", "source.z.x")}}
 	}
 	headers, fields = c.pickFields(headers), c.pickFields(fields)
+	if c.chance(35) {
+		pair := pick(c, special...)
+		headers, fields = pair[:1], pair[1:]
+	}
 	count := min(len(headers), len(fields))
 	c.addStep(class, options{"headers": c.debeziumJoin(headers[:count]), "fields": c.join(fields[:count]), "operation": pick(c, "move", "copy", "COPY")})
 }
@@ -365,7 +372,7 @@ func headerToValueDifferences() []difference {
 		}},
 		{"`HeaderToValue` overwrites a field with a header of another type", func(m *mismatch) bool {
 			o := m.findStep(headerToValueClass)
-			return o != nil && (m.javaFailsWith(`Invalid Java object for schema.*ConnectRecordUtil|Decimal value has mismatching scale`) ||
+			return o != nil && (m.javaFailsWith(`(Invalid Java object for schema|null used for required field).*ConnectRecordUtil|Decimal value has mismatching scale`) ||
 				m.overwritesWithNull(o))
 		}},
 		{"`HeaderToValue` must create a struct below the top level", func(m *mismatch) bool {

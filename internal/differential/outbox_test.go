@@ -164,7 +164,9 @@ func (c *testCase) drawObjectType(depth int) jsonType {
 
 func outboxDifferences() []difference {
 	hasEnvelope := func(m *mismatch) bool { return m.optionMatches("table.fields.additional.placement", `(?i)envelope`) }
-	isVersioned := func(m *mismatch) bool { return hasEnvelope(m) && m.optionMatches("table.field.event.schema.version", "") }
+	isVersioned := func(m *mismatch) bool {
+		return hasEnvelope(m) && m.optionMatches("table.field.event.schema.version", "")
+	}
 	return []difference{
 		{"`EventRouter` with several routes and with fields in the envelope", func(m *mismatch) bool {
 			return hasEnvelope(m) && m.equalAfter(removeRouteFromName)
@@ -217,11 +219,15 @@ func outboxDifferences() []difference {
 
 var routeInName = regexp.MustCompile(`"name":"p\.shop\.t\.[^"]*\.?Value"`)
 
-func removeRouteFromName(text string) string { return routeInName.ReplaceAllString(text, `"name":"Value"`) }
+func removeRouteFromName(text string) string {
+	return routeInName.ReplaceAllString(text, `"name":"Value"`)
+}
 
 // sortItemFields sorts the fields of the objects in an array of the payload, and of their schema.
 func sortItemFields(text string) string {
-	byField := func(a, b any) int { return strings.Compare(a.(jsonObject).get("field").(string), b.(jsonObject).get("field").(string)) }
+	byField := func(a, b any) int {
+		return strings.Compare(a.(jsonObject).get("field").(string), b.(jsonObject).get("field").(string))
+	}
 	return mapJSONLines(removeRouteFromName(text), func(v any) any {
 		return walkJSON(v, false, func(o jsonObject, isItem bool) jsonObject {
 			if items, ok := o.get("items").(jsonObject); ok && items.get("type") == "struct" && items.get("optional") == false {
