@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -157,11 +158,9 @@ func (p *dateParser) parseTextField(part DatePart) (err error) {
 // parseEither sets field to the index of the list that contains the next name.
 func (p *dateParser) parseEither(field calendarField, lists ...[]string) error {
 	for value, names := range lists {
-		for _, name := range names {
-			if p.acceptFold(name) {
-				p.set(field, value)
-				return nil
-			}
+		if slices.ContainsFunc(names, p.acceptFold) {
+			p.set(field, value)
+			return nil
 		}
 	}
 	return errDateMismatch

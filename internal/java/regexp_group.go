@@ -78,7 +78,7 @@ func (p *regexpParser) parseFlags(end byte) (found bool, err error) {
 		return false, nil
 	}
 	m := flagGroup.FindStringSubmatch(p.rest)
-	if m == nil || m[0][len(m[0])-1] != end {
+	if len(m) == 0 || m[0][len(m[0])-1] != end {
 		return false, nil
 	}
 	p.accept(m[0])

@@ -75,7 +75,7 @@ func withOtherCases(r runeRange, last rune) runeSet {
 		return s
 	}
 	for _, cased := range unicode.CaseRanges {
-		for c := max(r.lo, rune(cased.Lo)); c <= min(r.hi, rune(cased.Hi), last); c++ { //nolint:gosec // code points
+		for c := max(r.lo, rune(cased.Lo)); c <= min(r.hi, rune(cased.Hi), last); c++ {
 			add(c)
 		}
 	}

@@ -139,6 +139,7 @@ func TestRegexp_FailedMatchIsAnError(t *testing.T) {
 		})
 	}
 	f("list", `cannot match regular expression "(?!x)(\\w+\\w?)+\\d": the match exceeded the time limit`, func(t *testing.T) (err error) {
+		t.Helper()
 		m, _ := ParseMatcher(slow)
 		defer panics.RecoverAbort(&err)
 		t.Errorf("got the result %v", m.Match(text))

@@ -94,7 +94,7 @@ func connectDays(millis int64) (int64, error) {
 	if days < math.MinInt64/millisPerDay {
 		return 0, errors.New("the time is out of range for a Date; check unix.precision")
 	}
-	return int64(int32(days)), nil //nolint:gosec // Java's cast
+	return int64(int32(days)), nil
 }
 
 // Source: java.util.concurrent.TimeUnit.convert.

@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"testing"
@@ -22,7 +23,7 @@ func TestTimestampConverter_LegacyKeys(t *testing.T) {
 			if _, err := chain.Apply(&Context{}, &r); err != nil {
 				t.Fatal(err)
 			}
-			if got, _ := r.Key.Known(); got.Num != want.Num || string(got.Bytes) != string(want.Bytes) {
+			if got, _ := r.Key.Known(); got.Num != want.Num || !bytes.Equal(got.Bytes, want.Bytes) {
 				t.Errorf("%v, legacy %v: got %d %q", options, legacy, got.Int64(), got.Bytes)
 			}
 		}
