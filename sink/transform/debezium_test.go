@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -235,9 +236,9 @@ func FuzzSwapCoordinates(f *testing.F) {
 	f.Add([]byte("\x01\x07\x00\x00\x20" + "srid" + "\x02\x00\x00\x00" + point + point))
 	f.Add([]byte("\x00\x00\x00\x00\x03\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, wkb []byte) {
-		swapped := []byte(string(wkb))
+		swapped := bytes.Clone(wkb)
 		swapCoordinates(swapped)
-		if swapCoordinates(swapped); string(swapped) != string(wkb) {
+		if swapCoordinates(swapped); !bytes.Equal(swapped, wkb) {
 			t.Errorf("got %x, want %x", swapped, wkb)
 		}
 	})
