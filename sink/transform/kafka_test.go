@@ -86,6 +86,7 @@ func TestKafkaTransforms_CurrentAndLegacyKeys(t *testing.T) {
 	f(keyed, `"s":false`, `"s":true`, "Cast$Key|spec=s:boolean")
 	f(keyed, `"m":9.90,"n":9,`, `"m":0.00`, "MaskField$Key|fields=m,n|replacement=9.9")
 	f(keyed, `"r":"eu"`, `"r ":" eu"`, "InsertField$Key|static.field=r |static.value= eu")
+	f(keyed, `"n":7,`, `"n":7,`, "MaskField$Key|fields=n|replacement=7 ")
 	f(keyed, `{"m":12.50,"s":`, `{"s":`, "ReplaceField$Key|exclude=n|blacklist=m")
 	f(keyed, `"sd":"d"`, `"sd":null`, "SetSchemaMetadata$Key|schema.name=a")
 	f(keyed, `"version":0}`, `"optional":false},"payload"`, "SetSchemaMetadata$Key|schema.version=0"+keepNulls)

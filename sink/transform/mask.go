@@ -25,7 +25,7 @@ func newMaskField(o *Options, s side) Transform {
 	if o.has("replacement") && t.replacement == "" {
 		o.fail("replacement", "must not be empty")
 	}
-	if _, isNumber := java.ParseDecimal(t.replacement); isNumber {
+	if _, isNumber := java.ParseDecimal(java.Trim(t.replacement)); isNumber {
 		t.legacy = o.changedSince02()
 	}
 	return t
@@ -80,7 +80,7 @@ func (t *maskField) mask(s *shape.Schema) (shape.Value, error) {
 	case s.Kind == shape.Bytes && t.legacy:
 		return shape.Value{Kind: shape.Bytes}, nil
 	}
-	number, ok := java.ParseDecimal(t.replacement)
+	number, ok := java.ParseDecimal(java.Trim(t.replacement))
 	switch {
 	case !ok:
 		return shape.Value{}, errors.New("the replacement is not a number")
