@@ -48,7 +48,10 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 	case shape.Struct:
 		dst = append(dst, '{')
 		for i := range items {
-			dst = append(dst, name(i, s.Fields[i].Name)...)
+			if i > 0 {
+				dst = append(dst, ',')
+			}
+			dst = append(appendString(dst, []byte(s.Fields[i].Name)), ':')
 			dst = c.append(dst, s.Fields[i].Schema, &items[i])
 		}
 		return append(dst, '}')
