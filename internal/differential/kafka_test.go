@@ -105,6 +105,9 @@ func (c *testCase) addKafkaStep(class string, o options) {
 		}
 	}
 	c.addStep(class, o)
+	if len(c.steps) == 1 && !strings.HasSuffix(class, "$Value") && c.chance(25) { // does the tombstone get the headers of its delete?
+		c.addStep(changedClass, options{"header.changed.name": "changed"})
+	}
 }
 
 // nullOptions returns options that may keep NULL in place of a default.
@@ -280,7 +283,9 @@ func drawPredicate(c *testCase, class string) {
 	case strings.HasSuffix(class, "HasHeaderKey"):
 		o["name"] = pick(c, "__debezium.newkey", "__debezium.context.runId", " __debezium.context.taskId ", "none")
 	case c.chance(50):
-		c.addUnwrap()
+		if c.addUnwrap(); c.chance(50) {
+			c.prepareScalar("$Value", c.useColumn("n", "s"))
+		}
 	}
 	c.predicates = append(c.predicates, step{class, o})
 	filter := options{"predicate": "p0"}
@@ -330,6 +335,9 @@ func kafkaDifferences() []difference {
 		}},
 		{"`StringConverter` gets a BIT or a geometry", func(m *mismatch) bool {
 			return m.equalAfter(func(text string) string { return arrayAddress.ReplaceAllString(text, "[B@0") })
+		}},
+		{"dates before 15 October 1582", func(m *mismatch) bool {
+			return m.equalAfter(strings.NewReplacer("Wed Dec 27 ", "Wed Jan 01 ", " UTC 999", " UTC 1000").Replace)
 		}},
 		{"`HoistField` gets a tombstone or a null key, and", func(m *mismatch) bool {
 			hoist := slices.IndexFunc(m.steps, func(s step) bool { return strings.Contains(s.class, "HoistField") })

@@ -55,10 +55,10 @@ func newCast(o *Options, s side) Transform {
 	return t
 }
 
-func (t *castTypes) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, t.legacy)
+func (t *castTypes) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	if t.whole != 0 {
 		whole, err := t.castNode(n, t.whole)

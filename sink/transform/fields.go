@@ -46,10 +46,10 @@ func renamedList(o *Options, name, oldName string) []string {
 	return list
 }
 
-func (t *replaceField) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, c.legacyKeys)
+func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
@@ -116,10 +116,10 @@ func newInsertField(o *Options, s side) Transform {
 	return t
 }
 
-func (t *insertField) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, c.legacyKeys)
+func (t *insertField) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {
@@ -302,10 +302,10 @@ func newFlatten(o *Options, s side) Transform {
 	return &flatten{side: s, delimiter: o.trimmed("delimiter", "."), legacy: s == ofValue && o.changedSince02()}
 }
 
-func (t *flatten) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, c.legacyKeys)
+func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	if n.Schema.Kind != shape.Struct {
 		return false, fmt.Errorf("want a struct, not %s", n.Schema)

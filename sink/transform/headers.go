@@ -28,7 +28,7 @@ func newInsertHeader(o *Options) Transform {
 }
 
 func (t *insertHeader) Apply(_ *Context, r *Record) (bool, error) {
-	r.Deleted, r.Headers = nil, append(r.Headers, Header{Name: t.name, Value: t.value})
+	r.Headers = append(r.Headers, Header{Name: t.name, Value: t.value})
 	return true, nil
 }
 
@@ -39,7 +39,6 @@ type dropHeaders struct{ names []string }
 func newDropHeaders(o *Options) Transform { return &dropHeaders{names: o.requiredList("headers")} }
 
 func (t *dropHeaders) Apply(_ *Context, r *Record) (bool, error) {
-	r.Deleted = nil
 	r.Headers = slices.DeleteFunc(r.Headers, func(h Header) bool { return slices.Contains(t.names, h.Name) })
 	return true, nil
 }
@@ -71,10 +70,10 @@ func pairs(o *Options) (fields, headers []string, moves bool) {
 	return fields, headers, moves
 }
 
-func (t *headerFrom) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, c.legacyKeys)
+func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {

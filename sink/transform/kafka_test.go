@@ -117,6 +117,28 @@ func TestRowError_NamesTransformAndField(t *testing.T) {
 	f("transforms.m: key field m: the replacement does not fit a DECIMAL of scale 2", "MaskField$Key|fields=m|replacement=0.001")
 }
 
+func TestChain_NullColumnIsTombstone(t *testing.T) {
+	chain := parseSteps(t, "ExtractField$Value|field=sd|replace.null.with.default=false", "org.apache.kafka.connect.transforms.Filter")
+	chain[1].Predicate = (*Record).IsTombstone
+	asking := new(Context)
+	if _, err := chain.Apply(asking, &Record{Value: computedRow()}); err != nil || asking.Asked == nil {
+		t.Fatalf("the chain does not ask whether the value is null: %v", err)
+	}
+	answer, _ := asking.Asked(&shape.Row{Room: new(shape.Room)})
+	if keep, err := chain.Apply(&Context{Answers: []shape.Value{answer}}, &Record{Value: computedRow()}); keep || err != nil {
+		t.Errorf("the null value is kept: %v", err)
+	}
+}
+
+func TestChain_RoutedTombstoneHasItsOwnHeaders(t *testing.T) {
+	for regex, shares := range map[string]bool{"a": false, "other": true} {
+		r := Record{Topic: "a", Deleted: computedRow()}
+		if _, err := parseSteps(t, "RegexRouter|replacement=b|regex="+regex).Apply(new(Context), &r); err != nil || shares != (r.Deleted != nil) {
+			t.Errorf("regex %s: shares the headers of the delete: %t, %v", regex, !shares, err)
+		}
+	}
+}
+
 func TestParseLiteral(t *testing.T) {
 	f := func(literal, want string) {
 		t.Helper()

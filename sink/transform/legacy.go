@@ -66,3 +66,11 @@ func (t *legacyPair) Apply(c *Context, r *Record) (bool, error) {
 	}
 	return t.current.Apply(c, r)
 }
+
+// current returns the step's transform without its variant for release 0.2.
+func (s *Step) current() Transform {
+	if pair, ok := s.Transform.(*legacyPair); ok {
+		return pair.current
+	}
+	return s.Transform
+}

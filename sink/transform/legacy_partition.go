@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"slices"
 	"strings"
 
 	"cdcd/internal/java"
@@ -15,8 +16,14 @@ const partition02 = "cdcd.Partition02"
 func (*partitionRouting) differsFrom02() bool { return true }
 
 // followPath02 ignores spaces within names, and the default of a field that is always null.
+// It hashes a field of the null transaction block as its position.
 func followPath02(n *shape.Node, path []string, image string) *shape.Node {
 	names := strings.Split(strings.ReplaceAll(strings.Join(path, "."), " ", ""), ".")
+	if block := n.Field("transaction"); block != nil && block.IsNull() && len(names) == 2 && names[0] == "transaction" {
+		if i := slices.IndexFunc(block.Schema.Fields, func(f shape.Field) bool { return f.Name == names[1] }); i >= 0 {
+			return constant(shape.Plain(shape.Int32), shape.Integer(shape.Int32, int64(i+1)))
+		}
+	}
 	if n = followPath(n, names, image); n == nil || n.IsNull() {
 		return nil
 	}

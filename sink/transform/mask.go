@@ -31,10 +31,10 @@ func newMaskField(o *Options, s side) Transform {
 	return t
 }
 
-func (t *maskField) Apply(c *Context, r *Record) (bool, error) {
-	n, err := t.nonNull(c, r, t.legacy)
+func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
+	n := t.present(r)
 	if n == nil {
-		return true, err
+		return true, nil
 	}
 	f, err := open(n, t.replaceNull)
 	if err != nil {

@@ -37,29 +37,6 @@ func (s side) present(r *Record) *shape.Node {
 	return nil
 }
 
-// nonNull is present for a key or value that may also be null in some rows, such as a column.
-// Release 0.2 did not ask, so a legacy transform does not either.
-func (s side) nonNull(c *Context, r *Record, legacy bool) (*shape.Node, error) {
-	n := s.present(r)
-	if n == nil || n.Source == nil || legacy {
-		return n, nil
-	}
-	if _, late := n.Source.(shape.Late); late {
-		return n, nil
-	}
-	if _, known := n.Known(); known {
-		return n, nil
-	}
-	isNull, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
-		v, err := n.Value(row)
-		return shape.Flag(v.Null()), err
-	})
-	if err != nil || isNull.Num != 0 {
-		return nil, err
-	}
-	return n, nil
-}
-
 // fields are those of a struct, to be changed.
 type fields struct {
 	schema *shape.Schema

@@ -124,32 +124,35 @@ func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 	var errs rowErrors
 	for i := range chain {
 		s := &chain[i]
-		skip := s.Predicate != nil && s.Predicate(r) == s.Negate
-		if r.predicateErr != nil {
-			return false, &StepError{Name: s.Name, Err: r.predicateErr}
-		}
-		if skip {
-			continue
-		}
-		c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys
-		unhoistNulls(s.Transform, r)
 		errs.begin(s.Name, r)
-		input := *r
-		switch keep, err = s.Transform.Apply(c, r); {
+		switch keep, err = s.apply(c, r); {
 		case c.Asked != nil:
 			c.Asked = annotate(c.Asked, s.Name, "")
 			return false, nil
-		case err == nil && !keep:
-			return false, nil
-		case err == nil:
-			err = checkFieldNames(&input, r)
-		}
-		if err != nil {
+		case err != nil:
 			return false, &StepError{Name: s.Name, Err: err}
+		case !keep:
+			return false, nil
 		}
 		errs.annotateRecord(r)
 	}
 	return true, nil
+}
+
+func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
+	if err := s.prepareNulls(c, r); err != nil {
+		return false, err
+	}
+	if skip := s.Predicate != nil && s.Predicate(r) == s.Negate; skip || r.predicateErr != nil {
+		return true, r.predicateErr
+	}
+	c.log, c.legacyKeys = cmp.Or(s.log, zap.NewNop()), s.legacyKeys
+	s.unhoistNulls(r)
+	input := *r
+	if keep, err = s.Transform.Apply(c, r); !keep || err != nil {
+		return false, err
+	}
+	return true, checkFieldNames(&input, r)
 }
 
 // StepError is about a record that a transform does not take.

@@ -1,0 +1,85 @@
+package transform
+
+import "cdcd/sink/shape"
+
+// prepareNulls makes a null key or value look to a step as it would in Kafka Connect.
+func (s *Step) prepareNulls(c *Context, r *Record) error {
+	if r.Deleted != nil && s.copiesHeadersOfDelete(r) {
+		r.Deleted = nil
+	}
+	for _, side := range []side{ofKey, ofValue} {
+		n := side.of(r)
+		if *n == nil || s.legacyKeys || !s.readsFields(side) && (s.Predicate == nil || side == ofKey) {
+			continue
+		}
+		var err error
+		if *n, err = resolveNull(c, *n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveNull returns a constant null if n is null in this row. The steps can then test for a
+// tombstone without a row, also if a column or an outbox payload has become the whole value.
+func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
+	switch n.Source.(type) {
+	case nil, shape.Constant, shape.Late:
+		return n, nil
+	case *shape.Column, shape.Computed, shape.Number, shape.Word, shape.RowNumber:
+	}
+	if !n.Schema.Optional {
+		return n, nil
+	}
+	isNull, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
+		v, err := n.Value(row)
+		return shape.Flag(v.Null()), err
+	})
+	if isNull.Num != 0 {
+		n = constant(n.Schema, shape.Value{})
+	}
+	return n, err
+}
+
+// unhoistNulls undoes HoistField on a tombstone or a null key, if the step would read the result.
+// Kafka Connect has separate code for values without a schema, which cdcd does not reproduce.
+func (s *Step) unhoistNulls(r *Record) {
+	for _, side := range []side{ofKey, ofValue} {
+		if n := side.of(r); *n != nil && (*n).Schema.Schemaless && s.readsFields(side) {
+			*n = nil
+		}
+	}
+}
+
+// readsFields reports whether the transform may read the fields of the key or of the value.
+func (s *Step) readsFields(of side) bool {
+	switch t := s.current().(type) {
+	case *hoistField, *regexRouter, *timestampRouter, *insertHeader, *dropHeaders, drop:
+		return false
+	case interface{ operand() side }:
+		return t.operand() == of
+	}
+	return true
+}
+
+// copiesHeadersOfDelete reports whether one of Kafka Connect's transforms has given the delete
+// before tombstone r a copy of their shared headers. The tombstone then lacks the headers that
+// later steps add to the delete.
+// Source: SourceRecord.newRecord.
+func (s *Step) copiesHeadersOfDelete(r *Record) bool {
+	deleted := *r
+	deleted.Value, deleted.Deleted = r.Deleted, nil
+	if s.Predicate != nil && s.Predicate(&deleted) == s.Negate {
+		return false
+	}
+	switch t := s.current().(type) {
+	case *regexRouter:
+		matches, _ := t.topic.TryMatches(r.Topic) // an error has stopped the delete
+		return matches
+	case *hoistField, *extractField, *valueToKey, *timestampRouter, *insertHeader, *dropHeaders:
+		return true
+	case interface{ operand() side }:
+		return t.operand() == ofValue || r.Key != nil
+	}
+	return false
+}
