@@ -132,11 +132,12 @@ func (d *decoder) decodeConfluentAvro(data []byte) (any, error) {
 
 func (d *decoder) decodeApicurio(r *record, side string, data []byte) (any, error) {
 	prefix := side + ".converter.apicurio.registry."
+	legacy, asConfluent := d.properties["cdcd.key.compatibility"] == "0.2", d.properties[prefix+"as-confluent"] == "true"
 	switch {
-	case d.properties[prefix+"as-confluent"] == "true" && d.properties["cdcd.key.compatibility"] == "0.2":
+	case legacy && asConfluent, !legacy && d.properties[side+".converter.cdcd.apicurio.version"] == "3":
 		return d.decodeFramed(compileAvro, 4, data)
 	case d.properties[prefix+"headers.enabled"] != "false":
-	case d.properties[prefix+"as-confluent"] == "true":
+	case asConfluent, !legacy && d.properties[prefix+"id-handler"] != "":
 		return d.decodeFramed(compileAvro, 4, data)
 	default:
 		return d.decodeFramed(compileAvro, 8, data)

@@ -105,8 +105,10 @@ func converters() []weighted {
 	return []weighted{
 		{16, "org.apache.kafka.connect.json.JsonConverter; schemas.enable=<true|true|false>; " + jsonOptions},
 		{8, "io.confluent.connect.avro.AvroConverter; " + confluentURL + "; connect.meta.data=<|false>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<|true>; discard.type.doc.default=<|true>"},
-		{3, "io.apicurio.registry.utils.converter.AvroConverter; " + apicurioURL + "; apicurio.registry.headers.enabled=<|false>; apicurio.registry.as-confluent=<|true>; apicurio.registry.use-id=<|contentId>"},
-		{2, "io.apicurio.registry.utils.converter.ExtJsonConverter; " + apicurioURL},
+		{3, "io.apicurio.registry.utils.converter.AvroConverter; " + apicurioURL + "; apicurio.registry.headers.enabled=<|false>; apicurio.registry.as-confluent=<|true>; apicurio.registry.use-id=<|contentId>; " +
+			"apicurio.registry.artifact-resolver-strategy=<||io.apicurio.registry.serde.strategy.SimpleTopicIdStrategy>"},
+		{2, "io.apicurio.registry.utils.converter.AvroConverter; " + apicurioURL + "; <cdcd.apicurio.version=3|apicurio.registry.headers.enabled=false; apicurio.registry.id-handler=io.apicurio.registry.serde.Legacy4ByteIdHandler>"},
+		{2, "io.apicurio.registry.utils.converter.ExtJsonConverter; " + apicurioURL + "; cdcd.apicurio.version=<|2|3>"},
 		{5, "io.confluent.connect.protobuf.ProtobufConverter; " + confluentURL + "; <optional|wrapper>.for.nullables=<|true>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<true|true|>"},
 		{4, "io.confluent.connect.json.JsonSchemaConverter; " + confluentURL + "; decimal.format=<|NUMERIC>; object.additional.properties=<|false>; ignore.default.for.nullables=<|true>"},
 		{2, "org.apache.kafka.connect.storage.StringConverter"},

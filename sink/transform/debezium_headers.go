@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -140,7 +141,7 @@ func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 		if c.legacyKeys {
 			name = strings.TrimSpace(name)
 		}
-		if javaTrim(name) == "" {
+		if java.Trim(name) == "" {
 			continue
 		}
 		s := &shape.Schema{Kind: shape.Array, Name: name, Optional: true, Items: shape.Plain(shape.String).Maybe()}

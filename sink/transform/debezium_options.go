@@ -2,6 +2,8 @@ package transform
 
 import (
 	"strings"
+
+	"cdcd/internal/java"
 )
 
 // debezium37 reports whether debezium.version selects Debezium 3.7.
@@ -10,7 +12,7 @@ func (o *Options) debezium37() bool { return o.ignoreRemoved }
 // debeziumList returns the trimmed items of a list. Trailing commas are ignored.
 // Source: io.debezium.config.Configuration.getList.
 func (o *Options) debeziumList(name string) []string {
-	if text := o.text(name, ""); javaTrim(text) != "" {
+	if text := o.text(name, ""); java.Trim(text) != "" {
 		return splitTrimmed(text, ",")
 	}
 	return nil
@@ -26,10 +28,10 @@ func javaSplit(text, separator string) []string {
 func splitTrimmed(text, separator string) []string {
 	parts := javaSplit(text, separator)
 	for i := range parts {
-		parts[i] = javaTrim(parts[i])
+		parts[i] = java.Trim(parts[i])
 	}
 	return parts
 }
 
 // isOption reports whether text names an enumerated value, ignoring case and surrounding blanks.
-func isOption(text, value string) bool { return strings.EqualFold(javaTrim(text), value) }
+func isOption(text, value string) bool { return strings.EqualFold(java.Trim(text), value) }

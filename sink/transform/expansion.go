@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -441,7 +442,7 @@ func (e *schemaEncoder) encode(path string, s *shape.Schema) (shape.Value, error
 	}
 	v.Bytes, v.Items = []byte(path), make([]shape.Value, 0, 2*len(s.Fields))
 	prefix := ""
-	if javaTrim(path) != "" {
+	if java.Trim(path) != "" {
 		prefix = path + "."
 	}
 	for _, f := range s.Fields {

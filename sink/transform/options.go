@@ -33,7 +33,7 @@ func NewOptions(set map[string]string) *Options {
 // Errors are what is wrong with the options.
 func (o *Options) Errors() []OptionError { return o.errs }
 
-// IgnoreRemoved takes the effect from options that today's Debezium no longer reads.
+// IgnoreRemoved selects the behavior of Debezium 3.7, which ignores the options that were removed.
 func (o *Options) IgnoreRemoved() { o.ignoreRemoved = true }
 
 // UsePatternBudget makes the regular expressions of the options count against a shared budget.
@@ -82,14 +82,11 @@ func (o *Options) trimmed(name, def string) string { return o.trim(o.text(name, 
 func (o *Options) requiredTrimmed(name string) string { return o.trim(o.required(name)) }
 
 func (o *Options) trim(text string) string {
-	if trimmed := javaTrim(text); trimmed != text && !o.changedSince02() {
+	if trimmed := java.Trim(text); trimmed != text && !o.changedSince02() {
 		return trimmed
 	}
 	return text
 }
-
-// javaTrim is String.trim.
-func javaTrim(text string) string { return java.Trim(text) }
 
 // required returns an option that must be set.
 func (o *Options) required(name string) string {

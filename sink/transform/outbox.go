@@ -54,7 +54,7 @@ func newOutbox(o *Options) Transform {
 	}
 	o.text("table.field.event.type", "type") // Debezium does not read it either
 	items := javaSplit(o.text(placementOption, ""), ",")
-	if len(items) == 1 && javaTrim(items[0]) == "" {
+	if len(items) == 1 && java.Trim(items[0]) == "" {
 		return t
 	}
 	for _, item := range items {

@@ -13,7 +13,7 @@ import (
 type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
-	return &regexRouter{topic: o.rewrite("regex", javaTrim(o.required("regex")), javaTrim(o.required("replacement")))}
+	return &regexRouter{topic: o.rewrite("regex", java.Trim(o.required("regex")), java.Trim(o.required("replacement")))}
 }
 
 func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {
@@ -49,10 +49,10 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 		o.int(size, 16)
 	}
 	regex, replacement := o.text("key.field.regex", ""), o.text("key.field.replacement", "")
-	if javaTrim(regex) == "" {
+	if java.Trim(regex) == "" {
 		return t
 	}
-	if javaTrim(replacement) == "" {
+	if java.Trim(replacement) == "" {
 		o.fail("key.field.replacement", "must not be empty if key.field.regex is set")
 	}
 	t.identity = o.rewrite("key.field.regex", regex, replacement)

@@ -20,7 +20,7 @@ type recordSize struct {
 func newRecordSize(o *Options) Transform {
 	t := &recordSize{maxBytes: o.int("max.bytes", 0), minFieldSize: o.int("min.field.size", 25000)}
 	var err error
-	if t.ratio, err = strconv.ParseFloat(javaTrim(o.text("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
+	if t.ratio, err = strconv.ParseFloat(java.Trim(o.text("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
 		o.fail("compression.ratio", "want a number above 0")
 	}
 	if t.maxBytes <= 0 {

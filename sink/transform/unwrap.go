@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/sink/shape"
 )
 
@@ -214,7 +215,7 @@ func (u *unwrap) route(c *Context, r *Record, row *shape.Node) error {
 
 // dropFields removes the fields that the first header named drop.fields.header.name lists.
 func (u *unwrap) dropFields(c *Context, r *Record) error {
-	if javaTrim(u.dropHeader) == "" {
+	if java.Trim(u.dropHeader) == "" {
 		return nil
 	}
 	var header *shape.Node
