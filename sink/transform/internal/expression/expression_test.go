@@ -91,7 +91,7 @@ func TestParse_Errors(t *testing.T) {
 	f(Groovy, `topic ==~ value.op`, `must be string literals`)
 	f(Groovy, `value.after.class == 'a'`, `write get('class')`)
 	f(Groovy, `topic.includes('a')`, `unsupported method`)
-	f(Groovy, `topic in 'a'..'z'`, `cannot evaluate 'a'..'z': cdcd does not support this operation for String and String`)
+	f(Groovy, `topic in 'a'..'z'`, `cannot evaluate '…'..'…': cdcd does not support this operation for String and String`)
 	f(GraalJS, "value.after.id in [1, 9]", "write [a, b].includes(x)")
 	f(GraalJS, "value.get('op') == 'u'", "unsupported method in JavaScript")
 	f(GraalJS, "topic ==~ 'a'", "unexpected or unsupported syntax")
@@ -108,6 +108,7 @@ func TestEvaluate_ErrorsContainNoValues(t *testing.T) {
 	f("value.after.name.toInteger() > 1", "cannot evaluate value.after.name.toInteger(): the string is not a number of that type")
 	f("value.after[value.after.name] == 1", "cannot evaluate value.after[value.after.name]: the record has no such field")
 	f("value.after.name\n  < 5", "cannot evaluate value.after.name < 5: the operation is not defined for String and Integer")
+	f("value.after.get('name').replace('secret', \"x\").toInteger() > 1", "cannot evaluate value.after.get('name').replace('…', '…').toInteger(): the string is not a number of that type")
 	f("header.none.value == 1", "cannot evaluate header.none.value: the receiver is null; use ?. or test for null first")
 	f("value.after.name", "the expression returned String instead of a Boolean")
 }

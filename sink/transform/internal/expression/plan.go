@@ -3,6 +3,7 @@ package expression
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"cdcd/sink/shape"
@@ -138,9 +139,20 @@ func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator
 	}
 }
 
+// stringLiteral matches a string literal. Group 1 is set if it is the name of a field or header.
+var stringLiteral = regexp.MustCompile(`((?:[\w\])]\??\[|\.(?:get\w*|field|containsKey)\()\s*)?('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)|([~(]\s*)/(?:[^/\\]|\\.)*/`)
+
 // abbreviate shortens source text to one line. It keeps the end, which is the part that failed.
+// It omits string literals, which may be row values or come from a reference to a secret.
 func abbreviate(source string) string {
 	const maxLength = 80
+	source = stringLiteral.ReplaceAllStringFunc(source, func(literal string) string {
+		m := stringLiteral.FindStringSubmatch(literal)
+		if m[1] != "" {
+			return literal
+		}
+		return m[3] + "'…'"
+	})
 	if len(source) > maxLength {
 		source = "…" + strings.ToValidUTF8(source[len(source)-maxLength:], "")
 	}
