@@ -3,6 +3,7 @@ package java
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -27,8 +28,8 @@ func StringHash(text []byte) (h int32) {
 // ByteBufferHash returns ByteBuffer.hashCode.
 func ByteBufferHash(b []byte) int32 {
 	h := int32(1)
-	for i := len(b) - 1; i >= 0; i-- {
-		h = 31*h + int32(int8(b[i]))
+	for _, c := range slices.Backward(b) {
+		h = 31*h + int32(int8(c))
 	}
 	return h
 }

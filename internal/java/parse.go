@@ -62,7 +62,7 @@ type Decimal struct {
 // digits and a scale beyond ±10,000.
 func ParseDecimal(text string) (d Decimal, ok bool) {
 	m := decimalSyntax.FindStringSubmatch(strings.Map(asciiDigit, text))
-	if m == nil || m[2]+m[3] == "" || len(m[2])+len(m[3]) > maxDecimalScale {
+	if len(m) == 0 || m[2]+m[3] == "" || len(m[2])+len(m[3]) > maxDecimalScale {
 		return Decimal{}, false
 	}
 	d.Unscaled, _ = new(big.Int).SetString(m[1]+m[2]+m[3], 10)

@@ -6,7 +6,7 @@ import (
 )
 
 func TestParseFloat(t *testing.T) {
-	for text, want := range map[string]float64{" 1.5f\t": 1.5, "-Infinity": math.Inf(-1), "1e999": math.Inf(1), "0x1.8p1d": 3, ".5": 0.5, "5.": 5} {
+	for text, want := range map[string]float64{"\x011.5f": 1.5, "-Infinity": math.Inf(-1), "1e999": math.Inf(1), "0x1.8p1d": 3, ".5": 0.5, "5.": 5} {
 		if got, ok := ParseFloat(text, 64); !ok || got != want {
 			t.Errorf("%q: got %v, %t", text, got, ok)
 		}

@@ -88,9 +88,13 @@ func newEngines(t *translation, prefix, suffix string) engines {
 	}
 }
 
-// isLinear reports whether package regexp decides like Java if the pattern matches text.
-func (re *Regexp) isLinear(text string) bool {
+// isLinear reports whether package regexp decides like Java if the pattern matches text, or
+// a part of it if whole is false.
+func (re *Regexp) isLinear(text string, whole bool) bool {
+	last, _ := utf8.DecodeLastRuneInString(text)
 	switch {
+	case (re.hasInnerInputEnd || re.hasInputEnd && !whole) && strings.ContainsRune(lineTerminators, last):
+		return false
 	case re.needsBacktracking:
 		return false
 	case re.hasLineStart && text == "":
@@ -126,7 +130,7 @@ func (re *Regexp) Matches(text string) (bool, error) { return re.match(&re.whole
 func (re *Regexp) Find(text string) (bool, error) { return re.match(&re.part, text) }
 
 func (re *Regexp) match(e *engines, text string) (matches bool, err error) {
-	if re.isLinear(text) {
+	if re.isLinear(text, e == &re.whole) {
 		linear, err := e.linear()
 		return err == nil && linear.MatchString(text), re.matchError(err)
 	}
@@ -150,7 +154,7 @@ func (re *Regexp) Groups(text string) ([]int, error) {
 // findAll returns the offsets of the first limit matches, or of all if limit is negative.
 func (re *Regexp) findAll(text string, limit int) (matches [][]int, err error) {
 	// Package regexp skips an empty repetition, and an empty match right after another match.
-	if re.isLinear(text) && !re.hasEmptyLoop && (limit == 1 || !re.matchesEmpty) {
+	if re.isLinear(text, false) && !re.hasEmptyLoop && (limit == 1 || !re.matchesEmpty) {
 		linear, err := re.part.linear()
 		if err != nil {
 			return nil, re.matchError(err)

@@ -33,7 +33,9 @@ type translation struct {
 // traits are the properties of a pattern that decide which engine matches it.
 type traits struct {
 	needsBacktracking  bool // a lookaround, atomic group, possessive quantifier or back-reference
-	hasLineAnchor      bool // $, \Z or (?m)^
+	hasLineAnchor      bool // (?m)^ or (?m)$
+	hasInputEnd        bool // $ or \Z, which also match before a final line terminator
+	hasInnerInputEnd   bool // one of them is not the last element of the pattern
 	hasLineStart       bool // (?m)^, which does not match an empty text
 	hasWordBoundary    bool
 	hasFoldedReference bool // a back-reference that ignores the case of ASCII letters only
@@ -88,7 +90,7 @@ func translate(pattern string, flags regexpFlags) (*translation, error) {
 	}
 	p.matchesEmpty = f.nullable
 	cost := 0
-	if p.needsBacktracking || p.hasLineAnchor || p.hasWordBoundary {
+	if p.needsBacktracking || p.hasLineAnchor || p.hasInputEnd || p.hasWordBoundary {
 		cost = p.quantifiers * p.quantifiers / 100
 	}
 	return &translation{
@@ -241,7 +243,7 @@ func (p *regexpParser) parseAnchor() (linear, backtracking string) {
 	case p.accept("^"), p.accept(`\A`):
 		return `\A`, `\A`
 	case p.accept("$"), p.accept(`\Z`):
-		p.hasLineAnchor = true
+		p.hasInputEnd, p.hasInnerInputEnd = true, p.hasInnerInputEnd || p.rest != ""
 		return `\z`, inputEnd
 	case p.accept(`\z`):
 		return `\z`, `\z`

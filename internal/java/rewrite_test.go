@@ -66,3 +66,13 @@ func FuzzRewrite(f *testing.F) {
 		}
 	})
 }
+
+func TestRegexp_AnchoredMatchOfManyLinesIsLinear(t *testing.T) {
+	re, err := CompileRegexp(`(?s)^.*name.*status.*paid.*$`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if matches, err := re.Matches(strings.Repeat("name: a\nstatus: new\n", 5000)); matches || err != nil {
+		t.Errorf("got %t, %v", matches, err)
+	}
+}
