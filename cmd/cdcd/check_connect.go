@@ -13,6 +13,7 @@ import (
 	"cdcd/connector"
 	"cdcd/daemon"
 	"cdcd/event"
+	"cdcd/internal/panics"
 )
 
 // checkTimeout bounds how long the surroundings of one connector are looked at.
@@ -55,7 +56,9 @@ func connectAll(ctx context.Context, s daemon.Settings, all []checked) {
 	g.SetLimit(checkedAtOnce)
 	for i := range all {
 		g.Go(func() error {
-			all[i].connect(ctx, s)
+			if err := all[i].connect(ctx, s); err != nil {
+				all[i].Errors, all[i].Result = append(all[i].Errors, err.Error()), isRefused
+			}
 			return nil
 		})
 	}
@@ -63,9 +66,11 @@ func connectAll(ctx context.Context, s daemon.Settings, all []checked) {
 }
 
 // connect looks at what a connector would meet. One that is refused already is left alone.
-func (c *checked) connect(ctx context.Context, s daemon.Settings) {
+// The error is that of a regular expression that timed out.
+func (c *checked) connect(ctx context.Context, s daemon.Settings) (aborted error) {
+	defer panics.RecoverAbort(&aborted)
 	if c.Result == isRefused {
-		return
+		return nil
 	}
 	cfg, _, err := s.Config.ConnectorWorker().ParseConfig(c.Connector, c.config)
 	if err != nil { // a reference leads nowhere on this machine
@@ -73,7 +78,7 @@ func (c *checked) connect(ctx context.Context, s daemon.Settings) {
 			c.Errors = append(c.Errors, problem.Error())
 		}
 		c.Result = isRefused
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -91,6 +96,7 @@ func (c *checked) connect(ctx context.Context, s daemon.Settings) {
 			c.Findings = append(c.Findings, finding{Level: levelOK, Part: e.Part, Text: fact})
 		}
 	}
+	return nil
 }
 
 // printFindings writes a line for each, and the remedy on a line of its own, to be copied.
