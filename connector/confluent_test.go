@@ -3,7 +3,6 @@ package connector
 import (
 	"compress/gzip"
 	"encoding/json"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -139,7 +138,7 @@ func recordFamily(t *testing.T, server *mysqltest.Server, family string) golden.
 	for _, database := range query("SELECT schema_name FROM information_schema.schemata WHERE schema_name IN ('x', 'e', 'my-shop', 'types')") {
 		define(database[0], query("SHOW CREATE DATABASE `" + database[0] + "`")[0][1])
 		for _, table := range query("SHOW TABLES FROM `" + database[0] + "`") {
-			define(database[0], query(fmt.Sprintf("SHOW CREATE TABLE `%s`.`%s`", database[0], table[0]))[0][1])
+			define(database[0], query("SHOW CREATE TABLE `" + database[0] + "`.`" + table[0] + "`")[0][1])
 		}
 	}
 	server.Exec(t, "FLUSH BINARY LOGS")

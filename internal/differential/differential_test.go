@@ -123,7 +123,9 @@ func (r *round) run(c *testCase, class string) {
 			changes, events = append(changes, ch), append(events, e)
 		}
 	}
-	results, err := r.jvm.Transform(c.config(), events)
+	javaConfig := c.config()
+	maps.Copy(javaConfig, c.javaOnly)
+	results, err := r.jvm.Transform(javaConfig, events)
 	if err != nil {
 		r.explain(&mismatch{testCase: c, javaRefused: err.Error()}, count)
 	}
@@ -232,6 +234,9 @@ func (r *round) checkOptions(all []generator) {
 	for _, g := range all {
 		if count := r.tallies[g.class]; count.equal < count.cases && g.uncovered[""] == "" {
 			r.t.Errorf("%s has only %d equal changes in %d cases", g.class, count.equal, count.cases)
+		}
+		if count := r.tallies[g.class]; count.listed > count.equal && g.uncovered[""] == "" {
+			r.t.Errorf("%s has more listed differences than equal changes", g.class)
 		}
 		for _, name := range r.jvm.Options(g.class) {
 			if !r.covered[g.class+" "+name] && g.uncovered[name] == "" && g.uncovered[""] == "" {

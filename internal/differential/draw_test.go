@@ -62,6 +62,7 @@ type testCase struct {
 
 	seed       uint64
 	properties map[string]string // other than those of steps and predicates
+	javaOnly   map[string]string // added for Java, to compare a documented difference
 	steps      []step
 	predicates []step
 	columns    []column
@@ -117,7 +118,7 @@ func (c *testCase) columnNames() (names []string) {
 }
 
 func drawCase(seed uint64, g generator) *testCase {
-	c := &testCase{Rand: rand.New(rand.NewPCG(seed, 0)), seed: seed}
+	c := &testCase{Rand: rand.New(rand.NewPCG(seed, 0)), seed: seed, javaOnly: map[string]string{}}
 	c.drawProperties()
 	c.drawTable()
 	g.draw(c, g.class)

@@ -72,7 +72,7 @@ func (e *encoder) append(b *format.Batch, ch change) error {
 		meta.Txn = &event.Txn{File: meta.File, Pos: 300, Thread: 9, HasThread: true, GTID: "3e11fa47-71ca-11e1-9e33-c80aa9429562:7"}
 	}
 	ddl := &format.SchemaChange{Meta: &meta, Database: database, SourceDB: database, DDL: "a statement"}
-	switch ch.op { //nolint:exhaustive // the others are changes of rows
+	switch ch.op {
 	case opHeartbeat:
 		return e.json.Heartbeats("__debezium-heartbeat."+topicPrefix).Append(b, eventMicros/1000)
 	case opCreate:
@@ -96,7 +96,7 @@ func (e *encoder) input(ch change) (javatest.Event, error) {
 	if err != nil {
 		return javatest.Event{}, fmt.Errorf("without transforms: %w", err)
 	}
-	switch ch.op { //nolint:exhaustive // the others are streamed rows
+	switch ch.op {
 	case event.Read:
 		return javatest.Event{Records: records, OffsetEntries: 5}, nil
 	case opHeartbeat, opCreate, opDrop, opDatabase:

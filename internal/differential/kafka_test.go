@@ -1,12 +1,11 @@
 package differential
 
 import (
+	"fmt"
 	"math/big"
 	"regexp"
 	"slices"
 	"strings"
-
-	"cdcd/event"
 )
 
 const (
@@ -214,6 +213,11 @@ func drawReplaceField(c *testCase, class string) {
 	}
 	c.maybe(60, o, "renames", c.join(renames))
 	c.addKafkaStep(class, o)
+	for old, name := range map[string]string{"blacklist": "exclude", "whitelist": "include"} { // cdcd still applies them alone
+		if _, ok := o[name]; !ok && o[old] != "" {
+			c.javaOnly[fmt.Sprintf("transforms.t%d.%s", slices.IndexFunc(c.steps, func(s step) bool { return s.class == class }), name)] = o[old]
+		}
+	}
 }
 
 func drawSetSchemaMetadata(c *testCase, class string) {
@@ -293,12 +297,6 @@ func drawPredicate(c *testCase, class string) {
 	c.addStep(kafkaTransforms+"Filter", filter)
 }
 
-// isSet reports whether the step of a class has one of the options.
-func (m *mismatch) isSet(class string, names ...string) bool {
-	o := m.findStep(class)
-	return slices.ContainsFunc(names, func(name string) bool { _, ok := o[name]; return ok })
-}
-
 // isBlank reports whether the step of a class has one of the options, without a value.
 func (m *mismatch) isBlank(class string, names ...string) bool {
 	o := m.findStep(class)
@@ -312,10 +310,6 @@ func kafkaDifferences() []difference {
 		}},
 		{"`SetSchemaMetadata` gets a key or value that is not a struct", func(m *mismatch) bool {
 			return m.javaFailsWith(`Cannot list fields on non-struct type.*SetSchemaMetadata`)
-		}},
-		{"`blacklist` and `whitelist` of `ReplaceField`", func(m *mismatch) bool {
-			return m.isSet("ReplaceField", "blacklist") && !m.isSet("ReplaceField", "exclude") ||
-				m.isSet("ReplaceField", "whitelist") && !m.isSet("ReplaceField", "include")
 		}},
 		{"a required field is null after a transform, and the converter writes no schema", func(m *mismatch) bool {
 			return m.javaFailsWith(`null used for required|null value for field that is required`) && !m.writesSchemas()
@@ -342,8 +336,7 @@ func kafkaDifferences() []difference {
 		{"`HoistField` gets a tombstone or a null key, and", func(m *mismatch) bool {
 			hoist := slices.IndexFunc(m.steps, func(s step) bool { return strings.Contains(s.class, "HoistField") })
 			return hoist >= 0 && slices.ContainsFunc(m.steps[hoist:], func(s step) bool { return s.class != m.steps[hoist].class }) &&
-				(m.change.op == event.Delete || m.change.op == event.Update && len(m.input) > 1 || m.input != nil && m.input[0].Key == nil) &&
-				strings.Contains(describe(m.cdcd), " is null")
+				m.differsOnlyInNulls()
 		}},
 		{"a list or map in `value.literal` of `InsertHeader`", func(m *mismatch) bool {
 			return strings.IndexAny(strings.TrimSpace(m.findStep("InsertHeader")["value.literal"]), "[{") == 0 &&
@@ -398,4 +391,22 @@ func (m *mismatch) renamesAmbiguously() bool {
 		names = append(names, to)
 	}
 	return false
+}
+
+// differsOnlyInNulls reports whether the records are equal, except for keys and values that
+// are null in cdcd's.
+func (m *mismatch) differsOnlyInNulls() bool {
+	if m.javaError+m.cdcdError != "" || len(m.java) != len(m.cdcd) {
+		return false
+	}
+	java := slices.Clone(m.java)
+	for i, r := range m.cdcd {
+		if r.Key == nil {
+			java[i].Key = nil
+		}
+		if r.Value == nil {
+			java[i].Value = nil
+		}
+	}
+	return shortenFloats(describe(java)) == shortenFloats(describe(m.cdcd))
 }
