@@ -1,6 +1,8 @@
 package format
 
 import (
+	"fmt"
+
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -8,6 +10,7 @@ import (
 // feed writes the records of a topic that belongs to no table, such as heartbeats.
 type feed struct {
 	json  *JSON
+	topic string
 	forms [1]formSet
 	err   error // from a converter that rejects the schemas
 }
@@ -18,7 +21,7 @@ func (j *JSON) feed(topic string, key, value *shape.Schema, pinned bool, headers
 	if pinned {
 		r.Partition = &shape.Node{Schema: shape.Plain(shape.Int32), Source: shape.Constant{Value: shape.Integer(shape.Int32, 0)}}
 	}
-	f := &feed{json: j}
+	f := &feed{json: j, topic: topic}
 	f.err = j.initFormSets(f.forms[:], []formInput{{Record: r}}, "")
 	return f
 }
@@ -44,8 +47,11 @@ func (f *feed) add(b *Batch, key, value *shape.Value, number int) error {
 	row := s.beginEvent(&s.feedRoom)
 	row.Given[0], row.Given[1] = *key, *value
 	state, err := b.selectForm(&f.forms[0], feedRecord)
-	if state == nil || err != nil {
-		return err
+	if state != nil && err == nil {
+		err = b.appendRecord(state, number, nil, false)
 	}
-	return b.appendRecord(state, number, nil, false)
+	if err != nil {
+		return fmt.Errorf("encode a record of topic %s, which belongs to no table: %w", f.topic, err)
+	}
+	return nil
 }

@@ -110,6 +110,9 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		return &decisionNode{}, nil
 	}
 	if err := checkRoutedTopic(r.Topic, len(answers) > 0); err != nil {
+		if c.RoutedBy != "" {
+			err = &transform.StepError{Name: c.RoutedBy, Err: err}
+		}
 		return nil, err
 	}
 	compiled, err := f.json.newCompiler(r.Topic).compileForm(&r, f.input.images)

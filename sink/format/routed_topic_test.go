@@ -15,7 +15,7 @@ func TestChain_InvalidTopic(t *testing.T) {
 		wantOutcome(t, b, err, want)
 	}
 	const byContent = "ContentBasedRouter language=jsr223.groovy topic.expression=value.after.aggregatetype"
-	f("Order Item", "EventRouter", `error: encode d.t: invalid topic name for this row: Kafka`)
+	f("Order Item", "EventRouter", `error: encode d.t: transforms.EventRouter: invalid topic name for this row: Kafka`)
 	f("größe", "ExtractNewRecordState route.by.field=aggregatetype", `invalid topic name for this row: Kafka`)
 	f("a", "RegexRouter regex=.* replacement=a/b", `invalid topic name "a/b"`)
 	f("a", "ByLogicalTableRouter topic.regex=.* topic.replacement=a:b", `invalid topic name "a:b"`)

@@ -60,6 +60,8 @@ type Context struct {
 	Answers []shape.Value
 	// Asked is the first question without an answer.
 	Asked shape.Computed
+	// RoutedBy is the name of the last step that changed the topic.
+	RoutedBy string
 
 	log        *zap.Logger // of the step
 	legacyKeys bool        // the step must give the keys and partitions of release 0.2
@@ -151,6 +153,9 @@ func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
 	input := *r
 	if keep, err = s.Transform.Apply(c, r); !keep || err != nil {
 		return false, err
+	}
+	if r.Topic != input.Topic {
+		c.RoutedBy = s.Name
 	}
 	return true, checkFieldNames(&input, r)
 }
