@@ -25,12 +25,13 @@ import (
 // row does it: that a schema registry refuses their schema, or that keys have other bytes.
 // It asks no registry, but holds the statement to what one does by default.
 type compatChecker struct {
-	log        *zap.Logger
-	capture    func(schema.ID) bool
-	transforms transform.Chain
-	tables     map[schema.ID]*schema.Table // as they were last, also those that are gone
-	json       *format.JSON                // has key and value say what there is to write
-	key, value side
+	log         *zap.Logger
+	capture     func(schema.ID) bool
+	transforms  transform.Chain
+	transformed *format.JSON                // with the transforms, which decide what may reach a key
+	tables      map[schema.ID]*schema.Table // as they were last, also those that are gone
+	json        *format.JSON                // has key and value say what there is to write
+	key, value  side
 }
 
 // side is keys or values.
@@ -53,8 +54,12 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 		return nil, err
 	}
 	plain := cfg.Format
-	plain.Transforms, plain.KeyPrinter, plain.ValuePrinter = nil, &f.key.probePrinter, &f.value.probePrinter
+	plain.KeyPrinter, plain.ValuePrinter = &f.key.probePrinter, &f.value.probePrinter
 	var err error
+	if f.transformed, err = format.NewJSON(plain); err != nil {
+		return nil, err
+	}
+	plain.Transforms = nil
 	f.json, err = format.NewJSON(plain)
 	return f, err
 }

@@ -61,7 +61,7 @@ func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 		r, _ := f.see(t)
 		added = r.keyColumns
 	}
-	return f.json.KeyHazards(t, added)
+	return f.transformed.KeyHazards(t, added)
 }
 
 // warnKeys logs the key findings of a table version that its previous version did not

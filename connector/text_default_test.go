@@ -93,3 +93,16 @@ func TestTextDefault_LegacyKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestTextDefault_LegacyKeyFromValueWarns(t *testing.T) {
+	t.Parallel()
+	server := mysqltest.Shared(t, mysqltest.MySQL97)
+	db := server.Database(t)
+	server.Exec(t, "CREATE TABLE "+db+".t (k INT PRIMARY KEY, v VARCHAR(5) DEFAULT '😀') CHARSET utf8mb4", "INSERT INTO "+db+".t VALUES (1, NULL)")
+	l := newLive()
+	l.run(t, liveConfig(t, server, db+".t", "snapshot.mode", "initial", "cdcd.key.compatibility", "0.2", "transforms", "u,k",
+		"transforms.u.type", "ExtractNewRecordState", "transforms.k.type", "ValueToKey", "transforms.k.fields", "v"), 1, "", nil)
+	if l.logs.FilterMessageSnippet("published in hex").Len() != 1 {
+		t.Errorf("no warning for the key of %s", l.out.String())
+	}
+}

@@ -41,9 +41,8 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 	r := p.apicurioArtifacts(name, prefix, true)
 	r.registry = func() registry.Config { return c }
 	r.Converter = avro.Converter{
-		NoMeta: !p.v.Bool(prefix + "connect.meta.data"),
-		BareRecords: p.countTransforms("ExtractField$Key") == 0 ||
-			!p.legacyKeySchema(name, name, "a key that is an optional struct is written without a union"),
+		NoMeta:      !p.v.Bool(prefix + "connect.meta.data"),
+		BareRecords: !p.legacyUnions(name),
 		ScaleLast:   release == 3,
 		LegacyNames: p.legacyStructNames(name),
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/java"
 	"cdcd/sink/format"
 	"cdcd/sink/transform"
 )
@@ -29,7 +30,7 @@ func (p *parser) transforms() (chain transform.Chain) {
 			continue
 		}
 		prefix := "predicates." + name + "."
-		o := transform.NewOptions(p.v.Under(prefix))
+		o := transform.NewOptions(p.trimmedUnder(prefix))
 		o.UsePatternBudget(&p.patterns)
 		predicate, err := transform.NewPredicate(p.v.Text(prefix+"type"), o)
 		if err != nil {
@@ -65,9 +66,21 @@ func (p *parser) transforms() (chain transform.Chain) {
 		chain = append(chain, step)
 	}
 	chain.KeepLegacyKeys(func(step string) bool {
-		return p.legacyKeys("transforms."+step+".type", "this transform may give other keys or partitions")
+		return p.legacyKeys("transforms."+step+".type", "this transform may give other keys, partitions, topics or fields")
 	})
 	return chain
+}
+
+// trimmedUnder returns the options of a predicate without surrounding blanks, as Kafka Connect
+// reads them. Release 0.2 kept the blanks, and a predicate may guard a transform of the key.
+func (p *parser) trimmedUnder(prefix string) map[string]string {
+	options := p.v.Under(prefix)
+	for _, name := range []string{"name", "pattern"} {
+		if trimmed := java.Trim(options[name]); trimmed != options[name] && !p.legacyKeys(prefix+name, "the blanks around this option are now ignored") {
+			options[name] = trimmed
+		}
+	}
+	return options
 }
 
 // options tells what is wrong with the options of a transform or a predicate.

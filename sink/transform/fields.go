@@ -39,7 +39,13 @@ func renamedList(o *Options, name, oldName string) []string {
 	if len(old) == 0 {
 		return list
 	}
-	if !o.has(name) || o.changedSince02() {
+	if !o.has(name) {
+		return old
+	}
+	if slices.Equal(list, old) {
+		return list
+	}
+	if o.likeKey = true; o.changedSince02() { // an upgrade must not publish a field that is excluded
 		return append(list, old...)
 	}
 	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect beside " + name + ", as in Kafka Connect"})

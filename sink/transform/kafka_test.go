@@ -105,6 +105,15 @@ func TestKeepLegacyKeys_OnlyStepsThatReachTheKey(t *testing.T) {
 	}
 }
 
+func TestKeepLegacyKeys_BlanksAndOldListNames(t *testing.T) {
+	for _, line := range []string{"RegexRouter|regex=a |replacement=b", "ReplaceField$Value|exclude=m|blacklist=s", "EventRouter|route.topic.replacement=a "} {
+		asked := false
+		if parseSteps(t, line).KeepLegacyKeys(func(string) bool { asked = true; return true }); !asked {
+			t.Errorf("%s has no legacy variant", line)
+		}
+	}
+}
+
 func TestRowError_NamesTransformAndField(t *testing.T) {
 	f := func(want string, lines ...string) {
 		t.Helper()

@@ -55,6 +55,9 @@ func withLegacyVariant(o *Options, s side, build func(*Options) Transform) Trans
 	if len(old.errs) > 0 {
 		return t // release 0.2 refused these options
 	}
+	if o.likeKey {
+		s = ofKey
+	}
 	return &legacyPair{side: s, current: t, legacy: legacy}
 }
 

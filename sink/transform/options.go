@@ -17,6 +17,7 @@ type Options struct {
 	errs  []OptionError
 
 	changed, as02 bool // see changedSince02
+	likeKey       bool // such a change counts as one of the key, wherever the step is
 	ignoreRemoved bool
 	warnings      []OptionError
 	patterns      *java.PatternBudget

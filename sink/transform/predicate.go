@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"cdcd/internal/java"
 )
 
 // NewPredicate returns the predicate of a class of Kafka Connect.
@@ -14,7 +12,7 @@ func NewPredicate(class string, o *Options) (Predicate, error) {
 	var p Predicate
 	switch class[strings.LastIndexByte(class, '.')+1:] {
 	case "TopicNameMatches":
-		topic, err := o.patterns.ParseRewrite(java.Trim(o.required("pattern")), "")
+		topic, err := o.patterns.ParseRewrite(o.required("pattern"), "")
 		if err != nil {
 			o.fail("pattern", "%v", err)
 		}
@@ -23,7 +21,7 @@ func NewPredicate(class string, o *Options) (Predicate, error) {
 			return matches
 		}
 	case "HasHeaderKey":
-		name := java.Trim(o.required("name"))
+		name := o.required("name")
 		p = func(r *Record) bool {
 			return slices.ContainsFunc(r.Headers, func(h Header) bool { return h.Name == name })
 		}

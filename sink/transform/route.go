@@ -13,7 +13,8 @@ import (
 type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
-	return &regexRouter{topic: o.rewrite("regex", java.Trim(o.required("regex")), java.Trim(o.required("replacement")))}
+	o.likeKey = true // the topic may be copied into the key
+	return &regexRouter{topic: o.rewrite("regex", o.requiredTrimmed("regex"), o.requiredTrimmed("replacement"))}
 }
 
 func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {
