@@ -123,3 +123,12 @@ func TestGap(t *testing.T) {
 	f(plain.Simple{}, `{"a":1,"transaction":{"id":"x"},"b":1}`)
 	f(json.Converter{}, `{"a":1,"transaction":{"id":"x"},"b":1}`)
 }
+
+func TestUnpairedSurrogateIsQuestionMark(t *testing.T) {
+	for _, p := range []shape.Printer{plain.String{}, plain.Simple{}} {
+		write, _ := p.Writer("", shape.Plain(shape.String))
+		if got := string(write(nil, new(shape.Text("a\xed\xa0\x80")))); got != "a?" {
+			t.Errorf("%T: got %q", p, got)
+		}
+	}
+}

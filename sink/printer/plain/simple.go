@@ -35,7 +35,7 @@ func (Simple) Gap(f shape.Field) (int, shape.Writer) {
 func appendSimple(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	switch {
 	case v.Kind == shape.String:
-		return append(dst, v.Bytes...)
+		return appendText(dst, v.Bytes)
 	case v.Kind == shape.Bytes && s.Name != shape.DecimalName:
 		return base64.StdEncoding.AppendEncode(dst, v.Bytes)
 	}
@@ -131,9 +131,9 @@ func appendQuoted(dst, text []byte) []byte {
 	for {
 		i := bytes.IndexAny(text, `"\`)
 		if i < 0 {
-			return append(append(dst, text...), '"')
+			return append(appendText(dst, text), '"')
 		}
-		dst = append(append(dst, text[:i]...), '\\', text[i])
+		dst = append(appendText(dst, text[:i]), '\\', text[i])
 		text = text[i+1:]
 	}
 }

@@ -3,6 +3,7 @@ package plain
 import (
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"cdcd/event"
 	"cdcd/internal/java"
@@ -43,7 +44,7 @@ func appendJava(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	case shape.Float64:
 		return java.AppendFloat(dst, v.Float(), 64)
 	case shape.String:
-		return append(dst, v.Bytes...)
+		return appendText(dst, v.Bytes)
 	case shape.Bytes:
 		return appendJavaBytes(dst, s, v.Bytes)
 	case shape.Struct:
@@ -63,6 +64,14 @@ func appendJava(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 		return append(dst, ']')
 	}
 	return appendJavaInteger(dst, s, v.Int64())
+}
+
+// appendText appends a string as Java encodes it.
+func appendText(dst, text []byte) []byte {
+	if utf8.Valid(text) {
+		return append(dst, text...)
+	}
+	return java.AppendUTF8(dst, text)
 }
 
 func space(dst []byte, i int) []byte {
