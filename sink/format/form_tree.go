@@ -1,6 +1,7 @@
 package format
 
 import (
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -116,6 +117,9 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		return nil, err
 	}
 	compiled, err := f.json.newCompiler(r.Topic).compileForm(&r, f.input.images)
+	if err != nil && slices.ContainsFunc(answers, func(v shape.Value) bool { return v.Kind == shape.Struct || v.Kind == shape.Array }) {
+		return nil, payloadSchemaError{err}
+	}
 	fields := len(r.Headers)
 	for _, n := range []*shape.Node{r.Key, r.Value} {
 		if n != nil {
@@ -124,6 +128,18 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	}
 	return &decisionNode{form: compiled, size: formBytes + fields*fieldBytes}, err
 }
+
+// payloadSchemaError is about a schema that a row has determined, such as that of an outbox
+// payload. It omits quoted names, which are data of that row.
+type payloadSchemaError struct{ err error }
+
+var quotedName = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+func (e payloadSchemaError) Error() string {
+	return quotedName.ReplaceAllLiteralString(e.err.Error(), "a name in the row")
+}
+
+func (e payloadSchemaError) Unwrap() error { return e.err }
 
 // A [formTree] is a cache. It evicts entries while it exceeds both maxCachedForms and
 // maxCachedBytes, so it holds many small forms and a useful number of large ones. It also evicts

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/sink/format"
+	"cdcd/sink/printer/avro"
 )
 
 // widePayload returns an object whose keys are unique to the seed.
@@ -71,4 +72,13 @@ func TestFormCache_WideFormsAreBounded(t *testing.T) {
 		t.Errorf("the cache holds %d MiB", held)
 	}
 	runtime.KeepAlive(plan)
+}
+
+func TestPayload_ErrorOmitsKeys(t *testing.T) {
+	table, row := outboxChange("order")
+	row[3].Bytes = []byte(`{"alice@example.com":10}`)
+	config := withChain(t, expandPayload)
+	config.ValuePrinter = avro.Converter{}
+	b, err := encodeChange(t, config, table, event.Create, row)
+	wantOutcome(t, b, err, "a name in the row is not a valid field name")
 }

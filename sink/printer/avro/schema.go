@@ -3,6 +3,7 @@ package avro
 import (
 	"encoding/binary"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -25,6 +26,10 @@ var narrow = map[shape.Kind]string{shape.Int8: "int8", shape.Int16: "int16"}
 var logical = map[string]string{
 	shape.DecimalName: "decimal", shape.DateName: "date", shape.TimeName: "time-millis", shape.TimestampName: "timestamp-millis",
 }
+
+// validName matches the field names that Java's Avro library accepts. Apicurio's registry would
+// store any other, and its consumers could not parse the schema.
+var validName = regexp.MustCompile(`^[\pL_][\pL\p{Nd}_]*$`)
 
 // The name of a struct that has none.
 const unnamed = "io.confluent.connect.avro.ConnectDefault"
@@ -213,6 +218,10 @@ func (w *schemaWriter) record(s *shape.Schema, space string) {
 		field := w.fieldName(f.Name)
 		if other, ok := original[field]; ok {
 			w.err = fmt.Errorf("fields %s and %s have the same Avro name %s; rename or exclude one of them", other, f.Name, field)
+		}
+		if !validName.MatchString(field) {
+			w.err = fmt.Errorf("%q is not a valid field name in Avro; rename the field, or change the option that names it, "+
+				"such as delimiter of Flatten or field.name.adjustment.mode of EventRouter", field)
 		}
 		original[field] = f.Name
 		w.put(`{"name":`)
