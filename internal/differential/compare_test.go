@@ -61,7 +61,7 @@ func (m *mismatch) equalAfter(normalize func(string) string) bool {
 		shortenFloats(normalize(describe(m.java))) == shortenFloats(normalize(describe(m.cdcd)))
 }
 
-var scientificFloat = regexp.MustCompile(`\d\.\d{6,}E-?\d+`)
+var scientificFloat = regexp.MustCompile(`\d\.\d+E-?\d+`)
 
 // shortenFloats removes the extra digit that Java prints before release 19.
 func shortenFloats(text string) string {

@@ -30,6 +30,7 @@ func expressionDifferences() []difference {
 		{"does not support this operation", func(m *mismatch) bool {
 			return strings.Contains(m.cdcdError, "cdcd does not support this operation")
 		}},
+		{"Groovy 4 fails internally", func(m *mismatch) bool { return m.javaFailsWith("WrongMethodTypeException") }},
 		{"digits of FLOAT and DOUBLE", func(m *mismatch) bool {
 			return m.equalAfter(func(text string) string { return lengthOfFloat.ReplaceAllString(text, "$1") })
 		}},

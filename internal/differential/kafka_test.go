@@ -311,11 +311,13 @@ func kafkaDifferences() []difference {
 		{"`SetSchemaMetadata` gets a key or value that is not a struct", func(m *mismatch) bool {
 			return m.javaFailsWith(`Cannot list fields on non-struct type.*SetSchemaMetadata`)
 		}},
-		{"a required field is null after a transform, and the converter writes no schema", func(m *mismatch) bool {
-			return m.javaFailsWith(`null used for required|null value for field that is required`) && !m.writesSchemas()
+		{"a required field is null after a transform, and has a default or the converter writes no schema", func(m *mismatch) bool {
+			return m.javaFailsWith(`null used for required|null value for field that is required`) &&
+				(!m.writesSchemas() || requiredWithDefault.MatchString(describe(m.cdcd)))
 		}},
 		{"`MaskField` on a DECIMAL", func(m *mismatch) bool {
-			return m.findStep("MaskField") != nil && (m.javaFailsWith("Decimal value has mismatching scale") || m.equalAfter(normalizeDecimals))
+			return m.findStep("MaskField") != nil && (m.javaFailsWith("Decimal value has mismatching scale") || m.equalAfter(normalizeDecimals) ||
+				strings.Contains(m.cdcdError, "the replacement does not fit a DECIMAL"))
 		}},
 		{"`MaskField` with a `replacement` on a date or time", func(m *mismatch) bool {
 			return m.javaFailsWith(`Cannot mask value of type class java.util.Date with custom`)
@@ -359,9 +361,10 @@ func kafkaDifferences() []difference {
 }
 
 var (
-	arrayAddress    = regexp.MustCompile(`\[B@[0-9a-f]+`)
-	stringOfLiteral = regexp.MustCompile(`"(payload|f)":"[\[{]`)
-	decimalNumber   = regexp.MustCompile(`":-?\d+(\.\d+)?(E[+-]\d+)?`)
+	arrayAddress        = regexp.MustCompile(`\[B@[0-9a-f]+`)
+	requiredWithDefault = regexp.MustCompile(`"optional":false(,"\w+":("[^"]*"|\d+|\{[^}]*\}))*,"default":`)
+	stringOfLiteral     = regexp.MustCompile(`"(payload|f)":"[\[{]`)
+	decimalNumber       = regexp.MustCompile(`":-?\d+(\.\d+)?(E[+-]\d+)?`)
 )
 
 // normalizeDecimals prints the numbers in JSON objects as fractions, which have no scale.

@@ -58,8 +58,10 @@ func (s *Step) readsFields(of side) bool {
 		return false
 	case interface{ operand() side }:
 		return t.operand() == of
+	case *logicalRouter, *unwrap, *filter, *contentRouter, *recordSize:
+		return true
 	}
-	return true
+	return of == ofValue
 }
 
 // copiesHeadersOfDelete reports whether one of Kafka Connect's transforms has given the delete
