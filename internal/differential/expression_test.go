@@ -22,8 +22,8 @@ func expressionGenerators() []generator {
 	return []generator{{class: filterClass, draw: drawGroovyStep}, {class: routerClass, draw: drawGroovyStep}}
 }
 
-// lengthOfFloat matches the length that the grammar's SHOW puts before a string with a long float.
-var lengthOfFloat = regexp.MustCompile(`(?m)^topic c-?\d\.\d+\.(.*\d\.\d{6,}E)`)
+// lengthOfFloat matches the length that the grammar's SHOW puts before a string with a float in scientific notation.
+var lengthOfFloat = regexp.MustCompile(`(?m)^topic c-?\d\.\d+\.(.*\d\.\d+E)`)
 
 func expressionDifferences() []difference {
 	return []difference{

@@ -78,7 +78,7 @@ func TestPayload_ErrorOmitsKeys(t *testing.T) {
 	table, row := outboxChange("order")
 	row[3].Bytes = []byte(`{"alice@example.com":10}`)
 	config := withChain(t, expandPayload)
-	config.ValuePrinter = avro.Converter{}
+	config.ValuePrinter = avro.Converter{Register: func(avro.Schema) ([]byte, error) { return nil, nil }}
 	b, err := encodeChange(t, config, table, event.Create, row)
 	wantOutcome(t, b, err, "a name in the row is not a valid field name")
 }

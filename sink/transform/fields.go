@@ -288,8 +288,9 @@ func (t *setSchemaMetadata) Apply(_ *Context, r *Record) (bool, error) {
 	if t.has {
 		s.Version, s.ZeroVersion = t.version, t.version == 0 && !t.legacy
 	}
-	if t.replaceNull && !t.legacy && n.Source == nil {
-		f, _ := open(n, true) // a node without a source is a struct
+	hasDefault := slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return f.Schema.Default != nil })
+	if t.replaceNull && !t.legacy && hasDefault && !n.IsNull() {
+		f, _ := open(n, true) // only a struct has fields
 		n = &shape.Node{Parts: f.parts}
 	}
 	*t.of(r) = with(n, &s)

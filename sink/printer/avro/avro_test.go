@@ -189,7 +189,8 @@ func TestWidenFloatDefaults(t *testing.T) {
 
 func TestSchema_InvalidFieldName(t *testing.T) {
 	s := shape.StructOf("a", shape.Field{Name: "before.id", Schema: shape.Plain(shape.Int32)})
-	if _, err := (avro.Converter{}).Writer("t", s); err == nil || !strings.Contains(err.Error(), "not a valid field name") {
+	c := avro.Converter{Register: func(avro.Schema) ([]byte, error) { return nil, nil }}
+	if _, err := c.Writer("t", s); err == nil || !strings.Contains(err.Error(), "not a valid field name") {
 		t.Errorf("a field name with a dot: %v", err)
 	}
 	schemaOf(t, avro.Converter{Scrub: true}, s)

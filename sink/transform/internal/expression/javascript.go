@@ -190,6 +190,14 @@ func jsTemplate(f *frame, args []value) (value, error) {
 	return str(s), err
 }
 
+// jsToString is the method toString. Unlike concatenation, it rounds a BIGINT to a double.
+func jsToString(f *frame, args []value) (value, error) {
+	if args[0].isIntegral() {
+		return str(strconv.AppendFloat(nil, args[0].toFloat(), 'f', -1, 64)), nil
+	}
+	return jsTemplate(f, args)
+}
+
 // inheritedProperties are the properties of Object.prototype.
 var inheritedProperties = strings.Fields(`constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString
 	toString valueOf __proto__ __defineGetter__ __defineSetter__ __lookupGetter__ __lookupSetter__`)

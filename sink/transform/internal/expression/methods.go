@@ -87,7 +87,7 @@ var methods = []method{
 	{"field", anyLanguage, 1, 1, schemaField},
 
 	// JavaScript.
-	{"toString", anyJavaScript, 0, 0, jsTemplate},
+	{"toString", anyJavaScript, 0, 0, jsToString},
 	{"includes", anyJavaScript, 1, 1, jsIncludes},
 	{"indexOf", anyJavaScript, 1, 1, jsIndexOf},
 	{"startsWith", anyJavaScript, 1, 1, jsOnStrings(search(bytes.HasPrefix))},
