@@ -158,6 +158,7 @@ func (p *regexpParser) parseGroup() (fragment, error) {
 	case "(":
 		p.groups[firstGroup].state |= groupClosed
 	case "(?>":
+		f.earlyEmpty = f.earlyEmpty || f.nullable
 		err = p.makeAtomic(firstGroup)
 	case "(?=":
 		p.needsBacktracking, f.nullable, f.earlyEmpty = true, true, true

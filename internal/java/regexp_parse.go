@@ -319,7 +319,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	case p.inLookbehind && most == unbounded:
 		return body, errors.New("a lookbehind needs a maximum length; write {0,100} instead of *")
 	case least > 1 && body.nullable && body.earlyEmpty:
-		return body, errors.New("a minimum count above 1 is not supported on a possibly empty group with an anchor, lookaround, back-reference, lazy quantifier or empty alternative")
+		return body, errors.New("a minimum count above 1 is not supported on a possibly empty group with an anchor, lookaround, back-reference, lazy or possessive quantifier, or empty alternative")
 	case most == unbounded:
 		p.emit(fmt.Sprintf("{%d,}", least))
 	default:
@@ -334,6 +334,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 			return body, errors.New("a possessive minimum count above 1 is not supported on a group; write (?>...) around the group")
 		}
 		p.emit("+" + mergeBarrier)
+		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0 // empty only at some positions
 		err = p.makeAtomic(firstGroup)
 	}
 	if least == 0 {
