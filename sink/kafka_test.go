@@ -127,9 +127,15 @@ func TestTooLargeLater(t *testing.T) {
 	c := fakeCluster(t, kfake.SeedTopics(1, "orders"))
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.MessageTooLarge})
 	k := open(t, c.ListenAddrs(), nil)
-	numbered(t, k, &format.Topic{Name: "orders"}, 0, 1, 1)
+	if err := k.Append(t.Context(), batchOf(&format.Topic{Name: "orders"}, "key", "0")); err != nil {
+		t.Fatal(err)
+	}
+	err := k.Commit(t.Context(), at(1)) // the refusal may arrive before this call
+	if err == nil {
+		err = k.Flush(t.Context())
+	}
 	var large *TooLargeError
-	if err := k.Flush(t.Context()); !errors.As(err, &large) || large.Index != -1 || large.Topic != "orders" {
+	if !errors.As(err, &large) || large.Index != -1 || large.Topic != "orders" {
 		t.Fatal(err)
 	}
 }
