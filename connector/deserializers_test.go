@@ -149,7 +149,8 @@ func TestDeserializers(t *testing.T) {
 	f("heartbeat")
 	f("truncate_default")
 	f("txmeta")
-	f("txmeta", "transforms", "hoist", "transforms.hoist.type", "org.apache.kafka.connect.transforms.HoistField$Value", "transforms.hoist.field", "change")
+	f("txmeta", "transforms", "hoist", "transforms.hoist.type", "org.apache.kafka.connect.transforms.HoistField$Value", "transforms.hoist.field", "change",
+		"tombstones.on.delete", "false") // only JsonConverter can write a hoisted tombstone
 	f("outbox_default") // keys that are a text
 	f("unwrap_fields")
 	d.read(t, python)
@@ -215,7 +216,7 @@ func replayedAs(t *testing.T, name, converter string, props ...string) []golden.
 	})
 	c.Config["key.converter"], c.Config["value.converter"] = converter, converter
 	for i := 0; i < len(props); i += 2 {
-		if strings.HasPrefix(props[i], "transforms") {
+		if strings.HasPrefix(props[i], "transforms") || props[i] == "tombstones.on.delete" {
 			c.Config[props[i]] = props[i+1]
 			continue
 		}

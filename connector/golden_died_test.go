@@ -47,7 +47,7 @@ var died = map[string]struct {
 	// Converters that do not take what they get.
 	"key_long_of_int":         {stops: []string{"binlog.000002:1385", "key.converter", "takes the type INT64, and not INT32"}},
 	"outbox_debezium_bytes":   {stops: []string{"value.converter", "type BYTES", "delegate.converter.type"}},
-	"ce_avro_odd_names_plain": {stops: []string{"value.converter", "odd-db.1.weird-name_1-data-value", "field.name.adjustment.mode=avro"}},
+	"ce_avro_odd_names_plain": {stops: []string{"value.converter", `"x.y" is not a valid field name`, "field.name.adjustment.mode=avro"}},
 }
 
 func TestGolden_TaskDied(t *testing.T) {

@@ -176,6 +176,7 @@ func testProperties(t *testing.T, release released.Release) {
 			t.Errorf("%s is required now", name)
 		case !takes(d, kind):
 			t.Errorf("%s: was %s, and is %s %q", name, kind, d.Type, d.Choices)
+		case name == "sourceinfo.struct.maker": // refused only with a class for which the release wrote wrong records
 		case support == "yes" && d.Support != property.Supported, support != "refused" && d.Support == property.Refused:
 			t.Errorf("%s: cdcd did more with it: %s", name, support)
 		}

@@ -220,8 +220,8 @@ func (w *schemaWriter) record(s *shape.Schema, space string) {
 			w.err = fmt.Errorf("fields %s and %s have the same Avro name %s; rename or exclude one of them", other, f.Name, field)
 		}
 		if !validName.MatchString(field) {
-			w.err = fmt.Errorf("%q is not a valid field name in Avro; rename the field, or change the option that names it, "+
-				"such as delimiter of Flatten or field.name.adjustment.mode of EventRouter", field)
+			w.err = fmt.Errorf("%q is not a valid field name in Avro; set field.name.adjustment.mode=avro on the connector "+
+				"or on EventRouter, or change the transform that names the field", field)
 		}
 		original[field] = f.Name
 		w.put(`{"name":`)
