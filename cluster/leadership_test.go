@@ -18,9 +18,9 @@ func TestLeadership_StoodStill(t *testing.T) {
 	beat := heartbeat{Node: others[0].cfg.NodeID, Boot: "b"}
 	eventually(t, "it gives a grant", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
 	leader.lead.mu.Lock()
-	leader.lead.awake = time.Now().Add(-time.Hour)
+	woke := time.Now() // under the lock, because watchPauses may react as soon as it is released
+	leader.lead.awake = woke.Add(-time.Hour)
 	leader.lead.mu.Unlock()
-	woke := time.Now()
 	if _, err := leader.serveBeat(soon(t), beat); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("just awake: %v", err)
 	}
