@@ -58,3 +58,17 @@ func appendScientific(dst []byte, f float64, size int) []byte {
 	}
 	return append(dst, exponent...)
 }
+
+// Saturate casts a double to the integer type with the given range, as Java does: NaN becomes 0,
+// and a number outside the range becomes its nearest end.
+func Saturate(x float64, lowest, highest int64) int64 {
+	switch {
+	case math.IsNaN(x):
+		return 0
+	case x <= float64(lowest):
+		return lowest
+	case x >= float64(highest):
+		return highest
+	}
+	return int64(x)
+}

@@ -14,9 +14,9 @@ func Trim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
-// asciiDigit maps a decimal digit of any script to ASCII. Java reads single UTF-16 units, so
+// ASCIIDigit maps a decimal digit of any script to ASCII. Java reads single UTF-16 units, so
 // it does not know the digits outside the basic plane.
-func asciiDigit(r rune) rune {
+func ASCIIDigit(r rune) rune {
 	if r <= unicode.MaxASCII || r > 0xFFFF || !unicode.IsDigit(r) {
 		return r
 	}
@@ -29,7 +29,7 @@ func asciiDigit(r rune) rune {
 
 // ParseInt is Long.parseLong, or its equivalent for fewer bits.
 func ParseInt(text string, bits int) (n int64, ok bool) {
-	n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, bits)
+	n, err := strconv.ParseInt(strings.Map(ASCIIDigit, text), 10, bits)
 	return n, err == nil
 }
 
@@ -61,7 +61,7 @@ type Decimal struct {
 // ParseDecimal is the constructor of BigDecimal. Unlike Java, it rejects more than 10,000
 // digits and a scale beyond ±10,000.
 func ParseDecimal(text string) (d Decimal, ok bool) {
-	m := decimalSyntax.FindStringSubmatch(strings.Map(asciiDigit, text))
+	m := decimalSyntax.FindStringSubmatch(strings.Map(ASCIIDigit, text))
 	if len(m) == 0 || m[2]+m[3] == "" || len(m[2])+len(m[3]) > maxDecimalScale {
 		return Decimal{}, false
 	}

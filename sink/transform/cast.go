@@ -167,21 +167,9 @@ func ofFloat(f float64, to shape.Kind) shape.Value {
 	case shape.Float32, shape.Float64:
 		return shape.Real(to, f)
 	case shape.Int64, shape.Boolean:
-		return ofInt(saturate(f, math.MinInt64, math.MaxInt64), to)
+		return ofInt(java.Saturate(f, math.MinInt64, math.MaxInt64), to)
 	}
-	return ofInt(saturate(f, math.MinInt32, math.MaxInt32), to)
-}
-
-func saturate(f float64, least, most int64) int64 {
-	switch {
-	case math.IsNaN(f):
-		return 0
-	case f <= float64(least):
-		return least
-	case f >= float64(most):
-		return most
-	}
-	return int64(f)
+	return ofInt(java.Saturate(f, math.MinInt32, math.MaxInt32), to)
 }
 
 func ofDecimal(d java.Decimal, to shape.Kind) shape.Value {

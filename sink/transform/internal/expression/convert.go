@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"cdcd/internal/java"
 )
@@ -35,22 +34,10 @@ func (v *value) toLong() int64 {
 	case v.isIntegral():
 		return v.num
 	case v.isFloating():
-		return saturate(v.toFloat(), math.MinInt64, math.MaxInt64)
+		return java.Saturate(v.toFloat(), math.MinInt64, math.MaxInt64)
 	}
 	whole, _ := truncatedQuotient(v.decimal(), decimal{big.NewInt(1), 0}, 0)
 	return int64(whole.unscaled.And(whole.unscaled, new(big.Int).SetUint64(math.MaxUint64)).Uint64())
-}
-
-func saturate(x float64, lowest, highest int64) int64 {
-	switch {
-	case math.IsNaN(x):
-		return 0
-	case x <= float64(lowest):
-		return lowest
-	case x >= float64(highest):
-		return highest
-	}
-	return int64(x)
 }
 
 // convertNumber converts a number to another class.
@@ -60,7 +47,7 @@ func convertNumber(v *value, to class) (value, error) {
 	case v.class == to:
 		return *v, nil
 	case v.isFloating() && to < classLong:
-		return integer(to, saturate(v.toFloat(), math.MinInt32, math.MaxInt32)), nil
+		return integer(to, java.Saturate(v.toFloat(), math.MinInt32, math.MaxInt32)), nil
 	case to <= classLong:
 		return integer(to, v.toLong()), nil
 	case to == classBigDecimal && !v.isFloating():
@@ -98,7 +85,7 @@ func parseNumber(s []byte, to class) (value, error) {
 		x, _ := strconv.ParseFloat(m[1]+m[2]+m[3], 32<<(to-classFloat)) // an overflow is infinite, as in Java
 		return floating(to, x), nil
 	}
-	text = strings.Map(asciiDigit, text)
+	text = strings.Map(java.ASCIIDigit, text)
 	if to == classBigDecimal {
 		return parseDecimal(text)
 	}
@@ -107,16 +94,6 @@ func parseNumber(s []byte, to class) (value, error) {
 		return value{}, errNotANumber
 	}
 	return integer(to, n), nil
-}
-
-// asciiDigit maps the digits of other scripts, which Java's parsers accept, to ASCII.
-func asciiDigit(r rune) rune {
-	for _, digits := range unicode.Nd.R16 {
-		if r >= rune(digits.Lo) && r <= rune(digits.Hi) {
-			return '0' + (r-rune(digits.Lo))%10
-		}
-	}
-	return r
 }
 
 // toNumber returns a method such as toInteger, which converts a number or parses a string.

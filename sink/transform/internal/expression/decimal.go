@@ -60,16 +60,11 @@ func (v *value) decimal() decimal {
 
 // decimalFromBytes decodes Kafka Connect's form: the unscaled value in two's complement.
 func decimalFromBytes(b []byte, scale int32) value {
-	negative := len(b) > 0 && b[0] >= 0x80
 	if len(b) > 8 {
-		n := new(big.Int).SetBytes(b)
-		if negative {
-			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), 8*uint(len(b))))
-		}
-		return bigNumber(classBigDecimal, n, int(scale))
+		return bigNumber(classBigDecimal, java.NewDecimal(b, int(scale)).Unscaled, int(scale))
 	}
 	v := value{class: classBigDecimal, scale: scale}
-	if negative {
+	if len(b) > 0 && b[0] >= 0x80 {
 		v.num = -1
 	}
 	for _, c := range b {

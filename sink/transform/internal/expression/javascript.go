@@ -298,7 +298,7 @@ func jsSubstring(slice bool) function {
 			if args[1+i].class == classUndefined {
 				continue
 			}
-			bound := int(saturate(jsNumber(&args[1+i]), math.MinInt32, math.MaxInt32))
+			bound := int(java.Saturate(jsNumber(&args[1+i]), math.MinInt32, math.MaxInt32))
 			if slice && bound < 0 {
 				bound += length
 			}
