@@ -34,7 +34,7 @@ type Stored struct {
 	Generation offsets.Generation // of the placement, or of the newest session
 	Node       string             // where the connector is placed, "" for nowhere
 
-	Level offsets.Level `json:",omitempty"` // of the cluster; 0 if the leader runs release 0.1 or 0.2
+	Level offsets.Level `json:",omitempty"` // the cluster's level; 0 if the leader runs release 0.1 or 0.2
 }
 
 // offsetStore is what there is to do with how far one connector has got, wherever the

@@ -37,7 +37,7 @@ type StoredConnector struct {
 	config   config.Config
 	settings Settings
 	offsets  connector.Offsets // once looked at
-	level    offsets.Level     // of the cluster, read with offsets
+	level    offsets.Level     // the cluster's level, read with the offsets
 	client   *cluster.Client   // of a cluster that runs, else nil
 }
 

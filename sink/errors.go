@@ -22,7 +22,7 @@ var (
 type PartitionError struct {
 	Topic            string
 	Partition, Count int
-	Index            int // of the record in the format.Batch
+	Index            int // the index of the record in the format.Batch
 }
 
 // Error omits the partition, which may be the value of a column.

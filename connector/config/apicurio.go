@@ -85,7 +85,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 // apicurioFraming describes how a record carries its schema id.
 type apicurioFraming struct {
 	id     string // globalId or contentId
-	size   int    // of the id before the data; 0 if it is in a header
+	size   int    // the size of the id before the data; 0 if it is in a header
 	header string // the name of that header
 }
 

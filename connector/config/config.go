@@ -156,7 +156,7 @@ type parser struct {
 	config   Config
 	warnings []property.Warning
 	errs     []error
-	patterns java.PatternBudget // of those that the table does not check
+	patterns java.PatternBudget // limits the patterns that the property table does not check
 
 	legacy         bool               // build the keys of release 0.2
 	keyDifferences []property.Warning // the arguments of the calls of legacyKeys

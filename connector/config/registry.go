@@ -40,7 +40,7 @@ type registryPrinter struct {
 
 	registry func() registry.Config // a function, since fmt prints one as an address
 	subject  func(avro.Schema) (string, error)
-	group    func(avro.Schema) string     // of Apicurio's artifact; nil for the configured one
+	group    func(avro.Schema) string     // names the group of Apicurio's artifact; nil for the configured one
 	front    func(id int64) []byte        // of each value; nil: nothing
 	labels   func(id int64) []shape.Label // of each record; nil: none
 

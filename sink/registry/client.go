@@ -40,7 +40,7 @@ type Client struct {
 // Schema is a schema under a subject.
 type Schema struct {
 	Subject, Text string
-	Group         string // of Apicurio's artifact, unless the configuration names one
+	Group         string // the group of Apicurio's artifact, unless the configuration names one
 }
 
 // New returns a client. It opens no connection.

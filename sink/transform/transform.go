@@ -63,7 +63,7 @@ type Context struct {
 	// RoutedBy is the name of the last step that changed the topic.
 	RoutedBy string
 
-	log        *zap.Logger // of the step
+	log        *zap.Logger // the step's logger
 	legacyKeys bool        // the step must give the keys and partitions of release 0.2
 }
 
