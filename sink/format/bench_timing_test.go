@@ -113,8 +113,7 @@ func benchmarkAppend(b *testing.B, config format.Config, op event.Op, n int) {
 	rows.Meta.Tags = &event.Tags{"alice", "4bf92f3577b34da6"}
 	var batch, counted format.Batch
 	counts := format.NewCounts(rows.Meta.Txn.GTID, nil)
-	b.ReportAllocs()
-	for b.Loop() {
+	encode := func() {
 		batch.Reset()
 		reader.left = n
 		rows.Meta.Pos += 300
@@ -127,6 +126,11 @@ func benchmarkAppend(b *testing.B, config format.Config, op event.Op, n int) {
 		if err != nil {
 			b.Fatal(err)
 		}
+	}
+	encode() // compiles the forms and grows the batch
+	b.ReportAllocs()
+	for b.Loop() {
+		encode()
 	}
 }
 
