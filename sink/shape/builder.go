@@ -74,6 +74,9 @@ func (b *Builder) Late(text []byte, of Late) {
 }
 
 func (b *Builder) addFact(f fact) {
+	if b.facts == nil {
+		b.facts = make([]fact, 0, 12) // enough for an envelope
+	}
 	f.text, f.late = b.take(), b.late
 	b.facts, b.late = append(b.facts, f), nil
 }
