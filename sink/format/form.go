@@ -74,7 +74,7 @@ func (j *JSON) initFormSets(sets []formSet, inputs []formInput, table string) (e
 		return fmt.Errorf("value.converter: %w", err)
 	}
 	for i, in := range inputs {
-		in.Headers = slices.Concat(in.Headers, in.tags)
+		in.Headers = append(slices.Clip(in.Headers), in.tags...)
 		if sets[i].only, err = c.compileForm(&in.Record, in.images); err != nil {
 			return err
 		}
@@ -88,11 +88,12 @@ type compiler struct {
 	topic        string
 	keys, values outputCache
 	headers      map[transform.Header]*header
+	lists        []*headerList
 }
 
 func (j *JSON) newCompiler(topic string) *compiler {
 	return &compiler{
-		json: j, topic: topic, headers: map[transform.Header]*header{},
+		json: j, topic: topic, headers: map[transform.Header]*header{}, lists: j.commonLists,
 		keys:   outputCache{printer: j.key, topic: topic, outputs: map[*shape.Node]output{}},
 		values: outputCache{printer: j.value, topic: topic, outputs: map[*shape.Node]output{}},
 	}

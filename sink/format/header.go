@@ -40,8 +40,9 @@ type header struct {
 
 // headerList is the compiled headers of a record.
 type headerList struct {
-	all      []*header
-	constant []byte // count and headers, encoded, if all are constant
+	source   []transform.Header
+	all      []*header // adjacent constant headers are merged into one
+	constant []byte    // count and headers, encoded, if all are constant
 	perRow   bool
 	late     []lateHeader
 }
@@ -49,11 +50,10 @@ type headerList struct {
 // compileCommonHeaders compiles the context and tag headers, which all tables share.
 func (j *JSON) compileCommonHeaders() (err error) {
 	c := j.newCompiler("")
-	if j.contextOnly, err = c.compileHeaders(j.context); err != nil {
-		return err
-	}
-	if j.contextAndTags, err = c.compileHeaders(slices.Concat(j.context, j.tags)); err != nil {
-		return err
+	for _, headers := range [][]transform.Header{j.context, slices.Concat(j.context, j.tags)} {
+		if _, err := c.compileHeaders(headers); err != nil {
+			return err
+		}
 	}
 	for i, tag := range j.tags {
 		h := c.headers[tag]
@@ -62,19 +62,18 @@ func (j *JSON) compileCommonHeaders() (err error) {
 			return fmt.Errorf("header.converter: header %s: %w", tag.Name, err)
 		}
 	}
-	j.commonHeaders = c.headers
+	j.commonHeaders, j.commonLists = c.headers, slices.Clip(c.lists)
 	return nil
 }
 
 func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, error) {
-	switch j := c.json; {
-	case j.commonHeaders == nil:
-	case slices.Equal(headers, j.context):
-		return j.contextOnly, nil
-	case slices.Equal(headers, slices.Concat(j.context, j.tags)):
-		return j.contextAndTags, nil
+	for _, list := range c.lists {
+		if slices.Equal(headers, list.source) {
+			return list, nil
+		}
 	}
-	list := &headerList{all: make([]*header, len(headers)), constant: binary.AppendVarint(nil, int64(len(headers)))}
+	list := &headerList{source: headers}
+	var constants []byte // the constant headers after the last one in list.all
 	for i, h := range headers {
 		compiled, err := c.compileHeader(h)
 		if err == nil && isLate(h.Value) {
@@ -85,13 +84,21 @@ func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, erro
 		if err != nil {
 			return nil, fmt.Errorf("header.converter: header %s: %w", h.Name, err)
 		}
-		list.all[i], list.perRow = compiled, list.perRow || compiled.perRow
-		if list.constant != nil && compiled.constant != nil {
-			list.constant = append(list.constant, compiled.constant...)
-		} else {
-			list.constant = nil
+		if compiled.constant != nil {
+			constants = append(constants, compiled.constant...)
+			continue
 		}
+		if constants != nil {
+			list.all, constants = append(list.all, &header{constant: constants}), nil
+		}
+		list.all, list.perRow = append(list.all, compiled), list.perRow || compiled.perRow
 	}
+	if list.all == nil {
+		list.constant = append(binary.AppendVarint(nil, int64(len(headers))), constants...)
+	} else if constants != nil {
+		list.all = append(list.all, &header{constant: constants})
+	}
+	c.lists = append(c.lists, list)
 	return list, nil
 }
 
@@ -146,8 +153,7 @@ func (s *scratch) prepareHeaders(state *formState) (err error) {
 
 // encodeHeaders returns the headers of the current row, as a v2 record holds them.
 func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
-	all := state.form.headers.all
-	count := int64(len(all))
+	all, count := state.form.headers.all, int64(len(state.form.headers.source))
 	for _, h := range all {
 		if h.writeTag != nil && tagValue(&s.event, h.tagIndex) == "" {
 			count--

@@ -20,8 +20,8 @@ type JSON struct {
 	tags     []transform.Header // of statements
 
 	// The context and tag headers, compiled.
-	commonHeaders               map[transform.Header]*header
-	contextOnly, contextAndTags *headerList
+	commonHeaders map[transform.Header]*header
+	commonLists   []*headerList // without and with the tags
 
 	systemTime bool // no other clock is configured
 
