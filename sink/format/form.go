@@ -133,7 +133,7 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 }
 
 // writableBy returns n, or nil if n has no schema and the printer needs one. Only HoistField
-// builds such a node, from null.
+// builds such a node, from null. A schema for it would be incompatible with a registry's subject.
 func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 	c, isJSON := p.(json.Converter)
 	if _, isString := p.(plain.String); n != nil && n.Schema.Schemaless && !isString && (!isJSON || c.Registry != nil) {

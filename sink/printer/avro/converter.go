@@ -47,7 +47,7 @@ var (
 
 // Labels implements [shape.Labeler].
 func (c Converter) Labels(topic string, s *shape.Schema) ([]shape.Label, error) {
-	if c.Label == nil || s.Schemaless {
+	if c.Label == nil {
 		return nil, nil
 	}
 	schema, err := c.schema(topic, s)
@@ -113,9 +113,7 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	fronts := map[*shape.Schema][]byte{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		// HoistField makes a schemaless value of a null. It stays a Kafka null, because a schema for
-		// it would be incompatible with the subject.
-		if n.IsNull() || n.Schema.Schemaless {
+		if n.IsNull() {
 			programs[i] = null()
 			continue
 		}

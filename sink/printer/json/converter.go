@@ -45,15 +45,6 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	frames := map[*shape.Schema]frame{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		if c.Registry != nil && n.Schema.Schemaless { // there is no schema to register
-			var b shape.Builder
-			b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {
-				r.Null = true
-				return dst, nil
-			})
-			programs[i] = b.Program()
-			continue
-		}
 		f, known := frames[n.Schema]
 		if !known {
 			var err error

@@ -28,7 +28,7 @@ type Schema struct {
 var _ shape.Printer = Converter{}
 
 func (c Converter) front(topic string, s *shape.Schema) ([]byte, error) {
-	if c.Register == nil || s.Schemaless {
+	if c.Register == nil {
 		return nil, nil
 	}
 	return c.Register(Schema{Topic: topic, Name: s.Name, Text: c.schemaText(s)})
@@ -73,11 +73,7 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 
 // kafkaNullIfRequired makes a null key or value a Kafka null if its schema requires a value, as
 // Confluent's converter does. A transform that extracts a field of a deleted row produces one.
-// A schemaless value, which HoistField makes of a null, also becomes a Kafka null.
 func kafkaNullIfRequired(n *shape.Node) *shape.Node {
-	if n.Schema.Schemaless {
-		n = &shape.Node{Schema: n.Schema, Source: shape.Constant{}}
-	}
 	if _, computed := n.Source.(shape.Computed); n.Schema.Optional || n.Schema.Default != nil || !computed && !n.IsNull() {
 		return n
 	}

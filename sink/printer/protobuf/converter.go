@@ -78,7 +78,7 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	fronts := map[*shape.Schema][]byte{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		if n.IsNull() || n.Schema.Schemaless { // a Kafka null, which needs no schema
+		if n.IsNull() { // a Kafka null, which needs no schema
 			programs[i] = session.program(nil, &shape.Node{Schema: n.Schema, Source: shape.Constant{}})
 			continue
 		}
