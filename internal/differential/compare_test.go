@@ -78,7 +78,7 @@ func shortenFloats(text string) string {
 	})
 }
 
-// describe returns a text that is equal only for equal records.
+// describe returns a string that is equal only for equal records.
 func describe(records []javatest.Record) string {
 	var b strings.Builder
 	field := func(name string, value []byte) {

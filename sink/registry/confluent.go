@@ -48,7 +48,7 @@ func (c *Client) spellings(text string) []string {
 	return nil
 }
 
-// post sends a text of the schema s, and returns the id in the response.
+// post sends the definition of the schema s, and returns the id in the response.
 func (c *Client) post(ctx context.Context, s Schema, text, path string) (int64, error) {
 	var body bytes.Buffer
 	e := json.NewEncoder(&body)
