@@ -55,6 +55,16 @@ func AppendUint(dst []byte, n uint64) []byte {
 	return dst[:at+int(size)]
 }
 
+// Replace changes text from the digits of old to those of n, if old has more than eight digits
+// and only the last eight differ, as in consecutive timestamps. It reports whether it did.
+func Replace(text []byte, old, n int64) bool {
+	if old < 1e8 || n < 0 || uint64(n)/1e8 != uint64(old)/1e8 {
+		return false
+	}
+	binary.LittleEndian.PutUint64(text[len(text)-8:], spread(uint64(n)%1e8)|zeros)
+	return true
+}
+
 const zeros = 0x3030_3030_3030_3030
 
 // spread gives each digit of a number below 1e8 a byte, the first one the lowest. It divides

@@ -34,7 +34,7 @@ func (b *Builder) FactNumber(from Number, null []byte, write func(dst []byte, n 
 
 // FactDecimal is FactNumber for one that is written in decimal digits.
 func (b *Builder) FactDecimal(from Number, null []byte) {
-	b.FactNumber(from, null, digits.AppendInt)
+	b.addFact(fact{number: from, null: null, digits: digits.AppendInt, decimal: true})
 }
 
 // FactWord adds such a text.

@@ -1,14 +1,17 @@
 package shape
 
+import "cdcd/digits"
+
 // fact is text, and a value after it that all rows of an event share.
 type fact struct {
-	text   []byte
-	number Number // one of these two, or nothing
-	word   Word
-	null   []byte
-	digits func(dst []byte, n int64) []byte
-	quoted func(dst []byte, text string) []byte
-	late   *Gap // where in the text a [Late] is missing
+	text    []byte
+	number  Number // one of these two, or nothing
+	word    Word
+	null    []byte
+	digits  func(dst []byte, n int64) []byte
+	decimal bool // digits writes only decimal digits, which [digits.Replace] can update
+	quoted  func(dst []byte, text string) []byte
+	late    *Gap // where in the text a [Late] is missing
 }
 
 // said is what a fact was for an event, and where it stands.
@@ -113,7 +116,10 @@ func (p *Program) renew(s *Shared, e *Event) bool {
 			if n == old.number && ok == old.known {
 				continue
 			}
-			old.number, old.known = n, ok
+			replaced := f.decimal && ok && old.known && digits.Replace(s.text[old.at:old.end], old.number, n)
+			if old.number, old.known = n, ok; replaced {
+				continue
+			}
 		case f.word != nil:
 			word, ok := f.word(e)
 			if word == old.word && ok == old.known {
