@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math"
 	"math/big"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -72,25 +71,21 @@ func appendNumber(dst []byte, v *value) []byte {
 	return strconv.AppendInt(dst, v.num, 10)
 }
 
-var floatSyntax = regexp.MustCompile(`^(?:[-+]?(NaN)|([-+]?Infinity)|([-+]?(?:(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|0[xX](?:[[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][-+]?\d+))[fFdD]?)$`)
-
 // parseNumber implements toInteger and the similar methods of a string.
 func parseNumber(s []byte, to class) (value, error) {
 	text := string(trim(s))
 	if to >= classFloat {
-		m := floatSyntax.FindStringSubmatch(text)
-		if m == nil {
+		x, ok := java.ParseFloat(text, 32<<(to-classFloat))
+		if !ok {
 			return value{}, errNotANumber
 		}
-		x, _ := strconv.ParseFloat(m[1]+m[2]+m[3], 32<<(to-classFloat)) // an overflow is infinite, as in Java
 		return floating(to, x), nil
 	}
-	text = strings.Map(java.ASCIIDigit, text)
 	if to == classBigDecimal {
-		return parseDecimal(text)
+		return parseDecimal(strings.Map(java.ASCIIDigit, text))
 	}
-	n, err := strconv.ParseInt(text, 10, 8<<(to-classByte))
-	if err != nil {
+	n, ok := java.ParseInt(text, 8<<(to-classByte))
+	if !ok {
 		return value{}, errNotANumber
 	}
 	return integer(to, n), nil
