@@ -1,7 +1,6 @@
 package property
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -12,17 +11,14 @@ import (
 // has none. Messages show this instead of the value.
 func (v Values) Reference(name string) string { return v.references[name] }
 
-// quotedString matches what %q prints.
-var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-
 // Redact removes the values of references from a message about a property. If the property
 // has a reference, every quoted string is replaced. Otherwise only those are replaced that
 // equal the value of another property with a reference.
 func (v Values) Redact(name, text string) string {
 	if own := v.references[name]; own != "" {
-		return quotedString.ReplaceAllLiteralString(text, "(from "+own+")")
+		return message.QuotedString.ReplaceAllLiteralString(text, "(from "+own+")")
 	}
-	return quotedString.ReplaceAllStringFunc(text, func(quoted string) string {
+	return message.QuotedString.ReplaceAllStringFunc(text, func(quoted string) string {
 		value, _ := strconv.Unquote(quoted)
 		for other, written := range v.references {
 			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.namesSecret(other) { // no message quotes a secret

@@ -3,8 +3,12 @@ package message
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 )
+
+// QuotedString matches what %q prints. Callers use it to redact a message.
+var QuotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
 // List joins at most limit names with commas, and adds the number of the others.
 func List(names []string, limit int) string {

@@ -1,11 +1,11 @@
 package format
 
 import (
-	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"cdcd/internal/message"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
@@ -133,10 +133,8 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 // payload. It omits quoted names, which are data of that row.
 type payloadSchemaError struct{ err error }
 
-var quotedName = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-
 func (e payloadSchemaError) Error() string {
-	return quotedName.ReplaceAllLiteralString(e.err.Error(), "a name in the row")
+	return message.QuotedString.ReplaceAllLiteralString(e.err.Error(), "a name in the row")
 }
 
 func (e payloadSchemaError) Unwrap() error { return e.err }
