@@ -69,7 +69,7 @@ linters:
   settings:
     depguard:
       # Who may import which package of ours, and which protocol library, is
-      # one table in docs/architecture.md that internal/layers enforces.
+      # one table in docs/architecture.md that internal/lint/layers enforces.
       rules:
         everywhere:
           list-mode: lax

@@ -6,7 +6,7 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 PYTHON := $(GO) run ./internal/tools/python
 # What make test tests. Those that take longest begin, for the others to run beside them.
 PKGS ?= ./connector ./sink ./binlog ./cluster ./cmd/cdcd ./snapshot \
-	./internal/e2e ./internal/clustertest ./internal/chaos ./internal/rest ./...
+	./internal/suite/e2e ./internal/suite/clustertest ./internal/suite/chaos ./internal/suite/rest ./...
 LIST = $(shell $(GO) list $(PKGS))
 # The race detector has nothing to see there: one thing happens after the other, or, in
 # internal, cdcd is tested as a process of its own.
@@ -68,7 +68,7 @@ combinations: ## run 50,000 random connector configurations in process (CDCD_COM
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
 
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
-	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/differential -count=1 -v -timeout=1h
+	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/suite/differential -count=1 -v -timeout=1h
 
 # How long make chaos goes on, and with how many brokers.
 CHAOS_MINUTES ?= 20
@@ -76,16 +76,16 @@ CHAOS_BROKERS ?= 1
 
 chaos: fetch ## break a cluster of three at random (CHAOS_MINUTES, CHAOS_BROKERS=3, CDCD_SEED)
 	CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) CDCD_CHAOS_BROKERS=$(CHAOS_BROKERS) \
-		$(GO) test ./internal/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
+		$(GO) test ./internal/suite/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
 
 failover: fetch ## measure failovers (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS a second, _BINLOG_MB)
-	CDCD_FAILOVER=1 $(GO) test ./internal/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
+	CDCD_FAILOVER=1 $(GO) test ./internal/suite/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
 
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
-	CDCD_SCALE=1 $(GO) test ./internal/clustertest -run '^TestScale' -count=1 -v -timeout=1h
+	CDCD_SCALE=1 $(GO) test ./internal/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
 
 parity: fetch ## run the real Debezium beside cdcd, and compare (CASES=part of the names; KEEP=1 records)
-	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/parity -count=1 -v -timeout=90m
+	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
 
 lint: ## formatting, vet, linters, exported names and dead code: prints nothing to mend when clean
 	$(TOOL) golangci-lint config verify
@@ -103,9 +103,9 @@ fmt: ## rewrite the Go and Python files in the house format
 	$(TOOL) golangci-lint fmt
 	$(PYTHON) -m ruff format --quiet .
 
-# What the benchmarks do, as flags of the test: see internal/bench.
+# What the benchmarks do, as flags of the test: see internal/suite/bench.
 BENCH ?=
-contest = cd internal/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=1h -args $1 $(BENCH)
+contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=1h -args $1 $(BENCH)
 
 bench: fetch ## measure Debezium, a plain program and cdcd in turns, in 15 minutes (BENCH=-scale=0.01 to try)
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Latency|Start|Idle')

@@ -5,7 +5,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(mysqltest.Wrap(m)) }

@@ -3,7 +3,7 @@ package binlog
 import (
 	"testing"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestMariaDBHiddenColumns: the hash of a unique key on a whole TEXT is in the rows, and

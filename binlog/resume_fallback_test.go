@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestTailer_DeletesWhatWasRead: a server at rest rotates, and deletes files from which

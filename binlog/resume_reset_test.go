@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 const (

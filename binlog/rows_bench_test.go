@@ -9,7 +9,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"cdcd/event"
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

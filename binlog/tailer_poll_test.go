@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestTailer_PollsABacklog: polls that are cut off anywhere lose nothing, in TLS too, and at

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // prepare leaves a prepared branch after a session that has ended.

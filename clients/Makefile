@@ -1,7 +1,7 @@
 # The consumer libraries. Each target downloads what it needs.
 
 GO ?= go
-# Runs in the root of the repository, with the packages of internal/pythontest.
+# Runs in the root of the repository, with the packages of internal/testenv/pythontest.
 PYTHON := $(GO) -C .. run ./internal/tools/python
 # Short runs do not pay for Java's optimizing compiler.
 JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC

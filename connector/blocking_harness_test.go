@@ -18,7 +18,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/sink"
 	"cdcd/sink/format"

@@ -10,7 +10,7 @@ import (
 	"io"
 	"testing"
 
-	"cdcd/internal/combination"
+	"cdcd/internal/suite/combination"
 	"cdcd/schema"
 )
 

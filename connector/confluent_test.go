@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/golden"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/oracle/golden"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/printer/avro"
 )
 

@@ -3,7 +3,7 @@ package connector
 import (
 	"testing"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // With snapshot.fetch.size copied rows have all digits of a FLOAT, as Debezium's have

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // keyless is a copy of a table without a key, which one query reads.

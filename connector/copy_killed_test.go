@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // midway is a copy that is disturbed while the server sends the rows of its fifth query:

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestCopy_ManyTables copies one row of each of many tables, by two sessions.

@@ -9,8 +9,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestCopy_AlterWaitsForOneQuery has a table altered while the server sends rows of it:

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 func TestCopy_Overrides(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/source"
 )

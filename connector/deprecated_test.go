@@ -6,7 +6,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/registrytest"
+	"cdcd/internal/testenv/registrytest"
 	"cdcd/sink"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/source"
 )
 

@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/source"
 )

@@ -16,7 +16,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 	"cdcd/sink"
 	"cdcd/sink/format"

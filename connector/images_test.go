@@ -9,7 +9,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // growing is a table whose rows carry a version that every change raises by one, and

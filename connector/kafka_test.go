@@ -17,7 +17,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink"
 	"cdcd/sink/format"
 )

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/schema"
 	"cdcd/sink"
 )

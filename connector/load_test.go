@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -16,7 +16,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/testenv/daemontest"
 )
 
 // stage is a manager of connectors that reach no server, and end when they are let.

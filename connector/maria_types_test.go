@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // mariaTable has the types and column formats that only MariaDB has.

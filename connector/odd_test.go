@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cdcd/connector/incremental"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/source"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // twins are two servers of MariaDB with the default server_id, and with the same

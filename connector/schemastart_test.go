@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestPublishFound_OperatorPosition checks that a start from an operator's position publishes no

@@ -15,8 +15,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/source"
 )
 

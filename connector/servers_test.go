@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/source"
 )

@@ -11,8 +11,8 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
-	"cdcd/internal/proxy"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/proxy"
 	"cdcd/source"
 )
 

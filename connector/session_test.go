@@ -14,7 +14,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/retry"
 	"cdcd/sink"
 	"cdcd/sink/format"

@@ -50,7 +50,7 @@ func (t *takeover) Confirm(ctx context.Context) (err error) {
 // the state was read finds that raft has heard of a later one: it was fenced, and
 // nothing is lost. So Kafka's state is compared with what raft knew before. A
 // session that is not known is another matter: that of Kafka's state was opened
-// before it was written, and so is known now. Package internal/model has both.
+// before it was written, and so is known now. Package internal/oracle/model has both.
 func (t *takeover) Begin(ctx context.Context, c sink.Claim) (sink.Grant, error) {
 	now, err := t.store.Load(ctx)
 	if err != nil {

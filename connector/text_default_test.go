@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // fieldDefaults returns the defaults in the schemas of a printed record's key and row.

@@ -7,7 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // TestUnlogged_MariaDB118 updates a row with generated columns, which that server logs for

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // versionedRecord is what a line of the output says.

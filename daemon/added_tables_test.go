@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/config"
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink"
 )
 

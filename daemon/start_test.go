@@ -16,7 +16,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector/property"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 )
 

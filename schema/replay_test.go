@@ -8,7 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 
 	"github.com/twmb/franz-go/pkg/kadm"

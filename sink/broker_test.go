@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 
 	"github.com/google/go-cmp/cmp"

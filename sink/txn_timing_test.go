@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
 )
 

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // keyCase is a table with a key, and how rows of it are made up.

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/daemontest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // uniformCases are keys that lie evenly between the smallest and the largest.

@@ -23,7 +23,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cdcd/connector/property"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 func TestServer_WithoutTLS(t *testing.T) {

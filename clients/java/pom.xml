@@ -110,7 +110,7 @@
           <sourceDirectories>
             <directory>src</directory>
             <directory>example</directory>
-            <directory>../../internal/javatest</directory>
+            <directory>../../internal/testenv/javatest</directory>
           </sourceDirectories>
         </configuration>
       </plugin>

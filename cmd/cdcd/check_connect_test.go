@@ -25,8 +25,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"cdcd/internal/kafkatest"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // surroundings are what a connector works with, in which a test puts faults. Whatever

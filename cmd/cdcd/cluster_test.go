@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/daemon"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
 )
 

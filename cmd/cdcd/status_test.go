@@ -22,7 +22,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/daemon"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/testenv/daemontest"
 	"cdcd/snapshot"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/daemontest"
-	"cdcd/internal/kafkatest"
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink"
 )
 

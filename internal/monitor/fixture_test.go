@@ -13,8 +13,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/machine"
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/machine"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/source"
 )
 

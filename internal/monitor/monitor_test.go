@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 )
 
 // A rejected password must not be sent at every check: the server may lock the account.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/mysqltest"
+	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/internal/golden"
+	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cdcd/internal/registrytest"
+	"cdcd/internal/testenv/registrytest"
 	"cdcd/sink/registry"
 )
 

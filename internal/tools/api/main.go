@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/fetch"
-	"cdcd/internal/released"
+	"cdcd/internal/suite/released"
+	"cdcd/internal/testenv/fetch"
 )
 
 func main() {

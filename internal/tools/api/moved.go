@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"cdcd/internal/released"
+	"cdcd/internal/suite/released"
 )
 
 var (

@@ -13,12 +13,12 @@ import (
 	"os/signal"
 	"time"
 
-	"cdcd/internal/fetch"
-	"cdcd/internal/javatest"
-	"cdcd/internal/kafkatest"
-	"cdcd/internal/mysqltest"
-	"cdcd/internal/pythontest"
-	"cdcd/internal/registrytest"
+	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/testenv/javatest"
+	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pythontest"
+	"cdcd/internal/testenv/registrytest"
 )
 
 func main() {

@@ -14,8 +14,8 @@ import (
 	"os/exec"
 	"os/signal"
 
-	"cdcd/internal/fetch"
-	"cdcd/internal/pythontest"
+	"cdcd/internal/testenv/fetch"
+	"cdcd/internal/testenv/pythontest"
 )
 
 func main() {

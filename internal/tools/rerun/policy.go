@@ -14,7 +14,7 @@ import (
 func recordFreePackages() []string {
 	return []string{
 		"cdcd/api", "cdcd/api/access", "cdcd/api/connect", "cdcd/keystore", "cdcd/retry", "cdcd/sink/login",
-		"cdcd/internal/fetch", "cdcd/internal/machine", "cdcd/internal/mysqltest", "cdcd/internal/proxy",
+		"cdcd/internal/testenv/fetch", "cdcd/internal/testenv/machine", "cdcd/internal/testenv/mysqltest", "cdcd/internal/testenv/proxy",
 	}
 }
 
@@ -30,7 +30,7 @@ var (
 	// timeout matches the first line of a message about an expired wait or a port collision.
 	timeout = regexp.MustCompile(`^not .*after \d|(^|: )not (within \d|in time)|^waited in vain` +
 		`|context deadline exceeded|i/o timeout|address already in use`)
-	// violation matches a violation of internal/checker or internal/watch, or a diff.
+	// violation matches a violation of internal/oracle/checker or internal/oracle/watch, or a diff.
 	violation = regexp.MustCompile(`^(I\d+( \w+)?|views|bank): |violation|-want|\+want`)
 	// daemonWait matches an expired daemontest.Until, and startupWait those of them that wait for
 	// a server or a connector to start. Any other may be waiting for a record that was lost.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/checker"
-	"cdcd/internal/daemontest"
+	"cdcd/internal/oracle/checker"
+	"cdcd/internal/testenv/daemontest"
 )
 
 func TestMain(m *testing.M) {

@@ -1,0 +1,79 @@
+package bench
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/machine"
+)
+
+// program is the one in the folder plain.
+type program struct{ binary string }
+
+func buildProgram(t *testing.T) program {
+	t.Helper()
+	p := program{binary: filepath.Join(t.TempDir(), "plain")}
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", p.binary, "cdcd/internal/suite/bench/plain").CombinedOutput(); err != nil {
+		t.Fatalf("build the plain program: %v\n%s", err, out)
+	}
+	return p
+}
+
+func (p program) prepare(t *testing.T, r *rig, j job) runner {
+	t.Helper()
+	state := filepath.Join(t.TempDir(), "position.json")
+	if !j.copies {
+		at := r.place(t)
+		text, err := json.Marshal(map[string]any{"Name": at.file, "Pos": at.offset})
+		if err == nil {
+			err = os.WriteFile(state, text, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := &process{t: t, command: []string{
+		p.binary, "-host", r.server.Host, "-port", fmt.Sprint(r.server.Port), "-user", r.server.User,
+		"-database", database, "-table", j.table, "-state", state, "-brokers", r.kafka.Bootstrap(), "-topic", j.topic(),
+	}}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("log of the plain program:\n%s", run.log.Tail(2<<10))
+		}
+	})
+	return run
+}
+
+// process is a run of the program.
+type process struct {
+	*machine.Process // the last one, which may have ended
+
+	t       *testing.T
+	command []string
+	log     daemontest.Log
+}
+
+func (p *process) start() {
+	p.t.Helper()
+	cmd := exec.Command(p.command[0], p.command[1:]...)
+	cmd.Stderr = &p.log
+	var err error
+	if p.Process, err = machine.Start(cmd); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p *process) used() time.Duration { return cpu(p.t, p.PID()) }
+
+func (p *process) stop() {
+	p.t.Helper()
+	if err := p.Stop(p.t.Context()); err != nil {
+		p.t.Fatal(err)
+	}
+}

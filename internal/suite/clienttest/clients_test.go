@@ -1,0 +1,144 @@
+package clienttest
+
+import (
+	"encoding/json"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cdcd/internal/testenv/daemontest"
+	"cdcd/internal/testenv/kafkatest"
+	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pythontest"
+)
+
+const clients = "../../../clients"
+
+func TestMain(m *testing.M) { mysqltest.Main(m) }
+
+func TestConsumers_EndWithTheTablesContent(t *testing.T) {
+	// Go's test cache knows only of files that this process looks at.
+	check(t, filepath.Walk(clients, func(_ string, _ fs.FileInfo, err error) error { return err }))
+	versions := []mysqltest.Version{mysqltest.MySQL97}
+	if daemontest.Everything() {
+		versions = append(versions, mysqltest.MariaDB1011)
+	}
+	for _, version := range versions {
+		t.Run(string(version), func(t *testing.T) {
+			rng := rand.New(rand.NewPCG(daemontest.Seed(t), 0))
+			s, kafka, captures := newShop(t, mysqltest.Shared(t, version)), kafkatest.Fake(t), newCaptures(t)
+			merged := newShards(t, s.server, kafka)
+			d := startDaemon(t, s, kafka, captures, merged)
+			s.work(t, rng)
+			for _, c := range captures {
+				c.read(t, s, kafka, d)
+			}
+			recovery := merged.recovery(t, d)
+			d.Stop()
+			languages := []string{"java", "go", "python"}
+			postgres := startPostgres(t, languages)
+			for _, language := range languages {
+				folder := writeScenarios(t, append(scenariosFor(t, s, captures, language, postgres[language], rng), recovery))
+				orders := s.query(t, "SELECT id, status FROM orders")
+				t.Run(language, func(t *testing.T) {
+					t.Parallel()
+					cmd := example(t, language)
+					run(t, exec.Command("make", "-C", clients, "test-"+language), "CDCD_SCENARIOS="+folder)
+					checkExample(t, cmd, kafka, captures[0].topic(s, "orders"), orders)
+				})
+			}
+		})
+	}
+}
+
+// scenariosFor returns a language's scenarios, which have databases of their own.
+func scenariosFor(t *testing.T, s *shop, captures []*capture, language string, postgres object, rng *rand.Rand) []scenario {
+	t.Helper()
+	m, database := s.server, s.server.Database(t)
+	m.Exec(t, "ALTER DATABASE "+database+" CHARSET utf8mb4")
+	servers := map[string]object{
+		"mysql":    {"host": m.Host, "port": m.Port, "user": m.User, "password": m.Password, "database": database},
+		"postgres": postgres,
+	}
+	all := []scenario{largeBatch().on("sqlite", nil)}
+	for _, c := range captures {
+		all = append(all, c.transactions(s, rng), c.replay(t, s, rng, "sqlite").on("sqlite", nil))
+	}
+	for _, dialect := range []string{"mysql", "postgres"} {
+		if servers[dialect] == nil {
+			continue
+		}
+		list := append(ledgerScenarios(t, dialect), largeBatch(), otherSchema(m.Database(t)))
+		for _, c := range captures {
+			if c.target == dialect || daemontest.Everything() {
+				list = append(list, c.replay(t, s, rng, dialect))
+			}
+		}
+		for _, one := range list {
+			one = one.on(dialect, servers[dialect])
+			all = append(all, one)
+			if language == "go" && dialect == "postgres" {
+				one.Name, one.Driver = one.Name+" with pgx", "pgx"
+				all = append(all, one)
+			}
+		}
+	}
+	return all
+}
+
+// writeScenarios returns a directory that contains the scenarios.
+func writeScenarios(t *testing.T, all []scenario) string {
+	t.Helper()
+	data, err := json.Marshal(all)
+	check(t, err)
+	folder := t.TempDir()
+	check(t, os.WriteFile(filepath.Join(folder, "real.json"), data, 0o600))
+	return folder
+}
+
+// example builds a language's example. The test is skipped where the tools are missing.
+func example(t *testing.T, language string) *exec.Cmd {
+	t.Helper()
+	if language == "python" {
+		cmd := exec.Command(pythontest.Interpreter(t), clients+"/python/example/shipping.py")
+		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+clients+"/python/src")
+		return cmd
+	}
+	for _, tool := range map[string][]string{"go": {"gcc"}, "java": {"javac", "mvn"}}[language] {
+		if _, err := exec.LookPath(tool); err != nil {
+			t.Skip(err)
+		}
+	}
+	run(t, exec.Command("make", "-C", clients, "example-"+language))
+	if language == "go" {
+		return exec.Command(clients + "/go/example/example")
+	}
+	const target = clients + "/java/target/"
+	jars, err := os.ReadFile(target + "classpath")
+	check(t, err)
+	return exec.Command("java", "-XX:TieredStopAtLevel=1", "-cp", target+"classes:"+target+"test-classes:"+string(jars), "Shipping")
+}
+
+// checkExample has an example read a topic, and compares its read model and its own table.
+func checkExample(t *testing.T, cmd *exec.Cmd, kafka *kafkatest.Cluster, topic string, orders []string) {
+	t.Helper()
+	file, records := filepath.Join(t.TempDir(), "shipping.db"), len(kafka.Consume(t, topic))
+	cmd.Args = append(cmd.Args, kafka.Bootstrap(), topic, file)
+	process, log := start(t, cmd)
+	daemontest.Until(t, time.Minute, "the example has read all", process.Done(), func() bool {
+		return strings.Count(log.String(), " applied\n")+strings.Count(log.String(), " skipped\n") >= records
+	})
+	const dump = `import sqlite3, sys
+for row in sqlite3.connect(sys.argv[1]).execute("SELECT id, status FROM orders UNION ALL SELECT * FROM shipments"):
+    print(*row, sep="|")`
+	got := slices.Sorted(strings.FieldsSeq(run(t, exec.Command(pythontest.Interpreter(t), "-c", dump, file))))
+	if want := slices.Sorted(slices.Values(append(orders, "60|r-42"))); !slices.Equal(got, want) {
+		t.Errorf("the example has %v, want %v", got, want)
+	}
+}
