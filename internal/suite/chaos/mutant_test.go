@@ -54,7 +54,7 @@ func TestMutants(t *testing.T) {
 
 func (m suspect) caught(t *testing.T, g ground) {
 	t.Helper()
-	report := m.judged(t, g, m.bug.Build(t))
+	report := m.judged(t, g, daemontest.BuildMutant(t, m.bug))
 	t.Log(report.Summary())
 	for _, i := range m.want {
 		if report.Counts[i] == 0 {

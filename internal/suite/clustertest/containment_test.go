@@ -19,7 +19,7 @@ const crashLoop = "exited uncleanly 3 times"
 // TestContainment runs a binary in which a row of one table panics, and a row of another table
 // kills the process.
 func TestContainment(t *testing.T) {
-	binary := mutant.Crashes().Build(t)
+	binary := daemontest.BuildMutant(t, mutant.Crashes)
 	t.Run("three nodes", func(t *testing.T) { testContainmentInCluster(t, binary) })
 	t.Run("single node", func(t *testing.T) { testContainmentOnSingleNode(t, binary) })
 }

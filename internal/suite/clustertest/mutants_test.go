@@ -17,7 +17,7 @@ import (
 // suspect is a cluster of daemons with a bug.
 type suspect struct {
 	name  string
-	bug   mutant.Bug
+	bugs  []mutant.Bug
 	level int // of Kafka's transaction protocol
 	props map[string]string
 	big   int // rows of a large transaction
@@ -31,23 +31,23 @@ func suspects() []suspect {
 	}
 	return []suspect{{
 		name:  "takes over without a session step",
-		bug:   slices.Concat(mutant.EarlyState(), mutant.AnySession(), mutant.Stubborn()),
+		bugs:  []mutant.Bug{mutant.EarlyState, mutant.AnySession, mutant.Stubborn},
 		level: 2, big: 200, make: (*storm).lateTakeover,
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}, {
 		name:  "writes a refused batch again as another producer, unconfirmed",
-		bug:   slices.Concat(mutant.Zombie(), mutant.Stubborn()),
+		bugs:  []mutant.Bug{mutant.Zombie, mutant.Stubborn},
 		level: 2, big: 200, make: (*storm).lateBatch,
 		want: []checker.Invariant{checker.Duplicate, checker.Session},
 	}, {
-		name: "repeats EndTxn when in doubt", bug: mutant.BlindEndTxn(), level: 1, props: small, big: 2000, make: (*storm).staleCommit,
+		name: "repeats EndTxn when in doubt", bugs: []mutant.Bug{mutant.BlindEndTxn}, level: 1, props: small, big: 2000, make: (*storm).staleCommit,
 		want: []checker.Invariant{checker.Atomicity},
 	}, {
-		name: "commits in the middle of a transaction", bug: mutant.MidCommit(), level: 2, big: 10_000,
+		name: "commits in the middle of a transaction", bugs: []mutant.Bug{mutant.MidCommit}, level: 2, big: 10_000,
 		props: map[string]string{"producer.override.buffer.memory": "1048576"}, make: (*storm).slowCommit,
 		want: []checker.Invariant{checker.Atomicity},
 	}, {
-		name: "goes on from raft's copy of the position", bug: mutant.BehindMirror(), level: 2, big: 200,
+		name: "goes on from raft's copy of the position", bugs: []mutant.Bug{mutant.BehindMirror}, level: 2, big: 200,
 		make: func(s *storm) bool { return s.killed(s.owner()) },
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}}
@@ -63,7 +63,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("runs only with CDCD_TEST_ALL=1 (make test-all)")
 	}
 	for _, m := range suspects() {
-		t.Run(m.name, func(t *testing.T) { m.caught(t, m.bug.Build(t), daemontest.Seed(t)) })
+		t.Run(m.name, func(t *testing.T) { m.caught(t, daemontest.BuildMutant(t, m.bugs...), daemontest.Seed(t)) })
 	}
 }
 

@@ -7,7 +7,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"testing"
 
+	"cdcd/internal/oracle/mutant"
 	"cdcd/internal/testenv/fetch"
 	"cdcd/internal/testenv/machine"
 )
@@ -74,4 +76,22 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 		return "", fmt.Errorf("build cdcd: %w\n%s", err, out)
 	}
 	return path, nil
+}
+
+// BuildMutant builds cdcd with bugs. The binary is removed when the test ends.
+func BuildMutant(t testing.TB, bugs ...mutant.Bug) (path string) {
+	t.Helper()
+	root, err := filepath.Abs("../../..") // tests run in a directory of internal/suite
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	overlay, err := mutant.Overlay(root, dir, bugs...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if path, err = Build(t.Context(), dir, "-overlay", overlay); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
