@@ -2,6 +2,7 @@ package retry
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 )
 
@@ -19,11 +20,25 @@ func Sleep(ctx context.Context, d time.Duration) error {
 }
 
 // Backoff is a delay between attempts that doubles from Min to Max. Without a Max it stays
-// at Min. One goroutine at a time may use it.
+// at Min. Each delay varies randomly by up to a fifth, within those limits, so that clients that
+// failed together do not retry together. One goroutine at a time may use it.
 type Backoff struct {
 	Min, Max time.Duration
 
-	last time.Duration
+	failures int
+}
+
+// Delay returns the delay after the given number of consecutive failures.
+func (b *Backoff) Delay(failures int) time.Duration {
+	d := max(b.Min, 0)
+	for ; failures > 1 && 0 < d && d < b.Max; failures-- {
+		d += min(d, b.Max-d)
+	}
+	low, high := max(d-d/5, b.Min), max(d, d+d/5) // the sum may overflow
+	if b.Max >= d {
+		high = min(high, b.Max)
+	}
+	return low + rand.N(high-low+1) //nolint:gosec // jitter is not a secret
 }
 
 // Do calls attempt until it wants no further one, and returns that call's error. If ctx ends
@@ -33,12 +48,12 @@ func (b *Backoff) Do(ctx context.Context, attempt func() (again bool, err error)
 		if again, err := attempt(); !again {
 			return err
 		}
-		b.last = max(b.Min, min(2*b.last, b.Max))
-		if Sleep(ctx, b.last) != nil {
+		b.failures++
+		if Sleep(ctx, b.Delay(b.failures)) != nil {
 			return ctx.Err()
 		}
 	}
 }
 
 // Reset makes the next delay Min. An attempt that made progress calls it.
-func (b *Backoff) Reset() { b.last = 0 }
+func (b *Backoff) Reset() { b.failures = 0 }

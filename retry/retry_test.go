@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -27,7 +28,8 @@ func TestBackoff_Delays(t *testing.T) {
 				t.Errorf("delays %v, error %v, want %v", got, err, want)
 			}
 		}
-		f(Backoff{Min: 2, Max: 10}, 0, 0, 2, 4, 8, 10, 10)
+		// These delays are too short for jitter.
+		f(Backoff{Min: 1, Max: 4}, 0, 0, 1, 2, 4, 4)
 		f(Backoff{Min: 2, Max: 10}, 3, 0, 2, 4, 2, 4)
 		f(Backoff{Min: 2}, 0, 0, 2, 2)
 	})
@@ -45,4 +47,24 @@ func TestContextEndsTheWait(t *testing.T) {
 			t.Errorf("Do with %v: %v", d, err)
 		}
 	}
+}
+
+func TestBackoff_JitterFillsItsRange(t *testing.T) {
+	f := func(b Backoff, failures int, low, high time.Duration) {
+		t.Helper()
+		got := make([]time.Duration, 5000)
+		for i := range got {
+			got[i] = b.Delay(failures)
+		}
+		if slices.Min(got) != low || slices.Max(got) != high {
+			t.Errorf("%+v after %d failures: %v to %v, want %v to %v", b, failures, slices.Min(got), slices.Max(got), low, high)
+		}
+	}
+	f(Backoff{Min: 10, Max: 100}, 1, 10, 12)
+	f(Backoff{Min: 10, Max: 100}, 3, 32, 48)
+	f(Backoff{Min: 10, Max: 100}, math.MaxInt, 80, 100)
+	f(Backoff{Min: 10}, 9, 10, 12)
+	f(Backoff{Max: 100}, math.MaxInt, 0, 0)
+	f(Backoff{Min: -1}, 1, 0, 0)
+	f(Backoff{Min: math.MaxInt64}, 2, math.MaxInt64, math.MaxInt64)
 }

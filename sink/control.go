@@ -27,7 +27,7 @@ func (k *Kafka) control() {
 	for k.ctx.Err() == nil {
 		if err := k.tend(); err != nil {
 			failures++
-			k.rest(backoff(failures), nil)
+			k.rest(retryDelay(failures), nil)
 			continue
 		}
 		if failures > 0 {

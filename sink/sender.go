@@ -11,6 +11,8 @@ import (
 
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/retry"
 )
 
 // sender writes the partitions that one broker leads. A partition has at most one batch in
@@ -188,7 +190,7 @@ func (k *Kafka) setback(p *partition, broker int32, class Class, whole bool) {
 		b.date(time.Now())
 	}
 	b.attempts++
-	p.notBefore = time.Now().Add(backoff(b.attempts))
+	p.notBefore = time.Now().Add(retryDelay(b.attempts))
 	if !whole {
 		k.failed(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome})
 	}
@@ -246,10 +248,9 @@ func (k *Kafka) checkDelivery(p *partition) {
 	}
 }
 
-// maxBackoff is about how much later than Kafka the sink comes back.
-const maxBackoff = 500 * time.Millisecond
-
-// backoff is the pause after the n-th failure in a row.
-func backoff(n int) time.Duration {
-	return min(10*time.Millisecond<<min(n-1, 10), maxBackoff)
+// retryDelay returns the delay after consecutive failures. Its maximum is about how long the
+// sink takes to notice that Kafka is available again.
+func retryDelay(failures int) time.Duration {
+	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: 500 * time.Millisecond}
+	return backoff.Delay(failures)
 }

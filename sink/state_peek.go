@@ -48,7 +48,7 @@ func Peek(ctx context.Context, c TxnConfig) (Peeked, error) {
 		if ctx.Err() != nil || Classify(Write, err) == Fatal {
 			return p, fmt.Errorf("sink: read %s in Kafka at %s: %w", StateTopic(c.Connector), brokerList(c.Brokers), remedied(last, c.TransactionalID()))
 		}
-		_ = retry.Sleep(ctx, backoff(n))
+		_ = retry.Sleep(ctx, retryDelay(n))
 	}
 }
 

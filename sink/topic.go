@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"time"
 
-	"cdcd/retry"
-	"cdcd/sink/format"
-
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
+
+	"cdcd/retry"
+	"cdcd/sink/format"
 )
 
 // defaultLimit is Kafka's default max.message.bytes: 1 MiB and the 12 bytes of
@@ -72,7 +72,7 @@ func (k *Kafka) lookup(ctx context.Context, name string) (*topic, error) {
 		if k.tolerateTopic(name, err) == Fatal {
 			return nil, fmt.Errorf("sink: topic %s: %w", name, err)
 		}
-		_ = retry.Sleep(ctx, backoff(min(n, 4))) // a topic that was just made is there soon
+		_ = retry.Sleep(ctx, retryDelay(min(n, 4))) // a topic that was just made is there soon
 	}
 }
 

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
-	"cdcd/retry"
-	"cdcd/sink/format"
-
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/retry"
+	"cdcd/sink/format"
 )
 
 // Topics that are new to the sink are looked up and made together: a request takes some tens
@@ -65,7 +65,7 @@ func (k *Kafka) lookupTogether(ctx context.Context, names []string) (found []*to
 		if try == 1 {
 			names = k.createTogether(ctx, resp.ControllerID, names)
 		} else if len(names) > 0 {
-			_ = retry.Sleep(ctx, backoff(try-1))
+			_ = retry.Sleep(ctx, retryDelay(try-1))
 		}
 	}
 	return k.withLimits(ctx, found)

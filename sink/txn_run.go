@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"cdcd/retry"
-
 	kafka "github.com/segmentio/kafka-go"
+
+	"cdcd/retry"
 )
 
 // run is the committer: it writes one Kafka transaction after the other.
@@ -161,12 +161,6 @@ func (t *Transactional) lasting() (context.Context, context.CancelFunc) {
 	}
 }
 
-// backoffs between tries: quick for what ends within milliseconds.
-const (
-	minTxnBackoff = 5 * time.Millisecond
-	maxTxnBackoff = 100 * time.Millisecond
-)
-
 // leaderless is how long a topic may be without a leader before that counts as a failure:
 // one that was just made has none for a moment.
 const leaderless = 3 * time.Second
@@ -176,8 +170,8 @@ const leaderless = 3 * time.Second
 func (t *Transactional) insist(ctx context.Context, op string, step Step, f func(context.Context) (sent bool, err error)) error {
 	begun := time.Now()
 	deadline := begun.Add(t.cfg.Timeout)
-	wait := minTxnBackoff
-	var last error // that was not the end of ctx: it says why there was no success until then
+	backoff := retry.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond} // most causes last milliseconds
+	var last error                                                                   // that was not the end of ctx: it says why there was no success until then
 	for n := 1; ; n++ {
 		sent, err := f(ctx)
 		if err == nil {
@@ -206,8 +200,7 @@ func (t *Transactional) insist(ctx context.Context, op string, step Step, f func
 		case class == Refresh:
 			t.coords.forget()
 		}
-		_ = retry.Sleep(ctx, wait)
-		wait = min(2*wait, maxTxnBackoff)
+		_ = retry.Sleep(ctx, backoff.Delay(n))
 	}
 }
 
