@@ -2,12 +2,11 @@ package sink
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy/xerial"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 	kafka "github.com/segmentio/kafka-go"
@@ -86,28 +85,13 @@ func (z *gzipCompressor) compress(dst, src []byte) []byte {
 
 // snappyCompressor writes snappy-java's stream: a header, then blocks of at
 // most 32 KiB, each with its compressed length in front.
-type snappyCompressor struct{ block []byte }
-
-const (
-	xerialHeader = "\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01"
-	xerialBlock  = 32 << 10
-)
+type snappyCompressor struct{}
 
 func (*snappyCompressor) codec() Compression { return Snappy }
 
-func (z *snappyCompressor) compress(dst, src []byte) []byte {
-	if z.block == nil {
-		z.block = make([]byte, s2.MaxEncodedLen(xerialBlock))
-	}
-	dst = append(dst, xerialHeader...)
-	for len(src) > 0 {
-		n := min(len(src), xerialBlock)
-		block := s2.EncodeSnappy(z.block, src[:n])
-		dst = binary.BigEndian.AppendUint32(dst, uint32(len(block)))
-		dst = append(dst, block...)
-		src = src[n:]
-	}
-	return dst
+func (*snappyCompressor) compress(dst, src []byte) []byte {
+	// Encode writes the stream header only to an empty slice, so it gets the free end of dst.
+	return append(dst, xerial.Encode(dst[len(dst):], src)...)
 }
 
 type lz4Compressor struct{ w *lz4.Writer }
