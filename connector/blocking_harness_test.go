@@ -20,8 +20,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/stdout"
 )
 
 // blocked is a connector that follows tables with id and version, and finds a signal
@@ -172,7 +172,7 @@ func (b *blocked) run(wanted func(event.State) bool) error {
 	b.logs = logs
 	c := New(b.cfg, Deps{Store: b.store, Metrics: NewMetrics(b.cfg.Name, nil), Logger: zap.New(core), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
 		l := &ledger{blocked: b}
-		l.Stdout = sink.NewStdout(&l.pending, sink.Options{OnCommit: h.Committed})
+		l.Stdout = stdout.New(&l.pending, stdout.Options{OnCommit: h.Committed})
 		return l, nil
 	}})
 	err := c.Run(ctx)
@@ -195,7 +195,7 @@ func nothingAsked(s event.State) bool { return s.Signals.Asked() == nil }
 
 // ledger is a sink whose records count once they are committed.
 type ledger struct {
-	*sink.Stdout
+	*stdout.Stdout
 	*blocked
 	pending bytes.Buffer
 }

@@ -8,6 +8,7 @@ import (
 	"cdcd/offsets"
 	"cdcd/sink"
 	"cdcd/sink/registry"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -44,7 +45,7 @@ func classify(err error) (class string, again bool) {
 		return "snapshot", true
 	case errors.Is(err, ErrUnavailable), errors.Is(err, errNoRevisions):
 		return "cluster", true
-	case errors.Is(err, sink.ErrNotOwner), errors.Is(err, offsets.ErrStaleSession):
+	case errors.Is(err, target.ErrNotOwner), errors.Is(err, offsets.ErrStaleSession):
 		return "owner", true
 	case errors.As(err, &resolve):
 		return "takeover", true

@@ -18,13 +18,13 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/stdout"
 )
 
 // headed notes what records are about, and their headers.
 type headed struct {
-	*sink.Stdout
+	*stdout.Stdout
 	lines []string
 }
 
@@ -164,7 +164,7 @@ func contextOf(t *testing.T, cfg config.Config, last string, begun func()) []str
 	defer changing.Wait()
 	out := &headed{}
 	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), Logger: zap.NewNop(), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
-		out.Stdout = sink.NewStdout(io.Discard, sink.Options{OnCommit: func(s event.State) {
+		out.Stdout = stdout.New(io.Discard, stdout.Options{OnCommit: func(s event.State) {
 			h.Committed(s)
 			if begun != nil && len(out.lines) > 0 { // the copied row is there
 				changing.Go(begun)

@@ -9,7 +9,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
+	"cdcd/sink/stdout"
 )
 
 // ends runs a connector to its end, and returns why it ended and what it wrote.
@@ -25,7 +25,7 @@ func endsBehind(t *testing.T, store *Memory, cfg config.Config) (why, wrote stri
 	defer stop()
 	var out strings.Builder
 	c := New(cfg, Deps{Store: store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
-		return sink.NewStdout(&out, sink.Options{OnCommit: h.Committed}), nil
+		return stdout.New(&out, stdout.Options{OnCommit: h.Committed}), nil
 	}})
 	err := c.Run(ctx)
 	if err == nil {

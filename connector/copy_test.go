@@ -19,7 +19,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
+	"cdcd/sink/stdout"
 )
 
 // copied is a connector that copies a table in ten queries, while statements run before
@@ -255,7 +255,7 @@ func TestCopy_EndsItsConnections(t *testing.T) {
 	before := others()
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the collector would end them some time
 	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(context.Context, config.Config, Hooks) (Sink, error) {
-		return unwritable{sink.NewStdout(io.Discard, sink.Options{})}, nil
+		return unwritable{stdout.New(io.Discard, stdout.Options{})}, nil
 	}})
 	if err := c.Run(t.Context()); !errors.Is(err, errUnwritable) {
 		t.Fatal(err)

@@ -37,8 +37,8 @@ var (
 
 // Finding has moved.
 //
-// Deprecated: use [source.Finding].
-type Finding = source.Finding
+// Deprecated: use [event.Finding].
+type Finding = event.Finding
 
 // Grants has moved.
 //

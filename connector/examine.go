@@ -7,16 +7,18 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/event"
 	"cdcd/internal/monitor"
 	"cdcd/schema"
 	"cdcd/sink"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
 // Examined is what came of looking at a part of a connector's surroundings.
 type Examined struct {
 	Part string // server, kafka or schema registry
-	sink.Report
+	target.Report
 }
 
 // Examine looks at the server, the Kafka cluster and the schema registries of a connector
@@ -37,12 +39,12 @@ func Examine(ctx context.Context, cfg config.Config, kafka sink.Config, cluster 
 	return append(all, examineRegistries(ctx, cfg)...)
 }
 
-func broken(err error) sink.Report {
-	return sink.Report{Found: []sink.Finding{{Fatal: true, Text: err.Error()}}}
+func broken(err error) target.Report {
+	return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
 }
 
 // examineServer also returns the captured tables, as far as the account may see them.
-func examineServer(ctx context.Context, cfg config.Config) (r sink.Report, tables []*schema.Table) {
+func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tables []*schema.Table) {
 	srv, err := source.Dial(ctx, cfg.Source())
 	if err != nil {
 		return broken(err), nil
@@ -58,13 +60,11 @@ func examineServer(ctx context.Context, cfg config.Config) (r sink.Report, table
 		return broken(err), nil
 	}
 	passed, found := source.Review(info, cfg.Source())
-	for _, f := range found {
-		r.Found = append(r.Found, sink.Finding(f))
-	}
+	r.Found = append(r.Found, found...)
 	r.Facts = append([]string{fmt.Sprintf("%s %s answers at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))
 	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) { // a copy that is complete needs none
-		r.Found = append(r.Found, sink.Finding{
+		r.Found = append(r.Found, event.Finding{
 			Text: fmt.Sprintf("%s lacks %s, to keep writers out for the moment in which a snapshot begins", info.Account, source.PrivilegeReload),
 			Fix:  fmt.Sprintf("GRANT %s ON *.* TO %s;", source.PrivilegeReload, info.Account),
 		})
@@ -74,30 +74,28 @@ func examineServer(ctx context.Context, cfg config.Config) (r sink.Report, table
 	}
 	tracker := newTracker(info, schema.WithFilter(cfg.Filter.Table))
 	if err := schema.Load(ctx, srv, tracker); err != nil {
-		r.Found = append(r.Found, sink.Finding{Fatal: true, Text: err.Error()})
+		r.Found = append(r.Found, event.Finding{Fatal: true, Text: err.Error()})
 		return r, nil
 	}
 	tables = tracker.Tables()
 	r.Facts = append(r.Facts, fmt.Sprintf("%d tables are captured", len(tables)))
 	if cfg.Snapshot.Streams() {
 		for _, g := range gaps(info, cfg.Filter, tables) {
-			r.Found = append(r.Found, sink.Finding(g.Finding))
+			r.Found = append(r.Found, g.Finding)
 		}
 		examineReplication(ctx, srv, info, &cfg, &r)
 	}
-	for _, f := range examineKeys(ctx, cfg, tables) {
-		r.Found = append(r.Found, sink.Finding(f))
-	}
+	r.Found = append(r.Found, examineKeys(ctx, cfg, tables)...)
 	r.Found = append(r.Found, idle(ctx, srv, info, cfg.Filter, tables)...)
 	r.Found = append(r.Found, examineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }
 
 // examineReplication adds the state of the server's replication channels to a report.
-func examineReplication(ctx context.Context, srv *source.Server, info source.ServerInfo, cfg *config.Config, r *sink.Report) {
+func examineReplication(ctx context.Context, srv *source.Server, info source.ServerInfo, cfg *config.Config, r *target.Report) {
 	status := monitor.CheckReplication(ctx, srv, info, cfg)
 	for _, p := range status.Problems {
-		r.Found = append(r.Found, sink.Finding(p.Finding))
+		r.Found = append(r.Found, p.Finding)
 	}
 	for _, channel := range status.Channels {
 		if channel.Running() {
@@ -108,7 +106,7 @@ func examineReplication(ctx context.Context, srv *source.Server, info source.Ser
 
 // idle tells which tables the lists name in vain: those that are not there, and those that
 // the account may not read.
-func idle(ctx context.Context, s source.Querier, info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []sink.Finding) {
+func idle(ctx context.Context, s source.Querier, info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []event.Finding) {
 	var known []schema.ID
 	for _, t := range tables {
 		known = append(known, t.ID)
@@ -116,14 +114,14 @@ func idle(ctx context.Context, s source.Querier, info source.ServerInfo, filter 
 	for _, entry := range filter.Idle(known) {
 		if id, ok := config.LiteralName(entry); ok {
 			if _, err := s.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0"); source.IsDenied(err) {
-				found = append(found, sink.Finding{
+				found = append(found, event.Finding{
 					Text: fmt.Sprintf("%s may not read table %s, which table.include.list or signal.data.collection names, or there is none", info.Account, id),
 					Fix:  grantSelect(id, info),
 				})
 				continue
 			}
 		}
-		found = append(found, sink.Finding{
+		found = append(found, event.Finding{
 			Text: entry + ", an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
 		})
 	}
@@ -145,8 +143,8 @@ func (f *compatChecker) destination(t *schema.Table) (topic string, keyed bool) 
 }
 
 // needsOf is what a connector with these tables asks of Kafka.
-func needsOf(ctx context.Context, cfg config.Config, tables []*schema.Table) (sink.Needs, error) {
-	n := sink.Needs{Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested, Tombstones: cfg.Format.Tombstones}
+func needsOf(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {
+	n := target.Needs{Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested, Tombstones: cfg.Format.Tombstones}
 	f, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
 		return n, err
@@ -158,7 +156,7 @@ func needsOf(ctx context.Context, cfg config.Config, tables []*schema.Table) (si
 		case topic == "":
 		case !known:
 			at[topic] = len(n.Topics)
-			n.Topics = append(n.Topics, sink.Destination{Name: topic, Keyless: keyless})
+			n.Topics = append(n.Topics, target.Destination{Name: topic, Keyless: keyless})
 		case n.Topics[i].Keyless == "":
 			n.Topics[i].Keyless = keyless
 		}

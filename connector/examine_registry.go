@@ -7,9 +7,10 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
-	"cdcd/sink"
+	"cdcd/event"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
+	"cdcd/sink/target"
 )
 
 // examineRegistries looks at the schema registries of a connector's converters.
@@ -30,7 +31,7 @@ func examineRegistries(ctx context.Context, cfg config.Config) (all []Examined) 
 	return all
 }
 
-func examineRegistry(ctx context.Context, c registry.Config) (r sink.Report) {
+func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	address := registry.RedactURL(c.URLs[0])
 	client := registry.New(c)
 	defer client.Close()
@@ -41,7 +42,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r sink.Report) {
 		err = away.Err
 	}
 	if err != nil {
-		r.Found = append(r.Found, sink.Finding{Fatal: true, Text: fmt.Sprintf("the schema registry at %s cannot be used: %v", address, err)})
+		r.Found = append(r.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the schema registry at %s cannot be used: %v", address, err)})
 		return r
 	}
 	r.Facts = append(r.Facts, "the schema registry answers at "+address)
@@ -53,7 +54,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r sink.Report) {
 		return fmt.Sprintf("curl %s-X PUT -H 'Content-Type: application/json' -d '%s' %s%s", login, body, c.URLs[0], path)
 	}
 	if s.Mode != "" && s.Mode != "READWRITE" && c.Find == registry.Register {
-		r.Found = append(r.Found, sink.Finding{
+		r.Found = append(r.Found, event.Finding{
 			Fatal: true, Text: fmt.Sprintf("the schema registry at %s has the mode %s, and takes no new schema", address, s.Mode),
 			Fix: put("/mode", `{"mode": "READWRITE"}`),
 		})
@@ -64,7 +65,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r sink.Report) {
 		if c.API == registry.Apicurio {
 			path, body = "/admin/rules/COMPATIBILITY", `{"type": "COMPATIBILITY", "config": "BACKWARD"}`
 		}
-		r.Found = append(r.Found, sink.Finding{
+		r.Found = append(r.Found, event.Finding{
 			Text: fmt.Sprintf("the schema registry at %s has the compatibility %s, and not BACKWARD: it refuses the schema of a table after more kinds of ALTER, which stops the connector", address, s.Compatibility),
 			Fix:  put(path, body),
 		})

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/event"
 	"cdcd/internal/testenv/registrytest"
-	"cdcd/sink"
 )
 
 // TestExamineRegistries asks a real registry over both of its APIs.
@@ -21,7 +21,7 @@ func TestExamineRegistries(t *testing.T) {
 			"value.converter.apicurio.registry.auto-register", "true"), // else the registry has the schemas already
 	}
 	for name, cfg := range configs {
-		look := func() []sink.Finding {
+		look := func() []event.Finding {
 			t.Helper()
 			all := examineRegistries(t.Context(), cfg)
 			if len(all) != 1 || len(all[0].Facts) != 1 {

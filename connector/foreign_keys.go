@@ -17,7 +17,6 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/source"
 )
 
@@ -138,16 +137,14 @@ func (c *Connector) checkCascades(ctx context.Context, info source.ServerInfo, i
 }
 
 // examineCascades is the same check for [Examine].
-func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []sink.Finding) {
+func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []event.Finding) {
 	if !cfg.Snapshot.Streams() {
 		return nil
 	}
 	keys, err := readCascadingKeys(ctx, srv, info, capturedIDs(cfg.Filter, tables))
-	for _, f := range cascadeFindings(info, keys, nil) {
-		found = append(found, sink.Finding(f))
-	}
+	found = append(found, cascadeFindings(info, keys, nil)...)
 	if err != nil {
-		found = append(found, sink.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
+		found = append(found, event.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
 	}
 	return found
 }
@@ -167,7 +164,7 @@ func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID
 }
 
 // cascadeFindings describes the keys that are not known yet. It names at most mostNamed.
-func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []source.Finding) {
+func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []event.Finding) {
 	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
 	for id, keys := range found {
@@ -183,10 +180,10 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 		consequence = ": this replica logs cascaded changes only if its source does; otherwise consumers keep stale rows"
 	}
 	for _, key := range added[:min(len(added), mostNamed)] {
-		findings = append(findings, source.Finding{Text: key + consequence, Fix: fix})
+		findings = append(findings, event.Finding{Text: key + consequence, Fix: fix})
 	}
 	if more := len(added) - mostNamed; more > 0 {
-		findings = append(findings, source.Finding{Text: fmt.Sprintf("captured tables have %d more cascading foreign keys", more), Fix: fix})
+		findings = append(findings, event.Finding{Text: fmt.Sprintf("captured tables have %d more cascading foreign keys", more), Fix: fix})
 	}
 	return findings
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cdcd/connector/config"
+	"cdcd/event"
 	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/source"
@@ -12,7 +13,7 @@ import (
 
 // gap is a setting that keeps changes of captured tables out of the server's binlog.
 type gap struct {
-	source.Finding
+	event.Finding
 	// disproved tells whether a change in a database shows that it is not so.
 	disproved func(database string) bool
 	// meant says that the configuration asks for the rest only: all databases are
@@ -24,7 +25,7 @@ type gap struct {
 func gaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []gap) {
 	if info.Replicates && !info.LogsReplicated {
 		found = append(found, gap{
-			Finding: source.Finding{
+			Finding: event.Finding{
 				Text: "the server does not log what it replicates (log_slave_updates, or log_replica_updates, is OFF): " +
 					"changes that are made on other servers are never published, only those that are made on this one",
 				Fix: "log_slave_updates=ON in the server's own file, and a restart; or capture the server where the changes are made",
@@ -41,7 +42,7 @@ func gaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table)
 		option, fix = "binlog-do-db", "name them with binlog-do-db, one option for each,"
 	}
 	return append(found, gap{
-		Finding: source.Finding{
+		Finding: event.Finding{
 			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(left, mostNames)),
 			Fix:  fix + " in the server's own file, and restart it; or do not capture them",
 		},

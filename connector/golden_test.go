@@ -18,8 +18,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/oracle/golden"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // Every recorded binlog, replayed through tailer, tracker, pipeline and plans,
@@ -165,7 +165,7 @@ type collector struct {
 	records    []golden.Record
 }
 
-func (c *collector) Takeover(context.Context, sink.Owner) error { return nil }
+func (c *collector) Takeover(context.Context, target.Owner) error { return nil }
 
 func (c *collector) Append(_ context.Context, b *format.Batch) error {
 	for i, r := range b.Records {

@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 	"cdcd/offsets"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // Source yields items in binlog order; *binlog.Tailer implements it. A
@@ -22,11 +22,11 @@ type Source interface {
 }
 
 // Sink takes encoded records in order; *sink.Transactional, *sink.Kafka and
-// *sink.Stdout implement it. One goroutine at a time calls Append and Commit.
+// *stdout.Stdout implement it. One goroutine at a time calls Append and Commit.
 type Sink interface {
 	// Takeover makes this sink the only one that writes for its connector, as
 	// far as it can. Nothing is appended before it.
-	Takeover(ctx context.Context, o sink.Owner) error
+	Takeover(ctx context.Context, o target.Owner) error
 	// Append copies the batch's records. It blocks while the sink holds more
 	// than its bound.
 	Append(ctx context.Context, b *format.Batch) error
@@ -55,9 +55,9 @@ type Grouper interface {
 // a store that was lost can be made again.
 type Historian interface {
 	// PutTables adds versions to what the next Commit makes durable.
-	PutTables(tables []sink.TableRecord)
+	PutTables(tables []target.TableRecord)
 	// Tables returns what is kept, in the order in which it became durable.
-	Tables(ctx context.Context) ([]sink.TableRecord, error)
+	Tables(ctx context.Context) ([]target.TableRecord, error)
 }
 
 // Splitter is a Sink that can divide a transaction which takes too long for it.

@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // overheard keeps what a broker is sent.
@@ -88,8 +89,8 @@ type anyOwner struct{}
 
 func (anyOwner) Confirm(context.Context) error { return nil }
 
-func (anyOwner) Begin(context.Context, sink.Claim) (sink.Grant, error) {
-	return sink.Grant{Session: 1}, nil
+func (anyOwner) Begin(context.Context, target.Claim) (target.Grant, error) {
+	return target.Grant{Session: 1}, nil
 }
 
 // TestKafkaSink_OwnCluster: records and state of a connector with a Kafka cluster of its own
@@ -117,7 +118,7 @@ func TestKafkaSink_OwnCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range []*kafkatest.Cluster{daemons, own} {
-			for _, topic := range []string{"orders", sink.StateTopic("shop")} {
+			for _, topic := range []string{"orders", target.StateTopic("shop")} {
 				if there := c.Fake().TopicInfo(topic) != nil; there != (c == want) {
 					t.Errorf("%q: %s is there: %v", props, topic, there)
 				}
@@ -130,7 +131,7 @@ func TestKafkaSink_OwnCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if _, err := kadm.NewClient(client).DeleteTopics(t.Context(), "orders", sink.StateTopic("shop")); err != nil {
+	if _, err := kadm.NewClient(client).DeleteTopics(t.Context(), "orders", target.StateTopic("shop")); err != nil {
 		t.Fatal(err)
 	}
 	has(daemons)

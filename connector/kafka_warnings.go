@@ -10,12 +10,12 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // examined is a sink that can look at its cluster; those of Kafka do.
 type examined interface {
-	Examine(ctx context.Context, n sink.Needs) sink.Report
+	Examine(ctx context.Context, n target.Needs) target.Report
 }
 
 // adviceAfter has a connector get on first: many may start at once.

@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // chooseKeys decides which keys the session writes, records them in t.state and adapts the
@@ -53,7 +53,7 @@ func (c *Connector) switchFormat(legacy bool) error {
 
 // recordedKeys returns the key version that was stored last, or "" if there is none. last is
 // Kafka's state record, or nil.
-func recordedKeys(known Stored, last *sink.StateRecord) event.KeyVersion {
+func recordedKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	switch {
 	case last == nil:
 		return known.State.Keys
@@ -67,7 +67,7 @@ func recordedKeys(known Stored, last *sink.StateRecord) event.KeyVersion {
 // 0.2 if it has ever committed. A state alone does not prove that, because an operator may
 // have imported it. Table versions alone do not either, because they precede the first commit.
 // They outlast a reset, however.
-func inferKeys(known Stored, last *sink.StateRecord) event.KeyVersion {
+func inferKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	if last != nil || known.State.Schema != 0 || known.Writer > 0 && known.Tables > 0 {
 		return event.LegacyKeys
 	}

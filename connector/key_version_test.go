@@ -7,7 +7,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // storeAtLevel is the store of a cluster at a level.
@@ -22,7 +22,7 @@ func (s storeAtLevel) Level() offsets.Level { return s.level }
 
 // sessionKeys runs the choice of a session. It returns the key version that the session
 // records, and whether it writes the keys of release 0.2.
-func sessionKeys(t *testing.T, level offsets.Level, property string, known Stored, last *sink.StateRecord) (event.KeyVersion, bool) {
+func sessionKeys(t *testing.T, level offsets.Level, property string, known Stored, last *target.StateRecord) (event.KeyVersion, bool) {
 	t.Helper()
 	c := New(parsed(t, "cdcd.key.compatibility", property), Deps{Store: storeAtLevel{NewMemory(event.State{}), level}})
 	session := &takeover{known: known, last: last}
@@ -38,7 +38,7 @@ func raftWithKeys(writer uint64, keys event.KeyVersion) Stored {
 	return s
 }
 
-func kafkaWithKeys(session uint64, keys event.KeyVersion) *sink.StateRecord {
+func kafkaWithKeys(session uint64, keys event.KeyVersion) *target.StateRecord {
 	r := inTopic(session, 9).Last
 	r.State.Keys = keys
 	return r
@@ -52,7 +52,7 @@ func TestKeys_ChosenBySession(t *testing.T) {
 	for _, c := range []struct {
 		name, property string
 		known          Stored
-		last           *sink.StateRecord
+		last           *target.StateRecord
 		want           event.KeyVersion
 	}{
 		{"new", "auto", Stored{}, nil, debezium},
@@ -103,9 +103,9 @@ func TestKeys_SurviveResets(t *testing.T) {
 	f("imported", Offsets{}, event.DebeziumKeys)
 	f("imported while Kafka is unavailable", Offsets{Unread: context.DeadlineExceeded, Delivery: config.Disabled}, event.DebeziumKeys)
 	f("run by 0.2", Offsets{Raft: raftWithKeys(5, "")}, event.LegacyKeys)
-	f("run by 0.2, raft lost", Offsets{Kafka: sink.Peeked{Last: kafkaWithKeys(5, "")}}, event.LegacyKeys)
+	f("run by 0.2, raft lost", Offsets{Kafka: target.Peeked{Last: kafkaWithKeys(5, "")}}, event.LegacyKeys)
 	f("state topic lost", Offsets{Raft: raftWithKeys(5, event.DebeziumKeys)}, event.DebeziumKeys)
-	f("raft lags", Offsets{Raft: raftWithKeys(5, event.LegacyKeys), Kafka: sink.Peeked{Last: kafkaWithKeys(6, event.DebeziumKeys)}}, event.DebeziumKeys)
+	f("raft lags", Offsets{Raft: raftWithKeys(5, event.LegacyKeys), Kafka: target.Peeked{Last: kafkaWithKeys(6, event.DebeziumKeys)}}, event.DebeziumKeys)
 
 	if state, _ := (Offsets{Unread: context.DeadlineExceeded}).Reset(ToNow, event.Position{}); state.Keys != "" {
 		t.Errorf("a reset that cannot read Kafka records %q", state.Keys)

@@ -8,18 +8,18 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/event"
 	"cdcd/internal/message"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
-	"cdcd/source"
 )
 
 // maxListedColumns is how many columns a key finding names.
 const maxListedColumns = 10
 
 // examineKeys returns the findings about the record keys of the captured tables.
-func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []source.Finding {
+func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
 	checker, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
 		return nil // the session and needsOf report the same error
@@ -29,7 +29,7 @@ func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table)
 
 // keyFindings returns one finding for each reason why a row may have two keys, or two rows
 // one key.
-func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []source.Finding) {
+func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Finding) {
 	var snapshot, text, adjusted, defaults []string
 	for _, t := range tables {
 		if t != nil && f.capture(t.ID) {
@@ -43,7 +43,7 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []source.Fin
 			return
 		}
 		slices.Sort(columns)
-		found = append(found, source.Finding{Text: problem + ": " + message.List(columns, maxListedColumns), Fix: fix})
+		found = append(found, event.Finding{Text: problem + ": " + message.List(columns, maxListedColumns), Fix: fix})
 	}
 	const twoKeys = "a row can have one key in a snapshot and another in the stream, because of these key columns"
 	add(snapshot, twoKeys, "set cdcd.snapshot.keys.as.streamed=true")

@@ -20,7 +20,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
+	"cdcd/sink/stdout"
 )
 
 // live is what a connector on a real server leaves from one run to the next.
@@ -96,7 +96,7 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 	}
 	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
 		l.out.Truncate(l.committed()) // as a transaction of Kafka that is aborted
-		return sink.NewStdout(&l.out, sink.Options{OnCommit: committed(h)}), nil
+		return stdout.New(&l.out, stdout.Options{OnCommit: committed(h)}), nil
 	}})
 	if l.inbox != nil {
 		var calling sync.WaitGroup

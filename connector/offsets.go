@@ -6,7 +6,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // Offsets is what is known, while a connector does not run, of where it goes on.
@@ -14,7 +14,7 @@ type Offsets struct {
 	Connector string
 	Delivery  config.Delivery
 	Raft      Stored
-	Kafka     sink.Peeked
+	Kafka     target.Peeked
 	Unread    error // why Kafka could not be asked; Kafka says nothing then
 }
 
@@ -75,7 +75,7 @@ func (s Offsets) keepsInKafka() error {
 	case s.Unread != nil:
 		return fmt.Errorf("%w: whether Kafka has a position, and whose it is, is not known while Kafka cannot be read: %w", ErrNoReset, s.Unread)
 	case s.Kafka.Last == nil:
-		return fmt.Errorf("%w: %s holds no position; choose last, now or a position", ErrNoReset, sink.StateTopic(s.Connector))
+		return fmt.Errorf("%w: %s holds no position; choose last, now or a position", ErrNoReset, target.StateTopic(s.Connector))
 	}
 	return nil
 }

@@ -8,13 +8,13 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
 // standing is that of a connector whose topic and raft are as given.
-func standing(c sink.Claim, raft Stored) Offsets {
-	return Offsets{Connector: "shop", Delivery: config.Required, Raft: raft, Kafka: sink.Peeked{Last: c.Last, Foreign: c.Foreign}}
+func standing(c target.Claim, raft Stored) Offsets {
+	return Offsets{Connector: "shop", Delivery: config.Required, Raft: raft, Kafka: target.Peeked{Last: c.Last, Foreign: c.Foreign}}
 }
 
 // Whatever stopped a connector, every reset that is possible lets it go on where

@@ -15,8 +15,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // pipeline moves items from a source to a sink: one goroutine reads, workers
@@ -451,9 +451,9 @@ func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
 // annotateRejected adds the table and the position to the sink's error about one record.
 func annotateRejected(c *chunk, err error) error {
 	var r *event.Rows
-	if e, ok := errors.AsType[*sink.TooLargeError](err); ok {
+	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
 		r = c.source(e.Index)
-	} else if e, ok := errors.AsType[*sink.PartitionError](err); ok {
+	} else if e, ok := errors.AsType[*target.PartitionError](err); ok {
 		r = c.source(e.Index)
 	}
 	if r == nil {

@@ -8,9 +8,9 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
+	"cdcd/sink/target"
 	"cdcd/sink/transform"
 )
 
@@ -22,7 +22,7 @@ type narrow struct {
 
 func (n *narrow) Append(_ context.Context, b *format.Batch) error {
 	if len(b.Records) > n.left {
-		return &sink.TooLargeError{Topic: "p.d.t", Size: 9, Limit: 5, Index: n.left}
+		return &target.TooLargeError{Topic: "p.d.t", Size: 9, Limit: 5, Index: n.left}
 	}
 	n.left -= len(b.Records)
 	return nil
@@ -51,7 +51,7 @@ type twoPartitions struct{ recorder }
 func (*twoPartitions) Append(_ context.Context, b *format.Batch) error {
 	for i := range b.Records {
 		if n, ok := b.Records[i].Partition(2); !ok {
-			return &sink.PartitionError{Topic: b.Records[i].Topic.Name, Partition: n, Count: 2, Index: i}
+			return &target.PartitionError{Topic: b.Records[i].Topic.Name, Partition: n, Count: 2, Index: i}
 		}
 	}
 	return nil

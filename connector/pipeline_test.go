@@ -17,8 +17,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(mysqltest.Wrap(m)) }
@@ -81,7 +81,7 @@ type recorder struct {
 
 var errSink = errors.New("sink is broken")
 
-func (r *recorder) Takeover(context.Context, sink.Owner) error { return nil }
+func (r *recorder) Takeover(context.Context, target.Owner) error { return nil }
 
 func (r *recorder) Append(ctx context.Context, b *format.Batch) error {
 	if r.full != nil {

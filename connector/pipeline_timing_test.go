@@ -10,8 +10,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // repeated is a source that yields the same transaction over and over.
@@ -63,11 +63,11 @@ func (s *sameRow) Next(_, after []event.Value) (bool, error) {
 // nowhere is a sink that takes everything.
 type nowhere struct{}
 
-func (nowhere) Takeover(context.Context, sink.Owner) error  { return nil }
-func (nowhere) Append(context.Context, *format.Batch) error { return nil }
-func (nowhere) Commit(context.Context, event.State) error   { return nil }
-func (nowhere) Flush(context.Context) error                 { return nil }
-func (nowhere) Close() error                                { return nil }
+func (nowhere) Takeover(context.Context, target.Owner) error { return nil }
+func (nowhere) Append(context.Context, *format.Batch) error  { return nil }
+func (nowhere) Commit(context.Context, event.State) error    { return nil }
+func (nowhere) Flush(context.Context) error                  { return nil }
+func (nowhere) Close() error                                 { return nil }
 
 // BenchmarkPipeline is what all stages between the source and the sink cost, with
 // one row in a transaction and with many.

@@ -12,7 +12,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
+	"cdcd/sink/stdout"
 	"cdcd/source"
 )
 
@@ -21,7 +21,7 @@ import (
 func TestBegin_ForgetsTheReason(t *testing.T) {
 	c := New(config.Config{Name: "shop", Snapshot: config.SnapshotConfig{Mode: config.Recovery}}, Deps{Store: NewMemory(event.State{})})
 	c.phase(Starting, errors.New("login refused"))
-	out := sink.NewStdout(io.Discard, sink.Options{})
+	out := stdout.New(io.Discard, stdout.Options{})
 	defer out.Close()
 	if _, err := c.begin(t.Context(), nil, source.ServerInfo{}, out); !errors.Is(err, ErrNoReset) {
 		t.Fatalf("it went further than to the tables: %v", err)

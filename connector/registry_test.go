@@ -14,7 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
-	"cdcd/sink"
+	"cdcd/sink/stdout"
 )
 
 // TestRun_Registry: a registry that is away is waited for, with the reason, and no change is
@@ -51,7 +51,7 @@ func TestRun_Registry(t *testing.T) {
 
 	status.Store(http.StatusConflict)
 	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
-		return sink.NewStdout(io.Discard, sink.Options{OnCommit: func(s event.State) { h.Committed(s) }}), nil
+		return stdout.New(io.Discard, stdout.Options{OnCommit: func(s event.State) { h.Committed(s) }}), nil
 	}})
 	server.Exec(t, "INSERT INTO "+db+".t VALUES (2)")
 	err := fmt.Sprint(c.Run(t.Context()))

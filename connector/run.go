@@ -19,8 +19,8 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -86,8 +86,8 @@ type Connector struct {
 	given   []*schema.Table    // definitions that sessions lacked and define has read
 	refused map[schema.ID]bool // tables of which define has found none
 
-	advised map[source.Finding]bool // what was logged of the server; true where a change has disproved it
-	gaps    []gap                   // those that no change has disproved
+	advised map[event.Finding]bool // what was logged of the server; true where a change has disproved it
+	gaps    []gap                  // those that no change has disproved
 
 	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
 
@@ -110,7 +110,7 @@ func New(cfg config.Config, deps Deps) *Connector {
 		deps.Logger = zap.NewNop()
 	}
 	return &Connector{
-		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{}, advised: map[source.Finding]bool{},
+		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{}, advised: map[event.Finding]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 	}
 }
@@ -130,7 +130,7 @@ const (
 )
 
 // Run keeps a session open until ctx ends, which is no error, until the sink has
-// enough (sink.ErrMax), or until one fails for a reason that trying again cannot
+// enough (target.ErrMax), or until one fails for a reason that trying again cannot
 // fix. A panic in any goroutine of the connector is such a failure.
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.panicked)
@@ -177,7 +177,7 @@ func (c *Connector) attempt(ctx context.Context, backoff *retry.Backoff) (again 
 		c.deps.Logger.Info("the connector runs elsewhere now", zap.Error(err))
 		return false, nil
 	}
-	if errors.Is(err, sink.ErrMax) {
+	if errors.Is(err, target.ErrMax) {
 		c.phase(Stopped, nil)
 		return false, err
 	}

@@ -16,8 +16,8 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/retry"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/stdout"
 )
 
 // hookedSink prints nothing, and calls a function before each batch of records.
@@ -33,8 +33,8 @@ func (s hookedSink) Append(ctx context.Context, b *format.Batch) error {
 	return s.Sink.Append(ctx, b)
 }
 
-func discardingSink(onCommit func(event.State)) *sink.Stdout {
-	return sink.NewStdout(io.Discard, sink.Options{OnCommit: onCommit})
+func discardingSink(onCommit func(event.State)) *stdout.Stdout {
+	return stdout.New(io.Discard, stdout.Options{OnCommit: onCommit})
 }
 
 // oneRowConfig captures a new table, and takes a snapshot of its one row.

@@ -8,7 +8,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -57,13 +57,13 @@ func keepAgain(out Sink, tables []*schema.Table) error {
 	if !ok {
 		return nil
 	}
-	records := make([]sink.TableRecord, len(tables))
+	records := make([]target.TableRecord, len(tables))
 	for i, t := range tables {
 		data, err := EncodeTable(t)
 		if err != nil {
 			return err
 		}
-		records[i] = sink.TableRecord{Version: t.Version, Data: data}
+		records[i] = target.TableRecord{Version: t.Version, Data: data}
 	}
 	h.PutTables(records)
 	return nil

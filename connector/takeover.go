@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // Why a takeover does not decide by itself where to go on. With each comes the
@@ -28,13 +28,13 @@ type takeover struct {
 	name  string // of the connector
 	store Store
 	known Stored
-	last  *sink.StateRecord // Kafka's, nil when there is none
-	state event.State       // where to go on; the zero Position is as at a first start
+	last  *target.StateRecord // Kafka's, nil when there is none
+	state event.State         // where to go on; the zero Position is as at a first start
 
 	abandons bool // the state is of a copy that is not gone on with
 }
 
-var _ sink.Owner = (*takeover)(nil)
+var _ target.Owner = (*takeover)(nil)
 
 // Confirm asks the store, and what it knows before we are the owner in Kafka: all
 // of that was committed there before our InitProducerID.
@@ -51,20 +51,20 @@ func (t *takeover) Confirm(ctx context.Context) (err error) {
 // nothing is lost. So Kafka's state is compared with what raft knew before. A
 // session that is not known is another matter: that of Kafka's state was opened
 // before it was written, and so is known now. Package internal/oracle/model has both.
-func (t *takeover) Begin(ctx context.Context, c sink.Claim) (sink.Grant, error) {
+func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, error) {
 	now, err := t.store.Load(ctx)
 	if err != nil {
-		return sink.Grant{}, err
+		return target.Grant{}, err
 	}
 	t.known.Session, t.known.Tables, t.last = now.Session, now.Tables, c.Last
 	if t.state, err = Decide(t.name, c, t.known); err != nil {
-		return sink.Grant{}, err
+		return target.Grant{}, err
 	}
 	if c.Last != nil { // an operator's state may know of fewer
 		t.state.Revision = max(t.state.Revision, c.Last.State.Revision)
 	}
 	session, err := t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, newest(c))
-	return sink.Grant{Session: session, N: t.state.N}, err
+	return target.Grant{Session: session, N: t.state.N}, err
 }
 
 // kept tells whether the state that counts is not the one in Kafka.
@@ -74,7 +74,7 @@ func (t *takeover) kept() bool {
 }
 
 // newest is the session of Kafka's state, 0 when there is none.
-func newest(c sink.Claim) uint64 {
+func newest(c target.Claim) uint64 {
 	if c.Last == nil {
 		return 0
 	}
@@ -87,10 +87,10 @@ func newest(c sink.Claim) uint64 {
 // heard of it. An operator who forgot raft's state told Kafka's to count, whoever
 // wrote it before. The error is one of those above, or Claim.Foreign, with the
 // command that decides for the connector.
-func Decide(connector string, c sink.Claim, known Stored) (event.State, error) {
+func Decide(connector string, c target.Claim, known Stored) (event.State, error) {
 	plain := known.Writer > 0 && !known.Fenced
 	adopts := plain && known.State.N == 0
-	to := func(to string) string { return sink.ResetCommand(connector, to) }
+	to := func(to string) string { return target.ResetCommand(connector, to) }
 	switch {
 	case adopts && !c.Transactional():
 		return event.State{}, fmt.Errorf("%w. Set exactly.once.support=required, or go on without what Kafka knows with %s", ErrNoKafkaState, to("now"))

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // at is commit n, whose position says so.
@@ -16,12 +17,12 @@ func at(n uint64) event.State {
 }
 
 // inTopic is what a transactional sink finds.
-func inTopic(session, n uint64) sink.Claim {
-	return sink.Claim{Last: &sink.StateRecord{Session: session, State: at(n)}}
+func inTopic(session, n uint64) target.Claim {
+	return target.Claim{Last: &target.StateRecord{Session: session, State: at(n)}}
 }
 
 // of is inTopic for a record that is not this deployment's.
-func foreign(session, n uint64) sink.Claim {
+func foreign(session, n uint64) target.Claim {
 	c := inTopic(session, n)
 	c.Foreign = sink.ErrForeignState
 	return c
@@ -38,13 +39,13 @@ func plainly(session uint64, s event.State) Stored {
 }
 
 var (
-	emptyTopic = sink.Claim{}
-	noFence    = sink.Claim{ProducerID: -1, Epoch: -1}
+	emptyTopic = target.Claim{}
+	noFence    = target.Claim{ProducerID: -1, Epoch: -1}
 )
 
 // Where a session goes on, for each of what Kafka and raft can know.
 func TestDecide(t *testing.T) {
-	f := func(name string, c sink.Claim, known Stored, want event.State) {
+	f := func(name string, c target.Claim, known Stored, want event.State) {
 		t.Helper()
 		got, err := Decide("shop", c, known)
 		if err != nil || !reflect.DeepEqual(got, want) {
@@ -86,7 +87,7 @@ func TestTakeover_KeepsWhatAnOperatorAdded(t *testing.T) {
 
 // What a session does not decide by itself names the command that does.
 func TestDecide_Halts(t *testing.T) {
-	f := func(name string, c sink.Claim, known Stored, want error, parts ...string) {
+	f := func(name string, c target.Claim, known Stored, want error, parts ...string) {
 		t.Helper()
 		_, err := Decide("shop", c, known)
 		if !errors.Is(err, want) {

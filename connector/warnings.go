@@ -31,7 +31,7 @@ func (c *Connector) advise(info source.ServerInfo, tracker *schema.Tracker) {
 }
 
 // holds logs a finding that is new, and tells whether no change has disproved it.
-func (c *Connector) holds(f source.Finding) bool {
+func (c *Connector) holds(f event.Finding) bool {
 	disproved, known := c.advised[f]
 	if !known {
 		c.advised[f] = false

@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/internal/testenv/kafkatest"
-	"cdcd/sink/format"
-
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/testenv/kafkatest"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // authorizing is a real broker with ACLs, which let everybody do everything until
@@ -81,7 +82,7 @@ func checkRights(t *testing.T, c *kafkatest.Cluster) {
 		n++
 		connector := fmt.Sprintf("rights%d", n)
 		topic := &format.Topic{Name: connector + ".orders"}
-		names := map[string]string{"id": "cdcd-test-" + connector, "state": StateTopic(connector), "data": topic.Name, "new": topic.Name}
+		names := map[string]string{"id": "cdcd-test-" + connector, "state": target.StateTopic(connector), "data": topic.Name, "new": topic.Name}
 		if what != "new" && what != "state" {
 			c.CreateTopic(t, topic.Name, 1, nil)
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // maxVarint is the longest length in front of a record.
@@ -53,7 +54,7 @@ func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
 	}
 	n, ok := r.Partition(len(t.partitions))
 	if !ok {
-		return &PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions), Index: i}
+		return &target.PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions), Index: i}
 	}
 	p := t.partitions[n]
 	if alone(r) > t.limit {
@@ -81,14 +82,14 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	r := &b.Records[i]
 	size := alone(r)
 	if k.codec == nil {
-		return &TooLargeError{Topic: p.topic.name, Size: size, Limit: p.topic.limit, Index: i}
+		return &target.TooLargeError{Topic: p.topic.name, Size: size, Limit: p.topic.limit, Index: i}
 	}
 	one := &batch{buf: k.bufs.get(size)[:headerSize], opened: time.Now()}
 	one.mark(k.ledger.boundaries)
 	one.add(b.Data, r)
 	one.frame(k.codec, k.dialect.attributes, one.opened, &k.bufs)
 	if len(one.buf) > p.topic.limit {
-		return &TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
+		return &target.TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
 	}
 	for !k.reserve(cap(one.buf)) {
 		if err := k.awaitSpace(ctx); err != nil {

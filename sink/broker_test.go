@@ -10,6 +10,7 @@ import (
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // TestBroker has a real Kafka judge what kfake may be lenient with.
@@ -51,7 +52,7 @@ func checkLimit(t *testing.T, brokers []string) {
 	}
 	flush(t, k)
 	in.Records[0].ValueLen++
-	var large *TooLargeError
+	var large *target.TooLargeError
 	if err := k.Append(t.Context(), in); !errors.As(err, &large) || large.Size != 2001 {
 		t.Fatalf("a record that is a byte too large: %v", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"errors"
 
 	kafka "github.com/segmentio/kafka-go"
+
+	"cdcd/sink/target"
 )
 
 // Step is what an error interrupted: the same code calls for one thing while
@@ -56,7 +58,7 @@ func Classify(step Step, err error) Class {
 	var code kafka.Error
 	switch {
 	case errors.Is(err, ErrStateTopic), errors.Is(err, ErrForeignState), errors.Is(err, ErrTooOld),
-		errors.Is(err, ErrNoTopic), errors.Is(err, ErrNotOwner):
+		errors.Is(err, ErrNoTopic), errors.Is(err, target.ErrNotOwner):
 		return Fatal
 	case errors.As(err, &code):
 		return step.classify(code)

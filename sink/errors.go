@@ -18,34 +18,6 @@ var (
 	ErrDeliveryTimeout = errors.New("not delivered in time")
 )
 
-// PartitionError reports a record that a transform sent to a partition that does not exist.
-type PartitionError struct {
-	Topic            string
-	Partition, Count int
-	Index            int // the index of the record in the format.Batch
-}
-
-// Error omits the partition, which may be the value of a column.
-func (e *PartitionError) Error() string {
-	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has %d; add partitions, or correct the transform", e.Topic, e.Count)
-}
-
-// TooLargeError is a record that the topic does not take. The record was not
-// written; what came before it was.
-type TooLargeError struct {
-	Topic       string
-	Size, Limit int // bytes, framed and compressed; the topic's max.message.bytes
-	Index       int // of the record in the format.Batch, -1 if Kafka refused it later
-}
-
-func (e *TooLargeError) Error() string {
-	if e.Index < 0 {
-		return fmt.Sprintf("sink: Kafka refused a record of %d bytes, before compression, for topic %s as too large: raise max.message.bytes there. It counts after the broker has packed the record anew, where the topic's compression.type is not producer",
-			e.Size, e.Topic)
-	}
-	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise it there", e.Size, e.Limit, e.Topic)
-}
-
 // ResolveError says that it is not known whether a transaction happened, or
 // whether this process still owns the connector: the sink is to be closed, and
 // another one opened and taken over with, which finds out both.

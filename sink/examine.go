@@ -10,56 +10,44 @@ import (
 
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/event"
+	"cdcd/sink/target"
 )
-
-// Needs is what a connector asks of a Kafka cluster.
-type Needs struct {
-	// Plain says that it writes without transactions, and Requested that it would where the
-	// brokers have none.
-	Plain, Requested bool
-	Tombstones       bool // a deleted row leaves a record without a value
-	Topics           []Destination
-}
-
-// Destination is a topic that a connector writes to.
-type Destination struct {
-	Name    string
-	Keyless string // a table without a key whose records go there; "" for none
-}
 
 // Examine looks at the Kafka cluster as a connector's start and its first records do, as
 // far as brokers tell it, and changes nothing. It takes no longer than ctx allows.
-func Examine(ctx context.Context, c TxnConfig, n Needs) Report {
+func Examine(ctx context.Context, c TxnConfig, n target.Needs) target.Report {
 	c, err := c.withDefaults()
 	if err != nil {
-		return Report{Found: []Finding{{Fatal: true, Text: err.Error()}}}
+		return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
 	}
 	cl, err := newClient(c.Config)
 	if err != nil {
-		return Report{Found: []Finding{{Fatal: true, Text: err.Error()}}}
+		return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
 	}
 	defer cl.close()
 	return (&checker{client: cl, cfg: c, needs: n, starts: true}).report(ctx)
 }
 
 // Examine is [Examine] over the sink's connections.
-func (t *Transactional) Examine(ctx context.Context, n Needs) Report {
+func (t *Transactional) Examine(ctx context.Context, n target.Needs) target.Report {
 	return (&checker{client: t.k.client, cfg: t.cfg, needs: n}).report(ctx)
 }
 
 // Examine is [Examine] over the sink's connections.
-func (k *Kafka) Examine(ctx context.Context, n Needs) Report {
+func (k *Kafka) Examine(ctx context.Context, n target.Needs) target.Report {
 	n.Plain = true
 	return (&checker{client: k.client, cfg: TxnConfig{Config: k.cfg}, needs: n}).report(ctx)
 }
 
 // checker looks at a cluster. What a broker does not tell is passed over.
 type checker struct {
-	Report
+	target.Report
 
 	client  *client
 	cfg     TxnConfig
-	needs   Needs
+	needs   target.Needs
 	starts  bool // the position is not known yet: a sink that runs has taken it over
 	fix     remedies
 	able    abilities
@@ -69,18 +57,18 @@ type checker struct {
 }
 
 func (c *checker) fatal(fix, format string, args ...any) {
-	c.Found = append(c.Found, Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix})
+	c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix})
 }
 
 func (c *checker) warn(fix, format string, args ...any) {
-	c.Found = append(c.Found, Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
+	c.Found = append(c.Found, event.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
 }
 
 func (c *checker) fact(format string, args ...any) {
 	c.Facts = append(c.Facts, fmt.Sprintf(format, args...))
 }
 
-func (c *checker) report(ctx context.Context) Report {
+func (c *checker) report(ctx context.Context) target.Report {
 	c.fix = remediesFor(c.cfg.Config)
 	switch err := c.look(ctx); {
 	case Refused(err):
@@ -141,7 +129,7 @@ const transactionTopic = "__transaction_state"
 // transactions looks at whether the brokers have those that the connector needs.
 func (c *checker) transactions(ctx context.Context) error {
 	if _, err := c.able.level(c.cfg.Classic); err != nil {
-		c.Found = append(c.Found, Finding{Fatal: !c.needs.Requested, Text: strings.TrimPrefix(err.Error(), "sink: "), Fix: "exactly.once.support=disabled"})
+		c.Found = append(c.Found, event.Finding{Fatal: !c.needs.Requested, Text: strings.TrimPrefix(err.Error(), "sink: "), Fix: "exactly.once.support=disabled"})
 		return nil
 	}
 	timeout := c.cfg.Timeout.Milliseconds()

@@ -3,6 +3,8 @@ package sink
 import (
 	"strings"
 	"testing"
+
+	"cdcd/sink/target"
 )
 
 // TestExamine_Position: a position is found where it is, and one of another deployment is
@@ -15,7 +17,7 @@ func TestExamine_Position(t *testing.T) {
 		t.Helper()
 		other := cfg
 		other.Cluster = cluster
-		r := Examine(t.Context(), other, Needs{Tombstones: true})
+		r := Examine(t.Context(), other, target.Needs{Tombstones: true})
 		for _, f := range r.Found {
 			found += f.String() + "\n"
 		}

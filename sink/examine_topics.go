@@ -12,7 +12,9 @@ import (
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/event"
 	"cdcd/internal/message"
+	"cdcd/sink/target"
 )
 
 // topicsAtOnce bounds what one request asks of topics.
@@ -101,7 +103,7 @@ func missing(m *kmsg.MetadataResponseTopic, operations []kmsg.ACLOperation) (not
 
 // stateTopic looks at the topic that holds the position.
 func (c *checker) stateTopic(ctx context.Context) error {
-	name, rights := StateTopic(c.cfg.Connector), lacked{}
+	name, rights := target.StateTopic(c.cfg.Connector), lacked{}
 	defer func() { c.tell(rights) }()
 	found, err := c.describe(ctx, []string{name})
 	if err != nil {
@@ -122,7 +124,7 @@ func (c *checker) stateTopic(ctx context.Context) error {
 	switch n := len(m.Partitions); {
 	case n > 1 && last != nil:
 		c.fatal("", "the state topic is not as it has to be: %s has %d partitions instead of one, and holds a position; where the data folder has it, too, delete the topic and go on with %s",
-			name, n, ResetCommand(c.cfg.Connector, "last"))
+			name, n, target.ResetCommand(c.cfg.Connector, "last"))
 		return nil
 	case n > 1:
 		c.fatal(c.fix.tool("kafka-topics", "--delete", "--topic", name), "the state topic is not as it has to be: %s has %d partitions instead of one, and holds no position", name, n)
@@ -144,7 +146,7 @@ func (c *checker) stateTopic(ctx context.Context) error {
 }
 
 // position returns what a start would find in the state topic, nil for nothing.
-func (c *checker) position(ctx context.Context) *StateRecord {
+func (c *checker) position(ctx context.Context) *target.StateRecord {
 	if !c.starts {
 		return nil
 	}
@@ -152,11 +154,11 @@ func (c *checker) position(ctx context.Context) *StateRecord {
 	switch {
 	case Refused(err): // for want of a right, which is among those that are missing
 	case err != nil:
-		c.Found = append(c.Found, Finding{Fatal: true, Text: fmt.Sprintf("the position cannot be read from %s: %v", StateTopic(c.cfg.Connector), err)})
+		c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the position cannot be read from %s: %v", target.StateTopic(c.cfg.Connector), err)})
 	case p.Foreign != nil: // which of several ways mends it, an operator decides
-		c.Found = append(c.Found, Finding{Fatal: true, Text: strings.TrimPrefix(p.Foreign.Error(), "sink: ")})
+		c.Found = append(c.Found, event.Finding{Fatal: true, Text: strings.TrimPrefix(p.Foreign.Error(), "sink: ")})
 	case p.Last != nil:
-		c.fact("the position is in %s", StateTopic(c.cfg.Connector))
+		c.fact("the position is in %s", target.StateTopic(c.cfg.Connector))
 	}
 	return p.Last
 }
@@ -179,8 +181,8 @@ func (c *checker) topics(ctx context.Context) error {
 }
 
 // chunk looks at some topics, and returns those that are not there.
-func (c *checker) chunk(ctx context.Context, rights lacked, some []Destination) (absent []string, err error) {
-	byName := map[string]Destination{}
+func (c *checker) chunk(ctx context.Context, rights lacked, some []target.Destination) (absent []string, err error) {
+	byName := map[string]target.Destination{}
 	for _, d := range some {
 		byName[d.Name] = d
 	}
@@ -280,7 +282,7 @@ func (c *checker) wouldMake(ctx context.Context, rights lacked, operations []kms
 }
 
 // topic looks at the settings of a topic that is there.
-func (c *checker) topic(d Destination, m *kmsg.MetadataResponseTopic, values map[string]string) {
+func (c *checker) topic(d target.Destination, m *kmsg.MetadataResponseTopic, values map[string]string) {
 	if has, wanted := len(m.Partitions), int(c.cfg.Topics.Partitions); has < wanted {
 		c.warn(c.fix.tool("kafka-topics", "--alter", "--topic", d.Name, "--partitions", strconv.Itoa(wanted)),
 			"topic %s has %d partitions and not the %d of topic.creation.default.partitions, which counts for new topics; with more of them later changes of a row may go to another partition", d.Name, has, wanted)

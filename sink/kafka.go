@@ -6,11 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/sink/format"
-
-	"go.uber.org/zap"
+	"cdcd/sink/target"
 )
 
 // Kafka writes records to Kafka, at least once and in order per partition. One
@@ -102,18 +103,10 @@ func (k *Kafka) greet(ctx context.Context) error {
 }
 
 // Takeover asks for leave to write. It is called before anything is appended.
-func (k *Kafka) Takeover(ctx context.Context, o Owner) error {
-	g, err := plainly(ctx, o)
+func (k *Kafka) Takeover(ctx context.Context, o target.Owner) error {
+	g, err := target.TakeoverWithoutFencing(ctx, o)
 	k.n = g.N
 	return err
-}
-
-// plainly is a takeover where there is nothing to fence.
-func plainly(ctx context.Context, o Owner) (Grant, error) {
-	if err := o.Confirm(ctx); err != nil {
-		return Grant{}, fmt.Errorf("%w: %w", ErrNotOwner, err)
-	}
-	return o.Begin(ctx, Claim{AtLeastOnce: true, ProducerID: -1, Epoch: -1})
 }
 
 // Commit marks a boundary. Once every record appended before it is acknowledged,

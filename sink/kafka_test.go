@@ -13,14 +13,15 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/sink/format"
-
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 func TestProduce(t *testing.T) {
@@ -102,7 +103,7 @@ func TestTooLarge(t *testing.T) {
 		})
 		in := batchOf(&format.Topic{Name: "orders"}, "a", "1", "a", value, "a", "3")
 		err := k.Append(t.Context(), in)
-		var large *TooLargeError
+		var large *target.TooLargeError
 		switch {
 		case fits && err == nil:
 			flush(t, k)
@@ -134,7 +135,7 @@ func TestTooLargeLater(t *testing.T) {
 	if err == nil {
 		err = k.Flush(t.Context())
 	}
-	var large *TooLargeError
+	var large *target.TooLargeError
 	if !errors.As(err, &large) || large.Index != -1 || large.Topic != "orders" {
 		t.Fatal(err)
 	}

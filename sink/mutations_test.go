@@ -6,9 +6,10 @@ import (
 
 	"cdcd/internal/oracle/mutant"
 	"cdcd/retry"
+	"cdcd/sink/target"
 )
 
-var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Transactional, ctx context.Context, o Owner) error {
+var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Transactional, ctx context.Context, o target.Owner) error {
 	ctx, cancel := t.k.bound(ctx)
 	defer cancel()
 	last, found, err := t.lastState(ctx)
@@ -19,7 +20,7 @@ var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Tra
 	if err != nil {
 		return err
 	}
-	claim := Claim{ProducerID: owner.id, Epoch: owner.epoch}
+	claim := target.Claim{ProducerID: owner.id, Epoch: owner.epoch}
 	if found {
 		claim.Last = &last
 	}
@@ -43,8 +44,6 @@ var _ = mutant.Replace(mutant.MidCommit, (*group).cut, func(g *group) {
 	g.cut()
 	g.k.ledger.tail += tail
 })
-
-var _ = mutant.Replace(mutant.SharedState, StateTopic, func(string) string { return StateTopic("shared") })
 
 // zombie is the newest sink of a daemon with the bug Zombie.
 var zombie *Transactional

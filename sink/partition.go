@@ -2,6 +2,8 @@ package sink
 
 import (
 	"time"
+
+	"cdcd/sink/target"
 )
 
 // partition is the queue of one partition: batches in the order of their
@@ -91,7 +93,7 @@ func (p *partition) number(b *batch, owner producer) {
 func (p *partition) refused(class Class) error {
 	if tooLarge(p.outcome) {
 		records, _ := p.head.unpacked()
-		return &TooLargeError{Topic: p.topic.name, Size: headerSize + len(records), Limit: p.topic.limit, Index: -1}
+		return &target.TooLargeError{Topic: p.topic.name, Size: headerSize + len(records), Limit: p.topic.limit, Index: -1}
 	}
 	return &ProduceError{Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome}
 }

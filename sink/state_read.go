@@ -12,6 +12,8 @@ import (
 
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/sink/target"
 )
 
 const (
@@ -46,16 +48,16 @@ type record struct {
 // lastState reads the last committed state from the end of the topic, in steps
 // that grow: after it there are control records, aborted transactions and what
 // compaction left.
-func (l *stateLog) lastState(ctx context.Context) (StateRecord, bool, error) {
+func (l *stateLog) lastState(ctx context.Context) (target.StateRecord, bool, error) {
 	start, end, err := l.bounds(ctx)
 	if err != nil {
-		return StateRecord{}, false, err
+		return target.StateRecord{}, false, err
 	}
 	return l.lastIn(ctx, start, end)
 }
 
 // lastIn reads the last state of [start, end).
-func (l *stateLog) lastIn(ctx context.Context, start, end int64) (StateRecord, bool, error) {
+func (l *stateLog) lastIn(ctx context.Context, start, end int64) (target.StateRecord, bool, error) {
 	for to, step := end, int64(readStep); to > start; step *= 4 {
 		from := max(start, to-step)
 		var last []byte
@@ -66,7 +68,7 @@ func (l *stateLog) lastIn(ctx context.Context, start, end int64) (StateRecord, b
 			return nil
 		})
 		if err != nil {
-			return StateRecord{}, false, err
+			return target.StateRecord{}, false, err
 		}
 		if last != nil {
 			r, err := parseState(last)
@@ -74,17 +76,17 @@ func (l *stateLog) lastIn(ctx context.Context, start, end int64) (StateRecord, b
 		}
 		to = from
 	}
-	return StateRecord{}, false, nil
+	return target.StateRecord{}, false, nil
 }
 
 // tables reads every table version that is in the topic, in the order of the
 // topic: of two of one version the later one counts.
-func (l *stateLog) tables(ctx context.Context) ([]TableRecord, error) {
+func (l *stateLog) tables(ctx context.Context) ([]target.TableRecord, error) {
 	start, end, err := l.bounds(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var all []TableRecord
+	var all []target.TableRecord
 	err = l.read(ctx, start, end, func(r record) error {
 		if !strings.HasPrefix(string(r.key), "table/") || r.value == nil {
 			return nil

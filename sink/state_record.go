@@ -10,9 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"cdcd/event"
-
 	"github.com/klauspost/compress/s2"
+
+	"cdcd/event"
+	"cdcd/sink/target"
 )
 
 // stateFormat is the version of the stored form. A later one is refused.
@@ -23,24 +24,6 @@ const stateKey = "state"
 
 // ModeExactlyOnce is what a transactional sink writes into StateRecord.Mode.
 const ModeExactlyOnce = "exactly_once"
-
-// StateRecord is what a transaction says about itself, in the connector's state
-// topic.
-type StateRecord struct {
-	Format  int         `json:"v"`
-	State   event.State `json:"state"`
-	Session uint64      `json:"session"` // never decreases along the topic
-	Cluster string      `json:"cluster"` // name of the cdcd cluster
-	Kafka   string      `json:"kafka"`   // id of the Kafka cluster
-	Mode    string      `json:"mode"`
-}
-
-// TableRecord is a table version in the state topic. Data is the caller's, and
-// stored compressed.
-type TableRecord struct {
-	Version event.TableVersion
-	Data    []byte
-}
 
 // envelope is the stored form: a checksum and the bytes it is of. It is written
 // by hand: encoding/json would go through all of data once more.
@@ -59,7 +42,7 @@ const maxState = 64 << 20
 
 func checksum(b []byte) string { return fmt.Sprintf("%08x", crc32.Checksum(b, castagnoli)) }
 
-func (r StateRecord) marshal() ([]byte, error) {
+func marshalState(r target.StateRecord) ([]byte, error) {
 	data, err := json.Marshal(r)
 	if err != nil {
 		return nil, err
@@ -71,10 +54,10 @@ func (r StateRecord) marshal() ([]byte, error) {
 	return value, nil
 }
 
-func parseState(value []byte) (StateRecord, error) {
+func parseState(value []byte) (target.StateRecord, error) {
 	var (
 		e envelope
-		r StateRecord
+		r target.StateRecord
 	)
 	if len(value) > 0 && value[0]&0x80 != 0 {
 		plain, err := unpack(value, maxState)
@@ -106,22 +89,22 @@ func parseState(value []byte) (StateRecord, error) {
 
 // tableKey has the content's checksum in it: a version that was given up and
 // defined anew is a record of its own.
-func (t TableRecord) key() string {
+func tableKey(t target.TableRecord) string {
 	return "table/" + strconv.FormatUint(uint64(t.Version), 10) + "/" + checksum(t.Data)
 }
 
-func (t TableRecord) pack() []byte { return s2.EncodeBetter(nil, t.Data) }
+func packTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.Data) }
 
 // maxTable bounds a table version before it is compressed.
 const maxTable = 16 << 20
 
-func parseTable(key string, value []byte) (TableRecord, error) {
+func parseTable(key string, value []byte) (target.TableRecord, error) {
 	version, sum, ok := strings.Cut(strings.TrimPrefix(key, "table/"), "/")
 	n, err := strconv.ParseUint(version, 10, 64)
 	if !ok || err != nil {
-		return TableRecord{}, fmt.Errorf("table record: key %q", key)
+		return target.TableRecord{}, fmt.Errorf("table record: key %q", key)
 	}
-	t := TableRecord{Version: event.TableVersion(n)}
+	t := target.TableRecord{Version: event.TableVersion(n)}
 	if t.Data, err = unpack(value, maxTable); err != nil {
 		return t, fmt.Errorf("table record %s: %w", key, err)
 	}
@@ -149,23 +132,18 @@ var (
 	ErrStateTopic = errors.New("sink: the state topic is not as it has to be")
 )
 
-// check tells whether a record that was found was written by the deployment that
+// checkOrigin reports whether a record that was found was written by the deployment that
 // c describes, in the Kafka cluster of the given id.
-func (r StateRecord) check(c TxnConfig, kafkaID string) error {
-	adopt := ResetCommand(c.Connector, "kafka")
+func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
+	adopt := target.ResetCommand(c.Connector, "kafka")
 	switch {
 	case r.Cluster != c.Cluster:
 		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Two deployments must not share a state topic: rename one of the connectors, or if %q is gone for good, go on from its position with %s",
-			ErrForeignState, StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
+			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
 	case r.Kafka != kafkaID:
 		return fmt.Errorf("%w: %s was written in Kafka cluster %s, and this is %s: a copied topic does not say what is in the other topics here. "+
 			"If the records were copied as far as the position, go on from it with %s; otherwise with --to last from what raft knows, or --to now",
-			ErrForeignState, StateTopic(c.Connector), r.Kafka, kafkaID, adopt)
+			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, adopt)
 	}
 	return nil
-}
-
-// ResetCommand is what an operator types to decide where a connector goes on.
-func ResetCommand(connector, to string) string {
-	return "cdcd offsets reset --connector " + connector + " --to " + to
 }

@@ -11,21 +11,22 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/event"
-	"cdcd/schema"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/target"
 )
 
 // TestParseState refuses what this release did not write.
 func TestParseState(t *testing.T) {
-	want := StateRecord{
+	want := target.StateRecord{
 		Format: stateFormat, Session: 3, Cluster: "prod <1>", Kafka: "abc", Mode: ModeExactlyOnce,
 		State: event.State{N: 7, Schema: 2, Position: event.Position{Flavor: event.MySQL, File: "b.1", Offset: 4}},
 	}
-	value, err := want.marshal()
+	value, err := marshalState(want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,8 +52,8 @@ func TestParseState(t *testing.T) {
 // TestParseState_Packed reads a state back that names thousands of tables, and refuses
 // one that was cut off.
 func TestParseState_Packed(t *testing.T) {
-	want := StateRecord{Format: stateFormat, State: ofTables(10_000)}
-	value, err := want.marshal()
+	want := target.StateRecord{Format: stateFormat, State: ofTables(10_000)}
+	value, err := marshalState(want)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,12 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/event"
-	"cdcd/sink/format"
-
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // openStateTopic finds the state topic, or makes it, and refuses one that could
@@ -208,7 +209,7 @@ func (g *group) lost(topic string, err error) error {
 		return err
 	}
 	err = fmt.Errorf("%w: %s was deleted while in use, and the position in it is lost. Every commit is in raft unless cdcd is killed now: stop it, and go on with %s",
-		ErrStateTopic, g.stateTopic, ResetCommand(g.connector, "last"))
+		ErrStateTopic, g.stateTopic, target.ResetCommand(g.connector, "last"))
 	g.k.fail(err)
 	return err
 }
@@ -218,7 +219,7 @@ func (g *group) lost(topic string, err error) error {
 func (g *group) writeState(in *interval) {
 	b := g.stateBatch()
 	for _, t := range g.tables {
-		b.addPlain([]byte(t.key()), t.pack())
+		b.addPlain([]byte(tableKey(t)), packTable(t))
 		if len(b.buf) > maxStateBatch {
 			g.pushState(in, b)
 			b = g.stateBatch()
@@ -250,15 +251,15 @@ func (b *batch) addPlain(key, value []byte) {
 }
 
 // record is the state record of s in this session.
-func (t *Transactional) record(s event.State) StateRecord {
-	return StateRecord{
+func (t *Transactional) record(s event.State) target.StateRecord {
+	return target.StateRecord{
 		Format: stateFormat, State: s, Session: t.session,
 		Cluster: t.cfg.Cluster, Kafka: t.kafkaID, Mode: ModeExactlyOnce,
 	}
 }
 
 func (t *Transactional) encodeState(s event.State) (key, value []byte) {
-	value, err := t.record(s).marshal()
+	value, err := marshalState(t.record(s))
 	if err != nil {
 		t.k.fail(fmt.Errorf("sink: state record: %w", err)) // a position that cannot be written
 	}

@@ -6,11 +6,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"cdcd/sink/format"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 func batchOfTopics(n int) (b *format.Batch, names []string) {
@@ -46,7 +47,7 @@ func TestDiscover_OneRequest(t *testing.T) {
 		t.Errorf("%d requests to make and describe the topics, want one of each", n)
 	}
 	err := k.Append(t.Context(), batchOf(&format.Topic{Name: "table7"}, "key", strings.Repeat("x", 200)))
-	if large, ok := errors.AsType[*TooLargeError](err); !ok || large.Limit != 200 {
+	if large, ok := errors.AsType[*target.TooLargeError](err); !ok || large.Limit != 200 {
 		t.Errorf("a record above its topic's limit: %v", err)
 	}
 }

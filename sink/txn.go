@@ -7,11 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"cdcd/event"
-	"cdcd/sink/format"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // TxnConfig is what a transactional sink needs besides Config.
@@ -61,8 +62,6 @@ func (c TxnConfig) withDefaults() (TxnConfig, error) {
 var (
 	// ErrTooOld means that the brokers cannot do exactly once.
 	ErrTooOld = errors.New("sink: the brokers do not show that they can do exactly-once delivery, as Kafka does since 3.6")
-	// ErrNotOwner means that ownership was not confirmed.
-	ErrNotOwner = errors.New("ownership is not confirmed")
 	// ErrOversize means that a source transaction outlasts the Kafka transaction.
 	ErrOversize = errors.New("sink: a source transaction takes longer than a Kafka transaction may; raise producer.override.transaction.timeout.ms, and transaction.max.timeout.ms of the brokers if need be, or set cdcd.transaction.oversize=split, which has readers see such a transaction in parts")
 	errPaused   = errors.New("its next part came too late for the Kafka transaction that holds the part before")
@@ -120,7 +119,7 @@ func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transaction
 	k := newKafka(ctx, c.Config, cl)
 	t := &Transactional{
 		settling: settling{patience: firstPatience},
-		k:        k, cfg: c, id: c.TransactionalID(), stateTopic: StateTopic(c.Connector),
+		k:        k, cfg: c, id: c.TransactionalID(), stateTopic: target.StateTopic(c.Connector),
 		coords: coordinators{client: cl, id: c.TransactionalID(), broker: anyBroker},
 	}
 	t.g = &group{
@@ -171,7 +170,7 @@ func (t *Transactional) boundary(s event.State, more bool) error {
 func (t *Transactional) Wait(ctx context.Context) error { return t.k.Wait(ctx) }
 
 // PutTables adds table versions to the transaction of the next Commit.
-func (t *Transactional) PutTables(tables []TableRecord) {
+func (t *Transactional) PutTables(tables []target.TableRecord) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
 	t.g.tables = append(t.g.tables, tables...)
@@ -204,7 +203,7 @@ func (t *Transactional) Flush(ctx context.Context) error {
 	g.hurry++
 	defer func() { g.hurry-- }()
 	nudge(k.tell)
-	for target := k.ledger.boundaries; g.durable < target; {
+	for last := k.ledger.boundaries; g.durable < last; {
 		if g.unfinished() {
 			return ErrUnfinished
 		}

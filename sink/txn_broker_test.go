@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"cdcd/event"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/format"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"cdcd/sink/target"
 )
 
 // TestTxnBroker has a real Kafka judge, at both levels of the protocol.
@@ -176,7 +177,7 @@ func checkCompacted(t *testing.T, c *kafkatest.Cluster) {
 	topic, r, brokers := unique(t), &raft{}, c.Brokers()
 	x, _ := owned(t, brokers, r, nil)
 	c.Configure(t, x.stateTopic, map[string]string{"segment.ms": "100", "min.cleanable.dirty.ratio": "0.01", "delete.retention.ms": "100"})
-	x.PutTables([]TableRecord{{Version: 1, Data: []byte("one")}})
+	x.PutTables([]target.TableRecord{{Version: 1, Data: []byte("one")}})
 	for n := range 400 {
 		mustTransact(t, x, topic, n, n+1)
 		if n%100 == 99 {
@@ -226,7 +227,7 @@ func checkStateSettings(t *testing.T, c *kafkatest.Cluster) {
 	f := func(name string, partitions int, configs map[string]string, want ...string) {
 		t.Helper()
 		connector := fmt.Sprintf("%s-%d", name, time.Now().UnixNano())
-		c.CreateTopic(t, StateTopic(connector), partitions, configs)
+		c.CreateTopic(t, target.StateTopic(connector), partitions, configs)
 		_, err := OpenTransactional(t.Context(), TxnConfig{Config: Config{Brokers: c.Brokers()}, Connector: connector, Cluster: "test"})
 		if !errors.Is(err, ErrStateTopic) {
 			t.Fatalf("%s: %v", name, err)
@@ -241,7 +242,7 @@ func checkStateSettings(t *testing.T, c *kafkatest.Cluster) {
 	f("partitions", 2, good, "2 partitions")
 	f("defaults", 1, nil, `cleanup.policy is "delete"`, "retention.ms", "--add-config cleanup.policy=compact,retention.ms=-1")
 	other := fmt.Sprintf("dot-%d", time.Now().UnixNano())
-	c.CreateTopic(t, StateTopic(other+".a"), 1, good)
+	c.CreateTopic(t, target.StateTopic(other+".a"), 1, good)
 	_, err := OpenTransactional(t.Context(), TxnConfig{Config: Config{Brokers: c.Brokers()}, Connector: other + "_a", Cluster: "test"})
 	if !errors.Is(err, ErrStateTopic) || !strings.Contains(err.Error(), "differ only in . and _") {
 		t.Errorf("a topic that collides: %v", err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/sink/target"
 )
 
 // group is what a Kafka sink knows of transactions: which records make up which
@@ -23,7 +24,7 @@ type group struct {
 	state  *event.State // of the last boundary of the open interval; nil when there is none
 	since  time.Time    // the first boundary of the open interval
 	more   bool         // another boundary is about to follow the last one
-	tables []TableRecord
+	tables []target.TableRecord
 	n      uint64 // of the last interval that was cut
 
 	committed time.Time     // when the last transaction was

@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/event"
-	"cdcd/sink/format"
-
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap/zaptest"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // raft stands for the cluster: who owns the connector, and its sessions.
@@ -24,10 +25,10 @@ type raft struct {
 	mu      sync.Mutex // guards the following
 	session uint64
 	refuse  error
-	claim   Claim // the last one
+	claim   target.Claim // the last one
 }
 
-var _ Owner = (*raft)(nil)
+var _ target.Owner = (*raft)(nil)
 
 func (r *raft) Confirm(context.Context) error {
 	r.mu.Lock()
@@ -36,12 +37,12 @@ func (r *raft) Confirm(context.Context) error {
 }
 
 // Begin goes on from what was found in Kafka.
-func (r *raft) Begin(_ context.Context, c Claim) (Grant, error) {
+func (r *raft) Begin(_ context.Context, c target.Claim) (target.Grant, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.session++
 	r.claim = c
-	g := Grant{Session: r.session}
+	g := target.Grant{Session: r.session}
 	if c.Last != nil {
 		g.N = c.Last.State.N
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	kafka "github.com/segmentio/kafka-go"
+
+	"cdcd/sink/target"
 )
 
 // Takeover makes this sink the connector's owner in Kafka. It is called once,
@@ -18,7 +20,7 @@ import (
 //  4. o.Begin, with what was found.
 //
 // After an error the sink can only be closed.
-func (t *Transactional) Takeover(ctx context.Context, o Owner) error {
+func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
 	ctx, cancel := t.k.bound(ctx)
 	defer cancel()
 	owner, err := t.acquire(ctx, o.Confirm)
@@ -29,9 +31,9 @@ func (t *Transactional) Takeover(ctx context.Context, o Owner) error {
 	if err != nil {
 		return err
 	}
-	claim := Claim{ProducerID: owner.id, Epoch: owner.epoch}
+	claim := target.Claim{ProducerID: owner.id, Epoch: owner.epoch}
 	if found {
-		claim.Last, claim.Foreign = &last, last.check(t.cfg, t.kafkaID)
+		claim.Last, claim.Foreign = &last, checkOrigin(last, t.cfg, t.kafkaID)
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err != nil {
@@ -42,7 +44,7 @@ func (t *Transactional) Takeover(ctx context.Context, o Owner) error {
 }
 
 // begin opens the sink for records.
-func (t *Transactional) begin(owner producer, grant Grant) {
+func (t *Transactional) begin(owner producer, grant target.Grant) {
 	k := t.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -57,7 +59,7 @@ func (t *Transactional) acquire(ctx context.Context, confirm func(context.Contex
 	owner := noProducer
 	err := t.insist(ctx, "producer id", Coordinate, func(ctx context.Context) (sent bool, err error) {
 		if err := confirm(ctx); err != nil {
-			return false, fmt.Errorf("%w: %w", ErrNotOwner, err)
+			return false, fmt.Errorf("%w: %w", target.ErrNotOwner, err)
 		}
 		owner, sent, err = t.initProducer(ctx)
 		return sent, err
@@ -66,7 +68,7 @@ func (t *Transactional) acquire(ctx context.Context, confirm func(context.Contex
 }
 
 // lastState is step 3.
-func (t *Transactional) lastState(ctx context.Context) (r StateRecord, found bool, err error) {
+func (t *Transactional) lastState(ctx context.Context) (r target.StateRecord, found bool, err error) {
 	err = t.reading(ctx, func(ctx context.Context, l *stateLog) error {
 		r, found, err = l.lastState(ctx)
 		return err
@@ -77,7 +79,7 @@ func (t *Transactional) lastState(ctx context.Context) (r StateRecord, found boo
 // Tables reads the table versions that are in the state topic, in the order in
 // which they were committed: for a cluster that lost all its disks. Of two of
 // one version the later one counts, and of those above the state's none.
-func (t *Transactional) Tables(ctx context.Context) (tables []TableRecord, err error) {
+func (t *Transactional) Tables(ctx context.Context) (tables []target.TableRecord, err error) {
 	err = t.reading(ctx, func(ctx context.Context, l *stateLog) error {
 		tables, err = l.tables(ctx)
 		return err

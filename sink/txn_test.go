@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/event"
-	"cdcd/sink/format"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // levelOpts makes an embedded cluster of a protocol level.
@@ -284,12 +285,12 @@ func TestTables(t *testing.T) {
 	c := fakeCluster(t)
 	r := &raft{}
 	x, _ := owned(t, c.ListenAddrs(), r, nil)
-	want := []TableRecord{{1, []byte("one")}, {2, []byte("two")}, {2, []byte("two again")}}
+	want := []target.TableRecord{{Version: 1, Data: []byte("one")}, {Version: 2, Data: []byte("two")}, {Version: 2, Data: []byte("two again")}}
 	x.PutTables(want[:1])
 	mustTransact(t, x, shop, 0, 1)
 	x.PutTables(want[1:])
 	mustTransact(t, x, shop, 1, 3)
-	x.PutTables([]TableRecord{{3, []byte("lost")}})
+	x.PutTables([]target.TableRecord{{Version: 3, Data: []byte("lost")}})
 	_ = x.Close()
 	x, _ = owned(t, c.ListenAddrs(), r, nil)
 	got, err := x.Tables(t.Context())

@@ -9,22 +9,6 @@ import (
 	"cdcd/event"
 )
 
-// Finding is something about a server or an account that keeps a connector
-// from working, or that its owner should know.
-type Finding struct {
-	Fatal bool
-	Text  string
-	Fix   string // the SQL, or the setting of the server's own file, that mends it
-}
-
-// String returns the text and the remedy.
-func (f Finding) String() string {
-	if f.Fix == "" {
-		return f.Text
-	}
-	return f.Text + "; fix: " + f.Fix
-}
-
 // Check returns an error that lists everything that keeps cfg from working
 // with the server, with the SQL that mends it; nil when nothing does.
 func Check(info ServerInfo, cfg Config) error {
@@ -38,13 +22,13 @@ func Check(info ServerInfo, cfg Config) error {
 }
 
 // Findings lists what Check refuses, and what is merely worth knowing.
-func Findings(info ServerInfo, cfg Config) []Finding {
+func Findings(info ServerInfo, cfg Config) []event.Finding {
 	_, found := Review(info, cfg)
 	return found
 }
 
 // Review returns the findings, and a sentence for each check that passed.
-func Review(info ServerInfo, cfg Config) (passed []string, found []Finding) {
+func Review(info ServerInfo, cfg Config) (passed []string, found []event.Finding) {
 	c := checker{info: info, cfg: cfg}
 	for _, step := range []struct {
 		look func()
@@ -64,17 +48,17 @@ func Review(info ServerInfo, cfg Config) (passed []string, found []Finding) {
 }
 
 type checker struct {
-	found []Finding
+	found []event.Finding
 	info  ServerInfo
 	cfg   Config
 }
 
 func (c *checker) fatal(fix, format string, args ...any) {
-	c.found = append(c.found, Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix})
+	c.found = append(c.found, event.Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix})
 }
 
 func (c *checker) warn(fix, format string, args ...any) {
-	c.found = append(c.found, Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
+	c.found = append(c.found, event.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
 }
 
 // set is the statement that changes a variable for good where the server can

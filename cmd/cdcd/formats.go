@@ -15,9 +15,9 @@ import (
 
 	"cdcd/connector"
 	"cdcd/connector/property"
-	"cdcd/sink"
 	"cdcd/sink/format"
 	schemas "cdcd/sink/registry"
+	"cdcd/sink/stdout"
 )
 
 // formatFlag is how records are written: pretty, or a converter under its short name or its
@@ -102,8 +102,8 @@ func (f formatFlag) properties() (map[string]string, error) {
 // sink returns what prints the records of a connector with these properties, which it
 // completes with a schema registry where the format needs one.
 func (f formatFlag) sink(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, most int) (func(connector.Hooks) connector.Sink, error) {
-	plain := func(h connector.Hooks) *sink.Stdout {
-		return sink.NewStdout(out, sink.Options{Pretty: f.text == pretty, Max: most, OnCommit: h.Committed})
+	plain := func(h connector.Hooks) *stdout.Stdout {
+		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: most, OnCommit: h.Committed})
 	}
 	if !strings.HasPrefix(props["value.converter"], confluent) {
 		return func(h connector.Hooks) connector.Sink { return plain(h) }, nil
@@ -153,7 +153,7 @@ func serveRegistry(ctx context.Context, tasks *sync.WaitGroup) (string, error) {
 
 // readable prints records that only a consumer with a registry could read.
 type readable struct {
-	*sink.Stdout
+	*stdout.Stdout
 
 	reader *schemas.Reader
 }

@@ -12,7 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 func offsetsCommand() *cobra.Command {
@@ -79,7 +79,7 @@ func inRaft(known connector.Stored) string {
 }
 
 func inKafka(s connector.Offsets) string {
-	topic := sink.StateTopic(s.Connector)
+	topic := target.StateTopic(s.Connector)
 	switch {
 	case s.Unread != nil:
 		return fmt.Sprintf("not known: %v", s.Unread)

@@ -13,7 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/daemon"
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -116,7 +116,7 @@ func tail(cmd *cobra.Command, f tailFlags) error {
 	})
 	end := screen.watch(func() *snapshot.Status { return c.Status().Copy })
 	err = c.Run(cmd.Context())
-	if end(); errors.Is(err, sink.ErrMax) {
+	if end(); errors.Is(err, target.ErrMax) {
 		return nil
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 	"cdcd/internal/suite/released"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // TestUpgrade upgrades a cluster of each release node by node under load, with a failover
@@ -88,7 +88,7 @@ func (r *rig) awaitKeyVersion(want event.KeyVersion) {
 			r.t.Fatal(err)
 		}
 		for _, record := range records {
-			var envelope struct{ Data sink.StateRecord }
+			var envelope struct{ Data target.StateRecord }
 			if string(record.Key) != "state" {
 				continue
 			}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"cdcd/event"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 const partitions = 97 // per topic
@@ -114,7 +114,7 @@ func (s *Sink) Offer(state event.State) bool {
 }
 
 // Takeover does nothing.
-func (*Sink) Takeover(context.Context, sink.Owner) error { return nil }
+func (*Sink) Takeover(context.Context, target.Owner) error { return nil }
 
 // Flush does nothing.
 func (*Sink) Flush(context.Context) error { return nil }

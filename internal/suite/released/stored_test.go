@@ -24,6 +24,7 @@ import (
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink"
+	"cdcd/sink/target"
 )
 
 // TestStored opens each archive of each release, and compares the raft state and the state
@@ -198,7 +199,7 @@ func (k *kept) broker(t *testing.T) *kafkatest.Cluster {
 		if topic.Records == nil {
 			continue
 		}
-		name := sink.StateTopic(connector)
+		name := target.StateTopic(connector)
 		kafka.CreateTopic(t, name, 1, map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "compression.type": "producer"})
 		var all []*kgo.Record
 		for _, r := range topic.Records {
@@ -217,22 +218,22 @@ type owner struct {
 
 	connector string
 	plain     bool // it writes without Kafka transactions
-	claim     sink.Claim
+	claim     target.Claim
 	next      event.State // where to go on
 	stops     error       // why it does not
 }
 
-var _ sink.Owner = (*owner)(nil)
+var _ target.Owner = (*owner)(nil)
 
 // Confirm has nobody else to ask.
 func (*owner) Confirm(context.Context) error { return nil }
 
 // Begin decides where to go on.
-func (o *owner) Begin(ctx context.Context, c sink.Claim) (sink.Grant, error) {
+func (o *owner) Begin(ctx context.Context, c target.Claim) (target.Grant, error) {
 	o.claim = c
 	known, err := o.Load(ctx)
 	if err != nil {
-		return sink.Grant{}, err
+		return target.Grant{}, err
 	}
 	if o.plain {
 		c.ProducerID = -1
@@ -241,7 +242,7 @@ func (o *owner) Begin(ctx context.Context, c sink.Claim) (sink.Grant, error) {
 		State: known.Offset, Writer: uint64(known.Writer.ID), Fenced: known.Writer.ID > 0 && !known.Writer.Producer.IsZero(),
 		Session: uint64(known.Session.ID), Tables: schema.Version(known.Tables),
 	})
-	return sink.Grant{Session: uint64(known.Session.ID) + 1, N: known.Offset.N}, nil
+	return target.Grant{Session: uint64(known.Session.ID) + 1, N: known.Offset.N}, nil
 }
 
 // takeOver returns the tables in the state topic.

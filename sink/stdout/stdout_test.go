@@ -1,20 +1,23 @@
-package sink
+package stdout
 
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
-	"cdcd/sink/format"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 func TestStdout(t *testing.T) {
 	f := func(o Options, key, value, want string) {
 		t.Helper()
 		var out bytes.Buffer
-		s := NewStdout(&out, o)
+		s := New(&out, o)
 		if err := s.Append(t.Context(), batchOf(&format.Topic{Name: "p.shop.orders"}, key, value)); err != nil {
 			t.Fatal(err)
 		}
@@ -44,14 +47,33 @@ func TestStdout(t *testing.T) {
 
 func TestStdoutMax(t *testing.T) {
 	var out bytes.Buffer
-	var told commits
-	s := NewStdout(&out, Options{Max: 2, OnCommit: told.add})
+	var told []uint64
+	s := New(&out, Options{Max: 2, OnCommit: func(s event.State) { told = append(told, s.Position.Offset) }})
 	err := s.Append(t.Context(), batchOf(&format.Topic{Name: "t"}, "a", "1", "b", "2", "c", "3"))
-	if !errors.Is(err, ErrMax) || bytes.Count(out.Bytes(), []byte("\n")) != 2 {
+	if !errors.Is(err, target.ErrMax) || bytes.Count(out.Bytes(), []byte("\n")) != 2 {
 		t.Fatalf("printed %q, %v", out.String(), err)
 	}
-	if err := s.Commit(t.Context(), at(9)); err != nil {
+	if err := s.Commit(t.Context(), event.State{Position: event.Position{Offset: 9}}); err != nil {
 		t.Fatal(err)
 	}
-	checkCommits(t, told.all(), 9)
+	if !slices.Equal(told, []uint64{9}) {
+		t.Errorf("committed %v, want 9", told)
+	}
+}
+
+// batchOf returns a batch of alternating keys and values. "-" stands for null.
+func batchOf(topic *format.Topic, kvs ...string) *format.Batch {
+	b := &format.Batch{}
+	put := func(s string) int32 {
+		if s == "-" {
+			return -1
+		}
+		b.Data = append(b.Data, s...)
+		return int32(len(s))
+	}
+	for kv := range slices.Chunk(kvs, 2) {
+		start := int32(len(b.Data))
+		b.Records = append(b.Records, format.Record{Topic: topic, Start: start, KeyLen: put(kv[0]), ValueLen: put(kv[1])})
+	}
+	return b
 }

@@ -1,6 +1,9 @@
-package sink
+package target
 
-import "context"
+import (
+	"context"
+	"fmt"
+)
 
 // Owner is on whose behalf a sink writes: it knows who else might, and how far
 // the connector has got elsewhere than in Kafka. Takeover calls it.
@@ -39,4 +42,12 @@ func (c Claim) Transactional() bool { return !c.AtLeastOnce && c.ProducerID >= 0
 type Grant struct {
 	Session uint64 // its number; never decreases along the state topic
 	N       uint64 // number of the last commit; the next one is N+1
+}
+
+// TakeoverWithoutFencing confirms ownership and opens a session for a sink without transactions.
+func TakeoverWithoutFencing(ctx context.Context, o Owner) (Grant, error) {
+	if err := o.Confirm(ctx); err != nil {
+		return Grant{}, fmt.Errorf("%w: %w", ErrNotOwner, err)
+	}
+	return o.Begin(ctx, Claim{AtLeastOnce: true, ProducerID: -1, Epoch: -1})
 }

@@ -1,4 +1,4 @@
-package sink
+package stdout
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ func TestStdout_ControlCharacters(t *testing.T) {
 	f := func(o Options, key, value, want string) {
 		t.Helper()
 		var out strings.Builder
-		if err := NewStdout(&out, o).Append(t.Context(), batchOf(&format.Topic{Name: "t"}, key, value)); err != nil {
+		if err := New(&out, o).Append(t.Context(), batchOf(&format.Topic{Name: "t"}, key, value)); err != nil {
 			t.Fatal(err)
 		}
 		if out.String() != want+"\n" {

@@ -1,20 +1,17 @@
-package sink
+package stdout
 
 import (
 	"bufio"
 	"context"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"io"
 	"unicode/utf8"
 
 	"cdcd/event"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
-
-// ErrMax means that a Stdout has printed as many records as it was to.
-var ErrMax = errors.New("sink: printed the records asked for")
 
 // Options say how a Stdout prints.
 type Options struct {
@@ -33,8 +30,8 @@ type Stdout struct {
 	line    []byte
 }
 
-// NewStdout prints to w, which stays the caller's to close.
-func NewStdout(w io.Writer, o Options) *Stdout {
+// New prints to w, which stays the caller's to close.
+func New(w io.Writer, o Options) *Stdout {
 	if o.OnCommit == nil {
 		o.OnCommit = func(event.State) {}
 	}
@@ -42,8 +39,8 @@ func NewStdout(w io.Writer, o Options) *Stdout {
 }
 
 // Takeover asks for leave to print.
-func (s *Stdout) Takeover(ctx context.Context, o Owner) error {
-	g, err := plainly(ctx, o)
+func (s *Stdout) Takeover(ctx context.Context, o target.Owner) error {
+	g, err := target.TakeoverWithoutFencing(ctx, o)
 	s.n = g.N
 	return err
 }
@@ -64,7 +61,7 @@ func (s *Stdout) Append(_ context.Context, b *format.Batch) error {
 		return err
 	}
 	if s.full() {
-		return ErrMax
+		return target.ErrMax
 	}
 	return nil
 }

@@ -1,0 +1,3 @@
+// Package target defines what a connector requires of the system that it writes to. Packages
+// kafka and stdout implement it.
+package target

@@ -1,0 +1,5 @@
+package target
+
+import "cdcd/internal/oracle/mutant"
+
+var _ = mutant.Replace(mutant.SharedState, StateTopic, func(string) string { return StateTopic("shared") })
