@@ -5,7 +5,7 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The Python of the tests, which also checks their scripts.
 PYTHON := $(GO) run ./internal/tools/python
 # What make test tests. Those that take longest begin, for the others to run beside them.
-PKGS ?= ./connector ./sink ./binlog ./cluster ./cmd/cdcd ./snapshot \
+PKGS ?= ./connector ./sink/kafka ./binlog ./cluster ./cmd/cdcd ./snapshot \
 	./internal/suite/e2e ./internal/suite/clustertest ./internal/suite/chaos ./internal/suite/rest ./...
 LIST = $(shell $(GO) list $(PKGS))
 # The race detector has nothing to see there: one thing happens after the other, or, in
@@ -112,7 +112,7 @@ bench: fetch ## measure Debezium, a plain program and cdcd in turns, in 15 minut
 
 bench-quick: fetch ## measure cdcd alone in two minutes, stage by stage and as a whole
 	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \
-		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink
+		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink/kafka
 	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Latency')
 
 # Where make build, make install and make package write.

@@ -6,7 +6,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/sink/registry"
 	"cdcd/sink/target"
 	"cdcd/snapshot"
@@ -25,9 +25,9 @@ func isElsewhere(err error) bool {
 // classify names the class of a session's error and tells whether another
 // session may get further.
 func classify(err error) (class string, again bool) {
-	var produce *sink.ProduceError
+	var produce *kafka.ProduceError
 	var network net.Error
-	var resolve *sink.ResolveError
+	var resolve *kafka.ResolveError
 	var undone *rollbackError
 	var away *registry.AwayError
 	switch {
@@ -53,14 +53,14 @@ func classify(err error) (class string, again bool) {
 		return "login", true // a password, a lock or a certificate may be on its way
 	case errors.Is(err, source.ErrInClear), errors.Is(err, ErrAction), errors.Is(err, source.ErrInitial):
 		return "fatal", false
-	case errors.Is(err, sink.ErrStateTopic):
+	case errors.Is(err, kafka.ErrStateTopic):
 		return "fatal", false
 	case errors.As(err, &produce):
 		// Kafka lost the producer's state: a new producer goes on from the last
 		// committed position. A right may be granted. Every other class that ends a
 		// sink is final.
-		return "sink", produce.Class == sink.Renew || sink.Unauthorized(err)
-	case sink.Refused(err):
+		return "sink", produce.Class == kafka.Renew || kafka.Unauthorized(err)
+	case kafka.Refused(err):
 		return "sink", true // a right or a setting may be on its way
 	case errors.Is(err, binlog.ErrLogin), errors.Is(err, binlog.ErrRefused):
 		return "login", true

@@ -7,7 +7,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -271,7 +271,7 @@ type TopicOpener = incremental.TopicOpener
 // KafkaTopics has moved.
 //
 // Deprecated: use [incremental.KafkaTopics].
-func KafkaTopics(base sink.Config) TopicOpener { return incremental.KafkaTopics(base) }
+func KafkaTopics(base kafka.Config) TopicOpener { return incremental.KafkaTopics(base) }
 
 // Standing was renamed.
 //

@@ -10,7 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/monitor"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
@@ -24,16 +24,16 @@ type Examined struct {
 // Examine looks at the server, the Kafka cluster and the schema registries of a connector
 // as its start does, with the same checks, and changes nothing. Kafka is the cluster of the
 // daemon, and cluster the name of cdcd's.
-func Examine(ctx context.Context, cfg config.Config, kafka sink.Config, cluster string) []Examined {
+func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster string) []Examined {
 	server, tables := examineServer(ctx, cfg)
 	all := []Examined{{"server", server}}
-	c := cfg.Sink.Apply(kafka)
+	c := cfg.Sink.Apply(base)
 	c.Topics = cfg.Topics
 	needs, err := needsOf(ctx, cfg, tables)
 	if err != nil {
 		return append(all, Examined{"kafka", broken(err)})
 	}
-	all = append(all, Examined{"kafka", sink.Examine(ctx, sink.TxnConfig{
+	all = append(all, Examined{"kafka", kafka.Examine(ctx, kafka.TxnConfig{
 		Config: c, Connector: cfg.Name, Cluster: cluster, Timeout: cfg.TransactionTimeout, Classic: cfg.ClassicProtocol,
 	}, needs)})
 	return append(all, examineRegistries(ctx, cfg)...)

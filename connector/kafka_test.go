@@ -18,8 +18,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/testenv/kafkatest"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
 
@@ -68,9 +68,9 @@ func TestKafkaSink_ClientID(t *testing.T) {
 	f := func(base, want string, props ...string) {
 		t.Helper()
 		var said overheard
-		kafka := kafkatest.Fake(t, kfake.ListenFn(said.listen))
+		broker := kafkatest.Fake(t, kfake.ListenFn(said.listen))
 		cfg := parsed(t, append(props, "exactly.once.support", "disabled")...)
-		out, err := KafkaSink(sink.Config{Brokers: kafka.Brokers(), ClientID: base}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
+		out, err := KafkaSink(kafka.Config{Brokers: broker.Brokers(), ClientID: base}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -98,7 +98,7 @@ func (anyOwner) Begin(context.Context, target.Claim) (target.Grant, error) {
 // others.
 func TestKafkaSink_OwnCluster(t *testing.T) {
 	daemons, own := kafkatest.Fake(t), kafkatest.Fake(t)
-	open := KafkaSink(sink.Config{Brokers: daemons.Brokers()}, "c")
+	open := KafkaSink(kafka.Config{Brokers: daemons.Brokers()}, "c")
 	has := func(want *kafkatest.Cluster, props ...string) {
 		t.Helper()
 		cfg := parsed(t, append(props, "topic.creation.default.partitions", "1")...)
@@ -107,7 +107,7 @@ func TestKafkaSink_OwnCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer out.Close()
-		if err := out.(*sink.Transactional).Takeover(t.Context(), anyOwner{}); err != nil {
+		if err := out.(*kafka.Transactional).Takeover(t.Context(), anyOwner{}); err != nil {
 			t.Fatal(err)
 		}
 		topic := &format.Topic{Name: "orders"}
@@ -140,11 +140,11 @@ func TestKafkaSink_OwnCluster(t *testing.T) {
 // TestParseConfig_OwnCluster: what is not said of it is as the daemon has it; signals come
 // from where the records go.
 func TestParseConfig_OwnCluster(t *testing.T) {
-	base := sink.Config{Brokers: []string{"daemon:9092"}, TLS: &tls.Config{ServerName: "daemon"}, SASL: sink.SASL{Mechanism: "PLAIN", User: "daemon"}}
+	base := kafka.Config{Brokers: []string{"daemon:9092"}, TLS: &tls.Config{ServerName: "daemon"}, SASL: kafka.SASL{Mechanism: "PLAIN", User: "daemon"}}
 	f := func(brokers, user string, secure bool, props ...string) {
 		t.Helper()
 		c := parsed(t, append(props, "signal.enabled.channels", "kafka")...)
-		for _, got := range []sink.Config{c.Sink.Apply(base), c.Signals.Kafka.Apply(base)} {
+		for _, got := range []kafka.Config{c.Sink.Apply(base), c.Signals.Kafka.Apply(base)} {
 			if got.Brokers[0] != brokers || got.SASL.User != user || (got.TLS != nil) != secure {
 				t.Errorf("%q: %v, %s, %v", props, got.Brokers, got.SASL.User, got.TLS)
 			}
@@ -182,7 +182,7 @@ func TestReread_Kafka(t *testing.T) {
 	if err := c.reread(); err != nil {
 		t.Fatal(err)
 	}
-	for _, got := range []sink.Config{c.cfg.Sink.Apply(sink.Config{}), c.cfg.Signals.Kafka.Apply(sink.Config{})} {
+	for _, got := range []kafka.Config{c.cfg.Sink.Apply(kafka.Config{}), c.cfg.Signals.Kafka.Apply(kafka.Config{})} {
 		if got.Brokers[0] != "own:9092" || got.SASL.Password != "new" {
 			t.Errorf("%v, %s", got.Brokers, got.SASL.Password)
 		}

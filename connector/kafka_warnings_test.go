@@ -9,14 +9,14 @@ import (
 
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // TestAdviseKafka: a connector logs what cdcd check --connect finds of its topics, once.
 func TestAdviseKafka(t *testing.T) {
 	t.Parallel()
-	kafka := kafkatest.Fake(t)
-	kafka.CreateTopic(t, "p.shop.orders", 1, map[string]string{"cleanup.policy": "compact"})
+	broker := kafkatest.Fake(t)
+	broker.CreateTopic(t, "p.shop.orders", 1, map[string]string{"cleanup.policy": "compact"})
 	tracker := schema.New()
 	if _, err := tracker.Apply(schema.DDL{Database: "shop", Statement: "CREATE TABLE shop.orders (id INT PRIMARY KEY)"}); err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestAdviseKafka(t *testing.T) {
 		cfg := parsed(t, "topic.prefix", "p", "tombstones.on.delete", "false", "exactly.once.support", delivery)
 		log, said := observer.New(zap.WarnLevel)
 		c := New(cfg, Deps{Logger: zap.New(log)})
-		out, err := KafkaSink(sink.Config{Brokers: kafka.Brokers()}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
+		out, err := KafkaSink(kafka.Config{Brokers: broker.Brokers()}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // maxNamed is how many tables of a topic are named at most.
@@ -14,8 +14,8 @@ const maxNamed = 5
 
 // ofTables adds to the refusal of a topic's records whose they are.
 func (c *Connector) ofTables(err error, tables []*schema.Table) error {
-	produce, ok := errors.AsType[*sink.ProduceError](err)
-	if !ok || produce.Class != sink.Fatal {
+	produce, ok := errors.AsType[*kafka.ProduceError](err)
+	if !ok || produce.Class != kafka.Fatal {
 		return err
 	}
 	var names []string

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	kafka "github.com/segmentio/kafka-go"
+	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/connector/config"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/kafka"
 )
 
 // TestClassify_Kafka: what Kafka refuses is the sink's, and what a grant mends is tried
@@ -22,12 +22,12 @@ func TestClassify_Kafka(t *testing.T) {
 			t.Errorf("%v: class %s, again %v", err, class, got)
 		}
 	}
-	f(&sink.TxnError{Err: kafka.TransactionalIDAuthorizationFailed}, true)
-	f(kafka.InvalidReplicationFactor, true)
-	f(&sink.ProduceError{Class: sink.Fatal, Err: kafka.TopicAuthorizationFailed}, true)
-	f(&sink.ProduceError{Class: sink.Renew, Err: kafka.UnknownProducerId}, true)
-	f(&sink.ProduceError{Class: sink.Fatal, Err: kafka.InvalidRecord}, false)
-	if class, again := classify(fmt.Errorf("%w: %w", sink.ErrStateTopic, kafka.InvalidTopic)); class != "fatal" || again {
+	f(&kafka.TxnError{Err: kafkago.TransactionalIDAuthorizationFailed}, true)
+	f(kafkago.InvalidReplicationFactor, true)
+	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.TopicAuthorizationFailed}, true)
+	f(&kafka.ProduceError{Class: kafka.Renew, Err: kafkago.UnknownProducerId}, true)
+	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.InvalidRecord}, false)
+	if class, again := classify(fmt.Errorf("%w: %w", kafka.ErrStateTopic, kafkago.InvalidTopic)); class != "fatal" || again {
 		t.Errorf("a state topic that cannot be: class %s, again %v", class, again)
 	}
 }
@@ -44,7 +44,7 @@ func TestOfTables(t *testing.T) {
 	}
 	c := New(config.Config{Filter: &config.Filter{}}, Deps{})
 	c.json = json
-	err = c.ofTables(&sink.ProduceError{Topic: "p.d.nokey", Class: sink.Fatal, Err: kafka.InvalidRecord}, tables)
+	err = c.ofTables(&kafka.ProduceError{Topic: "p.d.nokey", Class: kafka.Fatal, Err: kafkago.InvalidRecord}, tables)
 	if !strings.HasSuffix(err.Error(), "the topic is of table d.nokey (without a key)") {
 		t.Error(err)
 	}

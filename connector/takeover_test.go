@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
 
@@ -24,7 +24,7 @@ func inTopic(session, n uint64) target.Claim {
 // of is inTopic for a record that is not this deployment's.
 func foreign(session, n uint64) target.Claim {
 	c := inTopic(session, n)
-	c.Foreign = sink.ErrForeignState
+	c.Foreign = kafka.ErrForeignState
 	return c
 }
 
@@ -105,10 +105,10 @@ func TestDecide_Halts(t *testing.T) {
 	f("restored from a copy", inTopic(4, 3), mirrored(8), ErrStateBehind, "commit 3 at", "commit 8 at", command+"kafka", command+"last")
 	f("the end was cut off", inTopic(5, 7), mirrored(8), ErrStateBehind)
 	f("another deployment", inTopic(6, 9), mirrored(8), ErrOtherDeployment, "session 6, raft knows 5", command+"kafka")
-	f("another cluster's topic", foreign(5, 9), mirrored(8), sink.ErrForeignState)
-	f("another cluster's topic, raft is new", foreign(5, 9), Stored{}, sink.ErrForeignState)
+	f("another cluster's topic", foreign(5, 9), mirrored(8), kafka.ErrForeignState)
+	f("another cluster's topic, raft is new", foreign(5, 9), Stored{}, kafka.ErrForeignState)
 	f("reset to kafka, and another deployment wrote since", inTopic(11, 9), plainly(10, event.State{}), ErrOtherDeployment)
-	f("reset to kafka, and a foreign one wrote since", foreign(11, 9), plainly(10, event.State{}), sink.ErrForeignState)
+	f("reset to kafka, and a foreign one wrote since", foreign(11, 9), plainly(10, event.State{}), kafka.ErrForeignState)
 	f("reset to kafka, and the topic was deleted", emptyTopic, plainly(10, event.State{}), ErrStateLost, command+"now")
 	f("reset to kafka, and transactions were switched off", noFence, plainly(10, event.State{}), ErrNoKafkaState, "exactly.once.support=required", command+"now")
 	f("reset to last, and another deployment wrote since", inTopic(11, 9), plainly(10, at(8)), ErrOtherDeployment)

@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -92,7 +92,7 @@ func (c connectWorker) ForgetTopics(ctx context.Context, name string) error {
 
 // kafkaCluster is the Kafka cluster that the daemon writes to.
 type kafkaCluster struct {
-	config sink.Config
+	config kafka.Config
 
 	mu sync.Mutex // guards id
 	id string     // "" until a broker has told it
@@ -108,7 +108,7 @@ func (c connectWorker) KafkaCluster(ctx context.Context) string {
 	if c.kafka.id == "" {
 		ctx, cancel := context.WithTimeout(ctx, clusterIDTimeout)
 		defer cancel()
-		c.kafka.id, _ = sink.ClusterID(ctx, c.kafka.config) // the next call asks again
+		c.kafka.id, _ = kafka.ClusterID(ctx, c.kafka.config) // the next call asks again
 	}
 	return c.kafka.id
 }

@@ -13,8 +13,8 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/offsets"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/kafka"
 )
 
 // topicsEvery is how often the cluster is told of topics that connectors have begun to
@@ -40,9 +40,9 @@ func (n *topicTracker) sinks(open connector.SinkOpener) connector.SinkOpener {
 		s, err := open(ctx, cfg, h)
 		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
 		switch s := s.(type) { // what else they can must not be hidden
-		case *sink.Transactional:
+		case *kafka.Transactional:
 			return watchedTransactional{s, w}, err
-		case *sink.Kafka:
+		case *kafka.Kafka:
 			return watchedKafka{s, w}, err
 		}
 		return s, err
@@ -50,7 +50,7 @@ func (n *topicTracker) sinks(open connector.SinkOpener) connector.SinkOpener {
 }
 
 type watchedTransactional struct {
-	*sink.Transactional
+	*kafka.Transactional
 	topics *topicWatch
 }
 
@@ -61,7 +61,7 @@ func (w watchedTransactional) Append(ctx context.Context, b *format.Batch) error
 }
 
 type watchedKafka struct {
-	*sink.Kafka
+	*kafka.Kafka
 	topics *topicWatch
 }
 

@@ -9,7 +9,7 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // kafkaLogin has connectors reach the Kafka cluster of cdcd.yaml. When it refuses the login,
@@ -19,7 +19,7 @@ type kafkaLogin struct {
 	config Config
 
 	mu     sync.Mutex // guards what follows
-	kafka  sink.Config
+	kafka  kafka.Config
 	opener connector.SinkOpener
 }
 
@@ -33,23 +33,23 @@ func (k *kafkaLogin) sinks(ctx context.Context, cfg config.Config, h connector.H
 	open := k.opener
 	k.mu.Unlock()
 	out, err := open(ctx, cfg, h)
-	if sink.Unauthorized(err) {
+	if kafka.Unauthorized(err) {
 		k.reread()
 	}
 	return out, err
 }
 
 // topics is a [connector.TopicOpener].
-func (k *kafkaLogin) topics(t config.SignalTopic, log *zap.Logger) (*sink.Reader, error) {
+func (k *kafkaLogin) topics(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
 	k.mu.Lock()
-	kafka := k.kafka
+	base := k.kafka
 	k.mu.Unlock()
-	return incremental.KafkaTopics(kafka)(t, log)
+	return incremental.KafkaTopics(base)(t, log)
 }
 
 // reread takes up another login. The cluster stays the one that the records went to.
 func (k *kafkaLogin) reread() {
-	now, err := sink.ReadProperties("kafka.", k.config.Kafka, k.config.ConnectorWorker().References.Resolve)
+	now, err := kafka.ReadProperties("kafka.", k.config.Kafka, k.config.ConnectorWorker().References.Resolve)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if err != nil || now.SASL.User == k.kafka.SASL.User && now.SASL.Password == k.kafka.SASL.Password && now.SASL.OAuth == nil {

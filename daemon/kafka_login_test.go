@@ -13,14 +13,14 @@ import (
 	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/kafkatest"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // TestKafkaLogin_Reread: a password that was changed in Kafka and where cdcd.yaml refers to is
 // taken up without a restart.
 func TestKafkaLogin_Reread(t *testing.T) {
-	kafka := kafkatest.Fake(t)
-	broker := kafka.Fake()
+	cluster := kafkatest.Fake(t)
+	broker := cluster.Fake()
 	broker.ControlKey(int16(kmsg.SASLHandshake), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		broker.KeepControl()
 		return r.ResponseKind(), nil, true
@@ -36,7 +36,7 @@ func TestKafkaLogin_Reread(t *testing.T) {
 	f := folder{t: t, path: t.TempDir()}
 	password := filepath.Join(f.path, "password")
 	f.write("password", "old\n")
-	f.write("cdcd.yaml", strings.Replace(savedDaemon, "a:1,b:2", strings.Join(kafka.Brokers(), ",")+
+	f.write("cdcd.yaml", strings.Replace(savedDaemon, "a:1,b:2", strings.Join(cluster.Brokers(), ",")+
 		"\n  security.protocol: SASL_PLAINTEXT\n  sasl.mechanism: PLAIN\n  sasl.jaas.config: x required username=\"u\" password=\"${file:"+password+"}\";", 1))
 	f.write("shop.json", savedConnector)
 	s, err := LoadSettings(filepath.Join(f.path, "cdcd.yaml"), zap.NewNop())
@@ -55,13 +55,13 @@ func TestKafkaLogin_Reread(t *testing.T) {
 		}
 		return err
 	}
-	if err := open(); !sink.Unauthorized(err) {
+	if err := open(); !kafka.Unauthorized(err) {
 		t.Fatalf("with the old password: %v", err)
 	}
 	if err := os.WriteFile(password, []byte("new\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(); !sink.Unauthorized(err) {
+	if err := open(); !kafka.Unauthorized(err) {
 		t.Fatalf("before it was read again: %v", err)
 	}
 	if err := open(); err != nil {

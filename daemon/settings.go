@@ -10,13 +10,13 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/internal/panics"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // Settings are a daemon's configuration, checked.
 type Settings struct {
 	Config     Config
-	Kafka      sink.Config
+	Kafka      kafka.Config
 	connectors []config.Config
 	files      []configfile.Connector // that connectors were made of
 	refused    refusals               // the other files
@@ -70,8 +70,8 @@ func (s Settings) checkFile(f configfile.Connector, away *bool, log *zap.Logger)
 // NewSettings checks what the files hold.
 func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
 	worker := cfg.ConnectorWorker()
-	kafka, err1 := sink.ReadProperties("kafka.", cfg.Kafka, worker.References.Resolve)
-	kafka.Logger = log
+	base, err1 := kafka.ReadProperties("kafka.", cfg.Kafka, worker.References.Resolve)
+	base.Logger = log
 	warnings, err2 := worker.Check()
 	for _, w := range warnings {
 		log.Warn("property of the worker section", zap.Stringer("warning", w))
@@ -80,7 +80,7 @@ func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Set
 		err2 = fmt.Errorf("worker:\n%w", err2)
 	}
 	connectors, err3 := parseConnectors(files, worker, log)
-	return Settings{Config: cfg, Kafka: kafka, connectors: connectors, files: files}, errors.Join(err1, err2, err3)
+	return Settings{Config: cfg, Kafka: base, connectors: connectors, files: files}, errors.Join(err1, err2, err3)
 }
 
 // worker is what all connectors have in common.

@@ -18,7 +18,7 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -195,7 +195,7 @@ func (sc *StoredConnector) load(ctx context.Context) error {
 	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: storedOf(known)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
-	sc.offsets.Kafka, sc.offsets.Unread = sink.Peek(ctx, sink.TxnConfig{
+	sc.offsets.Kafka, sc.offsets.Unread = kafka.Peek(ctx, kafka.TxnConfig{
 		Config: sc.config.Sink.Apply(sc.settings.Kafka), Connector: sc.config.Name, Cluster: sc.settings.Config.Cluster.Name,
 	})
 	return nil

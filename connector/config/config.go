@@ -8,8 +8,8 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/java"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -38,7 +38,7 @@ type Config struct {
 	Sources       Sources
 	Format        format.Config // without RunID and Clock
 	Sink          SinkOverrides
-	Topics        sink.TopicDefaults
+	Topics        kafka.TopicDefaults
 	Heartbeat     HeartbeatConfig
 	Notifications NotificationConfig
 	SchemaChanges SchemaChangeConfig
@@ -198,8 +198,8 @@ func (p *parser) server(c *Config) {
 	c.TLS.Mode = mode
 }
 
-func (p *parser) topics() sink.TopicDefaults {
-	t := sink.TopicDefaults{
+func (p *parser) topics() kafka.TopicDefaults {
+	t := kafka.TopicDefaults{
 		AutoCreate:  p.v.Bool("topic.creation.enable"),
 		Partitions:  int32(p.v.Int("topic.creation.default.partitions")),
 		Replication: int16(p.v.Int("topic.creation.default.replication.factor")),

@@ -14,8 +14,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink"
 	"cdcd/sink/format"
+	"cdcd/sink/kafka"
 	printed "cdcd/sink/printer/json"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
@@ -93,8 +93,8 @@ func TestParseConfig_Sink(t *testing.T) {
 		"producer.override.request.timeout.ms", "20000", "producer.override.delivery.timeout.ms", "60000",
 		"topic.creation.default.partitions", "3", "topic.creation.default.replication.factor", "-1",
 		"topic.creation.default.cleanup.policy", "compact", "topic.creation.enable", "false")
-	s := c.Sink.Apply(sink.Config{ClientID: "x", Compression: sink.Zstd})
-	if s.ClientID != "y" || s.Compression != sink.LZ4 || s.Linger != 5*time.Millisecond || s.BatchSize != 100000 ||
+	s := c.Sink.Apply(kafka.Config{ClientID: "x", Compression: kafka.Zstd})
+	if s.ClientID != "y" || s.Compression != kafka.LZ4 || s.Linger != 5*time.Millisecond || s.BatchSize != 100000 ||
 		s.MaxRequestBytes != 2000000 || s.BufferBytes != 32<<20 || s.RequestTimeout != 20*time.Second || s.DeliveryTimeout != time.Minute {
 		t.Errorf("sink: %+v", s)
 	}
@@ -105,8 +105,8 @@ func TestParseConfig_Sink(t *testing.T) {
 	if c.ClassicProtocol || !parsed(t, "cdcd.transaction.protocol", "classic").ClassicProtocol {
 		t.Error("cdcd.transaction.protocol does not choose the protocol")
 	}
-	kept := parsed(t, "producer.override.delivery.timeout.ms", "2147483647").Sink.Apply(sink.Config{ClientID: "x", Compression: sink.Zstd, BatchSize: 7})
-	if kept.ClientID != "x" || kept.Compression != sink.Zstd || kept.BatchSize != 7 || kept.DeliveryTimeout != 0 {
+	kept := parsed(t, "producer.override.delivery.timeout.ms", "2147483647").Sink.Apply(kafka.Config{ClientID: "x", Compression: kafka.Zstd, BatchSize: 7})
+	if kept.ClientID != "x" || kept.Compression != kafka.Zstd || kept.BatchSize != 7 || kept.DeliveryTimeout != 0 {
 		t.Errorf("what is not overridden changed: %+v", kept)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/sink/printer/avro"
 	"cdcd/sink/registry"
 	"cdcd/sink/shape"
@@ -204,7 +204,7 @@ func (p *parser) registryTLS(c *registry.Config, prefix string) {
 		return
 	}
 	props["security.protocol"] = "SSL"
-	how, err := sink.ParseProperties(prefix, props)
+	how, err := kafka.ParseProperties(prefix, props)
 	p.errs = append(p.errs, err)
 	c.TLS, c.Trusted = how.TLS, how.Trusted
 }

@@ -7,7 +7,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -35,11 +35,11 @@ type SignalTopic struct {
 	Wait    time.Duration // for a record, when it is looked at; 0 for not at all
 	// Secure is how to connect where that is not as the sink does, nil where it is. It
 	// is a function, since fmt prints one as an address.
-	Secure func() sink.Config
+	Secure func() kafka.Config
 }
 
 // Apply returns the sink's settings as the reader of the topic needs them.
-func (t SignalTopic) Apply(c sink.Config) sink.Config {
+func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
 	if t.Brokers != nil {
 		c.Brokers, c.Seen = t.Brokers, nil
 	}
@@ -57,7 +57,7 @@ func (t SignalTopic) beside(o *KafkaOverride) SignalTopic {
 		t.Brokers = o.Brokers
 	}
 	if o != nil && t.Secure == nil && o.Secure != nil {
-		t.Secure = func() sink.Config { return *o.Secure }
+		t.Secure = func() kafka.Config { return *o.Secure }
 	}
 	return t
 }
@@ -147,7 +147,7 @@ func (p *parser) signalTopic() SignalTopic {
 		t.Name = prefix + "-signal"
 	}
 	if own := p.kafkaSecurity("signal.consumer."); own != nil {
-		t.Secure = func() sink.Config { return *own }
+		t.Secure = func() kafka.Config { return *own }
 	}
 	return t
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cdcd/connector/property"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // SinkOverrides is what a connector's producer.override properties change in
@@ -15,7 +15,7 @@ import (
 type SinkOverrides struct {
 	Kafka           *KafkaOverride // nil for the daemon's cluster, in its way; fmt prints an address
 	ClientID        string
-	Compression     *sink.Compression
+	Compression     *kafka.Compression
 	Linger          time.Duration
 	BatchSize       int
 	MaxRequestBytes int
@@ -26,12 +26,12 @@ type SinkOverrides struct {
 
 // KafkaOverride is a connector's own Kafka cluster, or its own way to connect to the daemon's.
 type KafkaOverride struct {
-	Brokers []string     // nil for the daemon's
-	Secure  *sink.Config // of which TLS, Trusted and SASL count; nil for as the daemon connects
+	Brokers []string      // nil for the daemon's
+	Secure  *kafka.Config // of which TLS, Trusted and SASL count; nil for as the daemon connects
 }
 
 // apply returns other settings with what is a connector's own in them. It may be nil.
-func (o *KafkaOverride) apply(c sink.Config) sink.Config {
+func (o *KafkaOverride) apply(c kafka.Config) kafka.Config {
 	if o != nil && o.Brokers != nil {
 		c.Brokers, c.Seen = o.Brokers, nil // those that were seen are of another cluster
 	}
@@ -43,7 +43,7 @@ func (o *KafkaOverride) apply(c sink.Config) sink.Config {
 
 // Apply returns the daemon's settings with the overrides in them. The state topic lies where
 // the records go.
-func (o SinkOverrides) Apply(c sink.Config) sink.Config {
+func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	c = o.Kafka.apply(c)
 	if o.Compression != nil {
 		c.Compression = *o.Compression
@@ -88,7 +88,7 @@ func (p *parser) sink() SinkOverrides {
 	}
 	o.Kafka = p.kafka(prefix)
 	if name := prefix + "compression.type"; p.v.Set(name) {
-		c, err := sink.ParseCompression(p.v.Choice(name))
+		c, err := kafka.ParseCompression(p.v.Choice(name))
 		if err != nil {
 			p.fail(name, "%v", err)
 		}
@@ -101,7 +101,7 @@ func (p *parser) sink() SinkOverrides {
 func (p *parser) kafka(prefix string) *KafkaOverride {
 	o := KafkaOverride{Secure: p.kafkaSecurity(prefix)}
 	if name := prefix + "bootstrap.servers"; p.v.Set(name) {
-		c, err := sink.ParseProperties(prefix, map[string]string{"bootstrap.servers": p.v.Text(name)})
+		c, err := kafka.ParseProperties(prefix, map[string]string{"bootstrap.servers": p.v.Text(name)})
 		p.errs = append(p.errs, err)
 		o.Brokers = c.Brokers
 	}
@@ -113,7 +113,7 @@ func (p *parser) kafka(prefix string) *KafkaOverride {
 
 // kafkaSecurity reads the properties below a prefix that say how to connect to Kafka, nil
 // where none is set.
-func (p *parser) kafkaSecurity(prefix string) *sink.Config {
+func (p *parser) kafkaSecurity(prefix string) *kafka.Config {
 	props := map[string]string{}
 	for _, name := range property.KafkaSecurity() {
 		if p.v.Set(prefix + name) {
@@ -126,7 +126,7 @@ func (p *parser) kafkaSecurity(prefix string) *sink.Config {
 	if protocol := prefix + "security.protocol"; !p.v.Set(protocol) {
 		p.fail(protocol, "is to be set, too")
 	}
-	c, err := sink.ParseProperties(prefix, props)
+	c, err := kafka.ParseProperties(prefix, props)
 	p.errs = append(p.errs, err)
 	return &c
 }

@@ -8,7 +8,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/signal"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // followTopic sends the signals of a topic, from an offset on. The offset after each
@@ -35,7 +35,7 @@ func (c *Channels) followTopic(ctx context.Context, t config.SignalTopic, from i
 type topicChannel struct {
 	topic  config.SignalTopic
 	next   int64 // offset to go on from
-	reader *sink.Reader
+	reader *kafka.Reader
 	send   func(context.Context, Request) error
 	health
 }
@@ -78,10 +78,10 @@ func (c *topicChannel) record(ctx context.Context, offset int64, key, value []by
 
 // KafkaTopics returns an opener of topics of signals, on the cluster that base names
 // unless a connector's own properties name another.
-func KafkaTopics(base sink.Config) TopicOpener {
-	return func(t config.SignalTopic, log *zap.Logger) (*sink.Reader, error) {
+func KafkaTopics(base kafka.Config) TopicOpener {
+	return func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
 		c := t.Apply(base)
 		c.Logger = log
-		return sink.NewReader(c, t.Name)
+		return kafka.NewReader(c, t.Name)
 	}
 }

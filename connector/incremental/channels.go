@@ -12,11 +12,11 @@ import (
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // TopicOpener opens a topic of signals.
-type TopicOpener func(t config.SignalTopic, log *zap.Logger) (*sink.Reader, error)
+type TopicOpener func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error)
 
 // Channels reads signals from a Kafka topic and from a file into an inbox.
 type Channels struct {

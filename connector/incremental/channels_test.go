@@ -16,7 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/kafkatest"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 func typeName(v any) string { return fmt.Sprintf("%T", v) }
@@ -109,15 +109,15 @@ const signalTopic = "demo-signal"
 
 func newTopicTest(t *testing.T) *topicTest {
 	t.Helper()
-	kafka := kafkatest.Fake(t)
-	writer, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.DefaultProduceTopic(signalTopic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	broker := kafkatest.Fake(t)
+	writer, err := kgo.NewClient(kgo.SeedBrokers(broker.Brokers()...), kgo.DefaultProduceTopic(signalTopic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(writer.Close)
-	cfg := config.SignalConfig{Kafka: config.SignalTopic{Name: signalTopic, Key: "demo", Brokers: kafka.Brokers()}}
+	cfg := config.SignalConfig{Kafka: config.SignalTopic{Name: signalTopic, Key: "demo", Brokers: broker.Brokers()}}
 	closed := daemontest.Address(t)
-	return &topicTest{newChannelsTest(t, cfg, KafkaTopics(sink.Config{Brokers: []string{closed}})), kafka, writer, closed}
+	return &topicTest{newChannelsTest(t, cfg, KafkaTopics(kafka.Config{Brokers: []string{closed}})), broker, writer, closed}
 }
 
 func (k *topicTest) write(key string, values ...string) {

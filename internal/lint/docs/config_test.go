@@ -15,7 +15,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"cdcd/connector/signal"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 )
 
 // Fragments are checked as changes to these files.
@@ -145,7 +145,7 @@ func kafkaSection(text string) error {
 	if err := yaml.Unmarshal([]byte(text), &node); err != nil {
 		return err
 	}
-	_, err := sink.ReadProperties("kafka.", node.Kafka, func(value string) (string, error) { return value, nil })
+	_, err := kafka.ReadProperties("kafka.", node.Kafka, func(value string) (string, error) { return value, nil })
 	var joined interface{ Unwrap() []error }
 	if errors.As(err, &joined) {
 		return errors.Join(slices.DeleteFunc(joined.Unwrap(), func(err error) bool { return errors.Is(err, fs.ErrNotExist) })...)

@@ -43,7 +43,7 @@ func TestChecks_FindMistakes(t *testing.T) {
 	block("sh", "cdcd offsets reset --connector shop", "--to is missing")
 	block("sh", "cdcd tail --mysql mysql://a@db.example:3306 --tables a.b --transform Gone", "did not connect")
 	block("sh", "make test NEVER_READ=1", "reads NEVER_READ")
-	block("sh", "go test ./sink -run TestGone", "no test")
+	block("sh", "go test ./sink/kafka -run TestGone", "no test")
 	block("sh", "go test ./gone", "has no gone")
 	block("sh", "docker compose exec gone sh", "no such service")
 	block("sh", "curl 'localhost:8083/connectors?gone=1'", "no parameter")

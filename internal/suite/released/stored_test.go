@@ -23,7 +23,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/offsets"
 	"cdcd/schema"
-	"cdcd/sink"
+	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
 
@@ -170,10 +170,10 @@ func decoded(t *testing.T, version uint64, definition []byte) table {
 // that the release wrote, and resume at the same position as the release.
 func (k *kept) checkStateTopics(t *testing.T, node *cluster.Node) {
 	t.Helper()
-	kafka := k.broker(t)
+	broker := k.broker(t)
 	for name, topic := range k.Topics {
 		o := &owner{Store: node.Store(name, 1), connector: name, plain: k.State.Connectors[name].Config["exactly.once.support"] == "disabled"}
-		tables := o.takeOver(t, kafka, k.Cluster)
+		tables := o.takeOver(t, broker, k.Cluster)
 		if d := cmp.Diff(plain(t, topic.State), plain(t, o.claim.Last)); d != "" {
 			t.Errorf("%s: the state differs (-want +got):\n%s", name, d)
 		}
@@ -189,8 +189,8 @@ func (k *kept) checkStateTopics(t *testing.T, node *cluster.Node) {
 // broker is a Kafka cluster that has the state topics.
 func (k *kept) broker(t *testing.T) *kafkatest.Cluster {
 	t.Helper()
-	kafka := kafkatest.Fake(t, kfake.ClusterID(k.Kafka))
-	writer, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...))
+	broker := kafkatest.Fake(t, kfake.ClusterID(k.Kafka))
+	writer, err := kgo.NewClient(kgo.SeedBrokers(broker.Brokers()...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func (k *kept) broker(t *testing.T) *kafkatest.Cluster {
 			continue
 		}
 		name := target.StateTopic(connector)
-		kafka.CreateTopic(t, name, 1, map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "compression.type": "producer"})
+		broker.CreateTopic(t, name, 1, map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "compression.type": "producer"})
 		var all []*kgo.Record
 		for _, r := range topic.Records {
 			all = append(all, &kgo.Record{Topic: name, Key: []byte(r.Key), Value: r.Value})
@@ -209,7 +209,7 @@ func (k *kept) broker(t *testing.T) *kafkatest.Cluster {
 			t.Fatal(err)
 		}
 	}
-	return kafka
+	return broker
 }
 
 // owner takes a connector over, and notes what is there.
@@ -246,9 +246,9 @@ func (o *owner) Begin(ctx context.Context, c target.Claim) (target.Grant, error)
 }
 
 // takeOver returns the tables in the state topic.
-func (o *owner) takeOver(t *testing.T, kafka *kafkatest.Cluster, name string) (all []table) {
+func (o *owner) takeOver(t *testing.T, broker *kafkatest.Cluster, name string) (all []table) {
 	t.Helper()
-	out, err := sink.OpenTransactional(t.Context(), sink.TxnConfig{Config: sink.Config{Brokers: kafka.Brokers()}, Connector: o.connector, Cluster: name})
+	out, err := kafka.OpenTransactional(t.Context(), kafka.TxnConfig{Config: kafka.Config{Brokers: broker.Brokers()}, Connector: o.connector, Cluster: name})
 	if err != nil {
 		t.Fatal(err)
 	}

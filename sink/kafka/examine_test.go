@@ -1,0 +1,52 @@
+package kafka
+
+import (
+	"strings"
+	"testing"
+
+	"cdcd/sink/target"
+)
+
+// TestExamine_Position: a position is found where it is, and one of another deployment is
+// told. Nothing is changed by looking.
+func TestExamine_Position(t *testing.T) {
+	c := fakeCluster(t)
+	cfg := txnConfig(t, c.ListenAddrs())
+	cfg.Connector = "shop"
+	look := func(cluster string) (facts, found string) {
+		t.Helper()
+		other := cfg
+		other.Cluster = cluster
+		r := Examine(t.Context(), other, target.Needs{Tombstones: true})
+		for _, f := range r.Found {
+			found += f.String() + "\n"
+		}
+		return strings.Join(r.Facts, "\n"), found
+	}
+	if facts, found := look(cfg.Cluster); found != "" || strings.Contains(facts, "the position is in") {
+		t.Errorf("before the first start: %s, %s", facts, found)
+	}
+	x, err := OpenTransactional(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = x.Close() }()
+	if err := x.Takeover(t.Context(), &raft{}); err != nil {
+		t.Fatal(err)
+	}
+	topic := unique(t)
+	for n := range 3 {
+		if err := transact(t.Context(), x, topic, n, n+1); err != nil {
+			t.Fatal(err)
+		}
+		if err := x.Flush(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if facts, found := look(cfg.Cluster); found != "" || !strings.Contains(facts, "the position is in __cdcd-state-shop") {
+			t.Errorf("beside a connector that runs: %s, %s", facts, found)
+		}
+	}
+	if _, found := look("another"); !strings.HasPrefix(found, "the state topic belongs to another cluster") {
+		t.Errorf("another deployment: %s", found)
+	}
+}

@@ -1,0 +1,80 @@
+package kafka
+
+import (
+	"context"
+	"time"
+
+	"cdcd/internal/oracle/mutant"
+	"cdcd/retry"
+	"cdcd/sink/target"
+)
+
+var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Transactional, ctx context.Context, o target.Owner) error {
+	ctx, cancel := t.k.bound(ctx)
+	defer cancel()
+	last, found, err := t.lastState(ctx)
+	if err != nil {
+		return err
+	}
+	owner, err := t.acquire(ctx, o.Confirm)
+	if err != nil {
+		return err
+	}
+	claim := target.Claim{ProducerID: owner.id, Epoch: owner.epoch}
+	if found {
+		claim.Last = &last
+	}
+	grant, err := o.Begin(ctx, claim)
+	if err == nil {
+		t.begin(owner, grant)
+	}
+	return err
+})
+
+var _ = mutant.Replace(mutant.BlindEndTxn, Classify, func(step Step, err error) Class {
+	if class := Classify(step, err); class != Resolve || Refused(err) {
+		return class
+	}
+	return Refresh
+})
+
+var _ = mutant.Replace(mutant.MidCommit, (*group).cut, func(g *group) {
+	tail := g.k.ledger.tail
+	g.k.ledger.tail = 0
+	g.cut()
+	g.k.ledger.tail += tail
+})
+
+// zombie is the newest sink of a daemon with the bug Zombie.
+var zombie *Transactional
+
+var _ = mutant.Replace(mutant.Zombie, newTransactional, func(ctx context.Context, c TxnConfig, cl *client) *Transactional {
+	zombie = newTransactional(ctx, c, cl)
+	return zombie
+})
+
+var _ = mutant.Replace(mutant.Zombie, (*Kafka).setback, func(k *Kafka, p *partition, broker int32, class Class, whole bool) {
+	if class != Resolve {
+		k.setback(p, broker, class, whole)
+		return
+	}
+	k.setback(p, broker, Retry, whole)
+	if p.head.renumber = true; k.owner != p.head.owner {
+		return
+	}
+	k.owner = noProducer
+	go func() {
+		backoff := retry.Backoff{Min: 5 * time.Millisecond}
+		_ = backoff.Do(k.ctx, func() (bool, error) {
+			owner, _, err := zombie.initProducer(k.ctx)
+			if err != nil {
+				return true, err
+			}
+			k.mu.Lock()
+			defer k.mu.Unlock()
+			k.owner = owner
+			k.wakeAll()
+			return false, nil
+		})
+	}()
+})

@@ -1,0 +1,171 @@
+package kafka
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/sink/format"
+)
+
+// tokenBroker is a cluster whose broker takes what check does, of one mechanism. It answers
+// with what check returns, as a broker does that refuses a token.
+func tokenBroker(t *testing.T, mechanism string, check func(first string) string) *kfake.Cluster {
+	t.Helper()
+	c := fakeCluster(t)
+	c.ControlKey(int16(kmsg.SASLHandshake), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		if got := r.(*kmsg.SASLHandshakeRequest).Mechanism; got != mechanism {
+			t.Errorf("the mechanism is %s", got)
+		}
+		return r.ResponseKind(), nil, true
+	})
+	c.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		c.KeepControl()
+		resp := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
+		resp.SASLAuthBytes = []byte(check(string(r.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes)))
+		return resp, nil, true
+	})
+	return c
+}
+
+// configured reads a configuration as a user writes it, for the brokers of c.
+func configured(t *testing.T, c *kfake.Cluster, props map[string]string) Config {
+	t.Helper()
+	props["bootstrap.servers"], props["security.protocol"] = strings.Join(c.ListenAddrs(), ","), "SASL_PLAINTEXT"
+	cfg, err := ParseProperties("kafka.", props)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+// writes sends records to the brokers of c.
+func writes(t *testing.T, cfg Config) {
+	t.Helper()
+	k := open(t, cfg.Brokers, func(c *Config) { c.SASL = cfg.SASL })
+	numbered(t, k, &format.Topic{Name: "orders"}, 0, 10, 3)
+	flush(t, k)
+}
+
+// TestOAuthBearer logs in with a token that an endpoint gives for the client's credentials,
+// in the two ways to write them.
+func TestOAuthBearer(t *testing.T) {
+	var asked atomic.Int32
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked.Add(1)
+		if id, secret, _ := r.BasicAuth(); id != "me" || secret != "s3cret" || r.FormValue("scope") != "kafka" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = fmt.Fprint(w, `{"access_token":"token","expires_in":3600,"error":"invalid_client"}`)
+	}))
+	defer endpoint.Close()
+	want := "n,,\x01auth=Bearer token\x01\x01"
+	c := tokenBroker(t, "OAUTHBEARER", func(first string) string {
+		if first != want {
+			return `{"status":"invalid_token"}`
+		}
+		return ""
+	})
+	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+	writes(t, configured(t, c, map[string]string{
+		"sasl.mechanism": "OAUTHBEARER", tokenURL: endpoint.URL, tokenClient: "me", tokenSecret: "s3cret", tokenScope: "kafka", jaasConfig: module + ";",
+	}))
+	want = "n,,\x01auth=Bearer token\x01logicalCluster=lkc-1\x01\x01"
+	props := map[string]string{
+		"sasl.mechanism": "OAUTHBEARER", tokenURL: endpoint.URL,
+		jaasConfig:                          module + `clientId="me" clientSecret="s3cret" scope="kafka" extension_logicalCluster="lkc-1";`,
+		"sasl.login.callback.handler.class": "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler",
+	}
+	writes(t, configured(t, c, props))
+	if n := asked.Load(); n != 2 {
+		t.Errorf("%d tokens for two sinks", n)
+	}
+
+	refused := func(text string) {
+		t.Helper()
+		_, err := Open(t.Context(), configured(t, c, props))
+		if !errors.Is(err, kafkago.SASLAuthenticationFailed) || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%v, want %s", err, text)
+		}
+	}
+	want = "another"
+	refused("the broker does not accept it: invalid_token")
+	props[jaasConfig] = module + `clientId="me" clientSecret="s3cret-old";`
+	refused("401 invalid_client")
+}
+
+// TestMSKIAM logs in with a request that is signed for the broker, as AWS's library for Java
+// has it.
+func TestMSKIAM(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "AKID")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "s3cret")
+	t.Setenv("AWS_SESSION_TOKEN", "session")
+	t.Setenv("AWS_REGION", "eu-west-1")
+	c := tokenBroker(t, "AWS_MSK_IAM", func(first string) string {
+		var sent map[string]string
+		if err := json.Unmarshal([]byte(first), &sent); err != nil || strings.Contains(first, "s3cret") {
+			t.Errorf("%s: %v", first, err)
+		}
+		for name, want := range map[string]string{
+			"version": "2020_10_22", "host": "127.0.0.1", "action": "kafka-cluster:Connect", "x-amz-algorithm": "AWS4-HMAC-SHA256",
+			"x-amz-credential": "AKID/" + sent["x-amz-date"][:8] + "/eu-west-1/kafka-cluster/aws4_request", "x-amz-security-token": "session",
+		} {
+			if sent[name] != want {
+				t.Errorf("%s is %q", name, sent[name])
+			}
+		}
+		if len(sent["x-amz-signature"]) != 64 {
+			t.Errorf("signed %q", sent["x-amz-signature"])
+		}
+		return `{"version":"2020_10_22","request-id":"1"}`
+	})
+	writes(t, configured(t, c, map[string]string{
+		"sasl.mechanism": "AWS_MSK_IAM", jaasConfig: "software.amazon.msk.auth.iam.IAMLoginModule required;",
+		"sasl.client.callback.handler.class": "software.amazon.msk.auth.iam.IAMClientCallbackHandler",
+	}))
+}
+
+func TestRegionOf(t *testing.T) {
+	for host, want := range map[string]string{
+		"b-1.shop.abc.c2.kafka.eu-west-1.amazonaws.com:9098":      "eu-west-1",
+		"boot-x.c1.kafka-serverless.us-east-1.amazonaws.com:9098": "us-east-1",
+		"b-1.shop.abc.c2.kafka.cn-north-1.amazonaws.com.cn:9098":  "cn-north-1",
+		"broker.example:9098": "",
+	} {
+		if got := regionOf(host); got != want {
+			t.Errorf("%s: %q", host, got)
+		}
+	}
+}
+
+func TestParseProperties_RefusesLogins(t *testing.T) {
+	f := func(want string, props ...string) {
+		t.Helper()
+		given := map[string]string{"security.protocol": "SASL_SSL"}
+		for i := 0; i < len(props); i += 2 {
+			given[props[i]] = props[i+1]
+		}
+		_, err := ParseProperties("kafka.", given)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%q: %v, want %s", props, err, want)
+		}
+	}
+	const url = "https://id.example/token"
+	f(tokenURL+": is not set", "sasl.mechanism", "OAUTHBEARER")
+	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "https://me:s3cret@id.example/token")
+	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "id.example/token")
+	f(`OAUTHBEARER wants … required clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
+	f("kafka.sasl.jaas.config: ssl.truststore.location: open /none", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, jaasConfig, `x required clientId="a" clientSecret="s3cret" ssl.truststore.location="/none";`)
+	f("awsRoleArn is not supported", "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, `x required awsRoleArn="arn:1";`)
+	f("com.example.Mine is a Java class", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")
+}
