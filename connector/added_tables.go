@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -90,7 +91,7 @@ const addedDatabasesTimeout = 30 * time.Second
 // loadAddedDatabases stores the table definitions of databases that the configuration has
 // begun to capture, if schema.history.internal.store.only.captured.* kept them out of the
 // history. Otherwise a signal could not snapshot such a table before its first change.
-func (c *Connector) loadAddedDatabases(ctx context.Context, info source.ServerInfo, b *startPoint, out Sink) error {
+func (c *Connector) loadAddedDatabases(ctx context.Context, info source.ServerInfo, b *startPoint, out target.Sink) error {
 	if b.first || b.copy != nil || c.followed() == nil || c.addedDatabasesChecked {
 		return nil
 	}

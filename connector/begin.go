@@ -13,6 +13,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -46,7 +47,7 @@ func (b *startPoint) close() {
 
 // begin takes the connector over and restores the last durable state, or makes
 // the first one.
-func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.ServerInfo, out Sink) (*startPoint, error) {
+func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.ServerInfo, out target.Sink) (*startPoint, error) {
 	t := &takeover{name: c.cfg.Name, store: c.deps.Store}
 	if err := out.Takeover(ctx, t); err != nil {
 		return nil, err
@@ -96,7 +97,7 @@ func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.S
 
 // goOn begins where the mode of snapshots says: at the stored state, or as if there
 // were none, or with the tables as they are now.
-func (c *Connector) goOn(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out Sink) (*startPoint, error) {
+func (c *Connector) goOn(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
 	mode := c.cfg.Snapshot
 	stored := !t.state.Position.IsZero() && t.state.Schema != 0 // else nowhere yet, or where an operator said
 	copying := stored && t.state.Snapshot != nil && !t.state.Snapshot.Copied()
@@ -176,7 +177,7 @@ func (c *Connector) followed() []schema.Option {
 
 // resume goes on from a stored state. On another server the file and offset
 // mean nothing; there the GTID set alone says where to go on.
-func (c *Connector) resume(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out Sink) (*startPoint, error) {
+func (c *Connector) resume(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
 	state := t.state
 	if t.known.Tables < state.Schema {
 		if err := rebuild(ctx, c.deps.Store, out, t.known.Tables); err != nil {
@@ -303,7 +304,7 @@ const loads = 5
 // between the positions before and after the reading must hold no DDL. A position
 // without tables is an operator's: whoever gave it vouches that the tables were
 // there as they are now.
-func (c *Connector) first(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out Sink) (*startPoint, error) {
+func (c *Connector) first(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
 	given, err := c.chosen(ctx, srv, info, t)
 	if err != nil {
 		return nil, err
@@ -342,7 +343,7 @@ func (c *Connector) chosen(ctx context.Context, srv *source.Server, info source.
 // earlier returns the table versions of a connector that was told to begin anew,
 // whose numbers go on, also above those in the state topic. What a first load has
 // left that did not come to an end is forgotten.
-func (c *Connector) earlier(ctx context.Context, t *takeover, out Sink) ([]*schema.Table, error) {
+func (c *Connector) earlier(ctx context.Context, t *takeover, out target.Sink) ([]*schema.Table, error) {
 	newest := t.known.Tables
 	switch {
 	case t.state.N == 0:
@@ -509,7 +510,7 @@ func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }
 // storeFirst makes the first state durable, so that a crash before the first
 // record starts from the same position. It goes on with the tables as the store
 // gives them: connectors of one process share what is equal there.
-func (c *Connector) storeFirst(ctx context.Context, b *startPoint, tables []*schema.Table, out Sink) error {
+func (c *Connector) storeFirst(ctx context.Context, b *startPoint, tables []*schema.Table, out target.Sink) error {
 	turn := &permit{limiter: c.deps.Turns}
 	if err := turn.do(ctx, func() error { return keep(c.deps.Store, out)(ctx, tables) }); err != nil {
 		return err

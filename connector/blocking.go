@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/retry"
 	"cdcd/schema"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -26,7 +27,7 @@ import (
 // copyAsked makes the copies for which the stream has to stop, one after the other, and
 // leaves in b the state after them. As that of the start each may be delayed.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (c *Connector) copyAsked(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) copyAsked(ctx context.Context, b *startPoint, out target.Sink) error {
 	for asked := b.state.Signals.Asked(); asked != nil; asked = b.state.Signals.Asked() {
 		if asked.Progress == nil && !c.delayed {
 			if err := retry.Sleep(ctx, c.cfg.Snapshot.Delay); err != nil {
@@ -43,7 +44,7 @@ func (c *Connector) copyAsked(ctx context.Context, b *startPoint, out Sink) erro
 
 // copyNext makes the first of them, drops it where it cannot be made, or only moves b
 // on to where it can be tried again.
-func (c *Connector) copyNext(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) copyNext(ctx context.Context, b *startPoint, out target.Sink) error {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func (c *Connector) copyNext(ctx context.Context, b *startPoint, out Sink) error
 }
 
 // drop ends a copy that is asked for, where the stream stands.
-func (c *Connector) drop(ctx context.Context, b *startPoint, out Sink, why error) error {
+func (c *Connector) drop(ctx context.Context, b *startPoint, out target.Sink, why error) error {
 	asked := b.state.Signals.Asked()
 	c.gaveUp(asked, why)
 	told := []string{event.Started, event.Aborted}
@@ -195,7 +196,7 @@ func (c *Connector) tryStatements(ctx context.Context, asked *event.Blocking, le
 }
 
 // copyThere copies the rows of a view where the stream stands.
-func (c *Connector) copyThere(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) copyThere(ctx context.Context, b *startPoint, out target.Sink) error {
 	asked := *b.state.Signals.Asked()
 	if b.last != nil {
 		asked.GTID, asked.Thread = b.last.GTID, b.last.Thread

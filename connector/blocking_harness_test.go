@@ -22,6 +22,7 @@ import (
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // blocked is a connector that follows tables with id and version, and finds a signal
@@ -170,7 +171,7 @@ func (b *blocked) run(wanted func(event.State) bool) error {
 	}
 	core, logs := observer.New(zap.InfoLevel)
 	b.logs = logs
-	c := New(b.cfg, Deps{Store: b.store, Metrics: NewMetrics(b.cfg.Name, nil), Logger: zap.New(core), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+	c := New(b.cfg, Deps{Store: b.store, Metrics: NewMetrics(b.cfg.Name, nil), Logger: zap.New(core), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		l := &ledger{blocked: b}
 		l.Stdout = stdout.New(&l.pending, stdout.Options{OnCommit: h.Committed})
 		return l, nil

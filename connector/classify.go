@@ -6,7 +6,6 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/offsets"
-	"cdcd/sink/kafka"
 	"cdcd/sink/registry"
 	"cdcd/sink/target"
 	"cdcd/snapshot"
@@ -25,9 +24,8 @@ func isElsewhere(err error) bool {
 // classify names the class of a session's error and tells whether another
 // session may get further.
 func classify(err error) (class string, again bool) {
-	var produce *kafka.ProduceError
 	var network net.Error
-	var resolve *kafka.ResolveError
+	var classified target.Error
 	var undone *rollbackError
 	var away *registry.AwayError
 	switch {
@@ -45,23 +43,14 @@ func classify(err error) (class string, again bool) {
 		return "snapshot", true
 	case errors.Is(err, ErrUnavailable), errors.Is(err, errNoRevisions):
 		return "cluster", true
-	case errors.Is(err, target.ErrNotOwner), errors.Is(err, offsets.ErrStaleSession):
+	case errors.Is(err, offsets.ErrStaleSession):
 		return "owner", true
-	case errors.As(err, &resolve):
-		return "takeover", true
+	case errors.As(err, &classified):
+		return classified.Retry()
 	case errors.Is(err, source.ErrAccess), errors.Is(err, source.ErrTLS), errors.Is(err, source.ErrRefused), errors.Is(err, errUnresolved):
 		return "login", true // a password, a lock or a certificate may be on its way
 	case errors.Is(err, source.ErrInClear), errors.Is(err, ErrAction), errors.Is(err, source.ErrInitial):
 		return "fatal", false
-	case errors.Is(err, kafka.ErrStateTopic):
-		return "fatal", false
-	case errors.As(err, &produce):
-		// Kafka lost the producer's state: a new producer goes on from the last
-		// committed position. A right may be granted. Every other class that ends a
-		// sink is final.
-		return "sink", produce.Class == kafka.Renew || kafka.Unauthorized(err)
-	case kafka.Refused(err):
-		return "sink", true // a right or a setting may be on its way
 	case errors.Is(err, binlog.ErrLogin), errors.Is(err, binlog.ErrRefused):
 		return "login", true
 	case errors.Is(err, binlog.ErrInterrupted), errors.Is(err, binlog.ErrMoved), errors.Is(err, binlog.ErrRepeated), binlog.Retryable(err):

@@ -42,7 +42,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		for id, create := range s.Definitions() {
 			b.transcript.answers[schema.ShowCreateTable(id)] = create
 		}
-		if err := c.tellFirst(ctx, b, s.Sink); err != nil {
+		if err := c.tellFirst(ctx, b, legacySink{s.Sink}); err != nil {
 			return err
 		}
 		if err := s.Sink.Commit(ctx, b.state); err != nil {
@@ -53,7 +53,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	if progress := b.state.Snapshot; progress != nil && !progress.Copied() {
-		p := c.pipeline(s.Snapshot(c.copies), b, s.Sink)
+		p := c.pipeline(s.Snapshot(c.copies), b, legacySink{s.Sink})
 		if err := p.run(ctx); !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -62,7 +62,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	if !c.cfg.Snapshot.Streams() {
 		return nil
 	}
-	if err := c.streamPipeline(s.Binlog(), b, s.Sink).run(ctx); !errors.Is(err, io.EOF) {
+	if err := c.streamPipeline(s.Binlog(), b, legacySink{s.Sink}).run(ctx); !errors.Is(err, io.EOF) {
 		return err
 	}
 	return nil

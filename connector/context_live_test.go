@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // headed notes what records are about, and their headers.
@@ -163,7 +164,7 @@ func contextOf(t *testing.T, cfg config.Config, last string, begun func()) []str
 	var changing sync.WaitGroup
 	defer changing.Wait()
 	out := &headed{}
-	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), Logger: zap.NewNop(), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), Logger: zap.NewNop(), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		out.Stdout = stdout.New(io.Discard, stdout.Options{OnCommit: func(s event.State) {
 			h.Committed(s)
 			if begun != nil && len(out.lines) > 0 { // the copied row is there

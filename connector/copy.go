@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -118,7 +119,7 @@ func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map
 }
 
 // copyFirst copies the rows that are there before the stream begins.
-func (c *Connector) copyFirst(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint, out Sink) error {
+func (c *Connector) copyFirst(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint, out target.Sink) error {
 	if err := probe(ctx, srv, info, b.copy); err != nil {
 		return lacking(explainSelect(err), info)
 	}
@@ -133,7 +134,7 @@ func (c *Connector) copyFirst(ctx context.Context, srv *source.Server, info sour
 
 // copyRows moves the rows of a view to the sink, and leaves in b the state after
 // them.
-func (c *Connector) copyRows(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) copyRows(ctx context.Context, b *startPoint, out target.Sink) error {
 	if err := c.reviseCopy(ctx, b, out); err != nil {
 		return err
 	}

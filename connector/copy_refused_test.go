@@ -10,6 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // ends runs a connector to its end, and returns why it ended and what it wrote.
@@ -24,7 +25,7 @@ func endsBehind(t *testing.T, store *Memory, cfg config.Config) (why, wrote stri
 	ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
 	defer stop()
 	var out strings.Builder
-	c := New(cfg, Deps{Store: store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		return stdout.New(&out, stdout.Options{OnCommit: h.Committed}), nil
 	}})
 	err := c.Run(ctx)

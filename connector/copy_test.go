@@ -20,6 +20,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // copied is a connector that copies a table in ten queries, while statements run before
@@ -254,7 +255,7 @@ func TestCopy_EndsItsConnections(t *testing.T) {
 	db.SetMaxOpenConns(1)
 	before := others()
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the collector would end them some time
-	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(context.Context, config.Config, Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(context.Context, config.Config, target.Hooks) (Sink, error) {
 		return unwritable{stdout.New(io.Discard, stdout.Options{})}, nil
 	}})
 	if err := c.Run(t.Context()); !errors.Is(err, errUnwritable) {

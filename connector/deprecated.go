@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -287,3 +288,131 @@ type Turns = Limiter
 //
 // Deprecated: use [NewLimiter].
 func NewTurns() Turns { return NewLimiter() }
+
+// Hooks has moved.
+//
+// Deprecated: use [target.Hooks].
+type Hooks = target.Hooks
+
+// KafkaSink returns an opener of Kafka sinks.
+//
+// Deprecated: use [config.Config.KafkaTarget].
+func KafkaSink(base kafka.Config, cluster string) SinkOpener {
+	var known kafka.Clusters
+	return func(ctx context.Context, cfg config.Config, h Hooks) (Sink, error) {
+		return cfg.KafkaTarget(base, cluster, &known).Open(ctx, h)
+	}
+}
+
+// Examine checks a connector that writes to Kafka.
+//
+// Deprecated: use [ExamineWith].
+func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster string) []Examined {
+	return ExamineWith(ctx, cfg, cfg.KafkaTarget(base, cluster, nil))
+}
+
+// Watched is a Sink that may fail while nothing is given to it.
+//
+// Deprecated: implement [target.Sink].
+type Watched interface {
+	// Wait returns why the sink failed, or nil when ctx ends first.
+	Wait(ctx context.Context) error
+}
+
+// Grouper is a Sink that commits less often while it knows that more is coming.
+//
+// Deprecated: implement [target.Transactional].
+type Grouper interface {
+	// CommitWithNext is Commit for a boundary that another one is about to follow.
+	CommitWithNext(ctx context.Context, s event.State) error
+}
+
+// Historian is a Sink that keeps table versions beside the records, from which
+// a store that was lost can be made again.
+//
+// Deprecated: implement [target.Transactional].
+type Historian interface {
+	// PutTables adds versions to what the next Commit makes durable.
+	PutTables(tables []target.TableRecord)
+	// Tables returns what is kept, in the order in which it became durable.
+	Tables(ctx context.Context) ([]target.TableRecord, error)
+}
+
+// Splitter is a Sink that can divide a transaction which takes too long for it.
+//
+// Deprecated: implement [target.Transactional].
+type Splitter interface {
+	// Offer tells that s could be gone on from, in the middle of a transaction
+	// and after everything appended so far, and reports whether that place is
+	// made durable.
+	Offer(s event.State) bool
+}
+
+// Atomic is a Sink that takes back what was not committed when it is closed.
+//
+// Deprecated: implement [target.Transactional].
+type Atomic interface {
+	// Abort ends the sink; nothing after the last committed state happened.
+	Abort(ctx context.Context) error
+}
+
+// adaptSink completes a sink that implements only some of the deprecated interfaces. It also
+// reports whether records and states are written atomically, which the result's type does not show.
+func adaptSink(s Sink) (_ target.Sink, atomic bool) {
+	switch s := s.(type) {
+	case target.Transactional:
+		return s, true
+	case Atomic, Grouper, Historian, Splitter:
+	case target.Sink:
+		return s, false
+	}
+	_, atomic = s.(Atomic)
+	return legacySink{s}, atomic
+}
+
+// legacySink forwards each optional method if the sink has it.
+type legacySink struct{ Sink }
+
+var _ target.Transactional = legacySink{}
+
+func (l legacySink) Wait(ctx context.Context) error {
+	if s, ok := l.Sink.(Watched); ok {
+		return s.Wait(ctx)
+	}
+	<-ctx.Done()
+	return nil
+}
+
+func (l legacySink) Examine(ctx context.Context, n target.Needs) target.Report {
+	if s, ok := l.Sink.(target.Examiner); ok {
+		return s.Examine(ctx, n)
+	}
+	return target.Report{}
+}
+
+func (l legacySink) CommitWithNext(ctx context.Context, state event.State) error {
+	if s, ok := l.Sink.(Grouper); ok {
+		return s.CommitWithNext(ctx, state)
+	}
+	return l.Commit(ctx, state)
+}
+
+func (l legacySink) Offer(state event.State) bool {
+	s, ok := l.Sink.(Splitter)
+	return ok && s.Offer(state)
+}
+
+func (l legacySink) PutTables(tables []target.TableRecord) {
+	if s, ok := l.Sink.(Historian); ok {
+		s.PutTables(tables)
+	}
+}
+
+func (l legacySink) Tables(ctx context.Context) ([]target.TableRecord, error) {
+	if s, ok := l.Sink.(Historian); ok {
+		return s.Tables(ctx)
+	}
+	return nil, nil
+}
+
+func (l legacySink) Abort(context.Context) error { return l.Close() }

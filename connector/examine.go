@@ -10,7 +10,6 @@ import (
 	"cdcd/event"
 	"cdcd/internal/monitor"
 	"cdcd/schema"
-	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
@@ -21,21 +20,16 @@ type Examined struct {
 	target.Report
 }
 
-// Examine looks at the server, the Kafka cluster and the schema registries of a connector
-// as its start does, with the same checks, and changes nothing. Kafka is the cluster of the
-// daemon, and cluster the name of cdcd's.
-func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster string) []Examined {
+// ExamineWith runs the checks of a connector's start on its server, its target and its schema
+// registries. It changes nothing.
+func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Examined {
 	server, tables := examineServer(ctx, cfg)
 	all := []Examined{{"server", server}}
-	c := cfg.Sink.Apply(base)
-	c.Topics = cfg.Topics
 	needs, err := needsOf(ctx, cfg, tables)
 	if err != nil {
-		return append(all, Examined{"kafka", broken(err)})
+		return append(all, Examined{out.Name(), broken(err)})
 	}
-	all = append(all, Examined{"kafka", kafka.Examine(ctx, kafka.TxnConfig{
-		Config: c, Connector: cfg.Name, Cluster: cluster, Timeout: cfg.TransactionTimeout, Classic: cfg.ClassicProtocol,
-	}, needs)})
+	all = append(all, Examined{out.Name(), out.Examine(ctx, needs)})
 	return append(all, examineRegistries(ctx, cfg)...)
 }
 

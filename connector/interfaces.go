@@ -21,52 +21,9 @@ type Source interface {
 	Close() error
 }
 
-// Sink takes encoded records in order; *sink.Transactional, *sink.Kafka and
-// *stdout.Stdout implement it. One goroutine at a time calls Append and Commit.
-type Sink interface {
-	// Takeover makes this sink the only one that writes for its connector, as
-	// far as it can. Nothing is appended before it.
-	Takeover(ctx context.Context, o target.Owner) error
-	// Append copies the batch's records. It blocks while the sink holds more
-	// than its bound.
-	Append(ctx context.Context, b *format.Batch) error
-	// Commit marks a boundary between transactions: s becomes durable, and is
-	// reported with the number of its commit, once everything appended before it
-	// is. It does not wait.
-	Commit(ctx context.Context, s event.State) error
-	// Flush waits until everything committed so far is durable.
-	Flush(ctx context.Context) error
-	Close() error
-}
-
-// Watched is a Sink that may fail while nothing is given to it.
-type Watched interface {
-	// Wait returns why the sink failed, or nil when ctx ends first.
-	Wait(ctx context.Context) error
-}
-
-// Grouper is a Sink that commits less often while it knows that more is coming.
-type Grouper interface {
-	// CommitWithNext is Commit for a boundary that another one is about to follow.
-	CommitWithNext(ctx context.Context, s event.State) error
-}
-
-// Historian is a Sink that keeps table versions beside the records, from which
-// a store that was lost can be made again.
-type Historian interface {
-	// PutTables adds versions to what the next Commit makes durable.
-	PutTables(tables []target.TableRecord)
-	// Tables returns what is kept, in the order in which it became durable.
-	Tables(ctx context.Context) ([]target.TableRecord, error)
-}
-
-// Splitter is a Sink that can divide a transaction which takes too long for it.
-type Splitter interface {
-	// Offer tells that s could be gone on from, in the middle of a transaction
-	// and after everything appended so far, and reports whether that place is
-	// made durable.
-	Offer(s event.State) bool
-}
+// Sink is the result of a [SinkOpener]. It should be a [target.Sink]; a sink that was written for
+// an earlier release is adapted to one.
+type Sink interface{ target.Writer }
 
 // Store keeps how far the connector has got, who moves it and what its tables
 // looked like; the cluster's node implements it.

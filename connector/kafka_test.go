@@ -70,7 +70,7 @@ func TestKafkaSink_ClientID(t *testing.T) {
 		var said overheard
 		broker := kafkatest.Fake(t, kfake.ListenFn(said.listen))
 		cfg := parsed(t, append(props, "exactly.once.support", "disabled")...)
-		out, err := KafkaSink(kafka.Config{Brokers: broker.Brokers(), ClientID: base}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
+		out, err := KafkaSink(kafka.Config{Brokers: broker.Brokers(), ClientID: base}, "c")(t.Context(), cfg, target.Hooks{Health: func(error) {}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +102,7 @@ func TestKafkaSink_OwnCluster(t *testing.T) {
 	has := func(want *kafkatest.Cluster, props ...string) {
 		t.Helper()
 		cfg := parsed(t, append(props, "topic.creation.default.partitions", "1")...)
-		out, err := open(t.Context(), cfg, Hooks{Health: func(error) {}, Committed: func(event.State) {}})
+		out, err := open(t.Context(), cfg, target.Hooks{Health: func(error) {}, Committed: func(event.State) {}})
 		if err != nil {
 			t.Fatal(err)
 		}

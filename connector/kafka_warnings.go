@@ -13,11 +13,6 @@ import (
 	"cdcd/sink/target"
 )
 
-// examined is a sink that can look at its cluster; those of Kafka do.
-type examined interface {
-	Examine(ctx context.Context, n target.Needs) target.Report
-}
-
 // adviceAfter has a connector get on first: many may start at once.
 const adviceAfter = 5 * time.Second
 
@@ -27,9 +22,8 @@ const examining = time.Minute
 // adviseKafka logs what the owner of the Kafka cluster should know, once in the life of the
 // connector, after a while. The connector does not wait for it; the function that is returned
 // ends it.
-func (c *Connector) adviseKafka(ctx context.Context, out Sink, tables []*schema.Table, after time.Duration) (end func()) {
-	kafka, ok := out.(examined)
-	if !ok || c.kafkaAdvised {
+func (c *Connector) adviseKafka(ctx context.Context, out target.Sink, tables []*schema.Table, after time.Duration) (end func()) {
+	if c.kafkaAdvised {
 		return func() {}
 	}
 	ctx, cancel := context.WithTimeout(ctx, examining)
@@ -43,7 +37,7 @@ func (c *Connector) adviseKafka(ctx context.Context, out Sink, tables []*schema.
 		if err != nil {
 			return // the session says it
 		}
-		r := kafka.Examine(ctx, n)
+		r := out.Examine(ctx, n)
 		if ctx.Err() != nil {
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/schema"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // TestAdviseKafka: a connector logs what cdcd check --connect finds of its topics, once.
@@ -25,7 +26,7 @@ func TestAdviseKafka(t *testing.T) {
 		cfg := parsed(t, "topic.prefix", "p", "tombstones.on.delete", "false", "exactly.once.support", delivery)
 		log, said := observer.New(zap.WarnLevel)
 		c := New(cfg, Deps{Logger: zap.New(log)})
-		out, err := KafkaSink(kafka.Config{Brokers: broker.Brokers()}, "c")(t.Context(), cfg, Hooks{Health: func(error) {}})
+		out, err := cfg.KafkaTarget(kafka.Config{Brokers: broker.Brokers()}, "c", nil).Open(t.Context(), target.Hooks{Health: func(error) {}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,6 +21,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // live is what a connector on a real server leaves from one run to the next.
@@ -81,7 +82,7 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 		}
 		return nil
 	}))
-	committed := func(h Hooks) func(event.State) {
+	committed := func(h target.Hooks) func(event.State) {
 		return func(s event.State) {
 			l.kept.Store(int64(l.out.Len()))
 			h.Committed(s)
@@ -94,7 +95,7 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 			}
 		}
 	}
-	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), Logger: log, Reread: l.reread, OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		l.out.Truncate(l.committed()) // as a transaction of Kafka that is aborted
 		return stdout.New(&l.out, stdout.Options{OnCommit: committed(h)}), nil
 	}})

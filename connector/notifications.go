@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 )
 
@@ -126,13 +127,13 @@ func (p *pipeline) notify(ctx context.Context, told event.Notification) error {
 
 // tell gives notifications of the initial snapshot to the sink, beside a pipeline. A
 // state must follow.
-func (c *Connector) tell(ctx context.Context, out Sink, types ...string) error {
+func (c *Connector) tell(ctx context.Context, out target.Sink, types ...string) error {
 	return c.tellWith(ctx, out, nil, types...)
 }
 
 // tellResolved tells which tables a snapshot has that has just started.
 // Source: RelationalSnapshotChangeEventSource.determineCapturedTables.
-func (c *Connector) tellResolved(ctx context.Context, b *startPoint, out Sink, has func(schema.ID) bool) error {
+func (c *Connector) tellResolved(ctx context.Context, b *startPoint, out target.Sink, has func(schema.ID) bool) error {
 	if n := c.notifications(); n == nil || !n.resolves {
 		return nil
 	}
@@ -147,7 +148,7 @@ func (c *Connector) tellResolved(ctx context.Context, b *startPoint, out Sink, h
 }
 
 // tellWith is tell of notifications that have data.
-func (c *Connector) tellWith(ctx context.Context, out Sink, data map[string]string, types ...string) error {
+func (c *Connector) tellWith(ctx context.Context, out target.Sink, data map[string]string, types ...string) error {
 	n := c.notifications()
 	if n == nil {
 		return nil
@@ -171,7 +172,7 @@ func (c *Connector) tellWith(ctx context.Context, out Sink, data map[string]stri
 // tellFirst gives the sink what comes with the first state. Of a copy the end is told
 // after its rows.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (c *Connector) tellFirst(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) tellFirst(ctx context.Context, b *startPoint, out target.Sink) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
 	if b.anew {
 		begins = []string{event.Aborted, event.Started}
@@ -193,7 +194,7 @@ func (c *Connector) tellFirst(ctx context.Context, b *startPoint, out Sink) erro
 
 // tellSkipped tells that a connector that is started goes on from a state after a
 // copy.
-func (c *Connector) tellSkipped(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) tellSkipped(ctx context.Context, b *startPoint, out target.Sink) error {
 	if err := c.tell(ctx, out, event.Skipped); err != nil || c.cfg.Notifications.Topic == "" {
 		return err
 	}

@@ -113,7 +113,7 @@ func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	f := func(b *startPoint, want ...string) {
 		t.Helper()
 		s := &told{}
-		if err := c.tellFirst(t.Context(), b, s); err != nil || len(s.records) != len(want) {
+		if err := c.tellFirst(t.Context(), b, legacySink{s}); err != nil || len(s.records) != len(want) {
 			t.Fatalf("%v, %v", s.records, err)
 		}
 		for i, r := range s.records {

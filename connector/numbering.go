@@ -6,6 +6,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 )
 
 // numbering is where the orderer stands: the last boundary, and how far the
@@ -99,8 +100,8 @@ func (n *numbering) identity(ids bool) format.Identity {
 // offer tells a sink that the transaction can be divided after what it has, if
 // that ends with rows of it: then the state says which of its notes are durable.
 // Copied rows are of no transaction.
-func (n *numbering) offer(out Sink, c *chunk, m *txnMetadata) {
-	s, ok := out.(Splitter)
+func (n *numbering) offer(out target.Sink, c *chunk, m *txnMetadata) {
+	s, ok := out.(target.Transactional)
 	if last := &c.tasks[len(c.tasks)-1]; !ok || last.rows == nil || last.rows.Op == event.Read || last.unanchored {
 		return
 	}

@@ -23,7 +23,8 @@ import (
 // encode, one goroutine hands on in order.
 type pipeline struct {
 	source   Source
-	sink     Sink
+	sink     target.Sink
+	atomic   bool // the sink discards uncommitted records
 	encoder  Encoder
 	keep     func(ctx context.Context, tables []*schema.Table) error // stores table versions before rows use them
 	version  func() schema.Version                                   // newest version of the tracker
@@ -97,9 +98,7 @@ func (p *pipeline) run(ctx context.Context) error {
 	if p.beats != nil {
 		spawn(func() error { return p.beats.act(watched) })
 	}
-	if w, ok := p.sink.(Watched); ok {
-		spawn(func() error { return w.Wait(watched) })
-	}
+	spawn(func() error { return p.sink.Wait(watched) })
 	err := g.Wait()
 	p.state.Revision = p.revisions.last
 	if err != nil {
@@ -442,7 +441,7 @@ func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
 
 // commit marks a boundary. More tells that another one is about to follow.
 func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
-	if g, ok := p.sink.(Grouper); ok && more {
+	if g, ok := p.sink.(target.Transactional); ok && more {
 		return g.CommitWithNext(ctx, s)
 	}
 	return p.sink.Commit(ctx, s)

@@ -126,8 +126,9 @@ func transactions(n, size int) (items []event.Item, last uint64) {
 
 func newPipeline(t testing.TB, src Source, sink Sink, enc Encoder, queueBytes int64) *pipeline {
 	t.Helper()
+	out, atomic := adaptSink(sink)
 	return &pipeline{
-		source: src, sink: sink, encoder: enc, workers: 4, queue: newQueue(queueBytes, 4), metrics: NewMetrics("test", nil),
+		source: src, sink: out, atomic: atomic, encoder: enc, workers: 4, queue: newQueue(queueBytes, 4), metrics: NewMetrics("test", nil),
 		keep:    func(context.Context, []*schema.Table) error { return nil },
 		version: func() schema.Version { return 7 },
 		capture: func(schema.ID) bool { return true },

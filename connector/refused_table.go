@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"cdcd/schema"
-	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // maxNamed is how many tables of a topic are named at most.
@@ -14,13 +14,13 @@ const maxNamed = 5
 
 // ofTables adds to the refusal of a topic's records whose they are.
 func (c *Connector) ofTables(err error, tables []*schema.Table) error {
-	produce, ok := errors.AsType[*kafka.ProduceError](err)
-	if !ok || produce.Class != kafka.Fatal {
+	rejected, ok := errors.AsType[target.TopicError](err)
+	if !ok || rejected.RejectedTopic() == "" {
 		return err
 	}
 	var names []string
 	for _, t := range tables {
-		if !c.cfg.Filter.Table(t.ID) || !c.json.Feeds(t, produce.Topic) {
+		if !c.cfg.Filter.Table(t.ID) || !c.json.Feeds(t, rejected.RejectedTopic()) {
 			continue
 		}
 		if len(names) == maxNamed {

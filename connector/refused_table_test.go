@@ -11,6 +11,7 @@ import (
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // TestClassify_Kafka: what Kafka refuses is the sink's, and what a grant mends is tried
@@ -22,8 +23,7 @@ func TestClassify_Kafka(t *testing.T) {
 			t.Errorf("%v: class %s, again %v", err, class, got)
 		}
 	}
-	f(&kafka.TxnError{Err: kafkago.TransactionalIDAuthorizationFailed}, true)
-	f(kafkago.InvalidReplicationFactor, true)
+	f(&kafka.TxnError{Err: target.Retryable("sink", kafkago.TransactionalIDAuthorizationFailed)}, true)
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.TopicAuthorizationFailed}, true)
 	f(&kafka.ProduceError{Class: kafka.Renew, Err: kafkago.UnknownProducerId}, true)
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.InvalidRecord}, false)

@@ -15,6 +15,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // TestRun_Registry: a registry that is away is waited for, with the reason, and no change is
@@ -50,7 +51,7 @@ func TestRun_Registry(t *testing.T) {
 	l.wrote(t, `{"id":1}`)
 
 	status.Store(http.StatusConflict)
-	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+	c := New(cfg, Deps{Store: l.store, Metrics: NewMetrics(cfg.Name, nil), OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		return stdout.New(io.Discard, stdout.Options{OnCommit: func(s event.State) { h.Committed(s) }}), nil
 	}})
 	server.Exec(t, "INSERT INTO "+db+".t VALUES (2)")

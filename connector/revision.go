@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/offsets"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -86,7 +87,7 @@ func (r *revisions) raise(ctx context.Context, srv *source.Server, s *event.Stat
 }
 
 // reviseCopy gives the rows of a view a revision of their own.
-func (c *Connector) reviseCopy(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) reviseCopy(ctx context.Context, b *startPoint, out target.Sink) error {
 	r := &c.revisions
 	if err := r.raise(ctx, b.copy.sessions[0], &b.state); err != nil || r.atomic || r.stream == "" {
 		return err

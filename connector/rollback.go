@@ -1,7 +1,6 @@
 package connector
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -17,12 +16,6 @@ var (
 	ErrUndoneSplit = errors.New("a transaction was rolled back of which a part is on the topics: it was split, since it took longer than a Kafka transaction may; " +
 		"raise producer.override.transaction.timeout.ms, and decide with cdcd offsets reset where to go on")
 )
-
-// Atomic is a Sink that takes back what was not committed when it is closed.
-type Atomic interface {
-	// Abort ends the sink; nothing after the last committed state happened.
-	Abort(ctx context.Context) error
-}
 
 // rollbackError ends a session whose source has yielded rows that did not happen.
 // The next one reads the group again and leaves them out.
@@ -40,7 +33,7 @@ func (e *rollbackError) Error() string {
 
 // rolledBack ends the session, for nothing of the open group to be committed.
 func (p *pipeline) rolledBack(r event.Rollback) error {
-	if _, ok := p.sink.(Atomic); !ok {
+	if !p.atomic {
 		return fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)
 	}
 	return &rollbackError{group: r.Group, at: r.Position}

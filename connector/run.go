@@ -43,13 +43,7 @@ type Deps struct {
 }
 
 // SinkOpener opens the sink of one session.
-type SinkOpener func(ctx context.Context, cfg config.Config, h Hooks) (Sink, error)
-
-// Hooks is what a sink tells its connector.
-type Hooks struct {
-	Committed func(event.State) // a state is durable
-	Health    func(error)       // nil when an attempt succeeded, else why it did not
-}
+type SinkOpener func(ctx context.Context, cfg config.Config, h target.Hooks) (Sink, error)
 
 // Connector runs one connector. Run is called once; the other methods may be
 // called at any time.
@@ -245,11 +239,11 @@ func (c *Connector) session(ctx context.Context) (err error) {
 	if c.json, err = c.encoder(ctx); err != nil {
 		return err
 	}
-	out, err := c.deps.OpenSink(ctx, c.cfg, Hooks{Committed: c.committed, Health: c.sinkHealth})
+	opened, err := c.deps.OpenSink(ctx, c.cfg, target.Hooks{Committed: c.committed, Health: c.sinkHealth})
 	if err != nil {
 		return err
 	}
-	_, transactional := out.(Atomic)
+	out, transactional := adaptSink(opened)
 	c.transactional.Store(transactional)
 	defer c.transactional.Store(false)
 	defer func() { c.drain(ctx, out) }()
@@ -280,7 +274,7 @@ func (c *Connector) session(ctx context.Context) (err error) {
 }
 
 // follow streams, and stops for the copies that signals ask for.
-func (c *Connector) follow(ctx context.Context, info source.ServerInfo, begin *startPoint, out Sink) error {
+func (c *Connector) follow(ctx context.Context, info source.ServerInfo, begin *startPoint, out target.Sink) error {
 	for {
 		if err := c.copyAsked(ctx, begin, out); err != nil {
 			return err
@@ -295,7 +289,7 @@ func (c *Connector) follow(ctx context.Context, info source.ServerInfo, begin *s
 // stream moves changes from the source to the sink until something ends it. After an
 // [incremental.ErrBlocking] or an errEndReached, begin is where the stream stopped. A nil end
 // sets no bound.
-func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *startPoint, out Sink, end *boundedSource) error {
+func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *startPoint, out target.Sink, end *boundedSource) error {
 	if err := c.checkSplitRollback(begin.state); err != nil {
 		return err
 	}
@@ -326,9 +320,9 @@ func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *s
 }
 
 // pipeline moves items from a source to the sink.
-func (c *Connector) pipeline(src Source, b *startPoint, out Sink) *pipeline {
+func (c *Connector) pipeline(src Source, b *startPoint, out target.Sink) *pipeline {
 	p := &pipeline{
-		source: src, sink: out, encoder: c.json, keep: keep(c.deps.Store, out), version: b.tracker.Version, capture: c.cfg.Filter.Table,
+		source: src, sink: out, atomic: c.fenced(), encoder: c.json, keep: keep(c.deps.Store, out), version: b.tracker.Version, capture: c.cfg.Filter.Table,
 		workers: c.deps.Workers, queue: newQueue(c.cfg.QueueBytes, c.deps.Workers), metrics: c.deps.Metrics, state: b.state, ids: c.cfg.EventIDs,
 		notifications: c.notifications(), revisions: c.revisions,
 	}
@@ -337,7 +331,7 @@ func (c *Connector) pipeline(src Source, b *startPoint, out Sink) *pipeline {
 }
 
 // streamPipeline extends [Connector.pipeline] with the stages that only binlog events need.
-func (c *Connector) streamPipeline(src Source, b *startPoint, out Sink) *pipeline {
+func (c *Connector) streamPipeline(src Source, b *startPoint, out target.Sink) *pipeline {
 	p := c.pipeline(src, b, out)
 	p.txnMetadata = newTxnMetadata(c.cfg.TransactionTopic, c.json)
 	p.beats = c.heartbeats(b, c.json)
@@ -361,18 +355,14 @@ func (c *Connector) afterCopy(stream Source, b *startPoint) (Source, error) {
 }
 
 // rest waits for the end of a connector that does not stream.
-func (c *Connector) rest(ctx context.Context, info source.ServerInfo, b *startPoint, out Sink) error {
+func (c *Connector) rest(ctx context.Context, info source.ServerInfo, b *startPoint, out target.Sink) error {
 	if err := errors.Join(out.Flush(ctx), c.deps.Store.Flush(ctx)); err != nil {
 		return err
 	}
 	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, b.state })
 	c.stability.read(info.Position.File, info.Position.Offset, 0) // nothing is left to read
 	c.deps.Logger.Info("the snapshot is complete, and snapshot.mode has nothing follow it")
-	if w, ok := out.(Watched); ok {
-		return w.Wait(ctx)
-	}
-	<-ctx.Done()
-	return nil
+	return out.Wait(ctx)
 }
 
 // leaveOut decides about row events that cannot be read; nil when all of them
@@ -409,7 +399,7 @@ const drainTime = 3 * time.Second
 // drain waits for what was appended and closes the sink. A restart repeats as
 // little as possible, and no batch of this session can land after those of the
 // next one. A sink that has failed returns at once.
-func (c *Connector) drain(ctx context.Context, out Sink) {
+func (c *Connector) drain(ctx context.Context, out target.Sink) {
 	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
 		c.deps.Logger.Warn("stopped without a last write", zap.Error(context.Cause(ctx)), zap.NamedError("close", out.Close()))
 		return
@@ -425,7 +415,7 @@ func (c *Connector) drain(ctx context.Context, out Sink) {
 }
 
 // store returns when a state is durable, and all that was appended before it.
-func (c *Connector) store(ctx context.Context, out Sink, s event.State) error {
+func (c *Connector) store(ctx context.Context, out target.Sink, s event.State) error {
 	return errors.Join(out.Commit(ctx, s), out.Flush(ctx), c.deps.Store.Flush(ctx))
 }
 

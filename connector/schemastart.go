@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
+	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -42,7 +43,7 @@ func (t *transcript) text(id schema.ID) string { return t.answers[schema.ShowCre
 //
 // It publishes nothing if an operator set the position. No snapshot rows follow then,
 // and a consumer that applied the statements would be left with empty tables.
-func (c *Connector) publishFound(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) publishFound(ctx context.Context, b *startPoint, out target.Sink) error {
 	s := newSchemaChanges(c.cfg, c.json, b.tracker)
 	if s == nil || b.setByOperator {
 		return nil
@@ -145,7 +146,7 @@ func (s *schemaChanges) created(t *schema.Table, create string) part {
 // publishAgain publishes the tables of a blocking snapshot, before its rows and in one
 // Kafka transaction with the first of them.
 // Source: BinlogSnapshotChangeEventSource.readTableStructure, for a task on demand.
-func (c *Connector) publishAgain(ctx context.Context, b *startPoint, out Sink) error {
+func (c *Connector) publishAgain(ctx context.Context, b *startPoint, out target.Sink) error {
 	s := newSchemaChanges(c.cfg, c.json, b.tracker)
 	if s == nil {
 		return nil

@@ -18,6 +18,7 @@ import (
 	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // hookedSink prints nothing, and calls a function before each batch of records.
@@ -49,14 +50,14 @@ func oneRowConfig(t *testing.T, changes ...string) config.Config {
 func TestRun_PanicFailsTheConnector(t *testing.T) {
 	cfg := oneRowConfig(t)
 	bug := func() { panic("row value") }
-	for name, open := range map[string]func(Hooks) Sink{
-		"in the session":  func(Hooks) Sink { bug(); return nil },
-		"in the pipeline": func(h Hooks) Sink { return hookedSink{discardingSink(h.Committed), bug} },
+	for name, open := range map[string]func(target.Hooks) Sink{
+		"in the session":  func(target.Hooks) Sink { bug(); return nil },
+		"in the pipeline": func(h target.Hooks) Sink { return hookedSink{discardingSink(h.Committed), bug} },
 	} {
 		core, logs := observer.New(zap.ErrorLevel)
 		c := New(cfg, Deps{
 			Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil), Logger: zap.New(core),
-			OpenSink: func(_ context.Context, _ config.Config, h Hooks) (Sink, error) { return open(h), nil },
+			OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) { return open(h), nil },
 		})
 		err := c.Run(t.Context())
 		if s := c.Status(); err == nil || s.Phase != Failed || !errors.Is(s.Err, err) {
@@ -73,7 +74,7 @@ func TestRun_ProgressResetsTheBackoff(t *testing.T) {
 	cfg := oneRowConfig(t)
 	c := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil)})
 	for _, progress := range []bool{true, false} {
-		c.deps.OpenSink = func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+		c.deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 			state := c.Status().State
 			if state.N++; progress {
 				state.Position = event.Position{File: "binlog.000001", Offset: 100}
@@ -111,7 +112,7 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 	for _, transactional := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())
 		c, fenced := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil)}), !transactional
-		c.deps.OpenSink = func(_ context.Context, _ config.Config, h Hooks) (Sink, error) {
+		c.deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 			var out Sink = hookedSink{discardingSink(h.Committed), func() { fenced = c.fenced(); cancel() }}
 			if transactional {
 				out = transactionalSink{out}

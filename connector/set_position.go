@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/retry"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -24,7 +25,7 @@ var errMoved = errors.New("the connector was moved to another place in the binlo
 // from there. Whoever sends the signal vouches that the tables were there as they are
 // now, as for cdcd offsets reset.
 // Source: SetBinlogPositionSignal.
-func (c *Connector) move(ctx context.Context, out Sink, last event.State, m *incremental.MoveError) error {
+func (c *Connector) move(ctx context.Context, out target.Sink, last event.State, m *incremental.MoveError) error {
 	signals := event.Signals{}
 	if last.Signals != nil {
 		signals = *last.Signals

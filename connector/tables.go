@@ -41,7 +41,7 @@ func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*sc
 
 // keep returns what stores table versions before rows use them: in the store,
 // and where the sink keeps a history too, with the next commit.
-func keep(store History, out Sink) func(context.Context, []*schema.Table) error {
+func keep(store History, out target.Sink) func(context.Context, []*schema.Table) error {
 	return func(ctx context.Context, tables []*schema.Table) error {
 		if err := store.PutTables(ctx, tables); err != nil {
 			return fmt.Errorf("store table versions: %w", err)
@@ -52,8 +52,8 @@ func keep(store History, out Sink) func(context.Context, []*schema.Table) error 
 
 // keepAgain gives a sink that keeps a history the table versions of the store,
 // for the next commit.
-func keepAgain(out Sink, tables []*schema.Table) error {
-	h, ok := out.(Historian)
+func keepAgain(out target.Sink, tables []*schema.Table) error {
+	h, ok := out.(target.Transactional)
 	if !ok {
 		return nil
 	}
@@ -70,8 +70,8 @@ func keepAgain(out Sink, tables []*schema.Table) error {
 }
 
 // rebuild gives a store that has lost table versions those that the sink kept.
-func rebuild(ctx context.Context, store History, out Sink, newest schema.Version) error {
-	h, ok := out.(Historian)
+func rebuild(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
+	h, ok := out.(target.Transactional)
 	if !ok {
 		return nil
 	}

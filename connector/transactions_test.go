@@ -204,11 +204,11 @@ func TestCounted_BranchesAndNames(t *testing.T) {
 func TestNumbering_NoOfferBehindANote(t *testing.T) {
 	s := &told{}
 	begin := task{note: &beginNote{txn: event.Txn{GTID: "g:1"}}}
-	(&numbering{}).offer(s, &chunk{tasks: []task{begin}}, nil)
+	(&numbering{}).offer(legacySink{s}, &chunk{tasks: []task{begin}}, nil)
 	if len(s.states) != 0 {
 		t.Fatalf("offered %+v", s.states)
 	}
-	(&numbering{}).offer(s, &chunk{tasks: []task{begin, {rows: &event.Rows{}}}}, nil)
+	(&numbering{}).offer(legacySink{s}, &chunk{tasks: []task{begin, {rows: &event.Rows{}}}}, nil)
 	if len(s.states) != 1 {
 		t.Fatal("not offered behind rows")
 	}

@@ -14,7 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/offsets"
 	"cdcd/sink/format"
-	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // topicsEvery is how often the cluster is told of topics that connectors have begun to
@@ -36,21 +36,21 @@ type topicTracker struct {
 
 // sinks notes what the sinks write to that open opens.
 func (n *topicTracker) sinks(open connector.SinkOpener) connector.SinkOpener {
-	return func(ctx context.Context, cfg config.Config, h connector.Hooks) (connector.Sink, error) {
+	return func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 		s, err := open(ctx, cfg, h)
 		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
-		switch s := s.(type) { // what else they can must not be hidden
-		case *kafka.Transactional:
+		switch s := s.(type) { // the wrapper must not hide transactions
+		case target.Transactional:
 			return watchedTransactional{s, w}, err
-		case *kafka.Kafka:
-			return watchedKafka{s, w}, err
+		case target.Sink:
+			return watchedSink{s, w}, err
 		}
 		return s, err
 	}
 }
 
 type watchedTransactional struct {
-	*kafka.Transactional
+	target.Transactional
 	topics *topicWatch
 }
 
@@ -60,15 +60,15 @@ func (w watchedTransactional) Append(ctx context.Context, b *format.Batch) error
 	return w.Transactional.Append(ctx, b)
 }
 
-type watchedKafka struct {
-	*kafka.Kafka
+type watchedSink struct {
+	target.Sink
 	topics *topicWatch
 }
 
 // Append is the sink's.
-func (w watchedKafka) Append(ctx context.Context, b *format.Batch) error {
+func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
 	w.topics.look(b)
-	return w.Kafka.Append(ctx, b)
+	return w.Sink.Append(ctx, b)
 }
 
 // topicWatch looks at what one sink is given, by one goroutine.

@@ -10,29 +10,30 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // kafkaLogin has connectors reach the Kafka cluster of cdcd.yaml. When it refuses the login,
 // the references there are read again for whoever connects next: a password may have been
 // changed where they lead. The methods may be called concurrently.
 type kafkaLogin struct {
-	config Config
-
-	mu     sync.Mutex // guards what follows
-	kafka  kafka.Config
-	opener connector.SinkOpener
+	mu       sync.Mutex // guards settings
+	settings Settings
 }
 
 func newKafkaLogin(s Settings) *kafkaLogin {
-	return &kafkaLogin{config: s.Config, kafka: s.Kafka, opener: connector.KafkaSink(s.Kafka, s.Config.Cluster.Name)}
+	return &kafkaLogin{settings: Settings{Config: s.Config, Kafka: s.Kafka, knownBrokers: &kafka.Clusters{}}}
+}
+
+func (k *kafkaLogin) current() Settings {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.settings
 }
 
 // sinks is a [connector.SinkOpener].
-func (k *kafkaLogin) sinks(ctx context.Context, cfg config.Config, h connector.Hooks) (connector.Sink, error) {
-	k.mu.Lock()
-	open := k.opener
-	k.mu.Unlock()
-	out, err := open(ctx, cfg, h)
+func (k *kafkaLogin) sinks(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
+	out, err := k.current().target(cfg).Open(ctx, h)
 	if kafka.Unauthorized(err) {
 		k.reread()
 	}
@@ -41,20 +42,17 @@ func (k *kafkaLogin) sinks(ctx context.Context, cfg config.Config, h connector.H
 
 // topics is a [connector.TopicOpener].
 func (k *kafkaLogin) topics(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
-	k.mu.Lock()
-	base := k.kafka
-	k.mu.Unlock()
-	return incremental.KafkaTopics(base)(t, log)
+	return incremental.KafkaTopics(k.current().Kafka)(t, log)
 }
 
 // reread takes up another login. The cluster stays the one that the records went to.
 func (k *kafkaLogin) reread() {
-	now, err := kafka.ReadProperties("kafka.", k.config.Kafka, k.config.ConnectorWorker().References.Resolve)
+	cfg := k.current().Config
+	now, err := kafka.ReadProperties("kafka.", cfg.Kafka, cfg.ConnectorWorker().References.Resolve)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err != nil || now.SASL.User == k.kafka.SASL.User && now.SASL.Password == k.kafka.SASL.Password && now.SASL.OAuth == nil {
+	if old := k.settings.Kafka.SASL; err != nil || now.SASL.User == old.User && now.SASL.Password == old.Password && now.SASL.OAuth == nil {
 		return // the refusal says what is wrong
 	}
-	k.kafka.SASL = now.SASL
-	k.opener = connector.KafkaSink(k.kafka, k.config.Cluster.Name)
+	k.settings.Kafka.SASL = now.SASL
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 
-	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/internal/testenv/kafkatest"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // TestKafkaLogin_Reread: a password that was changed in Kafka and where cdcd.yaml refers to is
@@ -49,7 +49,7 @@ func TestKafkaLogin_Reread(t *testing.T) {
 	}
 	login := newKafkaLogin(s)
 	open := func() error {
-		out, err := login.sinks(t.Context(), cfg, connector.Hooks{Health: func(error) {}})
+		out, err := login.sinks(t.Context(), cfg, target.Hooks{Health: func(error) {}})
 		if err == nil {
 			err = out.Close()
 		}

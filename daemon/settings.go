@@ -1,16 +1,19 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
 	"go.uber.org/zap"
 
+	"cdcd/connector"
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/internal/panics"
 	"cdcd/sink/kafka"
+	"cdcd/sink/target"
 )
 
 // Settings are a daemon's configuration, checked.
@@ -20,6 +23,18 @@ type Settings struct {
 	connectors []config.Config
 	files      []configfile.Connector // that connectors were made of
 	refused    refusals               // the other files
+
+	knownBrokers *kafka.Clusters // nil outside a running daemon
+}
+
+// target chooses the system that a connector writes to.
+func (s Settings) target(cfg config.Config) target.Target { //nolint:iface // callers must not depend on the choice
+	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
+}
+
+// Examine checks a connector's server, target and schema registries. It changes nothing.
+func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.Examined {
+	return connector.ExamineWith(ctx, cfg, s.target(cfg))
 }
 
 // LoadSettings reads cdcd.yaml and the connectors' files. An error means that cdcd.yaml

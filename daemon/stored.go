@@ -18,7 +18,6 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/sink/kafka"
 	"cdcd/source"
 )
 
@@ -195,9 +194,7 @@ func (sc *StoredConnector) load(ctx context.Context) error {
 	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: storedOf(known)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
-	sc.offsets.Kafka, sc.offsets.Unread = kafka.Peek(ctx, kafka.TxnConfig{
-		Config: sc.config.Sink.Apply(sc.settings.Kafka), Connector: sc.config.Name, Cluster: sc.settings.Config.Cluster.Name,
-	})
+	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.target(sc.config).Peek(ctx)
 	return nil
 }
 

@@ -10,7 +10,6 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"cdcd/connector"
 	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/panics"
@@ -82,7 +81,7 @@ func (c *checked) connect(ctx context.Context, s daemon.Settings) (aborted error
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	for _, e := range connector.Examine(ctx, cfg, s.Kafka, s.Config.Cluster.Name) {
+	for _, e := range s.Examine(ctx, cfg) {
 		for _, found := range e.Found {
 			level := levelWarning
 			if found.Fatal {

@@ -18,6 +18,7 @@ import (
 	"cdcd/sink/format"
 	schemas "cdcd/sink/registry"
 	"cdcd/sink/stdout"
+	"cdcd/sink/target"
 )
 
 // formatFlag is how records are written: pretty, or a converter under its short name or its
@@ -101,15 +102,15 @@ func (f formatFlag) properties() (map[string]string, error) {
 
 // sink returns what prints the records of a connector with these properties, which it
 // completes with a schema registry where the format needs one.
-func (f formatFlag) sink(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, most int) (func(connector.Hooks) connector.Sink, error) {
-	plain := func(h connector.Hooks) *stdout.Stdout {
+func (f formatFlag) sink(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, most int) (func(target.Hooks) connector.Sink, error) {
+	plain := func(h target.Hooks) *stdout.Stdout {
 		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: most, OnCommit: h.Committed})
 	}
 	if !strings.HasPrefix(props["value.converter"], confluent) {
-		return func(h connector.Hooks) connector.Sink { return plain(h) }, nil
+		return func(h target.Hooks) connector.Sink { return plain(h) }, nil
 	}
 	reader, err := f.openRegistry(ctx, tasks, props)
-	return func(h connector.Hooks) connector.Sink { return readable{plain(h), reader} }, err
+	return func(h target.Hooks) connector.Sink { return readable{plain(h), reader} }, err
 }
 
 // openRegistry has a connector register its schemas, and returns what reads the records. In

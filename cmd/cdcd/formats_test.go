@@ -6,10 +6,10 @@ import (
 	"sync"
 	"testing"
 
-	"cdcd/connector"
 	"cdcd/event"
 	"cdcd/sink/format"
 	schemas "cdcd/sink/registry"
+	"cdcd/sink/target"
 )
 
 // TestFormat_Properties: whatever converter there is has a short name.
@@ -54,7 +54,7 @@ func TestFormat_Readable(t *testing.T) {
 	}
 	key := "\x00\x00\x00\x00\x01\x02a"
 	b := &format.Batch{Data: []byte(key), Records: []format.Record{{Topic: &format.Topic{Name: "t"}, KeyLen: int32(len(key)), ValueLen: -1}}}
-	if err := open(connector.Hooks{Committed: func(event.State) {}}).Append(t.Context(), b); err != nil {
+	if err := open(target.Hooks{Committed: func(event.State) {}}).Append(t.Context(), b); err != nil {
 		t.Fatal(err)
 	}
 	if got := strings.TrimSpace(out.String()); got != `{"topic":"t","key":"a","value":null}` {

@@ -110,7 +110,7 @@ func tail(cmd *cobra.Command, f tailFlags) error {
 	}
 	c := connector.New(cfg, connector.Deps{
 		Store: connector.NewMemory(event.State{}), Metrics: connector.NewMetrics(cfg.Name, nil), Logger: screen.log, Workers: 1, Earliest: f.from == "earliest",
-		OpenSink: func(_ context.Context, _ config.Config, h connector.Hooks) (connector.Sink, error) {
+		OpenSink: func(_ context.Context, _ config.Config, h target.Hooks) (connector.Sink, error) {
 			return open(h), nil
 		},
 	})

@@ -58,6 +58,19 @@ func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	return c
 }
 
+// KafkaTarget combines the connector's settings with the daemon's Kafka settings and the name of
+// the cdcd cluster. known may be nil.
+func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clusters) kafka.Target {
+	base.Topics = c.Topics
+	return kafka.Target{
+		TxnConfig: kafka.TxnConfig{
+			Config: c.Sink.Apply(base), Connector: c.Name, Cluster: cluster,
+			Timeout: c.TransactionTimeout, Split: c.Oversize == SplitOversize, Classic: c.ClassicProtocol,
+		},
+		AtLeastOnce: c.Delivery == Disabled, Fallback: c.Delivery == Requested, Clusters: known,
+	}
+}
+
 func override[T comparable](field *T, value T) {
 	var zero T
 	if value != zero {

@@ -27,7 +27,7 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.discover(ctx, b.Records)
 	for i := range b.Records {
 		if err := k.add(ctx, b, i); err != nil {
-			return err
+			return retryRefusal(err)
 		}
 	}
 	k.cfg.Events.Queue(k.held)

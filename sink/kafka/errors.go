@@ -32,6 +32,9 @@ func (e *ResolveError) Error() string {
 
 func (e *ResolveError) Unwrap() error { return e.Err }
 
+// Retry implements [target.Error].
+func (*ResolveError) Retry() (string, bool) { return "takeover", true }
+
 // ProduceError is why a partition could not be written.
 type ProduceError struct {
 	Topic     string
@@ -45,6 +48,18 @@ func (e *ProduceError) Error() string {
 }
 
 func (e *ProduceError) Unwrap() error { return e.Err }
+
+// Retry implements [target.Error]. A new producer replaces a lost producer state, and a missing
+// ACL may be granted. Every other cause is final.
+func (e *ProduceError) Retry() (string, bool) { return "sink", e.Class == Renew || Unauthorized(e.Err) }
+
+// RejectedTopic implements [target.TopicError].
+func (e *ProduceError) RejectedTopic() string {
+	if e.Class != Fatal {
+		return ""
+	}
+	return e.Topic
+}
 
 // allRights saves finding out one right after the other.
 const allRights = "; docs/runbook.md lists all rights in Kafka that cdcd needs"

@@ -97,7 +97,7 @@ func newKafka(ctx context.Context, c Config, cl *client) *Kafka {
 func (k *Kafka) greet(ctx context.Context) error {
 	err := k.initProducer(ctx)
 	if err = k.tolerate("producer id", err); err != nil && (ctx.Err() != nil || Classify(Write, err) == Fatal) {
-		return fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), err)
+		return fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), retryRefusal(err))
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func (k *Kafka) unlocked(f func()) {
 }
 
 // fail ends the sink; the first reason counts.
-func (k *Kafka) fail(err error) { k.stop(err) }
+func (k *Kafka) fail(err error) { k.stop(retryRefusal(err)) }
 
 // advance hands boundaries that are reached to notify.
 func (k *Kafka) advance() {

@@ -4,6 +4,8 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,4 +34,12 @@ func (b *Brokers) with(configured []string) []string {
 		}
 	}
 	return all
+}
+
+// Clusters remembers the [Brokers] of several clusters. The zero value is ready to use.
+type Clusters struct{ byBootstrap sync.Map }
+
+func (c *Clusters) brokers(bootstrap []string) *Brokers {
+	b, _ := c.byBootstrap.LoadOrStore(strings.Join(bootstrap, ","), &Brokers{})
+	return b.(*Brokers)
 }

@@ -7,6 +7,8 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/sink/target"
 )
 
 // Refused reports whether err is an answer of Kafka, and not of the network or of the
@@ -14,6 +16,16 @@ import (
 func Refused(err error) bool {
 	_, ok := errors.AsType[kafkago.Error](err)
 	return ok
+}
+
+// retryRefusal marks a broker's error code as retryable, unless err is classified already: an
+// operator may be about to grant an ACL or change a setting. Every error passes through it
+// before it leaves a sink.
+func retryRefusal(err error) error {
+	if _, classified := errors.AsType[target.Error](err); classified || !Refused(err) {
+		return err
+	}
+	return target.Retryable("sink", err)
 }
 
 // Unauthorized reports whether Kafka refused for want of a right, or of a password that

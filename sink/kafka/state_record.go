@@ -129,7 +129,7 @@ var (
 	// ErrForeignState means that the last state record is of another cluster.
 	ErrForeignState = errors.New("sink: the state topic belongs to another cluster")
 	// ErrStateTopic means that the state topic is not as it has to be.
-	ErrStateTopic = errors.New("sink: the state topic is not as it has to be")
+	ErrStateTopic = target.Permanent(errors.New("sink: the state topic is not as it has to be"))
 )
 
 // checkOrigin reports whether a record that was found was written by the deployment that

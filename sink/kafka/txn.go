@@ -109,7 +109,7 @@ func OpenTransactional(ctx context.Context, c TxnConfig) (*Transactional, error)
 	if err := t.greet(ctx); err != nil {
 		t.k.stop(err)
 		cl.close()
-		return nil, fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), err)
+		return nil, fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), retryRefusal(err))
 	}
 	t.k.spawn(t.k.control)
 	return t, nil

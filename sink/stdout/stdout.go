@@ -79,6 +79,15 @@ func (s *Stdout) Commit(_ context.Context, state event.State) error {
 // Flush has nothing to wait for.
 func (s *Stdout) Flush(context.Context) error { return s.w.Flush() }
 
+// Wait returns when ctx ends: nothing runs in the background.
+func (*Stdout) Wait(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+// Examine returns an empty report.
+func (*Stdout) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
+
 // Close leaves the writer open.
 func (s *Stdout) Close() error { return s.w.Flush() }
 

@@ -5,9 +5,38 @@ import (
 	"fmt"
 )
 
+// Error is an error that reports whether it can be retried. The first one in a chain decides.
+type Error interface {
+	error
+	// Retry returns the error's class in logs and metrics, and whether a new session may succeed.
+	Retry() (class string, ok bool)
+}
+
+// Retryable returns err as an [Error] after which the connector starts a new session.
+func Retryable(class string, err error) error { return &classifiedError{err, class, true} }
+
+// Permanent returns err as an [Error] that fails the connector, even if its cause is retryable.
+func Permanent(err error) error { return &classifiedError{err, "fatal", false} }
+
+type classifiedError struct {
+	error
+	class string
+	retry bool
+}
+
+func (e *classifiedError) Unwrap() error         { return e.error }
+func (e *classifiedError) Retry() (string, bool) { return e.class, e.retry }
+
+// TopicError is an error about one topic. The connector adds the names of the topic's tables.
+type TopicError interface {
+	error
+	// RejectedTopic returns the topic that rejected records, or "" if the cause lies elsewhere.
+	RejectedTopic() string
+}
+
 var (
 	// ErrNotOwner means that [Owner.Confirm] failed.
-	ErrNotOwner = errors.New("ownership is not confirmed")
+	ErrNotOwner = Retryable("owner", errors.New("ownership is not confirmed"))
 	// ErrMax means that a sink has written the requested number of records. The connector stops
 	// without failing.
 	ErrMax = errors.New("sink: printed the records asked for")
