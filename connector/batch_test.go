@@ -82,8 +82,8 @@ func TestBatch_Backlog(t *testing.T) {
 		t.Helper()
 		items, last := transactions(n, size)
 		sink := &grouping{}
-		p := newPipeline(t, &backlog{scripted: scripted{items: items}}, sink, numbered{}, queueBytes)
-		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		p := testConfig(&backlog{scripted: scripted{items: items}}, sink, numbered{}, queueBytes)
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 		sink.checkOrder(t)
@@ -113,14 +113,14 @@ func TestBatch_SourceFails(t *testing.T) {
 			}
 			items := []event.Item{event.Begin{}, &event.Rows{Table: table}, event.Commit{}, event.Begin{}, &event.Rows{Table: table}}
 			began := time.Now()
-			err := newPipeline(t, &backlog{scripted: scripted{items, broken}}, sink, numbered{fail: 1}, 1<<20).run(t.Context())
+			err := runToEnd(t.Context(), testConfig(&backlog{scripted: scripted{items, broken}}, sink, numbered{fail: 1}, 1<<20))
 			if took := time.Since(began); !errors.Is(err, broken) || took != after || len(sink.seen) != want || len(sink.commits) != want {
 				t.Errorf("%v after %s, with records %v and %d boundaries", err, took, sink.seen, len(sink.commits))
 			}
 		})
 	}
 	f(1, 0)
-	f(0, drainTime)
+	f(0, drainTimeout)
 }
 
 // awaitedPlan is an encoder that does not get a plan for the table "late".
@@ -147,9 +147,9 @@ func TestBatch_HoldsNothingBack(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			items := append([]event.Item{event.Begin{}, rows("t"), event.Commit{Position: event.Position{Offset: 1}}}, next...)
 			sink, done := &grouping{}, make(chan error)
-			p := newPipeline(t, &backlog{scripted{items, errBlock}, stalls}, sink, awaitedPlan{ctx: ctx}, 1<<20)
-			p.keep = func(ctx context.Context, _ []*schema.Table) error { <-ctx.Done(); return ctx.Err() }
-			go func() { done <- p.run(ctx) }()
+			p := testConfig(&backlog{scripted{items, errBlock}, stalls}, sink, awaitedPlan{ctx: ctx}, 1<<20)
+			p.StoreTables = func(ctx context.Context, _ []*schema.Table) error { <-ctx.Done(); return ctx.Err() }
+			go func() { done <- runToEnd(ctx, p) }()
 			<-time.After(after)
 			synctest.Wait()
 			if want := []bool{stalls || len(next) > 0}; len(sink.seen) != 1 || !slices.Equal(sink.more, want) {
@@ -174,9 +174,9 @@ func TestBatch_Counted(t *testing.T) {
 		m := NewMetrics("c", nil)
 		sink := &stuck{metrics: m}
 		items := slices.Concat(changed(5*time.Second), changed(4*time.Second), changed(3*time.Second), changed(2 * time.Second)[:3])
-		p := newPipeline(t, &backlog{scripted: scripted{items: items}}, sink, numbered{}, 1<<20)
-		p.metrics = m
-		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		p := testConfig(&backlog{scripted: scripted{items: items}}, sink, numbered{}, 1<<20)
+		p.Metrics = pipelineMetrics{m}
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 		waiting := m.commits.seconds()

@@ -319,7 +319,7 @@ func (c *Connector) first(ctx context.Context, srv *source.Server, info source.S
 			b.first, b.anew, b.state.Signals, b.state.Revision = true, t.abandons, t.state.Signals, t.state.Revision
 			b.state.Keys = t.state.Keys
 			b.setByOperator = !given.IsZero() && t.state.Schema == 0
-			if err := c.revisions.raise(ctx, srv, &b.state); err != nil {
+			if err := c.raiseRevision(ctx, srv, &b.state); err != nil {
 				return b, err
 			}
 			return b, c.storeFirst(ctx, b, fresh, out)

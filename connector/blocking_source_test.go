@@ -121,7 +121,7 @@ func TestBlockingRows_Backlog(t *testing.T) {
 		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, asked: asked,
 	}
 	sink := &grouping{}
-	if err := newPipeline(t, source, sink, numbered{}, 1<<20).run(t.Context()); !errors.Is(err, io.EOF) {
+	if err := runToEnd(t.Context(), testConfig(source, sink, numbered{}, 1<<20)); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([]bool{true, false}, sink.more); diff != "" {

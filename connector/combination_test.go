@@ -53,16 +53,20 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	if progress := b.state.Snapshot; progress != nil && !progress.Copied() {
-		p := c.pipeline(s.Snapshot(c.copies), b, legacySink{s.Sink})
-		if err := p.run(ctx); !errors.Is(err, io.EOF) {
+		result, err := runPipeline(ctx, c.snapshotPipeline(s.Snapshot(c.copies), b, legacySink{s.Sink}))
+		if !errors.Is(err, io.EOF) {
 			return err
 		}
-		b.state = p.state
+		b.state = result.State
 	}
 	if !c.cfg.Snapshot.Streams() {
 		return nil
 	}
-	if err := c.streamPipeline(s.Binlog(), b, legacySink{s.Sink}).run(ctx); !errors.Is(err, io.EOF) {
+	p, err := c.streamPipeline(ctx, s.Binlog(), b, legacySink{s.Sink})
+	if err != nil {
+		return err
+	}
+	if err := runToEnd(ctx, p); !errors.Is(err, io.EOF) {
 		return err
 	}
 	return nil

@@ -20,9 +20,9 @@ func TestCommitLag_RegistryUnavailable(t *testing.T) {
 		items, sink := changed(2*time.Second), &stuck{metrics: NewMetrics("c", nil)}
 		session := func(e Encoder) error {
 			sink.metrics.commits.begin()
-			p := newPipeline(t, &scripted{items: items}, sink, e, 1<<20)
-			p.metrics = sink.metrics
-			return p.run(t.Context())
+			p := testConfig(&scripted{items: items}, sink, e, 1<<20)
+			p.Metrics = pipelineMetrics{sink.metrics}
+			return runToEnd(t.Context(), p)
 		}
 		if err := session(failingEncoder{}); !errors.Is(err, errEncode) {
 			t.Fatal(err)

@@ -41,9 +41,9 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		session := func(items ...event.Item) {
 			t.Helper()
 			sink.metrics.commits.begin()
-			p := newPipeline(t, &scripted{items: items}, sink, numbered{}, 1) // each transaction is handed on alone
-			p.metrics, sink.commits = sink.metrics, nil
-			if err := p.run(context.WithoutCancel(t.Context())); !errors.Is(err, io.EOF) {
+			p := testConfig(&scripted{items: items}, sink, numbered{}, 1) // each transaction is handed on alone
+			p.Metrics, sink.commits = pipelineMetrics{sink.metrics}, nil
+			if err := runToEnd(context.WithoutCancel(t.Context()), p); !errors.Is(err, io.EOF) {
 				t.Fatal(err)
 			}
 		}

@@ -154,15 +154,15 @@ func (c *Connector) copyRows(ctx context.Context, b *startPoint, out target.Sink
 	if b.copy.wrap != nil {
 		source = b.copy.wrap(reader)
 	}
-	p := c.pipeline(source, b, out)
 	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, b.state })
 	told := c.tellProgress(ctx, reader)
-	err = errors.Join(p.run(ctx), source.Close())
+	result, err := runPipeline(ctx, c.snapshotPipeline(source, b, out))
+	err = errors.Join(err, source.Close())
 	told()
 	b.copy.close()
 	b.copy = nil
-	b.state = p.state
-	if p.ended {
+	b.state = result.State
+	if result.Ended {
 		return nil
 	}
 	return explainSelect(err)

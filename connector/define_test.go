@@ -22,21 +22,21 @@ func TestPipeline_StoresWhatIsAdopted(t *testing.T) {
 	tb := &schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Version: 7}
 	txn := &event.Txn{GTID: "g:1"}
 	out := &recorder{}
-	p := newPipeline(t, &scripted{items: []event.Item{
+	p := testConfig(&scripted{items: []event.Item{
 		event.Begin{Txn: txn},
 		event.DDL{Meta: event.Meta{Txn: txn}, Changes: []schema.Change{{Kind: schema.Created, ID: tb.ID, Table: tb, Version: 7}}},
 		&event.Rows{Table: tb, Size: 10, Meta: event.Meta{Pos: 1, Txn: txn}},
 		event.Commit{Position: event.Position{File: "f", Offset: 1}},
 	}}, out, numbered{}, 1<<20)
 	var kept []*schema.Table
-	p.keep = func(_ context.Context, tables []*schema.Table) error {
+	p.StoreTables = func(_ context.Context, tables []*schema.Table) error {
 		if len(out.seen) > 0 {
 			t.Error("rows were handed on before")
 		}
 		kept = append(kept, tables...)
 		return nil
 	}
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	out.checkOrder(t)

@@ -72,11 +72,11 @@ func encoderWith(t *testing.T, class string, options map[string]string) *format.
 func runWithMetadata(t *testing.T, j *format.JSON, streaming bool, items []event.Item) []string {
 	t.Helper()
 	s := &told{}
-	p := newPipeline(t, &scripted{items: items}, s, j, 1<<20)
+	p := testConfig(&scripted{items: items}, s, j, 1<<20)
 	if streaming {
-		p.txnMetadata = newTxnMetadata("transaction", j)
+		p.Transactions = j.Transactions("transaction")
 	}
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	// Each record is reduced to its topic, its key, and its order or count if it has one.

@@ -117,16 +117,19 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 		t.Fatal(err)
 	}
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
-	p := newPipeline(t, source, out, encoder, 1<<20)
-	p.version, p.capture = tracker.Version, cfg.Filter.Table
-	p.txnMetadata, p.changes = newTxnMetadata(cfg.TransactionTopic, encoder), newSchemaChanges(cfg, encoder, tracker)
-	if p.beats = newHeartbeats(cfg.Heartbeat, encoder); p.beats != nil {
-		p.beats.now = func() time.Time { return source.now }
+	conn := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
+	conn.json, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects
+	p, err := conn.streamPipeline(t.Context(), source, &startPoint{tracker: tracker, first: true}, legacySink{out})
+	if err != nil {
+		t.Fatal(err)
 	}
-	if p.changes != nil {
+	if p.Heartbeats != nil {
+		p.Heartbeats.Now = func() time.Time { return source.now }
+	}
+	if changes := newSchemaChanges(cfg, encoder, tracker); changes != nil {
 		var found format.Batch
-		for i, r := range p.changes.found(tracker.Versions(), func(id schema.ID) string { return texts[id] }, event.Position{File: c.BinlogFile, Offset: c.Start}, event.LastRow) {
-			if err := p.changes.printer.Append(&found, &r, i); err != nil {
+		for i, r := range changes.found(tracker.Versions(), func(id schema.ID) string { return texts[id] }, event.Position{File: c.BinlogFile, Offset: c.Start}, event.LastRow) {
+			if err := changes.printer.Append(&found, &r, i); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -134,7 +137,7 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 			t.Fatal(err)
 		}
 	}
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		return out.records, err
 	}
 	return out.records, nil

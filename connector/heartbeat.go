@@ -10,97 +10,34 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
-	"cdcd/sink/format"
 	"cdcd/source"
 )
 
-// beatNote is a heartbeat record. It is of no transaction, and its time is the
-// clock's: one that a crash took away is not written again, the next one is
-// written instead, and a state after it is durable with it.
-type beatNote struct {
-	printer *format.Heartbeats
-	ms      int64
-}
-
-func (n *beatNote) encode(b *format.Batch) error { return n.printer.Append(b, n.ms) }
-func (*beatNote) group() string                  { return "" }
-
-// heartbeats writes a heartbeat record at the first boundary between transactions
-// after each interval. Debezium writes one in the middle of a transaction, too;
-// here no position could be stored with it.
-type heartbeats struct {
-	printer  *format.Heartbeats
-	interval time.Duration
-	now      func() time.Time
-	last     time.Time // the zero time until the first
-	due      chan struct{}
-	action   *action // nil for none
-}
-
-func newHeartbeats(cfg config.HeartbeatConfig, j *format.JSON) *heartbeats {
+// heartbeats returns nil if heartbeats are off. A connector's first session writes one
+// immediately, as Debezium does after its snapshot.
+func (c *Connector) heartbeats(b *startPoint) *heartbeatConfig {
+	cfg := c.cfg.Heartbeat
 	if cfg.Interval == 0 {
 		return nil
 	}
-	return &heartbeats{printer: j.Heartbeats(cfg.Topic), interval: cfg.Interval, now: time.Now, due: make(chan struct{}, 1)}
-}
-
-// heartbeats are those of a session. The first session of a connector writes one at
-// once, as Debezium does when its snapshot is done.
-func (c *Connector) heartbeats(begin *startPoint, j *format.JSON) *heartbeats {
-	h := newHeartbeats(c.cfg.Heartbeat, j)
-	if h == nil {
-		return nil
-	}
-	if !begin.first {
-		h.last = h.now()
-	}
-	if c.cfg.Heartbeat.Query != "" {
-		h.action = &action{statement: &statement{cfg: c.cfg}, confirm: c.deps.Store.Confirm, log: c.deps.Logger}
+	h := &heartbeatConfig{Printer: c.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: b.first, Now: time.Now}
+	if cfg.Query != "" {
+		h.Action = (&action{statement: &statement{cfg: c.cfg}, confirm: c.deps.Store.Confirm, log: c.deps.Logger}).runWhenDue
 	}
 	return h
 }
 
-// beat adds a heartbeat record when it is time, and reports whether it did. A
-// state must follow.
-func (p *pipeline) beat() bool {
-	h := p.beats
-	if h == nil {
-		return false
-	}
-	now := h.now()
-	if now.Sub(h.last) < h.interval {
-		return false
-	}
-	h.last = now
-	select {
-	case h.due <- struct{}{}:
-	default: // the statement of the last one still runs
-	}
-	p.batch.note(&beatNote{printer: h.printer, ms: now.UnixMilli()}, 0)
-	return true
-}
-
-// beatIdle writes a heartbeat, if it is time, together with the last state.
-func (p *pipeline) beatIdle() {
-	if p.beat() {
-		p.mark(&p.state.Position)
-	}
-}
-
-// act runs the action with each heartbeat, beside the stream: a statement that
+// runWhenDue runs the action with each heartbeat, beside the stream: a statement that
 // waits for a lock holds nothing up.
-func (h *heartbeats) act(ctx context.Context) error {
-	if h.action == nil {
-		return nil
-	}
-	defer h.action.close()
+func (a *action) runWhenDue(ctx context.Context, due <-chan struct{}) error {
+	defer a.close()
 	for {
 		select {
-		case <-h.due:
+		case <-due:
 		case <-ctx.Done():
 			return nil
 		}
-		if err := h.action.run(ctx); err != nil && ctx.Err() == nil {
+		if err := a.run(ctx); err != nil && ctx.Err() == nil {
 			return err
 		}
 	}

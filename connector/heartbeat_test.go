@@ -36,7 +36,7 @@ func (s *ticking) Next(ctx context.Context) (event.Item, error) {
 }
 
 // beating runs items, one each 400 ms, with a heartbeat each second.
-func beating(t *testing.T, last time.Time, items []event.Item, from event.State) *told {
+func beating(t *testing.T, immediate bool, items []event.Item, from event.State) *told {
 	t.Helper()
 	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", KeySchemas: false})
 	if err != nil {
@@ -47,11 +47,10 @@ func beating(t *testing.T, last time.Time, items []event.Item, from event.State)
 		src.at = append(src.at, int64(1400+400*i))
 	}
 	s := &told{}
-	p := newPipeline(t, src, s, blocks{}, 1<<20)
-	p.state, p.ids = from, true
-	p.beats = newHeartbeats(config.HeartbeatConfig{Interval: time.Second, Topic: "beats"}, j)
-	p.beats.now, p.beats.last = func() time.Time { return time.UnixMilli(src.now) }, last
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(src, s, blocks{}, 1<<20)
+	p.State, p.EventIDs = from, true
+	p.Heartbeats = &heartbeatConfig{Printer: j.Heartbeats("beats"), Interval: time.Second, Immediate: immediate, Now: func() time.Time { return time.UnixMilli(src.now) }}
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	return s
@@ -69,14 +68,14 @@ func beatsOf(s *told) (times []string) {
 // A heartbeat comes at the first boundary after the interval, never inside of a
 // transaction, without ids, and with a state after it.
 func TestHeartbeats_AtBoundaries(t *testing.T) {
-	s := beating(t, time.Time{}, twoTables(1, 7), event.State{}) // boundaries at 2200 and 5800
+	s := beating(t, true, twoTables(1, 7), event.State{}) // boundaries at 2200 and 5800
 	if got := beatsOf(s); !slices.Equal(got, []string{"1000}", "2200}", "5800}"}) {
 		t.Error(got)
 	}
 	if last := len(s.records); s.had[len(s.had)-1] != last || !strings.Contains(s.records[last-1], "5800") {
 		t.Errorf("the last state has %d of %d records", s.had[len(s.had)-1], last)
 	}
-	resumed := beating(t, time.UnixMilli(1000), twoTables(1), event.State{})
+	resumed := beating(t, false, twoTables(1), event.State{})
 	if got := beatsOf(resumed); !slices.Equal(got, []string{"2200}"}) {
 		t.Errorf("a session that goes on: %v", got)
 	}
@@ -88,7 +87,7 @@ func TestHeartbeats_IdleServer(t *testing.T) {
 	f := func(file string) {
 		t.Helper()
 		beat := event.Heartbeat{Position: event.Position{File: "f", Offset: 7}}
-		s := beating(t, time.UnixMilli(1000), slices.Repeat([]event.Item{beat}, 6), event.State{Position: event.Position{File: file}})
+		s := beating(t, false, slices.Repeat([]event.Item{beat}, 6), event.State{Position: event.Position{File: file}})
 		if got := beatsOf(s); !slices.Equal(got, []string{"2200}", "3400}"}) {
 			t.Errorf("%q: %v", file, got)
 		}
@@ -158,11 +157,11 @@ func TestHeartbeats_ActionEndsThePipeline(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newPipeline(t, &scripted{err: errBlock}, &told{}, blocks{}, 1<<20)
-	p.beats = newHeartbeats(config.HeartbeatConfig{Interval: time.Hour, Topic: "beats"}, j)
+	p := testConfig(&scripted{err: errBlock}, &told{}, blocks{}, 1<<20)
+	p.Heartbeats = &heartbeatConfig{Printer: j.Heartbeats("beats"), Interval: time.Hour, Immediate: true, Now: time.Now}
 	s := &fakeStatement{err: &mysql.MyError{Code: 1142, State: "42000"}}
-	p.beats.action = &action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}
-	if err := p.run(t.Context()); !errors.Is(err, ErrAction) || s.runs != 1 {
+	p.Heartbeats.Action = (&action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}).runWhenDue
+	if err := runToEnd(t.Context(), p); !errors.Is(err, ErrAction) || s.runs != 1 {
 		t.Errorf("got %v, %d runs", err, s.runs)
 	}
 }

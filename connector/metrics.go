@@ -3,10 +3,12 @@ package connector
 import (
 	"maps"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cdcd/event"
+	"cdcd/sink/format"
 )
 
 // Metrics is what one connector counts. It is a [prometheus.Collector], and tells
@@ -25,7 +27,7 @@ type Metrics struct {
 	lagMicros   atomic.Int64  // source time to now, of the last event read
 	commits     commitLag
 	offset      atomic.Uint64 // of the last stored position
-	queueBytes  atomic.Pointer[queue]
+	queueBytes  atomic.Pointer[func() int64]
 	copy        atomic.Pointer[copyMetrics]
 }
 
@@ -91,18 +93,6 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
 
-// alive notes that the server has nothing newer than what was read.
-func (m *Metrics) alive() {
-	m.lagMicros.Store(0)
-	m.commits.idle()
-}
-
-// encoded counts a chunk's records.
-func (m *Metrics) encoded(c *chunk) {
-	m.records.Add(float64(len(c.batch.Records)))
-	m.recordBytes.Add(float64(len(c.batch.Data)))
-}
-
 // stored notes the position that became durable.
 func (m *Metrics) stored(s event.State) {
 	m.offset.Store(s.Position.Offset)
@@ -114,14 +104,46 @@ func (m *Metrics) failed(class string) { m.errors.WithLabelValues(class).Inc() }
 // left counts a row event whose changes are not published.
 func (m *Metrics) left(reason string) { m.leftOut.WithLabelValues(reason).Inc() }
 
-func (m *Metrics) watch(q *queue) { m.queueBytes.Store(q) }
-
 // copies tells how far a copy is from now on.
 func (m *Metrics) copies(c *copyMetrics) { m.copy.Store(c) }
 
 func (m *Metrics) held() float64 {
 	if q := m.queueBytes.Load(); q != nil {
-		return float64(q.bytes())
+		return float64((*q)())
 	}
 	return 0
 }
+
+// pipelineMetrics implements [pipelineObserver], whose methods Metrics must not export.
+type pipelineMetrics struct{ *Metrics }
+
+func (m pipelineMetrics) Accepted(t *tally, now time.Time) (boundary uint64) {
+	m.transactions.Add(float64(t.Transactions))
+	if t.Events > 0 {
+		m.rows.Add(float64(t.Events))
+		m.sourceBytes.Add(uint64(t.Bytes))
+		m.lagMicros.Store(max(0, now.UnixMicro()-t.Newest))
+	}
+	if t.Before.Known {
+		m.commits.read(t.Before.Micros)
+	}
+	if t.Bounded {
+		boundary = m.commits.pass()
+	}
+	if t.After.Known {
+		m.commits.read(t.After.Micros)
+	}
+	return boundary
+}
+
+func (m pipelineMetrics) Idle() {
+	m.lagMicros.Store(0)
+	m.commits.idle()
+}
+
+func (m pipelineMetrics) Encoded(b *format.Batch) {
+	m.records.Add(float64(len(b.Records)))
+	m.recordBytes.Add(float64(len(b.Data)))
+}
+
+func (m pipelineMetrics) WatchQueue(bytes func() int64) { m.queueBytes.Store(&bytes) }

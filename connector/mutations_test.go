@@ -30,7 +30,7 @@ var _ = mutant.Replace(mutant.Stubborn, (*Manager).replaceLocked, func(m *Manage
 
 var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).hand, func(p *pipeline, ctx context.Context, c *chunk) error {
 	if c.commit != nil {
-		if err := p.sink.Commit(ctx, c.commit.state); err != nil {
+		if err := p.Sink.Commit(ctx, c.commit.state); err != nil {
 			return err
 		}
 	}

@@ -66,25 +66,39 @@ func (c *Connector) notifications() *notifications {
 	return n
 }
 
-// send gives a notification to the channels beside Kafka, and returns its record.
-func (n *notifications) send(ctx context.Context, told event.Notification) *notificationNote {
+// send gives a notification to the channels beside Kafka, and returns its record, if it has
+// one. A record that a crash loses is created again, with a new id unless the id is a signal's.
+func (n *notifications) send(ctx context.Context, told event.Notification) []encodeFunc {
 	if told.ID == "" {
 		told.ID = uuid.NewString()
 	}
-	note := &notificationNote{printer: n.printer, told: told, ms: time.Now().UnixMilli()}
+	ms := time.Now().UnixMilli()
 	data := withoutKeys(told.Data)
 	if n.log != nil {
 		n.log.Info("notification", zap.String("id", told.ID), zap.String("about", told.Aggregate), zap.String("type", told.Type), zap.Any("data", data))
 	}
 	if n.kept != nil {
-		n.kept.add(Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: data, Millis: note.ms})
+		n.kept.add(Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: data, Millis: ms})
 	}
 	if n.webhook != nil {
 		all := map[string]string{"connector_name": n.prefix}
 		maps.Copy(all, told.Data)
-		n.webhook.send(ctx, Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: all, Millis: note.ms})
+		n.webhook.send(ctx, Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: all, Millis: ms})
 	}
-	return note
+	if n.printer == nil {
+		return nil
+	}
+	return []encodeFunc{func(b *format.Batch) error { return n.printer.Append(b, told, ms) }}
+}
+
+// sendFromSource is send for a notification among a pipeline's items.
+func (n *notifications) sendFromSource(ctx context.Context, item event.Notification) []encodeFunc {
+	records := n.send(ctx, item)
+	if item.Type == event.Started && n.resolves { // an incremental snapshot; the item lists its tables
+		item.Type = collectionsResolved
+		records = append(records, n.send(ctx, item)...)
+	}
+	return records
 }
 
 // withoutKeys leaves out what is a row value.
@@ -93,36 +107,6 @@ func withoutKeys(data map[string]string) map[string]string {
 	delete(left, event.LastProcessedKey)
 	delete(left, event.MaximumKey)
 	return left
-}
-
-// notificationNote is the record of a notification. It is of no transaction, and
-// durable with the state after it. One that a crash took away is made anew with what
-// it tells of, under another id where the id is its own.
-type notificationNote struct {
-	printer *format.Notifications
-	told    event.Notification
-	ms      int64
-}
-
-func (n *notificationNote) encode(b *format.Batch) error { return n.printer.Append(b, n.told, n.ms) }
-func (*notificationNote) group() string                  { return "" }
-
-// notify pushes a notification. A state must follow.
-func (p *pipeline) notify(ctx context.Context, told event.Notification) error {
-	if p.notifications == nil {
-		return nil
-	}
-	if err := p.flush(ctx, true); err != nil { // a channel may be slow
-		return err
-	}
-	if note := p.notifications.send(ctx, told); note.printer != nil {
-		p.batch.note(note, 0)
-	}
-	if told.Type == event.Started && p.notifications.resolves { // of an incremental snapshot, with its tables
-		told.Type = collectionsResolved
-		return p.notify(ctx, told)
-	}
-	return nil
 }
 
 // tell gives notifications of the initial snapshot to the sink, beside a pipeline. A
@@ -155,12 +139,10 @@ func (c *Connector) tellWith(ctx context.Context, out target.Sink, data map[stri
 	}
 	var b format.Batch
 	for _, t := range types {
-		note := n.send(ctx, event.Notification{Aggregate: event.InitialSnapshot, Type: t, Data: data})
-		if note.printer == nil {
-			continue
-		}
-		if err := note.encode(&b); err != nil {
-			return err
+		for _, encode := range n.send(ctx, event.Notification{Aggregate: event.InitialSnapshot, Type: t, Data: data}) {
+			if err := encode(&b); err != nil {
+				return err
+			}
 		}
 	}
 	if len(b.Records) == 0 {

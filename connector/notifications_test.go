@@ -36,10 +36,10 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 	core, logs := observer.New(zap.InfoLevel)
 	kept := &keptNotifications{}
 	s := &told{}
-	p := newPipeline(t, &scripted{items: items}, s, blocks{}, 1<<20)
-	p.ids, p.txnMetadata = true, newTxnMetadata("transaction", j)
-	p.notifications = &notifications{printer: j.Notifications("told"), log: zap.New(core), kept: kept}
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(&scripted{items: items}, s, blocks{}, 1<<20)
+	p.EventIDs, p.Transactions = true, j.Transactions("transaction")
+	p.Notify = (&notifications{printer: j.Notifications("told"), log: zap.New(core), kept: kept}).sendFromSource
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	at := slices.IndexFunc(s.records, func(r string) bool { return strings.HasPrefix(r, "told ") })
@@ -61,8 +61,8 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 // What was not asked for goes nowhere, and has no state to wait for.
 func TestNotifications_Off(t *testing.T) {
 	s := &told{}
-	p := newPipeline(t, &scripted{items: []event.Item{event.Notification{ID: "a"}}}, s, blocks{}, 1<<20)
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) || len(s.records) > 0 {
+	p := testConfig(&scripted{items: []event.Item{event.Notification{ID: "a"}}}, s, blocks{}, 1<<20)
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) || len(s.records) > 0 {
 		t.Errorf("%v, %v", s.records, err)
 	}
 	if n := New(config.Config{}, Deps{}).notifications(); n != nil {

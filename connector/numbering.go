@@ -52,8 +52,8 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 		if t.rows != nil {
 			n.split.Events++
 			n.split.Rows += int64(t.count)
-			if first := r.next(t.rows, end-start); r.stream != "" {
-				id.Stream, id.Revision, id.Copied = r.stream, first, t.rows.Op == event.Read
+			if first := r.next(t.rows, end-start); r.Stream != "" {
+				id.Stream, id.Revision, id.Copied = r.Stream, first, t.rows.Op == event.Read
 			}
 		}
 		if id != (format.Identity{}) {

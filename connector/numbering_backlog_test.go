@@ -35,9 +35,9 @@ func TestNumbering_SplitInBacklogResumes(t *testing.T) {
 	run := func(items []event.Item, from event.State) *divider {
 		t.Helper()
 		d := &divider{}
-		p := newPipeline(t, &backlog{scripted: scripted{items: items}}, d, numbered{}, 1<<20)
-		p.state = from
-		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		p := testConfig(&backlog{scripted: scripted{items: items}}, d, numbered{}, 1<<20)
+		p.State = from
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatalf("from %+v: %v", from.Split, err)
 		}
 		return d

@@ -57,9 +57,9 @@ func large(n int) []event.Item {
 func divide(t *testing.T, items []event.Item, from event.State) *divider {
 	t.Helper()
 	d := &divider{}
-	p := newPipeline(t, &scripted{items: items}, d, numbered{}, 1<<20)
-	p.state, p.ids = from, true
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(&scripted{items: items}, d, numbered{}, 1<<20)
+	p.State, p.EventIDs = from, true
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	return d
@@ -113,9 +113,9 @@ func TestNumbering_LaterPartsAreMarked(t *testing.T) {
 
 // A server that sends another transaction in its place stops the connector.
 func TestNumbering_SplitOfAnotherTransactionRefused(t *testing.T) {
-	p := newPipeline(t, &scripted{items: large(3)}, &divider{}, numbered{}, 1<<20)
-	p.state = event.State{Split: &event.Split{Group: "g:9", Part: 1, Events: 2}}
-	if err := p.run(t.Context()); !errors.Is(err, errSplitMoved) {
+	p := testConfig(&scripted{items: large(3)}, &divider{}, numbered{}, 1<<20)
+	p.State = event.State{Split: &event.Split{Group: "g:9", Part: 1, Events: 2}}
+	if err := runToEnd(t.Context(), p); !errors.Is(err, errSplitMoved) {
 		t.Fatal(err)
 	}
 }

@@ -22,17 +22,8 @@ import (
 // pipeline moves items from a source to a sink: one goroutine reads, workers
 // encode, one goroutine hands on in order.
 type pipeline struct {
-	source   Source
-	sink     target.Sink
-	atomic   bool // the sink discards uncommitted records
-	encoder  Encoder
-	keep     func(ctx context.Context, tables []*schema.Table) error // stores table versions before rows use them
-	version  func() schema.Version                                   // newest version of the tracker
-	capture  func(schema.ID) bool                                    // of statements: rows come of captured tables only
-	workers  int
-	queue    *queue
-	metrics  *Metrics
-	leaveOut func(*event.Rows, error) bool // whether rows that cannot be read are left out; nil for never
+	pipelineConfig
+	queue *queue
 
 	// Owned by the reading goroutine.
 	plans map[*schema.Table]format.Plan
@@ -42,28 +33,41 @@ type pipeline struct {
 	rows  int         // captured row events in the open transaction
 	txn   *event.Txn  // the open transaction, where it is counted
 	last  *event.Txn  // the last one that came
-	ended bool        // the source ended, and all of it was handed on up to state
 
-	ids           bool           // records carry the ids of their rows
-	txnMetadata   *txnMetadata   // transactions are counted; nil where they are not
-	beats         *heartbeats    // nil for none
-	notifications *notifications // nil where nobody is told
-	changes       *schemaChanges // of the schema change topic; nil for none
-	compat        *compatChecker // nil where nobody is warned
-	stability     *stability     // nil for a snapshot
+	lastBeat time.Time     // zero until the first heartbeat
+	beatDue  chan struct{} // wakes the heartbeat's action
 
 	// Owned by the orderer.
 	numbering
-	revisions revisions
+	revisions   revisions
+	txnMetadata *txnMetadata // nil without transaction metadata
 }
 
-// run moves items until the source ends, something fails or ctx ends. When the
+// runPipeline moves items until the source ends, something fails or ctx ends. When the
 // source ends with io.EOF what was read is still delivered. When it fails, so are
 // the transactions before that, as far as the sink takes them soon. It returns the
 // first error; ctx's own error when that is the cause.
-func (p *pipeline) run(ctx context.Context) error {
-	p.plans = map[*schema.Table]format.Plan{}
-	p.numbering, p.revisions.last = begun(p.state), p.state.Revision
+func runPipeline(ctx context.Context, c pipelineConfig) (pipelineResult, error) {
+	return newPipeline(c).run(ctx)
+}
+
+func newPipeline(c pipelineConfig) *pipeline {
+	p := &pipeline{
+		pipelineConfig: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
+		state: c.State, beatDue: make(chan struct{}, 1), numbering: begun(c.State),
+		revisions: revisions{revisionConfig: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
+	}
+	if c.Transactions != nil {
+		p.txnMetadata = &txnMetadata{printer: c.Transactions}
+	}
+	if h := c.Heartbeats; h != nil && !h.Immediate {
+		p.lastBeat = h.Now()
+	}
+	return p
+}
+
+func (p *pipeline) run(ctx context.Context) (pipelineResult, error) {
+	p.Metrics.WatchQueue(p.queue.bytes)
 	g, ctx := errgroup.WithContext(ctx)
 	defer p.queue.wake(ctx)()
 	var end error // io.EOF, which lets the other stages finish
@@ -80,10 +84,10 @@ func (p *pipeline) run(ctx context.Context) error {
 			end = err
 			return nil
 		}
-		p.queue.awaitEmpty(ctx, drainTime)
+		p.queue.awaitEmpty(ctx, drainTimeout)
 		return err
 	})
-	for range p.workers {
+	for range p.Workers {
 		spawn(func() error {
 			p.work(ctx)
 			return nil
@@ -95,18 +99,17 @@ func (p *pipeline) run(ctx context.Context) error {
 		defer done()
 		return p.order(ctx)
 	})
-	if p.beats != nil {
-		spawn(func() error { return p.beats.act(watched) })
+	if h := p.Heartbeats; h != nil && h.Action != nil {
+		spawn(func() error { return h.Action(watched, p.beatDue) })
 	}
-	spawn(func() error { return p.sink.Wait(watched) })
+	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
 	p.state.Revision = p.revisions.last
-	if err != nil {
-		return err
-	}
-	p.ended = end != nil
-	return end
+	return pipelineResult{State: p.state, LastTxn: p.last, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }
+
+// drainTimeout bounds the wait for the sink after the source has failed.
+const drainTimeout = 3 * time.Second
 
 // read is stage one.
 func (p *pipeline) read(ctx context.Context) (err error) {
@@ -126,9 +129,9 @@ func (p *pipeline) read(ctx context.Context) (err error) {
 // gather waits for an item, and accepts it and those that are on their way. It tells whether
 // there are more of these.
 func (p *pipeline) gather(ctx context.Context) (more bool, err error) {
-	item, err := p.source.Next(ctx)
+	item, err := p.Source.Next(ctx)
 	deadline := p.beginBatch()
-	for ; item != nil && err == nil; item, more, err = event.Poll(ctx, p.source, deadline) {
+	for ; item != nil && err == nil; item, more, err = event.Poll(ctx, p.Source, deadline) {
 		if p.batch.full(p.queue.maxBytes) {
 			if err := p.flush(ctx, true); err != nil {
 				return false, err
@@ -157,14 +160,14 @@ func (p *pipeline) flush(ctx context.Context, more bool) error {
 
 // reportPosition records how far the binlog has been read.
 func (p *pipeline) reportPosition(file string, offset uint64) {
-	if p.stability != nil {
-		p.stability.read(file, offset, p.state.Boundary)
+	if p.OnRead != nil {
+		p.OnRead(file, offset, p.state.Boundary)
 	}
 }
 
 // count tells the metrics what was accepted, and numbers the last boundary of that.
 func (p *pipeline) count() {
-	if boundary := p.metrics.accepted(&p.batch.tally, p.began); boundary > 0 {
+	if boundary := p.Metrics.Accepted(&p.batch.tally, p.began); boundary > 0 {
 		p.state.Boundary = boundary
 	}
 	p.batch.tally = tally{}
@@ -193,7 +196,7 @@ func (p *pipeline) accept(ctx context.Context, item event.Item) error {
 		return p.notify(ctx, i)
 	case event.Heartbeat:
 		p.count()
-		p.metrics.alive()
+		p.Metrics.Idle()
 		p.reportPosition(i.File, i.Offset)
 		p.rotated(i.Position)
 		p.beatIdle()
@@ -212,14 +215,14 @@ func (p *pipeline) changed(ctx context.Context, d event.DDL) error {
 		return err
 	}
 	p.forget(d.Changes)
-	if p.compat != nil {
-		p.compat.check(d.Changes)
+	if p.OnTableChange != nil {
+		p.OnTableChange(d.Changes)
 	}
 	var tables []*schema.Table
 	for _, ch := range d.Changes {
 		tables = append(tables, ch.Stored()...)
 	}
-	if err := p.keep(ctx, tables); err != nil {
+	if err := p.StoreTables(ctx, tables); err != nil {
 		return err
 	}
 	return p.truncated(ctx, d)
@@ -273,7 +276,7 @@ func (p *pipeline) compile(ctx context.Context, t *schema.Table) (plan format.Pl
 	if err := p.flush(ctx, true); err != nil { // a schema registry may be away
 		return nil, err
 	}
-	plan, err = p.encoder.Plan(t)
+	plan, err = p.Encoder.Plan(t)
 	if err == nil {
 		p.plans[t] = plan
 	}
@@ -302,7 +305,7 @@ func (p *pipeline) boundary(c *event.Commit) {
 	if c.Signals != nil {
 		p.state.Signals = c.Signals
 	}
-	p.batch.tally.transactions++
+	p.batch.tally.Transactions++
 	p.beat()
 	p.mark(&c.Position)
 }
@@ -319,7 +322,7 @@ func (p *pipeline) rotated(pos event.Position) {
 // mark adds a state at pos.
 func (p *pipeline) mark(pos *event.Position) {
 	p.state.Position = *pos
-	p.state.Schema = p.version()
+	p.state.Schema = p.Version()
 	p.batch.boundary()
 }
 
@@ -362,7 +365,7 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	if t.note != nil {
 		err = t.note.encode(b)
 	} else if t.count, err = t.plan.Append(b, t.rows); err != nil {
-		if p.leaveOut != nil && p.leaveOut(t.rows, err) {
+		if p.SkipRows != nil && p.SkipRows(t.rows, err) {
 			t.count, b.Records, b.Data, err = 0, b.Records[:records], b.Data[:data], nil
 		} else {
 			err = fmt.Errorf("%s: %w", where(t.rows), err)
@@ -421,16 +424,16 @@ func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
 	if c.err != nil {
 		return c.err
 	}
-	if err := p.number(c, p.ids, p.txnMetadata, &p.revisions); err != nil {
+	if err := p.number(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
 		return err
 	}
-	p.metrics.encoded(c)
-	if err := p.sink.Append(ctx, &c.batch); err != nil {
+	p.Metrics.Encoded(&c.batch)
+	if err := p.Sink.Append(ctx, &c.batch); err != nil {
 		return annotateRejected(c, err)
 	}
 	if c.commit == nil {
 		p.base.Revision = p.revisions.last
-		p.offer(p.sink, c, p.txnMetadata)
+		p.offer(p.Sink, c, p.txnMetadata)
 		return nil
 	}
 	state := c.commit.state
@@ -441,10 +444,10 @@ func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
 
 // commit marks a boundary. More tells that another one is about to follow.
 func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
-	if g, ok := p.sink.(target.Transactional); ok && more {
+	if g, ok := p.Sink.(target.Transactional); ok && more {
 		return g.CommitWithNext(ctx, s)
 	}
-	return p.sink.Commit(ctx, s)
+	return p.Sink.Commit(ctx, s)
 }
 
 // annotateRejected adds the table and the position to the sink's error about one record.

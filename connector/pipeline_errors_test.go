@@ -36,8 +36,8 @@ func TestPipeline_TooLargeRecordIsNamed(t *testing.T) {
 		for pos := range uint64(5) {
 			items = append(items, &event.Rows{Table: table, Size: 1, Meta: event.Meta{File: "f", Pos: pos + 1, Txn: &event.Txn{GTID: "g:1"}}})
 		}
-		p := newPipeline(t, &scripted{items: append(items, event.Commit{})}, &narrow{left: nth - 1}, numbered{}, 1<<20)
-		if err := p.run(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+		p := testConfig(&scripted{items: append(items, event.Commit{})}, &narrow{left: nth - 1}, numbered{}, 1<<20)
+		if err := runToEnd(t.Context(), p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q in it", err, want)
 		}
 	}
@@ -81,7 +81,7 @@ func TestPipeline_RowErrorNamesTableAndPositionButNoValue(t *testing.T) {
 				rows.Op = event.Create
 			}
 			items := []event.Item{event.Begin{Txn: rows.Meta.Txn}, rows, event.Commit{}}
-			got := fmt.Sprint(newPipeline(t, &scripted{items: items}, &twoPartitions{}, encoder, 1<<20).run(t.Context()))
+			got := fmt.Sprint(runToEnd(t.Context(), testConfig(&scripted{items: items}, &twoPartitions{}, encoder, 1<<20)))
 			if !strings.HasPrefix(got, position+", table d.t") || !strings.Contains(got, want) || strings.Contains(got, "4711") {
 				t.Errorf("got %q, want %s, the table and %q", got, position, want)
 			}

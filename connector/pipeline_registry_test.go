@@ -80,7 +80,7 @@ func TestPipeline_RegistersVersionsInOrder(t *testing.T) {
 		})
 	}
 	synctest.Test(t, func(t *testing.T) {
-		if err := newPipeline(t, &scripted{items: items}, &recorder{}, encoder, 1<<20).run(t.Context()); !errors.Is(err, io.EOF) {
+		if err := runToEnd(t.Context(), testConfig(&scripted{items: items}, &recorder{}, encoder, 1<<20)); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 	})

@@ -124,17 +124,6 @@ func transactions(n, size int) (items []event.Item, last uint64) {
 	return items, last
 }
 
-func newPipeline(t testing.TB, src Source, sink Sink, enc Encoder, queueBytes int64) *pipeline {
-	t.Helper()
-	out, atomic := adaptSink(sink)
-	return &pipeline{
-		source: src, sink: out, atomic: atomic, encoder: enc, workers: 4, queue: newQueue(queueBytes, 4), metrics: NewMetrics("test", nil),
-		keep:    func(context.Context, []*schema.Table) error { return nil },
-		version: func() schema.Version { return 7 },
-		capture: func(schema.ID) bool { return true },
-	}
-}
-
 func (r *recorder) checkOrder(t *testing.T) {
 	t.Helper()
 	for i, n := range r.seen {
@@ -154,8 +143,8 @@ func TestPipeline_OrderAndBoundaries(t *testing.T) {
 		t.Helper()
 		items, last := transactions(n, size)
 		sink := &recorder{}
-		p := newPipeline(t, &scripted{items: items}, sink, numbered{}, queueBytes)
-		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		p := newPipeline(testConfig(&scripted{items: items}, sink, numbered{}, queueBytes))
+		if _, err := p.run(t.Context()); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 		sink.checkOrder(t)
@@ -179,8 +168,8 @@ func TestPipeline_OrderAndBoundaries(t *testing.T) {
 func TestPipeline_ErrorEndsItWithReason(t *testing.T) {
 	f := func(src *scripted, enc numbered, sink *recorder, want error) {
 		t.Helper()
-		p := newPipeline(t, src, sink, enc, 1<<20)
-		if err := p.run(t.Context()); !errors.Is(err, want) {
+		p := testConfig(src, sink, enc, 1<<20)
+		if err := runToEnd(t.Context(), p); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 		sink.checkOrder(t)
@@ -196,9 +185,12 @@ func TestPipeline_CancelWhileEverythingWaits(t *testing.T) {
 	items, _ := transactions(1000, 10<<10)
 	ctx, cancel := context.WithCancel(t.Context())
 	sink := &recorder{full: make(chan struct{})}
-	p := newPipeline(t, &scripted{items: items, err: errBlock}, sink, numbered{}, 1<<20)
+	p := newPipeline(testConfig(&scripted{items: items, err: errBlock}, sink, numbered{}, 1<<20))
 	done := make(chan error, 1)
-	go func() { done <- p.run(ctx) }()
+	go func() {
+		_, err := p.run(ctx)
+		done <- err
+	}()
 	for p.queue.bytes() < 1<<19 {
 		runtime.Gosched()
 	}
@@ -227,8 +219,8 @@ func TestPipeline_RollbackEndsTheSession(t *testing.T) {
 			&event.Rows{Table: table, Size: 1, Meta: event.Meta{Pos: 1}},
 			event.Rollback{Group: group},
 		}
-		p := newPipeline(t, &scripted{items: items}, sink, numbered{}, 1<<20)
-		err := p.run(t.Context())
+		p := testConfig(&scripted{items: items}, sink, numbered{}, 1<<20)
+		err := runToEnd(t.Context(), p)
 		if want != nil && !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", group, err, want)
 		}
@@ -263,8 +255,8 @@ type failing struct{ recorder }
 func (*failing) Wait(context.Context) error { return errSink }
 
 func TestPipeline_SinkFailsWhileSourceIsIdle(t *testing.T) {
-	p := newPipeline(t, &scripted{err: errBlock}, &failing{}, numbered{}, 1<<20)
-	if err := p.run(t.Context()); !errors.Is(err, errSink) {
+	p := testConfig(&scripted{err: errBlock}, &failing{}, numbered{}, 1<<20)
+	if err := runToEnd(t.Context(), p); !errors.Is(err, errSink) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -278,8 +270,8 @@ func (*watched) Wait(ctx context.Context) error {
 }
 
 func TestPipeline_WatchedSinkLetsItEnd(t *testing.T) {
-	p := newPipeline(t, &scripted{}, &watched{}, numbered{}, 1<<20)
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(&scripted{}, &watched{}, numbered{}, 1<<20)
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -293,9 +285,9 @@ func TestPipeline_IdleServerRotates(t *testing.T) {
 			return event.Heartbeat{Position: event.Position{File: file, Offset: offset}}
 		}
 		sink := &recorder{}
-		p := newPipeline(t, &scripted{items: []event.Item{beat("1", 90), beat("2", 4), beat("2", 4)}}, sink, numbered{}, 1<<20)
-		p.state.Position.File = start
-		if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+		p := testConfig(&scripted{items: []event.Item{beat("1", 90), beat("2", 4), beat("2", 4)}}, sink, numbered{}, 1<<20)
+		p.State.Position.File = start
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 		var got []uint64
@@ -329,4 +321,20 @@ func TestPipeline_ForgetsPlans(t *testing.T) {
 	if len(p.plans) != 1 {
 		t.Errorf("%d plans are left, want 1", len(p.plans))
 	}
+}
+
+func testConfig(src Source, sink Sink, enc Encoder, queueBytes int64) pipelineConfig {
+	out, atomic := adaptSink(sink)
+	return pipelineConfig{
+		Source: src, Sink: out, Atomic: atomic, Encoder: enc, Workers: 4, QueueBytes: queueBytes, Metrics: pipelineMetrics{NewMetrics("test", nil)},
+		StoreTables: func(context.Context, []*schema.Table) error { return nil },
+		Version:     func() schema.Version { return 7 },
+		Capture:     func(schema.ID) bool { return true },
+	}
+}
+
+// runToEnd returns only the pipeline's error.
+func runToEnd(ctx context.Context, c pipelineConfig) error {
+	_, err := runPipeline(ctx, c)
+	return err
 }

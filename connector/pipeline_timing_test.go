@@ -98,8 +98,8 @@ func BenchmarkPipeline(b *testing.B) {
 		b.Run("rows="+strconv.Itoa(rows), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				p := newPipeline(b, &repeated{table: table, row: row, rows: rows, left: total / rows}, nowhere{}, encoder, 8<<20)
-				if err := p.run(b.Context()); !errors.Is(err, io.EOF) {
+				p := testConfig(&repeated{table: table, row: row, rows: rows, left: total / rows}, nowhere{}, encoder, 8<<20)
+				if err := runToEnd(b.Context(), p); !errors.Is(err, io.EOF) {
 					b.Fatal(err)
 				}
 			}

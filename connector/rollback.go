@@ -20,36 +20,21 @@ var (
 // rollbackError ends a session whose source has yielded rows that did not happen.
 // The next one reads the group again and leaves them out.
 type rollbackError struct {
-	group string // "" when the server has forgotten it altogether
+	Group string // "" when the server has forgotten it altogether
 	at    event.Position
 }
 
 func (e *rollbackError) Error() string {
-	if e.group == "" {
+	if e.Group == "" {
 		return fmt.Sprintf("the server died while it wrote the transaction before %s", e.at)
 	}
-	return fmt.Sprintf("transaction %s was rolled back, its rows are taken back", e.group)
+	return fmt.Sprintf("transaction %s was rolled back, its rows are taken back", e.Group)
 }
 
 // rolledBack ends the session, for nothing of the open group to be committed.
 func (p *pipeline) rolledBack(r event.Rollback) error {
-	if !p.atomic {
+	if !p.Atomic {
 		return fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)
 	}
-	return &rollbackError{group: r.Group, at: r.Position}
-}
-
-// noteRollback remembers what an ended session says did not happen.
-func (c *Connector) noteRollback(err error) {
-	if undone, ok := errors.AsType[*rollbackError](err); ok && undone.group != "" {
-		c.rolledBack[undone.group] = true
-	}
-}
-
-// checkSplitRollback refuses to go on after a part of what did not happen.
-func (c *Connector) checkSplitRollback(s event.State) error {
-	if s.Split != nil && c.rolledBack[s.Split.Group] {
-		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
-	}
-	return nil
+	return &rollbackError{Group: r.Group, at: r.Position}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/schema"
 	"cdcd/sink/format"
 )
 
@@ -22,9 +23,10 @@ func TestRoutedTopic_InvalidNameIsFatal(t *testing.T) {
 	}
 	rows := idEvent(event.Create, 1)
 	rows.Meta = event.Meta{File: "binlog.7", Pos: 100}
-	p := newPipeline(t, &scripted{items: inTransaction("g:1", rows)}, &told{}, j, 1<<20)
-	check(p.run(t.Context()), "binlog binlog.7:100, GTID g:1, table d.t")
+	p := testConfig(&scripted{items: inTransaction("g:1", rows)}, &told{}, j, 1<<20)
+	check(runToEnd(t.Context(), p), "binlog binlog.7:100, GTID g:1, table d.t")
 
-	ddl := changeNote{printer: j.SchemaChangesNaming(nil), records: []format.SchemaChange{{Meta: &event.Meta{File: "binlog.7", Pos: 200}}}}
-	check(ddl.encode(new(format.Batch)), "binlog binlog.7:200, GTID none, schema change")
+	changes := schemaChanges{printer: j.SchemaChangesNaming(nil)}
+	ddl := &event.DDL{Meta: event.Meta{File: "binlog.7", Pos: 200}, Parts: []schema.Part{{Kind: schema.PartOther}}}
+	check(changes.encoder(ddl)(new(format.Batch)), "binlog binlog.7:200, GTID none, schema change")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -55,7 +56,7 @@ type Connector struct {
 
 	configured format.Config // cfg.Format as New received it, before a session chose the keys
 
-	revisions revisions // how that session counts them
+	revisions revisionConfig // how that session counts them
 
 	inbox    *incremental.Inbox // signals of channels beside the binlog
 	notified keptNotifications
@@ -301,44 +302,54 @@ func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *s
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
-	p := c.streamPipeline(end.of(src), begin, out)
-	if p.compat, err = newCompatChecker(ctx, c.cfg, begin.tracker.Tables(), c.deps.Logger); err != nil {
+	p, err := c.streamPipeline(ctx, end.of(src), begin, out)
+	if err != nil {
 		return errors.Join(err, src.Close())
 	}
 	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, begin.state })
 	endChannels := c.runChannels(ctx, begin.state.Signals)
-	err = errors.Join(c.explainPurged(ctx, p.run(ctx)), src.Close())
+	result, err := runPipeline(ctx, p)
+	err = errors.Join(c.explainPurged(ctx, err), src.Close())
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return c.move(ctx, out, p.state, moved)
+		return c.move(ctx, out, result.State, moved)
 	}
-	if p.ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
-		begin.state, begin.first = p.state, false
-		begin.last = cmp.Or(p.last, begin.last)
+	if result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
+		begin.state, begin.first = result.State, false
+		begin.last = cmp.Or(result.LastTxn, begin.last)
 	}
 	return err
 }
 
-// pipeline moves items from a source to the sink.
-func (c *Connector) pipeline(src Source, b *startPoint, out target.Sink) *pipeline {
-	p := &pipeline{
-		source: src, sink: out, atomic: c.fenced(), encoder: c.json, keep: keep(c.deps.Store, out), version: b.tracker.Version, capture: c.cfg.Filter.Table,
-		workers: c.deps.Workers, queue: newQueue(c.cfg.QueueBytes, c.deps.Workers), metrics: c.deps.Metrics, state: b.state, ids: c.cfg.EventIDs,
-		notifications: c.notifications(), revisions: c.revisions,
+// snapshotPipeline configures the pipeline for a snapshot's rows.
+func (c *Connector) snapshotPipeline(src Source, b *startPoint, out target.Sink) pipelineConfig {
+	p := pipelineConfig{
+		Source: src, Encoder: c.json, Sink: out, Metrics: pipelineMetrics{c.deps.Metrics}, State: b.state,
+		Workers: c.deps.Workers, QueueBytes: c.cfg.QueueBytes, Atomic: c.fenced(), EventIDs: c.cfg.EventIDs, Revisions: c.revisions,
+		Version: b.tracker.Version, StoreTables: keep(c.deps.Store, out), Capture: c.cfg.Filter.Table,
 	}
-	c.deps.Metrics.watch(p.queue)
+	if n := c.notifications(); n != nil {
+		p.Notify = n.sendFromSource
+	}
 	return p
 }
 
-// streamPipeline extends [Connector.pipeline] with the stages that only binlog events need.
-func (c *Connector) streamPipeline(src Source, b *startPoint, out target.Sink) *pipeline {
-	p := c.pipeline(src, b, out)
-	p.txnMetadata = newTxnMetadata(c.cfg.TransactionTopic, c.json)
-	p.beats = c.heartbeats(b, c.json)
-	p.changes = newSchemaChanges(c.cfg, c.json, b.tracker)
-	p.leaveOut = c.leaveOut()
-	p.stability = &c.stability
-	return p
+// streamPipeline is snapshotPipeline with the settings that only binlog events need.
+func (c *Connector) streamPipeline(ctx context.Context, src Source, b *startPoint, out target.Sink) (pipelineConfig, error) {
+	p := c.snapshotPipeline(src, b, out)
+	compat, err := newCompatChecker(ctx, c.cfg, b.tracker.Tables(), c.deps.Logger)
+	if err != nil {
+		return p, err
+	}
+	p.Heartbeats, p.SkipRows = c.heartbeats(b), c.leaveOut()
+	p.OnTableChange, p.OnRead = compat.check, c.stability.read
+	if topic := c.cfg.TransactionTopic; topic != "" {
+		p.Transactions = c.json.Transactions(topic)
+	}
+	if changes := newSchemaChanges(c.cfg, c.json, b.tracker); changes != nil {
+		p.SchemaChanges = changes.encoder
+	}
+	return p, nil
 }
 
 // afterCopy is the stream less what a copy of existing rows holds.
@@ -429,4 +440,19 @@ func (c *Connector) committed(s event.State) {
 		r.durable(s)
 	}
 	c.update(func(st *Status) { st.State = s })
+}
+
+// noteRollback remembers what an ended session says did not happen.
+func (c *Connector) noteRollback(err error) {
+	if undone, ok := errors.AsType[*rollbackError](err); ok && undone.Group != "" {
+		c.rolledBack[undone.Group] = true
+	}
+}
+
+// checkSplitRollback refuses to go on after a part of what did not happen.
+func (c *Connector) checkSplitRollback(s event.State) error {
+	if s.Split != nil && c.rolledBack[s.Split.Group] {
+		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
+	}
+	return nil
 }

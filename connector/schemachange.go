@@ -28,40 +28,20 @@ func newSchemaChanges(cfg config.Config, j *format.JSON, t *schema.Tracker) *sch
 	return &schemaChanges{printer: j.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
 }
 
-// changeNote is the records of one statement.
-type changeNote struct {
-	printer *format.SchemaChanges
-	txn     event.Txn
-	records []format.SchemaChange
-}
-
-func (n *changeNote) group() string { return n.txn.ID() }
-
-func (n *changeNote) encode(b *format.Batch) error {
-	for i := range n.records {
-		if err := n.printer.Append(b, &n.records[i], i); err != nil {
-			m := n.records[i].Meta
-			return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", m.File, m.Pos, gtidOf(*m), err)
-		}
-	}
-	return nil
-}
-
-// publish adds the records of a statement. Inside of a transaction that was split
-// the rows after it tell whether it is durable.
-func (p *pipeline) publish(d event.DDL) {
-	if p.changes == nil || d.Meta.Txn == nil {
-		return
-	}
-	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && p.rows < s.Events {
-		return
-	}
-	records := p.changes.records(&d)
+// encoder returns the function that encodes a statement's records, or nil if it has none.
+func (s *schemaChanges) encoder(d *event.DDL) encodeFunc {
+	records := s.records(d)
 	if len(records) == 0 {
-		return
+		return nil
 	}
-	p.batch.tally.change(d.Meta.Micros)
-	p.batch.note(&changeNote{printer: p.changes.printer, txn: *d.Meta.Txn, records: records}, len(d.Text))
+	return func(b *format.Batch) error {
+		for i := range records {
+			if err := s.printer.Append(b, &records[i], i); err != nil {
+				return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", d.Meta.File, d.Meta.Pos, gtidOf(d.Meta), err)
+			}
+		}
+		return nil
+	}
 }
 
 // records are those of a statement: one for each part, or one for all of it where

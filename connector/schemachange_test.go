@@ -46,9 +46,9 @@ func published(t *testing.T, items []event.Item, from event.State, changes ...st
 		t.Fatal(err)
 	}
 	s := &told{}
-	p := newPipeline(t, &scripted{items: items}, s, blocks{}, 1<<20)
-	p.state, p.ids, p.changes = from, true, newSchemaChanges(cfg, j, schema.New())
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(&scripted{items: items}, s, blocks{}, 1<<20)
+	p.State, p.EventIDs, p.SchemaChanges = from, true, newSchemaChanges(cfg, j, schema.New()).encoder
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	var out []string

@@ -37,6 +37,9 @@ func (t *transcript) Ask(ctx context.Context, statements ...string) ([][]sql.Nul
 // text is the definition of a table as the server has it.
 func (t *transcript) text(id schema.ID) string { return t.answers[schema.ShowCreateTable(id)] }
 
+// schemaBatchBytes is the size at which publishFound appends a batch to the sink.
+const schemaBatchBytes = 64 << 10
+
 // publishFound publishes DROP and CREATE statements for the tables that exist at a
 // connector's first start, as Debezium does in its snapshot. The records are committed
 // with the first state, so a connector that fails earlier reads the tables again.
@@ -57,7 +60,7 @@ func (c *Connector) publishFound(ctx context.Context, b *startPoint, out target.
 		if err := s.printer.Append(&batch, &r, i); err != nil {
 			return err
 		}
-		if len(batch.Data) < chunkBytes {
+		if len(batch.Data) < schemaBatchBytes {
 			continue
 		}
 		if err := out.Append(ctx, &batch); err != nil {

@@ -95,9 +95,9 @@ func TestPipeline_LeavesOutWholeEvents(t *testing.T) {
 	items, last := transactions(200, 100)
 	fail := last / 2
 	out := &recorder{}
-	p := newPipeline(t, &scripted{items: items}, out, torn{numbered{fail: fail}}, 1<<20)
-	p.leaveOut = func(r *event.Rows, err error) bool { return r.Meta.Pos == fail && errors.Is(err, errEncode) }
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p := testConfig(&scripted{items: items}, out, torn{numbered{fail: fail}}, 1<<20)
+	p.SkipRows = func(r *event.Rows, err error) bool { return r.Meta.Pos == fail && errors.Is(err, errEncode) }
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	if len(out.seen) != int(last)-1 || slices.Contains(out.seen, fail) || !slices.IsSorted(out.seen) {

@@ -8,26 +8,6 @@ import (
 	"cdcd/sink/format"
 )
 
-// note is what stands among the rows of the binlog and goes to a topic of its own.
-//
-// It is a task of the queue like rows are: it has its place in their order, lies
-// in the Kafka transaction of that place, and is durable together with the state
-// after it, or not at all. So a crash neither loses nor doubles it: whoever goes
-// on from the state reads its place again, or does not. What it says depends on
-// the binlog only and is the same when it is written again. A heartbeat is the
-// exception: it belongs to no place, stands before a state that says how far
-// reading got, and one that was lost is made up for by the next one.
-//
-// Inside of a transaction that was split, the state says how many rows events are
-// durable. A transaction is divided after rows only, never after a note; so BEGIN
-// is durable when anything of the transaction is, and END when all of it is.
-type note interface {
-	// encode appends what is known where the note was read.
-	encode(b *format.Batch) error
-	// group names the transaction that the note is of, "" for none.
-	group() string
-}
-
 // beginNote opens a transaction that is counted.
 type beginNote struct {
 	txn     event.Txn
@@ -63,14 +43,6 @@ type txnMetadata struct {
 	printer *format.Transactions
 	now     *format.Counts // of the open transaction, nil where none is counted
 	spare   format.Batch
-}
-
-// newTxnMetadata returns nil where the configuration does not ask for metadata.
-func newTxnMetadata(topic string, j *format.JSON) *txnMetadata {
-	if topic == "" {
-		return nil
-	}
-	return &txnMetadata{printer: j.Transactions(topic)}
 }
 
 // resume goes on with a transaction of which parts are durable. One that began

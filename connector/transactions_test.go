@@ -98,12 +98,12 @@ func tell(t *testing.T, items []event.Item, from event.State, count bool) *told 
 		t.Fatal(err)
 	}
 	s := &told{}
-	p := newPipeline(t, &scripted{items: items}, s, blocks{}, 1<<20)
-	p.state, p.ids = from, true
+	p := testConfig(&scripted{items: items}, s, blocks{}, 1<<20)
+	p.State, p.EventIDs = from, true
 	if count {
-		p.txnMetadata = newTxnMetadata("transaction", j)
+		p.Transactions = j.Transactions("transaction")
 	}
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	return s

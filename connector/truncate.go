@@ -10,7 +10,7 @@ import (
 // truncated queues a record for each captured table that a statement emptied.
 func (p *pipeline) truncated(ctx context.Context, d event.DDL) error {
 	for _, ch := range d.Changes {
-		if ch.Kind != schema.Truncated || !p.capture(ch.ID) {
+		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) {
 			continue
 		}
 		if err := p.acceptRows(ctx, &event.Rows{Table: ch.Table, Op: event.Truncate, Meta: statementMeta(d.Meta)}); err != nil {

@@ -35,16 +35,16 @@ func TestPipeline_Truncate(t *testing.T) {
 		Changes: []schema.Change{change(schema.Truncated, "a"), change(schema.Truncated, "other"), change(schema.Altered, "b")},
 	}
 	encoder := &truncates{}
-	p := newPipeline(t, &scripted{items: []event.Item{ddl, event.Commit{}}}, &recorder{}, encoder, 1<<20)
-	p.capture = func(id schema.ID) bool { return id.Name != "other" }
-	p.keep = func(_ context.Context, tables []*schema.Table) error {
+	p := testConfig(&scripted{items: []event.Item{ddl, event.Commit{}}}, &recorder{}, encoder, 1<<20)
+	p.Capture = func(id schema.ID) bool { return id.Name != "other" }
+	p.StoreTables = func(_ context.Context, tables []*schema.Table) error {
 		if len(tables) != 1 || tables[0].ID.Name != "b" {
 			t.Errorf("stored %v", tables)
 		}
 		return nil
 	}
-	p.workers = 1
-	if err := p.run(t.Context()); !errors.Is(err, io.EOF) {
+	p.Workers = 1
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	if len(encoder.rows) != 1 {
