@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 )
 
@@ -114,20 +115,20 @@ func TestFates(t *testing.T) {
 // A blocking snapshot is a backlog, and polled commits keep their progress among the signals.
 func TestBlockingRows_Backlog(t *testing.T) {
 	progress := &event.Progress{Tables: []*event.TableProgress{{Parts: []event.Part{{View: event.Unread}}}}}
-	rows := &event.Rows{Table: &schema.Table{}, Op: event.Read, Size: 2 * chunkBytes, Meta: event.Meta{Pos: 1}}
+	rows := &event.Rows{Table: &schema.Table{}, Op: event.Read, Size: 2 * pipelinetest.ChunkBytes, Meta: event.Meta{Pos: 1}}
 	commit, asked := event.Commit{Snapshot: progress}, event.Blocking{Signal: "s"}
 	source := &blockingRows{
-		Source: &backlog{scripted: scripted{items: []event.Item{rows, commit, rows, commit}}},
+		Source: &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
 		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, asked: asked,
 	}
-	sink := &grouping{}
-	if err := runToEnd(t.Context(), testConfig(source, sink, numbered{}, 1<<20)); !errors.Is(err, io.EOF) {
+	sink := &pipelinetest.Grouping{}
+	if err := runToEnd(t.Context(), testConfig(source, sink, pipelinetest.Numbered{}, 1<<20)); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]bool{true, false}, sink.more); diff != "" {
+	if diff := cmp.Diff([]bool{true, false}, sink.More); diff != "" {
 		t.Errorf("commits that announce another one (-want +got):\n%s", diff)
 	}
-	for _, s := range sink.commits {
+	for _, s := range sink.Commits {
 		if s.Snapshot != nil || s.Signals.Asked().Progress != progress {
 			t.Errorf("committed %+v", s)
 		}

@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"cdcd/binlog"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/offsets"
 	"cdcd/sink/registry"
 	"cdcd/sink/target"
@@ -16,6 +17,14 @@ import (
 // not known now.
 var ErrUnavailable = errors.New("the cluster does not answer")
 
+var (
+	// ErrUndecided means that a sink without transactions has delivered rows that were rolled back.
+	ErrUndecided = pipeline.ErrUndecided
+	// ErrUndoneSplit says the same of a transaction whose first part is durable.
+	ErrUndoneSplit = errors.New("a transaction was rolled back of which a part is on the topics: it was split, since it took longer than a Kafka transaction may; " +
+		"raise producer.override.transaction.timeout.ms, and decide with cdcd offsets reset where to go on")
+)
+
 // isElsewhere tells whether the store says that another process has the connector.
 func isElsewhere(err error) bool {
 	return errors.Is(err, offsets.ErrStaleGeneration) || errors.Is(err, offsets.ErrNotPlaced)
@@ -26,7 +35,7 @@ func isElsewhere(err error) bool {
 func classify(err error) (class string, again bool) {
 	var network net.Error
 	var classified target.Error
-	var undone *rollbackError
+	var undone *pipeline.RollbackError
 	var away *registry.AwayError
 	switch {
 	case errors.As(err, &away):

@@ -10,6 +10,7 @@ import (
 	"io"
 	"testing"
 
+	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/suite/combination"
 	"cdcd/schema"
 )
@@ -53,7 +54,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	if progress := b.state.Snapshot; progress != nil && !progress.Copied() {
-		result, err := runPipeline(ctx, c.snapshotPipeline(s.Snapshot(c.copies), b, legacySink{s.Sink}))
+		result, err := pipeline.Run(ctx, c.snapshotPipeline(s.Snapshot(c.copies), b, legacySink{s.Sink}))
 		if !errors.Is(err, io.EOF) {
 			return err
 		}

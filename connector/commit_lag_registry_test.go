@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -13,26 +14,26 @@ import (
 // failingEncoder compiles no plan, like an encoder whose schema registry is unavailable.
 type failingEncoder struct{}
 
-func (failingEncoder) Plan(*schema.Table) (format.Plan, error) { return nil, errEncode }
+func (failingEncoder) Plan(*schema.Table) (format.Plan, error) { return nil, pipelinetest.ErrEncode }
 
 func TestCommitLag_RegistryUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items, sink := changed(2*time.Second), &stuck{metrics: NewMetrics("c", nil)}
 		session := func(e Encoder) error {
 			sink.metrics.commits.begin()
-			p := testConfig(&scripted{items: items}, sink, e, 1<<20)
+			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, e, 1<<20)
 			p.Metrics = pipelineMetrics{sink.metrics}
 			return runToEnd(t.Context(), p)
 		}
-		if err := session(failingEncoder{}); !errors.Is(err, errEncode) {
+		if err := session(failingEncoder{}); !errors.Is(err, pipelinetest.ErrEncode) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
 		if got := sink.metrics.commits.seconds(); got != 62 {
 			t.Errorf("%v s while the registry is unavailable, want 62", got)
 		}
-		_ = session(numbered{})
-		sink.catchUp(len(sink.commits))
+		_ = session(pipelinetest.Numbered{})
+		sink.catchUp(len(sink.Commits))
 		if got := sink.metrics.commits.seconds(); got != 0 {
 			t.Errorf("%v s after the commit, want 0", got)
 		}

@@ -4,26 +4,30 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 )
 
 // stuck is a Kafka that takes records and commits none before it is told to.
 type stuck struct {
-	recorder
+	pipelinetest.Recorder
 	metrics *Metrics
 }
 
 // catchUp commits the first n states that wait.
 func (r *stuck) catchUp(n int) {
-	for _, s := range r.commits[:n] {
+	for _, s := range r.Commits[:n] {
 		r.metrics.stored(s)
 	}
-	r.commits = r.commits[n:]
+	r.Commits = r.Commits[n:]
 }
 
 // changed is a transaction with a change that happened a while ago.
@@ -41,8 +45,8 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		session := func(items ...event.Item) {
 			t.Helper()
 			sink.metrics.commits.begin()
-			p := testConfig(&scripted{items: items}, sink, numbered{}, 1) // each transaction is handed on alone
-			p.Metrics, sink.commits = pipelineMetrics{sink.metrics}, nil
+			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, pipelinetest.Numbered{}, 1) // each transaction is handed on alone
+			p.Metrics, sink.Commits = pipelineMetrics{sink.metrics}, nil
 			if err := runToEnd(context.WithoutCancel(t.Context()), p); !errors.Is(err, io.EOF) {
 				t.Fatal(err)
 			}
@@ -109,4 +113,36 @@ func TestCommitLag_Memory(t *testing.T) {
 	if allocs != 0 {
 		t.Errorf("%v allocations a transaction", allocs)
 	}
+}
+
+// TestBatch_Counted: the metrics count each transaction and rows event of a batch, and the
+// oldest change that is not committed is the first one after its last boundary.
+func TestBatch_Counted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewMetrics("c", nil)
+		sink := &stuck{metrics: m}
+		items := slices.Concat(changed(5*time.Second), changed(4*time.Second), changed(3*time.Second), changed(2 * time.Second)[:3])
+		p := testConfig(&pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: items}}, sink, pipelinetest.Numbered{}, 1<<20)
+		p.Metrics = pipelineMetrics{m}
+		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
+			t.Fatal(err)
+		}
+		waiting := m.commits.seconds()
+		sink.catchUp(len(sink.Commits))
+		got := []float64{counted(t, m.transactions), counted(t, m.rows), float64(m.sourceBytes.Load()), m.lagSeconds(), waiting, m.commits.seconds()}
+		if want := []float64{3, 8, 8, 2, 5, 2}; !slices.Equal(got, want) {
+			t.Errorf("transactions, events, bytes, lag, and the oldest change before and after the commit: %v, want %v", got, want)
+		}
+	})
+}
+
+func counted(t *testing.T, c prometheus.Counter) float64 {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(c)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return families[0].GetMetric()[0].GetCounter().GetValue()
 }

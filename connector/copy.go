@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -156,7 +157,7 @@ func (c *Connector) copyRows(ctx context.Context, b *startPoint, out target.Sink
 	}
 	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, b.state })
 	told := c.tellProgress(ctx, reader)
-	result, err := runPipeline(ctx, c.snapshotPipeline(source, b, out))
+	result, err := pipeline.Run(ctx, c.snapshotPipeline(source, b, out))
 	err = errors.Join(err, source.Close())
 	told()
 	b.copy.close()

@@ -1,49 +1,17 @@
 package connector
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
-	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/schema"
 	"cdcd/source"
 )
-
-// A version that begins inside of a transaction is stored before its rows are
-// handed on, and is what the state after them names.
-func TestPipeline_StoresWhatIsAdopted(t *testing.T) {
-	tb := &schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Version: 7}
-	txn := &event.Txn{GTID: "g:1"}
-	out := &recorder{}
-	p := testConfig(&scripted{items: []event.Item{
-		event.Begin{Txn: txn},
-		event.DDL{Meta: event.Meta{Txn: txn}, Changes: []schema.Change{{Kind: schema.Created, ID: tb.ID, Table: tb, Version: 7}}},
-		&event.Rows{Table: tb, Size: 10, Meta: event.Meta{Pos: 1, Txn: txn}},
-		event.Commit{Position: event.Position{File: "f", Offset: 1}},
-	}}, out, numbered{}, 1<<20)
-	var kept []*schema.Table
-	p.StoreTables = func(_ context.Context, tables []*schema.Table) error {
-		if len(out.seen) > 0 {
-			t.Error("rows were handed on before")
-		}
-		kept = append(kept, tables...)
-		return nil
-	}
-	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
-		t.Fatal(err)
-	}
-	out.checkOrder(t)
-	if len(kept) != 1 || kept[0] != tb || len(out.commits) != 1 || out.commits[0].Schema != 7 {
-		t.Errorf("kept %v, commits %+v", kept, out.commits)
-	}
-}
 
 // What no server can help with ends the connector with the command that does.
 func TestDefine_NobodyAsked(t *testing.T) {

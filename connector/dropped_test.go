@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/transform"
@@ -71,8 +72,8 @@ func encoderWith(t *testing.T, class string, options map[string]string) *format.
 // runWithMetadata returns the records of a pipeline. A snapshot's pipeline has no txnMetadata.
 func runWithMetadata(t *testing.T, j *format.JSON, streaming bool, items []event.Item) []string {
 	t.Helper()
-	s := &told{}
-	p := testConfig(&scripted{items: items}, s, j, 1<<20)
+	s := &pipelinetest.Transcript{}
+	p := testConfig(&pipelinetest.Scripted{Items: items}, s, j, 1<<20)
 	if streaming {
 		p.Transactions = j.Transactions("transaction")
 	}
@@ -81,10 +82,10 @@ func runWithMetadata(t *testing.T, j *format.JSON, streaming bool, items []event
 	}
 	// Each record is reduced to its topic, its key, and its order or count if it has one.
 	count := regexp.MustCompile(`(total_order|event_count)":\d+`)
-	for i, r := range s.records {
-		s.records[i] = strings.TrimSpace(strings.Join(strings.Fields(r)[:2], " ") + " " + count.FindString(r))
+	for i, r := range s.Records {
+		s.Records[i] = strings.TrimSpace(strings.Join(strings.Fields(r)[:2], " ") + " " + count.FindString(r))
 	}
-	return s.records
+	return s.Records
 }
 
 // A dropped change produces no record and affects no other key, but counts in its transaction.

@@ -1,9 +1,7 @@
 package connector
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"io"
 	"maps"
@@ -17,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/oracle/golden"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -174,7 +173,7 @@ func (c *collector) Append(_ context.Context, b *format.Batch) error {
 	for i, r := range b.Records {
 		partition, _ := r.Partition(int(c.partitions))
 		c.records = append(c.records, golden.Record{
-			Topic: r.Topic.Name, Partition: int32(partition), Headers: readHeaders(r.Headers),
+			Topic: r.Topic.Name, Partition: int32(partition), Headers: pipelinetest.ReadHeaders(r.Headers),
 			Key: textOrNil(b.Key(i)), Value: textOrNil(b.Value(i)),
 		})
 	}
@@ -191,29 +190,4 @@ func textOrNil(b []byte) *string {
 	}
 	s := string(b)
 	return &s
-}
-
-// readHeaders decodes the headers of a v2 record.
-func readHeaders(b []byte) []golden.Header {
-	r := bytes.NewReader(b)
-	out := make([]golden.Header, varint(r))
-	for i := range out {
-		name := make([]byte, varint(r))
-		_, _ = io.ReadFull(r, name)
-		out[i].Name = string(name)
-		if n := varint(r); n >= 0 {
-			value := make([]byte, n)
-			_, _ = io.ReadFull(r, value)
-			out[i].Value = textOrNil(value)
-		}
-	}
-	return out
-}
-
-func varint(r io.ByteReader) int64 {
-	n, err := binary.ReadVarint(r)
-	if err != nil {
-		return 0
-	}
-	return n
 }

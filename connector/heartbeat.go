@@ -10,17 +10,18 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/source"
 )
 
 // heartbeats returns nil if heartbeats are off. A connector's first session writes one
 // immediately, as Debezium does after its snapshot.
-func (c *Connector) heartbeats(b *startPoint) *heartbeatConfig {
+func (c *Connector) heartbeats(b *startPoint) *pipeline.Heartbeats {
 	cfg := c.cfg.Heartbeat
 	if cfg.Interval == 0 {
 		return nil
 	}
-	h := &heartbeatConfig{Printer: c.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: b.first, Now: time.Now}
+	h := &pipeline.Heartbeats{Printer: c.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: b.first, Now: time.Now}
 	if cfg.Query != "" {
 		h.Action = (&action{statement: &statement{cfg: c.cfg}, confirm: c.deps.Store.Confirm, log: c.deps.Logger}).runWhenDue
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,89 +14,12 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/connector/config"
-	"cdcd/event"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/offsets"
 	"cdcd/sink/format"
 )
-
-// ticking is a source whose items happen at given times, in milliseconds.
-type ticking struct {
-	scripted
-	at  []int64
-	now int64
-}
-
-func (s *ticking) Next(ctx context.Context) (event.Item, error) {
-	if len(s.at) > 0 {
-		s.now, s.at = s.at[0], s.at[1:]
-	}
-	return s.scripted.Next(ctx)
-}
-
-// beating runs items, one each 400 ms, with a heartbeat each second.
-func beating(t *testing.T, immediate bool, items []event.Item, from event.State) *told {
-	t.Helper()
-	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", KeySchemas: false})
-	if err != nil {
-		t.Fatal(err)
-	}
-	src := &ticking{scripted: scripted{items: items}, now: 1000}
-	for i := range items {
-		src.at = append(src.at, int64(1400+400*i))
-	}
-	s := &told{}
-	p := testConfig(src, s, blocks{}, 1<<20)
-	p.State, p.EventIDs = from, true
-	p.Heartbeats = &heartbeatConfig{Printer: j.Heartbeats("beats"), Interval: time.Second, Immediate: immediate, Now: func() time.Time { return time.UnixMilli(src.now) }}
-	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
-		t.Fatal(err)
-	}
-	return s
-}
-
-func beatsOf(s *told) (times []string) {
-	for _, r := range s.records {
-		if beat, ok := strings.CutPrefix(r, `beats {"serverName":"p"} {"ts_ms":`); ok {
-			times = append(times, beat)
-		}
-	}
-	return times
-}
-
-// A heartbeat comes at the first boundary after the interval, never inside of a
-// transaction, without ids, and with a state after it.
-func TestHeartbeats_AtBoundaries(t *testing.T) {
-	s := beating(t, true, twoTables(1, 7), event.State{}) // boundaries at 2200 and 5800
-	if got := beatsOf(s); !slices.Equal(got, []string{"1000}", "2200}", "5800}"}) {
-		t.Error(got)
-	}
-	if last := len(s.records); s.had[len(s.had)-1] != last || !strings.Contains(s.records[last-1], "5800") {
-		t.Errorf("the last state has %d of %d records", s.had[len(s.had)-1], last)
-	}
-	resumed := beating(t, false, twoTables(1), event.State{})
-	if got := beatsOf(resumed); !slices.Equal(got, []string{"2200}"}) {
-		t.Errorf("a session that goes on: %v", got)
-	}
-}
-
-// An idle server gives heartbeats, too; what it reports moves no position that has
-// no file.
-func TestHeartbeats_IdleServer(t *testing.T) {
-	f := func(file string) {
-		t.Helper()
-		beat := event.Heartbeat{Position: event.Position{File: "f", Offset: 7}}
-		s := beating(t, false, slices.Repeat([]event.Item{beat}, 6), event.State{Position: event.Position{File: file}})
-		if got := beatsOf(s); !slices.Equal(got, []string{"2200}", "3400}"}) {
-			t.Errorf("%q: %v", file, got)
-		}
-		if last := len(s.states) - 1; s.states[last].Position.File != file || s.had[last] != 2 {
-			t.Errorf("%q: the last state is %+v behind %d records", file, s.states[last], s.had[last])
-		}
-	}
-	f("f")
-	f("")
-}
 
 // fakeStatement fails as told.
 type fakeStatement struct {
@@ -157,8 +79,8 @@ func TestHeartbeats_ActionEndsThePipeline(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := testConfig(&scripted{err: errBlock}, &told{}, blocks{}, 1<<20)
-	p.Heartbeats = &heartbeatConfig{Printer: j.Heartbeats("beats"), Interval: time.Hour, Immediate: true, Now: time.Now}
+	p := testConfig(&pipelinetest.Scripted{Err: pipelinetest.ErrBlock}, &pipelinetest.Transcript{}, pipelinetest.Blocks{}, 1<<20)
+	p.Heartbeats = &pipeline.Heartbeats{Printer: j.Heartbeats("beats"), Interval: time.Hour, Immediate: true, Now: time.Now}
 	s := &fakeStatement{err: &mysql.MyError{Code: 1142, State: "42000"}}
 	p.Heartbeats.Action = (&action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}).runWhenDue
 	if err := runToEnd(t.Context(), p); !errors.Is(err, ErrAction) || s.runs != 1 {

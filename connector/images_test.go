@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -215,7 +216,7 @@ func readImage(t *testing.T, b *format.Batch, n int, op event.Op) imageChange {
 		t.Fatal(err)
 	}
 	c := imageChange{key: string(b.Key(n)), op: v.Op, before: v.Before, after: v.After, created: op == event.Create}
-	for _, h := range readHeaders(b.Records[n].Headers) {
+	for _, h := range pipelinetest.ReadHeaders(b.Records[n].Headers) {
 		if h.Name == "cdcd.unavailable" {
 			c.unknown = strings.Split(*h.Value, ",")
 		}

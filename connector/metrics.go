@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/sink/format"
 )
@@ -114,10 +115,10 @@ func (m *Metrics) held() float64 {
 	return 0
 }
 
-// pipelineMetrics implements [pipelineObserver], whose methods Metrics must not export.
+// pipelineMetrics implements [pipeline.Metrics], whose methods Metrics must not export.
 type pipelineMetrics struct{ *Metrics }
 
-func (m pipelineMetrics) Accepted(t *tally, now time.Time) (boundary uint64) {
+func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary uint64) {
 	m.transactions.Add(float64(t.Transactions))
 	if t.Events > 0 {
 		m.rows.Add(float64(t.Events))

@@ -1,11 +1,8 @@
 package connector
 
 import (
-	"context"
-
 	"cdcd/event"
 	"cdcd/internal/oracle/mutant"
-	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
 
@@ -26,28 +23,4 @@ var _ = mutant.Replace(mutant.Stubborn, (*Manager).replaceLocked, func(m *Manage
 	s.cancel = func(error) {}
 	m.replaceLocked(s, next, why)
 	s.cancel = cancel
-})
-
-var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).hand, func(p *pipeline, ctx context.Context, c *chunk) error {
-	if c.commit != nil {
-		if err := p.Sink.Commit(ctx, c.commit.state); err != nil {
-			return err
-		}
-	}
-	return p.hand(ctx, c)
-})
-
-var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).commit, func(*pipeline, context.Context, event.State, bool) error { return nil })
-
-var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline, t *task, b *format.Batch) error {
-	if t.rows != nil {
-		switch end := len(b.Records); t.rows.Table.ID.Name {
-		case "panics":
-			_ = b.Records[end]
-		case "kills":
-			go func() { panic("outside of any recovery") }()
-			select {}
-		}
-	}
-	return p.encodeTask(t, b)
 })

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/java"
 	"cdcd/schema"
@@ -68,7 +69,7 @@ func (c *Connector) notifications() *notifications {
 
 // send gives a notification to the channels beside Kafka, and returns its record, if it has
 // one. A record that a crash loses is created again, with a new id unless the id is a signal's.
-func (n *notifications) send(ctx context.Context, told event.Notification) []encodeFunc {
+func (n *notifications) send(ctx context.Context, told event.Notification) []pipeline.EncodeFunc {
 	if told.ID == "" {
 		told.ID = uuid.NewString()
 	}
@@ -88,11 +89,11 @@ func (n *notifications) send(ctx context.Context, told event.Notification) []enc
 	if n.printer == nil {
 		return nil
 	}
-	return []encodeFunc{func(b *format.Batch) error { return n.printer.Append(b, told, ms) }}
+	return []pipeline.EncodeFunc{func(b *format.Batch) error { return n.printer.Append(b, told, ms) }}
 }
 
 // sendFromSource is send for a notification among a pipeline's items.
-func (n *notifications) sendFromSource(ctx context.Context, item event.Notification) []encodeFunc {
+func (n *notifications) sendFromSource(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
 	records := n.send(ctx, item)
 	if item.Type == event.Started && n.resolves { // an incremental snapshot; the item lists its tables
 		item.Type = collectionsResolved

@@ -18,6 +18,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/mysqltest"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/sink/format"
 )
 
@@ -28,26 +29,26 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	items := twoTables(1, 1)
+	items := pipelinetest.TwoTables(1, 1)
 	progress := event.Notification{ID: "sig-1", Aggregate: event.IncrementalSnapshot, Type: event.InProgress, Data: map[string]string{
 		event.LastProcessedKey: "4711", event.MaximumKey: "4712", event.DataCollections: "d.one",
 	}}
 	items = slices.Insert(items, len(items)/2, event.Item(progress), event.Item(event.Commit{Position: event.Position{File: "f"}}))
 	core, logs := observer.New(zap.InfoLevel)
 	kept := &keptNotifications{}
-	s := &told{}
-	p := testConfig(&scripted{items: items}, s, blocks{}, 1<<20)
+	s := &pipelinetest.Transcript{}
+	p := testConfig(&pipelinetest.Scripted{Items: items}, s, pipelinetest.Blocks{}, 1<<20)
 	p.EventIDs, p.Transactions = true, j.Transactions("transaction")
 	p.Notify = (&notifications{printer: j.Notifications("told"), log: zap.New(core), kept: kept}).sendFromSource
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(s.records, func(r string) bool { return strings.HasPrefix(r, "told ") })
-	if at < 0 || !strings.HasPrefix(s.records[at], `told {"id":"sig-1"} {"id":"sig-1","type":"IN_PROGRESS"`) || strings.Contains(s.records[at], "cdcd.") {
-		t.Fatalf("record %d of %v", at, s.records)
+	at := slices.IndexFunc(s.Records, func(r string) bool { return strings.HasPrefix(r, "told ") })
+	if at < 0 || !strings.HasPrefix(s.Records[at], `told {"id":"sig-1"} {"id":"sig-1","type":"IN_PROGRESS"`) || strings.Contains(s.Records[at], "cdcd.") {
+		t.Fatalf("record %d of %v", at, s.Records)
 	}
-	if end := len(s.had) - 1; end < 0 || s.had[end] <= at || !strings.Contains(s.records[at-1], `"END"`) || !strings.Contains(s.records[at+1], `"BEGIN"`) {
-		t.Errorf("states behind %v records, the notification is number %d of %v", s.had, at, s.records)
+	if end := len(s.Had) - 1; end < 0 || s.Had[end] <= at || !strings.Contains(s.Records[at-1], `"END"`) || !strings.Contains(s.Records[at+1], `"BEGIN"`) {
+		t.Errorf("states behind %v records, the notification is number %d of %v", s.Had, at, s.Records)
 	}
 	if len(kept.list()) != 1 || len(kept.list()[0].Data) != 1 || len(progress.Data) != 3 {
 		t.Errorf("kept %+v of %+v", kept.list(), progress)
@@ -60,10 +61,10 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 
 // What was not asked for goes nowhere, and has no state to wait for.
 func TestNotifications_Off(t *testing.T) {
-	s := &told{}
-	p := testConfig(&scripted{items: []event.Item{event.Notification{ID: "a"}}}, s, blocks{}, 1<<20)
-	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) || len(s.records) > 0 {
-		t.Errorf("%v, %v", s.records, err)
+	s := &pipelinetest.Transcript{}
+	p := testConfig(&pipelinetest.Scripted{Items: []event.Item{event.Notification{ID: "a"}}}, s, pipelinetest.Blocks{}, 1<<20)
+	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) || len(s.Records) > 0 {
+		t.Errorf("%v, %v", s.Records, err)
 	}
 	if n := New(config.Config{}, Deps{}).notifications(); n != nil {
 		t.Errorf("%+v", n)
@@ -112,11 +113,11 @@ func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	}
 	f := func(b *startPoint, want ...string) {
 		t.Helper()
-		s := &told{}
-		if err := c.tellFirst(t.Context(), b, legacySink{s}); err != nil || len(s.records) != len(want) {
-			t.Fatalf("%v, %v", s.records, err)
+		s := &pipelinetest.Transcript{}
+		if err := c.tellFirst(t.Context(), b, legacySink{s}); err != nil || len(s.Records) != len(want) {
+			t.Fatalf("%v, %v", s.Records, err)
 		}
-		for i, r := range s.records {
+		for i, r := range s.Records {
 			if !strings.Contains(r, `"type":"`+want[i]+`","aggregate_type":"Initial Snapshot"`) {
 				t.Errorf("record %d: %s, want %s", i, r, want[i])
 			}

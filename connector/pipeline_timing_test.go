@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -31,7 +32,7 @@ func (r *repeated) Next(context.Context) (event.Item, error) {
 	case 1:
 		return event.Begin{Txn: txn}, nil
 	case 2:
-		reader := &sameRow{row: r.row, left: r.rows}
+		reader := &pipelinetest.SameRow{Row: r.row, Left: r.rows}
 		return &event.Rows{Table: r.table, Op: event.Create, Size: 120 * r.rows, Meta: event.Meta{Txn: txn, File: "f", Pos: uint64(r.items)}, Reader: reader}, nil
 	}
 	r.left--
@@ -44,21 +45,6 @@ func (r *repeated) Poll(ctx context.Context, _ time.Time) (event.Item, bool, err
 }
 
 func (r *repeated) Close() error { return nil }
-
-// sameRow is a reader of one row, several times.
-type sameRow struct {
-	row  []event.Value
-	left int
-}
-
-func (s *sameRow) Next(_, after []event.Value) (bool, error) {
-	if s.left == 0 {
-		return false, nil
-	}
-	s.left--
-	copy(after, s.row)
-	return true, nil
-}
 
 // nowhere is a sink that takes everything.
 type nowhere struct{}
@@ -107,5 +93,3 @@ func BenchmarkPipeline(b *testing.B) {
 		})
 	}
 }
-
-func (s *sameRow) Again() event.RowReader { again := *s; return &again }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/offsets"
 	"cdcd/sink/target"
@@ -17,8 +18,8 @@ var errNoRevisions = errors.New("cdcd.revision.headers needs release 0.2 on all 
 
 // openRevisions decides whether a session that goes on from a state counts revisions. It does
 // where it can, so that the headers may be turned off and on.
-func (c *Connector) openRevisions(s event.State) (revisionConfig, error) {
-	r := revisionConfig{Counted: c.cfg.Revisions}
+func (c *Connector) openRevisions(s event.State) (pipeline.Revisions, error) {
+	r := pipeline.Revisions{Counted: c.cfg.Revisions}
 	cluster := ""
 	if store, ok := c.deps.Store.(Clustered); ok {
 		cluster = store.Cluster()

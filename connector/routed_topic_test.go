@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -23,7 +24,7 @@ func TestRoutedTopic_InvalidNameIsFatal(t *testing.T) {
 	}
 	rows := idEvent(event.Create, 1)
 	rows.Meta = event.Meta{File: "binlog.7", Pos: 100}
-	p := testConfig(&scripted{items: inTransaction("g:1", rows)}, &told{}, j, 1<<20)
+	p := testConfig(&pipelinetest.Scripted{Items: inTransaction("g:1", rows)}, &pipelinetest.Transcript{}, j, 1<<20)
 	check(runToEnd(t.Context(), p), "binlog binlog.7:100, GTID g:1, table d.t")
 
 	changes := schemaChanges{printer: j.SchemaChangesNaming(nil)}

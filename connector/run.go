@@ -16,6 +16,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -56,7 +57,7 @@ type Connector struct {
 
 	configured format.Config // cfg.Format as New received it, before a session chose the keys
 
-	revisions revisionConfig // how that session counts them
+	revisions pipeline.Revisions // how that session counts them
 
 	inbox    *incremental.Inbox // signals of channels beside the binlog
 	notified keptNotifications
@@ -308,7 +309,7 @@ func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *s
 	}
 	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, begin.state })
 	endChannels := c.runChannels(ctx, begin.state.Signals)
-	result, err := runPipeline(ctx, p)
+	result, err := pipeline.Run(ctx, p)
 	err = errors.Join(c.explainPurged(ctx, err), src.Close())
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
@@ -322,8 +323,8 @@ func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *s
 }
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.
-func (c *Connector) snapshotPipeline(src Source, b *startPoint, out target.Sink) pipelineConfig {
-	p := pipelineConfig{
+func (c *Connector) snapshotPipeline(src Source, b *startPoint, out target.Sink) pipeline.Config {
+	p := pipeline.Config{
 		Source: src, Encoder: c.json, Sink: out, Metrics: pipelineMetrics{c.deps.Metrics}, State: b.state,
 		Workers: c.deps.Workers, QueueBytes: c.cfg.QueueBytes, Atomic: c.fenced(), EventIDs: c.cfg.EventIDs, Revisions: c.revisions,
 		Version: b.tracker.Version, StoreTables: keep(c.deps.Store, out), Capture: c.cfg.Filter.Table,
@@ -335,7 +336,7 @@ func (c *Connector) snapshotPipeline(src Source, b *startPoint, out target.Sink)
 }
 
 // streamPipeline is snapshotPipeline with the settings that only binlog events need.
-func (c *Connector) streamPipeline(ctx context.Context, src Source, b *startPoint, out target.Sink) (pipelineConfig, error) {
+func (c *Connector) streamPipeline(ctx context.Context, src Source, b *startPoint, out target.Sink) (pipeline.Config, error) {
 	p := c.snapshotPipeline(src, b, out)
 	compat, err := newCompatChecker(ctx, c.cfg, b.tracker.Tables(), c.deps.Logger)
 	if err != nil {
@@ -444,7 +445,7 @@ func (c *Connector) committed(s event.State) {
 
 // noteRollback remembers what an ended session says did not happen.
 func (c *Connector) noteRollback(err error) {
-	if undone, ok := errors.AsType[*rollbackError](err); ok && undone.Group != "" {
+	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
 		c.rolledBack[undone.Group] = true
 	}
 }

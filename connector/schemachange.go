@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/java"
 	"cdcd/schema"
@@ -29,7 +30,7 @@ func newSchemaChanges(cfg config.Config, j *format.JSON, t *schema.Tracker) *sch
 }
 
 // encoder returns the function that encodes a statement's records, or nil if it has none.
-func (s *schemaChanges) encoder(d *event.DDL) encodeFunc {
+func (s *schemaChanges) encoder(d *event.DDL) pipeline.EncodeFunc {
 	records := s.records(d)
 	if len(records) == 0 {
 		return nil
@@ -37,7 +38,7 @@ func (s *schemaChanges) encoder(d *event.DDL) encodeFunc {
 	return func(b *format.Batch) error {
 		for i := range records {
 			if err := s.printer.Append(b, &records[i], i); err != nil {
-				return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", d.Meta.File, d.Meta.Pos, gtidOf(d.Meta), err)
+				return fmt.Errorf("binlog %s:%d, GTID %s, schema change: %w", d.Meta.File, d.Meta.Pos, pipeline.GTIDOf(d.Meta), err)
 			}
 		}
 		return nil

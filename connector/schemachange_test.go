@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -45,14 +46,14 @@ func published(t *testing.T, items []event.Item, from event.State, changes ...st
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &told{}
-	p := testConfig(&scripted{items: items}, s, blocks{}, 1<<20)
+	s := &pipelinetest.Transcript{}
+	p := testConfig(&pipelinetest.Scripted{Items: items}, s, pipelinetest.Blocks{}, 1<<20)
 	p.State, p.EventIDs, p.SchemaChanges = from, true, newSchemaChanges(cfg, j, schema.New()).encoder
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
 	var out []string
-	for _, r := range s.records {
+	for _, r := range s.Records {
 		if rest, ok := strings.CutPrefix(r, "demo "); ok {
 			out = append(out, short(t, rest))
 		}

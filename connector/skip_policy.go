@@ -6,6 +6,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -41,7 +42,7 @@ func (t *skipPolicy) leavesOut(r *event.Rows, err error) bool {
 	}
 	t.metrics.left(reason)
 	t.logger.Log(level, "row event left out: its changes are not published", zap.String("reason", reason),
-		zap.String("file", r.Meta.File), zap.Uint64("pos", r.Meta.Pos), zap.String("gtid", gtidOf(r.Meta)),
+		zap.String("file", r.Meta.File), zap.Uint64("pos", r.Meta.Pos), zap.String("gtid", pipeline.GTIDOf(r.Meta)),
 		zap.Stringer("table", r.Table.ID), zap.Error(err))
 	return true
 }

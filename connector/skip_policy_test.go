@@ -3,8 +3,6 @@ package connector
 import (
 	"errors"
 	"fmt"
-	"io"
-	"slices"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -14,7 +12,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink/format"
 )
 
 // What is left out is logged with its place, and counted; what is not known to
@@ -72,36 +69,6 @@ func TestSkipPolicy(t *testing.T) {
 	}
 	if len(counted) != 2 || counted["unknown_table"] != 2 || counted["damaged"] != 2 {
 		t.Errorf("counted %v", counted)
-	}
-}
-
-// torn is an encoder like numbered, whose records of event fail are followed by
-// an error.
-type torn struct{ numbered }
-
-func (e torn) Plan(*schema.Table) (format.Plan, error) { return e, nil }
-
-func (e torn) Append(b *format.Batch, r *event.Rows) (int, error) {
-	n, err := numbered{}.Append(b, r)
-	if err == nil && r.Meta.Pos == e.fail {
-		err = errEncode
-	}
-	return n, err
-}
-
-// Rows of an event before the one that cannot be read are left out with it, and
-// all other events are there.
-func TestPipeline_LeavesOutWholeEvents(t *testing.T) {
-	items, last := transactions(200, 100)
-	fail := last / 2
-	out := &recorder{}
-	p := testConfig(&scripted{items: items}, out, torn{numbered{fail: fail}}, 1<<20)
-	p.SkipRows = func(r *event.Rows, err error) bool { return r.Meta.Pos == fail && errors.Is(err, errEncode) }
-	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
-		t.Fatal(err)
-	}
-	if len(out.seen) != int(last)-1 || slices.Contains(out.seen, fail) || !slices.IsSorted(out.seen) {
-		t.Errorf("%d of %d records, event %d in them: %v", len(out.seen), last, fail, slices.Contains(out.seen, fail))
 	}
 }
 

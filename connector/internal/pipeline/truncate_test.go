@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -35,7 +36,7 @@ func TestPipeline_Truncate(t *testing.T) {
 		Changes: []schema.Change{change(schema.Truncated, "a"), change(schema.Truncated, "other"), change(schema.Altered, "b")},
 	}
 	encoder := &truncates{}
-	p := testConfig(&scripted{items: []event.Item{ddl, event.Commit{}}}, &recorder{}, encoder, 1<<20)
+	p := testConfig(&pipelinetest.Scripted{Items: []event.Item{ddl, event.Commit{}}}, &pipelinetest.Recorder{}, encoder, 1<<20)
 	p.Capture = func(id schema.ID) bool { return id.Name != "other" }
 	p.StoreTables = func(_ context.Context, tables []*schema.Table) error {
 		if len(tables) != 1 || tables[0].ID.Name != "b" {

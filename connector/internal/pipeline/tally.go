@@ -1,9 +1,9 @@
-package connector
+package pipeline
 
 import "cdcd/event"
 
-// tally is what the metrics have not been told of the items of a batch.
-type tally struct {
+// Tally is what the metrics have not been told of the items of a batch.
+type Tally struct {
 	Events, Bytes, Transactions int
 	Newest                      int64 // time of the last rows
 
@@ -17,18 +17,18 @@ type changeTime struct {
 	Known  bool
 }
 
-func (t *tally) rows(r *event.Rows) {
+func (t *Tally) rows(r *event.Rows) {
 	t.Events, t.Bytes, t.Newest = t.Events+1, t.Bytes+r.Size, r.Meta.Micros
 	t.change(r.Meta.Micros)
 }
 
-func (t *tally) change(micros int64) {
+func (t *Tally) change(micros int64) {
 	if !t.After.Known {
 		t.After = changeTime{micros, true}
 	}
 }
 
-func (t *tally) boundary() {
+func (t *Tally) boundary() {
 	if !t.Before.Known {
 		t.Before = t.After
 	}

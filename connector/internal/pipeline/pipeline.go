@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ import (
 // pipeline moves items from a source to a sink: one goroutine reads, workers
 // encode, one goroutine hands on in order.
 type pipeline struct {
-	pipelineConfig
+	Config
 	queue *queue
 
 	// Owned by the reading goroutine.
@@ -43,19 +43,19 @@ type pipeline struct {
 	txnMetadata *txnMetadata // nil without transaction metadata
 }
 
-// runPipeline moves items until the source ends, something fails or ctx ends. When the
+// Run moves items until the source ends, something fails or ctx ends. When the
 // source ends with io.EOF what was read is still delivered. When it fails, so are
 // the transactions before that, as far as the sink takes them soon. It returns the
 // first error; ctx's own error when that is the cause.
-func runPipeline(ctx context.Context, c pipelineConfig) (pipelineResult, error) {
+func Run(ctx context.Context, c Config) (Result, error) {
 	return newPipeline(c).run(ctx)
 }
 
-func newPipeline(c pipelineConfig) *pipeline {
+func newPipeline(c Config) *pipeline {
 	p := &pipeline{
-		pipelineConfig: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
+		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
 		state: c.State, beatDue: make(chan struct{}, 1), numbering: begun(c.State),
-		revisions: revisions{revisionConfig: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
+		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
 	}
 	if c.Transactions != nil {
 		p.txnMetadata = &txnMetadata{printer: c.Transactions}
@@ -66,7 +66,7 @@ func newPipeline(c pipelineConfig) *pipeline {
 	return p
 }
 
-func (p *pipeline) run(ctx context.Context) (pipelineResult, error) {
+func (p *pipeline) run(ctx context.Context) (Result, error) {
 	p.Metrics.WatchQueue(p.queue.bytes)
 	g, ctx := errgroup.WithContext(ctx)
 	defer p.queue.wake(ctx)()
@@ -105,7 +105,7 @@ func (p *pipeline) run(ctx context.Context) (pipelineResult, error) {
 	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
 	p.state.Revision = p.revisions.last
-	return pipelineResult{State: p.state, LastTxn: p.last, Ended: err == nil && end != nil}, cmp.Or(err, end)
+	return Result{State: p.state, LastTxn: p.last, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }
 
 // drainTimeout bounds the wait for the sink after the source has failed.
@@ -170,7 +170,7 @@ func (p *pipeline) count() {
 	if boundary := p.Metrics.Accepted(&p.batch.tally, p.began); boundary > 0 {
 		p.state.Boundary = boundary
 	}
-	p.batch.tally = tally{}
+	p.batch.tally = Tally{}
 }
 
 // accept puts one item into the batch.
@@ -381,14 +381,15 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 func where(r *event.Rows) string {
 	switch {
 	case r.Op != event.Read:
-		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, gtidOf(r.Meta), r.Table.ID)
+		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, GTIDOf(r.Meta), r.Table.ID)
 	case r.Meta.Snapshot == event.IncrementalRead:
 		return "incremental snapshot, table " + r.Table.ID.String()
 	}
 	return "snapshot, table " + r.Table.ID.String()
 }
 
-func gtidOf(m event.Meta) string {
+// GTIDOf returns an event's GTID for messages, or "none".
+func GTIDOf(m event.Meta) string {
 	if m.Txn == nil || m.Txn.GTID == "" {
 		return "none"
 	}

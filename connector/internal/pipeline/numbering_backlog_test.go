@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 )
 
@@ -35,7 +36,7 @@ func TestNumbering_SplitInBacklogResumes(t *testing.T) {
 	run := func(items []event.Item, from event.State) *divider {
 		t.Helper()
 		d := &divider{}
-		p := testConfig(&backlog{scripted: scripted{items: items}}, d, numbered{}, 1<<20)
+		p := testConfig(&pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: items}}, d, pipelinetest.Numbered{}, 1<<20)
 		p.State = from
 		if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 			t.Fatalf("from %+v: %v", from.Split, err)
@@ -52,7 +53,7 @@ func TestNumbering_SplitInBacklogResumes(t *testing.T) {
 			t.Errorf("the state at offset %d splits %s, but %s follows", s.Position.Offset, s.Split.Group, next)
 			continue
 		}
-		if got, want := run(rest, s).seen, whole.seen[int(s.Position.Offset)+s.Split.Events:]; !slices.Equal(got, want) {
+		if got, want := run(rest, s).Seen, whole.Seen[int(s.Position.Offset)+s.Split.Events:]; !slices.Equal(got, want) {
 			t.Errorf("from %+v: events %v, want %v", s.Split, got, want)
 		}
 	}

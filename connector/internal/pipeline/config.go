@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -10,18 +10,18 @@ import (
 	"cdcd/sink/target"
 )
 
-// pipelineConfig describes one run of a pipeline.
-type pipelineConfig struct {
-	Source     itemSource
-	Encoder    planner
+// Config describes one run of a pipeline.
+type Config struct {
+	Source     Source
+	Encoder    Encoder
 	Sink       target.Sink
-	Metrics    pipelineObserver
+	Metrics    Metrics
 	State      event.State // the state that Source resumes from
 	Workers    int
 	QueueBytes int64 // bounds the binlog that is read and not yet appended to Sink
 	Atomic     bool  // Sink stores records and states atomically
 	EventIDs   bool  // records get the headers cdcd.gtid and cdcd.seq
-	Revisions  revisionConfig
+	Revisions  Revisions
 
 	Version     func() schema.Version                        // returns the newest table version
 	StoreTables func(context.Context, []*schema.Table) error // stores table versions before rows use them
@@ -30,32 +30,32 @@ type pipelineConfig struct {
 	// The remaining fields are optional.
 
 	Transactions  *format.Transactions // prints transaction metadata
-	Heartbeats    *heartbeatConfig
-	Notify        func(context.Context, event.Notification) []encodeFunc // sends a notification and returns its records
-	SchemaChanges func(*event.DDL) encodeFunc                            // returns a statement's records, or nil
+	Heartbeats    *Heartbeats
+	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
+	SchemaChanges func(*event.DDL) EncodeFunc                            // returns a statement's records, or nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnTableChange func([]schema.Change)
 	OnRead        func(file string, offset, boundary uint64) // receives the reader's position and last boundary
 }
 
-// itemSource yields items in binlog order. The items of an [event.Poller] travel in batches.
-type itemSource interface {
+// Source yields items in binlog order. The items of an [event.Poller] travel in batches.
+type Source interface {
 	Next(ctx context.Context) (event.Item, error)
 }
 
-// planner compiles the plan of a table version.
-type planner interface {
+// Encoder compiles the plan of a table version.
+type Encoder interface {
 	Plan(t *schema.Table) (format.Plan, error)
 }
 
-// encodeFunc appends records that do not come from rows. A worker calls it.
-type encodeFunc func(*format.Batch) error
+// EncodeFunc appends records that do not come from rows. A worker calls it.
+type EncodeFunc func(*format.Batch) error
 
-// pipelineObserver counts a pipeline's work.
-type pipelineObserver interface {
+// Metrics counts a pipeline's work.
+type Metrics interface {
 	// Accepted counts the items that were read at about the given time. It returns the number of
 	// their last boundary, or 0 if they have none.
-	Accepted(t *tally, now time.Time) (boundary uint64)
+	Accepted(t *Tally, now time.Time) (boundary uint64)
 	// Idle records that the server has nothing more to send.
 	Idle()
 	// Encoded counts records before they are appended to the sink.
@@ -64,8 +64,8 @@ type pipelineObserver interface {
 	WatchQueue(bytes func() int64)
 }
 
-// pipelineResult describes where a pipeline stopped.
-type pipelineResult struct {
+// Result describes where a pipeline stopped.
+type Result struct {
 	State   event.State // the last boundary that was read
 	LastTxn *event.Txn  // the last transaction that was read, or nil
 	Ended   bool        // the source ended, and the sink has every record up to State

@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -9,13 +9,14 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
 
 // divider is a sink that takes every offer and keeps the ids of what it got.
 type divider struct {
-	recorder
+	pipelinetest.Grouping
 	ids    []string
 	states []event.State
 }
@@ -23,12 +24,12 @@ type divider struct {
 func (d *divider) Append(ctx context.Context, b *format.Batch) error {
 	for _, r := range b.Records {
 		id := ""
-		for _, h := range readHeaders(r.Headers) {
+		for _, h := range pipelinetest.ReadHeaders(r.Headers) {
 			id += fmt.Sprintf("%s=%s ", h.Name, *h.Value)
 		}
 		d.ids = append(d.ids, id)
 	}
-	return d.recorder.Append(ctx, b)
+	return d.Recorder.Append(ctx, b)
 }
 
 func (d *divider) Offer(s event.State) bool {
@@ -57,7 +58,7 @@ func large(n int) []event.Item {
 func divide(t *testing.T, items []event.Item, from event.State) *divider {
 	t.Helper()
 	d := &divider{}
-	p := testConfig(&scripted{items: items}, d, numbered{}, 1<<20)
+	p := testConfig(&pipelinetest.Scripted{Items: items}, d, pipelinetest.Numbered{}, 1<<20)
 	p.State, p.EventIDs = from, true
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
@@ -77,21 +78,21 @@ func itemsAfter(items []event.Item, p event.Position) []event.Item {
 // rest of it, with the ids that it had.
 func TestNumbering_SplitGoesOnAnywhere(t *testing.T) {
 	whole := divide(t, large(20), event.State{})
-	if len(whole.states) < 3 || len(whole.seen) != 22 {
-		t.Fatalf("%d places, %d events", len(whole.states), len(whole.seen))
+	if len(whole.states) < 3 || len(whole.Seen) != 22 {
+		t.Fatalf("%d places, %d events", len(whole.states), len(whole.Seen))
 	}
 	for _, s := range whole.states {
 		done := int(s.Position.Offset) + s.Split.Events
 		rest := divide(t, itemsAfter(large(20), s.Position), s)
-		if !slices.Equal(rest.seen, whole.seen[done:]) {
-			t.Fatalf("from %+v: %d events, want %d", s.Split, len(rest.seen), 22-done)
+		if !slices.Equal(rest.Seen, whole.Seen[done:]) {
+			t.Fatalf("from %+v: %d events, want %d", s.Split, len(rest.Seen), 22-done)
 		}
 		for i, id := range rest.ids {
 			if seq := fmt.Sprintf("cdcd.gtid=g:2 cdcd.seq=%d ", done+i-1); done+i < 21 && id[:len(seq)] != seq {
 				t.Fatalf("event %d has %s", done+i, id)
 			}
 		}
-		if done == len(whole.seen) {
+		if done == len(whole.Seen) {
 			continue // the last transaction was divided after its only event
 		}
 		if last := rest.ids[len(rest.ids)-1]; last != "cdcd.gtid=g:3 cdcd.seq=0 " {
@@ -113,7 +114,7 @@ func TestNumbering_LaterPartsAreMarked(t *testing.T) {
 
 // A server that sends another transaction in its place stops the connector.
 func TestNumbering_SplitOfAnotherTransactionRefused(t *testing.T) {
-	p := testConfig(&scripted{items: large(3)}, &divider{}, numbered{}, 1<<20)
+	p := testConfig(&pipelinetest.Scripted{Items: large(3)}, &divider{}, pipelinetest.Numbered{}, 1<<20)
 	p.State = event.State{Split: &event.Split{Group: "g:9", Part: 1, Events: 2}}
 	if err := runToEnd(t.Context(), p); !errors.Is(err, errSplitMoved) {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -20,7 +20,7 @@ type batch struct {
 	entries []entry
 	bytes   int64 // of binlog
 
-	tally tally
+	tally Tally
 
 	bounded bool // it has a boundary
 	end     int  // entries before the last one; 0 without one

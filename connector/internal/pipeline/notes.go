@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -30,16 +30,16 @@ type note interface {
 
 // funcNote is a heartbeat, a notification, or the records of a DDL statement.
 type funcNote struct {
-	records encodeFunc
+	records EncodeFunc
 	txn     string // "" outside a transaction
 }
 
 func (n funcNote) encode(b *format.Batch) error { return n.records(b) }
 func (n funcNote) group() string                { return n.txn }
 
-// heartbeatConfig configures a heartbeat record at the first transaction boundary after each interval.
+// Heartbeats configures a heartbeat record at the first transaction boundary after each interval.
 // Debezium also writes one inside a transaction, but no position could be stored with it there.
-type heartbeatConfig struct {
+type Heartbeats struct {
 	Printer   *format.Heartbeats
 	Interval  time.Duration
 	Immediate bool // the first heartbeat does not wait for the interval

@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"slices"
@@ -24,7 +24,7 @@ func TestRevisions_Next(t *testing.T) {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}
-	f(revisions{revisionConfig: revisionConfig{Counted: true}, last: 10}, 11, 100, 104, 107, 108, 200)
-	f(revisions{revisionConfig: revisionConfig{Counted: true}, last: 10, atomic: true}, 11, 100, 104, 108, 109, 200)
+	f(revisions{Revisions: Revisions{Counted: true}, last: 10}, 11, 100, 104, 107, 108, 200)
+	f(revisions{Revisions: Revisions{Counted: true}, last: 10, atomic: true}, 11, 100, 104, 108, 109, 200)
 	f(revisions{}, 0, 0, 0, 0, 0, 0)
 }

@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/printer/json"
@@ -80,7 +81,7 @@ func TestPipeline_RegistersVersionsInOrder(t *testing.T) {
 		})
 	}
 	synctest.Test(t, func(t *testing.T) {
-		if err := runToEnd(t.Context(), testConfig(&scripted{items: items}, &recorder{}, encoder, 1<<20)); !errors.Is(err, io.EOF) {
+		if err := runToEnd(t.Context(), testConfig(&pipelinetest.Scripted{Items: items}, &pipelinetest.Recorder{}, encoder, 1<<20)); !errors.Is(err, io.EOF) {
 			t.Fatal(err)
 		}
 	})

@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"fmt"

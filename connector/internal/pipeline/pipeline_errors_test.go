@@ -1,4 +1,4 @@
-package connector
+package pipeline
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
@@ -16,7 +17,7 @@ import (
 
 // narrow is a sink that does not take the nth record.
 type narrow struct {
-	recorder
+	pipelinetest.Recorder
 	left int
 }
 
@@ -36,7 +37,7 @@ func TestPipeline_TooLargeRecordIsNamed(t *testing.T) {
 		for pos := range uint64(5) {
 			items = append(items, &event.Rows{Table: table, Size: 1, Meta: event.Meta{File: "f", Pos: pos + 1, Txn: &event.Txn{GTID: "g:1"}}})
 		}
-		p := testConfig(&scripted{items: append(items, event.Commit{})}, &narrow{left: nth - 1}, numbered{}, 1<<20)
+		p := testConfig(&pipelinetest.Scripted{Items: append(items, event.Commit{})}, &narrow{left: nth - 1}, pipelinetest.Numbered{}, 1<<20)
 		if err := runToEnd(t.Context(), p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q in it", err, want)
 		}
@@ -46,7 +47,7 @@ func TestPipeline_TooLargeRecordIsNamed(t *testing.T) {
 }
 
 // twoPartitions is a sink whose topics have two partitions.
-type twoPartitions struct{ recorder }
+type twoPartitions struct{ pipelinetest.Recorder }
 
 func (*twoPartitions) Append(_ context.Context, b *format.Batch) error {
 	for i := range b.Records {
@@ -75,13 +76,13 @@ func TestPipeline_RowErrorNamesTableAndPositionButNoValue(t *testing.T) {
 			}
 			rows := &event.Rows{
 				Table: table, Op: event.Read, Size: 1, Meta: event.Meta{File: "f", Pos: 7, Txn: &event.Txn{GTID: "g:1"}, Snapshot: snapshot},
-				Reader: &sameRow{row: []event.Value{{Kind: event.Int, Num: uint64(value)}}, left: 1},
+				Reader: &pipelinetest.SameRow{Row: []event.Value{{Kind: event.Int, Num: uint64(value)}}, Left: 1},
 			}
 			if snapshot == "" {
 				rows.Op = event.Create
 			}
 			items := []event.Item{event.Begin{Txn: rows.Meta.Txn}, rows, event.Commit{}}
-			got := fmt.Sprint(runToEnd(t.Context(), testConfig(&scripted{items: items}, &twoPartitions{}, encoder, 1<<20)))
+			got := fmt.Sprint(runToEnd(t.Context(), testConfig(&pipelinetest.Scripted{Items: items}, &twoPartitions{}, encoder, 1<<20)))
 			if !strings.HasPrefix(got, position+", table d.t") || !strings.Contains(got, want) || strings.Contains(got, "4711") {
 				t.Errorf("got %q, want %s, the table and %q", got, position, want)
 			}

@@ -1,9 +1,9 @@
-package connector
+package pipeline
 
 import "cdcd/event"
 
-// revisionConfig configures the revisions of records. The zero value counts nothing.
-type revisionConfig struct {
+// Revisions configures the revisions of records. The zero value counts nothing.
+type Revisions struct {
 	Counted bool
 	Stream  string // the header cdcd.stream; if empty, records get no revision headers
 }
@@ -16,7 +16,7 @@ type revisionConfig struct {
 // consumer has seen. So there the clock moves only by what the binlog holds, or is stored
 // before anything carries it.
 type revisions struct {
-	revisionConfig
+	Revisions
 	atomic bool // records and state are one Kafka transaction
 	last   int64
 }

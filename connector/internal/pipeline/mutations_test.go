@@ -1,0 +1,33 @@
+package pipeline
+
+import (
+	"context"
+
+	"cdcd/event"
+	"cdcd/internal/oracle/mutant"
+	"cdcd/sink/format"
+)
+
+var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).hand, func(p *pipeline, ctx context.Context, c *chunk) error {
+	if c.commit != nil {
+		if err := p.Sink.Commit(ctx, c.commit.state); err != nil {
+			return err
+		}
+	}
+	return p.hand(ctx, c)
+})
+
+var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).commit, func(*pipeline, context.Context, event.State, bool) error { return nil })
+
+var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline, t *task, b *format.Batch) error {
+	if t.rows != nil {
+		switch end := len(b.Records); t.rows.Table.ID.Name {
+		case "panics":
+			_ = b.Records[end]
+		case "kills":
+			go func() { panic("outside of any recovery") }()
+			select {}
+		}
+	}
+	return p.encodeTask(t, b)
+})

@@ -1,0 +1,63 @@
+package pipelinetest
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/format"
+)
+
+// ErrEncode is the error of a failing Numbered.
+var ErrEncode = errors.New("cannot encode")
+
+// Numbered is an encoder whose records hold the number of their rows event, and
+// take a random while to make.
+type Numbered struct{ Fail uint64 }
+
+// Plan implements a pipeline's encoder.
+func (n Numbered) Plan(*schema.Table) (format.Plan, error) { return n, nil }
+
+// Append implements a pipeline's encoder.
+func (n Numbered) Append(b *format.Batch, r *event.Rows) (int, error) {
+	for range rand.IntN(50) {
+		runtime.Gosched()
+	}
+	if r.Meta.Pos == n.Fail {
+		return 0, ErrEncode
+	}
+	start := len(b.Data)
+	b.Data = binary.BigEndian.AppendUint64(b.Data, r.Meta.Pos)
+	b.Records = append(b.Records, format.Record{Start: int32(start), KeyLen: -1, ValueLen: 8})
+	return 1, nil
+}
+
+// Blocks is an encoder of values with an empty transaction block. Every third event
+// makes two records, as a key that moves does, and every fifth a tombstone besides.
+type Blocks struct{}
+
+// Plan implements a pipeline's encoder.
+func (Blocks) Plan(*schema.Table) (format.Plan, error) { return Blocks{}, nil }
+
+// Append implements a pipeline's encoder.
+func (Blocks) Append(b *format.Batch, r *event.Rows) (int, error) {
+	topic := &format.Topic{Name: r.Table.ID.Name}
+	for n := range 1 + max(0, 1-int(r.Meta.Pos%3)) {
+		start := len(b.Data)
+		value := fmt.Sprintf(`{"event":"%d.%d","transaction":null,"op":"c"}`, r.Meta.Pos, n)
+		b.Data = append(append(b.Data, "key"...), value...)
+		b.Records = append(b.Records, format.Record{
+			Topic: topic, Start: int32(start), KeyLen: 3, ValueLen: int32(len(value)), Block: int32(len(`null,"op":"c"}`)),
+		})
+	}
+	if r.Meta.Pos%5 == 0 {
+		tombstone := b.Records[len(b.Records)-1]
+		tombstone.ValueLen, tombstone.Block = -1, 0
+		b.Records = append(b.Records, tombstone)
+	}
+	return 1, nil
+}

@@ -1,0 +1,189 @@
+package pipelinetest
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"testing"
+
+	"cdcd/event"
+	"cdcd/internal/oracle/golden"
+	"cdcd/sink/format"
+	"cdcd/sink/target"
+)
+
+// ErrSink is the error of a failing Recorder.
+var ErrSink = errors.New("sink is broken")
+
+// Recorder is a sink that keeps what it got, and fails at its nth append.
+type Recorder struct {
+	Seen    []uint64
+	Commits []event.State
+	atEach  []int // len(seen) at each commit
+	FailAt  int
+	Full    chan struct{} // when set, Append waits for it
+}
+
+// Takeover implements [target.Transactional].
+func (r *Recorder) Takeover(context.Context, target.Owner) error { return nil }
+
+// Append implements [target.Transactional].
+func (r *Recorder) Append(ctx context.Context, b *format.Batch) error {
+	if r.Full != nil {
+		select {
+		case <-r.Full:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	for i := range b.Records {
+		r.Seen = append(r.Seen, binary.BigEndian.Uint64(b.Value(i)))
+	}
+	if r.FailAt > 0 && len(r.Seen) >= r.FailAt {
+		return ErrSink
+	}
+	return nil
+}
+
+// Commit implements [target.Transactional].
+func (r *Recorder) Commit(_ context.Context, s event.State) error {
+	r.Commits = append(r.Commits, s)
+	r.atEach = append(r.atEach, len(r.Seen))
+	return nil
+}
+
+// Flush implements [target.Transactional].
+func (r *Recorder) Flush(context.Context) error { return nil }
+
+// Close implements [target.Transactional].
+func (r *Recorder) Close() error { return nil }
+
+// CheckOrder fails the test unless the events and their boundaries arrived in order.
+func (r *Recorder) CheckOrder(t *testing.T) {
+	t.Helper()
+	for i, n := range r.Seen {
+		if n != uint64(i+1) {
+			t.Fatalf("record %d holds event %d", i, n)
+		}
+	}
+	for i, s := range r.Commits {
+		if int(s.Position.Offset) != r.atEach[i] {
+			t.Fatalf("boundary %d is at event %d but came after %d records", i, s.Position.Offset, r.atEach[i])
+		}
+	}
+}
+
+// Wait returns when ctx ends.
+func (*Recorder) Wait(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+// Examine returns an empty report.
+func (*Recorder) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
+
+// NoHistory has the methods of [target.Transactional] that a pipeline does not call.
+type NoHistory struct{}
+
+// PutTables implements [target.Transactional].
+func (NoHistory) PutTables([]target.TableRecord) {}
+
+// Tables implements [target.Transactional].
+func (NoHistory) Tables(context.Context) ([]target.TableRecord, error) { return nil, nil }
+
+// Abort implements [target.Transactional].
+func (NoHistory) Abort(context.Context) error { return nil }
+
+// Grouping is a Recorder that notes of each boundary whether another was said to follow.
+type Grouping struct {
+	Recorder
+	NoHistory
+	More []bool
+}
+
+// Commit implements [target.Transactional].
+func (g *Grouping) Commit(ctx context.Context, s event.State) error {
+	g.More = append(g.More, false)
+	return g.Recorder.Commit(ctx, s)
+}
+
+// CommitWithNext implements [target.Transactional].
+func (g *Grouping) CommitWithNext(ctx context.Context, s event.State) error {
+	g.More = append(g.More, true)
+	return g.Recorder.Commit(ctx, s)
+}
+
+// Offer implements [target.Transactional].
+func (*Grouping) Offer(event.State) bool { return false }
+
+// Transcript keeps the records that it gets, and what it had when it was offered a state.
+type Transcript struct {
+	Recorder
+	NoHistory
+	Records []string
+	States  []event.State
+	Had     []int
+}
+
+// Append implements [target.Transactional].
+func (s *Transcript) Append(_ context.Context, b *format.Batch) error {
+	for i, r := range b.Records {
+		text := fmt.Sprintf("%s %s %s", r.Topic.Name, b.Key(i), b.Value(i))
+		for _, h := range ReadHeaders(r.Headers) {
+			text += fmt.Sprintf(" %s=%s", h.Name, *h.Value)
+		}
+		s.Records = append(s.Records, text)
+	}
+	return nil
+}
+
+// Commit implements [target.Transactional].
+func (s *Transcript) Commit(_ context.Context, state event.State) error { return s.keep(state) }
+
+// Offer implements [target.Transactional].
+func (s *Transcript) Offer(state event.State) bool { return s.keep(state) == nil }
+
+// keep stores a state as Kafka does.
+func (s *Transcript) keep(state event.State) error {
+	text, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	state = event.State{}
+	s.States, s.Had = append(s.States, state), append(s.Had, len(s.Records))
+	return json.Unmarshal(text, &s.States[len(s.States)-1])
+}
+
+// CommitWithNext implements [target.Transactional].
+func (s *Transcript) CommitWithNext(ctx context.Context, state event.State) error {
+	return s.Commit(ctx, state)
+}
+
+// ReadHeaders decodes the headers of a v2 record.
+func ReadHeaders(b []byte) []golden.Header {
+	r := bytes.NewReader(b)
+	out := make([]golden.Header, varint(r))
+	for i := range out {
+		name := make([]byte, varint(r))
+		_, _ = io.ReadFull(r, name)
+		out[i].Name = string(name)
+		if n := varint(r); n >= 0 {
+			value := make([]byte, n)
+			_, _ = io.ReadFull(r, value)
+			out[i].Value = new(string(value))
+		}
+	}
+	return out
+}
+
+func varint(r io.ByteReader) int64 {
+	n, err := binary.ReadVarint(r)
+	if err != nil {
+		return 0
+	}
+	return n
+}

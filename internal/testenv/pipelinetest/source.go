@@ -1,0 +1,124 @@
+package pipelinetest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// ChunkBytes is the most binlog that a worker takes at once. A test of the pipeline checks it.
+const ChunkBytes = 64 << 10
+
+// ErrBlock makes a Scripted wait for its context.
+var ErrBlock = errors.New("wait for the context")
+
+// Scripted is a source that yields items and then err.
+type Scripted struct {
+	Items []event.Item
+	Err   error // io.EOF when nil; ErrBlock waits for ctx
+}
+
+// Next implements a pipeline's source.
+func (s *Scripted) Next(ctx context.Context) (event.Item, error) {
+	if len(s.Items) > 0 {
+		item := s.Items[0]
+		s.Items = s.Items[1:]
+		return item, nil
+	}
+	if errors.Is(s.Err, ErrBlock) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	if s.Err != nil {
+		return nil, s.Err
+	}
+	return nil, io.EOF
+}
+
+// Close implements a pipeline's source.
+func (s *Scripted) Close() error { return nil }
+
+// Backlog is a script whose items are all on their way. Where it stalls, the one after the
+// last is, too.
+type Backlog struct {
+	Scripted
+	Stalls bool
+}
+
+// Poll implements [event.Poller].
+func (b *Backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
+	if len(b.Items) > 0 || b.Err != nil && !errors.Is(b.Err, ErrBlock) {
+		if whole := b.whole(); whole != nil {
+			return whole, false, nil
+		}
+		item, err := b.Next(ctx)
+		return item, false, err
+	}
+	if b.Stalls {
+		<-time.After(time.Until(deadline))
+	}
+	return nil, b.Stalls, nil
+}
+
+// whole takes a transaction of few rows off the script, nil where none comes next.
+func (b *Backlog) whole() *event.Transaction {
+	var t event.Transaction
+	for n, item := range b.Items[:min(len(b.Items), 4)] {
+		begin, begins := item.(event.Begin)
+		rows, _ := item.(*event.Rows)
+		commit, commits := item.(event.Commit)
+		switch {
+		case begins != (n == 0), !begins && !commits && rows == nil:
+			return nil
+		case begins:
+			t.Begin = begin
+		case commits:
+			t.Commit, b.Items = commit, b.Items[n+1:]
+			return &t
+		default:
+			t.Rows = append(t.Rows, rows)
+		}
+	}
+	return nil
+}
+
+// TwoTables makes transactions of the given numbers of rows events, in turn of two
+// tables, each larger than a chunk takes.
+func TwoTables(sizes ...int) (items []event.Item) {
+	tables := []*schema.Table{{ID: schema.ID{Database: "d", Name: "one"}}, {ID: schema.ID{Database: "d", Name: "two"}}}
+	pos := uint64(0)
+	for i, n := range sizes {
+		txn := &event.Txn{GTID: fmt.Sprintf("g:%d", i+1)}
+		items = append(items, event.Begin{Txn: txn, Micros: int64(i) * 1e6})
+		for range n {
+			pos++
+			items = append(items, &event.Rows{Table: tables[pos/2%2], Size: ChunkBytes / 2, Meta: event.Meta{Txn: txn, Pos: pos}})
+		}
+		items = append(items, event.Commit{Position: event.Position{File: "f", Offset: uint64(i)}, Micros: int64(i)*1e6 + 5e5})
+	}
+	return items
+}
+
+// SameRow is a reader of one row, several times.
+type SameRow struct {
+	Row  []event.Value
+	Left int
+}
+
+// Next implements [event.RowReader].
+func (s *SameRow) Next(_, after []event.Value) (bool, error) {
+	if s.Left == 0 {
+		return false, nil
+	}
+	s.Left--
+	copy(after, s.Row)
+	return true, nil
+}
+
+// Again implements [event.RowReader].
+func (s *SameRow) Again() event.RowReader { again := *s; return &again }
