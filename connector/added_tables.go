@@ -13,7 +13,6 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -91,45 +90,45 @@ const addedDatabasesTimeout = 30 * time.Second
 // loadAddedDatabases stores the table definitions of databases that the configuration has
 // begun to capture, if schema.history.internal.store.only.captured.* kept them out of the
 // history. Otherwise a signal could not snapshot such a table before its first change.
-func (c *Connector) loadAddedDatabases(ctx context.Context, info source.ServerInfo, b *startPoint, out target.Sink) error {
-	if b.first || b.copy != nil || c.followed() == nil || c.addedDatabasesChecked {
+func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
+	if b.first || b.copy != nil || s.followed() == nil || s.addedDatabasesChecked {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, addedDatabasesTimeout)
 	defer cancel()
-	tables, err := c.readAddedDatabases(limited, info, b)
+	tables, err := s.readAddedDatabases(limited, b)
 	if err != nil && ctx.Err() == nil {
-		c.deps.Logger.Warn("cannot read the tables of newly captured databases; a signal cannot snapshot them before their first change", zap.Error(err))
+		s.deps.Logger.Warn("cannot read the tables of newly captured databases; a signal cannot snapshot them before their first change", zap.Error(err))
 	}
 	if len(tables) > 0 {
 		for _, t := range tables {
 			b.tracker.Put(t)
 		}
-		if err := keep(c.deps.Store, out)(ctx, tables); err != nil {
+		if err := keep(s.deps.Store, s.out)(ctx, tables); err != nil {
 			return err
 		}
 		b.state.Schema = b.tracker.Version()
 	}
-	c.addedDatabasesChecked = len(tables) == 0 // otherwise this session may end before it commits them
+	s.addedDatabasesChecked = len(tables) == 0 // otherwise this session may end before it commits them
 	return nil
 }
 
 // readAddedDatabases returns the definitions of the tables in databases that have a captured
 // table and no known one. It omits tables that DDL after the start position may have changed.
-func (c *Connector) readAddedDatabases(ctx context.Context, info source.ServerInfo, b *startPoint) ([]*schema.Table, error) {
-	srv, err := source.Dial(ctx, c.cfg.Source()) // a timeout must not break the session's connection
+func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
+	srv, err := source.Dial(ctx, s.cfg.Source()) // a timeout must not break the session's connection
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = srv.Close() }()
 	known, unread := map[string]bool{}, b.tracker.Unread()
 	for _, t := range b.tracker.Tables() {
-		known[t.ID.Database] = known[t.ID.Database] || !c.cfg.Filter.Signals(t.ID)
+		known[t.ID.Database] = known[t.ID.Database] || !s.cfg.Filter.Signals(t.ID)
 	}
 	// The first pass only lists the tables.
 	added := map[string]bool{}
-	err = schema.Load(ctx, srv, newTracker(info, schema.WithFilter(func(id schema.ID) bool {
-		if !known[id.Database] && publishesRows(c.cfg.Filter, id) {
+	err = schema.Load(ctx, srv, newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
+		if !known[id.Database] && publishesRows(s.cfg.Filter, id) {
 			added[id.Database] = true
 		}
 		return false
@@ -137,7 +136,7 @@ func (c *Connector) readAddedDatabases(ctx context.Context, info source.ServerIn
 	if err != nil || len(added) == 0 {
 		return nil, err
 	}
-	loaded := newTracker(info, schema.WithFilter(func(id schema.ID) bool {
+	loaded := newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
 		return added[id.Database] && b.tracker.Table(id) == nil && unread[id] == ""
 	}))
 	if err := schema.Load(ctx, srv, loaded); err != nil {
@@ -151,8 +150,8 @@ func (c *Connector) readAddedDatabases(ctx context.Context, info source.ServerIn
 		return nil, fmt.Errorf("server %s answered instead of %s", end.ServerID, b.server)
 	}
 	tables := loaded.Tables()
-	_, err = c.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {
-		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return schema.Touches(d, info.Flavor.Dialect(), t.ID) })
+	_, err = s.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {
+		tables = slices.DeleteFunc(tables, func(t *schema.Table) bool { return schema.Touches(d, s.info.Flavor.Dialect(), t.ID) })
 		return len(tables) == 0
 	})
 	if err != nil {

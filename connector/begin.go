@@ -13,7 +13,6 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -47,72 +46,66 @@ func (b *startPoint) close() {
 
 // begin takes the connector over and restores the last durable state, or makes
 // the first one.
-func (c *Connector) begin(ctx context.Context, srv *source.Server, info source.ServerInfo, out target.Sink) (*startPoint, error) {
-	t := &takeover{name: c.cfg.Name, store: c.deps.Store}
-	if err := out.Takeover(ctx, t); err != nil {
+func (s *session) begin(ctx context.Context) (*startPoint, error) {
+	t := &takeover{name: s.cfg.Name, store: s.deps.Store}
+	if err := s.out.Takeover(ctx, t); err != nil {
 		return nil, err
 	}
-	keysChanged, err := c.chooseKeys(ctx, t)
+	keysChanged, err := s.chooseKeys(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	if c.revisions, err = c.openRevisions(t.state); err != nil {
+	if s.revisions, err = s.openRevisions(t.state); err != nil {
 		return nil, err
 	}
-	c.update(func(s *Status) { s.Err = nil }) // what ended the last session is over; reading the tables may take long
-	if c.deps.Earliest {
-		return c.earliest(ctx, srv, info, t.state)
+	s.update(func(st *Status) { st.Err = nil }) // what ended the last session is over; reading the tables may take long
+	if s.deps.Earliest {
+		return s.earliest(ctx, t.state)
 	}
-	b, err := c.goOn(ctx, srv, info, t, out)
+	b, err := s.goOn(ctx, t)
 	if err == nil {
-		err = c.loadAddedDatabases(ctx, info, b, out)
+		err = s.loadAddedDatabases(ctx, b)
 	}
 	// An idle connector commits nothing, and the property may be removed again. A split
 	// transaction is about to commit anyway.
 	if err == nil && keysChanged && !b.first && b.state.Split == nil {
-		err = c.store(ctx, out, b.state)
+		err = s.store(ctx, b.state)
 	}
 	if err != nil {
 		b.close()
 		return nil, err
 	}
-	if !c.begun && !b.first && b.copy == nil {
-		if err := c.tellSkipped(ctx, b, out); err != nil {
+	if !s.begun && !b.first && b.copy == nil {
+		if err := s.tellSkipped(ctx, b); err != nil {
 			return nil, err
 		}
 	}
-	c.begun, c.startOver, c.instance = true, false, b.instance
-	for _, t := range c.given {
+	s.begun, s.startOver, s.instance = true, false, b.instance
+	for _, t := range s.given {
 		b.tracker.Give(t)
 	}
-	c.warnIdle(b.tracker)
-	c.warnUnread(b.tracker)
-	c.warnUnlogged(b.tracker, info)
-	c.advise(info, b.tracker)
-	for _, f := range examineKeys(ctx, c.cfg, b.tracker.Tables()) {
-		c.holds(f)
-	}
+	s.advisor.advise(ctx, s.info, b.tracker)
 	return b, nil
 }
 
 // goOn begins where the mode of snapshots says: at the stored state, or as if there
 // were none, or with the tables as they are now.
-func (c *Connector) goOn(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
-	mode := c.cfg.Snapshot
+func (s *session) goOn(ctx context.Context, t *takeover) (*startPoint, error) {
+	mode := s.cfg.Snapshot
 	stored := !t.state.Position.IsZero() && t.state.Schema != 0 // else nowhere yet, or where an operator said
 	copying := stored && t.state.Snapshot != nil && !t.state.Snapshot.Copied()
 	switch {
-	case mode.Recovers() && !c.begun && t.state.Position.IsZero():
+	case mode.Recovers() && !s.begun && t.state.Position.IsZero():
 		return nil, fmt.Errorf("%w: snapshot.mode=recovery reads the tables again for a position that is stored, and there is none: set another mode", ErrNoReset)
-	case mode.Recovers() && !c.begun && copying:
+	case mode.Recovers() && !s.begun && copying:
 		return nil, fmt.Errorf("%w: snapshot.mode=recovery cannot go on with a snapshot that is not complete: set snapshot.mode=initial", ErrNoReset)
-	case stored && c.startOver, stored && !copying && !c.begun && mode.Copies(stored, copying):
+	case stored && s.startOver, stored && !copying && !s.begun && mode.Copies(stored, copying):
 		t.abandons = copying
 		t.state.Position, t.state.Snapshot = event.Position{}, nil
-	case stored && (c.begun || !mode.Recovers()):
-		return c.resume(ctx, srv, info, t, out)
+	case stored && (s.begun || !mode.Recovers()):
+		return s.resume(ctx, t)
 	}
-	return c.first(ctx, srv, info, t, out)
+	return s.first(ctx, t)
 }
 
 // lost tells that the server has no such position any more.
@@ -121,27 +114,27 @@ func lost(err error) bool {
 }
 
 // warnUnread names captured tables that the next rows may stop at.
-func (c *Connector) warnUnread(tracker *schema.Tracker) {
+func (a *advisor) warnUnread(tracker *schema.Tracker) {
 	for id, why := range tracker.Unread() {
-		if c.cfg.Filter.Table(id) {
-			c.deps.Logger.Warn("a captured table is not known; its next rows decide", zap.Stringer("table", id), zap.String("reason", why))
+		if a.cfg.Filter.Table(id) {
+			a.log.Warn("a captured table is not known; its next rows decide", zap.Stringer("table", id), zap.String("reason", why))
 		}
 	}
 }
 
 // warnIdle names what the filter lists in vain, most often a misspelt table, and what is
 // captured since a list has no effect.
-func (c *Connector) warnIdle(tracker *schema.Tracker) {
+func (a *advisor) warnIdle(tracker *schema.Tracker) {
 	var known []schema.ID
 	for _, t := range tracker.Tables() {
 		known = append(known, t.ID)
 	}
-	for _, entry := range c.cfg.Filter.Idle(known) {
-		c.deps.Logger.Warn("an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
+	for _, entry := range a.cfg.Filter.Idle(known) {
+		a.log.Warn("an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
 			zap.String("entry", entry))
 	}
-	if tables := c.cfg.Filter.Unasked(known); len(tables) > 0 {
-		c.deps.Logger.Warn("tables are published that a list under an old name leaves out: it has no effect, as in Debezium since 2.0",
+	if tables := a.cfg.Filter.Unasked(known); len(tables) > 0 {
+		a.log.Warn("tables are published that a list under an old name leaves out: it has no effect, as in Debezium since 2.0",
 			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), mostNamed)]))
 	}
 }
@@ -163,13 +156,13 @@ func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
 
 // followed leaves out the tables of databases without captured ones, where the
 // configuration says that nobody wants to know of them: a server may have thousands.
-func (c *Connector) followed() []schema.Option {
-	filter := c.cfg.Filter
+func (s *session) followed() []schema.Option {
+	filter := s.cfg.Filter
 	database := filter.Database
 	switch {
-	case c.cfg.SchemaChanges.OnlyTables:
+	case s.cfg.SchemaChanges.OnlyTables:
 		database = filter.CapturedDatabases()
-	case !c.cfg.SchemaChanges.OnlyDatabases:
+	case !s.cfg.SchemaChanges.OnlyDatabases:
 		return nil
 	}
 	return []schema.Option{schema.WithFilter(func(id schema.ID) bool { return database(id.Database) || filter.Signals(id) })}
@@ -177,43 +170,43 @@ func (c *Connector) followed() []schema.Option {
 
 // resume goes on from a stored state. On another server the file and offset
 // mean nothing; there the GTID set alone says where to go on.
-func (c *Connector) resume(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
+func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) {
 	state := t.state
 	if t.known.Tables < state.Schema {
-		if err := rebuild(ctx, c.deps.Store, out, t.known.Tables); err != nil {
+		if err := rebuild(ctx, s.deps.Store, s.out, t.known.Tables); err != nil {
 			return nil, err
 		}
 	}
-	tracker := newTracker(info, c.followed()...)
-	tables, err := c.restore(ctx, tracker, state.Schema)
+	tracker := newTracker(s.info, s.followed()...)
+	tables, err := s.restore(ctx, tracker, state.Schema)
 	if err != nil {
 		return nil, err
 	}
 	if gone := tracker.Untrack(); len(gone) > 0 {
-		if err := keep(c.deps.Store, out)(ctx, gone); err != nil {
+		if err := keep(s.deps.Store, s.out)(ctx, gone); err != nil {
 			return nil, err
 		}
 		tables, state.Schema = append(tables, gone...), tracker.Version()
 	}
-	if state.Position, err = c.translate(ctx, srv, info, state.Position); err != nil {
+	if state.Position, err = s.translate(ctx, s.srv, s.info, state.Position); err != nil {
 		return nil, err
 	}
 	if t.kept() {
-		if err := keepAgain(out, tables); err != nil {
+		if err := keepAgain(s.out, tables); err != nil {
 			return nil, err
 		}
 	}
-	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: info.ServerID, instance: info.Instance, tls: srv.TLS()}
+	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
 	if state.Snapshot == nil || state.Snapshot.Copied() {
 		return b, nil
 	}
-	return b, c.resumeCopy(ctx, srv, info, b, tables)
+	return b, s.resumeCopy(ctx, b, tables)
 }
 
 // restore has a tracker know the tables as they were at a version, and returns the
 // history up to it.
-func (c *Connector) restore(ctx context.Context, tracker *schema.Tracker, v schema.Version) ([]*schema.Table, error) {
-	tables, err := c.history(ctx, v)
+func (s *session) restore(ctx context.Context, tracker *schema.Tracker, v schema.Version) ([]*schema.Table, error) {
+	tables, err := s.history(ctx, v)
 	if err != nil {
 		return nil, err
 	}
@@ -224,8 +217,8 @@ func (c *Connector) restore(ctx context.Context, tracker *schema.Tracker, v sche
 }
 
 // history returns the table versions up to one, and has the store forget later ones.
-func (c *Connector) history(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
-	tables, err := c.deps.Store.Tables(ctx, v)
+func (s *session) history(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
+	tables, err := s.deps.Store.Tables(ctx, v)
 	if err != nil {
 		return nil, fmt.Errorf("load table versions: %w", err)
 	}
@@ -233,7 +226,7 @@ func (c *Connector) history(ctx context.Context, v schema.Version) ([]*schema.Ta
 }
 
 // translate returns a stored position as it is on the server at hand.
-func (c *Connector) translate(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
+func (s *session) translate(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if pos.Server != info.ServerID && pos.GTIDs == nil {
 		return pos, fmt.Errorf("%w: the stored position %s is of server %s, this is %s, and without GTIDs it means nothing here",
 			ErrOtherServer, pos, pos.Server, info.ServerID)
@@ -249,17 +242,17 @@ func (c *Connector) translate(ctx context.Context, srv *source.Server, info sour
 		}
 	}
 	if !here {
-		if pos, err = c.elsewhere(info, pos); err != nil {
+		if pos, err = s.elsewhere(info, pos); err != nil {
 			return pos, err
 		}
 	}
-	if err := source.CheckExecuted(ctx, srv, info, pos, c.mayLag(info, pos)); err != nil {
+	if err := source.CheckExecuted(ctx, srv, info, pos, s.mayLag(info, pos)); err != nil {
 		return pos, err
 	}
-	c.left = ""
+	s.left = ""
 	if !here {
-		c.left = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
-		c.deps.Logger.Info("the stored file and offset are not of this server: going on by GTIDs", zap.Stringer("position", pos))
+		s.left = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
+		s.deps.Logger.Info("the stored file and offset are not of this server: going on by GTIDs", zap.Stringer("position", pos))
 		pos.File, pos.Offset = "", 0
 	}
 	return pos, nil
@@ -268,20 +261,20 @@ func (c *Connector) translate(ctx context.Context, srv *source.Server, info sour
 // elsewhere adapts the GTID set of a position to another server, where not all
 // sources count. What the server has deleted of those that do not counts as read only
 // if their rows are not published: else it stays a reason to stop.
-func (c *Connector) elsewhere(info source.ServerInfo, pos event.Position) (event.Position, error) {
-	if !c.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
+func (s *session) elsewhere(info source.ServerInfo, pos event.Position) (event.Position, error) {
+	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, nil
 	}
 	purged := info.Purged
-	if c.cfg.Sources.Published() == nil {
+	if s.cfg.Sources.Published() == nil {
 		purged = ""
 	}
-	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, c.cfg.Sources.Allows)
+	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, s.cfg.Sources.Allows)
 	if err != nil {
 		return pos, err
 	}
 	if set.String() != pos.GTIDs.String() {
-		c.deps.Logger.Warn("another server: transactions that gtid.source.* leaves out are passed over, as far as it lacks them or has deleted them; a change of tables among what it has deleted is not known",
+		s.deps.Logger.Warn("another server: transactions that gtid.source.* leaves out are passed over, as far as it lacks them or has deleted them; a change of tables among what it has deleted is not known",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set
@@ -304,75 +297,75 @@ const loads = 5
 // between the positions before and after the reading must hold no DDL. A position
 // without tables is an operator's: whoever gave it vouches that the tables were
 // there as they are now.
-func (c *Connector) first(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover, out target.Sink) (*startPoint, error) {
-	given, err := c.chosen(ctx, srv, info, t)
+func (s *session) first(ctx context.Context, t *takeover) (*startPoint, error) {
+	given, err := s.chosen(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	history, err := c.earlier(ctx, t, out)
+	history, err := s.earlier(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	for range loads {
-		b, fresh, err := c.found(ctx, srv, info, history, given)
+		b, fresh, err := s.found(ctx, history, given)
 		if err == nil {
 			b.first, b.anew, b.state.Signals, b.state.Revision = true, t.abandons, t.state.Signals, t.state.Revision
 			b.state.Keys = t.state.Keys
 			b.setByOperator = !given.IsZero() && t.state.Schema == 0
-			if err := c.raiseRevision(ctx, srv, &b.state); err != nil {
+			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {
 				return b, err
 			}
-			return b, c.storeFirst(ctx, b, fresh, out)
+			return b, s.storeFirst(ctx, b, fresh)
 		}
 		if !errors.Is(err, errServerMoved) {
 			return nil, err
 		}
-		c.deps.Logger.Info("DDL ran while table definitions were read, reading them again")
+		s.deps.Logger.Info("DDL ran while table definitions were read, reading them again")
 	}
 	return nil, errServerMoved
 }
 
 // chosen is the position that an operator chose, the zero Position for now.
-func (c *Connector) chosen(ctx context.Context, srv *source.Server, info source.ServerInfo, t *takeover) (event.Position, error) {
+func (s *session) chosen(ctx context.Context, t *takeover) (event.Position, error) {
 	if t.state.Position.IsZero() {
 		return event.Position{}, nil
 	}
-	return c.translate(ctx, srv, info, t.state.Position)
+	return s.translate(ctx, s.srv, s.info, t.state.Position)
 }
 
 // earlier returns the table versions of a connector that was told to begin anew,
 // whose numbers go on, also above those in the state topic. What a first load has
 // left that did not come to an end is forgotten.
-func (c *Connector) earlier(ctx context.Context, t *takeover, out target.Sink) ([]*schema.Table, error) {
+func (s *session) earlier(ctx context.Context, t *takeover) ([]*schema.Table, error) {
 	newest := t.known.Tables
 	switch {
 	case t.state.N == 0:
 		newest = 0
 	case t.last != nil && t.last.State.Schema > newest:
-		if err := rebuild(ctx, c.deps.Store, out, newest); err != nil {
+		if err := rebuild(ctx, s.deps.Store, s.out, newest); err != nil {
 			return nil, err
 		}
 		newest = t.last.State.Schema
 	}
-	return c.history(ctx, newest)
+	return s.history(ctx, newest)
 }
 
 // found is the beginning with the tables as they are now: where they were read, or at
 // a position that is given. What is to be copied is seen through a view.
-func (c *Connector) found(ctx context.Context, srv *source.Server, info source.ServerInfo, history []*schema.Table, given event.Position) (*startPoint, []*schema.Table, error) {
-	b, fresh, err := c.load(ctx, srv, history)
+func (s *session) found(ctx context.Context, history []*schema.Table, given event.Position) (*startPoint, []*schema.Table, error) {
+	b, fresh, err := s.load(ctx, history)
 	switch {
 	case err != nil:
 		return nil, nil, err
-	case given.IsZero() && c.cfg.Snapshot.EverCopies():
-		return b, fresh, c.startCopy(ctx, srv, info, b)
+	case given.IsZero() && s.cfg.Snapshot.EverCopies():
+		return b, fresh, s.startCopy(ctx, b)
 	}
-	after, err := srv.Inspect(ctx)
+	after, err := s.srv.Inspect(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	if b.moved(after.Position) {
-		err = c.checkNoDDL(ctx, b, after.Position)
+		err = s.checkNoDDL(ctx, b, after.Position)
 	}
 	if !given.IsZero() {
 		b.state.Position = given
@@ -385,26 +378,26 @@ const slowLoad = 5 * time.Second
 
 // load reads the tables, and returns the versions that are new. What happened beside
 // is to be looked for.
-func (c *Connector) load(ctx context.Context, srv *source.Server, history []*schema.Table) (*startPoint, []*schema.Table, error) {
-	before, err := srv.Inspect(ctx)
+func (s *session) load(ctx context.Context, history []*schema.Table) (*startPoint, []*schema.Table, error) {
+	before, err := s.srv.Inspect(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	tracker := newTracker(before, c.followed()...)
-	all, err := source.DialPool(ctx, c.cfg.Source(), srv)
+	tracker := newTracker(before, s.followed()...)
+	all, err := source.DialPool(ctx, s.cfg.Source(), s.srv)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer func() { _ = all.Close() }()
-	turn := &permit{limiter: c.deps.Turns}
+	turn := &permit{limiter: s.deps.Turns}
 	var asked schema.Querier = yieldingQuerier{all, turn, yieldAfter}
 	var said *transcript
-	if c.cfg.SchemaChanges.Publish {
+	if s.cfg.SchemaChanges.Publish {
 		said = &transcript{Querier: asked, answers: map[string]string{}}
 		asked = said
 	}
 	var fresh []*schema.Table
-	c.deps.Logger.Info("reading the definitions of tables")
+	s.deps.Logger.Info("reading the definitions of tables")
 	begun := time.Now()
 	err = turn.do(ctx, func() (err error) {
 		fresh, err = schema.Reload(ctx, asked, tracker, history)
@@ -413,12 +406,12 @@ func (c *Connector) load(ctx context.Context, srv *source.Server, history []*sch
 	if err != nil {
 		return nil, nil, fmt.Errorf("read table definitions: %w", err)
 	}
-	if took := time.Since(begun); took > slowLoad && c.followed() == nil {
-		c.deps.Logger.Info("the definitions of all tables were read: schema.history.internal.store.only.captured.tables.ddl=true leaves out databases without captured ones",
+	if took := time.Since(begun); took > slowLoad && s.followed() == nil {
+		s.deps.Logger.Info("the definitions of all tables were read: schema.history.internal.store.only.captured.tables.ddl=true leaves out databases without captured ones",
 			zap.Int("tables", len(tracker.Tables())), zap.Duration("took", took))
 	}
 	return &startPoint{
-		tracker: tracker, tables: tracker, server: before.ServerID, instance: before.Instance, tls: srv.TLS(),
+		tracker: tracker, tables: tracker, server: before.ServerID, instance: before.Instance, tls: s.srv.TLS(),
 		state:      event.State{Position: now(before), Schema: tracker.Version()},
 		transcript: said, found: before.Position,
 	}, fresh, nil
@@ -445,8 +438,8 @@ func now(info source.ServerInfo) event.Position {
 
 // checkNoDDL reads the binlog from b to end and fails with errServerMoved when
 // a statement there may have changed a table.
-func (c *Connector) checkNoDDL(ctx context.Context, b *startPoint, end event.Position) error {
-	found, err := c.firstDDL(ctx, b, end, func(schema.DDL) bool { return true })
+func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Position) error {
+	found, err := s.firstDDL(ctx, b, end, func(schema.DDL) bool { return true })
 	if err == nil && found != nil {
 		err = errServerMoved
 	}
@@ -510,23 +503,23 @@ func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }
 // storeFirst makes the first state durable, so that a crash before the first
 // record starts from the same position. It goes on with the tables as the store
 // gives them: connectors of one process share what is equal there.
-func (c *Connector) storeFirst(ctx context.Context, b *startPoint, tables []*schema.Table, out target.Sink) error {
-	turn := &permit{limiter: c.deps.Turns}
-	if err := turn.do(ctx, func() error { return keep(c.deps.Store, out)(ctx, tables) }); err != nil {
+func (s *session) storeFirst(ctx context.Context, b *startPoint, tables []*schema.Table) error {
+	turn := &permit{limiter: s.deps.Turns}
+	if err := turn.do(ctx, func() error { return keep(s.deps.Store, s.out)(ctx, tables) }); err != nil {
 		return err
 	}
-	if err := c.tellFirst(ctx, b, out); err != nil {
+	if err := s.tellFirst(ctx, b); err != nil {
 		return err
 	}
 	b.transcript = nil
-	if err := c.store(ctx, out, b.state); err != nil {
+	if err := s.store(ctx, b.state); err != nil {
 		return fmt.Errorf("store the first state: %w", err)
 	}
 	b.tracker.Forget() // or the tables would be in memory twice
-	if _, err := c.restore(ctx, b.tracker, b.state.Schema); err != nil {
+	if _, err := s.restore(ctx, b.tracker, b.state.Schema); err != nil {
 		return err
 	}
-	c.deps.Logger.Info("starting with the tables as they are now", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
+	s.deps.Logger.Info("starting with the tables as they are now", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
 	return nil
 }
 

@@ -45,7 +45,7 @@ func TestCheckNoDDL_BehindKnownGroups(t *testing.T) {
 	name := server.Database(t)
 	cfg := serverConfig(server)
 	srv := open(t, cfg)
-	c := New(cfg, Deps{})
+	c := testSession(cfg, Deps{})
 	look := func() source.ServerInfo {
 		t.Helper()
 		info, err := srv.Inspect(t.Context())
@@ -94,7 +94,7 @@ func TestFilter_Unasked(t *testing.T) {
 			t.Fatal(err)
 		}
 		core, logs := observer.New(zap.WarnLevel)
-		c := &Connector{cfg: cfg, deps: Deps{Logger: zap.New(core)}}
+		c := &advisor{cfg: &cfg, log: zap.New(core)}
 		tracker := schema.New()
 		for _, id := range tables {
 			tracker.Put(&schema.Table{ID: id})

@@ -12,7 +12,6 @@ import (
 	"cdcd/event"
 	"cdcd/retry"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -25,27 +24,27 @@ import (
 // place, and nothing has to be known of the views before.
 
 // copyAsked makes the copies for which the stream has to stop, one after the other, and
-// leaves in b the state after them. As that of the start each may be delayed.
+// leaves in s.at the state after them. As that of the start each may be delayed.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (c *Connector) copyAsked(ctx context.Context, b *startPoint, out target.Sink) error {
-	for asked := b.state.Signals.Asked(); asked != nil; asked = b.state.Signals.Asked() {
-		if asked.Progress == nil && !c.delayed {
-			if err := retry.Sleep(ctx, c.cfg.Snapshot.Delay); err != nil {
+func (s *session) copyAsked(ctx context.Context) error {
+	for asked := s.at.state.Signals.Asked(); asked != nil; asked = s.at.state.Signals.Asked() {
+		if asked.Progress == nil && !s.delayed {
+			if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 				return err
 			}
-			c.delayed = true
+			s.delayed = true
 		}
-		if err := c.copyNext(ctx, b, out); err != nil {
+		if err := s.copyNext(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// copyNext makes the first of them, drops it where it cannot be made, or only moves b
+// copyNext makes the first of them, drops it where it cannot be made, or only moves s.at
 // on to where it can be tried again.
-func (c *Connector) copyNext(ctx context.Context, b *startPoint, out target.Sink) error {
-	srv, err := source.Dial(ctx, c.cfg.Source())
+func (s *session) copyNext(ctx context.Context) error {
+	srv, err := source.Dial(ctx, s.cfg.Source())
 	if err != nil {
 		return err
 	}
@@ -54,70 +53,70 @@ func (c *Connector) copyNext(ctx context.Context, b *startPoint, out target.Sink
 	if err != nil {
 		return err
 	}
-	if !b.is(info) {
+	if !s.at.is(info) {
 		return binlog.ErrMoved
 	}
-	if err := c.streamTo(ctx, info, b, out, info.Position); err != nil {
+	if err := s.streamTo(ctx, info, info.Position); err != nil {
 		return err
 	}
-	b.copy, err = c.openAsked(ctx, srv, info, b)
+	s.at.copy, err = s.openAsked(ctx, srv, info)
 	switch {
 	case errors.Is(err, errServerMoved): // the stream brings the statement first
 		return nil
 	case err != nil && givesUp(ctx, err):
-		return c.drop(ctx, b, out, err)
+		return s.drop(ctx, err)
 	case err != nil:
 		return err
 	}
-	if err := c.streamTo(ctx, info, b, out, b.copy.end); err != nil {
+	if err := s.streamTo(ctx, info, s.at.copy.end); err != nil {
 		return err
 	}
-	return c.copyThere(ctx, b, out)
+	return s.copyThere(ctx)
 }
 
 // drop ends a copy that is asked for, where the stream stands.
-func (c *Connector) drop(ctx context.Context, b *startPoint, out target.Sink, why error) error {
-	asked := b.state.Signals.Asked()
-	c.gaveUp(asked, why)
+func (s *session) drop(ctx context.Context, why error) error {
+	asked := s.at.state.Signals.Asked()
+	s.gaveUp(asked, why)
 	told := []string{event.Started, event.Aborted}
 	if asked.Progress != nil {
 		told = told[1:]
 	}
-	if err := c.tell(ctx, out, told...); err != nil {
+	if err := s.tell(ctx, told...); err != nil {
 		return err
 	}
-	b.state.Signals, c.delayed = b.state.Signals.WithAsked(nil), false
-	return out.Commit(ctx, b.state)
+	s.at.state.Signals, s.delayed = s.at.state.Signals.WithAsked(nil), false
+	return s.out.Commit(ctx, s.at.state)
 }
 
 // openAsked opens a view for the copy that is asked for.
-func (c *Connector) openAsked(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint) (*copying, error) {
-	asked := b.state.Signals.Asked()
+func (s *session) openAsked(ctx context.Context, srv *source.Server, info source.ServerInfo) (*copying, error) {
+	asked := s.at.state.Signals.Asked()
 	var captured []schema.ID
-	for _, t := range b.tracker.Tables() {
-		if c.cfg.Filter.Table(t.ID) {
+	for _, t := range s.at.tracker.Tables() {
+		if s.cfg.Filter.Table(t.ID) {
 			captured = append(captured, t.ID)
 		}
 	}
 	var err error
-	if c.rowCounts, err = countRows(ctx, srv, captured); err != nil {
+	if s.rowCounts, err = countRows(ctx, srv, captured); err != nil {
 		return nil, err
 	}
 	progress := asked.Progress
 	if progress == nil {
-		if progress, err = c.progressOf(asked, info, b.tracker); err != nil {
+		if progress, err = s.progressOf(asked, info, s.at.tracker); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.tryStatements(ctx, asked, progress); err != nil {
+	if err := s.tryStatements(ctx, asked, progress); err != nil {
 		return nil, err
 	}
-	history, err := c.history(ctx, b.state.Schema)
+	history, err := s.history(ctx, s.at.state.Schema)
 	if err != nil {
 		return nil, err
 	}
-	return c.openView(ctx, srv, func() (*uncopied, error) {
-		from, err := b.again(info, c.followed(), history)
+	return s.views().openView(ctx, srv, func() (*uncopied, error) {
+		from, err := s.at.again(info, s.followed(), history)
 		return &uncopied{from: from, progress: progress, loaded: true, stands: true, query: selects(asked)}, err
 	})
 }
@@ -126,7 +125,7 @@ func (c *Connector) openAsked(ctx context.Context, srv *source.Server, info sour
 var errNothing = errors.New("none of its tables can be copied")
 
 // progressOf is a copy of which nothing is done. What cannot be copied is left out.
-func (c *Connector) progressOf(asked *event.Blocking, info source.ServerInfo, tracker *schema.Tracker) (*event.Progress, error) {
+func (s *session) progressOf(asked *event.Blocking, info source.ServerInfo, tracker *schema.Tracker) (*event.Progress, error) {
 	known := map[schema.ID]bool{}
 	for _, t := range tracker.Tables() {
 		known[t.ID] = true
@@ -136,9 +135,9 @@ func (c *Connector) progressOf(asked *event.Blocking, info source.ServerInfo, tr
 	for _, t := range asked.Tables {
 		reason := ""
 		switch {
-		case !c.cfg.Filter.Table(t.ID):
+		case !s.cfg.Filter.Table(t.ID):
 			reason = "it is not captured"
-		case c.cfg.Filter.Signals(t.ID):
+		case s.cfg.Filter.Signals(t.ID):
 			reason = "it is the table of signals"
 		case unread[t.ID] != "":
 			reason = "its definition is not understood: " + unread[t.ID]
@@ -148,13 +147,13 @@ func (c *Connector) progressOf(asked *event.Blocking, info source.ServerInfo, tr
 			ids = append(ids, t.ID)
 		}
 		if reason != "" {
-			c.deps.Logger.Warn("a table is left out of a blocking snapshot", zap.String("signal", asked.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
+			s.deps.Logger.Warn("a table is left out of a blocking snapshot", zap.String("signal", asked.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
 		}
 	}
 	if len(ids) == 0 {
 		return nil, errNothing
 	}
-	p, err := c.nothingCopied(info, ids)
+	p, err := s.nothingCopied(info, ids)
 	p.Views = []event.View{{}}
 	return p, err
 }
@@ -173,12 +172,12 @@ func selects(asked *event.Blocking) func(schema.ID) string {
 
 // tryStatements has the server look at the statements by which tables are still to be
 // read, on a connection that takes no more than one at a time: the others take several.
-func (c *Connector) tryStatements(ctx context.Context, asked *event.Blocking, left *event.Progress) error {
+func (s *session) tryStatements(ctx context.Context, asked *event.Blocking, left *event.Progress) error {
 	query := selects(asked)
 	if !slices.ContainsFunc(left.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
 		return nil
 	}
-	srv, err := source.DialUser(ctx, c.cfg.Source(), snapshot.Settings()...)
+	srv, err := source.DialUser(ctx, s.cfg.Source(), snapshot.Settings()...)
 	if err != nil {
 		return err
 	}
@@ -196,34 +195,34 @@ func (c *Connector) tryStatements(ctx context.Context, asked *event.Blocking, le
 }
 
 // copyThere copies the rows of a view where the stream stands.
-func (c *Connector) copyThere(ctx context.Context, b *startPoint, out target.Sink) error {
-	asked := *b.state.Signals.Asked()
-	if b.last != nil {
-		asked.GTID, asked.Thread = b.last.GTID, b.last.Thread
+func (s *session) copyThere(ctx context.Context) error {
+	asked := *s.at.state.Signals.Asked()
+	if s.at.last != nil {
+		asked.GTID, asked.Thread = s.at.last.GTID, s.at.last.Thread
 	}
-	b.copy.meta = b.copy.standing(b.state.Position, &asked)
+	s.at.copy.meta = s.at.copy.standing(s.at.state.Position, &asked)
 	if asked.Progress == nil {
-		asked.Tables = slices.DeleteFunc(slices.Clone(asked.Tables), func(t event.BlockingTable) bool { return !b.copy.has(t.ID) })
-		if err := errors.Join(c.tell(ctx, out, event.Started), c.tellResolved(ctx, b, out, b.copy.has), c.publishAgain(ctx, b, out)); err != nil {
+		asked.Tables = slices.DeleteFunc(slices.Clone(asked.Tables), func(t event.BlockingTable) bool { return !s.at.copy.has(t.ID) })
+		if err := errors.Join(s.tell(ctx, event.Started), s.tellResolved(ctx, s.at, s.at.copy.has), s.publishAgain(ctx)); err != nil {
 			return err
 		}
 	}
-	asked.Progress = b.copy.progress
+	asked.Progress = s.at.copy.progress
 	var ids []schema.ID
 	for _, t := range asked.Tables {
 		ids = append(ids, t.ID)
 	}
-	b.copy.signal, b.copy.notices = &asked.Signal, c.noticesOf(ids, nil)
-	b.copy.wrap = func(rows Source) Source {
-		return &blockingRows{Source: rows, state: b.state, asked: asked, giveUp: func(err error) bool { return c.stops(ctx, &asked, err) }}
+	s.at.copy.signal, s.at.copy.notices = &asked.Signal, s.noticesOf(ids, nil)
+	s.at.copy.wrap = func(rows Source) Source {
+		return &blockingRows{Source: rows, state: s.at.state, asked: asked, giveUp: func(err error) bool { return s.stops(ctx, &asked, err) }}
 	}
-	log := c.deps.Logger.With(zap.String("signal", asked.Signal))
-	log.Info("copying rows for a blocking snapshot", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.copy.tables)))
-	if err := c.copyRows(ctx, b, out); err != nil {
+	log := s.deps.Logger.With(zap.String("signal", asked.Signal))
+	log.Info("copying rows for a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.copy.tables)))
+	if err := s.copyRows(ctx); err != nil {
 		return err
 	}
-	c.delayed = false
-	status := c.copy.Load().Status()
+	s.delayed = false
+	status := s.copy.Load().Status()
 	log.Info("the blocking snapshot has ended", zap.Bool("complete", status.Complete), zap.Int64("rows", status.Rows), zap.Duration("took", status.Took()))
 	return nil
 }
@@ -247,12 +246,12 @@ func (v *view) standing(at event.Position, asked *event.Blocking) event.Meta {
 }
 
 // stops tells whether an error ends a copy that is asked for, and not the session.
-func (c *Connector) stops(ctx context.Context, asked *event.Blocking, err error) bool {
-	err = c.stuck(err, asked.Progress.Rows)
+func (s *session) stops(ctx context.Context, asked *event.Blocking, err error) bool {
+	err = s.stuck(err, asked.Progress.Rows)
 	if !givesUp(ctx, err) {
 		return false
 	}
-	c.gaveUp(asked, err)
+	s.gaveUp(asked, err)
 	return true
 }
 
@@ -269,6 +268,6 @@ func givesUp(ctx context.Context, err error) bool {
 	return !again
 }
 
-func (c *Connector) gaveUp(asked *event.Blocking, err error) {
-	c.deps.Logger.Error("a blocking snapshot is given up", zap.String("signal", asked.Signal), zap.Error(explainSelect(err)))
+func (s *session) gaveUp(asked *event.Blocking, err error) {
+	s.deps.Logger.Error("a blocking snapshot is given up", zap.String("signal", asked.Signal), zap.Error(explainSelect(err)))
 }

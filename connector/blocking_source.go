@@ -11,16 +11,15 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
 
 // streamTo has the stream come to a place where a transaction ends, or to the end of
-// the binlog where that is first, and leaves in b the state there.
-func (c *Connector) streamTo(ctx context.Context, info source.ServerInfo, b *startPoint, out target.Sink, end event.Position) error {
-	for b.state.Split != nil || !end.IsZero() && !binlog.Reached(b.state.Position.File, b.state.Position.Offset, end) {
-		err := c.stream(ctx, info, b, out, &boundedSource{end: end, fates: fatesOf(b)})
+// the binlog where that is first, and leaves in s.at the state there.
+func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) error {
+	for s.at.state.Split != nil || !end.IsZero() && !binlog.Reached(s.at.state.Position.File, s.at.state.Position.Offset, end) {
+		err := s.stream(ctx, info, &boundedSource{end: end, fates: fatesOf(s.at)})
 		switch {
 		case errors.Is(err, errEndReached):
 			return nil

@@ -29,21 +29,22 @@ func (s combinationStore) PutTables(ctx context.Context, tables []*schema.Table)
 	return s.session.PutTables(ctx, tables)
 }
 
-// runCombination follows [Connector.session], without the steps that need a server.
+// runCombination follows [session.run], without the steps that need a server.
 func runCombination(ctx context.Context, s *combination.Session) (err error) {
-	c := New(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
-	c.json = s.Encoder
+	c := testSession(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
+	c.json, c.out = s.Encoder, legacySink{s.Sink}
 	if c.revisions, err = c.openRevisions(s.State); err != nil {
 		return err
 	}
 	// Only a first session writes a heartbeat at once, and the clock never reaches another one.
 	b := &startPoint{tracker: s.Tracker, state: s.State, first: !s.Streamed}
+	c.at = b
 	if !s.Restart {
 		b.transcript = &transcript{answers: map[string]string{}}
 		for id, create := range s.Definitions() {
 			b.transcript.answers[schema.ShowCreateTable(id)] = create
 		}
-		if err := c.tellFirst(ctx, b, legacySink{s.Sink}); err != nil {
+		if err := c.tellFirst(ctx, b); err != nil {
 			return err
 		}
 		if err := s.Sink.Commit(ctx, b.state); err != nil {
@@ -54,7 +55,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	if progress := b.state.Snapshot; progress != nil && !progress.Copied() {
-		result, err := pipeline.Run(ctx, c.snapshotPipeline(s.Snapshot(c.copies), b, legacySink{s.Sink}))
+		result, err := pipeline.Run(ctx, c.snapshotPipeline(s.Snapshot(c.copies)))
 		if !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -63,7 +64,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	if !c.cfg.Snapshot.Streams() {
 		return nil
 	}
-	p, err := c.streamPipeline(ctx, s.Binlog(), b, legacySink{s.Sink})
+	p, err := c.streamPipeline(ctx, s.Binlog())
 	if err != nil {
 		return err
 	}

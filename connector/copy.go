@@ -19,7 +19,6 @@ import (
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -27,44 +26,44 @@ import (
 // renewal is how old a view may grow: the server keeps what it would have thrown away
 // since then. MariaDB does not let go of the definitions of tables that were read in a
 // view before it ends, and a statement that changes one waits for as long.
-func (c *Connector) renewal() time.Duration {
-	if c.cfg.Flavor == event.MariaDB {
+func (s *session) renewal() time.Duration {
+	if s.cfg.Flavor == event.MariaDB {
 		return time.Minute
 	}
 	return 30 * time.Minute
 }
 
 // toCopy is the copy of captured tables of which nothing is done yet.
-func (c *Connector) toCopy(ctx context.Context, srv *source.Server, info source.ServerInfo, tracker *schema.Tracker) (_ *event.Progress, err error) {
+func (s *session) toCopy(ctx context.Context, tracker *schema.Tracker) (_ *event.Progress, err error) {
 	for id, why := range tracker.Unread() {
-		if c.copies(id) {
+		if s.copies(id) {
 			return nil, fmt.Errorf("copy table %s: its definition is not understood: %s. Leave it out with table.exclude.list", id, why)
 		}
 	}
 	var ids, known []schema.ID
 	for _, t := range tracker.Tables() {
 		known = append(known, t.ID)
-		if c.copies(t.ID) {
+		if s.copies(t.ID) {
 			ids = append(ids, t.ID)
 		}
 	}
-	if err := c.checkUnseen(ctx, srv, info, known); err != nil {
+	if err := s.checkUnseen(ctx, known); err != nil {
 		return nil, err
 	}
-	if c.rowCounts, err = countRows(ctx, srv, ids); err != nil {
+	if s.rowCounts, err = countRows(ctx, s.srv, ids); err != nil {
 		return nil, err
 	}
-	return c.nothingCopied(info, ids)
+	return s.nothingCopied(s.info, ids)
 }
 
 // nothingCopied is a copy of tables of which nothing is done, in the order of Debezium's
 // snapshot.
-func (c *Connector) nothingCopied(info source.ServerInfo, ids []schema.ID) (*event.Progress, error) {
-	c.cfg.Snapshot.Arrange(c.cfg.Filter, ids, c.rowCounts)
+func (s *session) nothingCopied(info source.ServerInfo, ids []schema.ID) (*event.Progress, error) {
+	s.cfg.Snapshot.Arrange(s.cfg.Filter, ids, s.rowCounts)
 	p, rows := &event.Progress{}, int64(0)
 	for _, id := range ids {
 		p.Tables = append(p.Tables, &event.TableProgress{ID: id})
-		rows += c.rowCounts[id]
+		rows += s.rowCounts[id]
 	}
 	return p, checkRetention(info, rows)
 }
@@ -120,49 +119,49 @@ func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map
 }
 
 // copyFirst copies the rows that are there before the stream begins.
-func (c *Connector) copyFirst(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint, out target.Sink) error {
-	if err := probe(ctx, srv, info, b.copy); err != nil {
-		return lacking(explainSelect(err), info)
+func (s *session) copyFirst(ctx context.Context) error {
+	if err := probe(ctx, s.srv, s.info, s.at.copy); err != nil {
+		return lacking(explainSelect(err), s.info)
 	}
-	c.deps.Logger.Info("copying the rows that are there", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.copy.tables)))
-	b.copy.notices = c.notices(b)
-	if err := c.copyRows(ctx, b, out); err != nil {
-		return c.stuck(lacking(err, info), b.state.Snapshot.Rows)
+	s.deps.Logger.Info("copying the rows that are there", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.copy.tables)))
+	s.at.copy.notices = s.notices()
+	if err := s.copyRows(ctx); err != nil {
+		return s.stuck(lacking(err, s.info), s.at.state.Snapshot.Rows)
 	}
-	c.deps.Logger.Info("copied the rows that were there", zap.Int64("rows", b.state.Snapshot.Rows), zap.Duration("took", c.copy.Load().Status().Took()))
-	return retry.Sleep(ctx, c.cfg.Snapshot.StreamDelay)
+	s.deps.Logger.Info("copied the rows that were there", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.copy.Load().Status().Took()))
+	return retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
 }
 
-// copyRows moves the rows of a view to the sink, and leaves in b the state after
+// copyRows moves the rows of a view to the sink, and leaves in s.at the state after
 // them.
-func (c *Connector) copyRows(ctx context.Context, b *startPoint, out target.Sink) error {
-	if err := c.reviseCopy(ctx, b, out); err != nil {
+func (s *session) copyRows(ctx context.Context) error {
+	if err := s.reviseCopy(ctx); err != nil {
 		return err
 	}
 	reader, err := snapshot.Open(ctx, snapshot.Config{
-		Sessions: b.copy.sources(), Tables: b.copy.tables, Progress: b.copy.progress,
-		Position: b.state.Position, Meta: b.copy.meta, Renew: c.renewal(),
-		Same: b.copy.same, Rows: c.cfg.Snapshot.FetchSize, Floats: c.cfg.WholeFloats(),
-		Repeats: c.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: c.copiedBefore(b.copy.progress),
-		Notices: b.copy.notices,
+		Sessions: s.at.copy.sources(), Tables: s.at.copy.tables, Progress: s.at.copy.progress,
+		Position: s.at.state.Position, Meta: s.at.copy.meta, Renew: s.renewal(),
+		Same: s.at.copy.same, Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
+		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.copiedBefore(s.at.copy.progress),
+		Notices: s.at.copy.notices,
 	})
 	if err != nil {
 		return err
 	}
-	c.copy.Store(&rowCopy{reader, b.copy.signal})
-	c.deps.Metrics.copies(newCopyMetrics(c.cfg, reader.Status, b.copy.lock != nil))
+	s.copy.Store(&rowCopy{reader, s.at.copy.signal})
+	s.deps.Metrics.copies(newCopyMetrics(s.cfg, reader.Status, s.at.copy.lock != nil))
 	source := Source(reader)
-	if b.copy.wrap != nil {
-		source = b.copy.wrap(reader)
+	if s.at.copy.wrap != nil {
+		source = s.at.copy.wrap(reader)
 	}
-	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, b.state })
-	told := c.tellProgress(ctx, reader)
-	result, err := pipeline.Run(ctx, c.snapshotPipeline(source, b, out))
+	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	told := s.tellProgress(ctx, reader)
+	result, err := pipeline.Run(ctx, s.snapshotPipeline(source))
 	err = errors.Join(err, source.Close())
 	told()
-	b.copy.close()
-	b.copy = nil
-	b.state = result.State
+	s.at.copy.close()
+	s.at.copy = nil
+	s.at.state = result.State
 	if result.Ended {
 		return nil
 	}
@@ -210,10 +209,10 @@ func isSelect(err error) bool {
 
 // copiedBefore is how far this process has come with the copy that is gone on with, in
 // the zero Status where it has nothing of it.
-func (c *Connector) copiedBefore(p *event.Progress) snapshot.Status {
-	if r := c.copy.Load(); r != nil && p.Rows > 0 {
-		if s := r.Status(); !s.Complete {
-			return s
+func (s *session) copiedBefore(p *event.Progress) snapshot.Status {
+	if r := s.copy.Load(); r != nil && p.Rows > 0 {
+		if status := r.Status(); !status.Complete {
+			return status
 		}
 	}
 	return snapshot.Status{}
@@ -250,7 +249,7 @@ func wrongSelect(err error) bool {
 const tellEvery = 10 * time.Second
 
 // tellProgress logs how far a copy is, until the function that it returns is called.
-func (c *Connector) tellProgress(ctx context.Context, r *snapshot.Reader) (end func()) {
+func (s *session) tellProgress(ctx context.Context, r *snapshot.Reader) (end func()) {
 	ended := make(chan struct{})
 	var done sync.WaitGroup
 	done.Go(func() {
@@ -262,10 +261,10 @@ func (c *Connector) tellProgress(ctx context.Context, r *snapshot.Reader) (end f
 			case <-ended:
 				return
 			case <-tick.C:
-				s := r.Status()
-				c.deps.Logger.Info("copying", zap.Int64("rows", s.Rows), zap.Int64("bytes", s.Bytes), zap.Int("percent", int(100*s.Share())),
-					zap.Float64("rows_per_second", math.Round(s.Speed())), zap.Duration("left", s.Left()),
-					zap.Int("tables", s.Tables), zap.Int("tables_left", s.Remaining))
+				status := r.Status()
+				s.deps.Logger.Info("copying", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
+					zap.Float64("rows_per_second", math.Round(status.Speed())), zap.Duration("left", status.Left()),
+					zap.Int("tables", status.Tables), zap.Int("tables_left", status.Remaining))
 			}
 		}
 	})
@@ -277,17 +276,17 @@ func (c *Connector) tellProgress(ctx context.Context, r *snapshot.Reader) (end f
 const copyTries = 20
 
 // stuck makes an error of a copy final that comes again and again.
-func (c *Connector) stuck(err error, rows int64) error {
+func (s *session) stuck(err error, rows int64) error {
 	if !errors.Is(err, snapshot.ErrChanged) {
 		return err
 	}
-	if c.copied != rows {
-		c.copied, c.copyFailed = rows, 0
+	if s.copied != rows {
+		s.copied, s.copyFailed = rows, 0
 	}
-	if c.copyFailed++; c.copyFailed < copyTries {
+	if s.copyFailed++; s.copyFailed < copyTries {
 		return err
 	}
-	return fmt.Errorf("tried %d times: %v", c.copyFailed, err) //nolint:errorlint // trying again does not help
+	return fmt.Errorf("tried %d times: %v", s.copyFailed, err) //nolint:errorlint // trying again does not help
 }
 
 // sources are the connections as the copy uses them.
@@ -307,16 +306,16 @@ func tablesOf(p *event.Progress) (ids []schema.ID) {
 }
 
 // resumeCopy opens a view for what is left of a copy.
-func (c *Connector) resumeCopy(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint, history []*schema.Table) error {
+func (s *session) resumeCopy(ctx context.Context, b *startPoint, history []*schema.Table) error {
 	left := func() (*uncopied, error) {
-		from, err := b.again(info, c.followed(), history)
-		return &uncopied{from: from, progress: b.state.Snapshot, query: c.cfg.Snapshot.Select}, err
+		from, err := b.again(s.info, s.followed(), history)
+		return &uncopied{from: from, progress: b.state.Snapshot, query: s.cfg.Snapshot.Select}, err
 	}
 	var err error
-	if c.rowCounts, err = countRows(ctx, srv, tablesOf(b.state.Snapshot)); err != nil {
+	if s.rowCounts, err = countRows(ctx, s.srv, tablesOf(b.state.Snapshot)); err != nil {
 		return err
 	}
-	b.copy, err = c.openView(ctx, srv, left)
+	b.copy, err = s.views().openView(ctx, s.srv, left)
 	return err
 }
 
@@ -332,15 +331,15 @@ func (b *startPoint) again(info source.ServerInfo, followed []schema.Option, his
 
 // startCopy opens the first view of a copy, for tables that were just loaded. The
 // stream begins with it.
-func (c *Connector) startCopy(ctx context.Context, srv *source.Server, info source.ServerInfo, b *startPoint) (err error) {
-	if err := retry.Sleep(ctx, c.cfg.Snapshot.Delay); err != nil {
+func (s *session) startCopy(ctx context.Context, b *startPoint) (err error) {
+	if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 		return err
 	}
-	left := &uncopied{from: b, loaded: true, query: c.cfg.Snapshot.Select}
-	if left.progress, err = c.toCopy(ctx, srv, info, b.tracker); err != nil {
+	left := &uncopied{from: b, loaded: true, query: s.cfg.Snapshot.Select}
+	if left.progress, err = s.toCopy(ctx, b.tracker); err != nil {
 		return err
 	}
-	if b.copy, err = c.openView(ctx, srv, func() (*uncopied, error) { return left, nil }); err != nil {
+	if b.copy, err = s.views().openView(ctx, s.srv, func() (*uncopied, error) { return left, nil }); err != nil {
 		return err
 	}
 	b.state.Position, b.state.Snapshot = now(b.copy.low), b.copy.progress

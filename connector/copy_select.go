@@ -94,19 +94,19 @@ func isNameByte(c byte) bool {
 
 // completeSelect returns a statement with every column of the table. It selects NULL for the
 // columns that no record contains, so the user's statement need not return them.
-func (c *Connector) completeSelect(t *schema.Table, statement string) string {
+func (o *viewOpener) completeSelect(t *schema.Table, statement string) string {
 	if statement == "" {
 		return ""
 	}
 	keys := t.Key
-	if custom := c.cfg.Format.KeyColumns; custom != nil {
+	if custom := o.cfg.Format.KeyColumns; custom != nil {
 		keys = slices.Concat(keys, custom(t))
 	}
 	columns, omits := make([]string, len(t.Columns)), false
 	for i := range t.Columns {
 		name := t.Columns[i].Name
 		columns[i] = schema.QuoteName(name)
-		if !c.cfg.Filter.Column(t.ID, name) && !slices.Contains(keys, i) {
+		if !o.cfg.Filter.Column(t.ID, name) && !slices.Contains(keys, i) {
 			columns[i], omits = "NULL AS "+columns[i], true
 		}
 	}

@@ -21,16 +21,16 @@ import (
 // checkUnseen is an error where a table is to be copied by its name and the server does
 // not tell the account about it. One that is not there yet is no error, as far as the
 // account may know.
-func (c *Connector) checkUnseen(ctx context.Context, srv *source.Server, info source.ServerInfo, known []schema.ID) error {
-	for _, id := range c.cfg.Filter.Missing(known) {
-		if !c.copies(id) {
+func (s *session) checkUnseen(ctx context.Context, known []schema.ID) error {
+	for _, id := range s.cfg.Filter.Missing(known) {
+		if !s.copies(id) {
 			continue
 		}
-		_, err := srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
+		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
 			return fmt.Errorf("copy table %s, which table.include.list names: %w; fix: %s Where that finds no such table, GRANT %s ON %s.* TO %s; has the copy begin without it",
-				id, err, grantSelect(id, info), source.PrivilegeSelect, schema.QuoteName(id.Database), info.Account)
+				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
 		case err != nil && !source.IsNoSuchTable(err):
 			return err
 		}

@@ -30,9 +30,9 @@ type warningTracker struct {
 
 // withDDLWarnings adds a warningTracker to a stream's configuration, unless the stream reads
 // table definitions on demand.
-func (c *Connector) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
+func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
 	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
-		cfg.Tables = &warningTracker{tracker, c, info}
+		cfg.Tables = &warningTracker{tracker, s.Connector, info}
 	}
 	return cfg
 }

@@ -8,7 +8,6 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/schema"
-	"cdcd/source"
 )
 
 // earliest begins with the oldest binlog file that the server has, or goes on
@@ -17,8 +16,8 @@ import (
 // when rows of its table are met first, and accepted when it fits their table
 // map. That is good enough to look at, and for nothing else: only a connector
 // without a durable store begins so.
-func (c *Connector) earliest(ctx context.Context, srv *source.Server, info source.ServerInfo, state event.State) (*startPoint, error) {
-	rows, err := srv.Query(ctx, "SHOW BINARY LOGS")
+func (s *session) earliest(ctx context.Context, state event.State) (*startPoint, error) {
+	rows, err := s.srv.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil {
 		return nil, fmt.Errorf("list the server's binlog files: %w", err)
 	}
@@ -27,12 +26,12 @@ func (c *Connector) earliest(ctx context.Context, srv *source.Server, info sourc
 	}
 	if state.Position.IsZero() {
 		const firstEvent = 4
-		state.Position = event.Position{Flavor: info.Flavor, Server: info.ServerID, File: rows[0][0].String, Offset: firstEvent}
+		state.Position = event.Position{Flavor: s.info.Flavor, Server: s.info.ServerID, File: rows[0][0].String, Offset: firstEvent}
 	}
-	tracker := newTracker(info)
+	tracker := newTracker(s.info)
 	return &startPoint{
-		tracker: tracker, server: info.ServerID, instance: info.Instance, tls: srv.TLS(), state: state,
-		tables: &lazyTables{Tables: tracker, tracker: tracker, ctx: ctx, srv: srv},
+		tracker: tracker, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS(), state: state,
+		tables: &lazyTables{Tables: tracker, tracker: tracker, ctx: ctx, srv: s.srv},
 	}, nil
 }
 

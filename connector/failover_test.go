@@ -105,7 +105,7 @@ func TestTranslate_OwnerWentOn(t *testing.T) {
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
 			server := mysqltest.Shared(t, v)
-			c := New(liveConfig(t, server, `d\.t`), Deps{})
+			c := testSession(liveConfig(t, server, `d\.t`), Deps{})
 			srv, err := source.Dial(t.Context(), c.cfg.Source())
 			if err != nil {
 				t.Fatal(err)

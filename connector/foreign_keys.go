@@ -40,10 +40,10 @@ type cascadeWatch struct {
 
 // watchCascades checks the captured ones of tables, and those that are queued later, until
 // stop is called.
-func (c *Connector) watchCascades(ctx context.Context, info source.ServerInfo, tables []*schema.Table) (stop func()) {
-	w := &c.cascades
-	if !c.cfg.Snapshot.Streams() {
-		c.deps.Metrics.cascadingKeys.Set(0)
+func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (stop func()) {
+	w := &s.cascades
+	if !s.cfg.Snapshot.Streams() {
+		s.deps.Metrics.cascadingKeys.Set(0)
 		return func() {}
 	}
 	wake := make(chan struct{}, 1)
@@ -51,7 +51,7 @@ func (c *Connector) watchCascades(ctx context.Context, info source.ServerInfo, t
 	for id := range w.known { // the table may be gone
 		w.queue(id)
 	}
-	w.queue(capturedIDs(c.cfg.Filter, tables)...)
+	w.queue(capturedIDs(s.cfg.Filter, tables)...)
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -64,8 +64,8 @@ func (c *Connector) watchCascades(ctx context.Context, info source.ServerInfo, t
 			if retry.Sleep(ctx, cascadeCheckDelay) != nil {
 				return
 			}
-			if err := c.checkCascades(ctx, info, w.take()); err != nil && ctx.Err() == nil {
-				c.deps.Logger.Warn("cannot check for cascading foreign keys", zap.Error(err))
+			if err := s.checkCascades(ctx, w.take()); err != nil && ctx.Err() == nil {
+				s.deps.Logger.Warn("cannot check for cascading foreign keys", zap.Error(err))
 			}
 		}
 	})
@@ -108,31 +108,31 @@ func (w *cascadeWatch) take() []schema.ID {
 }
 
 // checkCascades reads the keys of tables, logs the new ones and updates the gauge.
-func (c *Connector) checkCascades(ctx context.Context, info source.ServerInfo, ids []schema.ID) error {
+func (s *session) checkCascades(ctx context.Context, ids []schema.ID) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	srv, err := source.Dial(ctx, c.cfg.Source())
+	srv, err := source.Dial(ctx, s.cfg.Source())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = srv.Quit() }()
-	found, err := readCascadingKeys(ctx, srv, info, ids)
-	for _, f := range cascadeFindings(info, found, c.cascades.known) {
-		c.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
+	found, err := readCascadingKeys(ctx, srv, s.info, ids)
+	for _, f := range cascadeFindings(s.info, found, s.cascades.known) {
+		s.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	for id, keys := range c.cascades.known {
+	for id, keys := range s.cascades.known {
 		if _, checked := found[id]; !checked {
 			found[id] = keys
 		}
 	}
 	maps.DeleteFunc(found, func(_ schema.ID, keys []string) bool { return len(keys) == 0 })
-	c.cascades.known = found
+	s.cascades.known = found
 	total := 0
 	for _, keys := range found {
 		total += len(keys)
 	}
-	c.deps.Metrics.cascadingKeys.Set(float64(total))
+	s.deps.Metrics.cascadingKeys.Set(float64(total))
 	return err
 }
 

@@ -116,9 +116,10 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 		t.Fatal(err)
 	}
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
-	conn := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
+	conn := testSession(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
 	conn.json, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects
-	p, err := conn.streamPipeline(t.Context(), source, &startPoint{tracker: tracker, first: true}, legacySink{out})
+	conn.at, conn.out = &startPoint{tracker: tracker, first: true}, legacySink{out}
+	p, err := conn.streamPipeline(t.Context(), source)
 	if err != nil {
 		t.Fatal(err)
 	}

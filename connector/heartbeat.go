@@ -16,14 +16,14 @@ import (
 
 // heartbeats returns nil if heartbeats are off. A connector's first session writes one
 // immediately, as Debezium does after its snapshot.
-func (c *Connector) heartbeats(b *startPoint) *pipeline.Heartbeats {
-	cfg := c.cfg.Heartbeat
+func (s *session) heartbeats() *pipeline.Heartbeats {
+	cfg := s.cfg.Heartbeat
 	if cfg.Interval == 0 {
 		return nil
 	}
-	h := &pipeline.Heartbeats{Printer: c.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: b.first, Now: time.Now}
+	h := &pipeline.Heartbeats{Printer: s.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.first, Now: time.Now}
 	if cfg.Query != "" {
-		h.Action = (&action{statement: &statement{cfg: c.cfg}, confirm: c.deps.Store.Confirm, log: c.deps.Logger}).runWhenDue
+		h.Action = (&action{statement: &statement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.deps.Logger}).runWhenDue
 	}
 	return h
 }

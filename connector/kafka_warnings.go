@@ -16,14 +16,14 @@ import (
 // adviceAfter has a connector get on first: many may start at once.
 const adviceAfter = 5 * time.Second
 
-// examining bounds how long a connector that runs looks at its Kafka cluster.
+// examining bounds how long a connector that runs looks at its target.
 const examining = time.Minute
 
-// adviseKafka logs what the owner of the Kafka cluster should know, once in the life of the
+// adviseTarget logs what the owner of the target should know, once in the life of the
 // connector, after a while. The connector does not wait for it; the function that is returned
 // ends it.
-func (c *Connector) adviseKafka(ctx context.Context, out target.Sink, tables []*schema.Table, after time.Duration) (end func()) {
-	if c.kafkaAdvised {
+func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) (end func()) {
+	if a.targetAdvised {
 		return func() {}
 	}
 	ctx, cancel := context.WithTimeout(ctx, examining)
@@ -33,7 +33,7 @@ func (c *Connector) adviseKafka(ctx context.Context, out target.Sink, tables []*
 		if retry.Sleep(ctx, after) != nil {
 			return
 		}
-		n, err := needsOf(ctx, c.cfg, tables)
+		n, err := needsOf(ctx, *a.cfg, tables)
 		if err != nil {
 			return // the session says it
 		}
@@ -41,9 +41,9 @@ func (c *Connector) adviseKafka(ctx context.Context, out target.Sink, tables []*
 		if ctx.Err() != nil {
 			return
 		}
-		c.kafkaAdvised = true
+		a.targetAdvised = true
 		for _, f := range r.Found {
-			c.deps.Logger.Warn(f.Text, zap.String("fix", f.Fix))
+			a.log.Warn(f.Text, zap.String("fix", f.Fix))
 		}
 	})
 	return func() {

@@ -31,7 +31,7 @@ func TestAdviseKafka(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			end := c.adviseKafka(t.Context(), out, tracker.Tables(), 0)
+			end := c.advisor.adviseTarget(t.Context(), out, tracker.Tables(), 0)
 			for deadline := time.Now().Add(10 * time.Second); said.Len() == 0 && time.Now().Before(deadline); {
 				time.Sleep(time.Millisecond)
 			}

@@ -15,38 +15,38 @@ import (
 
 // chooseKeys decides which keys the session writes, records them in t.state and adapts the
 // encoder. It reports whether cdcd.key.compatibility changes the keys of the earlier sessions.
-func (c *Connector) chooseKeys(ctx context.Context, t *takeover) (changed bool, err error) {
+func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, err error) {
 	// Until the cluster is finalized, the next session may run on a node of release 0.2.
 	t.state.Keys = recordedKeys(t.known, t.last)
-	if store, ok := c.deps.Store.(Clustered); !ok || store.Level() >= offsets.Level3 {
+	if store, ok := s.deps.Store.(Clustered); !ok || store.Level() >= offsets.Level3 {
 		earlier := cmp.Or(t.state.Keys, inferKeys(t.known, t.last))
-		t.state.Keys = cmp.Or(c.cfg.Keys, earlier)
+		t.state.Keys = cmp.Or(s.cfg.Keys, earlier)
 		changed = t.state.Keys != earlier
 	}
-	legacy := t.state.Keys != event.DebeziumKeys || c.cfg.Keys == event.LegacyKeys
-	if legacy == c.cfg.Format.LegacyKeys {
+	legacy := t.state.Keys != event.DebeziumKeys || s.cfg.Keys == event.LegacyKeys
+	if legacy == s.cfg.Format.LegacyKeys {
 		return changed, nil
 	}
-	if err := c.switchFormat(legacy); err != nil {
+	if err := s.switchFormat(legacy); err != nil {
 		return false, err
 	}
-	c.json, err = c.encoder(ctx)
+	s.json, err = s.encoder(ctx)
 	return changed, err
 }
 
 // switchFormat replaces the format with the configured one, or with its legacy variant.
-func (c *Connector) switchFormat(legacy bool) error {
-	c.cfg.Format = c.configured
+func (s *session) switchFormat(legacy bool) error {
+	s.cfg.Format = s.configured
 	if !legacy {
 		return nil
 	}
-	f, warnings, err := c.cfg.LegacyFormat()
+	f, warnings, err := s.cfg.LegacyFormat()
 	if err != nil {
 		return fmt.Errorf("cannot keep the keys of release 0.2 with this configuration; change it, or set cdcd.key.compatibility=debezium: %w", err)
 	}
-	c.cfg.Format = f
+	s.cfg.Format = f
 	for _, w := range warnings {
-		c.deps.Logger.Warn("connector property", zap.Stringer("warning", w))
+		s.deps.Logger.Warn("connector property", zap.Stringer("warning", w))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (s storeAtLevel) Level() offsets.Level { return s.level }
 // records, and whether it writes the keys of release 0.2.
 func sessionKeys(t *testing.T, level offsets.Level, property string, known Stored, last *target.StateRecord) (event.KeyVersion, bool) {
 	t.Helper()
-	c := New(parsed(t, "cdcd.key.compatibility", property), Deps{Store: storeAtLevel{NewMemory(event.State{}), level}})
+	c := testSession(parsed(t, "cdcd.key.compatibility", property), Deps{Store: storeAtLevel{NewMemory(event.State{}), level}})
 	session := &takeover{known: known, last: last}
 	if _, err := c.chooseKeys(t.Context(), session); err != nil {
 		t.Fatal(err)

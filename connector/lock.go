@@ -19,14 +19,14 @@ import (
 
 // consistent opens the view for what is left to copy, between two readings of where the
 // binlog ends.
-func (c *Connector) consistent(ctx context.Context, srv *source.Server, v *view, left *event.Progress) error {
+func (o *viewOpener) consistent(ctx context.Context, srv *source.Server, v *view, left *event.Progress) error {
 	var err error
 	if v.low, err = srv.Inspect(ctx); err != nil {
 		return err
 	}
-	switch mode := c.cfg.Snapshot.LockingFor(v.low); {
+	switch mode := o.cfg.Snapshot.LockingFor(v.low); {
 	case mode != config.LockingNone:
-		return c.locked(ctx, srv, v, mode, left)
+		return o.locked(ctx, srv, v, mode, left)
 	case v.low.Flavor == event.MariaDB:
 		return v.exact(ctx, srv)
 	}
@@ -80,12 +80,12 @@ func (v *view) exact(ctx context.Context, srv *source.Server) (err error) {
 }
 
 // locked opens the view while nobody writes to what is left to copy.
-func (c *Connector) locked(ctx context.Context, srv *source.Server, v *view, mode config.Locking, left *event.Progress) error {
-	lock, err := source.Dial(ctx, c.cfg.Source())
+func (o *viewOpener) locked(ctx context.Context, srv *source.Server, v *view, mode config.Locking, left *event.Progress) error {
+	lock, err := source.Dial(ctx, o.cfg.Source())
 	if err != nil {
 		return err
 	}
-	if err := c.takeLock(ctx, lock, mode, left); err != nil {
+	if err := o.takeLock(ctx, lock, mode, left); err != nil {
 		return errors.Join(err, lock.Close())
 	}
 	if v.low, err = srv.Inspect(ctx); err == nil {
@@ -107,8 +107,8 @@ func (c *Connector) locked(ctx context.Context, srv *source.Server, v *view, mod
 // takeLock waits for the lock as long as it may. Managed servers give nobody the one of
 // all tables: there those are locked that are left to copy.
 // Source: BinlogSnapshotChangeEventSource.lockTablesForSchemaSnapshot, tableLock.
-func (c *Connector) takeLock(ctx context.Context, lock *source.Server, mode config.Locking, left *event.Progress) error {
-	seconds := max(1, int(c.cfg.Snapshot.LockTimeout.Seconds()))
+func (o *viewOpener) takeLock(ctx context.Context, lock *source.Server, mode config.Locking, left *event.Progress) error {
+	seconds := max(1, int(o.cfg.Snapshot.LockTimeout.Seconds()))
 	if _, err := lock.Query(ctx, "SET SESSION lock_wait_timeout = "+strconv.Itoa(seconds)); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (c *Connector) takeLock(ctx context.Context, lock *source.Server, mode conf
 	}
 	_, err := lock.Query(ctx, statement)
 	if !percona && forbidden(err) {
-		c.deps.Logger.Info("the server gives this account no lock of all tables; those that are copied are locked", zap.Error(err))
+		o.log.Info("the server gives this account no lock of all tables; those that are copied are locked", zap.Error(err))
 		statement = "FLUSH TABLES … WITH READ LOCK"
 		err = lockTables(ctx, lock, left)
 	}
@@ -130,7 +130,7 @@ func (c *Connector) takeLock(ctx context.Context, lock *source.Server, mode conf
 	case source.HasCode(err, mysql.ER_PARSE_ERROR):
 		return fmt.Errorf("%w: this server does not know %s, which is Percona's: set snapshot.locking.mode=minimal", source.ErrNoView, statement)
 	}
-	c.deps.Logger.Info("the lock for a consistent view was not had", zap.String("statement", statement), zap.Error(err))
+	o.log.Info("the lock for a consistent view was not had", zap.String("statement", statement), zap.Error(err))
 	return fmt.Errorf("wait for %s: %w", statement, err)
 }
 

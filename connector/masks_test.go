@@ -19,7 +19,7 @@ func TestCheckMasks(t *testing.T) {
 	tables := []*schema.Table{table("a", number), table("b", text), table("other", number), table("z", number)}
 	f := func(want []string, changes ...string) {
 		t.Helper()
-		c := New(parsed(t, append(changes, "table.exclude.list", ".*other")...), Deps{})
+		c := testSession(parsed(t, append(changes, "table.exclude.list", ".*other")...), Deps{})
 		var text string
 		if err := c.checkMasks(tables); err != nil {
 			text = err.Error()

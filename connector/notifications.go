@@ -17,7 +17,6 @@ import (
 	"cdcd/internal/java"
 	"cdcd/schema"
 	"cdcd/sink/format"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 )
 
@@ -46,23 +45,23 @@ type notifications struct {
 const collectionsResolved = "DATA_COLLECTIONS_RESOLVED"
 
 // notifications are those of a session; nil where no channel is enabled.
-func (c *Connector) notifications() *notifications {
-	cfg := c.cfg.Notifications
+func (s *session) notifications() *notifications {
+	cfg := s.cfg.Notifications
 	if !cfg.Enabled() {
 		return nil
 	}
-	n := &notifications{prefix: c.cfg.Format.TopicPrefix, resolves: c.cfg.Format.Release == format.Debezium37}
+	n := &notifications{prefix: s.cfg.Format.TopicPrefix, resolves: s.cfg.Format.Release == format.Debezium37}
 	if !cfg.Webhook.URL.IsZero() {
-		n.webhook = &webhook{cfg: cfg.Webhook, queue: &c.notified.unposted, log: c.deps.Logger}
+		n.webhook = &webhook{cfg: cfg.Webhook, queue: &s.notified.unposted, log: s.deps.Logger}
 	}
 	if cfg.Topic != "" {
-		n.printer = c.json.Notifications(cfg.Topic)
+		n.printer = s.json.Notifications(cfg.Topic)
 	}
 	if cfg.Log {
-		n.log = c.deps.Logger
+		n.log = s.deps.Logger
 	}
 	if cfg.Keep {
-		n.kept = &c.notified
+		n.kept = &s.notified
 	}
 	return n
 }
@@ -112,14 +111,14 @@ func withoutKeys(data map[string]string) map[string]string {
 
 // tell gives notifications of the initial snapshot to the sink, beside a pipeline. A
 // state must follow.
-func (c *Connector) tell(ctx context.Context, out target.Sink, types ...string) error {
-	return c.tellWith(ctx, out, nil, types...)
+func (s *session) tell(ctx context.Context, types ...string) error {
+	return s.tellWith(ctx, nil, types...)
 }
 
 // tellResolved tells which tables a snapshot has that has just started.
 // Source: RelationalSnapshotChangeEventSource.determineCapturedTables.
-func (c *Connector) tellResolved(ctx context.Context, b *startPoint, out target.Sink, has func(schema.ID) bool) error {
-	if n := c.notifications(); n == nil || !n.resolves {
+func (s *session) tellResolved(ctx context.Context, b *startPoint, has func(schema.ID) bool) error {
+	if n := s.notifications(); n == nil || !n.resolves {
 		return nil
 	}
 	var names []string
@@ -129,12 +128,12 @@ func (c *Connector) tellResolved(ctx context.Context, b *startPoint, out target.
 		}
 	}
 	slices.Sort(names)
-	return c.tellWith(ctx, out, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
+	return s.tellWith(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
 }
 
 // tellWith is tell of notifications that have data.
-func (c *Connector) tellWith(ctx context.Context, out target.Sink, data map[string]string, types ...string) error {
-	n := c.notifications()
+func (s *session) tellWith(ctx context.Context, data map[string]string, types ...string) error {
+	n := s.notifications()
 	if n == nil {
 		return nil
 	}
@@ -149,13 +148,13 @@ func (c *Connector) tellWith(ctx context.Context, out target.Sink, data map[stri
 	if len(b.Records) == 0 {
 		return nil
 	}
-	return out.Append(ctx, &b)
+	return s.out.Append(ctx, &b)
 }
 
 // tellFirst gives the sink what comes with the first state. Of a copy the end is told
 // after its rows.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (c *Connector) tellFirst(ctx context.Context, b *startPoint, out target.Sink) error {
+func (s *session) tellFirst(ctx context.Context, b *startPoint) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
 	if b.anew {
 		begins = []string{event.Aborted, event.Started}
@@ -163,47 +162,47 @@ func (c *Connector) tellFirst(ctx context.Context, b *startPoint, out target.Sin
 	if b.copy != nil {
 		ends = nil
 	}
-	if err := c.tell(ctx, out, begins...); err != nil {
+	if err := s.tell(ctx, begins...); err != nil {
 		return err
 	}
-	if err := c.tellResolved(ctx, b, out, c.lists); err != nil {
+	if err := s.tellResolved(ctx, b, s.lists); err != nil {
 		return err
 	}
-	if err := c.publishFound(ctx, b, out); err != nil {
+	if err := s.publishFound(ctx, b); err != nil {
 		return fmt.Errorf("publish the tables found: %w", err)
 	}
-	return c.tell(ctx, out, ends...)
+	return s.tell(ctx, ends...)
 }
 
 // tellSkipped tells that a connector that is started goes on from a state after a
 // copy.
-func (c *Connector) tellSkipped(ctx context.Context, b *startPoint, out target.Sink) error {
-	if err := c.tell(ctx, out, event.Skipped); err != nil || c.cfg.Notifications.Topic == "" {
+func (s *session) tellSkipped(ctx context.Context, b *startPoint) error {
+	if err := s.tell(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
 	}
-	return out.Commit(ctx, b.state)
+	return s.out.Commit(ctx, b.state)
 }
 
 // notices are those of the copy of a connector that begins; nil where nobody is told.
 // They name the tables that are to be copied, and where it is gone on with those that
 // were copied before, too.
-func (c *Connector) notices(b *startPoint) *snapshot.Notices {
-	if !c.cfg.Notifications.Enabled() {
+func (s *session) notices() *snapshot.Notices {
+	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
 	var tables []schema.ID
 	listed := map[schema.ID]bool{}
-	for _, t := range b.tracker.Tables() {
-		if c.lists(t.ID) {
+	for _, t := range s.at.tracker.Tables() {
+		if s.lists(t.ID) {
 			tables, listed[t.ID] = append(tables, t.ID), true
 		}
 	}
-	for _, p := range b.copy.progress.Tables {
+	for _, p := range s.at.copy.progress.Tables {
 		if !listed[p.ID] {
 			tables = append(tables, p.ID) // it is gone
 		}
 	}
-	return c.noticesOf(tables, b.copy.gone)
+	return s.noticesOf(tables, s.at.copy.gone)
 }
 
 // noticesOf has a copy of tables tell what it does; nil where nobody is told. The table
@@ -211,8 +210,8 @@ func (c *Connector) notices(b *startPoint) *snapshot.Notices {
 // Debezium names the tables depends on the collection that it has them in.
 // Source: RelationalSnapshotChangeEventSource.createLegacyDataEvents and
 // createChunkedDataEvents.
-func (c *Connector) noticesOf(tables []schema.ID, gone []*event.TableProgress) *snapshot.Notices {
-	if !c.cfg.Notifications.Enabled() {
+func (s *session) noticesOf(tables []schema.ID, gone []*event.TableProgress) *snapshot.Notices {
+	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
 	tables = slices.Clone(tables)
@@ -222,11 +221,11 @@ func (c *Connector) noticesOf(tables []schema.ID, gone []*event.TableProgress) *
 		}
 		return names
 	}
-	n := &snapshot.Notices{Parts: c.cfg.Snapshot.Divides(), Gone: gone}
-	c.cfg.Filter.Sort(tables)
+	n := &snapshot.Notices{Parts: s.cfg.Snapshot.Divides(), Gone: gone}
+	s.cfg.Filter.Sort(tables)
 	n.Ends = strings.Join(names(), ",")
-	tables = slices.DeleteFunc(tables, c.cfg.Filter.Signals)
-	c.cfg.Snapshot.Arrange(c.cfg.Filter, tables, c.rowCounts)
+	tables = slices.DeleteFunc(tables, s.cfg.Filter.Signals)
+	s.cfg.Snapshot.Arrange(s.cfg.Filter, tables, s.rowCounts)
 	ordered := java.HashSetOf
 	if n.Parts {
 		ordered = java.ConcurrentOrder

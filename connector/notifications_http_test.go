@@ -27,9 +27,9 @@ func TestWebhook_InOrderAndBesideTheStream(t *testing.T) {
 		got <- n
 	}))
 	defer endpoint.Close()
-	c := New(parsed(t, "notification.enabled.channels", "http", "notification.http.url", endpoint.URL,
+	c := testSession(parsed(t, "notification.enabled.channels", "http", "notification.http.url", endpoint.URL,
 		"notification.http.allow.private.networks", "true", "notification.http.timeout.ms", "60000"), Deps{})
-	if err := c.tell(t.Context(), nil, event.Started, event.Completed); err != nil {
+	if err := c.tell(t.Context(), event.Started, event.Completed); err != nil {
 		t.Error(err)
 	}
 	close(release)

@@ -66,7 +66,7 @@ func TestNotifications_Off(t *testing.T) {
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) || len(s.Records) > 0 {
 		t.Errorf("%v, %v", s.Records, err)
 	}
-	if n := New(config.Config{}, Deps{}).notifications(); n != nil {
+	if n := testSession(config.Config{}, Deps{}).notifications(); n != nil {
 		t.Errorf("%+v", n)
 	}
 }
@@ -106,7 +106,7 @@ func TestParseConfig_Notifications(t *testing.T) {
 
 // A copy that is thrown away for a new one is told of before that.
 func TestTellFirst_InPlaceOfAnother(t *testing.T) {
-	c := New(parsed(t, "notification.enabled.channels", "sink", "notification.sink.topic.name", "told"), Deps{})
+	c := testSession(parsed(t, "notification.enabled.channels", "sink", "notification.sink.topic.name", "told"), Deps{})
 	var err error
 	if c.json, err = c.encoder(t.Context()); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,8 @@ func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	f := func(b *startPoint, want ...string) {
 		t.Helper()
 		s := &pipelinetest.Transcript{}
-		if err := c.tellFirst(t.Context(), b, legacySink{s}); err != nil || len(s.Records) != len(want) {
+		c.out = s
+		if err := c.tellFirst(t.Context(), b); err != nil || len(s.Records) != len(want) {
 			t.Fatalf("%v, %v", s.Records, err)
 		}
 		for i, r := range s.Records {

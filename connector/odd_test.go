@@ -97,7 +97,7 @@ func sessionVariables(t *testing.T, server *mysqltest.Server) map[string]map[str
 	add("user's", s, err)
 	s, err = incremental.Dial(t.Context(), cfg.Source(), info)
 	add("chunk's", s, err)
-	v, err := (&Connector{cfg: cfg}).dialView(t.Context())
+	v, err := (&viewOpener{cfg: &cfg}).dialView(t.Context())
 	add("view's", v.sessions[0], err)
 	return all
 }

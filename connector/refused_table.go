@@ -13,14 +13,14 @@ import (
 const maxNamed = 5
 
 // ofTables adds to the refusal of a topic's records whose they are.
-func (c *Connector) ofTables(err error, tables []*schema.Table) error {
+func (s *session) ofTables(err error, tables []*schema.Table) error {
 	rejected, ok := errors.AsType[target.TopicError](err)
 	if !ok || rejected.RejectedTopic() == "" {
 		return err
 	}
 	var names []string
 	for _, t := range tables {
-		if !c.cfg.Filter.Table(t.ID) || !c.json.Feeds(t, rejected.RejectedTopic()) {
+		if !s.cfg.Filter.Table(t.ID) || !s.json.Feeds(t, rejected.RejectedTopic()) {
 			continue
 		}
 		if len(names) == maxNamed {
@@ -28,7 +28,7 @@ func (c *Connector) ofTables(err error, tables []*schema.Table) error {
 			break
 		}
 		name := t.ID.String()
-		if !c.json.Keyed(t) {
+		if !s.json.Keyed(t) {
 			name += " (without a key)"
 		}
 		names = append(names, name)

@@ -42,7 +42,7 @@ func TestOfTables(t *testing.T) {
 		{ID: schema.ID{Database: "d", Name: "k"}, Key: []int{0}},
 		{ID: schema.ID{Database: "d", Name: "nokey"}},
 	}
-	c := New(config.Config{Filter: &config.Filter{}}, Deps{})
+	c := testSession(config.Config{Filter: &config.Filter{}}, Deps{})
 	c.json = json
 	err = c.ofTables(&kafka.ProduceError{Topic: "p.d.nokey", Class: kafka.Fatal, Err: kafkago.InvalidRecord}, tables)
 	if !strings.HasSuffix(err.Error(), "the topic is of table d.nokey (without a key)") {

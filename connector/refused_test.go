@@ -13,17 +13,17 @@ import (
 	"cdcd/event"
 	"cdcd/internal/testenv/mysqltest"
 	"cdcd/sink/stdout"
-	"cdcd/source"
 )
 
 // TestBegin_ForgetsTheReason: while a session reads the tables, which may take minutes, the
 // status does not say why the one before ended.
 func TestBegin_ForgetsTheReason(t *testing.T) {
-	c := New(config.Config{Name: "shop", Snapshot: config.SnapshotConfig{Mode: config.Recovery}}, Deps{Store: NewMemory(event.State{})})
+	c := testSession(config.Config{Name: "shop", Snapshot: config.SnapshotConfig{Mode: config.Recovery}}, Deps{Store: NewMemory(event.State{})})
 	c.phase(Starting, errors.New("login refused"))
 	out := stdout.New(io.Discard, stdout.Options{})
 	defer out.Close()
-	if _, err := c.begin(t.Context(), nil, source.ServerInfo{}, out); !errors.Is(err, ErrNoReset) {
+	c.out = out
+	if _, err := c.begin(t.Context()); !errors.Is(err, ErrNoReset) {
 		t.Fatalf("it went further than to the tables: %v", err)
 	}
 	if s := c.Status(); s.Err != nil {

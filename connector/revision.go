@@ -9,7 +9,6 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/offsets"
-	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -18,27 +17,27 @@ var errNoRevisions = errors.New("cdcd.revision.headers needs release 0.2 on all 
 
 // openRevisions decides whether a session that goes on from a state counts revisions. It does
 // where it can, so that the headers may be turned off and on.
-func (c *Connector) openRevisions(s event.State) (pipeline.Revisions, error) {
-	r := pipeline.Revisions{Counted: c.cfg.Revisions}
+func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
+	r := pipeline.Revisions{Counted: s.cfg.Revisions}
 	cluster := ""
-	if store, ok := c.deps.Store.(Clustered); ok {
+	if store, ok := s.deps.Store.(Clustered); ok {
 		cluster = store.Cluster()
-		r.Counted = store.Level() >= offsets.Level2 || s.Revision != 0
+		r.Counted = store.Level() >= offsets.Level2 || state.Revision != 0
 	}
-	if !c.cfg.Revisions {
+	if !s.cfg.Revisions {
 		return r, nil
 	}
 	if !r.Counted {
 		return r, errNoRevisions
 	}
-	r.Stream = cluster + "/" + c.cfg.Name
+	r.Stream = cluster + "/" + s.cfg.Name
 	return r, nil
 }
 
 // raiseRevision moves a state's revision above all that records have had, and to the server's time.
 // That is how a connector which has lost its state finds its way back.
-func (c *Connector) raiseRevision(ctx context.Context, srv *source.Server, s *event.State) error {
-	if !c.revisions.Counted {
+func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *event.State) error {
+	if !s.revisions.Counted {
 		return nil
 	}
 	rows, err := srv.Query(ctx, "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))")
@@ -52,14 +51,14 @@ func (c *Connector) raiseRevision(ctx context.Context, srv *source.Server, s *ev
 	if err != nil {
 		return fmt.Errorf("ask the server for its time: %w", err)
 	}
-	s.Revision = max(s.Revision+1, now)
+	state.Revision = max(state.Revision+1, now)
 	return nil
 }
 
 // reviseCopy gives the rows of a view a revision of their own.
-func (c *Connector) reviseCopy(ctx context.Context, b *startPoint, out target.Sink) error {
-	if err := c.raiseRevision(ctx, b.copy.sessions[0], &b.state); err != nil || c.fenced() || c.revisions.Stream == "" {
+func (s *session) reviseCopy(ctx context.Context) error {
+	if err := s.raiseRevision(ctx, s.at.copy.sessions[0], &s.at.state); err != nil || s.fenced() || s.revisions.Stream == "" {
 		return err
 	}
-	return c.store(ctx, out, b.state)
+	return s.store(ctx, s.at.state)
 }

@@ -53,24 +53,21 @@ type Connector struct {
 	cfg        config.Config
 	deps       Deps
 	rolledBack map[string]bool // transactions that a session found to be rolled back
-	json       *format.JSON    // of the session that runs
 
 	configured format.Config // cfg.Format as New received it, before a session chose the keys
-
-	revisions pipeline.Revisions // how that session counts them
 
 	inbox    *incremental.Inbox // signals of channels beside the binlog
 	notified keptNotifications
 
 	registries registryWatch
 	cascades   cascadeWatch
+	advisor    advisor
 
-	again     bool                    // a session has ended in this process
-	begun     bool                    // a session has begun in this process
-	instance  string                  // of MariaDB, at which the last one began
-	left      string                  // stored file and offset that the server does not have; "" for none
-	copy      atomic.Pointer[rowCopy] // the newest copy of this process
-	rowCounts map[schema.ID]int64     // as the server estimated them
+	again    bool                    // a session has ended in this process
+	begun    bool                    // a session has begun in this process
+	instance string                  // of MariaDB, at which the last one began
+	left     string                  // stored file and offset that the server does not have; "" for none
+	copy     atomic.Pointer[rowCopy] // the newest copy of this process
 
 	delayed bool // the blocking snapshot that is next was delayed already
 
@@ -82,12 +79,7 @@ type Connector struct {
 	given   []*schema.Table    // definitions that sessions lacked and define has read
 	refused map[schema.ID]bool // tables of which define has found none
 
-	advised map[event.Finding]bool // what was logged of the server; true where a change has disproved it
-	gaps    []gap                  // those that no change has disproved
-
 	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
-
-	kafkaAdvised bool // what there is to know of the Kafka cluster was logged
 
 	keylessAtLeastOnce bool // copied from cfg, which a session may replace
 
@@ -105,10 +97,12 @@ func New(cfg config.Config, deps Deps) *Connector {
 	if deps.Logger == nil {
 		deps.Logger = zap.NewNop()
 	}
-	return &Connector{
-		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{}, advised: map[event.Finding]bool{},
+	c := &Connector{
+		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 	}
+	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.update, advised: map[event.Finding]bool{}}
+	return c
 }
 
 // fenced reports whether Kafka rejects this connector's writes once another owner has taken over.
@@ -164,7 +158,7 @@ func (c *Connector) runSessions(ctx context.Context) error {
 // attempt runs one session, and tells whether another one is to follow.
 func (c *Connector) attempt(ctx context.Context, backoff *retry.Backoff) (again bool, err error) {
 	started, before := time.Now(), c.Status().State
-	err = c.define(ctx, c.session(ctx))
+	err = c.define(ctx, (&session{Connector: c}).run(ctx))
 	if ctx.Err() != nil {
 		return false, err
 	}
@@ -213,153 +207,174 @@ func advanced(before, after event.State) bool {
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
 }
 
-// session runs the connector from the last durable state until something ends
-// it. What the sink holds by then is still delivered when ctx ended it.
-func (c *Connector) session(ctx context.Context) (err error) {
-	if err := c.reread(); err != nil {
+// session is one attempt to run a connector, from its last durable state to the first error.
+// Its own fields end with it; those of the Connector outlive it.
+type session struct {
+	*Connector
+
+	srv       *source.Server
+	info      source.ServerInfo // read when the session started
+	out       target.Sink
+	json      *format.JSON
+	revisions pipeline.Revisions
+	at        *startPoint         // where the next pipeline starts; nil until begin has returned
+	rowCounts map[schema.ID]int64 // the server's estimates for the current snapshot
+}
+
+// run opens the server and the sink, takes the connector over, and captures changes. If ctx ends,
+// the records in the sink are still delivered.
+func (s *session) run(ctx context.Context) (err error) {
+	if err := s.reread(); err != nil {
 		return err
 	}
-	srv, err := source.Dial(ctx, c.cfg.Source())
+	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
+		return err
+	}
+	defer s.srv.Close()
+	if err := s.inspectServer(ctx); err != nil {
+		return err
+	}
+	s.stability.beginSession(s.info.Position)
+	if s.json, err = s.encoder(ctx); err != nil {
+		return err
+	}
+	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.committed, Health: s.sinkHealth})
 	if err != nil {
 		return err
 	}
-	defer srv.Close()
-	info, err := srv.Inspect(ctx)
-	if err != nil {
-		return err
-	}
-	if err := source.InspectRDS(ctx, srv, &info); err != nil { // what to do about a finding differs there
-		return err
-	}
-	if err := source.Check(info, c.cfg.Source()); err != nil {
-		return err
-	}
-	if err := source.InspectReplication(ctx, srv, &info); err != nil {
-		return err
-	}
-	c.stability.beginSession(info.Position)
-	if c.json, err = c.encoder(ctx); err != nil {
-		return err
-	}
-	opened, err := c.deps.OpenSink(ctx, c.cfg, target.Hooks{Committed: c.committed, Health: c.sinkHealth})
-	if err != nil {
-		return err
-	}
-	out, transactional := adaptSink(opened)
-	c.transactional.Store(transactional)
-	defer c.transactional.Store(false)
-	defer func() { c.drain(ctx, out) }()
+	var atomic bool
+	s.out, atomic = adaptSink(opened)
+	s.transactional.Store(atomic)
+	defer s.transactional.Store(false)
+	defer s.drain(ctx)
 	defer panics.Recover(ctx, &err) // runs before drain, which must not flush after a panic
-	begin, err := c.begin(ctx, srv, info, out)
-	if err != nil {
+	if s.at, err = s.begin(ctx); err != nil {
 		return err
 	}
-	defer begin.close()
-	defer c.adviseKafka(ctx, out, begin.tracker.Tables(), adviceAfter)()
-	defer c.watchCascades(ctx, info, begin.tracker.Tables())()
-	c.deps.Metrics.commits.begin()
-	if err := c.checkMasks(begin.tracker.Tables()); err != nil {
+	defer s.at.close()
+	return s.capture(ctx)
+}
+
+func (s *session) inspectServer(ctx context.Context) (err error) {
+	if s.info, err = s.srv.Inspect(ctx); err != nil {
 		return err
 	}
-	if begin.copy == nil && c.copy.Load() == nil {
-		c.deps.Metrics.copies(newCopyMetrics(c.cfg, noCopy, false))
+	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil { // the fixes of findings differ on RDS
+		return err
 	}
-	if begin.copy != nil {
-		if err := c.copyFirst(ctx, srv, info, begin, out); err != nil {
-			return c.ofTables(err, begin.tracker.Tables())
+	if err := source.Check(s.info, s.cfg.Source()); err != nil {
+		return err
+	}
+	return source.InspectReplication(ctx, s.srv, &s.info)
+}
+
+// capture takes the initial snapshot, if one is due, and then streams.
+func (s *session) capture(ctx context.Context) error {
+	tracker := s.at.tracker
+	defer s.advisor.adviseTarget(ctx, s.out, tracker.Tables(), adviceAfter)()
+	defer s.watchCascades(ctx, tracker.Tables())()
+	s.deps.Metrics.commits.begin()
+	if err := s.checkMasks(tracker.Tables()); err != nil {
+		return err
+	}
+	if s.at.copy != nil {
+		if err := s.copyFirst(ctx); err != nil {
+			return s.ofTables(err, tracker.Tables())
 		}
+	} else if s.copy.Load() == nil {
+		s.deps.Metrics.copies(newCopyMetrics(s.cfg, noCopy, false))
 	}
-	if !c.cfg.Snapshot.Streams() {
-		return c.rest(ctx, info, begin, out)
+	if !s.cfg.Snapshot.Streams() {
+		return s.rest(ctx)
 	}
-	return c.ofTables(c.follow(ctx, info, begin, out), begin.tracker.Tables())
+	return s.ofTables(s.follow(ctx), tracker.Tables())
 }
 
 // follow streams, and stops for the copies that signals ask for.
-func (c *Connector) follow(ctx context.Context, info source.ServerInfo, begin *startPoint, out target.Sink) error {
+func (s *session) follow(ctx context.Context) error {
 	for {
-		if err := c.copyAsked(ctx, begin, out); err != nil {
+		if err := s.copyAsked(ctx); err != nil {
 			return err
 		}
-		c.deps.Logger.Info("streaming", zap.Stringer("position", begin.state.Position))
-		if err := c.stream(ctx, info, begin, out, nil); !errors.Is(err, incremental.ErrBlocking) {
+		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
+		if err := s.stream(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
 			return err
 		}
 	}
 }
 
 // stream moves changes from the source to the sink until something ends it. After an
-// [incremental.ErrBlocking] or an errEndReached, begin is where the stream stopped. A nil end
+// [incremental.ErrBlocking] or an errEndReached, s.at is where the stream stopped. A nil end
 // sets no bound.
-func (c *Connector) stream(ctx context.Context, info source.ServerInfo, begin *startPoint, out target.Sink, end *boundedSource) error {
-	if err := c.checkSplitRollback(begin.state); err != nil {
+func (s *session) stream(ctx context.Context, info source.ServerInfo, end *boundedSource) error {
+	if err := s.checkSplitRollback(s.at.state); err != nil {
 		return err
 	}
-	tailer, err := binlog.Open(ctx, end.tail(c.withDDLWarnings(c.tail(begin), info)))
+	tailer, err := binlog.Open(ctx, end.tail(s.withDDLWarnings(s.tail(s.at), info)))
 	if err != nil {
-		return c.explainPurged(ctx, err)
+		return s.explainPurged(ctx, err)
 	}
-	src, err := c.afterCopy(c.withIncremental(ctx, c.watchGaps(tailer), info, begin), begin)
-	if err != nil {
-		return errors.Join(err, src.Close())
-	}
-	p, err := c.streamPipeline(ctx, end.of(src), begin, out)
+	src, err := s.afterCopy(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
-	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, begin.state })
-	endChannels := c.runChannels(ctx, begin.state.Signals)
+	p, err := s.streamPipeline(ctx, end.of(src))
+	if err != nil {
+		return errors.Join(err, src.Close())
+	}
+	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	endChannels := s.runChannels(ctx, s.at.state.Signals)
 	result, err := pipeline.Run(ctx, p)
-	err = errors.Join(c.explainPurged(ctx, err), src.Close())
+	err = errors.Join(s.explainPurged(ctx, err), src.Close())
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return c.move(ctx, out, result.State, moved)
+		return s.move(ctx, result.State, moved)
 	}
 	if result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
-		begin.state, begin.first = result.State, false
-		begin.last = cmp.Or(result.LastTxn, begin.last)
+		s.at.state, s.at.first = result.State, false
+		s.at.last = cmp.Or(result.LastTxn, s.at.last)
 	}
 	return err
 }
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.
-func (c *Connector) snapshotPipeline(src Source, b *startPoint, out target.Sink) pipeline.Config {
+func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
-		Source: src, Encoder: c.json, Sink: out, Metrics: pipelineMetrics{c.deps.Metrics}, State: b.state,
-		Workers: c.deps.Workers, QueueBytes: c.cfg.QueueBytes, Atomic: c.fenced(), EventIDs: c.cfg.EventIDs, Revisions: c.revisions,
-		Version: b.tracker.Version, StoreTables: keep(c.deps.Store, out), Capture: c.cfg.Filter.Table,
+		Source: src, Encoder: s.json, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
+		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.fenced(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
+		Version: s.at.tracker.Version, StoreTables: keep(s.deps.Store, s.out), Capture: s.cfg.Filter.Table,
 	}
-	if n := c.notifications(); n != nil {
+	if n := s.notifications(); n != nil {
 		p.Notify = n.sendFromSource
 	}
 	return p
 }
 
 // streamPipeline is snapshotPipeline with the settings that only binlog events need.
-func (c *Connector) streamPipeline(ctx context.Context, src Source, b *startPoint, out target.Sink) (pipeline.Config, error) {
-	p := c.snapshotPipeline(src, b, out)
-	compat, err := newCompatChecker(ctx, c.cfg, b.tracker.Tables(), c.deps.Logger)
+func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Config, error) {
+	p := s.snapshotPipeline(src)
+	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.deps.Logger)
 	if err != nil {
 		return p, err
 	}
-	p.Heartbeats, p.SkipRows = c.heartbeats(b), c.leaveOut()
-	p.OnTableChange, p.OnRead = compat.check, c.stability.read
-	if topic := c.cfg.TransactionTopic; topic != "" {
-		p.Transactions = c.json.Transactions(topic)
+	p.Heartbeats, p.SkipRows = s.heartbeats(), s.leaveOut()
+	p.OnTableChange, p.OnRead = compat.check, s.stability.read
+	if topic := s.cfg.TransactionTopic; topic != "" {
+		p.Transactions = s.json.Transactions(topic)
 	}
-	if changes := newSchemaChanges(c.cfg, c.json, b.tracker); changes != nil {
+	if changes := newSchemaChanges(s.cfg, s.json, s.at.tracker); changes != nil {
 		p.SchemaChanges = changes.encoder
 	}
 	return p, nil
 }
 
 // afterCopy is the stream less what a copy of existing rows holds.
-func (c *Connector) afterCopy(stream Source, b *startPoint) (Source, error) {
-	p := b.state.Snapshot
+func (s *session) afterCopy(stream Source) (Source, error) {
+	p := s.at.state.Snapshot
 	if p == nil || len(p.Views) < 2 {
 		return stream, nil
 	}
-	h, err := newHandover(stream, p, func(ctx context.Context) (*source.Server, error) { return source.Dial(ctx, c.cfg.Source()) })
+	h, err := newHandover(stream, p, func(ctx context.Context) (*source.Server, error) { return source.Dial(ctx, s.cfg.Source()) })
 	if err != nil {
 		return stream, err
 	}
@@ -367,14 +382,14 @@ func (c *Connector) afterCopy(stream Source, b *startPoint) (Source, error) {
 }
 
 // rest waits for the end of a connector that does not stream.
-func (c *Connector) rest(ctx context.Context, info source.ServerInfo, b *startPoint, out target.Sink) error {
-	if err := errors.Join(out.Flush(ctx), c.deps.Store.Flush(ctx)); err != nil {
+func (s *session) rest(ctx context.Context) error {
+	if err := errors.Join(s.out.Flush(ctx), s.deps.Store.Flush(ctx)); err != nil {
 		return err
 	}
-	c.update(func(s *Status) { s.Phase, s.Err, s.State = Running, nil, b.state })
-	c.stability.read(info.Position.File, info.Position.Offset, 0) // nothing is left to read
-	c.deps.Logger.Info("the snapshot is complete, and snapshot.mode has nothing follow it")
-	return out.Wait(ctx)
+	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	s.stability.read(s.info.Position.File, s.info.Position.Offset, 0) // nothing is left to read
+	s.deps.Logger.Info("the snapshot is complete, and snapshot.mode has nothing follow it")
+	return s.out.Wait(ctx)
 }
 
 // leaveOut decides about row events that cannot be read; nil when all of them
@@ -392,14 +407,14 @@ func (c *Connector) leaveOut() func(*event.Rows, error) bool {
 
 // encoder is made for each session: Debezium's run id is one a start, and ctx ends a wait
 // for a schema registry.
-func (c *Connector) encoder(ctx context.Context) (*format.JSON, error) {
-	cfg := c.cfg.Format
+func (s *session) encoder(ctx context.Context) (*format.JSON, error) {
+	cfg := s.cfg.Format
 	id, err := uuid.NewV7()
 	if err != nil {
 		return nil, err
 	}
-	cfg.RunID, cfg.Transforms = id.String(), cfg.Transforms.Logged(c.deps.Logger)
-	if err := c.registries.open(ctx, &cfg, c.Status().Err); err != nil {
+	cfg.RunID, cfg.Transforms = id.String(), cfg.Transforms.Logged(s.deps.Logger)
+	if err := s.registries.open(ctx, &cfg, s.Status().Err); err != nil {
 		return nil, err
 	}
 	return format.NewJSON(cfg)
@@ -411,24 +426,24 @@ const drainTime = 3 * time.Second
 // drain waits for what was appended and closes the sink. A restart repeats as
 // little as possible, and no batch of this session can land after those of the
 // next one. A sink that has failed returns at once.
-func (c *Connector) drain(ctx context.Context, out target.Sink) {
+func (s *session) drain(ctx context.Context) {
 	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
-		c.deps.Logger.Warn("stopped without a last write", zap.Error(context.Cause(ctx)), zap.NamedError("close", out.Close()))
+		s.deps.Logger.Warn("stopped without a last write", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
 		return
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTime)
 	defer cancel()
-	if err := out.Flush(last); err != nil {
-		c.deps.Logger.Warn("stopped before the sink took everything; it will be sent again", zap.Error(err))
+	if err := s.out.Flush(last); err != nil {
+		s.deps.Logger.Warn("stopped before the sink took everything; it will be sent again", zap.Error(err))
 	}
-	if err := errors.Join(out.Close(), c.deps.Store.Flush(last)); err != nil {
-		c.deps.Logger.Warn("stopped before the last position was stored; what follows it will be sent again", zap.Error(err))
+	if err := errors.Join(s.out.Close(), s.deps.Store.Flush(last)); err != nil {
+		s.deps.Logger.Warn("stopped before the last position was stored; what follows it will be sent again", zap.Error(err))
 	}
 }
 
 // store returns when a state is durable, and all that was appended before it.
-func (c *Connector) store(ctx context.Context, out target.Sink, s event.State) error {
-	return errors.Join(out.Commit(ctx, s), out.Flush(ctx), c.deps.Store.Flush(ctx))
+func (s *session) store(ctx context.Context, state event.State) error {
+	return errors.Join(s.out.Commit(ctx, state), s.out.Flush(ctx), s.deps.Store.Flush(ctx))
 }
 
 // committed is called by the sink when a state is durable.

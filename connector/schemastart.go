@@ -12,7 +12,6 @@ import (
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
-	"cdcd/sink/target"
 	"cdcd/snapshot"
 	"cdcd/source"
 )
@@ -46,9 +45,9 @@ const schemaBatchBytes = 64 << 10
 //
 // It publishes nothing if an operator set the position. No snapshot rows follow then,
 // and a consumer that applied the statements would be left with empty tables.
-func (c *Connector) publishFound(ctx context.Context, b *startPoint, out target.Sink) error {
-	s := newSchemaChanges(c.cfg, c.json, b.tracker)
-	if s == nil || b.setByOperator {
+func (s *session) publishFound(ctx context.Context, b *startPoint) error {
+	changes := newSchemaChanges(s.cfg, s.json, b.tracker)
+	if changes == nil || b.setByOperator {
 		return nil
 	}
 	var batch format.Batch
@@ -56,19 +55,19 @@ func (c *Connector) publishFound(ctx context.Context, b *startPoint, out target.
 	if b.copy != nil && !b.copy.empty(ctx) {
 		last = event.AnyRow // rows come after it
 	}
-	for i, r := range s.found(b.tracker.Versions(), b.transcript.text, b.found, last) {
-		if err := s.printer.Append(&batch, &r, i); err != nil {
+	for i, r := range changes.found(b.tracker.Versions(), b.transcript.text, b.found, last) {
+		if err := changes.printer.Append(&batch, &r, i); err != nil {
 			return err
 		}
 		if len(batch.Data) < schemaBatchBytes {
 			continue
 		}
-		if err := out.Append(ctx, &batch); err != nil {
+		if err := s.out.Append(ctx, &batch); err != nil {
 			return err
 		}
 		batch.Reset()
 	}
-	return out.Append(ctx, &batch)
+	return s.out.Append(ctx, &batch)
 }
 
 // found are the records of what was found at a place: statements that make the
@@ -149,32 +148,32 @@ func (s *schemaChanges) created(t *schema.Table, create string) part {
 // publishAgain publishes the tables of a blocking snapshot, before its rows and in one
 // Kafka transaction with the first of them.
 // Source: BinlogSnapshotChangeEventSource.readTableStructure, for a task on demand.
-func (c *Connector) publishAgain(ctx context.Context, b *startPoint, out target.Sink) error {
-	s := newSchemaChanges(c.cfg, c.json, b.tracker)
-	if s == nil {
+func (s *session) publishAgain(ctx context.Context) error {
+	changes := newSchemaChanges(s.cfg, s.json, s.at.tracker)
+	if changes == nil {
 		return nil
 	}
-	meta := &event.Meta{File: b.copy.meta.File, Pos: b.copy.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
+	meta := &event.Meta{File: s.at.copy.meta.File, Pos: s.at.copy.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
 	var drops, creates []format.SchemaChange
-	for _, t := range b.copy.tables {
-		text, err := b.copy.create(ctx, t.Table.ID)
+	for _, t := range s.at.copy.tables {
+		text, err := s.at.copy.create(ctx, t.Table.ID)
 		if err != nil {
 			return fmt.Errorf("publish the tables of a blocking snapshot: %w", err)
 		}
-		drops, creates = append(drops, dropped(t.Table).at(meta)), append(creates, s.created(t.Table, text).at(meta))
+		drops, creates = append(drops, dropped(t.Table).at(meta)), append(creates, changes.created(t.Table, text).at(meta))
 	}
-	if n := len(creates); n > 0 && c.cfg.Flavor == event.MySQL && s.isLast(b.copy.tables[n-1].Table.ID, b.tracker.Tables()) {
+	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(s.at.copy.tables[n-1].Table.ID, s.at.tracker.Tables()) {
 		last := *meta
 		last.Snapshot = event.LastRow
 		creates[n-1].Meta = &last
 	}
 	var batch format.Batch
 	for i, r := range append(drops, creates...) {
-		if err := s.printer.Append(&batch, &r, i); err != nil {
+		if err := changes.printer.Append(&batch, &r, i); err != nil {
 			return err
 		}
 	}
-	return out.Append(ctx, &batch)
+	return s.out.Append(ctx, &batch)
 }
 
 // isLast tells whether no captured table comes after one. Of these Debezium marks the

@@ -125,3 +125,6 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 		cancel()
 	}
 }
+
+// testSession returns a session without a server and a sink.
+func testSession(cfg config.Config, deps Deps) *session { return &session{Connector: New(cfg, deps)} }

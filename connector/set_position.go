@@ -11,7 +11,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/retry"
-	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -25,25 +24,25 @@ var errMoved = errors.New("the connector was moved to another place in the binlo
 // from there. Whoever sends the signal vouches that the tables were there as they are
 // now, as for cdcd offsets reset.
 // Source: SetBinlogPositionSignal.
-func (c *Connector) move(ctx context.Context, out target.Sink, last event.State, m *incremental.MoveError) error {
+func (s *session) move(ctx context.Context, last event.State, m *incremental.MoveError) error {
 	signals := event.Signals{}
 	if last.Signals != nil {
 		signals = *last.Signals
 	}
 	signals.Moved = append(slices.Clone(signals.Moved[max(0, len(signals.Moved)-moves+1):]), m.ID)
-	pos, err := c.located(ctx, m)
+	pos, err := s.located(ctx, m)
 	if ctx.Err() != nil {
 		return err
 	}
 	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision, Keys: last.Keys}
 	if err != nil {
-		c.deps.Logger.Error("a signal to move the connector is passed over", zap.String("id", m.ID), zap.Error(err))
+		s.deps.Logger.Error("a signal to move the connector is passed over", zap.String("id", m.ID), zap.Error(err))
 		next = last
 		next.Signals = &signals
 	} else {
-		c.deps.Logger.Warn("a signal moves the connector", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", pos))
+		s.deps.Logger.Warn("a signal moves the connector", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", pos))
 	}
-	if err := c.store(ctx, out, next); err != nil {
+	if err := s.store(ctx, next); err != nil {
 		return fmt.Errorf("store the place that a signal names: %w", err)
 	}
 	if m.Done != nil {
@@ -53,15 +52,15 @@ func (c *Connector) move(ctx context.Context, out target.Sink, last event.State,
 }
 
 // located asks the server about the place until it answers.
-func (c *Connector) located(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
+func (s *session) located(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
 	backoff := retry.Backoff{Min: minBackoff}
 	err = backoff.Do(ctx, func() (bool, error) {
-		pos, err = source.Locate(ctx, c.cfg.Source(), m.Target())
+		pos, err = source.Locate(ctx, s.cfg.Source(), m.Target())
 		_, again := classify(err)
 		if err == nil || !again || ctx.Err() != nil {
 			return false, err
 		}
-		c.deps.Logger.Warn("a signal moves the connector, and the server cannot be asked about it now", zap.String("id", m.ID), zap.Error(err))
+		s.deps.Logger.Warn("a signal moves the connector, and the server cannot be asked about it now", zap.String("id", m.ID), zap.Error(err))
 		return true, err
 	})
 	return pos, err

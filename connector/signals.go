@@ -13,9 +13,9 @@ import (
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
 // withIncremental is the stream with what signals ask for.
-func (c *Connector) withIncremental(ctx context.Context, stream Source, info source.ServerInfo, b *startPoint) *incremental.Stream {
-	return incremental.Start(ctx, stream, c.cfg, incremental.Session{
-		Server: info, State: b.state, Tracker: b.tracker, SameTable: sameTable(info), Inbox: c.inbox, Logger: c.deps.Logger,
+func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
+	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
+		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: sameTable(info), Inbox: s.inbox, Logger: s.deps.Logger,
 	})
 }
 

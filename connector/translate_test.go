@@ -52,7 +52,7 @@ func TestTranslate_Sources(t *testing.T) {
 		t.Helper()
 		parsed := parsed(t, "gtid.source.excludes", sources, "gtid.source.filter.dml.events", rows)
 		cfg.Sources, cfg.Filter = parsed.Sources, parsed.Filter
-		c := New(cfg, Deps{Logger: zap.NewNop()})
+		c := testSession(cfg, Deps{Logger: zap.NewNop()})
 		srv := open(t, cfg)
 		info, err := srv.Inspect(t.Context())
 		if err != nil {

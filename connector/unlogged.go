@@ -12,13 +12,13 @@ import (
 )
 
 // warnUnlogged names the captured columns that nobody knows once their row was updated.
-func (c *Connector) warnUnlogged(tracker *schema.Tracker, info source.ServerInfo) {
+func (a *advisor) warnUnlogged(tracker *schema.Tracker, info source.ServerInfo) {
 	// 11.4 logs generated columns with every change, 11.8 for inserts only.
 	if info.Flavor != event.MariaDB || !info.Release.AtLeast(11, 8, 0) {
 		return
 	}
-	if columns := unlogged(tracker.Tables(), c.cfg.Filter); len(columns) > 0 {
-		c.deps.Logger.Warn("MariaDB from 11.8 on logs generated columns for inserts only: updates publish null or the placeholder for them, and name them in the header cdcd.unavailable",
+	if columns := unlogged(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
+		a.log.Warn("MariaDB from 11.8 on logs generated columns for inserts only: updates publish null or the placeholder for them, and name them in the header cdcd.unavailable",
 			zap.Strings("columns", columns))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/binlog"
+	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
@@ -46,11 +47,21 @@ func (v *view) unlock() {
 	}
 }
 
+// viewOpener opens the views of a snapshot.
+type viewOpener struct {
+	cfg       *config.Config
+	log       *zap.Logger
+	rowCounts map[schema.ID]int64
+	scan      func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
+}
+
+func (s *session) views() *viewOpener { return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.scan} }
+
 // dialView opens the connections of a view.
-func (c *Connector) dialView(ctx context.Context) (v *view, err error) {
+func (o *viewOpener) dialView(ctx context.Context) (v *view, err error) {
 	v = &view{}
-	for range c.cfg.Snapshot.Threads {
-		s, err := source.Dial(ctx, c.cfg.Source())
+	for range o.cfg.Snapshot.Threads {
+		s, err := source.Dial(ctx, o.cfg.Source())
 		if err != nil {
 			v.close()
 			return nil, err
@@ -132,16 +143,16 @@ const (
 
 // openView opens a view for what is left to copy. errServerMoved says that the tables
 // have to be read again.
-func (c *Connector) openView(ctx context.Context, srv *source.Server, left func() (*uncopied, error)) (*copying, error) {
-	v, err := c.dialView(ctx)
+func (o *viewOpener) openView(ctx context.Context, srv *source.Server, left func() (*uncopied, error)) (*copying, error) {
+	v, err := o.dialView(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		cp, err := c.tryView(ctx, srv, v, left)
+		cp, err := o.tryView(ctx, srv, v, left)
 		if err == nil {
 			for _, id := range cp.ordered {
-				c.deps.Logger.Warn("a snapshot does not follow the ORDER BY of its statement; a table with a key is read in key order", zap.Stringer("table", id))
+				o.log.Warn("a snapshot does not follow the ORDER BY of its statement; a table with a key is read in key order", zap.Stringer("table", id))
 			}
 			return cp, nil
 		}
@@ -156,15 +167,15 @@ func (c *Connector) openView(ctx context.Context, srv *source.Server, left func(
 	}
 }
 
-func (c *Connector) tryView(ctx context.Context, srv *source.Server, v *view, left func() (*uncopied, error)) (*copying, error) {
+func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, left func() (*uncopied, error)) (*copying, error) {
 	u, err := left()
 	if err != nil {
 		return nil, err
 	}
-	if err := c.seen(ctx, srv, v, u); err != nil {
+	if err := o.seen(ctx, srv, v, u); err != nil {
 		return nil, err
 	}
-	w, err := c.between(ctx, v, u)
+	w, err := o.between(ctx, v, u)
 	if err != nil {
 		return nil, err
 	}
@@ -184,12 +195,12 @@ func (c *Connector) tryView(ctx context.Context, srv *source.Server, v *view, le
 		if p.Copied() {
 			continue
 		}
-		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: c.cfg.Snapshot.Parts(p.ID), Rows: c.rowCounts[p.ID]}
+		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID]}
 		if t.Table == nil {
 			return nil, fmt.Errorf("copy table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
 		statement := parseSelect(u.query(p.ID))
-		if t.Query = c.completeSelect(t.Table, statement.text); statement.ordered {
+		if t.Query = o.completeSelect(t.Table, statement.text); statement.ordered {
 			cp.ordered = append(cp.ordered, p.ID)
 		}
 		if t.Window, err = w.window.Of(p.ID); err != nil {
@@ -204,14 +215,14 @@ func (c *Connector) tryView(ctx context.Context, srv *source.Server, v *view, le
 // is not enough to go by. The stream that stands has the rows of XA transactions that
 // are prepared; what must not be is that the server is in the middle of committing one,
 // which is in the binlog before it is in any view.
-func (c *Connector) seen(ctx context.Context, srv *source.Server, v *view, u *uncopied) error {
+func (o *viewOpener) seen(ctx context.Context, srv *source.Server, v *view, u *uncopied) error {
 	if !u.stands {
-		return c.consistent(ctx, srv, v, u.progress)
+		return o.consistent(ctx, srv, v, u.progress)
 	}
 	if err := source.CheckNonePrepared(ctx, srv); err != nil {
 		return err
 	}
-	if err := c.consistent(ctx, srv, v, u.progress); err != nil {
+	if err := o.consistent(ctx, srv, v, u.progress); err != nil {
 		return err
 	}
 	stands, err := binlog.NewCover(u.from.state.Position)
@@ -243,7 +254,7 @@ func sameTable(info source.ServerInfo) func(*schema.Table, string) (bool, error)
 
 // between reads what the binlog has from where the tables are known up to the end of
 // a view.
-func (c *Connector) between(ctx context.Context, v *view, u *uncopied) (*viewWatch, error) {
+func (o *viewOpener) between(ctx context.Context, v *view, u *uncopied) (*viewWatch, error) {
 	cover, err := binlog.NewCover(now(v.low))
 	if err != nil {
 		return nil, err
@@ -263,7 +274,7 @@ func (c *Connector) between(ctx context.Context, v *view, u *uncopied) (*viewWat
 	if u.loaded && !u.stands && !start.moved(end) {
 		return w, nil
 	}
-	err = c.scan(ctx, &start, end, w, func(id schema.ID) bool { return w.left[id] }, w.take)
+	err = o.scan(ctx, &start, end, w, func(id schema.ID) bool { return w.left[id] }, w.take)
 	return w, err
 }
 
