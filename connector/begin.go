@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"go.uber.org/zap"
@@ -113,35 +112,6 @@ func lost(err error) bool {
 	return errors.Is(err, binlog.ErrPurged) || errors.Is(err, ErrOtherServer) || errors.Is(err, source.ErrReset)
 }
 
-// warnUnread names captured tables that the next rows may stop at.
-func (a *advisor) warnUnread(tracker *schema.Tracker) {
-	for id, why := range tracker.Unread() {
-		if a.cfg.Filter.Table(id) {
-			a.log.Warn("a captured table is not known; its next rows decide", zap.Stringer("table", id), zap.String("reason", why))
-		}
-	}
-}
-
-// warnIdle names what the filter lists in vain, most often a misspelt table, and what is
-// captured since a list has no effect.
-func (a *advisor) warnIdle(tracker *schema.Tracker) {
-	var known []schema.ID
-	for _, t := range tracker.Tables() {
-		known = append(known, t.ID)
-	}
-	for _, entry := range a.cfg.Filter.Idle(known) {
-		a.log.Warn("an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
-			zap.String("entry", entry))
-	}
-	if tables := a.cfg.Filter.Unasked(known); len(tables) > 0 {
-		a.log.Warn("tables are published that a list under an old name leaves out: it has no effect, as in Debezium since 2.0",
-			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), mostNamed)]))
-	}
-}
-
-// mostNamed bounds how many tables one line of the log names.
-const mostNamed = 100
-
 // newTracker returns a tracker that reads DDL as the server does.
 func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
 	opts := append([]schema.Option{
@@ -224,66 +194,6 @@ func (s *session) history(ctx context.Context, v schema.Version) ([]*schema.Tabl
 	}
 	return tables, nil
 }
-
-// translate returns a stored position as it is on the server at hand.
-func (s *session) translate(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
-	if pos.Server != info.ServerID && pos.GTIDs == nil {
-		return pos, fmt.Errorf("%w: the stored position %s is of server %s, this is %s, and without GTIDs it means nothing here",
-			ErrOtherServer, pos, pos.Server, info.ServerID)
-	}
-	here, err := source.HasOffset(ctx, srv, info, pos)
-	if err != nil {
-		return pos, err
-	}
-	// The owner before may have read on between the inspection and the takeover.
-	if !here || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
-		if err := errors.Join(source.InspectBinlogEnd(ctx, srv, &info), source.InspectGTIDSets(ctx, srv, &info)); err != nil {
-			return pos, fmt.Errorf("inspect the server: %w", err)
-		}
-	}
-	if !here {
-		if pos, err = s.elsewhere(info, pos); err != nil {
-			return pos, err
-		}
-	}
-	if err := source.CheckExecuted(ctx, srv, info, pos, s.mayLag(info, pos)); err != nil {
-		return pos, err
-	}
-	s.left = ""
-	if !here {
-		s.left = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
-		s.deps.Logger.Info("the stored file and offset are not of this server: going on by GTIDs", zap.Stringer("position", pos))
-		pos.File, pos.Offset = "", 0
-	}
-	return pos, nil
-}
-
-// elsewhere adapts the GTID set of a position to another server, where not all
-// sources count. What the server has deleted of those that do not counts as read only
-// if their rows are not published: else it stays a reason to stop.
-func (s *session) elsewhere(info source.ServerInfo, pos event.Position) (event.Position, error) {
-	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
-		return pos, nil
-	}
-	purged := info.Purged
-	if s.cfg.Sources.Published() == nil {
-		purged = ""
-	}
-	set, err := binlog.Elsewhere(info.Flavor, pos.GTIDs, info.Position.GTIDs, purged, s.cfg.Sources.Allows)
-	if err != nil {
-		return pos, err
-	}
-	if set.String() != pos.GTIDs.String() {
-		s.deps.Logger.Warn("another server: transactions that gtid.source.* leaves out are passed over, as far as it lacks them or has deleted them; a change of tables among what it has deleted is not known",
-			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
-	}
-	pos.GTIDs = set
-	return pos, nil
-}
-
-// ErrOtherServer says that a stored position is of another server and cannot be
-// translated.
-var ErrOtherServer = errors.New("the server was exchanged: point database.hostname back, or start the connector under a new name, with snapshot.mode=initial, which copies the tables anew")
 
 // errServerMoved says that DDL ran while the tables were read; trying again
 // helps.
@@ -446,60 +356,6 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 	return err
 }
 
-// firstDDL reads the binlog from b to end and returns the first statement there that
-// counts, nil where there is none. See scan.
-func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, counts func(schema.DDL) bool) (*schema.DDL, error) {
-	watch := &ddlWatch{counts: counts}
-	// What comes of the statement may be the last item, too.
-	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
-	err := c.scan(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
-	if err != nil {
-		return nil, err
-	}
-	return watch.found, nil
-}
-
-// done reports whether the binlog was read up to end: by a commit, or because the
-// server is there and has nothing more. Any other heartbeat says less: the server
-// has left groups out, and sends next what is after them.
-func done(item event.Item, end event.Position) bool {
-	switch i := item.(type) {
-	case event.Heartbeat:
-		return binlog.Reached(i.File, i.Offset, end)
-	case event.Commit:
-		return binlog.Reached(i.Position.File, i.Position.Offset, end)
-	}
-	return false
-}
-
-// ddlWatch stands for the tracker while only DDL is looked for.
-type ddlWatch struct {
-	counts func(schema.DDL) bool
-	found  *schema.DDL
-}
-
-var _ scanTables = (*ddlWatch)(nil)
-
-// Unknown has nothing to note.
-func (w *ddlWatch) Unknown(string) {}
-
-// Follow notes the first statement that counts.
-func (w *ddlWatch) Follow(d schema.DDL) ([]schema.Change, error) {
-	if w.found == nil && w.counts(d) {
-		w.found = &d
-	}
-	return nil, nil
-}
-
-// Adopt is never called: nothing is captured.
-func (w *ddlWatch) Adopt(schema.Transaction, schema.ID) []schema.Change { return nil }
-
-// Resolve is never called: nothing is captured.
-func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil, io.ErrUnexpectedEOF }
-
-// Table knows no table.
-func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }
-
 // storeFirst makes the first state durable, so that a crash before the first
 // record starts from the same position. It goes on with the tables as the store
 // gives them: connectors of one process share what is equal there.
@@ -521,17 +377,4 @@ func (s *session) storeFirst(ctx context.Context, b *startPoint, tables []*schem
 	}
 	s.deps.Logger.Info("starting with the tables as they are now", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
 	return nil
-}
-
-// tail is the source's configuration.
-func (c *Connector) tail(b *startPoint) binlog.Config {
-	return binlog.Config{
-		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(),
-		ServerID: c.cfg.ServerID, TLS: b.tls, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
-		Start: b.state.Position, Server: b.server, Instance: b.instance,
-		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.sourceHealth,
-		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
-		Parts:    c.cfg.SchemaChanges.Publish,
-		LeaveOut: c.leaveOut(), Named: c.named,
-	}
 }

@@ -2,14 +2,11 @@
 // source, encodes them in parallel, hands them to a sink in order, and moves
 // the position only after the sink has everything before it.
 //
-// The run loop (run.go) opens a session: it inspects the server, opens the sink,
-// takes the connector over (takeover.go), restores the tables, opens the source,
-// and drives a pipeline until something fails. A failure that time can mend starts
-// the next session from the last committed state; any other stops the connector
-// with the reason (classify.go, status.go).
-//
-//	source ─▶ batch ─▶ queue ─▶ worker 1..N ─▶ orderer ─▶ sink ─▶ store
-//	          at hand  bytes    encode         in order           mirror
+// The run loop (run.go) starts one session after another. A session (session.go) inspects the
+// server, opens the sink, takes the connector over (takeover.go), restores the tables (begin.go),
+// and runs package pipeline on the binlog (stream.go) until something fails. After a transient
+// error the next session resumes from the last committed state. Any other error stops the
+// connector (classify.go, status.go).
 //
 // Where records and state are one Kafka transaction a crash leaves the state before
 // or after it, and nothing else. Where they are not:
@@ -18,12 +15,8 @@
 //	acknowledged, state not yet stored    the same: duplicates, no loss
 //	state stored                          nothing is repeated
 //
-// What the orderer knows besides: how many rows of the open transaction it has
-// handed on, for the ids of records and for a transaction that has to be split
-// (numbering.go).
-//
 // Package source has the SQL connection to the server, and package config the settings.
-// interfaces.go declares the source, sink and store that a connector needs. A [Manager] runs
+// interfaces.go declares the source and the store, and package target the sink. A [Manager] runs
 // the connectors of a node.
 //
 // # Snapshots
@@ -39,7 +32,7 @@
 //	                handover.go           the stream after it, less what the views hold
 //	blocking        blocking.go           while the stream stands
 //	                blocking_source.go    a stream that ends at a place, and the rows there
-//	signals         signals.go            they and incremental snapshots are in package incremental
+//	signals         stream.go             they and incremental snapshots are in package incremental
 //	                set_position.go       the signal that moves the connector
 //	notifications   notifications.go      and their channels
 //

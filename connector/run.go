@@ -10,20 +10,18 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/panics"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
-	"cdcd/source"
 )
 
 // Deps is what a connector needs from its surroundings.
@@ -110,6 +108,9 @@ func (c *Connector) fenced() bool { return c.transactional.Load() }
 
 // Name returns the connector's name.
 func (c *Connector) Name() string { return c.cfg.Name }
+
+// Signal gives the connector a signal, as [incremental.Inbox.Send] does.
+func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
 // The wait between two sessions grows from minBackoff to maxBackoff while they
 // fail. It is reset by a session that lasted or made progress.
@@ -207,245 +208,6 @@ func advanced(before, after event.State) bool {
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
 }
 
-// session is one attempt to run a connector, from its last durable state to the first error.
-// Its own fields end with it; those of the Connector outlive it.
-type session struct {
-	*Connector
-
-	srv       *source.Server
-	info      source.ServerInfo // read when the session started
-	out       target.Sink
-	json      *format.JSON
-	revisions pipeline.Revisions
-	at        *startPoint         // where the next pipeline starts; nil until begin has returned
-	rowCounts map[schema.ID]int64 // the server's estimates for the current snapshot
-}
-
-// run opens the server and the sink, takes the connector over, and captures changes. If ctx ends,
-// the records in the sink are still delivered.
-func (s *session) run(ctx context.Context) (err error) {
-	if err := s.reread(); err != nil {
-		return err
-	}
-	if s.srv, err = source.Dial(ctx, s.cfg.Source()); err != nil {
-		return err
-	}
-	defer s.srv.Close()
-	if err := s.inspectServer(ctx); err != nil {
-		return err
-	}
-	s.stability.beginSession(s.info.Position)
-	if s.json, err = s.encoder(ctx); err != nil {
-		return err
-	}
-	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.committed, Health: s.sinkHealth})
-	if err != nil {
-		return err
-	}
-	var atomic bool
-	s.out, atomic = adaptSink(opened)
-	s.transactional.Store(atomic)
-	defer s.transactional.Store(false)
-	defer s.drain(ctx)
-	defer panics.Recover(ctx, &err) // runs before drain, which must not flush after a panic
-	if s.at, err = s.begin(ctx); err != nil {
-		return err
-	}
-	defer s.at.close()
-	return s.capture(ctx)
-}
-
-func (s *session) inspectServer(ctx context.Context) (err error) {
-	if s.info, err = s.srv.Inspect(ctx); err != nil {
-		return err
-	}
-	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil { // the fixes of findings differ on RDS
-		return err
-	}
-	if err := source.Check(s.info, s.cfg.Source()); err != nil {
-		return err
-	}
-	return source.InspectReplication(ctx, s.srv, &s.info)
-}
-
-// capture takes the initial snapshot, if one is due, and then streams.
-func (s *session) capture(ctx context.Context) error {
-	tracker := s.at.tracker
-	defer s.advisor.adviseTarget(ctx, s.out, tracker.Tables(), adviceAfter)()
-	defer s.watchCascades(ctx, tracker.Tables())()
-	s.deps.Metrics.commits.begin()
-	if err := s.checkMasks(tracker.Tables()); err != nil {
-		return err
-	}
-	if s.at.copy != nil {
-		if err := s.copyFirst(ctx); err != nil {
-			return s.ofTables(err, tracker.Tables())
-		}
-	} else if s.copy.Load() == nil {
-		s.deps.Metrics.copies(newCopyMetrics(s.cfg, noCopy, false))
-	}
-	if !s.cfg.Snapshot.Streams() {
-		return s.rest(ctx)
-	}
-	return s.ofTables(s.follow(ctx), tracker.Tables())
-}
-
-// follow streams, and stops for the copies that signals ask for.
-func (s *session) follow(ctx context.Context) error {
-	for {
-		if err := s.copyAsked(ctx); err != nil {
-			return err
-		}
-		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
-		if err := s.stream(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
-			return err
-		}
-	}
-}
-
-// stream moves changes from the source to the sink until something ends it. After an
-// [incremental.ErrBlocking] or an errEndReached, s.at is where the stream stopped. A nil end
-// sets no bound.
-func (s *session) stream(ctx context.Context, info source.ServerInfo, end *boundedSource) error {
-	if err := s.checkSplitRollback(s.at.state); err != nil {
-		return err
-	}
-	tailer, err := binlog.Open(ctx, end.tail(s.withDDLWarnings(s.tail(s.at), info)))
-	if err != nil {
-		return s.explainPurged(ctx, err)
-	}
-	src, err := s.afterCopy(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
-	if err != nil {
-		return errors.Join(err, src.Close())
-	}
-	p, err := s.streamPipeline(ctx, end.of(src))
-	if err != nil {
-		return errors.Join(err, src.Close())
-	}
-	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	endChannels := s.runChannels(ctx, s.at.state.Signals)
-	result, err := pipeline.Run(ctx, p)
-	err = errors.Join(s.explainPurged(ctx, err), src.Close())
-	endChannels()
-	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return s.move(ctx, result.State, moved)
-	}
-	if result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
-		s.at.state, s.at.first = result.State, false
-		s.at.last = cmp.Or(result.LastTxn, s.at.last)
-	}
-	return err
-}
-
-// snapshotPipeline configures the pipeline for a snapshot's rows.
-func (s *session) snapshotPipeline(src Source) pipeline.Config {
-	p := pipeline.Config{
-		Source: src, Encoder: s.json, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
-		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.fenced(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
-		Version: s.at.tracker.Version, StoreTables: keep(s.deps.Store, s.out), Capture: s.cfg.Filter.Table,
-	}
-	if n := s.notifications(); n != nil {
-		p.Notify = n.sendFromSource
-	}
-	return p
-}
-
-// streamPipeline is snapshotPipeline with the settings that only binlog events need.
-func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Config, error) {
-	p := s.snapshotPipeline(src)
-	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.deps.Logger)
-	if err != nil {
-		return p, err
-	}
-	p.Heartbeats, p.SkipRows = s.heartbeats(), s.leaveOut()
-	p.OnTableChange, p.OnRead = compat.check, s.stability.read
-	if topic := s.cfg.TransactionTopic; topic != "" {
-		p.Transactions = s.json.Transactions(topic)
-	}
-	if changes := newSchemaChanges(s.cfg, s.json, s.at.tracker); changes != nil {
-		p.SchemaChanges = changes.encoder
-	}
-	return p, nil
-}
-
-// afterCopy is the stream less what a copy of existing rows holds.
-func (s *session) afterCopy(stream Source) (Source, error) {
-	p := s.at.state.Snapshot
-	if p == nil || len(p.Views) < 2 {
-		return stream, nil
-	}
-	h, err := newHandover(stream, p, func(ctx context.Context) (*source.Server, error) { return source.Dial(ctx, s.cfg.Source()) })
-	if err != nil {
-		return stream, err
-	}
-	return h, nil
-}
-
-// rest waits for the end of a connector that does not stream.
-func (s *session) rest(ctx context.Context) error {
-	if err := errors.Join(s.out.Flush(ctx), s.deps.Store.Flush(ctx)); err != nil {
-		return err
-	}
-	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	s.stability.read(s.info.Position.File, s.info.Position.Offset, 0) // nothing is left to read
-	s.deps.Logger.Info("the snapshot is complete, and snapshot.mode has nothing follow it")
-	return s.out.Wait(ctx)
-}
-
-// leaveOut decides about row events that cannot be read; nil when all of them
-// stop the connector.
-func (c *Connector) leaveOut() func(*event.Rows, error) bool {
-	t := skipPolicy{
-		unknown: c.cfg.UnknownTables, refused: c.refused, damaged: c.cfg.DamagedRows,
-		logger: c.deps.Logger, metrics: c.deps.Metrics,
-	}
-	if !t.unknown.Skips() && !t.damaged.Skips() {
-		return nil
-	}
-	return t.leavesOut
-}
-
-// encoder is made for each session: Debezium's run id is one a start, and ctx ends a wait
-// for a schema registry.
-func (s *session) encoder(ctx context.Context) (*format.JSON, error) {
-	cfg := s.cfg.Format
-	id, err := uuid.NewV7()
-	if err != nil {
-		return nil, err
-	}
-	cfg.RunID, cfg.Transforms = id.String(), cfg.Transforms.Logged(s.deps.Logger)
-	if err := s.registries.open(ctx, &cfg, s.Status().Err); err != nil {
-		return nil, err
-	}
-	return format.NewJSON(cfg)
-}
-
-// drainTime bounds how long a stop waits for Kafka to take what it was given.
-const drainTime = 3 * time.Second
-
-// drain waits for what was appended and closes the sink. A restart repeats as
-// little as possible, and no batch of this session can land after those of the
-// next one. A sink that has failed returns at once.
-func (s *session) drain(ctx context.Context) {
-	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
-		s.deps.Logger.Warn("stopped without a last write", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
-		return
-	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTime)
-	defer cancel()
-	if err := s.out.Flush(last); err != nil {
-		s.deps.Logger.Warn("stopped before the sink took everything; it will be sent again", zap.Error(err))
-	}
-	if err := errors.Join(s.out.Close(), s.deps.Store.Flush(last)); err != nil {
-		s.deps.Logger.Warn("stopped before the last position was stored; what follows it will be sent again", zap.Error(err))
-	}
-}
-
-// store returns when a state is durable, and all that was appended before it.
-func (s *session) store(ctx context.Context, state event.State) error {
-	return errors.Join(s.out.Commit(ctx, state), s.out.Flush(ctx), s.deps.Store.Flush(ctx))
-}
-
 // committed is called by the sink when a state is durable.
 func (c *Connector) committed(s event.State) {
 	c.deps.Store.Mirror(s)
@@ -470,5 +232,27 @@ func (c *Connector) checkSplitRollback(s event.State) error {
 	if s.Split != nil && c.rolledBack[s.Split.Group] {
 		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
 	}
+	return nil
+}
+
+// errUnresolved says that a reference of the configuration leads nowhere now.
+var errUnresolved = errors.New("the configuration cannot be read again")
+
+// reread takes up what has changed where references of the configuration lead, as far as
+// it says how to reach the server, and how to log in there and to Kafka: a password may have
+// been changed there. The Kafka cluster stays the one that the records went to.
+func (c *Connector) reread() error {
+	if !c.again || c.deps.Reread == nil {
+		return nil
+	}
+	now, err := c.deps.Reread()
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUnresolved, err)
+	}
+	c.cfg.Host, c.cfg.Port, c.cfg.User, c.cfg.Password, c.cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
+	if own := c.cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
+		c.cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
+	}
+	c.cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
 	return nil
 }

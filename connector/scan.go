@@ -2,6 +2,7 @@ package connector
 
 import (
 	"context"
+	"io"
 	"time"
 
 	"cdcd/binlog"
@@ -45,3 +46,57 @@ func (c *Connector) scan(ctx context.Context, b *startPoint, end event.Position,
 
 // scanBeat is after which silence the server says that there is nothing more.
 const scanBeat = 10 * time.Millisecond
+
+// firstDDL reads the binlog from b to end and returns the first statement there that
+// counts, nil where there is none. See scan.
+func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, counts func(schema.DDL) bool) (*schema.DDL, error) {
+	watch := &ddlWatch{counts: counts}
+	// What comes of the statement may be the last item, too.
+	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
+	err := c.scan(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
+	if err != nil {
+		return nil, err
+	}
+	return watch.found, nil
+}
+
+// done reports whether the binlog was read up to end: by a commit, or because the
+// server is there and has nothing more. Any other heartbeat says less: the server
+// has left groups out, and sends next what is after them.
+func done(item event.Item, end event.Position) bool {
+	switch i := item.(type) {
+	case event.Heartbeat:
+		return binlog.Reached(i.File, i.Offset, end)
+	case event.Commit:
+		return binlog.Reached(i.Position.File, i.Position.Offset, end)
+	}
+	return false
+}
+
+// ddlWatch stands for the tracker while only DDL is looked for.
+type ddlWatch struct {
+	counts func(schema.DDL) bool
+	found  *schema.DDL
+}
+
+var _ scanTables = (*ddlWatch)(nil)
+
+// Unknown has nothing to note.
+func (w *ddlWatch) Unknown(string) {}
+
+// Follow notes the first statement that counts.
+func (w *ddlWatch) Follow(d schema.DDL) ([]schema.Change, error) {
+	if w.found == nil && w.counts(d) {
+		w.found = &d
+	}
+	return nil, nil
+}
+
+// Adopt is never called: nothing is captured.
+func (w *ddlWatch) Adopt(schema.Transaction, schema.ID) []schema.Change { return nil }
+
+// Resolve is never called: nothing is captured.
+func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil, io.ErrUnexpectedEOF }
+
+// Table knows no table.
+func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }

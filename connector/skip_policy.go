@@ -46,3 +46,16 @@ func (t *skipPolicy) leavesOut(r *event.Rows, err error) bool {
 		zap.Stringer("table", r.Table.ID), zap.Error(err))
 	return true
 }
+
+// leaveOut decides about row events that cannot be read; nil when all of them
+// stop the connector.
+func (c *Connector) leaveOut() func(*event.Rows, error) bool {
+	t := skipPolicy{
+		unknown: c.cfg.UnknownTables, refused: c.refused, damaged: c.cfg.DamagedRows,
+		logger: c.deps.Logger, metrics: c.deps.Metrics,
+	}
+	if !t.unknown.Skips() && !t.damaged.Skips() {
+		return nil
+	}
+	return t.leavesOut
+}

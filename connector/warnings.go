@@ -4,13 +4,17 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/retry"
 	"cdcd/schema"
+	"cdcd/sink/target"
 	"cdcd/source"
 )
 
@@ -118,4 +122,101 @@ func (a *advisor) disprove(database string) {
 		return a.advised[g.Finding]
 	})
 	a.showGaps()
+}
+
+// warnUnread names captured tables that the next rows may stop at.
+func (a *advisor) warnUnread(tracker *schema.Tracker) {
+	for id, why := range tracker.Unread() {
+		if a.cfg.Filter.Table(id) {
+			a.log.Warn("a captured table is not known; its next rows decide", zap.Stringer("table", id), zap.String("reason", why))
+		}
+	}
+}
+
+// warnIdle names what the filter lists in vain, most often a misspelt table, and what is
+// captured since a list has no effect.
+func (a *advisor) warnIdle(tracker *schema.Tracker) {
+	var known []schema.ID
+	for _, t := range tracker.Tables() {
+		known = append(known, t.ID)
+	}
+	for _, entry := range a.cfg.Filter.Idle(known) {
+		a.log.Warn("an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
+			zap.String("entry", entry))
+	}
+	if tables := a.cfg.Filter.Unasked(known); len(tables) > 0 {
+		a.log.Warn("tables are published that a list under an old name leaves out: it has no effect, as in Debezium since 2.0",
+			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), mostNamed)]))
+	}
+}
+
+// mostNamed bounds how many tables one line of the log names.
+const mostNamed = 100
+
+// warnUnlogged names the captured columns that nobody knows once their row was updated.
+func (a *advisor) warnUnlogged(tracker *schema.Tracker, info source.ServerInfo) {
+	// 11.4 logs generated columns with every change, 11.8 for inserts only.
+	if info.Flavor != event.MariaDB || !info.Release.AtLeast(11, 8, 0) {
+		return
+	}
+	if columns := unlogged(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
+		a.log.Warn("MariaDB from 11.8 on logs generated columns for inserts only: updates publish null or the placeholder for them, and name them in the header cdcd.unavailable",
+			zap.Strings("columns", columns))
+	}
+}
+
+// unlogged are the captured columns with an expression, by their full names. Those that
+// say since when a row is as it is cannot be NULL, and are logged.
+func unlogged(tables []*schema.Table, filter *config.Filter) (names []string) {
+	for _, t := range tables {
+		if !filter.Table(t.ID) {
+			continue
+		}
+		for i := range t.Columns {
+			if col := &t.Columns[i]; col.Generated && col.Nullable && filter.Column(t.ID, col.Name) {
+				names = append(names, t.ID.String()+"."+col.Name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// adviceAfter has a connector get on first: many may start at once.
+const adviceAfter = 5 * time.Second
+
+// examining bounds how long a connector that runs looks at its target.
+const examining = time.Minute
+
+// adviseTarget logs what the owner of the target should know, once in the life of the
+// connector, after a while. The connector does not wait for it; the function that is returned
+// ends it.
+func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) (end func()) {
+	if a.targetAdvised {
+		return func() {}
+	}
+	ctx, cancel := context.WithTimeout(ctx, examining)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		defer panics.Recover(ctx, nil)
+		if retry.Sleep(ctx, after) != nil {
+			return
+		}
+		n, err := needsOf(ctx, *a.cfg, tables)
+		if err != nil {
+			return // the session says it
+		}
+		r := out.Examine(ctx, n)
+		if ctx.Err() != nil {
+			return
+		}
+		a.targetAdvised = true
+		for _, f := range r.Found {
+			a.log.Warn(f.Text, zap.String("fix", f.Fix))
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+	}
 }
