@@ -42,7 +42,7 @@ func newCalls(w *wire, handler http.Handler, logger *zap.Logger) *calls {
 		if err != nil {
 			return nil, err
 		}
-		return w.dial(ctx, string(node), forCalls)
+		return w.Dial(ctx, string(node), forCalls)
 	}
 	return &calls{
 		client: &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}},

@@ -268,3 +268,7 @@ func passOn[In, Out any](ctx context.Context, n *Node, name string, serve func(*
 
 // serveLook shows the cluster from any node.
 func (n *Node) serveLook(ctx context.Context, _ nothing) (View, error) { return n.View(ctx), nil }
+
+// CertificateValidUntil is when the certificate of the node whose configuration the client
+// has runs out, zero where nodes talk in the clear.
+func (c *Client) CertificateValidUntil() time.Time { return c.wire.ValidUntil() }

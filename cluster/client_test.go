@@ -216,7 +216,7 @@ func TestClient_ViewWithoutALeader(t *testing.T) {
 
 func TestDial_DoesNotListen(t *testing.T) {
 	c := dialled(t, opened(t, single(t)))
-	if c.wire.tcp != nil {
+	if c.wire.Addr() != nil {
 		t.Fatalf("a client listens on %s", c.wire.Addr())
 	}
 }

@@ -51,7 +51,7 @@ func poses(t *testing.T, cfg Config, view map[string]any, answer func() (rejoinR
 	calls := newCalls(i.wire, mux, zap.NewNop())
 	i.transport = newTransport(newRaftStream(i.wire), time.Second, newHCLog(zap.NewNop()))
 	done := make(chan struct{})
-	go func() { defer close(done); _ = calls.server.Serve(i.wire.listener(forCalls)) }()
+	go func() { defer close(done); _ = calls.server.Serve(i.wire.Listener(forCalls)) }()
 	t.Cleanup(func() {
 		calls.close()
 		_ = i.transport.Close()

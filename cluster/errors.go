@@ -34,17 +34,12 @@ var (
 	ErrOutcomeUnknown = errors.New("the outcome is not known")
 	// ErrClosed says that the node was closed.
 	ErrClosed = errors.New("the node is closed")
-	// ErrInsecure says that nodes would talk in the clear beyond this machine.
-	ErrInsecure = errors.New("nodes would talk in the clear beyond this machine")
 	// ErrTwin says that two processes have the id of one node.
 	ErrTwin = errors.New("two nodes have the same id")
 	// ErrPeers says that nodes that start a cluster together name other nodes.
 	ErrPeers = errors.New("cluster.peers must name the same nodes on each of them")
 	// ErrQuorum says that the cluster could not decide anything afterwards.
 	ErrQuorum = errors.New("the cluster would lose its majority")
-	// ErrLeftOut says that the cluster was recovered without this node: see
-	// Recovery.
-	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data folder")
 	// ErrOldRelease says that not every node runs the release that is needed.
 	ErrOldRelease = errors.New("the cluster cannot be finalized yet")
 	// ErrUnknownNode says that there is no such member.

@@ -35,10 +35,10 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 		n.Read(func(s *offsets.State) { index = s.Index() })
 		return float64(index)
 	})
-	if n.wire.credentials != nil {
+	if n.cfg.TLS != (TLS{}) {
 		m.collectors = append(m.collectors, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: "cdcd", Name: "certificate_valid_until_seconds", Help: "When the certificate for the other nodes, or its CA's, runs out, in seconds since 1970.",
-		}, func() float64 { return float64(n.wire.validUntil().Unix()) }))
+		}, func() float64 { return float64(n.wire.ValidUntil().Unix()) }))
 	}
 	m.commit = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "cdcd", Subsystem: "raft", Name: "commit_seconds", Help: "Time from sending a command to its being applied here.",

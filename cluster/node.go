@@ -172,7 +172,7 @@ func (n *Node) handOver() {
 func (n *Node) shutdown() error {
 	err := n.futures.within(n.limits.shutdown, func() error {
 		end := n.raft.Shutdown()
-		n.wire.end(forRaft)
+		n.wire.End(forRaft)
 		return end.Error()
 	})
 	if err != nil {

@@ -183,13 +183,13 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 		_, leader := o.Data.(raft.LeaderObservation)
 		return leader
 	}))
-	n.tasks.Go(func() { _ = n.calls.server.Serve(n.wire.listener(forCalls)) })
+	n.tasks.Go(func() { _ = n.calls.server.Serve(n.wire.Listener(forCalls)) })
 	n.tasks.Go(func() { n.watchLeadership(ctx, notify) })
 	n.tasks.Go(func() { n.watchLeader(ctx, seen) })
 	n.tasks.Go(func() { n.watchPauses(ctx) })
 	n.tasks.Go(func() { n.watchRemoval(ctx) })
-	if n.wire.credentials != nil {
-		n.tasks.Go(func() { n.wire.credentials.watchExpiry(ctx) })
+	if n.cfg.TLS != (TLS{}) {
+		n.tasks.Go(func() { n.wire.WatchExpiry(ctx) })
 	}
 	n.tasks.Go(n.leadAlone)
 	n.tasks.Go(func() { n.watchFailure(ctx) })

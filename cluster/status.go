@@ -248,3 +248,6 @@ func connectorOf(s *offsets.State, name string, r Report) ConnectorView {
 	}
 	return c
 }
+
+// CheckCertificate returns an error if the certificate of the node or of its CA has expired.
+func (n *Node) CheckCertificate() error { return n.wire.CheckCertificate() }

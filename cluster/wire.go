@@ -17,8 +17,13 @@ import (
 	"cdcd/retry"
 )
 
-// Why two nodes do not talk to each other, beside [ErrInsecure].
+// Why two nodes do not talk to each other.
 var (
+	// ErrInsecure says that nodes would talk in the clear beyond this machine.
+	ErrInsecure = errors.New("nodes would talk in the clear beyond this machine")
+	// ErrLeftOut says that the cluster was recovered without this node: see
+	// Recovery.
+	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data folder")
 	// ErrOtherCluster says that what answers at a node's address belongs to
 	// another cluster.
 	ErrOtherCluster = errors.New("the address is another cluster's")
@@ -167,13 +172,18 @@ func (w *wire) address(node string) string {
 	return address
 }
 
-// Addr is where the wire listens.
-func (w *wire) Addr() net.Addr { return w.tcp.Addr() }
+// Addr is where the wire listens, or nil if it only dials.
+func (w *wire) Addr() net.Addr {
+	if w.tcp == nil {
+		return nil
+	}
+	return w.tcp.Addr()
+}
 
-// listener returns what accepts connections for a purpose, the same for every
+// Listener returns what accepts connections for a purpose, the same for every
 // call. To close it ends neither other purposes nor connections that were
 // accepted. A connection that nobody accepts waits; too many are refused.
-func (w *wire) listener(p purpose) net.Listener { return w.listeners[p] }
+func (w *wire) Listener(p purpose) net.Listener { return w.listeners[p] }
 
 // Close ends the listeners and every connection, and waits for what goes on in
 // the wire. It may be called more than once.
@@ -187,7 +197,7 @@ func (w *wire) Close() error {
 		_ = l.Close()
 	}
 	for _, p := range []purpose{forRaft, forCalls, 0} { // 0: those in the preamble
-		w.end(p)
+		w.End(p)
 	}
 	w.tasks.Wait()
 	if errors.Is(err, net.ErrClosed) {
@@ -196,8 +206,8 @@ func (w *wire) Close() error {
 	return err
 }
 
-// end ends the connections for a purpose, accepted or dialled, for good.
-func (w *wire) end(p purpose) {
+// End ends the connections for a purpose, accepted or dialled, for good.
+func (w *wire) End(p purpose) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ended[p] = true
@@ -363,10 +373,10 @@ func (w *wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.F
 	return 0, false
 }
 
-// dial connects to a node for a purpose. It ends with ctx, whatever the other
+// Dial connects to a node for a purpose. It ends with ctx, whatever the other
 // side does, and after 10 s. The error may be ErrInsecure, ErrCertificate,
 // ErrOtherNode, ErrOtherCluster, or net.ErrClosed after Close.
-func (w *wire) dial(ctx context.Context, node string, p purpose) (net.Conn, error) {
+func (w *wire) Dial(ctx context.Context, node string, p purpose) (net.Conn, error) {
 	ctx, cancel := w.during(ctx)
 	defer cancel()
 	c, err := w.connect(ctx, node, p)

@@ -46,8 +46,9 @@ func (e *expiry) look(until, now time.Time) (days int, due bool) {
 	return days, due
 }
 
-// watchExpiry looks at the files of the certificates until ctx ends.
-func (c *credentials) watchExpiry(ctx context.Context) {
+// WatchExpiry looks at the files of the certificates until ctx ends. The wire must use TLS.
+func (w *wire) WatchExpiry(ctx context.Context) {
+	c := w.credentials
 	tick := time.NewTicker(lookForExpiry)
 	defer tick.Stop()
 	e := expiry{said: warnedDays}
@@ -67,8 +68,8 @@ func (c *credentials) watchExpiry(ctx context.Context) {
 	}
 }
 
-// validUntil is when the wire's certificate runs out, zero in the clear.
-func (w *wire) validUntil() time.Time {
+// ValidUntil is when the wire's certificate runs out, zero in the clear.
+func (w *wire) ValidUntil() time.Time {
 	if w.credentials == nil {
 		return time.Time{}
 	}
@@ -77,13 +78,9 @@ func (w *wire) validUntil() time.Time {
 
 // CheckCertificate returns why other nodes accept no new connection of this one, where its
 // certificate, or its CA's, has run out.
-func (n *Node) CheckCertificate() error {
-	if until := n.wire.validUntil(); !until.IsZero() && time.Now().After(until) {
-		return fmt.Errorf("the certificate %s ran out at %s: other nodes accept no new connection of this one", n.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
+func (w *wire) CheckCertificate() error {
+	if until := w.ValidUntil(); !until.IsZero() && time.Now().After(until) {
+		return fmt.Errorf("the certificate %s ran out at %s: other nodes accept no new connection of this one", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
-
-// CertificateValidUntil is when the certificate of the node whose configuration the client
-// has runs out, zero where nodes talk in the clear.
-func (c *Client) CertificateValidUntil() time.Time { return c.wire.validUntil() }

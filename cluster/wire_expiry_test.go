@@ -48,18 +48,17 @@ func TestExpiry_OfTheNearest(t *testing.T) {
 }
 
 func TestCheckCertificate(t *testing.T) {
-	w := &wire{}
-	n := &Node{wire: w, cfg: Config{TLS: TLS{Cert: "n1.pem"}}}
-	if err := n.CheckCertificate(); err != nil {
+	w := &wire{cfg: wireConfig{TLS: TLS{Cert: "n1.pem"}}}
+	if err := w.CheckCertificate(); err != nil {
 		t.Errorf("in the clear: %v", err)
 	}
 	keys := &keys{until: time.Now().Add(time.Hour)}
 	w.credentials = &credentials{looked: time.Now(), every: time.Hour, current: keys}
-	if err := n.CheckCertificate(); err != nil {
+	if err := w.CheckCertificate(); err != nil {
 		t.Error(err)
 	}
 	keys.until = time.Now().Add(-time.Hour)
-	if err := n.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "the certificate n1.pem ran out at ") {
+	if err := w.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "the certificate n1.pem ran out at ") {
 		t.Error(err)
 	}
 }

@@ -83,19 +83,19 @@ type raftStream struct {
 
 var _ raft.StreamLayer = raftStream{}
 
-func newRaftStream(w *wire) raftStream { return raftStream{w.listener(forRaft), w} }
+func newRaftStream(w *wire) raftStream { return raftStream{w.Listener(forRaft), w} }
 
 // Dial connects to the node whose id is given as its address.
 func (s raftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.wire.life, cmp.Or(timeout, dialLimit))
 	defer cancel()
-	return s.wire.dial(ctx, string(id), forRaft)
+	return s.wire.Dial(ctx, string(id), forRaft)
 }
 
 // Close ends raft's connections, which raft's transport does not. Other
 // purposes go on.
 func (s raftStream) Close() error {
 	err := s.Listener.Close()
-	s.wire.end(forRaft)
+	s.wire.End(forRaft)
 	return err
 }

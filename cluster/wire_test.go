@@ -61,11 +61,11 @@ func twoWires(t testing.TB, files map[string]TLS) (n1, n2 *wire) {
 // connected are the two ends of a connection.
 func connected(t testing.TB, from, to *wire, p purpose) (dialled, accepted net.Conn) {
 	t.Helper()
-	dialled, err := from.dial(soon(t), to.cfg.Node, p)
+	dialled, err := from.Dial(soon(t), to.cfg.Node, p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if accepted, err = to.listener(p).Accept(); err != nil {
+	if accepted, err = to.Listener(p).Accept(); err != nil {
 		t.Fatal(err)
 	}
 	return dialled, accepted
@@ -113,7 +113,7 @@ func rawConn(t testing.TB, w *wire, text string) net.Conn {
 // refused dials in vain.
 func refused(t testing.TB, w *wire, node string, why error, words ...string) {
 	t.Helper()
-	c, err := w.dial(soon(t), node, forRaft)
+	c, err := w.Dial(soon(t), node, forRaft)
 	if err == nil {
 		c.Close()
 	}
@@ -203,7 +203,7 @@ func TestWire_LongNamesRefused(t *testing.T) {
 	w := wired(t, &b, wireOf(&b, long[1:], TLS{}))
 	connected(t, w, w, forRaft)
 	b.nodes.Store(long, w.Addr().String())
-	if _, err := w.dial(soon(t), long, forRaft); err == nil {
+	if _, err := w.Dial(soon(t), long, forRaft); err == nil {
 		t.Error("a name that does not fit was dialled")
 	}
 }
@@ -260,7 +260,7 @@ func TestWire_ManySilentClients(t *testing.T) {
 		c.Close()
 	}
 	eventually(t, "a node gets through", func() bool {
-		c, err := n1.dial(soon(t), "n2", forRaft)
+		c, err := n1.Dial(soon(t), "n2", forRaft)
 		if err == nil {
 			c.Close()
 		}
@@ -280,7 +280,7 @@ func TestWire_DialEndsWithContext(t *testing.T) {
 			n1.cfg.Address = func(string) (string, error) { return mute.Addr().String(), nil }
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 			defer cancel()
-			if _, err := n1.dial(ctx, "n2", forRaft); !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := n1.Dial(ctx, "n2", forRaft); !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("dial: %v", err)
 			}
 			if _, err := newRaftStream(n1).Dial("n2", 20*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
@@ -288,7 +288,7 @@ func TestWire_DialEndsWithContext(t *testing.T) {
 			}
 			dialling := make(chan error)
 			go func() {
-				_, err := n1.dial(t.Context(), "n2", forRaft)
+				_, err := n1.Dial(t.Context(), "n2", forRaft)
 				dialling <- err
 			}()
 			eventually(t, "the dial waits for an answer", func() bool { return tracked(n1) == 1 })
@@ -321,7 +321,7 @@ func TestWire_ClosedConnectionsAreForgotten(t *testing.T) {
 				}
 			}
 			b.nodes.Store("n3", n2.Addr().String())
-			if _, err := n1.dial(soon(t), "n3", forRaft); err == nil {
+			if _, err := n1.Dial(soon(t), "n3", forRaft); err == nil {
 				t.Error("another node was reached")
 			}
 			eventually(t, "all are forgotten", func() bool { return tracked(n1)+tracked(n2) == 0 })
@@ -333,18 +333,18 @@ func TestWire_FewWaitToBeAccepted(t *testing.T) {
 	n1, n2 := twoWires(t, nil)
 	var waiting []net.Conn
 	for range maxQueue {
-		c, err := n1.dial(soon(t), "n2", forCalls)
+		c, err := n1.Dial(soon(t), "n2", forCalls)
 		if err != nil {
 			t.Fatal(err)
 		}
 		waiting = append(waiting, c)
 	}
 	eventually(t, "the last is in the queue", n2.listeners[forCalls].full)
-	if _, err := n1.dial(soon(t), "n2", forCalls); !errors.Is(err, io.EOF) {
+	if _, err := n1.Dial(soon(t), "n2", forCalls); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
 	connected(t, n1, n2, forRaft)
-	n2.listener(forCalls).Close()
+	n2.Listener(forCalls).Close()
 	for _, c := range waiting {
 		ends(t, c)
 	}
@@ -356,7 +356,7 @@ func TestWire_CloseEndsEverything(t *testing.T) {
 			n1, n2 := twoWires(t, files)
 			toN2, fromN1 := connected(t, n1, n2, forRaft)
 			toN1, fromN2 := connected(t, n2, n1, forCalls)
-			waiting, err := n1.dial(soon(t), "n2", forRaft)
+			waiting, err := n1.Dial(soon(t), "n2", forRaft)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -375,7 +375,7 @@ func TestWire_CloseEndsEverything(t *testing.T) {
 				}
 			}
 			for _, p := range []purpose{forRaft, forCalls} {
-				if _, err := n2.listener(p).Accept(); !errors.Is(err, net.ErrClosed) {
+				if _, err := n2.Listener(p).Accept(); !errors.Is(err, net.ErrClosed) {
 					t.Errorf("Accept for %s: %v", p, err)
 				}
 			}
@@ -415,9 +415,9 @@ func TestWire_RefusalsDoNotFloodTheLog(t *testing.T) {
 }
 
 // transportOver is raft's side of a wire, closed with the test.
-func transportOver(t *testing.T, w *wire) transport {
+func transportOver(t *testing.T, w *wire) *raft.NetworkTransport {
 	t.Helper()
-	tr := newTransport(newRaftStream(w), enough, newHCLog(zap.NewNop()))
+	tr := raft.NewNetworkTransport(newRaftStream(w), 1, enough, io.Discard)
 	t.Cleanup(func() {
 		if err := tr.Close(); err != nil {
 			t.Error(err)
@@ -438,7 +438,7 @@ func TestWire_RaftGoesOverIt(t *testing.T) {
 				rpc.Respond(&raft.RequestVoteResponse{Term: rpc.Command.(*raft.RequestVoteRequest).Term}, nil)
 			}()
 			var got raft.RequestVoteResponse
-			if err := from.RequestVote("n2", "", &raft.RequestVoteRequest{Term: 7}, &got); err != nil || got.Term != 7 {
+			if err := from.RequestVote("n2", "n2", &raft.RequestVoteRequest{Term: 7}, &got); err != nil || got.Term != 7 {
 				t.Fatalf("RequestVote: %v, %v", got, err)
 			}
 			<-answered
@@ -460,7 +460,7 @@ func TestWire_RaftEndsAlone(t *testing.T) {
 	if _, err := newRaftStream(n2).Dial("n1", enough); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Dial: %v", err)
 	}
-	if _, err := n1.dial(soon(t), "n2", forRaft); !errors.Is(err, io.EOF) {
+	if _, err := n1.Dial(soon(t), "n2", forRaft); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
 	talk(t, calls, accepted)

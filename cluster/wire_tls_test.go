@@ -355,7 +355,7 @@ func TestWire_OneSideWithoutTLS(t *testing.T) {
 	secure := wired(t, &b, wireOf(&b, "n1", certificates(t, "n1")["n1"]))
 	open := wired(t, &b, wireOf(&b, "n2", TLS{}))
 	for to, w := range map[string]*wire{"n1": open, "n2": secure} {
-		if _, err := w.dial(soon(t), to, forRaft); err == nil || !strings.Contains(err.Error(), tlsHint) {
+		if _, err := w.Dial(soon(t), to, forRaft); err == nil || !strings.Contains(err.Error(), tlsHint) {
 			t.Errorf("dial of %s: %v", to, err)
 		}
 	}
