@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"cdcd/cluster/internal/wire"
 )
 
 // maxCall bounds what a call carries, in bytes: a command, and what JSON makes of
@@ -32,7 +34,7 @@ type calls struct {
 }
 
 // newCalls serves what handler knows on the wire.
-func newCalls(w *wire, handler http.Handler, logger *zap.Logger) *calls {
+func newCalls(w *wire.Wire, handler http.Handler, logger *zap.Logger) *calls {
 	dial := func(ctx context.Context, _, host string) (net.Conn, error) {
 		name, _, err := net.SplitHostPort(host)
 		if err != nil {
@@ -42,7 +44,7 @@ func newCalls(w *wire, handler http.Handler, logger *zap.Logger) *calls {
 		if err != nil {
 			return nil, err
 		}
-		return w.Dial(ctx, string(node), forCalls)
+		return w.Dial(ctx, string(node), wire.ForCalls)
 	}
 	return &calls{
 		client: &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}},

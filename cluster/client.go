@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/cluster/internal/wire"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -19,7 +20,7 @@ import (
 // nodes does: with that node's configuration, over the nodes' own port.
 type Client struct {
 	cfg    Config
-	wire   *wire
+	wire   *wire.Wire
 	calls  *calls
 	packer *compressor
 }
@@ -35,7 +36,7 @@ func Dial(ctx context.Context, cfg Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{cfg: cfg, packer: packer}
-	c.wire, err = openWire(ctx, wireConfig{
+	c.wire, err = wire.Open(ctx, wire.Config{
 		Cluster: cfg.Name, Node: cfg.NodeID, TLS: cfg.TLS, Insecure: cfg.Insecure,
 		Address: c.address, Logger: zap.NewNop(),
 	})

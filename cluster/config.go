@@ -12,8 +12,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"cdcd/cluster/internal/wire"
 	"cdcd/offsets"
 )
+
+// TLS holds the paths of a node's PEM files: CA, Cert and Key. They are reloaded when they
+// change. The zero value disables TLS.
+type TLS = wire.TLS
 
 // Config describes a node.
 type Config struct {

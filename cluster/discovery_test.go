@@ -10,11 +10,13 @@ import (
 
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
+
+	"cdcd/cluster/internal/wire"
 )
 
 // impostor is a node of a cluster that has begun, and says what the test wants.
 type impostor struct {
-	wire      *wire
+	wire      *wire.Wire
 	transport transport
 	greeted   atomic.Int64
 	asked     atomic.Int64 // as what the node is known
@@ -27,7 +29,7 @@ func poses(t *testing.T, cfg Config, view map[string]any, answer func() (rejoinR
 	t.Helper()
 	i := &impostor{answer: answer}
 	var err error
-	i.wire, err = openWire(t.Context(), wireConfig{
+	i.wire, err = wire.Open(t.Context(), wire.Config{
 		Listen: cfg.Listen, Cluster: cfg.Name, Node: cfg.NodeID, Logger: zap.NewNop(),
 		Address: func(id string) (string, error) { return cfg.Peers[id], nil },
 	})
@@ -49,9 +51,9 @@ func poses(t *testing.T, cfg Config, view map[string]any, answer func() (rejoinR
 		_ = json.NewEncoder(w).Encode(r)
 	})
 	calls := newCalls(i.wire, mux, zap.NewNop())
-	i.transport = newTransport(newRaftStream(i.wire), time.Second, newHCLog(zap.NewNop()))
+	i.transport = newTransport(wire.NewRaftStream(i.wire), time.Second, newHCLog(zap.NewNop()))
 	done := make(chan struct{})
-	go func() { defer close(done); _ = calls.server.Serve(i.wire.Listener(forCalls)) }()
+	go func() { defer close(done); _ = calls.server.Serve(i.wire.Listener(wire.ForCalls)) }()
 	t.Cleanup(func() {
 		calls.close()
 		_ = i.transport.Close()

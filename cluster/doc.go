@@ -1,5 +1,5 @@
 // Package cluster keeps the cluster's state, package offsets, behind a raft
-// log, and decides which node runs what. It is the only importer of
+// log, and decides which node runs what. Only it and its wire import
 // hashicorp/raft.
 //
 // A [Node] is one member; a cluster of one needs no peers. A [Runner] is what it
@@ -11,11 +11,7 @@
 //
 // From the bottom up, file by file:
 //
-//	the port      wire.go           one TCP port: who connects, to whom, for what
-//	              wire_preamble.go  the first words of a connection, and the answer
-//	              wire_tls.go       certificates: which node one is for; read again
-//	              wire_expiry.go    warnings before they expire
-//	              wire_conn.go      a connection, wire_listener.go those of one purpose
+//	the port      internal/wire     one TCP port: who connects, to whom, for what
 //	calls         calls.go          nodes ask each other: JSON over HTTP over the port
 //	              calls_error.go    errors on their way to another node
 //	the disk      datadir.go        whose data folder it is

@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/raft"
+
+	"cdcd/cluster/internal/wire"
 )
 
 // What can be wrong with a data folder.
@@ -79,3 +81,12 @@ func isFull(err error) bool {
 	}
 	return false
 }
+
+// Errors of a connection between two nodes.
+var (
+	ErrInsecure     = wire.ErrInsecure     // a connection without TLS would leave this machine
+	ErrLeftOut      = wire.ErrLeftOut      // the cluster was recovered without this node; see [Recovery]
+	ErrOtherCluster = wire.ErrOtherCluster // the address belongs to another cluster
+	ErrOtherNode    = wire.ErrOtherNode    // the address belongs to another node
+	ErrCertificate  = wire.ErrCertificate  // a certificate is unreadable, invalid or for another node
+)

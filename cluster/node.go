@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
 
+	"cdcd/cluster/internal/wire"
 	"cdcd/offsets"
 )
 
@@ -23,7 +24,7 @@ type Node struct {
 	raft        *raft.Raft
 	futures     futures
 	fsm         *fsm
-	wire        *wire
+	wire        *wire.Wire
 	calls       *calls
 	gate        *gate
 	transport   transport
@@ -172,7 +173,7 @@ func (n *Node) handOver() {
 func (n *Node) shutdown() error {
 	err := n.futures.within(n.limits.shutdown, func() error {
 		end := n.raft.Shutdown()
-		n.wire.End(forRaft)
+		n.wire.End(wire.ForRaft)
 		return end.Error()
 	})
 	if err != nil {

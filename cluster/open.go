@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
 
+	"cdcd/cluster/internal/wire"
 	"cdcd/offsets"
 )
 
@@ -71,14 +72,14 @@ func open(ctx context.Context, cfg Config, l limits, wrap func(store) store) (*N
 // openRaft opens the network and starts raft on what is stored.
 func (n *Node) openRaft(ctx context.Context, g *diskGuard, notify chan<- bool) (err error) {
 	cfg := n.cfg.raft(notify)
-	n.wire, err = openWire(ctx, wireConfig{
+	n.wire, err = wire.Open(ctx, wire.Config{
 		Listen: n.cfg.Listen, Cluster: n.cfg.Name, Node: n.cfg.NodeID, TLS: n.cfg.TLS, Insecure: n.cfg.Insecure,
 		Address: n.address, LeftOut: n.isLeftOut, Logger: n.cfg.Logger,
 	})
 	if err != nil {
 		return err
 	}
-	n.gate = newGate(evictionTransport{newRaftStream(n.wire), n.fail})
+	n.gate = newGate(evictionTransport{wire.NewRaftStream(n.wire), n.fail})
 	n.transport = newTransport(n.gate, n.cfg.Timing.Call, cfg.Logger)
 	n.calls = newCalls(n.wire, n.handler(), n.logger)
 	n.fsm = newFSM(n.fail)
@@ -183,7 +184,7 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 		_, leader := o.Data.(raft.LeaderObservation)
 		return leader
 	}))
-	n.tasks.Go(func() { _ = n.calls.server.Serve(n.wire.Listener(forCalls)) })
+	n.tasks.Go(func() { _ = n.calls.server.Serve(n.wire.Listener(wire.ForCalls)) })
 	n.tasks.Go(func() { n.watchLeadership(ctx, notify) })
 	n.tasks.Go(func() { n.watchLeader(ctx, seen) })
 	n.tasks.Go(func() { n.watchPauses(ctx) })

@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"context"
@@ -47,7 +47,7 @@ func (e *expiry) look(until, now time.Time) (days int, due bool) {
 }
 
 // WatchExpiry looks at the files of the certificates until ctx ends. The wire must use TLS.
-func (w *wire) WatchExpiry(ctx context.Context) {
+func (w *Wire) WatchExpiry(ctx context.Context) {
 	c := w.credentials
 	tick := time.NewTicker(lookForExpiry)
 	defer tick.Stop()
@@ -69,7 +69,7 @@ func (w *wire) WatchExpiry(ctx context.Context) {
 }
 
 // ValidUntil is when the wire's certificate runs out, zero in the clear.
-func (w *wire) ValidUntil() time.Time {
+func (w *Wire) ValidUntil() time.Time {
 	if w.credentials == nil {
 		return time.Time{}
 	}
@@ -78,7 +78,7 @@ func (w *wire) ValidUntil() time.Time {
 
 // CheckCertificate returns why other nodes accept no new connection of this one, where its
 // certificate, or its CA's, has run out.
-func (w *wire) CheckCertificate() error {
+func (w *Wire) CheckCertificate() error {
 	if until := w.ValidUntil(); !until.IsZero() && time.Now().After(until) {
 		return fmt.Errorf("the certificate %s ran out at %s: other nodes accept no new connection of this one", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
 	}

@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ var (
 // preamble is what the dialler of a connection says of itself and of whom it
 // wants.
 type preamble struct {
-	purpose purpose
+	purpose Purpose
 	cluster string // that both belong to
 	from    string // id of the node that dials
 	to      string // id of the node that is wanted
@@ -56,7 +56,7 @@ func readPreamble(r io.Reader) (preamble, error) {
 	if !ok {
 		return preamble{}, errGarbage
 	}
-	p := preamble{purpose: purpose(rest[1])}
+	p := preamble{purpose: Purpose(rest[1])}
 	if rest[0] != preambleVersion || !p.purpose.known() {
 		return preamble{}, fmt.Errorf("%w: version %d, purpose %d", errUnknown, rest[0], rest[1])
 	}

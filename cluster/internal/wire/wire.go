@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"context"
@@ -22,7 +22,7 @@ var (
 	// ErrInsecure says that nodes would talk in the clear beyond this machine.
 	ErrInsecure = errors.New("nodes would talk in the clear beyond this machine")
 	// ErrLeftOut says that the cluster was recovered without this node: see
-	// Recovery.
+	// cluster.Recovery.
 	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data folder")
 	// ErrOtherCluster says that what answers at a node's address belongs to
 	// another cluster.
@@ -45,30 +45,30 @@ const (
 	clearRemedy = "set cluster.tls, or cluster.insecure if the network is trusted"
 )
 
-// purpose is what a connection is for.
-type purpose byte
+// Purpose is what a connection is for.
+type Purpose byte
 
 // The purposes, whose letters are part of the protocol.
 const (
-	forRaft  purpose = 'R'
-	forCalls purpose = 'C'
+	ForRaft  Purpose = 'R'
+	ForCalls Purpose = 'C'
 )
 
 // String names the purpose.
-func (p purpose) String() string {
+func (p Purpose) String() string {
 	switch p {
-	case forRaft:
+	case ForRaft:
 		return "raft"
-	case forCalls:
+	case ForCalls:
 		return "calls"
 	}
 	return fmt.Sprintf("purpose %d", byte(p))
 }
 
-func (p purpose) known() bool { return p == forRaft || p == forCalls }
+func (p Purpose) known() bool { return p == ForRaft || p == ForCalls }
 
-// wireConfig describes the port of a node.
-type wireConfig struct {
+// Config describes the port of a node.
+type Config struct {
 	Listen   string // host:port; "" for one that only dials
 	Cluster  string // name of the cluster
 	Node     string // id of this node
@@ -84,14 +84,14 @@ type wireConfig struct {
 	Logger  *zap.Logger
 }
 
-// wire is the one port of a node: connections from and to other nodes, each for
+// Wire is the one port of a node: connections from and to other nodes, each for
 // one purpose, whose other end is known to be the node that it says it is (in
 // the clear: believed). The methods may be called concurrently.
-type wire struct {
-	cfg         wireConfig
+type Wire struct {
+	cfg         Config
 	credentials *credentials              // nil: in the clear
 	tcp         net.Listener              // nil where it only dials
-	listeners   map[purpose]*wireListener // does not change
+	listeners   map[Purpose]*wireListener // does not change
 	refusals    *zap.Logger               // writes each message once a second
 	preambles   chan struct{}             // holds one for each connection in the preamble
 
@@ -101,15 +101,15 @@ type wire struct {
 
 	mu    sync.Mutex // guards what follows
 	conns map[*wireConn]struct{}
-	ended map[purpose]bool // has no connections any more
+	ended map[Purpose]bool // has no connections any more
 }
 
-// openWire listens for other nodes, unless the wire only dials. It refuses, with
+// Open listens for other nodes, unless the wire only dials. It refuses, with
 // ErrInsecure, to do so in the clear beyond this machine, and, with ErrCertificate,
 // with files that no other node would accept. The wire lives until Close, whatever
 // becomes of ctx.
-func openWire(ctx context.Context, cfg wireConfig) (*wire, error) {
-	w := &wire{cfg: cfg, preambles: make(chan struct{}, maxPreambles), conns: map[*wireConn]struct{}{}, ended: map[purpose]bool{}}
+func Open(ctx context.Context, cfg Config) (*Wire, error) {
+	w := &Wire{cfg: cfg, preambles: make(chan struct{}, maxPreambles), conns: map[*wireConn]struct{}{}, ended: map[Purpose]bool{}}
 	w.refusals = cfg.Logger.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(c, time.Second, 1, 0)
 	}))
@@ -123,13 +123,13 @@ func openWire(ctx context.Context, cfg wireConfig) (*wire, error) {
 	if err := w.listen(ctx); err != nil {
 		return nil, fmt.Errorf("listen for other nodes on %s: %w", cfg.Listen, err)
 	}
-	w.listeners = map[purpose]*wireListener{forRaft: newWireListener(w.Addr()), forCalls: newWireListener(w.Addr())}
+	w.listeners = map[Purpose]*wireListener{ForRaft: newWireListener(w.Addr()), ForCalls: newWireListener(w.Addr())}
 	w.tasks.Go(w.acceptAll)
 	return w, nil
 }
 
 // identify checks who this node is to the others, and reads its certificate.
-func (w *wire) identify() error {
+func (w *Wire) identify() error {
 	err := errors.Join(checkName(w.cfg.Cluster), checkName(w.cfg.Node))
 	if err != nil || w.cfg.TLS == (TLS{}) {
 		return err
@@ -139,7 +139,7 @@ func (w *wire) identify() error {
 	return err
 }
 
-func (w *wire) listen(ctx context.Context) (err error) {
+func (w *Wire) listen(ctx context.Context) (err error) {
 	var lc net.ListenConfig
 	if w.tcp, err = lc.Listen(ctx, "tcp", w.cfg.Listen); err != nil {
 		return err
@@ -152,7 +152,7 @@ func (w *wire) listen(ctx context.Context) (err error) {
 }
 
 // checkClear refuses an address, whose host is an IP, beyond this machine.
-func (w *wire) checkClear(address string) error {
+func (w *Wire) checkClear(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return err
@@ -164,7 +164,7 @@ func (w *wire) checkClear(address string) error {
 }
 
 // address is where a node is, "" if that is not known.
-func (w *wire) address(node string) string {
+func (w *Wire) address(node string) string {
 	address, err := w.cfg.Address(node)
 	if err != nil {
 		return ""
@@ -173,7 +173,7 @@ func (w *wire) address(node string) string {
 }
 
 // Addr is where the wire listens, or nil if it only dials.
-func (w *wire) Addr() net.Addr {
+func (w *Wire) Addr() net.Addr {
 	if w.tcp == nil {
 		return nil
 	}
@@ -183,11 +183,11 @@ func (w *wire) Addr() net.Addr {
 // Listener returns what accepts connections for a purpose, the same for every
 // call. To close it ends neither other purposes nor connections that were
 // accepted. A connection that nobody accepts waits; too many are refused.
-func (w *wire) Listener(p purpose) net.Listener { return w.listeners[p] }
+func (w *Wire) Listener(p Purpose) net.Listener { return w.listeners[p] }
 
 // Close ends the listeners and every connection, and waits for what goes on in
 // the wire. It may be called more than once.
-func (w *wire) Close() error {
+func (w *Wire) Close() error {
 	w.stop(net.ErrClosed)
 	var err error
 	if w.tcp != nil {
@@ -196,7 +196,7 @@ func (w *wire) Close() error {
 	for _, l := range w.listeners {
 		_ = l.Close()
 	}
-	for _, p := range []purpose{forRaft, forCalls, 0} { // 0: those in the preamble
+	for _, p := range []Purpose{ForRaft, ForCalls, 0} { // 0: those in the preamble
 		w.End(p)
 	}
 	w.tasks.Wait()
@@ -207,7 +207,7 @@ func (w *wire) Close() error {
 }
 
 // End ends the connections for a purpose, accepted or dialled, for good.
-func (w *wire) End(p purpose) {
+func (w *Wire) End(p Purpose) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ended[p] = true
@@ -221,7 +221,7 @@ func (w *wire) End(p purpose) {
 
 // track makes a connection one of the wire's. The purpose of those in the
 // preamble is 0.
-func (w *wire) track(raw net.Conn, p purpose) (*wireConn, error) {
+func (w *Wire) track(raw net.Conn, p Purpose) (*wireConn, error) {
 	c := &wireConn{Conn: raw, raw: raw, wire: w}
 	if err := w.assign(c, p); err != nil {
 		return nil, err
@@ -230,7 +230,7 @@ func (w *wire) track(raw net.Conn, p purpose) (*wireConn, error) {
 }
 
 // assign gives a connection its purpose; it is closed if that has ended.
-func (w *wire) assign(c *wireConn, p purpose) error {
+func (w *Wire) assign(c *wireConn, p Purpose) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended[p] {
@@ -243,14 +243,14 @@ func (w *wire) assign(c *wireConn, p purpose) error {
 	return nil
 }
 
-func (w *wire) forget(c *wireConn) {
+func (w *Wire) forget(c *wireConn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.conns, c)
 }
 
 // acceptAll accepts connections until the wire is closed. It waits for none.
-func (w *wire) acceptAll() {
+func (w *Wire) acceptAll() {
 	for w.life.Err() == nil {
 		raw, err := w.tcp.Accept()
 		if err == nil {
@@ -265,7 +265,7 @@ func (w *wire) acceptAll() {
 }
 
 // admit begins the preamble of a connection, unless there are too many.
-func (w *wire) admit(raw net.Conn) {
+func (w *Wire) admit(raw net.Conn) {
 	c, err := w.track(raw, 0)
 	if err != nil {
 		return
@@ -283,7 +283,7 @@ func (w *wire) admit(raw net.Conn) {
 }
 
 // receive hands a connection to who accepts its purpose, or closes it.
-func (w *wire) receive(c *wireConn) {
+func (w *Wire) receive(c *wireConn) {
 	_ = c.raw.SetDeadline(time.Now().Add(preambleLimit))
 	p, ok := w.hear(c)
 	if !ok {
@@ -299,7 +299,7 @@ func (w *wire) receive(c *wireConn) {
 
 // hear has the handshake, hears the preamble and answers it. False means that
 // the connection is refused, and that it was logged.
-func (w *wire) hear(c *wireConn) (purpose, bool) {
+func (w *Wire) hear(c *wireConn) (Purpose, bool) {
 	cert, err := c.secure(w.life, tls.Server, x509.ExtKeyUsageClientAuth, func(*x509.Certificate) error { return nil })
 	if err != nil {
 		return w.logRefusal(c, handshakeFailure(err), err)
@@ -340,7 +340,7 @@ func handshakeFailure(err error) string {
 
 // judge compares what the dialler says with what is so. Who belongs elsewhere is
 // told so first: its node ids are not ours.
-func (w *wire) judge(p preamble, cert *x509.Certificate) (answer, error) {
+func (w *Wire) judge(p preamble, cert *x509.Certificate) (answer, error) {
 	switch {
 	case p.cluster != w.cfg.Cluster:
 		return otherCluster, nil
@@ -351,7 +351,7 @@ func (w *wire) judge(p preamble, cert *x509.Certificate) (answer, error) {
 			return otherCertificate, err
 		}
 	}
-	if p.purpose != forRaft {
+	if p.purpose != ForRaft {
 		return welcome, nil
 	}
 	switch out, err := w.cfg.LeftOut(p.from); {
@@ -366,7 +366,7 @@ func (w *wire) judge(p preamble, cert *x509.Certificate) (answer, error) {
 // logRefusal logs why a connection is refused. There is one message for each
 // reason, so that a frequent one does not hide the others. It returns what hear
 // then does.
-func (w *wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.Field) (purpose, bool) {
+func (w *Wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.Field) (Purpose, bool) {
 	if w.life.Err() == nil {
 		w.refusals.Warn("refused a connection: "+reason, append(fields, zap.Stringer("remote", c.RemoteAddr()), zap.Error(err))...)
 	}
@@ -376,7 +376,7 @@ func (w *wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.F
 // Dial connects to a node for a purpose. It ends with ctx, whatever the other
 // side does, and after 10 s. The error may be ErrInsecure, ErrCertificate,
 // ErrOtherNode, ErrOtherCluster, or net.ErrClosed after Close.
-func (w *wire) Dial(ctx context.Context, node string, p purpose) (net.Conn, error) {
+func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, error) {
 	ctx, cancel := w.during(ctx)
 	defer cancel()
 	c, err := w.connect(ctx, node, p)
@@ -390,14 +390,14 @@ func (w *wire) Dial(ctx context.Context, node string, p purpose) (net.Conn, erro
 }
 
 // during returns a context for one dial, which the wire ends, too.
-func (w *wire) during(ctx context.Context) (context.Context, context.CancelFunc) {
+func (w *Wire) during(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, dialLimit)
 	ctx, end := context.WithCancelCause(ctx)
 	forget := context.AfterFunc(w.life, func() { end(net.ErrClosed) })
 	return ctx, func() { forget(); end(nil); cancel() }
 }
 
-func (w *wire) connect(ctx context.Context, node string, p purpose) (*wireConn, error) {
+func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, error) {
 	address, err := w.cfg.Address(node)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 type wireConn struct {
 	net.Conn // what is said through: raw, or TLS over it
 	raw      net.Conn
-	wire     *wire
-	purpose  purpose // guarded by the wire
+	wire     *Wire
+	purpose  Purpose // guarded by the wire
 }
 
 // Close ends the connection. It may be called more than once. TLS is not told:

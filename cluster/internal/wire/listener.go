@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"cmp"
@@ -74,28 +74,29 @@ func (l *wireListener) offer(c net.Conn) bool {
 	}
 }
 
-// raftStream is how raft reaches the other nodes through the wire. Nodes are
+// RaftStream is how raft reaches the other nodes through the wire. Nodes are
 // dialled by id, not by address.
-type raftStream struct {
+type RaftStream struct {
 	net.Listener
-	wire *wire
+	wire *Wire
 }
 
-var _ raft.StreamLayer = raftStream{}
+var _ raft.StreamLayer = RaftStream{}
 
-func newRaftStream(w *wire) raftStream { return raftStream{w.Listener(forRaft), w} }
+// NewRaftStream returns the raft stream layer of a wire that listens.
+func NewRaftStream(w *Wire) RaftStream { return RaftStream{w.Listener(ForRaft), w} }
 
 // Dial connects to the node whose id is given as its address.
-func (s raftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (s RaftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.wire.life, cmp.Or(timeout, dialLimit))
 	defer cancel()
-	return s.wire.Dial(ctx, string(id), forRaft)
+	return s.wire.Dial(ctx, string(id), ForRaft)
 }
 
 // Close ends raft's connections, which raft's transport does not. Other
 // purposes go on.
-func (s raftStream) Close() error {
+func (s RaftStream) Close() error {
 	err := s.Listener.Close()
-	s.wire.End(forRaft)
+	s.wire.End(ForRaft)
 	return err
 }

@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"bytes"
@@ -167,14 +167,14 @@ func rewrite(t testing.TB, path string, text []byte) {
 }
 
 // lookAlways has a wire look at its files at each handshake.
-func lookAlways(w *wire) {
+func lookAlways(w *Wire) {
 	w.credentials.mu.Lock()
 	defer w.credentials.mu.Unlock()
 	w.credentials.every = 0
 }
 
 // force has a wire use files that it would refuse.
-func force(t testing.TB, w *wire, files TLS) {
+func force(t testing.TB, w *Wire, files TLS) {
 	t.Helper()
 	k, err := files.read()
 	if err != nil {
@@ -212,9 +212,9 @@ func TestWire_OwnCertificateIsChecked(t *testing.T) {
 		t.Helper()
 		var b addressBook
 		b.nodes.Store("n1", "127.0.0.1:7083")
-		w, err := openWire(t.Context(), wireOf(&b, "n1", files))
+		w, err := Open(t.Context(), wireOf(&b, "n1", files))
 		if !errors.Is(err, ErrCertificate) {
-			t.Errorf("%s: openWire = %v, %v", name, w, err)
+			t.Errorf("%s: Open = %v, %v", name, w, err)
 			return
 		}
 		for _, word := range words {
@@ -264,7 +264,7 @@ func TestWire_CertificateForTheHost(t *testing.T) {
 		b.nodes.Store("n2", "127.0.0.1:1")
 		n2 := wired(t, &b, wireOf(&b, "n2", ca.issue(t, "n2", change)))
 		b.nodes.Store("n2", n2.Addr().String())
-		dialled, accepted := connected(t, n1, n2, forRaft)
+		dialled, accepted := connected(t, n1, n2, ForRaft)
 		talk(t, dialled, accepted)
 	}
 }
@@ -283,7 +283,7 @@ func TestWire_ChainOfCertificates(t *testing.T) {
 		files[id] = TLS{CA: root.file, Cert: f.Cert, Key: f.Key}
 	}
 	n1, n2 := twoWires(t, files)
-	dialled, accepted := connected(t, n1, n2, forRaft)
+	dialled, accepted := connected(t, n1, n2, ForRaft)
 	talk(t, dialled, accepted)
 }
 
@@ -303,7 +303,7 @@ func TestWire_CertificateOfAnotherNodeRefused(t *testing.T) {
 		}
 		return b.address(node)
 	}
-	n4, err := openWire(t.Context(), elsewhere)
+	n4, err := Open(t.Context(), elsewhere)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -354,8 +354,8 @@ func TestWire_OneSideWithoutTLS(t *testing.T) {
 	var b addressBook
 	secure := wired(t, &b, wireOf(&b, "n1", certificates(t, "n1")["n1"]))
 	open := wired(t, &b, wireOf(&b, "n2", TLS{}))
-	for to, w := range map[string]*wire{"n1": open, "n2": secure} {
-		if _, err := w.Dial(soon(t), to, forRaft); err == nil || !strings.Contains(err.Error(), tlsHint) {
+	for to, w := range map[string]*Wire{"n1": open, "n2": secure} {
+		if _, err := w.Dial(soon(t), to, ForRaft); err == nil || !strings.Contains(err.Error(), tlsHint) {
 			t.Errorf("dial of %s: %v", to, err)
 		}
 	}
@@ -367,7 +367,7 @@ func TestWire_ReplacedCertificateIsUsed(t *testing.T) {
 	n1, n2 := twoWires(t, files)
 	lookAlways(n1)
 	lookAlways(n2)
-	before, _ := connected(t, n1, n2, forRaft)
+	before, _ := connected(t, n1, n2, ForRaft)
 	if got := shown(t, before); got.Cmp(serial(t, files["n2"])) != 0 {
 		t.Errorf("the certificate shown is %d", got)
 	}
@@ -376,7 +376,7 @@ func TestWire_ReplacedCertificateIsUsed(t *testing.T) {
 		replace(t, files[id].Cert, newer[id].Cert)
 		replace(t, files[id].Key, newer[id].Key)
 	}
-	dialled, accepted := connected(t, n1, n2, forRaft)
+	dialled, accepted := connected(t, n1, n2, ForRaft)
 	if got := shown(t, dialled); got.Cmp(serial(t, newer["n2"])) != 0 {
 		t.Errorf("the acceptor's certificate is %d", got)
 	}
@@ -396,7 +396,7 @@ func TestWire_FilesAreNotLookedAtEachTime(t *testing.T) {
 	newer := ca.issue(t, "n2")
 	replace(t, files["n2"].Cert, newer.Cert)
 	replace(t, files["n2"].Key, newer.Key)
-	if c, _ := connected(t, n1, n2, forRaft); shown(t, c).Cmp(before) != 0 {
+	if c, _ := connected(t, n1, n2, ForRaft); shown(t, c).Cmp(before) != 0 {
 		t.Error("the files were read again too early")
 	}
 }
@@ -416,7 +416,7 @@ func TestWire_BrokenReplacementKeepsTheOld(t *testing.T) {
 	shows := func(want *big.Int, news int) {
 		t.Helper()
 		for range 2 {
-			if c, _ := connected(t, n1, n2, forRaft); shown(t, c).Cmp(want) != 0 {
+			if c, _ := connected(t, n1, n2, ForRaft); shown(t, c).Cmp(want) != 0 {
 				t.Error("the certificate is another")
 			}
 		}
@@ -449,9 +449,9 @@ func TestWire_NewCAIsUsed(t *testing.T) {
 	newer := next.issue(t, "n2") // n1's comes later
 	replace(t, files["n2"].Cert, newer.Cert)
 	replace(t, files["n2"].Key, newer.Key)
-	dialled, accepted := connected(t, n1, n2, forRaft)
+	dialled, accepted := connected(t, n1, n2, ForRaft)
 	talk(t, dialled, accepted)
-	dialled, accepted = connected(t, n2, n1, forRaft)
+	dialled, accepted = connected(t, n2, n1, ForRaft)
 	talk(t, dialled, accepted)
 }
 

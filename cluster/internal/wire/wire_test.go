@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"context"
@@ -27,15 +27,15 @@ func (b *addressBook) address(node string) (string, error) {
 }
 
 // wireOf is the configuration of a node's wire on this machine.
-func wireOf(b *addressBook, node string, files TLS) wireConfig {
-	return wireConfig{Listen: "127.0.0.1:0", Cluster: "test", Node: node, TLS: files, Address: b.address, LeftOut: func(string) (bool, error) { return false, nil }, Logger: zap.NewNop()}
+func wireOf(b *addressBook, node string, files TLS) Config {
+	return Config{Listen: "127.0.0.1:0", Cluster: "test", Node: node, TLS: files, Address: b.address, LeftOut: func(string) (bool, error) { return false, nil }, Logger: zap.NewNop()}
 }
 
 // wired is an open wire, which is in the address book unless its node already
 // is, and is closed with the test.
-func wired(t testing.TB, b *addressBook, cfg wireConfig) *wire {
+func wired(t testing.TB, b *addressBook, cfg Config) *Wire {
 	t.Helper()
-	w, err := openWire(t.Context(), cfg)
+	w, err := Open(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func wired(t testing.TB, b *addressBook, cfg wireConfig) *wire {
 	return w
 }
 
-func closedWire(t testing.TB, w *wire) {
+func closedWire(t testing.TB, w *Wire) {
 	t.Helper()
 	if err := w.Close(); err != nil {
 		t.Error(err)
@@ -52,14 +52,14 @@ func closedWire(t testing.TB, w *wire) {
 }
 
 // twoWires are nodes n1 and n2, in the clear if there are no files.
-func twoWires(t testing.TB, files map[string]TLS) (n1, n2 *wire) {
+func twoWires(t testing.TB, files map[string]TLS) (n1, n2 *Wire) {
 	t.Helper()
 	var b addressBook
 	return wired(t, &b, wireOf(&b, "n1", files["n1"])), wired(t, &b, wireOf(&b, "n2", files["n2"]))
 }
 
 // connected are the two ends of a connection.
-func connected(t testing.TB, from, to *wire, p purpose) (dialled, accepted net.Conn) {
+func connected(t testing.TB, from, to *Wire, p Purpose) (dialled, accepted net.Conn) {
 	t.Helper()
 	dialled, err := from.Dial(soon(t), to.cfg.Node, p)
 	if err != nil {
@@ -97,7 +97,7 @@ func ends(t testing.TB, c net.Conn) []byte {
 }
 
 // rawConn is a connection of something that is no node.
-func rawConn(t testing.TB, w *wire, text string) net.Conn {
+func rawConn(t testing.TB, w *Wire, text string) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", w.Addr().String())
 	if err != nil {
@@ -111,9 +111,9 @@ func rawConn(t testing.TB, w *wire, text string) net.Conn {
 }
 
 // refused dials in vain.
-func refused(t testing.TB, w *wire, node string, why error, words ...string) {
+func refused(t testing.TB, w *Wire, node string, why error, words ...string) {
 	t.Helper()
-	c, err := w.Dial(soon(t), node, forRaft)
+	c, err := w.Dial(soon(t), node, ForRaft)
 	if err == nil {
 		c.Close()
 	}
@@ -137,8 +137,8 @@ func TestWire_EachPurposeHasItsListener(t *testing.T) {
 	for name, files := range waysToTalk(t) {
 		t.Run(name, func(t *testing.T) {
 			n1, n2 := twoWires(t, files)
-			for _, p := range []purpose{forRaft, forCalls} {
-				for _, from := range []*wire{n1, n2} { // a node may dial itself
+			for _, p := range []Purpose{ForRaft, ForCalls} {
+				for _, from := range []*Wire{n1, n2} { // a node may dial itself
 					dialled, accepted := connected(t, from, n2, p)
 					talk(t, dialled, accepted)
 					dialled.Close()
@@ -153,7 +153,7 @@ func TestWire_WhoAcceptsMaySpeakFirst(t *testing.T) {
 	for name, files := range waysToTalk(t) {
 		t.Run(name, func(t *testing.T) {
 			n1, n2 := twoWires(t, files)
-			dialled, accepted := connected(t, n1, n2, forCalls)
+			dialled, accepted := connected(t, n1, n2, ForCalls)
 			talk(t, accepted, dialled)
 		})
 	}
@@ -175,15 +175,15 @@ func TestWire_OtherNodeRefused(t *testing.T) {
 	b.nodes.Store("n3", n2.Addr().String())
 	refused(t, n1, "n3", ErrOtherNode, n2.Addr().String()+" is node n2 of cluster test, not n3 of cluster test")
 	b.nodes.Store("n3", wired(t, &b, wireOf(&b, "n3", TLS{})).Addr().String())
-	connected(t, n1, n2, forRaft) // a node that moved is found again
+	connected(t, n1, n2, ForRaft) // a node that moved is found again
 }
 
 func TestWire_InTheClearOnThisMachineOnly(t *testing.T) {
 	var b addressBook
 	cfg := wireOf(&b, "n1", TLS{})
 	cfg.Listen = "0.0.0.0:0"
-	if w, err := openWire(t.Context(), cfg); !errors.Is(err, ErrInsecure) || !strings.Contains(err.Error(), "cluster.tls") {
-		t.Errorf("openWire = %v, %v", w, err)
+	if w, err := Open(t.Context(), cfg); !errors.Is(err, ErrInsecure) || !strings.Contains(err.Error(), "cluster.tls") {
+		t.Errorf("Open = %v, %v", w, err)
 	}
 	n2 := wired(t, &b, wireOf(&b, "n2", TLS{}))
 	far := strings.Replace(n2.Addr().String(), "127.0.0.1", "0.0.0.0", 1) // its own port, by an address that is not loopback
@@ -197,13 +197,13 @@ func TestWire_InTheClearOnThisMachineOnly(t *testing.T) {
 func TestWire_LongNamesRefused(t *testing.T) {
 	var b addressBook
 	long := strings.Repeat("n", maxName+1)
-	if _, err := openWire(t.Context(), wireOf(&b, long, TLS{})); err == nil {
+	if _, err := Open(t.Context(), wireOf(&b, long, TLS{})); err == nil {
 		t.Error("a node's name that does not fit was taken")
 	}
 	w := wired(t, &b, wireOf(&b, long[1:], TLS{}))
-	connected(t, w, w, forRaft)
+	connected(t, w, w, ForRaft)
 	b.nodes.Store(long, w.Addr().String())
-	if _, err := w.Dial(soon(t), long, forRaft); err == nil {
+	if _, err := w.Dial(soon(t), long, ForRaft); err == nil {
 		t.Error("a name that does not fit was dialled")
 	}
 }
@@ -228,7 +228,7 @@ func TestWire_GarbageIsNotAnswered(t *testing.T) {
 					t.Errorf("%.20q is answered %q", text, got)
 				}
 			}
-			connected(t, n1, n2, forRaft)
+			connected(t, n1, n2, ForRaft)
 		})
 	}
 }
@@ -240,7 +240,7 @@ func TestWire_SilentClientHoldsNothingUp(t *testing.T) {
 			t.Parallel()
 			n1, n2 := twoWires(t, files)
 			silent, slow := rawConn(t, n2, ""), rawConn(t, n2, "cdcd\x01R\x04te")
-			dialled, accepted := connected(t, n1, n2, forCalls)
+			dialled, accepted := connected(t, n1, n2, ForCalls)
 			talk(t, dialled, accepted)
 			ends(t, silent)
 			ends(t, slow)
@@ -260,7 +260,7 @@ func TestWire_ManySilentClients(t *testing.T) {
 		c.Close()
 	}
 	eventually(t, "a node gets through", func() bool {
-		c, err := n1.Dial(soon(t), "n2", forRaft)
+		c, err := n1.Dial(soon(t), "n2", ForRaft)
 		if err == nil {
 			c.Close()
 		}
@@ -280,15 +280,15 @@ func TestWire_DialEndsWithContext(t *testing.T) {
 			n1.cfg.Address = func(string) (string, error) { return mute.Addr().String(), nil }
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 			defer cancel()
-			if _, err := n1.Dial(ctx, "n2", forRaft); !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := n1.Dial(ctx, "n2", ForRaft); !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("dial: %v", err)
 			}
-			if _, err := newRaftStream(n1).Dial("n2", 20*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
+			if _, err := NewRaftStream(n1).Dial("n2", 20*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("Dial of raft: %v", err)
 			}
 			dialling := make(chan error)
 			go func() {
-				_, err := n1.Dial(t.Context(), "n2", forRaft)
+				_, err := n1.Dial(t.Context(), "n2", ForRaft)
 				dialling <- err
 			}()
 			eventually(t, "the dial waits for an answer", func() bool { return tracked(n1) == 1 })
@@ -301,7 +301,7 @@ func TestWire_DialEndsWithContext(t *testing.T) {
 }
 
 // known is how many connections a wire knows.
-func tracked(w *wire) int {
+func tracked(w *Wire) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.conns)
@@ -313,7 +313,7 @@ func TestWire_ClosedConnectionsAreForgotten(t *testing.T) {
 			var b addressBook
 			n1, n2 := wired(t, &b, wireOf(&b, "n1", files["n1"])), wired(t, &b, wireOf(&b, "n2", files["n2"]))
 			for range 3 {
-				dialled, accepted := connected(t, n1, n2, forRaft)
+				dialled, accepted := connected(t, n1, n2, ForRaft)
 				for _, c := range []net.Conn{dialled, dialled, accepted, accepted} {
 					if err := c.Close(); err != nil {
 						t.Errorf("Close: %v", err)
@@ -321,7 +321,7 @@ func TestWire_ClosedConnectionsAreForgotten(t *testing.T) {
 				}
 			}
 			b.nodes.Store("n3", n2.Addr().String())
-			if _, err := n1.Dial(soon(t), "n3", forRaft); err == nil {
+			if _, err := n1.Dial(soon(t), "n3", ForRaft); err == nil {
 				t.Error("another node was reached")
 			}
 			eventually(t, "all are forgotten", func() bool { return tracked(n1)+tracked(n2) == 0 })
@@ -333,18 +333,18 @@ func TestWire_FewWaitToBeAccepted(t *testing.T) {
 	n1, n2 := twoWires(t, nil)
 	var waiting []net.Conn
 	for range maxQueue {
-		c, err := n1.Dial(soon(t), "n2", forCalls)
+		c, err := n1.Dial(soon(t), "n2", ForCalls)
 		if err != nil {
 			t.Fatal(err)
 		}
 		waiting = append(waiting, c)
 	}
-	eventually(t, "the last is in the queue", n2.listeners[forCalls].full)
-	if _, err := n1.Dial(soon(t), "n2", forCalls); !errors.Is(err, io.EOF) {
+	eventually(t, "the last is in the queue", n2.listeners[ForCalls].full)
+	if _, err := n1.Dial(soon(t), "n2", ForCalls); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
-	connected(t, n1, n2, forRaft)
-	n2.Listener(forCalls).Close()
+	connected(t, n1, n2, ForRaft)
+	n2.Listener(ForCalls).Close()
 	for _, c := range waiting {
 		ends(t, c)
 	}
@@ -354,9 +354,9 @@ func TestWire_CloseEndsEverything(t *testing.T) {
 	for name, files := range waysToTalk(t) {
 		t.Run(name, func(t *testing.T) {
 			n1, n2 := twoWires(t, files)
-			toN2, fromN1 := connected(t, n1, n2, forRaft)
-			toN1, fromN2 := connected(t, n2, n1, forCalls)
-			waiting, err := n1.Dial(soon(t), "n2", forRaft)
+			toN2, fromN1 := connected(t, n1, n2, ForRaft)
+			toN1, fromN2 := connected(t, n2, n1, ForCalls)
+			waiting, err := n1.Dial(soon(t), "n2", ForRaft)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -374,7 +374,7 @@ func TestWire_CloseEndsEverything(t *testing.T) {
 					t.Errorf("Read: %v", err)
 				}
 			}
-			for _, p := range []purpose{forRaft, forCalls} {
+			for _, p := range []Purpose{ForRaft, ForCalls} {
 				if _, err := n2.Listener(p).Accept(); !errors.Is(err, net.ErrClosed) {
 					t.Errorf("Accept for %s: %v", p, err)
 				}
@@ -415,9 +415,9 @@ func TestWire_RefusalsDoNotFloodTheLog(t *testing.T) {
 }
 
 // transportOver is raft's side of a wire, closed with the test.
-func transportOver(t *testing.T, w *wire) *raft.NetworkTransport {
+func transportOver(t *testing.T, w *Wire) *raft.NetworkTransport {
 	t.Helper()
-	tr := raft.NewNetworkTransport(newRaftStream(w), 1, enough, io.Discard)
+	tr := raft.NewNetworkTransport(NewRaftStream(w), 1, enough, io.Discard)
 	t.Cleanup(func() {
 		if err := tr.Close(); err != nil {
 			t.Error(err)
@@ -451,18 +451,18 @@ func TestWire_RaftGoesOverIt(t *testing.T) {
 
 func TestWire_RaftEndsAlone(t *testing.T) {
 	n1, n2 := twoWires(t, nil)
-	calls, accepted := connected(t, n1, n2, forCalls)
-	dialled, _ := connected(t, n1, n2, forRaft)
-	if err := newRaftStream(n2).Close(); err != nil {
+	calls, accepted := connected(t, n1, n2, ForCalls)
+	dialled, _ := connected(t, n1, n2, ForRaft)
+	if err := NewRaftStream(n2).Close(); err != nil {
 		t.Fatal(err)
 	}
 	ends(t, dialled)
-	if _, err := newRaftStream(n2).Dial("n1", enough); !errors.Is(err, net.ErrClosed) {
+	if _, err := NewRaftStream(n2).Dial("n1", enough); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Dial: %v", err)
 	}
-	if _, err := n1.Dial(soon(t), "n2", forRaft); !errors.Is(err, io.EOF) {
+	if _, err := n1.Dial(soon(t), "n2", ForRaft); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
 	talk(t, calls, accepted)
-	connected(t, n1, n2, forCalls)
+	connected(t, n1, n2, ForCalls)
 }

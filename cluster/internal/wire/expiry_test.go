@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"crypto/x509"
@@ -48,7 +48,7 @@ func TestExpiry_OfTheNearest(t *testing.T) {
 }
 
 func TestCheckCertificate(t *testing.T) {
-	w := &wire{cfg: wireConfig{TLS: TLS{Cert: "n1.pem"}}}
+	w := &Wire{cfg: Config{TLS: TLS{Cert: "n1.pem"}}}
 	if err := w.CheckCertificate(); err != nil {
 		t.Errorf("in the clear: %v", err)
 	}

@@ -1,4 +1,4 @@
-package cluster
+package wire
 
 import (
 	"bytes"
@@ -9,9 +9,9 @@ import (
 
 func FuzzReadPreamble(f *testing.F) {
 	for _, p := range []preamble{
-		{forRaft, "test", "n1", "n2"},
-		{forCalls, "", "", ""},
-		{forCalls, strings.Repeat("c", maxName), "ñ", "n2"},
+		{ForRaft, "test", "n1", "n2"},
+		{ForCalls, "", "", ""},
+		{ForCalls, strings.Repeat("c", maxName), "ñ", "n2"},
 	} {
 		text, err := p.encode()
 		if err != nil {
@@ -58,7 +58,7 @@ func FuzzReadReply(f *testing.F) {
 		if again := got.encode(); !bytes.Equal(again, read) {
 			t.Fatalf("%v is %q, and was %q", got, again, read)
 		}
-		refusal := got.refusal(preamble{forRaft, "test", "n1", "n2"}, "127.0.0.1:1")
+		refusal := got.refusal(preamble{ForRaft, "test", "n1", "n2"}, "127.0.0.1:1")
 		if (refusal == nil) != (got.answer == welcome) || errors.Is(refusal, ErrOtherNode) != (got.answer == otherNode) {
 			t.Fatalf("answer %v means %v", got.answer, refusal)
 		}
