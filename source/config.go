@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/redact"
 )
 
 // Config says how to reach a server, and what a connector expects of it. It may be printed:
@@ -16,7 +16,7 @@ type Config struct {
 	Port           uint16
 	User           string
 	UserReference  string // if set, login errors show this instead of User
-	Password       property.Secret
+	Password       redact.Secret
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration

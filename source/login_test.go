@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cdcd/connector/property"
+	"cdcd/internal/redact"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -140,5 +140,5 @@ func TestExplain_UnknownHost(t *testing.T) {
 func sha2Account(t *testing.T, s *mysqltest.Server, name string) Config {
 	t.Helper()
 	s.Exec(t, "CREATE USER "+name+"@'%' IDENTIFIED WITH caching_sha2_password BY 's3cret'")
-	return Config{Host: s.Host, Port: uint16(s.Port), User: name, Password: property.NewSecret("s3cret"), ConnectTimeout: 10 * time.Second}
+	return Config{Host: s.Host, Port: uint16(s.Port), User: name, Password: redact.NewSecret("s3cret"), ConnectTimeout: 10 * time.Second}
 }

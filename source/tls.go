@@ -8,8 +8,8 @@ import (
 	"net"
 	"strings"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/redact"
 	"cdcd/keystore"
 )
 
@@ -55,7 +55,7 @@ type TLS struct {
 	Trust    string // file of the certificates to trust, "" for the system's
 	Identity string // file of our certificate and its key, "" for none
 	// The passwords of the two, where they are Java's stores and not in PEM.
-	TrustPassword, IdentityPassword property.Secret
+	TrustPassword, IdentityPassword redact.Secret
 }
 
 // client returns what a connection to host needs, nil for a plain one. The

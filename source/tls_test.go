@@ -18,8 +18,8 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/redact"
 )
 
 // authority signs certificates for tests and keeps them in files.
@@ -161,10 +161,10 @@ func TestTLS_Files(t *testing.T) {
 	a.write(t, "marked.pem", append([]byte("\ufeff"), pem...))
 	f("", TLS{Trust: a.path("marked.pem"), Identity: a.path("marked.pem")})
 	f("database.ssl.truststore: open ", TLS{Trust: a.path("none")})
-	password := property.NewSecret("s3cret")
+	password := redact.NewSecret("s3cret")
 	f("", TLS{Trust: a.path("trust.p12"), TrustPassword: password, Identity: a.path("own.p12"), IdentityPassword: password})
 	f("database.ssl.truststore: "+a.path("trust.p12")+" does not open without a password", TLS{Trust: a.path("trust.p12")})
-	f("database.ssl.keystore: "+a.path("own.p12")+" does not open: its password is wrong", TLS{Identity: a.path("own.p12"), IdentityPassword: property.NewSecret("other")})
+	f("database.ssl.keystore: "+a.path("own.p12")+" does not open: its password is wrong", TLS{Identity: a.path("own.p12"), IdentityPassword: redact.NewSecret("other")})
 	f("holds no certificate", TLS{Trust: a.path("empty.pem")})
 	f("database.ssl.keystore: ", TLS{Identity: a.path("ca.crt")})
 	if c, err := (TLS{Mode: TLSOff, Trust: a.path("none")}).client("h"); c != nil || err != nil {

@@ -12,6 +12,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"cdcd/internal/redact"
 )
 
 const (
@@ -78,16 +80,16 @@ func NewKey(secret Secret) (Key, error) {
 func (k Key) IsZero() bool { return k.aead == nil }
 
 // String returns a fixed text.
-func (Key) String() string { return redacted }
+func (Key) String() string { return redact.Placeholder }
 
 // Format prints the fixed text for every verb and flag.
-func (Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redacted) }
+func (Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redact.Placeholder) }
 
 // MarshalText returns the fixed text.
-func (Key) MarshalText() ([]byte, error) { return []byte(redacted), nil }
+func (Key) MarshalText() ([]byte, error) { return []byte(redact.Placeholder), nil }
 
 // MarshalJSON returns the fixed text as a JSON string.
-func (Key) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`), nil }
+func (Key) MarshalJSON() ([]byte, error) { return []byte(`"` + redact.Placeholder + `"`), nil }
 
 // Seal returns a copy of m in which each literal value that the table does not call
 // harmless, and each literal salt in a property's name, is replaced by ${sealed:…},

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"cdcd/internal/redact"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 
 func newKey(t testing.TB, text string) Key {
 	t.Helper()
-	k, err := NewKey(NewSecret(text))
+	k, err := NewKey(redact.NewSecret(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +41,7 @@ func sealedSecret(t testing.TB, k Key) string {
 func TestNewKey(t *testing.T) {
 	for n := range 20 {
 		text := strings.Repeat("q", n)
-		_, err := NewKey(NewSecret(text))
+		_, err := NewKey(redact.NewSecret(text))
 		if (err != nil) != (n < 16) {
 			t.Errorf("%d bytes: %v", n, err)
 		}
@@ -59,7 +61,7 @@ func TestKey_NeverPrints(t *testing.T) {
 	c := config{k, &k, k}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d", "%t", "%p"} {
 		for _, value := range []any{k, &k, []Key{k}, map[string]Key{"a": k}} {
-			if text := fmt.Sprintf(verb, value); !strings.Contains(text, redacted) && !strings.Contains(text, "0x") {
+			if text := fmt.Sprintf(verb, value); !strings.Contains(text, redact.Placeholder) && !strings.Contains(text, "0x") {
 				t.Errorf("%s of %T: %s", verb, value, text)
 			}
 		}
@@ -73,10 +75,10 @@ func TestKey_NeverPrints(t *testing.T) {
 	if want := `{"Key":"[redacted]","Pointer":"[redacted]"}`; string(text) != want || err != nil {
 		t.Errorf("JSON: %s, %v", text, err)
 	}
-	if text, err := k.MarshalText(); string(text) != redacted || err != nil {
+	if text, err := k.MarshalText(); string(text) != redact.Placeholder || err != nil {
 		t.Errorf("text: %s, %v", text, err)
 	}
-	if k.String() != redacted || k.IsZero() || !(Key{}).IsZero() {
+	if k.String() != redact.Placeholder || k.IsZero() || !(Key{}).IsZero() {
 		t.Error("the key itself is wrong")
 	}
 }

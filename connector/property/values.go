@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"cdcd/internal/redact"
 )
 
 // Values is a configuration that [Parse] has accepted. Getters return the
@@ -19,10 +21,10 @@ type Values struct {
 }
 
 // String hides the values, which may be secrets.
-func (v Values) String() string { return redacted }
+func (v Values) String() string { return redact.Placeholder }
 
 // GoString hides the values, which may be secrets.
-func (v Values) GoString() string { return redacted }
+func (v Values) GoString() string { return redact.Placeholder }
 
 // Set tells whether the configuration gives the property a value that is not
 // blank.
@@ -65,7 +67,7 @@ func (v Values) trimmed(name string) string {
 }
 
 // Secret returns a password.
-func (v Values) Secret(name string) Secret { return NewSecret(v.set[name]) }
+func (v Values) Secret(name string) redact.Secret { return redact.NewSecret(v.set[name]) }
 
 // Bool returns a truth value.
 func (v Values) Bool(name string) bool { return strings.EqualFold(v.trimmed(name), "true") }

@@ -1,12 +1,12 @@
-package property
+package redact
 
 import (
 	"fmt"
 	"io"
 )
 
-// redacted is what a secret prints as, whatever it is printed with.
-const redacted = "[redacted]"
+// Placeholder is what a secret prints as, whatever it is printed with.
+const Placeholder = "[redacted]"
 
 // Secret is a value that must not be seen. It prints, marshals and formats as
 // a fixed text; only Reveal gives the value.
@@ -22,13 +22,13 @@ func (s Secret) Reveal() string { return s.text }
 func (s Secret) IsZero() bool { return s.text == "" }
 
 // String returns a fixed text.
-func (Secret) String() string { return redacted }
+func (Secret) String() string { return Placeholder }
 
 // Format prints the fixed text for every verb and flag.
-func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redacted) }
+func (Secret) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, Placeholder) }
 
 // MarshalText returns the fixed text.
-func (Secret) MarshalText() ([]byte, error) { return []byte(redacted), nil }
+func (Secret) MarshalText() ([]byte, error) { return []byte(Placeholder), nil }
 
 // MarshalJSON returns the fixed text as a JSON string.
-func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + redacted + `"`), nil }
+func (Secret) MarshalJSON() ([]byte, error) { return []byte(`"` + Placeholder + `"`), nil }

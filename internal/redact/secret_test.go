@@ -1,4 +1,4 @@
-package property
+package redact
 
 import (
 	"encoding/json"
@@ -27,7 +27,7 @@ func TestSecret_NeverPrints(t *testing.T) {
 	if err != nil || strings.Contains(string(text), hidden) {
 		t.Errorf("JSON: %s, %v", text, err)
 	}
-	if s.Reveal() != hidden || s.String() != redacted || s.IsZero() || !NewSecret("").IsZero() {
+	if s.Reveal() != hidden || s.String() != Placeholder || s.IsZero() || !NewSecret("").IsZero() {
 		t.Error("the value itself is wrong")
 	}
 }
