@@ -171,12 +171,12 @@ type monitoredConnector struct {
 	worker config.Worker
 	name   string
 
-	parsed  *config.Config
+	parsed  *monitor.Config
 	version configVersion // the one that was parsed
 }
 
 // Config parses each version once, since resolving a reference may call a secret store.
-func (c *monitoredConnector) Config(refresh bool) (*config.Config, error) {
+func (c *monitoredConnector) Config(refresh bool) (*monitor.Config, error) {
 	var sealed []byte
 	var version configVersion
 	c.node.Read(func(s *offsets.State) { sealed, version = s.Config(c.name), configVersionOf(s, c.name) })
@@ -191,7 +191,8 @@ func (c *monitoredConnector) Config(refresh bool) (*config.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.parsed, c.version = &cfg, version
+	c.parsed = &monitor.Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter, LiteralName: config.LiteralName}
+	c.version = version
 	return c.parsed, nil
 }
 

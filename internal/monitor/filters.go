@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/message"
 	"cdcd/schema"
@@ -225,7 +224,7 @@ func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 		ids = append(ids, schema.ID{Database: row[0].String, Name: row[1].String})
 	}
 	for _, entry := range c.cfg.Filter.Idle(ids) {
-		if id, ok := config.LiteralName(entry); ok {
+		if id, ok := c.cfg.LiteralName(entry); ok {
 			ids = append(ids, id)
 		}
 	}

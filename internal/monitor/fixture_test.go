@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { mysqltest.Main(m) }
 type fixture struct {
 	t       *testing.T
 	server  *mysqltest.Server
-	cfg     config.Config
+	cfg     Config
 	pos     event.Position
 	monitor *Monitor
 	logs    *observer.ObservedLogs
@@ -55,12 +55,13 @@ func newFixture(t *testing.T, server *mysqltest.Server, props map[string]string)
 		t.Fatal(err)
 	}
 	core, logs := observer.New(zap.InfoLevel)
-	f := &fixture{t: t, server: server, cfg: cfg, logs: logs}
+	f := &fixture{t: t, server: server, logs: logs}
+	f.cfg = Config{Source: cfg.Source(), Streams: cfg.Snapshot.Streams(), Filter: cfg.Filter, LiteralName: config.LiteralName}
 	f.monitor = New(f, zap.New(core))
 	return f
 }
 
-func (f *fixture) Config(refresh bool) (*config.Config, error) {
+func (f *fixture) Config(refresh bool) (*Config, error) {
 	if refresh {
 		f.refreshes++
 	}
@@ -96,7 +97,7 @@ func (f *fixture) expect(want ...string) *Status {
 // end returns the end of the server's binlog.
 func (f *fixture) end() event.Position {
 	f.t.Helper()
-	server, err := source.Dial(f.t.Context(), f.cfg.Source())
+	server, err := source.Dial(f.t.Context(), f.cfg.Source)
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/panics"
+	"cdcd/schema"
 	"cdcd/source"
 )
 
@@ -66,11 +66,28 @@ func (p *Problem) fix(text string) *Problem {
 
 func (p *Problem) blocking() { p.Blocking = true }
 
+// Config is the part of a connector's configuration that the checks need.
+type Config struct {
+	Source  source.Config
+	Streams bool // the connector reads the binlog
+	Filter  Filter
+	// LiteralName returns the table that an entry of the include list names, unless it is a pattern.
+	LiteralName func(entry string) (schema.ID, bool)
+}
+
+// Filter selects the captured tables. The filter of connector/config implements it.
+type Filter interface {
+	Table(schema.ID) bool
+	Signals(schema.ID) bool
+	HasIncludeList() bool
+	Idle(tables []schema.ID) (unmatchedEntries []string)
+}
+
 // Connector provides a connector's configuration and position to a [Monitor].
 type Connector interface {
 	// Config returns the current configuration. If refresh is set, the previous one did not
 	// work, and its references are resolved again.
-	Config(refresh bool) (*config.Config, error)
+	Config(refresh bool) (*Config, error)
 	// Position returns the stored position, which is zero before the first start.
 	Position() event.Position
 }
@@ -83,7 +100,7 @@ type Monitor struct {
 	wake      chan struct{}
 
 	// The remaining fields belong to Run.
-	cfg     *config.Config
+	cfg     *Config
 	login   loginState
 	tables  tableList
 	history fileHistory
@@ -148,7 +165,7 @@ func (m *Monitor) check(ctx context.Context) {
 	switch {
 	case ctx.Err() != nil:
 		return
-	case err == nil && !m.cfg.Snapshot.Streams():
+	case err == nil && !m.cfg.Streams:
 		m.status.Store(nil)
 		return
 	case err != nil:
@@ -171,8 +188,8 @@ func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error
 	if cfg != m.cfg {
 		m.cfg, m.tables = cfg, tableList{}
 	}
-	if err == nil && cfg.Snapshot.Streams() {
-		server, err = source.Dial(ctx, cfg.Source())
+	if err == nil && cfg.Streams {
+		server, err = source.Dial(ctx, cfg.Source)
 	}
 	switch m.login.err = err; {
 	case err == nil:
@@ -242,8 +259,8 @@ func (m *Monitor) logChanges(problems []*Problem, complete bool) {
 	m.logged = current
 }
 
-// CheckReplication checks the replication of a server once.
-func CheckReplication(ctx context.Context, server *source.Server, info source.ServerInfo, cfg *config.Config) *Status {
+// CheckReplication checks the replication of a server once. It ignores cfg.Source and cfg.Streams.
+func CheckReplication(ctx context.Context, server *source.Server, info source.ServerInfo, cfg *Config) *Status {
 	c := &checker{cfg: cfg, server: server, info: info, tables: &tableList{}, status: &Status{}}
 	err := c.readVariables(ctx)
 	if err == nil {
@@ -257,7 +274,7 @@ func CheckReplication(ctx context.Context, server *source.Server, info source.Se
 
 // checker holds the connection and the results of one check.
 type checker struct {
-	cfg       *config.Config
+	cfg       *Config
 	server    *source.Server
 	info      source.ServerInfo
 	variables map[string]string

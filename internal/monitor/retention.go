@@ -110,8 +110,8 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 		return nil
 	}
 	at, rotated, err := file.LastWrite(ctx, binlog.Config{
-		Flavor: c.info.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(),
-		TLS: c.server.TLS(), ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(), Server: c.info.ServerID, Instance: c.info.Instance,
+		Flavor: c.info.Flavor, Host: c.cfg.Source.Host, Port: c.cfg.Source.Port, User: c.cfg.Source.User, Password: c.cfg.Source.Password.Reveal(),
+		TLS: c.server.TLS(), ConnectTimeout: c.cfg.Source.ConnectTimeout, Session: source.SessionSettings(), Server: c.info.ServerID, Instance: c.info.Instance,
 	})
 	if err != nil {
 		return err

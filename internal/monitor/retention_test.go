@@ -117,7 +117,7 @@ func TestPurge_NeededFile(t *testing.T) {
 
 			// The dump of a connector is not interrupted, and does not change the result.
 			tailer, err := binlog.Open(t.Context(), binlog.Config{
-				Flavor: f.cfg.Flavor, Host: f.cfg.Host, Port: f.cfg.Port, User: "root", ServerID: f.cfg.ServerID, Start: current,
+				Flavor: f.cfg.Source.Flavor, Host: f.cfg.Source.Host, Port: f.cfg.Source.Port, User: "root", ServerID: f.cfg.Source.ServerID, Start: current,
 				Tables: schema.New(), Capture: func(schema.ID) bool { return false }, Health: func(err error) { t.Errorf("the dump was interrupted: %v", err) },
 			})
 			if err != nil {
