@@ -1,121 +1,91 @@
 package registry
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
+
+	"github.com/twmb/avro"
 )
 
-// avroType is a schema of Avro, as far as it says what values are.
-type avroType struct {
-	kind   string      // as Avro calls it, such as record or long; union for one of several
-	name   string      // of a record, an enum or a fixed, with its namespace
-	fields []avroField // of a record
-	parts  []*avroType // the branches of a union; the items of an array; the values of a map
-	labels []string    // of an enum
-	size   int         // of a fixed
-	scale  int         // of a decimal; -1 for what is none
-}
+// annotationKey matches the keys of attributes that do not affect the encoding. It cannot match
+// within a string, in which quotes are escaped.
+var annotationKey = regexp.MustCompile(`"(default|logicalType|precision|scale|order|aliases)"\s*:`)
 
-type avroField struct {
-	name string
-	of   *avroType
-	// fills tells that there is a default for values that lack the field.
-	fills bool
-}
+var unknownType = regexp.MustCompile(`unknown (?:type|primitive) "(.*)"`)
 
-// parseAvro reads a schema.
-func parseAvro(text string) (*avroType, error) {
-	var tree any
-	if err := json.Unmarshal([]byte(text), &tree); err != nil {
+// parseAvro parses a schema as leniently as a registry does. The library would reject an invalid
+// default or decimal, so annotations become custom properties: "scale" is Props["@scale"].
+func parseAvro(text string) (*avro.Schema, error) {
+	s, err := avro.Parse(annotationKey.ReplaceAllString(text, `"@$1":`), allowAnyName())
+	if err == nil {
+		return s, nil
+	}
+	if !json.Valid([]byte(text)) {
 		return nil, errors.New("the schema is no JSON")
 	}
-	return avroNames{}.parse(tree, "")
-}
-
-// avroNames are the types that a schema has named so far.
-type avroNames map[string]*avroType
-
-func (n avroNames) parse(tree any, space string) (*avroType, error) {
-	switch s := tree.(type) {
-	case string:
-		if slices.Contains(primitives, s) {
-			return &avroType{kind: s, scale: -1}, nil
-		}
-		if known := n[fullName(s, space)]; known != nil {
-			return known, nil
-		}
-		return nil, fmt.Errorf("the schema has no type %s", s)
-	case []any:
-		parts, err := n.all(s, space)
-		return &avroType{kind: "union", parts: parts}, err
-	case map[string]any:
-		return n.object(s, space)
+	if m := unknownType.FindStringSubmatch(err.Error()); m != nil {
+		return nil, fmt.Errorf("the schema has no type %s", m[1])
 	}
 	return nil, errors.New("the schema is none of Avro")
 }
 
-func (n avroNames) all(list []any, space string) (types []*avroType, err error) {
-	for _, one := range list {
-		t, err := n.parse(one, space)
-		if err != nil {
-			return nil, err
-		}
-		types = append(types, t)
-	}
-	return types, nil
+func allowAnyName() avro.SchemaOpt { return avro.WithLaxNames(func(string) error { return nil }) }
+
+// logicalType returns the logical type of n, or "", and its scale.
+func logicalType(n *avro.SchemaNode) (name string, scale int64) {
+	name, _ = n.Props["@logicalType"].(string)
+	scale, _ = n.Props["@scale"].(int64)
+	return name, scale
 }
 
-func (n avroNames) object(s map[string]any, space string) (*avroType, error) {
-	kind, ok := s["type"].(string)
-	if !ok {
-		return n.parse(s["type"], space)
-	}
-	t := &avroType{kind: kind, scale: -1}
-	switch kind {
-	case "array", "map":
-		of, err := n.parse(cmpOr(s["items"], s["values"]), space)
-		t.parts = []*avroType{of}
-		return t, err
-	case "record", "enum", "fixed":
-		return t, n.named(t, s, space)
-	}
-	if s["logicalType"] == "decimal" {
-		scale, _ := s["scale"].(float64)
-		t.scale = int(scale)
-	}
-	if slices.Contains(primitives, kind) {
-		return t, nil
-	}
-	return n.parse(kind, space)
+// scopedType is a type with the namespace in which its name is resolved.
+type scopedType struct {
+	*avro.SchemaNode
+
+	scope string
 }
 
-// named reads a type that others may refer to, itself included.
-func (n avroNames) named(t *avroType, s map[string]any, space string) error {
-	if within, ok := s["namespace"].(string); ok {
-		space = within
+// listTypes returns n and all types nested in it, in the order of the schema's text.
+func listTypes(n *avro.SchemaNode, scope string) []scopedType {
+	all := []scopedType{{n, scope}}
+	for i := range n.Fields {
+		all = append(all, listTypes(&n.Fields[i].Type, namespaceOf(n))...)
 	}
-	name, _ := s["name"].(string)
-	t.name = fullName(name, space)
-	n[t.name] = t
-	size, _ := s["size"].(float64)
-	t.size = int(size)
-	labels, _ := s["symbols"].([]any)
-	for _, label := range labels {
-		text, _ := label.(string)
-		t.labels = append(t.labels, text)
+	for i := range n.Branches {
+		all = append(all, listTypes(&n.Branches[i], scope)...)
 	}
-	fields, _ := s["fields"].([]any)
-	for _, field := range fields {
-		f, _ := field.(map[string]any)
-		of, err := n.parse(f["type"], spaceOf(t.name))
-		if err != nil {
-			return err
-		}
-		name, _ := f["name"].(string)
-		_, fills := f["default"]
-		t.fields = append(t.fields, avroField{name: name, of: of, fills: fills})
+	if element := cmp.Or(n.Items, n.Values); element != nil {
+		all = append(all, listTypes(element, scope)...)
 	}
-	return nil
+	return all
+}
+
+// namespaceOf returns the namespace of a named type. A qualified name overrides the attribute.
+func namespaceOf(n *avro.SchemaNode) string {
+	if i := strings.LastIndexByte(n.Name, '.'); i >= 0 {
+		return n.Name[:i]
+	}
+	return n.Namespace
+}
+
+// sameForm reports whether values of two Avro schemas have the same bytes and the same names.
+// If both schemas give a value a logical type, the types and their scales must be equal too.
+// Source: the parsing canonical form of Avro's specification.
+func sameForm(a, b string) bool {
+	x, errX := parseAvro(a)
+	y, errY := parseAvro(b)
+	if errX != nil || errY != nil || !bytes.Equal(x.Canonical(), y.Canonical()) {
+		return false
+	}
+	return slices.EqualFunc(listTypes(x.Root(), ""), listTypes(y.Root(), ""), func(s, t scopedType) bool {
+		name, scale := logicalType(s.SchemaNode)
+		otherName, otherScale := logicalType(t.SchemaNode)
+		return name == "" || otherName == "" || name == otherName && scale == otherScale
+	})
 }

@@ -101,6 +101,32 @@ func TestReader_JSON(t *testing.T) {
 	f(`{"type":"enum","name":"e","symbols":["a","b"]}`, "02", `"b"`)
 	f(`{"type":"record","name":"r","fields":[{"name":"f","type":{"type":"fixed","name":"x","size":1}},{"name":"g","type":["null","r"]}]}`, "ff00", `{"f":"/w==","g":null}`)
 	f(`"int"`, "0202", "the value does not fit schema 1")
+
+	// Fields and entries keep their order, and repeated keys remain.
+	f(`{"type":"record","name":"my-db.r","fields":[{"name":"z","type":"int"},{"name":"ä","type":"int"},{"name":"a","type":"int"}]}`, "020406", `{"z":1,"ä":2,"a":3}`)
+	f(`[{"type":"array","items":"int"},{"type":"map","values":["null","int"]}]`, "0206027a0002610202027a020400", `{"z":null,"a":1,"z":2}`)
+	f(`{"type":"map","values":{"type":"map","values":"int"}}`, "02026b0000", `{"k":{}}`)
+	f(`{"type":"record","name":"a.r","fields":[{"name":"m","type":{"type":"map","values":"r"}}]}`, "02026b0000", `{"m":{"k":{"m":{}}}}`)
+	f(`{"type":"array","items":{"type":"record","name":"r","fields":[]}}`, "0400", "[{},{}]")
+
+	f(`"float"`, "cdcccc3d", "0.1")
+	f(`"float"`, "0000c07f", `"NaN"`)
+	f(`"double"`, "0000000080842e41", "1e+06")
+	f(`"string"`, "063cfffe", "\"\\u003c\uFFFD\"")
+	f(`["null","bytes"]`, "0200", `""`)
+	f(`{"type":"int","logicalType":"date"}`, "02", "1")
+	f(`{"type":"long","logicalType":"timestamp-millis"}`, "01", "-1")
+	f(`{"type":"bytes","logicalType":"decimal","scale":2,"precision":4}`, "ff", `"/w=="`)
+
+	// Invalid annotations do not make a value unreadable.
+	f(`["null",{"type":"bytes","logicalType":"decimal","scale":3,"precision":1}]`, "020201", "0.001")
+	f(`["null",{"type":"bytes","logicalType":"decimal","scale":-2}]`, "0202ff", `"/w=="`)
+	f(`{"type":"record","name":"r","fields":[{"name":"default","type":"int","default":"x"}]}`, "02", `{"default":1}`)
+
+	f(`{`, "", "the schema is no JSON")
+	f(`3`, "", "the schema is none of Avro")
+	f(`"a.B"`, "", "the schema has no type a.B")
+	f(`["null","B"]`, "", "the schema has no type B")
 }
 
 // TestReader_Strange: what has no id is left as it is, and what does not fit is an error
@@ -114,6 +140,38 @@ func TestReader_Strange(t *testing.T) {
 		if got, err := r.JSON(t.Context(), []byte(bad)); err == nil {
 			t.Errorf("%q is %s", bad, got)
 		}
+	}
+}
+
+// TestReader_Oversized checks that lengths and nesting cannot exhaust the memory or the stack.
+func TestReader_Oversized(t *testing.T) {
+	const huge = "\xfe\xff\xff\xff\x0f"
+	for schema, value := range map[string]string{
+		`"string"`:                                      huge,
+		`"int"`:                                         "\xff" + huge,
+		`{"type":"array","items":"long"}`:               huge,
+		`{"type":"array","items":"null"}`:               strings.Repeat("\x7e", 1<<20) + "\x00",
+		`{"type":"map","values":"null"}`:                huge,
+		`{"type":"fixed","name":"f","size":2000000000}`: "x",
+		`{"type":"record","name":"r","fields":[{"name":"f","type":"r"}]}`:          "",
+		`{"type":"record","name":"r","fields":[{"name":"f","type":["null","r"]}]}`: strings.Repeat("\x02", 1<<20) + "\x00",
+	} {
+		if _, err := reader(t, schema).JSON(t.Context(), []byte("\x00\x00\x00\x00\x01"+value)); err == nil {
+			t.Errorf("%s: no error", schema)
+		}
+	}
+}
+
+// TestBreaks_Reference compares a recursive record that only a reference reaches in both schemas.
+func TestBreaks_Reference(t *testing.T) {
+	schema := func(field, kind string) string {
+		return `{"type":"record","name":"a.Outer","fields":[
+			{"name":"` + field + `","default":null,"type":["null",{"type":"record","name":"Inner","fields":[
+				{"name":"next","type":["null","Inner"]},{"name":"n","type":"` + kind + `"}]}]},
+			{"name":"second","type":"Inner"}]}`
+	}
+	if got := Breaks(schema("old", "long"), schema("new", "int")); len(got) != 1 || got[0].Field != "second.n" {
+		t.Errorf("got %v, want one break at second.n", got)
 	}
 }
 

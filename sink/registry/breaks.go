@@ -1,9 +1,12 @@
 package registry
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/twmb/avro"
 )
 
 // Break is a reason why values cannot be read with another schema than their own.
@@ -33,12 +36,28 @@ func Breaks(written, next string) []Break {
 	if errW != nil || errR != nil {
 		return nil
 	}
-	return comparison{}.breaks(r, w, "")
+	return comparison{}.breaks(resolveReferences(r.Root()), resolveReferences(w.Root()), "")
+}
+
+// resolveReferences replaces each reference by its definition. Unlike the library's
+// ExpandReferences, it also resolves recursive types, so the result may contain cycles.
+func resolveReferences(root *avro.SchemaNode) *avro.SchemaNode {
+	defined := map[string]*avro.SchemaNode{}
+	for _, t := range listTypes(root, "") {
+		switch t.Type {
+		case "null", "boolean", "int", "long", "float", "double", "bytes", "string", "array", "map", "union":
+		case "record", "enum", "fixed":
+			defined[fullName(t.SchemaNode)] = t.SchemaNode
+		default:
+			*t.SchemaNode = *cmp.Or(defined[t.scope+"."+t.Type], defined[t.Type], t.SchemaNode)
+		}
+	}
+	return root
 }
 
 // comparison has the pairs of records that were compared: each breaks once, also where
 // both images of a row have it.
-type comparison map[[2]*avroType]bool
+type comparison map[[2]string]bool
 
 // The rules of Avro that a change may break.
 const (
@@ -49,23 +68,23 @@ const (
 )
 
 // breaks compares the type that a reader has with the one that values were written as.
-func (c comparison) breaks(reader, writer *avroType, at string) (all []Break) {
+func (c comparison) breaks(reader, writer *avro.SchemaNode, at string) (all []Break) {
 	switch {
-	case writer.kind == "union":
-		for _, branch := range writer.parts {
-			all = append(all, c.breaks(reader, branch, at)...)
+	case writer.Type == "union":
+		for _, branch := range writer.Branches {
+			all = append(all, c.breaks(reader, &branch, at)...)
 		}
 		return all
-	case reader.kind == "union":
+	case reader.Type == "union":
 		return c.branch(reader, writer, at)
-	case reader.kind != writer.kind:
-		if slices.Contains(readable[reader.kind], writer.kind) {
+	case reader.Type != writer.Type:
+		if slices.Contains(readable[reader.Type], writer.Type) {
 			return nil
 		}
-		return []Break{{Field: at, Rule: otherType, Why: writer.said() + " cannot be read as " + reader.kind}}
-	case reader.kind == "array", reader.kind == "map":
-		return c.breaks(reader.parts[0], writer.parts[0], at)
-	case reader.kind == "record":
+		return []Break{{Field: at, Rule: otherType, Why: typeName(writer) + " cannot be read as " + reader.Type}}
+	case reader.Type == "array", reader.Type == "map":
+		return c.breaks(cmp.Or(reader.Items, reader.Values), cmp.Or(writer.Items, writer.Values), at)
+	case reader.Type == "record":
 		return c.record(reader, writer, at)
 	}
 	return nil
@@ -77,43 +96,43 @@ var readable = map[string][]string{
 }
 
 // branch finds the branch of a union that reads a type.
-func (c comparison) branch(reader, writer *avroType, at string) []Break {
-	missing := []Break{{Field: at, Rule: lacksBranch, Why: writer.said() + " cannot be read any more"}}
-	for _, branch := range reader.parts {
-		found := c.breaks(branch, writer, at)
+func (c comparison) branch(reader, writer *avro.SchemaNode, at string) []Break {
+	missing := []Break{{Field: at, Rule: lacksBranch, Why: typeName(writer) + " cannot be read any more"}}
+	for _, branch := range reader.Branches {
+		found := c.breaks(&branch, writer, at)
 		if len(found) == 0 {
 			return nil
 		}
-		if branch.kind == writer.kind {
+		if branch.Type == writer.Type {
 			missing = found
 		}
 	}
 	return missing
 }
 
-func (t *avroType) said() string {
-	if t.kind == "null" {
+func typeName(t *avro.SchemaNode) string {
+	if t.Type == "null" {
 		return "NULL"
 	}
-	return t.kind
+	return t.Type
 }
 
-func (c comparison) record(reader, writer *avroType, at string) (all []Break) {
-	pair := [2]*avroType{reader, writer}
+func (c comparison) record(reader, writer *avro.SchemaNode, at string) (all []Break) {
+	pair := [2]string{fullName(reader), fullName(writer)}
 	if c[pair] {
 		return nil
 	}
 	c[pair] = true
-	if a, b := shortName(reader.name), shortName(writer.name); a != b {
+	if a, b := shortName(reader.Name), shortName(writer.Name); a != b {
 		return []Break{{Field: at, Rule: otherName, Why: fmt.Sprintf("the record %s is called %s now", b, a)}}
 	}
-	for _, f := range reader.fields {
-		within := strings.TrimPrefix(at+"."+f.name, ".")
-		i := slices.IndexFunc(writer.fields, func(g avroField) bool { return g.name == f.name })
-		switch {
+	for _, f := range reader.Fields {
+		within := strings.TrimPrefix(at+"."+f.Name, ".")
+		i := slices.IndexFunc(writer.Fields, func(g avro.SchemaField) bool { return g.Name == f.Name })
+		switch _, hasDefault := f.Props["@default"]; {
 		case i >= 0:
-			all = append(all, c.breaks(f.of, writer.fields[i].of, within)...)
-		case !f.fills:
+			all = append(all, c.breaks(&f.Type, &writer.Fields[i].Type, within)...)
+		case !hasDefault:
 			all = append(all, Break{Field: within, Rule: lacksDefault, Why: "it is new, NOT NULL, and has no default"})
 		}
 	}
@@ -122,6 +141,4 @@ func (c comparison) record(reader, writer *avroType, at string) (all []Break) {
 
 func shortName(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }
 
-func spaceOf(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, shortName(name)), ".")
-}
+func fullName(n *avro.SchemaNode) string { return namespaceOf(n) + "." + shortName(n.Name) }

@@ -1,28 +1,28 @@
 package registry
 
 import (
+	"bytes"
 	"context"
-	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"math"
-	"math/big"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/twmb/avro"
+
+	"cdcd/internal/java"
 )
 
 // Reader reads keys and values that begin with the id of a schema. One goroutine at a time
 // may use it.
 type Reader struct {
 	client *Client
-	known  map[uint32]*avroType // by id; nil for what is none of Avro
+	known  map[uint32]*avro.Schema // by id; nil for what is none of Avro
 }
 
 // NewReader returns a reader that asks a client's registry for schemas.
-func NewReader(c *Client) *Reader { return &Reader{client: c, known: map[uint32]*avroType{}} }
+func NewReader(c *Client) *Reader { return &Reader{client: c, known: map[uint32]*avro.Schema{}} }
 
 // JSON returns what a key or a value says, as JSON: bytes in base64, and decimals as
 // numbers. What has no id is returned as it is, and so is what is after an id of another
@@ -44,19 +44,18 @@ func (r *Reader) JSON(ctx context.Context, data []byte) ([]byte, error) {
 	if t == nil {
 		return data[front:], nil
 	}
-	v := avroValue{rest: data[front:]}
-	if t.kind == "bytes" { // which stand without their length
-		return appendBase64(nil, v.rest), nil
+	if t.String() == `"bytes"` { // which stand without their length
+		return json.Marshal(data[front:])
 	}
-	v.append(t)
-	if v.short || len(v.rest) > 0 {
+	var v any
+	if rest, err := t.Decode(data[front:], &v); err != nil || len(rest) > 0 {
 		return nil, fmt.Errorf("the value does not fit schema %d", id)
 	}
-	return v.text, nil
+	return appendJSON(nil, v), nil
 }
 
 // schema returns the schema with an id, nil where it is none of Avro.
-func (c *Client) schema(ctx context.Context, id uint32) (*avroType, error) {
+func (c *Client) schema(ctx context.Context, id uint32) (*avro.Schema, error) {
 	var answer struct{ SchemaType, Schema string }
 	if err := c.get(ctx, Schema{Subject: fmt.Sprintf("with the id %d", id)}, fmt.Sprintf("/schemas/ids/%d", id), &answer); err != nil {
 		return nil, err
@@ -64,183 +63,102 @@ func (c *Client) schema(ctx context.Context, id uint32) (*avroType, error) {
 	if !slices.Contains([]string{"", "AVRO"}, answer.SchemaType) {
 		return nil, nil
 	}
-	return parseAvro(answer.Schema)
+	return compileDecoder(answer.Schema)
 }
 
-// avroValue writes as text what is left of a value.
-type avroValue struct {
-	rest  []byte
-	text  []byte
-	short bool // there was less than the schema says, or something else
-}
+// entriesField is the only field of a record that replaces a map. It is not a valid Avro name.
+const entriesField = "@entries"
 
-func (v *avroValue) take(n int64) []byte {
-	if n < 0 || n > int64(len(v.rest)) {
-		v.short, v.rest = true, nil
-		return nil
+// compileDecoder returns a schema that decodes values for appendJSON.
+func compileDecoder(text string) (*avro.Schema, error) {
+	s, err := parseAvro(text)
+	if err != nil {
+		return nil, err
 	}
-	b := v.rest[:n]
-	v.rest = v.rest[n:]
-	return b
+	root := s.Root()
+	if root.Type == "bytes" {
+		return avro.Parse(`"bytes"`)
+	}
+	// A Go map would lose the order of the entries. An array of pairs has the same encoding.
+	for i, t := range slices.Backward(listTypes(root, "")) {
+		if t.Type == "map" {
+			fields := []avro.SchemaField{{Name: "key", Type: avro.SchemaNode{Type: "string"}}, {Name: "value", Type: *t.Values}}
+			entry := avro.SchemaNode{Type: "record", Name: fmt.Sprint("@entry", i), Namespace: t.scope, Fields: fields}
+			// The array is wrapped in a record, because a union must not contain two arrays.
+			fields = []avro.SchemaField{{Name: entriesField, Type: avro.SchemaNode{Type: "array", Items: &entry}}}
+			*t.SchemaNode = avro.SchemaNode{Type: "record", Name: fmt.Sprint("@map", i), Namespace: t.scope, Fields: fields}
+		}
+	}
+	// The library passes a record's properties to decodeRecord, but not its fields.
+	for _, t := range listTypes(root, "") {
+		var names []any
+		for _, f := range t.Fields {
+			names = append(names, f.Name)
+			t.Props = map[string]any{"@fields": names}
+		}
+	}
+	return root.Schema(allowAnyName(), avro.CustomType{AvroType: "record", Decode: decodeRecord}, avro.CustomType{AvroType: "bytes", Decode: decodeDecimal})
 }
 
-func (v *avroValue) long() int64 {
-	n, size := binary.Varint(v.rest)
-	v.take(int64(max(size, 0)))
-	v.short = v.short || size <= 0
-	return n
-}
+// member is a field of a record or an entry of a map.
+type member struct{ key, value any }
 
-// append writes a value of a type. It goes no further after what does not fit.
-func (v *avroValue) append(t *avroType) {
-	if v.short {
-		return
-	}
-	switch t.kind {
-	case "union":
-		if i := v.long(); i >= 0 && i < int64(len(t.parts)) {
-			v.append(t.parts[i])
-			return
-		}
-		v.short = true
-	case "record":
-		for i, f := range t.fields {
-			v.text = append(v.text, "{,"[min(i, 1)])
-			v.quoted(f.name)
-			v.text = append(v.text, ':')
-			v.append(f.of)
-		}
-		if len(t.fields) == 0 {
-			v.text = append(v.text, '{')
-		}
-		v.text = append(v.text, '}')
-	case "array", "map":
-		v.items(t)
-	default:
-		v.single(t)
-	}
-}
-
-// items writes an array or a map, which come in blocks. A block with a negative number of
-// items says how long it is, too.
-func (v *avroValue) items(t *avroType) {
-	marks := "[]"
-	if t.kind == "map" {
-		marks = "{}"
-	}
-	v.text = append(v.text, marks[0])
-	for first := true; !v.short; {
-		n := v.long()
-		if n == 0 {
-			break
-		}
-		if n < 0 {
-			n = -n
-			v.long()
-		}
-		for ; n > 0 && !v.short; n-- {
-			if !first {
-				v.text = append(v.text, ',')
+// decodeRecord returns the ordered members of a record, or of a map that compileDecoder replaced.
+func decodeRecord(v any, n *avro.SchemaNode) (any, error) {
+	fields, members := v.(map[string]any), []member{}
+	if entries, ok := fields[entriesField].([]any); ok {
+		for _, entry := range entries {
+			if pair, _ := entry.([]member); len(pair) == 2 {
+				members = append(members, member{pair[0].value, pair[1].value})
 			}
-			if first = false; t.kind == "map" {
-				v.quoted(string(v.take(v.long())))
-				v.text = append(v.text, ':')
-			}
-			left := len(v.rest)
-			v.append(t.parts[0])
-			v.short = v.short || len(v.rest) == left && n > maxEmpty // which nothing would end
 		}
+		return members, nil
 	}
-	v.text = append(v.text, marks[1])
-}
-
-// maxEmpty bounds how many items without any byte a block may have.
-const maxEmpty = 1 << 16
-
-func (v *avroValue) single(t *avroType) {
-	switch t.kind {
-	case "null":
-		v.text = append(v.text, "null"...)
-	case "boolean":
-		b := v.take(1)
-		v.text = strconv.AppendBool(v.text, len(b) > 0 && b[0] != 0)
-	case "int", "long":
-		v.text = strconv.AppendInt(v.text, v.long(), 10)
-	case "float":
-		if b := v.take(4); b != nil {
-			v.real(float64(math.Float32frombits(binary.LittleEndian.Uint32(b))), 32)
-		}
-	case "double":
-		if b := v.take(8); b != nil {
-			v.real(math.Float64frombits(binary.LittleEndian.Uint64(b)), 64)
-		}
-	case "string":
-		v.quoted(string(v.take(v.long())))
-	case "bytes":
-		v.bytes(t, v.take(v.long()))
-	case "fixed":
-		v.bytes(t, v.take(int64(t.size)))
-	case "enum":
-		i := v.long()
-		if i < 0 || i >= int64(len(t.labels)) {
-			v.short = true
-			return
-		}
-		v.quoted(t.labels[i])
-	default:
-		v.short = true
+	names, _ := n.Props["@fields"].([]any)
+	for _, name := range names {
+		members = append(members, member{name, fields[fmt.Sprint(name)]})
 	}
-}
-
-// real writes a number; JSON has no word for those that are none.
-func (v *avroValue) real(f float64, bits int) {
-	if math.IsNaN(f) || math.IsInf(f, 0) {
-		v.quoted(strconv.FormatFloat(f, 'g', -1, bits))
-		return
-	}
-	v.text = strconv.AppendFloat(v.text, f, 'g', -1, bits)
-}
-
-func (v *avroValue) bytes(t *avroType, b []byte) {
-	if t.scale < 0 {
-		v.text = appendBase64(v.text, b)
-		return
-	}
-	v.text = append(v.text, decimal(b, t.scale)...)
-}
-
-// decimal is the number that is in two's complement in b, times ten to the power of -scale.
-func decimal(b []byte, scale int) string {
-	n := new(big.Int).SetBytes(b)
-	if len(b) > 0 && b[0] >= 1<<7 {
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(len(b))*8))
-	}
-	digits, sign := n.String(), ""
-	if n.Sign() < 0 {
-		digits, sign = digits[1:], "-"
-	}
-	if scale <= 0 {
-		return sign + digits + strings.Repeat("0", min(-scale, maxScale))
-	}
-	if scale = min(scale, maxScale); len(digits) <= scale {
-		digits = strings.Repeat("0", scale+1-len(digits)) + digits
-	}
-	return sign + digits[:len(digits)-scale] + "." + digits[len(digits)-scale:]
+	return members, nil
 }
 
 // maxScale is more than any database has.
 const maxScale = 1000
 
-func (v *avroValue) quoted(text string) {
-	if !utf8.ValidString(text) {
-		text = strings.ToValidUTF8(text, "\uFFFD")
+// decodeDecimal converts a decimal to a JSON number. It skips other bytes.
+func decodeDecimal(v any, n *avro.SchemaNode) (any, error) {
+	name, scale := logicalType(n)
+	if name != "decimal" || scale < 0 {
+		return nil, avro.ErrSkipCustomType
 	}
-	quoted, _ := json.Marshal(text) // of a string: does not fail
-	v.text = append(v.text, quoted...)
+	digits, negative := bytes.CutPrefix(java.AppendDecimal(nil, v.([]byte), 0), []byte("-"))
+	return json.Number(java.AppendPlainDecimal(nil, digits, negative, int(min(scale, maxScale)))), nil
 }
 
-func appendBase64(dst, b []byte) []byte {
-	dst = append(dst, '"')
-	dst = base64.StdEncoding.AppendEncode(dst, b)
-	return append(dst, '"')
+// appendJSON appends a decoded value.
+func appendJSON(dst []byte, value any) []byte {
+	switch v := value.(type) {
+	case []member:
+		dst = append(dst, '{')
+		for _, m := range v {
+			dst = append(appendJSON(dst, m.key), ':')
+			dst = append(appendJSON(dst, m.value), ',')
+		}
+		return append(bytes.TrimSuffix(dst, []byte(",")), '}')
+	case []any:
+		dst = append(dst, '[')
+		for _, item := range v {
+			dst = append(appendJSON(dst, item), ',')
+		}
+		return append(bytes.TrimSuffix(dst, []byte(",")), ']')
+	case float32, float64:
+		number := fmt.Appendf(nil, "%g", v)
+		if json.Valid(number) {
+			return append(dst, number...)
+		}
+		value = string(number) // NaN or an infinity
+	case string:
+		value = strings.ToValidUTF8(v, "\uFFFD")
+	}
+	text, _ := json.Marshal(value) // cannot fail for the remaining types
+	return append(dst, text...)
 }
