@@ -16,6 +16,7 @@ import (
 	"cdcd/api/access"
 	"cdcd/api/connect"
 	"cdcd/event"
+	"cdcd/internal/status"
 )
 
 // Handler returns what a [Server] answers, which listens on a loopback address if
@@ -77,7 +78,7 @@ func reasons(all map[string]Component) map[string]string {
 func (p health) readyz(w http.ResponseWriter, r *http.Request) {
 	reasons := reasons(p.all())
 	if slices.Contains(r.URL.Query()["exclude"], "replication") {
-		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, "replication of ") })
+		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, status.ReplicationPrefix) })
 	}
 	if len(reasons) == 0 {
 		_, _ = io.WriteString(w, "ok\n")
@@ -97,7 +98,7 @@ func (p health) readyz(w http.ResponseWriter, r *http.Request) {
 // notifications prints the last notifications of a connector that this node runs.
 func (p health) notifications(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
-	part, ok := p.all()["connector "+name].(Notifier)
+	part, ok := p.all()[status.ConnectorPrefix+name].(Notifier)
 	if !ok {
 		connect.Refuse(w, &connect.Problem{Code: http.StatusNotFound, Message: fmt.Sprintf("Connector %s does not run on this node", name)})
 		return
@@ -105,18 +106,10 @@ func (p health) notifications(w http.ResponseWriter, r *http.Request) {
 	connect.Answer(w, http.StatusOK, part.Notifications())
 }
 
-// statusBody is the answer of /status.
-type statusBody struct {
-	Ready   bool              `json:"ready"`
-	Reasons map[string]string `json:"reasons,omitempty"`
-	Cluster any               `json:"cluster,omitempty"`
-	Parts   map[string]any    `json:"parts"`
-}
-
 // status prints what every part has to show.
 func (p health) status(w http.ResponseWriter, r *http.Request) {
 	all := p.all()
-	body := statusBody{Reasons: reasons(all), Parts: map[string]any{}}
+	body := status.Response[any, any]{Reasons: reasons(all), Parts: map[string]any{}}
 	body.Ready = len(body.Reasons) == 0
 	if p.cluster != nil {
 		body.Cluster = p.cluster(r.Context())

@@ -6,6 +6,7 @@ import (
 	"cdcd/api"
 	"cdcd/cluster"
 	"cdcd/connector"
+	"cdcd/internal/status"
 	"cdcd/offsets"
 )
 
@@ -121,4 +122,4 @@ func (c ConnectorComponent) Notifications() any {
 }
 
 // ConnectorPrefix is how the parts of a node are called that are connectors.
-const ConnectorPrefix = "connector "
+const ConnectorPrefix = status.ConnectorPrefix

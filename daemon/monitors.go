@@ -18,6 +18,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/monitor"
+	"cdcd/internal/status"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -159,7 +160,7 @@ func (m *monitors) addComponents(parts map[string]api.Component) {
 			}
 		}
 		if placed && len(errs) > 0 {
-			parts["replication of "+ConnectorPrefix+name] = failedComponent{errors.Join(errs...)}
+			parts[status.ReplicationPrefix+name] = failedComponent{errors.Join(errs...)}
 		}
 	})
 }

@@ -31,7 +31,7 @@ func statusCommand() *cobra.Command {
 		Long: "Show the connectors of a node's cluster, and how far snapshots are: of the connectors\n" +
 			"that run on the node itself. It is asked over HTTP, which needs a token only where http.guests is none.",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return status(cmd, f) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return showStatus(cmd, f) },
 	}
 	f.add(cmd)
 	cmd.Flags().StringVar(&f.config, "config", "cdcd.yaml", "the configuration of a node on this machine")
@@ -42,7 +42,7 @@ func statusCommand() *cobra.Command {
 	return cmd
 }
 
-func status(cmd *cobra.Command, f statusFlags) error {
+func showStatus(cmd *cobra.Command, f statusFlags) error {
 	node, err := f.open()
 	if err != nil {
 		return err

@@ -12,15 +12,11 @@ import (
 	"cdcd/cluster"
 	"cdcd/daemon"
 	"cdcd/event"
+	"cdcd/internal/status"
 )
 
-// nodeStatus is what /status answers, as far as cdcd status shows it.
-type nodeStatus struct {
-	Ready   bool                       `json:"ready"`
-	Reasons map[string]string          `json:"reasons"`
-	Cluster cluster.View               `json:"cluster"`
-	Parts   map[string]json.RawMessage `json:"parts"`
-}
+// nodeStatus is a decoded /status. Parts are decoded on demand, because their types differ.
+type nodeStatus status.Response[cluster.View, json.RawMessage]
 
 // lines are for people: the node, the connectors of the cluster, why some of them do
 // not get on, and how far snapshots are that the node makes.
@@ -52,7 +48,7 @@ func (s nodeStatus) why() map[string]string {
 	why := map[string]string{}
 	for name, c := range s.Cluster.Connectors {
 		if c.Error != "" {
-			why[daemon.ConnectorPrefix+name] = c.Error
+			why[status.ConnectorPrefix+name] = c.Error
 		}
 	}
 	maps.Copy(why, s.Reasons)
@@ -77,7 +73,7 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 		say("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.phase(name, c), lag(c.LagSeconds), commitLag(c), c.Position)
 	}
 	for _, part := range slices.Sorted(maps.Keys(s.Parts)) {
-		name, ok := strings.CutPrefix(part, daemon.ConnectorPrefix)
+		name, ok := strings.CutPrefix(part, status.ConnectorPrefix)
 		if _, known := s.Cluster.Connectors[name]; ok && !known {
 			say("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.part(name).Phase)
 		}
@@ -116,8 +112,8 @@ func (s nodeStatus) sourceWarnings(name string) (lines []string) {
 		return nil
 	}
 	for _, warning := range source.Warnings {
-		if !strings.Contains(s.Reasons["replication of "+daemon.ConnectorPrefix+name], warning) {
-			lines = append(lines, event.Printable("server of "+daemon.ConnectorPrefix+name+": "+warning))
+		if !strings.Contains(s.Reasons[status.ReplicationPrefix+name], warning) {
+			lines = append(lines, event.Printable("server of "+status.ConnectorPrefix+name+": "+warning))
 		}
 	}
 	return lines
@@ -133,7 +129,7 @@ func (s nodeStatus) phase(name string, c cluster.ConnectorView) string {
 
 // part is what the node says of a connector that it runs.
 func (s nodeStatus) part(name string) (c daemon.ConnectorStatus) {
-	_ = json.Unmarshal(s.Parts[daemon.ConnectorPrefix+name], &c) // there is none, or it is of another version
+	_ = json.Unmarshal(s.Parts[status.ConnectorPrefix+name], &c) // there is none, or it is of another version
 	return c
 }
 
