@@ -7,6 +7,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -40,20 +41,8 @@ func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 		return appendVector
 	case shape.StructReading:
 		return c.structs(s, r)
-	case shape.ConstantReading:
-		if r.Value.Null() {
-			return func([]byte, *event.Value) []byte { return nil }
-		}
-		text := c.appendBare(nil, s, &r.Value)
-		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
 	}
-	return func(dst []byte, v *event.Value) []byte { // one of another package
-		read := r.Read(v, new(shape.Room))
-		if read.Null() {
-			return nil
-		}
-		return c.appendBare(dst, s, &read)
-	}
+	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.appendBare(dst, s, v) })
 }
 
 func integers(r shape.IntegerReading) shape.Encoder {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -110,33 +111,7 @@ func (c Converter) isBare(s *shape.Schema) bool {
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
 	session := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
-	fronts := map[*shape.Schema][]byte{}
-	programs := make([]*shape.Program, len(nodes))
-	for i, n := range nodes {
-		if n.IsNull() {
-			programs[i] = null()
-			continue
-		}
-		front, known := fronts[n.Schema]
-		if !known {
-			var err error
-			if front, err = c.front(topic, n.Schema); err != nil {
-				return nil, err
-			}
-			fronts[n.Schema] = front
-		}
-		programs[i] = session.program(front, n.RejectNullFields())
-	}
-	return programs, nil
-}
-
-func null() *shape.Program {
-	var b shape.Builder
-	b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {
-		r.Null = true
-		return dst, nil
-	})
-	return b.Program()
+	return printing.CompileRegistered(topic, nodes, c.front, session.program)
 }
 
 // compiler compiles the nodes of a table, which have most of their parts in common.
@@ -156,20 +131,13 @@ func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
 		c.fields(n)
 		return c.Program()
 	}
-	c.Whole(func(dst []byte, r *shape.Row) (_ []byte, err error) {
-		if r.Whole, err = n.Value(r); err != nil {
-			return dst, err
-		}
-		if r.Null = r.Whole.Null(); r.Null {
-			return dst, nil
-		}
+	return printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte {
 		dst = append(dst, front...)
 		if c.isBare(s) {
-			return append(dst, r.Whole.Bytes...), nil
+			return append(dst, r.Whole.Bytes...)
 		}
-		return c.append(dst, s, &r.Whole), nil
+		return c.append(dst, s, &r.Whole)
 	})
-	return c.Program()
 }
 
 func (c *compiler) node(n *shape.Node) {
@@ -207,8 +175,7 @@ func (c *compiler) node(n *shape.Node) {
 
 // fields writes a struct that is made of its parts.
 func (c *compiler) fields(n *shape.Node) {
-	image, ok := columnsOf(n)
-	if !ok {
+	if len(n.Parts) == 0 || shape.LeadingColumns(n.Parts) < len(n.Parts) {
 		for _, part := range n.Parts {
 			c.node(part)
 		}
@@ -222,19 +189,7 @@ func (c *compiler) fields(n *shape.Node) {
 		cells = slices.Clip(cells)
 		c.cells[n] = cells
 	}
-	c.Cells(image, cells)
-}
-
-// columnsOf tells whether a struct is columns of one image and nothing else.
-func columnsOf(n *shape.Node) (image shape.Image, ok bool) {
-	for i, part := range n.Parts {
-		c, is := part.Source.(*shape.Column)
-		if !is || i > 0 && c.Image != image {
-			return 0, false
-		}
-		image = c.Image
-	}
-	return image, len(n.Parts) > 0
+	c.Cells(n.Parts[0].Source.(*shape.Column).Image, cells)
 }
 
 // cell compiles a column.

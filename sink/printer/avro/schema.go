@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"cdcd/internal/java"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -93,26 +93,10 @@ func (c Converter) fieldName(name string) string {
 // scrubbed makes a name valid.
 // Source: AvroData.doScrubName.
 func scrubbed(name string) string {
-	const upperHex = "0123456789ABCDEF"
-	var b []byte
-	for i := range len(name) {
-		switch ch := name[i]; {
-		case ch == '_' || isAlphanumeric(ch):
-			b = append(b, ch)
-		case strings.IndexByte(" .-*", ch) >= 0: // which a URL has as one character
-			b = append(b, '_')
-		default:
-			b = append(b, '_', upperHex[ch>>4], upperHex[ch&15])
-		}
+	if name != "" && (!printing.IsWordByte(name[0]) || name[0] <= '9') {
+		return "x" + printing.EscapeName(name)
 	}
-	if name != "" && name[0] != '_' && (!isAlphanumeric(name[0]) || name[0] <= '9') {
-		return "x" + string(b)
-	}
-	return string(b)
-}
-
-func isAlphanumeric(ch byte) bool {
-	return 'a' <= ch && ch <= 'z' || 'A' <= ch && ch <= 'Z' || '0' <= ch && ch <= '9'
+	return printing.EscapeName(name)
 }
 
 // schemaWriter writes the text of a schema.
@@ -294,7 +278,7 @@ func (w *schemaWriter) value(s *shape.Schema, v *shape.Value) {
 	case shape.Float64:
 		w.text = java.AppendFloat(w.text, v.Float(), 64)
 	case shape.String:
-		w.quoted(string(valid(v.Bytes)))
+		w.quoted(string(java.AppendUTF8(nil, v.Bytes)))
 	case shape.Bytes: // each byte is the character of its number
 		runes := make([]rune, len(v.Bytes))
 		for i, b := range v.Bytes {
@@ -323,15 +307,6 @@ func (w *schemaWriter) value(s *shape.Schema, v *shape.Value) {
 	default:
 		w.text = strconv.AppendInt(w.text, v.Int64(), 10)
 	}
-}
-
-// valid is text as Java encodes it: what is no character is one to Java, and half of a
-// pair is a question mark.
-func valid(text []byte) []byte {
-	if utf8.Valid(text) {
-		return text
-	}
-	return java.AppendUTF8(nil, text)
 }
 
 // appendLong appends a whole number.

@@ -5,6 +5,7 @@ import (
 
 	"cdcd/digits"
 	"cdcd/event"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -42,13 +43,7 @@ func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 		text := c.append(nil, s, &r.Value)
 		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
 	}
-	return func(dst []byte, v *event.Value) []byte { // one of another package
-		read := r.Read(v, new(shape.Room))
-		if read.Null() {
-			return nil
-		}
-		return c.append(dst, s, &read)
-	}
+	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.append(dst, s, v) })
 }
 
 func integers(r shape.IntegerReading) shape.Encoder {

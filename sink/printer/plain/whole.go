@@ -1,6 +1,9 @@
 package plain
 
-import "cdcd/sink/shape"
+import (
+	"cdcd/sink/printer/internal/printing"
+	"cdcd/sink/shape"
+)
 
 // appender appends a value of a schema. It says in late where a value belongs that is
 // known late.
@@ -10,18 +13,7 @@ type appender func(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byt
 func compile(write appender, nodes []*shape.Node) []*shape.Program {
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
-		var b shape.Builder
-		b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {
-			var err error
-			if r.Whole, err = n.Value(r); err != nil {
-				return dst, err
-			}
-			if r.Null = r.Whole.Null(); r.Null {
-				return dst, nil
-			}
-			return write(dst, n.Schema, &r.Whole, &r.Late), nil
-		})
-		programs[i] = b.Program()
+		programs[i] = printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte { return write(dst, n.Schema, &r.Whole, &r.Late) })
 	}
 	return programs
 }

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/java"
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -50,20 +51,8 @@ func (c Converter) encoder(f field, r shape.Reading) shape.Encoder {
 		}
 	case shape.StructReading:
 		return c.structs(f, r)
-	case shape.ConstantReading:
-		if r.Value.Null() {
-			return func([]byte, *event.Value) []byte { return nil }
-		}
-		text := c.append(nil, &f, &r.Value)
-		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
 	}
-	return func(dst []byte, v *event.Value) []byte { // one of another package
-		read := r.Read(v, new(shape.Room))
-		if read.Null() {
-			return nil
-		}
-		return c.append(dst, &f, &read)
-	}
+	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.append(dst, &f, v) })
 }
 
 // wrapping writes a value into a message of its own.

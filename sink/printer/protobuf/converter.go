@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
 )
 
@@ -75,24 +76,7 @@ func (c Converter) appendWithin(dst []byte, path []int, f *field, v *shape.Value
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
 	session := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
-	fronts := map[*shape.Schema][]byte{}
-	programs := make([]*shape.Program, len(nodes))
-	for i, n := range nodes {
-		if n.IsNull() { // a Kafka null, which needs no schema
-			programs[i] = session.program(nil, &shape.Node{Schema: n.Schema, Source: shape.Constant{}})
-			continue
-		}
-		front, known := fronts[n.Schema]
-		if !known {
-			var err error
-			if front, err = c.front(topic, n.Schema); err != nil {
-				return nil, err
-			}
-			fronts[n.Schema] = front
-		}
-		programs[i] = session.program(front, n.RejectNullFields())
-	}
-	return programs, nil
+	return printing.CompileRegistered(topic, nodes, c.front, session.program)
 }
 
 // compiler compiles the nodes of a table, which have most of their parts in common.
@@ -115,16 +99,9 @@ func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
 		}
 		return c.Program()
 	}
-	c.Whole(func(dst []byte, r *shape.Row) (_ []byte, err error) {
-		if r.Whole, err = n.Value(r); err != nil {
-			return dst, err
-		}
-		if r.Null = r.Whole.Null(); r.Null {
-			return dst, nil
-		}
-		return c.appendWhole(append(dst, front...), n.Schema, &r.Whole), nil
+	return printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte {
+		return c.appendWhole(append(dst, front...), n.Schema, &r.Whole)
 	})
-	return c.Program()
 }
 
 // fields writes a struct that is made of its parts. Columns that stand beside each other

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"cdcd/sink/printer/internal/printing"
 )
 
 // The name of a struct that has none, with its number after it.
@@ -46,29 +48,13 @@ func (n *names) part(name string) string {
 // scrubbed makes a name valid.
 // Source: ProtobufData.doScrubName.
 func scrubbed(name string) string {
-	const upperHex = "0123456789ABCDEF"
-	var b []byte
-	for i := range len(name) {
-		switch ch := name[i]; {
-		case isWord(ch):
-			b = append(b, ch)
-		case strings.IndexByte(" .-*", ch) >= 0: // which a URL has as one character
-			b = append(b, '_')
-		default:
-			b = append(b, '_', upperHex[ch>>4], upperHex[ch&15])
-		}
-	}
 	if name != "" && (name[0] == '_' || isDigit(name[0])) {
-		return "x" + string(b)
+		return "x" + printing.EscapeName(name)
 	}
-	return string(b)
+	return printing.EscapeName(name)
 }
 
 func isDigit(ch byte) bool { return '0' <= ch && ch <= '9' }
-
-func isWord(ch byte) bool {
-	return 'a' <= ch && ch <= 'z' || 'A' <= ch && ch <= 'Z' || isDigit(ch) || ch == '_'
-}
 
 var errName = errors.New("is no name in Protobuf: set scrub.invalid.names of the converter, or field.name.adjustment.mode=avro")
 
@@ -77,7 +63,7 @@ var errName = errors.New("is no name in Protobuf: set scrub.invalid.names of the
 func valid(name string) error {
 	bad := name == "" || isDigit(name[0])
 	for i := range len(name) {
-		bad = bad || !isWord(name[i])
+		bad = bad || !printing.IsWordByte(name[i])
 	}
 	if bad {
 		return fmt.Errorf("%q %w", name, errName)

@@ -1,0 +1,2 @@
+// Package printing holds the compilation steps that several printers share.
+package printing

@@ -1,0 +1,86 @@
+package printing
+
+import (
+	"fmt"
+	"strings"
+
+	"cdcd/event"
+	"cdcd/sink/shape"
+)
+
+// CompileRegistered compiles nodes whose output starts with a schema id. It calls register once
+// for each schema, except for a Kafka null, which needs none.
+func CompileRegistered(topic string, nodes []*shape.Node, register func(topic string, s *shape.Schema) ([]byte, error),
+	compile func(prefix []byte, n *shape.Node) *shape.Program,
+) ([]*shape.Program, error) {
+	prefixes := map[*shape.Schema][]byte{}
+	programs := make([]*shape.Program, len(nodes))
+	for i, n := range nodes {
+		if n.IsNull() {
+			programs[i] = CompileValue(&shape.Node{Schema: n.Schema, Source: shape.Constant{}}, nil)
+			continue
+		}
+		if _, known := prefixes[n.Schema]; !known {
+			var err error
+			if prefixes[n.Schema], err = register(topic, n.Schema); err != nil {
+				return nil, err
+			}
+		}
+		programs[i] = compile(prefixes[n.Schema], n.RejectNullFields())
+	}
+	return programs, nil
+}
+
+// CompileValue returns a program that evaluates n into r.Whole, and calls write unless it is null.
+func CompileValue(n *shape.Node, write func(dst []byte, r *shape.Row) []byte) *shape.Program {
+	var b shape.Builder
+	b.Whole(func(dst []byte, r *shape.Row) (_ []byte, err error) {
+		if r.Whole, err = n.Value(r); err != nil {
+			return dst, err
+		}
+		if r.Null = r.Whole.Null(); r.Null {
+			return dst, nil
+		}
+		return write(dst, r), nil
+	})
+	return b.Program()
+}
+
+// NewEncoder returns the encoder of a constant, or of a reading that the printer does not know.
+func NewEncoder(r shape.Reading, write shape.Writer) shape.Encoder {
+	if constant, ok := r.(shape.ConstantReading); ok {
+		if constant.Value.Null() {
+			return func([]byte, *event.Value) []byte { return nil }
+		}
+		text := write(nil, &constant.Value)
+		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
+	}
+	return func(dst []byte, v *event.Value) []byte {
+		read := r.Read(v, new(shape.Room))
+		if read.Null() {
+			return nil
+		}
+		return write(dst, &read)
+	}
+}
+
+// EscapeName URL-encodes a name, and replaces the remaining punctuation with underscores.
+func EscapeName(name string) string {
+	var b []byte
+	for i := range len(name) {
+		switch ch := name[i]; {
+		case IsWordByte(ch):
+			b = append(b, ch)
+		case strings.IndexByte(" .-*", ch) >= 0: // which a URL has as one character
+			b = append(b, '_')
+		default:
+			b = fmt.Appendf(b, "_%02X", ch)
+		}
+	}
+	return string(b)
+}
+
+// IsWordByte reports whether ch is an ASCII letter, a digit or an underscore.
+func IsWordByte(ch byte) bool {
+	return 'a' <= ch && ch <= 'z' || 'A' <= ch && ch <= 'Z' || '0' <= ch && ch <= '9' || ch == '_'
+}
