@@ -2,7 +2,6 @@ package java
 
 import (
 	"encoding/binary"
-	"math/big"
 	"math/bits"
 	"strconv"
 )
@@ -55,11 +54,8 @@ func unscaledDigits(buf *[100]byte, b []byte) (digits []byte, negative bool) {
 	var limbs [5]uint64 // least significant first
 	negative = len(b) > 0 && b[0] >= 0x80
 	if len(b) > 8*len(limbs) {
-		n := new(big.Int).SetBytes(b)
-		if negative {
-			n.Sub(new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))), n)
-		}
-		return n.Append(nil, 10), negative
+		n := NewDecimal(b, 0).Unscaled
+		return n.Abs(n).Append(nil, 10), negative
 	}
 	carry := uint64(1)
 	for i := range limbs {
@@ -84,4 +80,15 @@ func unscaledDigits(buf *[100]byte, b []byte) (digits []byte, negative bool) {
 		buf[at] = byte('0' + rest)
 	}
 	return buf[at:], negative
+}
+
+// UnscaledInt64 decodes up to eight bytes of two's complement.
+func UnscaledInt64(b []byte) (n int64) {
+	if len(b) > 0 && b[0] >= 0x80 {
+		n = -1
+	}
+	for _, c := range b {
+		n = n<<8 | int64(c)
+	}
+	return n
 }

@@ -146,13 +146,7 @@ func digits(unscaled []byte) int {
 		}
 		return len(text)
 	}
-	var n int64
-	if len(unscaled) > 0 && unscaled[0] >= 0x80 {
-		n = -1
-	}
-	for _, b := range unscaled {
-		n = n<<8 | int64(b)
-	}
+	n := java.UnscaledInt64(unscaled)
 	if n < 0 {
 		n = -n // the smallest one is right as an unsigned one
 	}

@@ -24,10 +24,10 @@ func (f *frame) calculate(operator byte, a, b *value) (value, error) {
 	case operator == '/':
 		return divideDecimals(a, b).check(classBigDecimal)
 	case wider == classBigInteger && operator == '%': // BigInteger.mod
-		if b.decimal().unscaled.Sign() < 0 {
+		if b.decimal().Unscaled.Sign() < 0 {
 			return value{}, errors.New("the modulus is negative")
 		}
-		return bigNumber(wider, new(big.Int).Mod(a.decimal().unscaled, b.decimal().unscaled), 0), nil
+		return bigNumber(wider, new(big.Int).Mod(a.decimal().Unscaled, b.decimal().Unscaled), 0), nil
 	case wider >= classBigInteger:
 		return calculateDecimals(operator, a.decimal(), b.decimal()).check(wider)
 	}
@@ -64,7 +64,7 @@ func groovyNegate(_ *frame, args []value) (value, error) {
 	case v.isFloating():
 		return floating(v.class, -v.toFloat()), nil
 	case v.isNumber():
-		return bigNumber(v.class, new(big.Int).Neg(v.decimal().unscaled), int(v.scale)), nil
+		return bigNumber(v.class, new(big.Int).Neg(v.decimal().Unscaled), int(v.scale)), nil
 	case v.class == classList:
 		return value{}, unsupported(*v)
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"math"
-	"math/big"
 	"strconv"
 	"strings"
 
@@ -23,8 +22,7 @@ func (v *value) toFloat() float64 {
 	case v.ref == nil && v.num < maxExactInteger && v.num > -maxExactInteger && v.scale > 0 && v.scale <= maxExactPower:
 		return float64(v.num) / math.Pow10(int(v.scale))
 	}
-	x, _ := strconv.ParseFloat(string(v.decimal().appendTo(nil)), 64) // an overflow is infinite, as in Java
-	return x
+	return java.Decimal(v.decimal()).Float(64)
 }
 
 // toLong implements Number.longValue: a Float or Double saturates, and other numbers overflow.
@@ -35,8 +33,7 @@ func (v *value) toLong() int64 {
 	case v.isFloating():
 		return java.Saturate(v.toFloat(), math.MinInt64, math.MaxInt64)
 	}
-	whole, _ := truncatedQuotient(v.decimal(), decimal{big.NewInt(1), 0}, 0)
-	return int64(whole.unscaled.And(whole.unscaled, new(big.Int).SetUint64(math.MaxUint64)).Uint64())
+	return java.Decimal(v.decimal()).Int64()
 }
 
 // convertNumber converts a number to another class.

@@ -17,11 +17,8 @@ import (
 // maxDigits limits the precision and the scale of a BigDecimal. docs/limits.md lists it.
 const maxDigits = 10_000
 
-// decimal is the number unscaled × 10^-scale, as in java.math.BigDecimal. It is immutable.
-type decimal struct {
-	unscaled *big.Int
-	scale    int
-}
+// decimal adds Groovy's arithmetic to a BigDecimal. It is immutable.
+type decimal java.Decimal
 
 // bigNumber returns a BigInteger or a BigDecimal.
 func bigNumber(c class, unscaled *big.Int, scale int) value {
@@ -34,10 +31,10 @@ func bigNumber(c class, unscaled *big.Int, scale int) value {
 // check returns d as a value if it is within maxDigits.
 func (d decimal) check(c class) (value, error) {
 	const maxBits = maxDigits * 3322 / 1000
-	if d.unscaled.BitLen() > maxBits || d.scale > maxDigits || d.scale < -maxDigits {
+	if d.Unscaled.BitLen() > maxBits || d.Scale > maxDigits || d.Scale < -maxDigits {
 		return value{}, errTooManyDigits()
 	}
-	return bigNumber(c, d.unscaled, d.scale), nil
+	return bigNumber(c, d.Unscaled, d.Scale), nil
 }
 
 func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
@@ -63,14 +60,7 @@ func decimalFromBytes(b []byte, scale int32) value {
 	if len(b) > 8 {
 		return bigNumber(classBigDecimal, java.NewDecimal(b, int(scale)).Unscaled, int(scale))
 	}
-	v := value{class: classBigDecimal, scale: scale}
-	if len(b) > 0 && b[0] >= 0x80 {
-		v.num = -1
-	}
-	for _, c := range b {
-		v.num = v.num<<8 | int64(c)
-	}
-	return v
+	return value{class: classBigDecimal, num: java.UnscaledInt64(b), scale: scale}
 }
 
 var (
@@ -98,15 +88,11 @@ func parseDecimal(text string) (value, error) {
 
 // appendTo implements BigDecimal.toString.
 func (d decimal) appendTo(dst []byte) []byte {
-	digits, negative := new(big.Int).Abs(d.unscaled).Append(nil, 10), d.unscaled.Sign() < 0
-	if d.scale >= 0 {
-		return java.AppendDecimalDigits(dst, digits, negative, d.scale)
-	}
-	dst = java.AppendPlainDecimal(dst, digits, negative, len(digits)-1)
-	return strconv.AppendInt(append(dst, "E+"...), int64(len(digits)-1-d.scale), 10)
+	digits, negative := new(big.Int).Abs(d.Unscaled).Append(nil, 10), d.Unscaled.Sign() < 0
+	return java.AppendDecimalDigits(dst, digits, negative, d.Scale)
 }
 
-func (d decimal) precision() int { return len(new(big.Int).Abs(d.unscaled).Text(10)) }
+func (d decimal) precision() int { return len(new(big.Int).Abs(d.Unscaled).Text(10)) }
 
 // shifted returns n × 10^digits.
 func shifted(n *big.Int, digits int) *big.Int {
@@ -116,8 +102,8 @@ func shifted(n *big.Int, digits int) *big.Int {
 
 // align returns the unscaled values at the larger scale. The caller may modify them.
 func align(a, b decimal) (x, y *big.Int, scale int) {
-	scale = max(a.scale, b.scale)
-	return shifted(a.unscaled, scale-a.scale), shifted(b.unscaled, scale-b.scale), scale
+	scale = max(a.Scale, b.Scale)
+	return shifted(a.Unscaled, scale-a.Scale), shifted(b.Unscaled, scale-b.Scale), scale
 }
 
 // compareDecimals compares numbers that are not Floats or Doubles. It does not allocate if both
@@ -144,7 +130,7 @@ func compareDecimals(a, b *value) int {
 // calculateDecimals applies +, -, * or %. The divisor is not zero.
 func calculateDecimals(operator byte, a, b decimal) decimal {
 	if operator == '*' {
-		return decimal{new(big.Int).Mul(a.unscaled, b.unscaled), a.scale + b.scale}
+		return decimal{new(big.Int).Mul(a.Unscaled, b.Unscaled), a.Scale + b.Scale}
 	}
 	x, y, scale := align(a, b)
 	switch operator {
@@ -154,24 +140,24 @@ func calculateDecimals(operator byte, a, b decimal) decimal {
 		return decimal{x.Sub(x, y), scale}
 	}
 	// The scale of the remainder follows from that of BigDecimal.divideToIntegralValue.
-	quotient := decimal{x.Quo(x, y), 0}.towardScale(a.scale - b.scale)
+	quotient := decimal{x.Quo(x, y), 0}.towardScale(a.Scale - b.Scale)
 	return calculateDecimals('-', a, calculateDecimals('*', quotient, b))
 }
 
 // towardScale adds or removes trailing zeros to get as close to the preferred scale as possible.
 func (d decimal) towardScale(preferred int) decimal {
-	if d.scale <= preferred || d.unscaled.Sign() == 0 {
-		return decimal{shifted(d.unscaled, preferred-d.scale), preferred}
+	if d.Scale <= preferred || d.Unscaled.Sign() == 0 {
+		return decimal{shifted(d.Unscaled, preferred-d.Scale), preferred}
 	}
-	digits := d.unscaled.Text(10)
-	zeros := min(len(digits)-len(strings.TrimRight(digits, "0")), d.scale-preferred)
-	return decimal{new(big.Int).Quo(d.unscaled, shifted(big.NewInt(1), zeros)), d.scale - zeros}
+	digits := d.Unscaled.Text(10)
+	zeros := min(len(digits)-len(strings.TrimRight(digits, "0")), d.Scale-preferred)
+	return decimal{new(big.Int).Quo(d.Unscaled, shifted(big.NewInt(1), zeros)), d.Scale - zeros}
 }
 
 // truncatedQuotient returns a/b at the given scale, and whether it is exact.
 func truncatedQuotient(a, b decimal, scale int) (quotient decimal, exact bool) {
-	shift := scale - a.scale + b.scale
-	x, y := shifted(a.unscaled, max(shift, 0)), shifted(b.unscaled, max(-shift, 0))
+	shift := scale - a.Scale + b.Scale
+	x, y := shifted(a.Unscaled, max(shift, 0)), shifted(b.Unscaled, max(-shift, 0))
 	_, remainder := x.QuoRem(x, y, new(big.Int))
 	return decimal{x, scale}, remainder.Sign() == 0
 }
@@ -181,8 +167,8 @@ func (d decimal) round(digits int) decimal {
 	if digits <= 0 {
 		return d
 	}
-	n := shifted(big.NewInt(5*int64(d.unscaled.Sign())), digits-1)
-	return decimal{n.Quo(n.Add(n, d.unscaled), shifted(big.NewInt(1), digits)), d.scale - digits}
+	n := shifted(big.NewInt(5*int64(d.Unscaled.Sign())), digits-1)
+	return decimal{n.Quo(n.Add(n, d.Unscaled), shifted(big.NewInt(1), digits)), d.Scale - digits}
 }
 
 // divideDecimals returns the exact quotient if there is one. Otherwise it rounds twice: to ten
@@ -191,14 +177,14 @@ func (d decimal) round(digits int) decimal {
 func divideDecimals(dividend, divisor *value) decimal {
 	const extraPrecision, minScale = 10, 10
 	a, b := dividend.decimal(), divisor.decimal()
-	preferred := a.scale - b.scale
+	preferred := a.Scale - b.Scale
 	// A terminating quotient needs at most one more digit for each factor 2 or 5 of the divisor.
-	if q, exact := truncatedQuotient(a, b, preferred+b.unscaled.BitLen()); exact {
+	if q, exact := truncatedQuotient(a, b, preferred+b.Unscaled.BitLen()); exact {
 		return q.towardScale(preferred)
 	}
 	precision := max(a.precision(), b.precision()) + extraPrecision
 	q, _ := truncatedQuotient(a, b, preferred+precision+b.precision()+1)
 	q = q.round(q.precision() - precision)
 	q = q.round(q.precision() - precision) // 99…9 may have become 100…0
-	return q.round(q.scale - max(a.scale, b.scale, minScale))
+	return q.round(q.Scale - max(a.Scale, b.Scale, minScale))
 }
