@@ -67,16 +67,13 @@ func (a *assigner) run(ctx context.Context) {
 		if left <= 0 {
 			left = time.Hour // until there is one
 		}
-		t := time.NewTimer(min(left, n.cfg.Timing.Beat))
 		select {
-		case <-t.C:
+		case <-time.After(min(left, n.cfg.Timing.Beat)):
 		case <-applied:
 		case <-granted:
 		case <-ctx.Done():
-			t.Stop()
 			return
 		}
-		t.Stop()
 	}
 }
 

@@ -125,16 +125,13 @@ func (h *heartbeater) run(ctx context.Context) {
 		if errors.Is(h.beat(ctx, n%reportBeats == 0), ErrNotLeader) {
 			wait = retryPause // an election; the next leader is to hear of this node at once
 		}
-		t := time.NewTimer(wait)
 		select {
-		case <-t.C:
+		case <-time.After(wait):
 		case <-changed:
 		case <-leaving:
 		case <-ctx.Done():
-			t.Stop()
 			return
 		}
-		t.Stop()
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/cluster/internal/wire"
 	"cdcd/offsets"
+	"cdcd/retry"
 )
 
 // Node is one member of the cluster. Its methods may be called concurrently.
@@ -66,16 +67,12 @@ func (n *Node) Read(look func(*offsets.State)) { n.fsm.read(look) }
 
 // WaitLeader waits until this node leads and is ready to, or follows a leader.
 func (n *Node) WaitLeader(ctx context.Context) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
 	for {
 		err := n.Ready()
 		if err == nil || n.failed() != nil || errors.Is(err, ErrClosed) {
 			return err
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if retry.Sleep(ctx, 10*time.Millisecond) != nil {
 			return fmt.Errorf("%w: %w", err, context.Cause(ctx))
 		}
 	}

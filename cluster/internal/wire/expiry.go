@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"cdcd/retry"
 )
 
 const (
@@ -49,8 +51,6 @@ func (e *expiry) look(until, now time.Time) (days int, due bool) {
 // WatchExpiry looks at the files of the certificates until ctx ends. The wire must use TLS.
 func (w *Wire) WatchExpiry(ctx context.Context) {
 	c := w.credentials
-	tick := time.NewTicker(lookForExpiry)
-	defer tick.Stop()
 	e := expiry{said: warnedDays}
 	for {
 		until := c.now().until
@@ -60,10 +60,8 @@ func (w *Wire) WatchExpiry(ctx context.Context) {
 		case due:
 			c.logger.Warn("the certificate runs out soon", zap.String("cert", c.files.Cert), zap.Time("valid_until", until), zap.Int("days", days))
 		}
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, lookForExpiry) != nil {
 			return
-		case <-tick.C:
 		}
 	}
 }
