@@ -10,13 +10,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"cdcd/retry"
 )
 
 // Client asks one registry. It remembers the ids of schemas, and may be used by several
@@ -144,27 +145,24 @@ func (c *Client) ask(ctx context.Context, s Schema, r request, answer any) error
 	until, cancel := context.WithTimeout(ctx, c.cfg.Patience)
 	defer cancel()
 	var why error // what a server has said, rather than that the last try had no time left
-	for pause := 100 * time.Millisecond; ; pause *= 2 {
+	again := true
+	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: c.cfg.Patience}
+	err := backoff.Do(until, func() (_ bool, err error) {
 		for range c.cfg.URLs {
-			again, err := c.try(until, s, r, answer)
-			if !again {
-				return err
+			if again, err = c.try(until, s, r, answer); !again {
+				return false, err
 			}
 			if why == nil || until.Err() == nil {
 				why = err
 			}
 			c.now.Add(1)
 		}
-		select {
-		case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // spreads clients, and hides nothing
-			continue
-		case <-until.Done():
-		}
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		return &AwayError{Name: c.cfg.Name, Schema: s, Err: why}
+		return true, why
+	})
+	if !again {
+		return err
 	}
+	return cmp.Or[error](context.Cause(ctx), &AwayError{Name: c.cfg.Name, Schema: s, Err: why})
 }
 
 // try sends a request to one server. It tells whether another try may get further.
