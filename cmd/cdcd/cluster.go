@@ -23,12 +23,7 @@ const clusterTimeout = 15 * time.Second
 
 func clusterCommand() *cobra.Command {
 	var config string
-	cmd := &cobra.Command{
-		Use:   "cluster",
-		Short: "Show the cluster of a node, or change it",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := newCommandGroup("cluster", "Show the cluster of a node, or change it")
 	cmd.PersistentFlags().StringVar(&config, "config", "cdcd.yaml", "the configuration of a node on this machine")
 	cmd.AddCommand(clusterStatusCommand(&config), clusterJoinCommand(&config),
 		clusterVerb(&config, "remove NODE", "Make a node no member any more", cobra.ExactArgs(1), (*cluster.Client).Remove),

@@ -23,12 +23,7 @@ again at its next start.`
 
 func connectorsCommand() *cobra.Command {
 	var config string
-	cmd := &cobra.Command{
-		Use:   "connectors",
-		Short: "Show, create, change, pause, resume, restart, stop, signal and delete the connectors of a cluster",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := newCommandGroup("connectors", "Show, create, change, pause, resume, restart, stop, signal and delete the connectors of a cluster")
 	cmd.PersistentFlags().StringVar(&config, "config", "cdcd.yaml", "the configuration of a node on this machine")
 	target := func(t offsets.Target) func(context.Context, daemon.Admin, string) error {
 		return func(ctx context.Context, g daemon.Admin, name string) error { return g.SetTarget(ctx, name, t) }

@@ -16,12 +16,7 @@ import (
 )
 
 func offsetsCommand() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "offsets",
-		Short: "Show where a connector goes on at the next start, or decide it",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := newCommandGroup("offsets", "Show where a connector goes on at the next start, or decide it")
 	cmd.AddCommand(offsetsShowCommand(), offsetsResetCommand())
 	return cmd
 }

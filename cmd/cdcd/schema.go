@@ -15,12 +15,7 @@ import (
 )
 
 func schemaCommand() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "schema",
-		Short: "Show what a connector takes its tables to look like, or say what one looks like",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-	}
+	cmd := newCommandGroup("schema", "Show what a connector takes its tables to look like, or say what one looks like")
 	cmd.AddCommand(schemaShowCommand(), schemaSetCommand())
 	return cmd
 }
