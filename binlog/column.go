@@ -19,7 +19,7 @@ type column struct {
 	fsp     int        // fraction digits of temporal types
 	members int        // of ENUM and SET
 	charset *charset
-	decimal decimalShape
+	decimal Layout
 }
 
 // simple names the decoding functions that [cursor.fullImage] does without a call.

@@ -2,11 +2,9 @@ package binlog
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 
 	"cdcd/digits"
-	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -17,28 +15,30 @@ import (
 
 var errDecimal = errors.New("the packed decimal holds something else than digits")
 
-// maxSmallDecimal is the precision up to which a decimal fits an int64.
-const maxSmallDecimal = 18
+// MaxSmall is the precision up to which a decimal fits an int64.
+const MaxSmall = 18
 
-// decimalShape is the layout of packed decimals of one precision and scale.
-type decimalShape struct {
-	size   int // bytes
-	whole  int // groups before the point
+// MaxPrecision is the largest precision of a DECIMAL.
+const MaxPrecision = 65
+
+// Layout is the layout of packed decimals of one precision and scale.
+type Layout struct {
+	Size   int // bytes
 	n      int // groups
 	groups [16]digitGroup
 }
 
 type digitGroup struct{ digits, size uint8 }
 
-var (
-	digitBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
-	powers     = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
-)
+var digitBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 
-// set fills an empty shape. It reports false for what no server has: MySQL goes to a
+// Powers contains the powers of ten that fit an int64.
+var Powers = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
+
+// Set fills an empty shape. It reports false for what no server has: MySQL goes to a
 // precision of 65 and a scale of 30, MariaDB to a scale of 38.
-func (s *decimalShape) set(precision, scale int) bool {
-	if precision < 1 || precision > 65 || scale < 0 || scale > 38 || scale > precision {
+func (s *Layout) Set(precision, scale int) bool {
+	if precision < 1 || precision > MaxPrecision || scale < 0 || scale > 38 || scale > precision {
 		return false
 	}
 	whole := precision - scale
@@ -46,7 +46,6 @@ func (s *decimalShape) set(precision, scale int) bool {
 	for range whole / 9 {
 		s.add(9)
 	}
-	s.whole = s.n
 	for range scale / 9 {
 		s.add(9)
 	}
@@ -54,17 +53,17 @@ func (s *decimalShape) set(precision, scale int) bool {
 	return true
 }
 
-func (s *decimalShape) add(width int) {
+func (s *Layout) add(width int) {
 	if width > 0 {
 		s.groups[s.n] = digitGroup{digits: uint8(width), size: digitBytes[width]}
-		s.size += int(digitBytes[width])
+		s.Size += int(digitBytes[width])
 		s.n++
 	}
 }
 
 // group returns the value of group i, which starts at b[at], and where the
 // next one starts. flip inverts the bits of a negative number.
-func (s *decimalShape) group(b []byte, i, at int, flip byte) (uint64, int) {
+func (s *Layout) group(b []byte, i, at int, flip byte) (uint64, int) {
 	g := s.groups[i]
 	end := at + int(g.size)
 	var x uint64
@@ -84,17 +83,17 @@ func decimalFlip(b []byte) byte {
 	return 0
 }
 
-// unscaled returns the number without its point, which is right up to a
+// Unscaled returns the number without its point, which is right up to a
 // precision of 18, and checks the digits of any precision.
-func (s *decimalShape) unscaled(b []byte) (int64, error) {
-	if s.size <= 8 {
-		return s.unscaledWord(b[:s.size])
+func (s *Layout) Unscaled(b []byte) (int64, error) {
+	if s.Size <= 8 {
+		return s.unscaledWord(b[:s.Size])
 	}
 	flip := decimalFlip(b)
 	var sum, x uint64
 	for i, at := 0, 0; i < s.n; i++ {
 		x, at = s.group(b, i, at, flip)
-		pow := powers[s.groups[i].digits]
+		pow := Powers[s.groups[i].digits]
 		if x >= pow {
 			return 0, errDecimal
 		}
@@ -106,8 +105,8 @@ func (s *decimalShape) unscaled(b []byte) (int64, error) {
 	return int64(sum), nil
 }
 
-// unscaledWord is unscaled for a decimal that fits a register.
-func (s *decimalShape) unscaledWord(b []byte) (int64, error) {
+// unscaledWord is Unscaled for a decimal that fits a register.
+func (s *Layout) unscaledWord(b []byte) (int64, error) {
 	var w, sum uint64
 	for _, c := range b {
 		w = w<<8 | uint64(c)
@@ -117,7 +116,7 @@ func (s *decimalShape) unscaledWord(b []byte) (int64, error) {
 	w ^= uint64(sign)
 	for _, g := range s.groups[:s.n] {
 		bits := 8 * g.size & 63
-		x, pow := w>>(-bits&63), powers[g.digits]
+		x, pow := w>>(-bits&63), Powers[g.digits]
 		if x >= pow {
 			return 0, errDecimal
 		}
@@ -126,39 +125,12 @@ func (s *decimalShape) unscaledWord(b []byte) (int64, error) {
 	return (int64(sum) ^ sign) - sign, nil
 }
 
-// appendPlain appends the number in plain notation with the scale of the
-// shape, as Java's BigDecimal.toPlainString. The digits must have been checked.
-func (s *decimalShape) appendPlain(dst, b []byte) []byte {
-	flip, start := decimalFlip(b), len(dst)
-	dst = append(dst, '-')
-	zero, at := true, 0
-	var x uint64
-	for i := range s.n {
-		if i == s.whole {
-			dst = s.point(dst, start)
-		}
-		x, at = s.group(b, i, at, flip)
-		zero = zero && x == 0
-		if i < s.whole && x == 0 && len(dst) == start+1 {
-			continue // leading zeros
-		}
-		dst = appendDigits(dst, x, int(s.groups[i].digits), i < s.whole && len(dst) == start+1)
-	}
-	if s.whole == s.n && len(dst) == start+1 {
-		dst = append(dst, '0')
-	}
-	if flip == 0 || zero {
-		dst = append(dst[:start], dst[start+1:]...)
-	}
-	return dst
-}
-
-// appendScaled is appendPlain for a decimal that is small.
-func appendScaled(dst []byte, unscaled int64, scale int) []byte {
+// AppendScaled appends a decimal of up to 18 digits as Java's BigDecimal.toPlainString does.
+func AppendScaled(dst []byte, unscaled int64, scale int) []byte {
 	if unscaled < 0 {
 		dst, unscaled = append(dst, '-'), -unscaled
 	}
-	n, one := uint64(unscaled), powers[scale]
+	n, one := uint64(unscaled), Powers[scale]
 	if dst = digits.AppendUint(dst, n/one); scale == 0 {
 		return dst
 	}
@@ -168,42 +140,8 @@ func appendScaled(dst []byte, unscaled int64, scale int) []byte {
 	return dst
 }
 
-// point ends the whole part, which has at least one digit.
-func (s *decimalShape) point(dst []byte, start int) []byte {
-	if len(dst) == start+1 {
-		dst = append(dst, '0')
-	}
-	return append(dst, '.')
-}
-
-// appendDigits appends x with leading zeros up to width digits, or bare.
-func appendDigits(dst []byte, x uint64, width int, bare bool) []byte {
-	if bare {
-		return strconv.AppendUint(dst, x, 10)
-	}
-	for w := width - 1; w > 0 && x < powers[w]; w-- {
-		dst = append(dst, '0')
-	}
-	return strconv.AppendUint(dst, x, 10)
-}
-
-func (c *column) compileDecimal(def *schema.Column, w schema.WireColumn) error {
-	precision, scale := int(w.Meta>>8), int(w.Meta&0xff)
-	if p, s := declaredDecimal(def); p != precision || s != scale {
-		return fmt.Errorf("%w: DECIMAL(%d,%d) for DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
-	}
-	if !c.decimal.set(precision, scale) {
-		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)
-	}
-	c.decode = decodeBigDecimal
-	if precision <= maxSmallDecimal {
-		c.decode = decodeDecimal
-	}
-	return nil
-}
-
-// declaredDecimal returns the precision and scale with MySQL's defaults.
-func declaredDecimal(def *schema.Column) (precision, scale int) {
+// Declared returns the precision and scale with MySQL's defaults.
+func Declared(def *schema.Column) (precision, scale int) {
 	precision, scale = def.Length, max(def.Scale, 0)
 	if precision <= 0 {
 		precision = 10
@@ -211,22 +149,21 @@ func declaredDecimal(def *schema.Column) (precision, scale int) {
 	return precision, scale
 }
 
-func decodeDecimal(c *column, r *cursor, v *event.Value) error {
-	b, ok := r.take(c.decimal.size)
-	if !ok {
-		return errRowShort
+// AppendDigits appends the digits of the unscaled number without leading zeros, and
+// returns the sign. It does not validate the digits.
+func (s *Layout) AppendDigits(dst, b []byte) (_ []byte, negative bool) {
+	flip, start := decimalFlip(b), len(dst)
+	var x uint64
+	for i, at := 0, 0; i < s.n; i++ {
+		x, at = s.group(b, i, at, flip)
+		if len(dst) > start {
+			for w := s.groups[i].digits - 1; w > 0 && x < Powers[w]; w-- {
+				dst = append(dst, '0')
+			}
+		} else if x == 0 && i < s.n-1 {
+			continue
+		}
+		dst = strconv.AppendUint(dst, x, 10)
 	}
-	n, err := c.decimal.unscaled(b)
-	*v = event.Value{Kind: event.Decimal, Num: uint64(n)}
-	return err
-}
-
-func decodeBigDecimal(c *column, r *cursor, v *event.Value) error {
-	b, ok := r.take(c.decimal.size)
-	if !ok {
-		return errRowShort
-	}
-	_, err := c.decimal.unscaled(b)
-	*v = event.Value{Kind: event.BigDecimal, Bytes: b}
-	return err
+	return dst, flip != 0
 }

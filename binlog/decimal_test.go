@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/internal/java"
+
 	"pgregory.net/rapid"
 )
 
@@ -22,18 +24,18 @@ func unhex(t testing.TB, s string) []byte {
 func TestDecimal_Plain(t *testing.T) {
 	f := func(precision, scale int, packed, want string) {
 		t.Helper()
-		s, ok := newDecimalShape(precision, scale)
+		s, ok := newLayout(precision, scale)
 		if !ok {
 			t.Fatalf("no shape for (%d,%d)", precision, scale)
 		}
 		b := unhex(t, packed)
-		if len(b) != s.size {
-			t.Fatalf("(%d,%d): size %d, want %d", precision, scale, s.size, len(b))
+		if len(b) != s.Size {
+			t.Fatalf("(%d,%d): size %d, want %d", precision, scale, s.Size, len(b))
 		}
-		if _, err := s.unscaled(b); err != nil {
+		if _, err := s.Unscaled(b); err != nil {
 			t.Errorf("%s: %v", packed, err)
 		}
-		if got := string(s.appendPlain(nil, b)); got != want {
+		if got := printPacked(&s, b, scale); got != want {
 			t.Errorf("%s: got %s, want %s", packed, got, want)
 		}
 	}
@@ -52,15 +54,15 @@ func TestDecimal_Plain(t *testing.T) {
 
 func TestDecimal_DigitsOutOfRange(t *testing.T) {
 	for _, packed := range []string{"8a 00000000", "80 3b9aca00", "80 ffffffff"} {
-		s, _ := newDecimalShape(10, 0)
-		if _, err := s.unscaled(unhex(t, packed)); err == nil {
+		s, _ := newLayout(10, 0)
+		if _, err := s.Unscaled(unhex(t, packed)); err == nil {
 			t.Errorf("%s was accepted", packed)
 		}
 	}
 }
 
 // pack is decimal2bin for a number given by its unscaled digits.
-func pack(s *decimalShape, digits string, negative bool) []byte {
+func pack(s *Layout, digits string, negative bool) []byte {
 	var b []byte
 	for _, g := range s.groups[:s.n] {
 		n, _ := new(big.Int).SetString(digits[:g.digits], 10)
@@ -84,22 +86,22 @@ func TestDecimal_RoundTrip(t *testing.T) {
 		scale := rapid.IntRange(0, min(precision, 38)).Draw(t, "scale")
 		digits := rapid.StringOfN(rapid.RuneFrom([]rune("0019")), precision, precision, -1).Draw(t, "digits")
 		negative := rapid.Bool().Draw(t, "negative")
-		s, _ := newDecimalShape(precision, scale)
+		s, _ := newLayout(precision, scale)
 		b := pack(&s, digits, negative)
 
 		unscaled, _ := new(big.Int).SetString(digits, 10)
 		if negative {
 			unscaled.Neg(unscaled)
 		}
-		got, err := s.unscaled(b)
-		if err != nil || precision <= maxSmallDecimal && got != unscaled.Int64() {
+		got, err := s.Unscaled(b)
+		if err != nil || precision <= MaxSmall && got != unscaled.Int64() {
 			t.Fatalf("unscaled %d, want %s (%v)", got, unscaled, err)
 		}
-		if text := string(s.appendPlain(nil, b)); text != plain(unscaled, scale) {
+		if text := printPacked(&s, b, scale); text != plain(unscaled, scale) {
 			t.Fatalf("plain %s, want %s", text, plain(unscaled, scale))
 		}
-		if precision <= maxSmallDecimal && string(appendScaled(nil, got, scale)) != plain(unscaled, scale) {
-			t.Fatalf("scaled %s, want %s", appendScaled(nil, got, scale), plain(unscaled, scale))
+		if precision <= MaxSmall && string(AppendScaled(nil, got, scale)) != plain(unscaled, scale) {
+			t.Fatalf("scaled %s, want %s", AppendScaled(nil, got, scale), plain(unscaled, scale))
 		}
 	})
 }
@@ -123,24 +125,29 @@ func FuzzDecimal(f *testing.F) {
 	f.Add(uint8(14), uint8(4), []byte("\x81\x0d\xfb\x38\xd2\x04\xd2"))
 	f.Add(uint8(65), uint8(30), make([]byte, 30))
 	f.Fuzz(func(t *testing.T, precision, scale uint8, b []byte) {
-		s, ok := newDecimalShape(int(precision), int(scale))
-		if !ok || len(b) < s.size {
+		s, ok := newLayout(int(precision), int(scale))
+		if !ok || len(b) < s.Size {
 			return
 		}
-		b = b[:s.size]
-		n, err := s.unscaled(b)
+		b = b[:s.Size]
+		n, err := s.Unscaled(b)
 		if err != nil {
 			return
 		}
-		text := string(s.appendPlain(nil, b))
+		text := printPacked(&s, b, int(scale))
 		want, ok := new(big.Int).SetString(strings.Replace(text, ".", "", 1), 10)
-		if !ok || precision <= maxSmallDecimal && want.Int64() != n {
+		if !ok || precision <= MaxSmall && want.Int64() != n {
 			t.Errorf("%s for %d", text, n)
 		}
 	})
 }
 
-func newDecimalShape(precision, scale int) (s decimalShape, ok bool) {
-	ok = s.set(precision, scale)
+func newLayout(precision, scale int) (s Layout, ok bool) {
+	ok = s.Set(precision, scale)
 	return s, ok
+}
+
+func printPacked(s *Layout, b []byte, scale int) string {
+	digits, negative := s.AppendDigits(nil, b)
+	return string(java.AppendPlainDecimal(nil, digits, negative && digits[0] != '0', scale))
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"cdcd/internal/java"
 	"cdcd/schema"
 )
 
@@ -36,18 +37,20 @@ func (j *jsonText) decimal(p []byte) error {
 	if len(p) < 2 {
 		return errJSON
 	}
-	var s decimalShape
-	if !s.set(int(p[0]), int(p[1])) || len(p)-2 < s.size {
+	var s Layout
+	if !s.Set(int(p[0]), int(p[1])) || len(p)-2 < s.Size {
 		return errJSON
 	}
-	n, err := s.unscaled(p[2:])
+	n, err := s.Unscaled(p[2:])
 	switch {
 	case err != nil:
 		return err
-	case p[0] <= maxSmallDecimal:
-		j.dst = appendScaled(j.dst, n, int(p[1]))
+	case p[0] <= MaxSmall:
+		j.dst = AppendScaled(j.dst, n, int(p[1]))
 	default:
-		j.dst = s.appendPlain(j.dst, p[2:])
+		var buf [MaxPrecision]byte
+		digits, negative := s.AppendDigits(buf[:0], p[2:])
+		j.dst = java.AppendPlainDecimal(j.dst, digits, negative && digits[0] != '0', int(p[1]))
 	}
 	return nil
 }
@@ -105,7 +108,7 @@ func (j *jsonText) clock(hour, minute, second, micros int) {
 // padded prints n with zeros before it up to width digits. A negative number
 // gets the zeros of a small one.
 func (j *jsonText) padded(n, width int) {
-	for limit := int(powers[width-1]); n < limit && limit > 1; limit /= 10 {
+	for limit := int(Powers[width-1]); n < limit && limit > 1; limit /= 10 {
 		j.dst = append(j.dst, '0')
 	}
 	j.itoa(int64(n))
