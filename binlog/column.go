@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/decimal"
 	"cdcd/schema"
 )
 
@@ -19,7 +20,7 @@ type column struct {
 	fsp     int        // fraction digits of temporal types
 	members int        // of ENUM and SET
 	charset *charset
-	decimal Layout
+	decimal decimal.Layout
 }
 
 // simple names the decoding functions that [cursor.fullImage] does without a call.

@@ -4,19 +4,20 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/decimal"
 	"cdcd/schema"
 )
 
 func (c *column) compileDecimal(def *schema.Column, w schema.WireColumn) error {
 	precision, scale := int(w.Meta>>8), int(w.Meta&0xff)
-	if p, s := Declared(def); p != precision || s != scale {
+	if p, s := decimal.Declared(def); p != precision || s != scale {
 		return fmt.Errorf("%w: DECIMAL(%d,%d) for DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
 	}
 	if !c.decimal.Set(precision, scale) {
 		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)
 	}
 	c.decode = decodeBigDecimal
-	if precision <= MaxSmall {
+	if precision <= decimal.MaxSmall {
 		c.decode = decodeDecimal
 	}
 	return nil

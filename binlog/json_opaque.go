@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
+	"cdcd/internal/decimal"
 	"cdcd/internal/java"
 	"cdcd/schema"
 )
@@ -37,7 +38,7 @@ func (j *jsonText) decimal(p []byte) error {
 	if len(p) < 2 {
 		return errJSON
 	}
-	var s Layout
+	var s decimal.Layout
 	if !s.Set(int(p[0]), int(p[1])) || len(p)-2 < s.Size {
 		return errJSON
 	}
@@ -45,10 +46,10 @@ func (j *jsonText) decimal(p []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case p[0] <= MaxSmall:
-		j.dst = AppendScaled(j.dst, n, int(p[1]))
+	case p[0] <= decimal.MaxSmall:
+		j.dst = decimal.AppendScaled(j.dst, n, int(p[1]))
 	default:
-		var buf [MaxPrecision]byte
+		var buf [decimal.MaxPrecision]byte
 		digits, negative := s.AppendDigits(buf[:0], p[2:])
 		j.dst = java.AppendPlainDecimal(j.dst, digits, negative && digits[0] != '0', int(p[1]))
 	}
@@ -108,7 +109,7 @@ func (j *jsonText) clock(hour, minute, second, micros int) {
 // padded prints n with zeros before it up to width digits. A negative number
 // gets the zeros of a small one.
 func (j *jsonText) padded(n, width int) {
-	for limit := int(Powers[width-1]); n < limit && limit > 1; limit /= 10 {
+	for limit := int(decimal.Powers[width-1]); n < limit && limit > 1; limit /= 10 {
 		j.dst = append(j.dst, '0')
 	}
 	j.itoa(int64(n))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/decimal"
 	"cdcd/schema"
 )
 
@@ -78,7 +79,7 @@ func decodeTimestampOld(_ *column, r *cursor, v *event.Value) error {
 }
 
 // unit returns the microseconds in one unit of the last fraction digit.
-func (c *column) unit() uint64 { return Powers[6-c.fsp] }
+func (c *column) unit() uint64 { return decimal.Powers[6-c.fsp] }
 
 // decodeTimeHires reads the time in units of the last fraction digit, shifted
 // by the largest time, big-endian.

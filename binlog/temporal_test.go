@@ -2,6 +2,8 @@ package binlog
 
 import (
 	"encoding/binary"
+	"encoding/hex"
+	"strings"
 	"testing"
 	"time"
 
@@ -161,4 +163,13 @@ func FuzzTemporal(f *testing.F) {
 			}
 		}
 	})
+}
+
+func unhex(t testing.TB, s string) []byte {
+	t.Helper()
+	b, err := hex.DecodeString(strings.ReplaceAll(s, " ", ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }

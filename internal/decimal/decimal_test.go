@@ -1,4 +1,4 @@
-package binlog
+package decimal
 
 import (
 	"encoding/binary"

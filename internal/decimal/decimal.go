@@ -1,4 +1,4 @@
-package binlog
+package decimal
 
 import (
 	"errors"
@@ -7,11 +7,6 @@ import (
 	"cdcd/digits"
 	"cdcd/schema"
 )
-
-// A packed decimal is its digits in groups of nine, four bytes big-endian
-// each; the group at either end may be shorter. The highest bit is set in
-// positive numbers; all bits of negative ones are inverted.
-// Source: MySQL strings/decimal.cc, decimal2bin.
 
 var errDecimal = errors.New("the packed decimal holds something else than digits")
 
