@@ -5,59 +5,29 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/decimal"
 	"cdcd/schema"
 )
 
 var errDecimal = errors.New("the text is no decimal of its precision and scale")
 
-const (
-	maxSmallDecimal = 18 // precision up to which a decimal fits an int64
-	maxPrecision    = 65
-	maxScale        = 38 // of MariaDB; MySQL goes to 30
-)
-
 // decimalShape is the layout of decimals of one precision and scale.
 type decimalShape struct {
 	whole, scale int
-	groups       []uint8 // digits of each group of the packed form
+	packed       decimal.Layout
 }
 
-// packedBytes is how many bytes a group of so many digits has.
-var packedBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
-
 func (c *textColumn) compileDecimal(def *schema.Column) error {
-	precision, scale := def.Length, max(def.Scale, 0)
-	if precision <= 0 {
-		precision = 10 // MySQL's default
-	}
-	if precision > maxPrecision || scale > maxScale || scale > precision {
+	precision, scale := decimal.Declared(def)
+	c.decimal = decimalShape{whole: precision - scale, scale: scale}
+	if !c.decimal.packed.Set(precision, scale) {
 		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)
 	}
-	c.decimal = newDecimalShape(precision-scale, scale)
 	c.decode = decodeBigDecimal
-	if precision <= maxSmallDecimal {
+	if precision <= decimal.MaxSmall {
 		c.decode = decodeDecimal
 	}
 	return nil
-}
-
-// newDecimalShape divides the digits into groups of nine, counted from the point.
-func newDecimalShape(whole, scale int) decimalShape {
-	s := decimalShape{whole: whole, scale: scale}
-	add := func(digits int) {
-		if digits > 0 {
-			s.groups = append(s.groups, uint8(digits))
-		}
-	}
-	add(whole % 9)
-	for range whole / 9 {
-		add(9)
-	}
-	for range scale / 9 {
-		add(9)
-	}
-	add(scale % 9)
-	return s
 }
 
 // split takes a text apart into its sign and the digits on both sides of the
@@ -102,16 +72,13 @@ func decodeDecimal(c *textColumn, text []byte, _ *[]byte, v *event.Value) error 
 	return nil
 }
 
-// decodeBigDecimal packs the digits as the server keeps them: each group of
-// digits is a big-endian number, the highest bit is set in positive numbers, and
-// all bits of negative ones are inverted.
-// Source: MySQL strings/decimal.cc, decimal2bin.
+// decodeBigDecimal packs the digits as the server keeps them.
 func decodeBigDecimal(c *textColumn, text []byte, scratch *[]byte, v *event.Value) error {
 	negative, whole, fraction, ok := c.decimal.split(text)
 	if !ok {
 		return errDecimal
 	}
-	var digits [maxPrecision]byte
+	var digits [decimal.MaxPrecision]byte
 	leading := c.decimal.whole - len(whole)
 	copy(digits[leading:], whole)
 	copy(digits[c.decimal.whole:], fraction)
@@ -119,32 +86,11 @@ func decodeBigDecimal(c *textColumn, text []byte, scratch *[]byte, v *event.Valu
 		digits[i] = '0'
 	}
 	start := len(*scratch)
-	packed, ok := c.decimal.pack(*scratch, digits[:], negative)
+	packed, ok := c.decimal.packed.AppendPacked(*scratch, digits[:], negative)
 	if !ok {
 		return errDecimal
 	}
-	packed[start] ^= 0x80
 	*scratch = packed
 	*v = event.Value{Kind: event.BigDecimal, Bytes: packed[start:len(packed):len(packed)]}
 	return nil
-}
-
-// pack appends the groups, without the highest bit.
-func (s *decimalShape) pack(dst, digits []byte, negative bool) ([]byte, bool) {
-	flip := uint32(0)
-	if negative {
-		flip = ^flip
-	}
-	for _, size := range s.groups {
-		n, ok := number(digits[:size])
-		if !ok {
-			return dst, false
-		}
-		digits = digits[size:]
-		for shift := 8 * int(packedBytes[size]); shift > 0; {
-			shift -= 8
-			dst = append(dst, byte((uint32(n)^flip)>>shift))
-		}
-	}
-	return dst, true
 }

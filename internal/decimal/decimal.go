@@ -162,3 +162,27 @@ func (s *Layout) AppendDigits(dst, b []byte) (_ []byte, negative bool) {
 	}
 	return dst, flip != 0
 }
+
+// AppendPacked appends the packed form of an unscaled number, whose text is padded with leading
+// zeros to the precision. It reports false if the text contains anything but digits.
+func (s *Layout) AppendPacked(dst, text []byte, negative bool) ([]byte, bool) {
+	start := len(dst)
+	for _, g := range s.groups[:s.n] {
+		var x uint32
+		for _, c := range text[:g.digits] {
+			if c-'0' > 9 {
+				return dst, false
+			}
+			x = x*10 + uint32(c-'0')
+		}
+		if negative {
+			x = ^x
+		}
+		for shift := 8 * (int(g.size) - 1); shift >= 0; shift -= 8 {
+			dst = append(dst, byte(x>>shift))
+		}
+		text = text[g.digits:]
+	}
+	dst[start] ^= 0x80
+	return dst, true
+}

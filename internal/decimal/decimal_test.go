@@ -1,6 +1,7 @@
 package decimal
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/hex"
 	"math/big"
@@ -88,6 +89,9 @@ func TestDecimal_RoundTrip(t *testing.T) {
 		negative := rapid.Bool().Draw(t, "negative")
 		s, _ := newLayout(precision, scale)
 		b := pack(&s, digits, negative)
+		if got, ok := s.AppendPacked([]byte{1}, []byte(digits), negative); !ok || !bytes.Equal(got[1:], b) {
+			t.Fatalf("packed %x, want %x", got[1:], b)
+		}
 
 		unscaled, _ := new(big.Int).SetString(digits, 10)
 		if negative {
