@@ -1,7 +1,9 @@
 package decimal
 
 import (
+	"encoding/binary"
 	"errors"
+	"math/bits"
 	"strconv"
 
 	"cdcd/digits"
@@ -185,4 +187,36 @@ func (s *Layout) AppendPacked(dst, text []byte, negative bool) ([]byte, bool) {
 	}
 	dst[start] ^= 0x80
 	return dst, true
+}
+
+// TwosComplement writes the unscaled number to dst, big-endian. It does not validate the digits.
+func (s *Layout) TwosComplement(dst *[40]byte, b []byte) {
+	flip := decimalFlip(b)
+	var limbs [5]uint64 // least significant first
+	var x uint64
+	for i, at := 0, 0; i < s.n; i++ {
+		x, at = s.group(b, i, at, flip)
+		multiplyAdd(&limbs, Powers[s.groups[i].digits], x)
+	}
+	if flip != 0 {
+		negate(&limbs)
+	}
+	for i, limb := range limbs {
+		binary.BigEndian.PutUint64(dst[32-8*i:], limb)
+	}
+}
+
+func multiplyAdd(limbs *[5]uint64, factor, carry uint64) {
+	for i, limb := range limbs {
+		hi, lo := bits.Mul64(limb, factor)
+		lo, c := bits.Add64(lo, carry, 0)
+		limbs[i], carry = lo, hi+c
+	}
+}
+
+func negate(limbs *[5]uint64) {
+	carry := uint64(1)
+	for i, limb := range limbs {
+		limbs[i], carry = bits.Add64(^limb, 0, carry)
+	}
 }

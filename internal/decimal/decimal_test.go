@@ -97,6 +97,11 @@ func TestDecimal_RoundTrip(t *testing.T) {
 		if negative {
 			unscaled.Neg(unscaled)
 		}
+		var wide [40]byte
+		s.TwosComplement(&wide, b)
+		if want := new(big.Int).Mod(unscaled, new(big.Int).Lsh(big.NewInt(1), 320)); new(big.Int).SetBytes(wide[:]).Cmp(want) != 0 {
+			t.Fatalf("two's complement %x, want %x", wide, want)
+		}
 		got, err := s.Unscaled(b)
 		if err != nil || precision <= MaxSmall && got != unscaled.Int64() {
 			t.Fatalf("unscaled %d, want %s (%v)", got, unscaled, err)

@@ -2,9 +2,11 @@ package shape
 
 import (
 	"encoding/binary"
+	"math/big"
 	"strconv"
 
 	"cdcd/event"
+	"cdcd/internal/decimal"
 	"cdcd/internal/java"
 )
 
@@ -36,9 +38,11 @@ func (l DecimalReading) AppendUnscaled(dst []byte, v *event.Value) ([]byte, bool
 func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
 	switch v.Kind {
 	case event.BigDecimal:
-		if !l.unpack(v.Bytes, b) {
+		var layout decimal.Layout
+		if !layout.Set(l.Precision, l.Scale) || len(v.Bytes) != layout.Size {
 			return nil, false
 		}
+		layout.TwosComplement(b, v.Bytes)
 		return shortest(b[:]), true
 	case event.Decimal:
 		binary.BigEndian.PutUint64(b[:8], v.Num)
@@ -95,7 +99,12 @@ func (l DecimalReading) Float(v *event.Value) (float64, bool) {
 func (l DecimalReading) digits(dst []byte, v *event.Value) (digits []byte, negative, ok bool) {
 	switch v.Kind {
 	case event.BigDecimal:
-		return l.packedDigits(dst, v.Bytes)
+		var layout decimal.Layout
+		if !layout.Set(l.Precision, l.Scale) || len(v.Bytes) != layout.Size {
+			return nil, false, false
+		}
+		digits, negative = layout.AppendDigits(dst, v.Bytes)
+		return digits, negative, true
 	case event.Decimal:
 		n, negative := v.Num, v.Int64() < 0
 		if negative {
@@ -105,4 +114,19 @@ func (l DecimalReading) digits(dst []byte, v *event.Value) (digits []byte, negat
 	default:
 		return strconv.AppendUint(dst, v.Num, 10), false, true
 	}
+}
+
+// Pack writes a number as MySQL packs it: the default that exceeds 64 bits.
+func (l DecimalReading) Pack(n *big.Int) []byte {
+	text := new(big.Int).Abs(n).String()
+	for len(text) < l.Precision {
+		text = "0" + text
+	}
+	text = text[len(text)-l.Precision:]
+	var layout decimal.Layout
+	if !layout.Set(l.Precision, l.Scale) {
+		return nil
+	}
+	b, _ := layout.AppendPacked(nil, []byte(text), n.Sign() < 0)
+	return b
 }
