@@ -11,8 +11,8 @@ import (
 // Cover tells which transactions lie before a position. It may be used concurrently.
 type Cover struct {
 	flavor event.Flavor
-	mysql  *mysqlSet // nil without GTIDs
-	maria  mariaSet  // nil without GTIDs
+	mysql  *MySQLSet  // nil without GTIDs
+	maria  MariaDBSet // nil without GTIDs
 	file   string
 	offset uint64
 }
@@ -25,9 +25,9 @@ func NewCover(p event.Position) (Cover, error) {
 	}
 	var err error
 	if p.Flavor == event.MariaDB {
-		c.maria, err = parseMariaSet(p.GTIDs.String())
+		c.maria, err = ParseMariaDBSet(p.GTIDs.String())
 	} else {
-		c.mysql, err = parseMySQLSet(p.GTIDs.String())
+		c.mysql, err = ParseMySQLSet(p.GTIDs.String())
 	}
 	return c, err
 }
@@ -40,21 +40,21 @@ func (c Cover) Has(id string) (bool, error) {
 	case c.mysql == nil && c.maria == nil:
 		return c.hasPlace(id)
 	case c.flavor == event.MariaDB:
-		g, ok := parseMariaGTIDText(id)
+		g, ok := ParseMariaDB(id)
 		if !ok {
-			return false, badGTID(id, "is not domain-server-sequence")
+			return false, Malformed(id, "is not domain-server-sequence")
 		}
-		return c.maria.has(g), nil
+		return c.maria.Contains(g), nil
 	}
-	one, err := parseMySQLSet(id)
-	return err == nil && c.mysql.includes(one), err
+	one, err := ParseMySQLSet(id)
+	return err == nil && c.mysql.Includes(one), err
 }
 
 func (c Cover) hasPlace(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)
 	if i < 0 || err != nil {
-		return false, badGTID(id, "is not file:offset")
+		return false, Malformed(id, "is not file:offset")
 	}
 	return ComparePlaces(id[:i], offset, c.file, c.offset) < 0, nil
 }
@@ -69,10 +69,10 @@ func (c Cover) PassedBy(p event.Position) (bool, error) {
 		return false, err
 	}
 	if c.flavor != event.MariaDB {
-		return o.mysql.includes(c.mysql), nil
+		return o.mysql.Includes(c.mysql), nil
 	}
 	for _, g := range c.maria {
-		if !o.maria.has(g) {
+		if !o.maria.Contains(g) {
 			return false, nil
 		}
 	}
@@ -87,25 +87,4 @@ func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uin
 		return cmp.Compare(offset, otherOffset)
 	}
 	return cmp.Or(cmp.Compare(len(file), len(otherFile)), cmp.Compare(file, otherFile))
-}
-
-// has tells whether g is not after the last transaction of its domain.
-func (s mariaSet) has(g mariaGTID) bool {
-	for _, last := range s {
-		if last.domain == g.domain {
-			return g.seq <= last.seq
-		}
-	}
-	return false
-}
-
-// includes tells whether every GTID of o, which no add has made, is in the set.
-func (s *mysqlSet) includes(o *mysqlSet) bool { return len(o.without(s.plain()).sids) == 0 }
-
-// plain is the set with its hot interval folded back.
-func (s *mysqlSet) plain() *mysqlSet {
-	if s.end == 0 {
-		return s
-	}
-	return s.without(&mysqlSet{})
 }

@@ -3,6 +3,8 @@ package binlog
 import (
 	"testing"
 
+	"github.com/google/uuid"
+
 	"cdcd/event"
 )
 
@@ -53,15 +55,15 @@ func TestCover_PassedBy(t *testing.T) {
 	f(low, mysql(uuidA+":1-4"), false)
 	f(low, mysql(uuidA+":1-5:9"), true)
 	f(low, mysql(uuidB+":1-5"), false)
-	set, err := parseMySQLSet(uuidA + ":1-4")
+	set, err := ParseMySQLSet(uuidA + ":1-4")
 	if err != nil {
 		t.Fatal(err)
 	}
-	key := set.sids[0].sid
-	read := event.Position{Flavor: event.MySQL, GTIDs: set.add(&mysqlGTID{key, 5})}
+	key := SID{UUID: uuid.MustParse(uuidA)}
+	read := event.Position{Flavor: event.MySQL, GTIDs: set.Add(&MySQL{SID: key, GNO: 5})}
 	f(low, read, true)
 	f(mysql(uuidA+":1-6"), read, false)
-	read.GTIDs = set.add(&mysqlGTID{key, 5}).add(&mysqlGTID{key, 6})
+	read.GTIDs = set.Add(&MySQL{SID: key, GNO: 5}).Add(&MySQL{SID: key, GNO: 6})
 	f(mysql(uuidA+":1-6"), read, true)
 	maria := event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-7")}
 	f(maria, event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-2-8,3-1-1")}, true)

@@ -8,8 +8,8 @@ import (
 
 // gtidEvent is what the reader keeps of a GTID event of either flavor.
 type gtidEvent struct {
-	gtid         gtid      // nil for an anonymous transaction
-	mysql        mysqlGTID // what that points to on MySQL
+	gtid         ID    // nil for an anonymous transaction
+	mysql        MySQL // what that points to on MySQL
 	commitMicros int64
 	standalone   bool // MariaDB: the group is a single statement without COMMIT
 	prepares     bool // MariaDB: the group is an XA branch and ends in XA PREPARE
@@ -43,7 +43,7 @@ func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 	if anonymous {
 		return nil
 	}
-	e.mysql.sid.uuid, e.mysql.gno = [16]byte(body[uuid:]), binary.LittleEndian.Uint64(body[number:])
+	e.mysql.SID.UUID, e.mysql.GNO = [16]byte(body[uuid:]), binary.LittleEndian.Uint64(body[number:])
 	if e.gtid = &e.mysql; len(body) < times+7 {
 		return nil
 	}
@@ -89,20 +89,20 @@ func (e *gtidEvent) parseTagged(body []byte) error {
 		}
 		switch id {
 		case taggedUUID:
-			for i := range g.sid.uuid {
-				g.sid.uuid[i] = byte(f.serial())
+			for i := range g.SID.UUID {
+				g.SID.UUID[i] = byte(f.serial())
 			}
 		case taggedGNO:
-			g.gno = f.serial() >> 1 // signed: the low bit is the sign
+			g.GNO = f.serial() >> 1 // signed: the low bit is the sign
 		case taggedTag:
-			g.sid.tag = string(f.bytes(int(min(f.serial(), 1<<20))))
+			g.SID.Tag = string(f.bytes(int(min(f.serial(), 1<<20))))
 		case taggedImmediate, taggedOriginal:
 			e.commitMicros = int64(f.serial())
 		default:
 			f.serial()
 		}
 	}
-	if f.err != nil || g.gno == 0 {
+	if f.err != nil || g.GNO == 0 {
 		return fmt.Errorf("tagged GTID event: %w", errTruncated)
 	}
 	e.gtid = g
@@ -145,7 +145,7 @@ const (
 // Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	f := fields{b: body}
-	g := mariaGTID{seq: f.u64(), domain: f.u32(), server: serverID}
+	g := MariaDB{Seq: f.u64(), Domain: f.u32(), Server: serverID}
 	flags := f.u8()
 	if flags&mariaCommitID != 0 {
 		f.skip(8)

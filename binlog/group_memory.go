@@ -1,9 +1,6 @@
 package binlog
 
 import (
-	"strings"
-
-	"cdcd/digits"
 	"cdcd/event"
 )
 
@@ -14,11 +11,7 @@ const groupsAtOnce = 16
 // groupMemory allocates what items tell of a group. It uses nothing again.
 type groupMemory struct {
 	txns  []event.Txn
-	texts strings.Builder
-
-	last   []byte // the text of the last GTID
-	origin sid    // of that, on MySQL
-	number int    // where its number begins; 0 where that is not known
+	gtids Printer
 }
 
 // txn returns an empty transaction.
@@ -29,24 +22,4 @@ func (m *groupMemory) txn() *event.Txn {
 	t := &m.txns[0]
 	m.txns = m.txns[1:]
 	return t
-}
-
-// text is id.String().
-func (m *groupMemory) text(id gtid) string {
-	g, ok := id.(*mysqlGTID)
-	if !ok {
-		return id.String()
-	}
-	if m.number == 0 || g.sid != m.origin {
-		m.last, m.origin = g.sid.appendPrefix(m.last[:0]), g.sid
-		m.number = len(m.last)
-	}
-	m.last = digits.AppendUint(m.last[:m.number], g.gno)
-	if m.texts.Cap()-m.texts.Len() < len(m.last) {
-		m.texts.Reset()
-		m.texts.Grow(groupsAtOnce * len(m.last))
-	}
-	start := m.texts.Len()
-	m.texts.Write(m.last)
-	return m.texts.String()[start:]
 }

@@ -1,10 +1,8 @@
 package binlog
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
 	"cdcd/event"
 )
@@ -21,62 +19,52 @@ var ErrRepeated = errors.New("the server sends a transaction again that was read
 // may write lower ones into the same domain, and whoever sets gtid_seq_no by hand may
 // repeat them, as mariadb-binlog does. So the guard does not watch a stream that begins
 // at a proven place: there the next group is new, whatever its number.
-type gtidGuard map[uint32]mariaGTID
+type gtidGuard map[uint32]MariaDB
 
 // newGTIDGuard returns nil where there is nothing to watch.
-func newGTIDGuard(set gtidSet) gtidGuard {
-	last, ok := set.(mariaSet)
+func newGTIDGuard(set Set) gtidGuard {
+	last, ok := set.(MariaDBSet)
 	if !ok || len(last) == 0 {
 		return nil
 	}
 	g := gtidGuard{}
 	for _, id := range last {
-		g[id.domain] = id
+		g[id.Domain] = id
 	}
 	return g
 }
 
 // pass is told of each group that is to be yielded.
-func (w gtidGuard) pass(id gtid) error {
+func (w gtidGuard) pass(id ID) error {
 	if len(w) == 0 {
 		return nil
 	}
-	g, ok := id.(mariaGTID)
+	g, ok := id.(MariaDB)
 	if !ok {
 		return nil
 	}
-	last, watched := w[g.domain]
+	last, watched := w[g.Domain]
 	switch {
-	case !watched || last.server != g.server:
+	case !watched || last.Server != g.Server:
 		return nil
-	case g.seq > last.seq:
-		delete(w, g.domain)
+	case g.Seq > last.Seq:
+		delete(w, g.Domain)
 		return nil
 	}
 	return fmt.Errorf("%w: GTID %s is not after %s, up to which domain %d was read. If somebody gave it that number (gtid_seq_no), "+
-		"go on at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.domain)
+		"go on at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
 }
 
 // wasRead reports whether a group of a MySQL dump by offset is in the start position already. After a
 // failover, the new server may have logged transactions in another order than the old one.
 // They are skipped, as a dump by GTIDs would skip them. The server's own GTIDs repeat only
 // after a reset of its binlog, which is an error.
-func (r *reader) wasRead(id gtid) (bool, error) {
-	g, ok := id.(*mysqlGTID)
-	if !ok || r.started == nil {
-		return false, nil
-	}
-	sids := r.started.sids
-	i, found := searchSID(sids, g.sid)
-	if !found {
-		return false, nil
-	}
-	intervals := sids[i].intervals
-	j, _ := slices.BinarySearchFunc(intervals, g.gno, func(v interval, n uint64) int { return cmp.Compare(v.last, n) })
+func (r *reader) wasRead(id ID) (bool, error) {
+	g, ok := id.(*MySQL)
 	switch {
-	case j == len(intervals) || intervals[j].first > g.gno:
+	case !ok || r.started == nil || !r.started.Contains(g):
 		return false, nil
-	case g.source() == r.cfg.server:
+	case g.Source() == r.cfg.server:
 		return false, binlogResetError(event.Position{File: r.file, Offset: r.pos})
 	}
 	return true, nil

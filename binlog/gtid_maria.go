@@ -8,30 +8,32 @@ import (
 	"strings"
 )
 
-// mariaGTID is domain-server-sequence.
-type mariaGTID struct {
-	domain, server uint32
-	seq            uint64
+// MariaDB is domain-server-sequence.
+type MariaDB struct {
+	Domain, Server uint32
+	Seq            uint64
 }
 
 // String prints the GTID as MariaDB does.
-func (g mariaGTID) String() string {
-	b := append(strconv.AppendUint(make([]byte, 0, 48), uint64(g.domain), 10), '-')
-	b = append(strconv.AppendUint(b, uint64(g.server), 10), '-')
-	return string(strconv.AppendUint(b, g.seq, 10))
+func (g MariaDB) String() string {
+	b := append(strconv.AppendUint(make([]byte, 0, 48), uint64(g.Domain), 10), '-')
+	b = append(strconv.AppendUint(b, uint64(g.Server), 10), '-')
+	return string(strconv.AppendUint(b, g.Seq, 10))
 }
 
-func (g mariaGTID) source() string { return fmt.Sprintf("%d-%d", g.domain, g.server) }
+// Source returns domain-server.
+func (g MariaDB) Source() string { return fmt.Sprintf("%d-%d", g.Domain, g.Server) }
 
-// mariaSet is the last GTID of each domain, sorted by domain.
-type mariaSet []mariaGTID
+// MariaDBSet is the last GTID of each domain, sorted by domain.
+type MariaDBSet []MariaDB
 
-var _ gtidSet = mariaSet(nil)
+var _ Set = MariaDBSet(nil)
 
-func (s mariaSet) add(g gtid) gtidSet { return s.put(g.(mariaGTID)) }
+// Add implements [Set].
+func (s MariaDBSet) Add(g ID) Set { return s.put(g.(MariaDB)) }
 
-func (s mariaSet) put(g mariaGTID) mariaSet {
-	i, found := slices.BinarySearchFunc(s, g.domain, func(e mariaGTID, d uint32) int { return cmp.Compare(e.domain, d) })
+func (s MariaDBSet) put(g MariaDB) MariaDBSet {
+	i, found := slices.BinarySearchFunc(s, g.Domain, func(e MariaDB, d uint32) int { return cmp.Compare(e.Domain, d) })
 	if found {
 		out := slices.Clone(s)
 		out[i] = g
@@ -41,7 +43,7 @@ func (s mariaSet) put(g mariaGTID) mariaSet {
 }
 
 // String prints the set as gtid_binlog_pos does.
-func (s mariaSet) String() string {
+func (s MariaDBSet) String() string {
 	parts := make([]string, len(s))
 	for i, g := range s {
 		parts[i] = g.String()
@@ -49,29 +51,41 @@ func (s mariaSet) String() string {
 	return strings.Join(parts, ",")
 }
 
-func parseMariaSet(text string) (mariaSet, error) {
-	s := mariaSet{}
+// ParseMariaDBSet parses a set in the format of gtid_binlog_pos.
+func ParseMariaDBSet(text string) (MariaDBSet, error) {
+	s := MariaDBSet{}
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
 			continue
 		}
-		g, ok := parseMariaGTIDText(part)
+		g, ok := ParseMariaDB(part)
 		if !ok {
-			return nil, badGTID(part, "is not domain-server-sequence")
+			return nil, Malformed(part, "is not domain-server-sequence")
 		}
 		s = s.put(g)
 	}
 	return s, nil
 }
 
-func parseMariaGTIDText(text string) (mariaGTID, bool) {
+// ParseMariaDB parses one GTID and reports whether it is valid.
+func ParseMariaDB(text string) (MariaDB, bool) {
 	f := strings.Split(text, "-")
 	if len(f) != 3 {
-		return mariaGTID{}, false
+		return MariaDB{}, false
 	}
 	domain, err1 := strconv.ParseUint(f[0], 10, 32)
 	server, err2 := strconv.ParseUint(f[1], 10, 32)
 	seq, err3 := strconv.ParseUint(f[2], 10, 64)
-	return mariaGTID{uint32(domain), uint32(server), seq}, err1 == nil && err2 == nil && err3 == nil
+	return MariaDB{uint32(domain), uint32(server), seq}, err1 == nil && err2 == nil && err3 == nil
+}
+
+// Contains tells whether g is not after the last transaction of its domain.
+func (s MariaDBSet) Contains(g MariaDB) bool {
+	for _, last := range s {
+		if last.Domain == g.Domain {
+			return g.Seq <= last.Seq
+		}
+	}
+	return false
 }

@@ -8,43 +8,44 @@ import (
 	"strings"
 )
 
-// sid names the origin of MySQL transactions: server uuid and optional tag.
-type sid struct {
-	uuid [16]byte
-	tag  string
+// SID names the origin of MySQL transactions: server uuid and optional tag.
+type SID struct {
+	UUID [16]byte
+	Tag  string
 }
 
-func (s sid) compare(o sid) int {
-	if c := slices.Compare(s.uuid[:], o.uuid[:]); c != 0 {
+func (s SID) compare(o SID) int {
+	if c := slices.Compare(s.UUID[:], o.UUID[:]); c != 0 {
 		return c
 	}
-	return cmp.Compare(s.tag, o.tag)
+	return cmp.Compare(s.Tag, o.Tag)
 }
 
-// mysqlGTID is uuid:gno or uuid:tag:gno.
-type mysqlGTID struct {
-	sid sid
-	gno uint64
+// MySQL is uuid:gno or uuid:tag:gno.
+type MySQL struct {
+	SID SID
+	GNO uint64
 }
 
 // String prints the GTID as gtid_next would.
-func (g *mysqlGTID) String() string {
-	return string(strconv.AppendUint(g.sid.appendPrefix(make([]byte, 0, 64)), g.gno, 10))
+func (g *MySQL) String() string {
+	return string(strconv.AppendUint(g.SID.appendPrefix(make([]byte, 0, 64)), g.GNO, 10))
 }
 
 // appendPrefix appends what stands before the number of a GTID.
-func (s sid) appendPrefix(b []byte) []byte {
-	b = append(appendUUID(b, s.uuid), ':')
-	if s.tag != "" {
-		b = append(append(b, s.tag...), ':')
+func (s SID) appendPrefix(b []byte) []byte {
+	b = append(appendUUID(b, s.UUID), ':')
+	if s.Tag != "" {
+		b = append(append(b, s.Tag...), ':')
 	}
 	return b
 }
 
-func (g *mysqlGTID) source() string { return g.sid.source() }
+// Source returns the server uuid.
+func (g *MySQL) Source() string { return g.SID.source() }
 
 // source is the server uuid, whatever the tag is.
-func (s sid) source() string { return string(appendUUID(nil, s.uuid)) }
+func (s SID) source() string { return string(appendUUID(nil, s.UUID)) }
 
 func appendUUID(b []byte, u [16]byte) []byte {
 	b = append(hex.AppendEncode(b, u[:4]), '-')
@@ -59,55 +60,56 @@ type interval struct{ first, last uint64 }
 
 // sidIntervals is one origin's transactions: sorted, disjoint, not adjacent.
 type sidIntervals struct {
-	sid       sid
+	sid       SID
 	intervals []interval
 }
 
-// mysqlSet is an immutable set of MySQL GTIDs. Transactions of one origin
+// MySQLSet is an immutable set of MySQL GTIDs. Transactions of one origin
 // mostly arrive in order, so the last interval of one origin is kept apart:
 // extending it copies three words, not the set. That is done for several
 // transactions in advance.
-type mysqlSet struct {
+type MySQLSet struct {
 	sids []sidIntervals // sorted by sid; never changed once shared
 	hot  int            // index into sids whose last interval really ends at end
 	end  uint64         // 0 when there is no hot interval
-	next *mysqlSet      // with end + 1; nil where it was not made yet
+	next *MySQLSet      // with end + 1; nil where it was not made yet
 }
 
-var _ gtidSet = (*mysqlSet)(nil)
+var _ Set = (*MySQLSet)(nil)
 
-func (s *mysqlSet) add(g gtid) gtidSet {
-	m := g.(*mysqlGTID)
+// Add implements [Set].
+func (s *MySQLSet) Add(g ID) Set {
+	m := g.(*MySQL)
 	switch {
-	case s.end == 0 || s.end+1 != m.gno || s.sids[s.hot].sid != m.sid:
+	case s.end == 0 || s.end+1 != m.GNO || s.sids[s.hot].sid != m.SID:
 		return s.rebase(*m)
 	case s.next != nil:
 		return s.next
 	}
-	sets, next := new([groupsAtOnce]mysqlSet), (*mysqlSet)(nil)
+	sets, next := new([allocBatch]MySQLSet), (*MySQLSet)(nil)
 	for i := len(sets) - 1; i >= 0; i-- {
 		set := &sets[i]
-		set.sids, set.hot, set.end, set.next = s.sids, s.hot, m.gno+uint64(i), next
+		set.sids, set.hot, set.end, set.next = s.sids, s.hot, m.GNO+uint64(i), next
 		next = set
 	}
 	return next
 }
 
 // rebase folds the hot interval back, inserts g and makes its interval hot.
-func (s *mysqlSet) rebase(g mysqlGTID) *mysqlSet {
+func (s *MySQLSet) rebase(g MySQL) *MySQLSet {
 	sids := slices.Clone(s.sids)
 	if s.end != 0 {
 		iv := slices.Clone(sids[s.hot].intervals)
 		iv[len(iv)-1].last = s.end
 		sids[s.hot].intervals = iv
 	}
-	i, found := searchSID(sids, g.sid)
+	i, found := searchSID(sids, g.SID)
 	if !found {
-		sids = slices.Insert(sids, i, sidIntervals{sid: g.sid})
+		sids = slices.Insert(sids, i, sidIntervals{sid: g.SID})
 	}
-	iv := insertInterval(sids[i].intervals, interval{g.gno, g.gno})
+	iv := insertInterval(sids[i].intervals, interval{g.GNO, g.GNO})
 	sids[i].intervals = iv
-	return &mysqlSet{sids: sids, hot: i, end: iv[len(iv)-1].last}
+	return &MySQLSet{sids: sids, hot: i, end: iv[len(iv)-1].last}
 }
 
 // insertInterval returns the union of sorted intervals and n as a new slice.
@@ -128,18 +130,18 @@ func insertInterval(in []interval, n interval) []interval {
 
 // String prints the set as gtid_executed does: origins sorted, tags after
 // their uuid.
-func (s *mysqlSet) String() string {
+func (s *MySQLSet) String() string {
 	var b []byte
 	for i, e := range s.sids {
 		switch {
-		case i > 0 && s.sids[i-1].sid.uuid == e.sid.uuid:
+		case i > 0 && s.sids[i-1].sid.UUID == e.sid.UUID:
 		case i > 0:
-			b = appendUUID(append(b, ','), e.sid.uuid)
+			b = appendUUID(append(b, ','), e.sid.UUID)
 		default:
-			b = appendUUID(b, e.sid.uuid)
+			b = appendUUID(b, e.sid.UUID)
 		}
-		if e.sid.tag != "" {
-			b = append(append(b, ':'), e.sid.tag...)
+		if e.sid.Tag != "" {
+			b = append(append(b, ':'), e.sid.Tag...)
 		}
 		for j, v := range e.intervals {
 			if s.end != 0 && i == s.hot && j == len(e.intervals)-1 {
@@ -159,8 +161,9 @@ func appendInterval(b []byte, v interval) []byte {
 	return b
 }
 
-func parseMySQLSet(text string) (*mysqlSet, error) {
-	s := &mysqlSet{}
+// ParseMySQLSet parses a set in the format of gtid_executed.
+func ParseMySQLSet(text string) (*MySQLSet, error) {
+	s := &MySQLSet{}
 	for part := range strings.SplitSeq(text, ",") {
 		part = strings.TrimSpace(part)
 		if part == "" {
@@ -174,33 +177,33 @@ func parseMySQLSet(text string) (*mysqlSet, error) {
 }
 
 // parseOrigin reads uuid[:tag][:interval]... into s, which is not shared yet.
-func (s *mysqlSet) parseOrigin(part string) error {
+func (s *MySQLSet) parseOrigin(part string) error {
 	head, rest, _ := strings.Cut(part, ":")
-	key := sid{}
-	if !parseUUID(head, &key.uuid) {
-		return badGTID(part, "does not begin with a server uuid")
+	key := SID{}
+	if !parseUUID(head, &key.UUID) {
+		return Malformed(part, "does not begin with a server uuid")
 	}
 	n := 0
 	for field := range strings.SplitSeq(rest, ":") {
 		field = strings.ToLower(strings.TrimSpace(field))
 		if isTag(field) {
-			key.tag = field
+			key.Tag = field
 			continue
 		}
 		v, ok := parseInterval(field)
 		if !ok {
-			return badGTID(part, "holds an interval that is not a number or a range")
+			return Malformed(part, "holds an interval that is not a number or a range")
 		}
 		s.insert(key, v)
 		n++
 	}
 	if n == 0 {
-		return badGTID(part, "has no interval")
+		return Malformed(part, "has no interval")
 	}
 	return nil
 }
 
-func (s *mysqlSet) insert(key sid, v interval) {
+func (s *MySQLSet) insert(key SID, v interval) {
 	i, found := searchSID(s.sids, key)
 	if !found {
 		s.sids = slices.Insert(s.sids, i, sidIntervals{sid: key})
@@ -209,13 +212,13 @@ func (s *mysqlSet) insert(key sid, v interval) {
 }
 
 // searchSID returns the index of key in sids, or the index at which to insert it.
-func searchSID(sids []sidIntervals, key sid) (i int, found bool) {
-	return slices.BinarySearchFunc(sids, key, func(e sidIntervals, k sid) int { return e.sid.compare(k) })
+func searchSID(sids []sidIntervals, key SID) (i int, found bool) {
+	return slices.BinarySearchFunc(sids, key, func(e sidIntervals, k SID) int { return e.sid.compare(k) })
 }
 
-// without returns the set less the GTIDs of o.
-func (s *mysqlSet) without(o *mysqlSet) *mysqlSet {
-	out := &mysqlSet{}
+// Without returns the set less the GTIDs of o.
+func (s *MySQLSet) Without(o *MySQLSet) *MySQLSet {
+	out := &MySQLSet{}
 	for i, e := range s.sids {
 		left := slices.Clone(e.intervals)
 		if s.end != 0 && i == s.hot {
@@ -276,4 +279,27 @@ func parseUUID(s string, u *[16]byte) bool {
 	s = strings.ReplaceAll(strings.TrimSpace(s), "-", "")
 	b, err := hex.DecodeString(s)
 	return err == nil && copy(u[:], b) == 16 && len(b) == 16
+}
+
+// Divide returns the parts of the set whose sources matter, and do not. Neither is
+// shared.
+func (s *MySQLSet) Divide(matters func(source string) bool) (yes, no *MySQLSet) {
+	yes, no = &MySQLSet{}, &MySQLSet{}
+	for _, e := range s.Without(yes).sids {
+		if matters(e.sid.source()) {
+			yes.sids = append(yes.sids, e)
+		} else {
+			no.sids = append(no.sids, e)
+		}
+	}
+	return yes, no
+}
+
+// Merge adds the GTIDs of o to s, which must not be shared. Neither may be a result of Add.
+func (s *MySQLSet) Merge(o *MySQLSet) {
+	for _, e := range o.sids {
+		for _, v := range e.intervals {
+			s.insert(e.sid, v)
+		}
+	}
 }

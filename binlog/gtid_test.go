@@ -20,7 +20,7 @@ const (
 func TestGTIDSet_ParseAndPrint(t *testing.T) {
 	f := func(flavor event.Flavor, in, want string) {
 		t.Helper()
-		set, err := parseGTIDSet(flavor, in)
+		set, err := ParseSet(flavor, in)
 		if err != nil {
 			t.Errorf("%q: %v", in, err)
 			return
@@ -43,12 +43,12 @@ func TestGTIDSet_ParseAndPrint(t *testing.T) {
 func TestMySQLSet_Without(t *testing.T) {
 	f := func(set, less, want string) {
 		t.Helper()
-		s, err1 := parseMySQLSet(set)
-		l, err2 := parseMySQLSet(less)
+		s, err1 := ParseMySQLSet(set)
+		l, err2 := ParseMySQLSet(less)
 		if err1 != nil || err2 != nil {
 			t.Fatal(err1, err2)
 		}
-		if got := s.without(l).String(); got != want {
+		if got := s.Without(l).String(); got != want {
 			t.Errorf("%s without %s is %s, want %s", set, less, got, want)
 		}
 	}
@@ -59,13 +59,13 @@ func TestMySQLSet_Without(t *testing.T) {
 	f(uuidA+":1-3", uuidB+":1-3", uuidA+":1-3")
 	f("", uuidB+":1", "")
 
-	set, err := parseMySQLSet(uuidA + ":1-3")
+	set, err := ParseMySQLSet(uuidA + ":1-3")
 	if err != nil {
 		t.Fatal(err)
 	}
-	one, _ := parseMySQLSet(uuidA + ":5")
-	grown := set.add(&mysqlGTID{one.sids[0].sid, 4}).add(&mysqlGTID{one.sids[0].sid, 5}).(*mysqlSet)
-	if got := grown.without(one).String(); got != uuidA+":1-4" {
+	one, _ := ParseMySQLSet(uuidA + ":5")
+	grown := set.Add(&MySQL{one.sids[0].sid, 4}).Add(&MySQL{one.sids[0].sid, 5}).(*MySQLSet)
+	if got := grown.Without(one).String(); got != uuidA+":1-4" {
 		t.Errorf("of a set that grew: %s", got)
 	}
 }
@@ -73,8 +73,8 @@ func TestMySQLSet_Without(t *testing.T) {
 func TestGTIDSet_MalformedIsRefused(t *testing.T) {
 	f := func(flavor event.Flavor, in string) {
 		t.Helper()
-		if _, err := parseGTIDSet(flavor, in); !errors.Is(err, ErrBadGTID) {
-			t.Errorf("%q: got %v, want ErrBadGTID", in, err)
+		if _, err := ParseSet(flavor, in); !errors.Is(err, ErrBadGTID) {
+			t.Errorf("%q: got %v, want ErrMalformed", in, err)
 		}
 	}
 	for _, in := range []string{"x", uuidA, uuidA + ":", uuidA + ":0", uuidA + ":5-4", uuidA + ":1-", uuidA + ":tag", uuidA[:30] + ":1", "0-1-5"} {
@@ -86,9 +86,9 @@ func TestGTIDSet_MalformedIsRefused(t *testing.T) {
 }
 
 func TestMariaSet_LastOfEachDomain(t *testing.T) {
-	var set gtidSet = mariaSet{}
-	for _, g := range []mariaGTID{{0, 1, 5}, {2, 1, 1}, {0, 3, 6}} {
-		set = set.add(g)
+	var set Set = MariaDBSet{}
+	for _, g := range []MariaDB{{0, 1, 5}, {2, 1, 1}, {0, 3, 6}} {
+		set = set.Add(g)
 	}
 	if got, want := set.String(), "0-3-6,2-1-1"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -98,27 +98,27 @@ func TestMariaSet_LastOfEachDomain(t *testing.T) {
 // TestMySQLSet_InARow: sets that were made in advance are right, and so are the texts of their
 // GTIDs, also when another origin comes between.
 func TestMySQLSet_InARow(t *testing.T) {
-	var a, b mysqlGTID
-	if !parseUUID(uuidA, &a.sid.uuid) || !parseUUID(uuidB, &b.sid.uuid) {
+	var a, b MySQL
+	if !parseUUID(uuidA, &a.SID.UUID) || !parseUUID(uuidB, &b.SID.UUID) {
 		t.Fatal("uuid")
 	}
-	var set gtidSet = &mysqlSet{}
-	var memory groupMemory
-	var sets []gtidSet
+	var set Set = &MySQLSet{}
+	var printer Printer
+	var sets []Set
 	var got, want []string
-	for i := range 10 * groupsAtOnce {
+	for i := range 10 * allocBatch {
 		g := &a
-		if i%(3*groupsAtOnce) < 2 {
+		if i%(3*allocBatch) < 2 {
 			g = &b
 		}
-		g.gno++
-		set = set.add(g)
-		sets, got, want = append(sets, set), append(got, memory.text(g)), append(want, g.String())
+		g.GNO++
+		set = set.Add(g)
+		sets, got, want = append(sets, set), append(got, printer.Text(g)), append(want, g.String())
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("GTIDs %q, want %q", got, want)
 	}
-	model := &mysqlSet{}
+	model := &MySQLSet{}
 	for i, set := range sets {
 		if err := model.parseOrigin(want[i]); err != nil || set.String() != model.String() {
 			t.Fatalf("after %s: %s, want %s (%v)", want[i], set, model, err)
@@ -134,15 +134,15 @@ func TestMySQLSet_AgreesWithModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var set gtidSet = &mysqlSet{}
-		before := map[gtidSet]string{}
+		var set Set = &MySQLSet{}
+		before := map[Set]string{}
 		for range rapid.IntRange(0, 40).Draw(t, "transactions") {
-			g := mysqlGTID{gno: rapid.Uint64Range(1, 12).Draw(t, "gno")}
-			if !parseUUID(rapid.SampledFrom([]string{uuidA, uuidB}).Draw(t, "uuid"), &g.sid.uuid) {
+			g := MySQL{GNO: rapid.Uint64Range(1, 12).Draw(t, "gno")}
+			if !parseUUID(rapid.SampledFrom([]string{uuidA, uuidB}).Draw(t, "uuid"), &g.SID.UUID) {
 				t.Fatal("uuid")
 			}
 			before[set] = set.String()
-			set = set.add(&g)
+			set = set.Add(&g)
 			if err := model.Update(g.String()); err != nil {
 				t.Fatal(err)
 			}
@@ -163,11 +163,11 @@ func FuzzGTIDSet(f *testing.F) {
 	f.Add("0-1-5,1-2-7")
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, flavor := range []event.Flavor{event.MySQL, event.MariaDB} {
-			set, err := parseGTIDSet(flavor, text)
+			set, err := ParseSet(flavor, text)
 			if err != nil {
 				continue
 			}
-			again, err := parseGTIDSet(flavor, set.String())
+			again, err := ParseSet(flavor, set.String())
 			if err != nil || again.String() != set.String() {
 				t.Errorf("%q reads as %q, then as %v, %v", text, set, again, err)
 			}

@@ -22,9 +22,9 @@ func ParsePosition(flavor event.Flavor, text string) (event.Position, error) {
 		}
 		return event.Position{Flavor: flavor, File: m[1], Offset: offset}, nil
 	}
-	set, err := parseGTIDSet(flavor, text)
+	set, err := ParseSet(flavor, text)
 	if err == nil && set.String() == "" {
-		err = badGTID(text, "is empty")
+		err = Malformed(text, "is empty")
 	}
 	if err != nil {
 		return event.Position{}, wrongFlavor(flavor, text, err)
@@ -38,7 +38,7 @@ func wrongFlavor(flavor event.Flavor, text string, err error) error {
 	if flavor == event.MariaDB {
 		other = event.MySQL
 	}
-	if _, wrong := parseGTIDSet(other, text); wrong == nil {
+	if _, wrong := ParseSet(other, text); wrong == nil {
 		return fmt.Errorf("%w: it is a set of %s, and the connector is made for %s", err, other, flavor)
 	}
 	return err

@@ -88,9 +88,9 @@ type reader struct {
 
 	file     string
 	pos      uint64 // end of the last event
-	gtids    gtidSet
+	gtids    Set
 	opening  gtidEvent      // the last one
-	pending  gtid           // of the open group, nil when anonymous; a part of opening
+	pending  ID             // of the open group, nil when anonymous; a part of opening
 	prepared []event.Branch // XA branches not decided here; never changed in place
 
 	again *catchUp        // what comes that was read before; nil when nothing does
@@ -98,7 +98,7 @@ type reader struct {
 	floor *event.Position // the start, until a new group ends after it
 	guard gtidGuard       // of groups that lie before the start; nil for none
 	// started is the GTID set at the start of a verified MySQL dump, otherwise nil.
-	started *mysqlSet
+	started *MySQLSet
 
 	txn      *event.Txn           // set by a GTID event or BEGIN, nil between groups
 	open     bool                 // Begin was yielded, Commit not yet
@@ -149,14 +149,14 @@ func newReader(cfg readerConfig, s stream, start event.Position) (*reader, error
 		r.cfg.tagger = newTagger(nil, nil)
 	}
 	if start.GTIDs != nil {
-		set, err := parseGTIDSet(cfg.flavor, start.GTIDs.String())
+		set, err := ParseSet(cfg.flavor, start.GTIDs.String())
 		if err != nil {
 			return nil, err
 		}
 		r.gtids = set
 		if !cfg.proven {
 			r.guard = newGTIDGuard(set)
-		} else if started, ok := set.(*mysqlSet); ok {
+		} else if started, ok := set.(*MySQLSet); ok {
 			r.started = started
 		}
 	}

@@ -33,11 +33,11 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 		}
 	}
 	r.pending, r.idle = g.gtid, g.undecided
-	r.foreign = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.source())
+	r.foreign = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.Source())
 	r.txn = r.groups.txn()
 	r.txn.CommitMicros, r.txn.File, r.txn.Pos = g.commitMicros, r.file, start
 	if g.gtid != nil {
-		r.txn.GTID = r.groups.text(g.gtid)
+		r.txn.GTID = r.groups.gtids.Text(g.gtid)
 	}
 	switch {
 	case g.prepares:
@@ -49,7 +49,7 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 }
 
 // judge decides whether the group that begins at start is new.
-func (r *reader) judge(start uint64, id gtid) (err error) {
+func (r *reader) judge(start uint64, id ID) (err error) {
 	r.how = yielded
 	if r.again == nil {
 		read, err := r.wasRead(id)
@@ -164,7 +164,7 @@ func (r *reader) forget() {
 // have another server send all of it again.
 func (r *reader) executed() {
 	if r.pending != nil && r.gtids != nil {
-		r.gtids = r.gtids.add(r.pending)
+		r.gtids = r.gtids.Add(r.pending)
 	}
 }
 

@@ -30,10 +30,10 @@ func IsPlace(p event.Position, answer string, known bool) (bool, error) {
 	if !known {
 		return false, nil
 	}
-	there, err := parseMariaSet(answer)
+	there, err := ParseMariaDBSet(answer)
 	if err != nil {
 		return false, err
 	}
-	read, err := parseMariaSet(p.GTIDs.String())
+	read, err := ParseMariaDBSet(p.GTIDs.String())
 	return err == nil && slices.Equal(there, read), err
 }

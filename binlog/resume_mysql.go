@@ -30,18 +30,18 @@ type queryFunc = func(ctx context.Context, statement string) ([][]sql.NullString
 // For a position without a file it reports whether the server has all GTIDs of p. For one
 // without GTIDs it can only verify that an event starts at the offset.
 func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), p event.Position) (bool, error) {
-	none := &mysqlSet{}
+	none := &MySQLSet{}
 	v := &offsetVerifier{query: query, at: p, read: none, executed: none, committing: none, purged: none}
 	if p.GTIDs != nil {
 		if err := v.loadGTIDs(ctx); err != nil {
 			return false, err
 		}
 	}
-	switch missing := v.read.without(v.executed).without(v.committing); {
+	switch missing := v.read.Without(v.executed).Without(v.committing); {
 	case v.hasOwn(missing):
 		return false, binlogResetError(p)
-	case v.byGTID && (p.File == "" || !missing.empty()):
-		return missing.empty(), nil
+	case v.byGTID && (p.File == "" || !missing.Empty()):
+		return missing.Empty(), nil
 	case p.File == "":
 		return true, nil // The server refuses the dump, and gives the reason.
 	}
@@ -57,7 +57,7 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 		return false, err
 	case result == offsetValid, !v.byGTID && result != offsetInvalid:
 		return true, nil
-	case !v.byGTID, result != offsetUnknown && v.hasOwn(v.read.without(v.purged)):
+	case !v.byGTID, result != offsetUnknown && v.hasOwn(v.read.Without(v.purged)):
 		// After a reset the server gives its own GTIDs to new transactions, unless they are
 		// in gtid_purged. A dump by GTIDs would skip those transactions.
 		return false, binlogResetError(p)
@@ -89,10 +89,10 @@ type offsetVerifier struct {
 	byGTID bool   // the position has GTIDs and gtid_mode is ON
 	uuid   string // of the server
 
-	read       *mysqlSet // the position's GTIDs
-	executed   *mysqlSet
-	committing *mysqlSet // gtid_owned: a transaction is sent before it is in gtid_executed
-	purged     *mysqlSet
+	read       *MySQLSet // the position's GTIDs
+	executed   *MySQLSet
+	committing *MySQLSet // gtid_owned: a transaction is sent before it is in gtid_executed
+	purged     *MySQLSet
 }
 
 var (
@@ -102,16 +102,16 @@ var (
 
 // parseOwned parses gtid_owned, which has a thread id after each number and no separator
 // between sources. A value that cannot be parsed counts as empty, which makes the check stricter.
-func parseOwned(text string) *mysqlSet {
-	set, err := parseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
+func parseOwned(text string) *MySQLSet {
+	set, err := ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
 	if err != nil {
-		return &mysqlSet{}
+		return &MySQLSet{}
 	}
 	return set
 }
 
 func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
-	if v.read, err = parseMySQLSet(v.at.GTIDs.String()); err != nil {
+	if v.read, err = ParseMySQLSet(v.at.GTIDs.String()); err != nil {
 		return err
 	}
 	// A GTID moves from gtid_owned to gtid_executed, so they are read in that order.
@@ -124,16 +124,16 @@ func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
 	}
 	row := rows[0]
 	v.committing, v.byGTID, v.uuid = parseOwned(row[0].String), row[3].String == "ON", row[4].String
-	if v.executed, err = parseMySQLSet(row[1].String); err != nil {
+	if v.executed, err = ParseMySQLSet(row[1].String); err != nil {
 		return err
 	}
-	v.purged, err = parseMySQLSet(row[2].String)
+	v.purged, err = ParseMySQLSet(row[2].String)
 	return err
 }
 
 // hasOwn reports whether a set contains a GTID that the server itself assigned.
-func (v *offsetVerifier) hasOwn(s *mysqlSet) bool {
-	return slices.ContainsFunc(s.sids, func(e sidIntervals) bool { return e.sid.source() == v.uuid })
+func (v *offsetVerifier) hasOwn(s *MySQLSet) bool {
+	return s.HasSource(v.uuid)
 }
 
 func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
@@ -176,19 +176,19 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 			return offsetUnknown, err
 		}
 	}
-	result, err := v.findUnread(ctx, offset, files[0].size-offset, logged.without(v.read).without(v.purged))
+	result, err := v.findUnread(ctx, offset, files[0].size-offset, logged.Without(v.read).Without(v.purged))
 	switch {
 	case result != offsetValid:
 		return result, err
-	case len(files) > 1 && !logged.includes(v.read.without(v.purged)):
+	case len(files) > 1 && !logged.Includes(v.read.Without(v.purged)):
 		return offsetUnknown, nil // A later file has transactions that were read.
-	case v.read.includes(v.purged), !v.purged.includes(v.read):
+	case v.read.Includes(v.purged), !v.purged.Includes(v.read):
 		return offsetValid, nil
 	}
 	// gtid_purged contains unread transactions, and no file contains a read one. That is a
 	// reload, unless this binlog once logged what was read: then gtid_purged was extended.
 	previous, err := previousGTIDs(ctx, v.query, v.at.File)
-	if err != nil || previous == nil || previous.empty() || !v.read.includes(previous) {
+	if err != nil || previous == nil || previous.Empty() || !v.read.Includes(previous) {
 		return offsetUnknown, err
 	}
 	return offsetValid, nil
@@ -206,8 +206,8 @@ const (
 // findUnread verifies that the unread transactions of the position's file all lie after an
 // offset, which remaining bytes follow. It stops once it has seen the earliest ones of every
 // source without a gap.
-func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *mysqlSet) (offsetResult, error) {
-	page, start, seen := windowEvents, offset, &mysqlSet{}
+func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *MySQLSet) (offsetResult, error) {
+	page, start, seen := windowEvents, offset, &MySQLSet{}
 	if remaining > maxListedBytes {
 		page = smallPage
 	}
@@ -223,12 +223,12 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 			offset = events[len(events)-1].end
 		}
 		exhausted := listed >= maxListedEvents || offset-start > maxListedBytes
-		switch rest := unread.without(seen); {
-		case rest.empty():
+		switch rest := unread.Without(seen); {
+		case rest.Empty():
 			return offsetValid, nil
 		case len(events) < page:
 			return offsetInvalid, nil
-		case (exhausted || listed >= windowEvents) && rest.continues(seen):
+		case (exhausted || listed >= windowEvents) && rest.Continues(seen):
 			return offsetValid, nil
 		case exhausted && v.skipsOwn(rest, seen):
 			return offsetInvalid, nil
@@ -239,61 +239,39 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 }
 
 // collectUnread adds the GTIDs of events to seen. The result is offsetValid if none was read before.
-func (v *offsetVerifier) collectUnread(events []listedEvent, seen *mysqlSet) (offsetResult, error) {
+func (v *offsetVerifier) collectUnread(events []listedEvent, seen *MySQLSet) (offsetResult, error) {
 	for _, e := range events {
 		_, id, ok := strings.Cut(e.info, "'")
 		if !ok || !strings.HasPrefix(e.kind, "Gtid") {
 			continue
 		}
-		one, err := parseMySQLSet(strings.TrimSuffix(id, "'"))
+		one, err := ParseMySQLSet(strings.TrimSuffix(id, "'"))
 		switch {
 		case err != nil:
 			return offsetUnknown, err
-		case v.read.includes(one) && seen.empty() && v.hasOwn(one):
+		case v.read.Includes(one) && seen.Empty() && v.hasOwn(one):
 			return offsetInvalid, nil
-		case v.read.includes(one):
+		case v.read.Includes(one):
 			return offsetUnknown, nil // The position may have come from a server with another order.
 		}
-		for _, origin := range one.sids {
-			seen.insert(origin.sid, origin.intervals[0])
-		}
+		seen.Merge(one)
 	}
 	return offsetValid, nil
 }
 
 // skipsOwn reports whether rest has a GTID of the server itself below one that was seen. The
 // server logs its own GTIDs in order, so that transaction lies before the offset.
-func (v *offsetVerifier) skipsOwn(rest, seen *mysqlSet) bool {
-	return slices.ContainsFunc(seen.sids, func(s sidIntervals) bool {
-		return s.sid.source() == v.uuid && slices.ContainsFunc(rest.sids, func(r sidIntervals) bool {
-			return r.sid == s.sid && r.intervals[0].first < s.intervals[0].first
-		})
-	})
-}
-
-func (s *mysqlSet) empty() bool { return len(s.sids) == 0 }
-
-// continues reports whether every source of s is in earlier too, with lower numbers only.
-func (s *mysqlSet) continues(earlier *mysqlSet) bool {
-	for _, e := range s.sids {
-		i := slices.IndexFunc(earlier.sids, func(o sidIntervals) bool { return o.sid == e.sid })
-		if i < 0 {
-			return false
-		}
-		if before := earlier.sids[i].intervals; before[len(before)-1].last > e.intervals[0].first {
-			return false
-		}
-	}
-	return true
+func (v *offsetVerifier) skipsOwn(rest, seen *MySQLSet) bool {
+	return rest.StartsBefore(seen, v.uuid)
 }
 
 // previousGTIDs returns the GTIDs that were logged before a file, or nil if it does not list them.
-func previousGTIDs(ctx context.Context, query queryFunc, file string) (*mysqlSet, error) {
+func previousGTIDs(ctx context.Context, query queryFunc, file string) (*MySQLSet, error) {
 	events, err := listEvents(ctx, query, file, uint64(len(magic)), 2)
 	if err != nil || len(events) < 2 || events[1].kind != "Previous_gtids" {
 		return nil, err
 	}
-	return parseMySQLSet(events[1].info)
+	return ParseMySQLSet(events[1].info)
 }
 
 // listedEvent is a row of SHOW BINLOG EVENTS. Its info may contain row values.

@@ -86,7 +86,7 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	// happen to end at the old offset. A failed check leaves the decision to that session.
 	v := &offsetVerifier{at: t.last}
 	if t.cfg.Flavor == event.MySQL && onNewConnection(ctx, t.cfg, func(q queryFunc) error { v.query = q; return v.loadGTIDs(ctx) }) == nil &&
-		v.hasOwn(v.read.without(v.purged)) {
+		v.hasOwn(v.read.Without(v.purged)) {
 		return fmt.Errorf("%w. The dump ended with: %s", binlogResetError(t.last), cause.Error())
 	}
 	return fmt.Errorf("%w (position %s): %w", errElsewhere, t.last, cause)

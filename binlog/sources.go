@@ -18,50 +18,30 @@ func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, matters
 	if flavor == event.MariaDB {
 		return elsewhereMaria(set, executed, matters)
 	}
-	var sets [3]*mysqlSet
+	var sets [3]*MySQLSet
 	for i, text := range []event.GTIDSet{set, executed, purged} {
 		var err error
-		if sets[i], err = parseMySQLSet(text.String()); err != nil {
+		if sets[i], err = ParseMySQLSet(text.String()); err != nil {
 			return nil, err
 		}
 	}
-	kept, others := sets[0].divide(matters)
-	_, gone := sets[2].divide(matters)
-	has := others.without(others.without(sets[1]))
-	for _, more := range []*mysqlSet{has, gone} {
-		for _, e := range more.sids {
-			for _, v := range e.intervals {
-				kept.insert(e.sid, v)
-			}
-		}
-	}
+	kept, others := sets[0].Divide(matters)
+	_, gone := sets[2].Divide(matters)
+	kept.Merge(others.Without(others.Without(sets[1])))
+	kept.Merge(gone)
 	return kept, nil
 }
 
-// divide returns the parts of the set whose sources matter, and do not. Neither is
-// shared.
-func (s *mysqlSet) divide(matters func(source string) bool) (yes, no *mysqlSet) {
-	yes, no = &mysqlSet{}, &mysqlSet{}
-	for _, e := range s.without(yes).sids {
-		if matters(e.sid.source()) {
-			yes.sids = append(yes.sids, e)
-		} else {
-			no.sids = append(no.sids, e)
-		}
-	}
-	return yes, no
-}
-
 func elsewhereMaria(set, executed event.GTIDSet, matters func(source string) bool) (event.GTIDSet, error) {
-	read, err := parseMariaSet(set.String())
+	read, err := ParseMariaDBSet(set.String())
 	if err != nil {
 		return nil, err
 	}
-	known, err := parseMariaSet(executed.String())
+	known, err := ParseMariaDBSet(executed.String())
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(read, func(g mariaGTID) bool {
-		return !matters(g.source()) && !slices.ContainsFunc(known, func(k mariaGTID) bool { return k.domain == g.domain })
+	return slices.DeleteFunc(read, func(g MariaDB) bool {
+		return !matters(g.Source()) && !slices.ContainsFunc(known, func(k MariaDB) bool { return k.Domain == g.Domain })
 	}), nil
 }

@@ -226,7 +226,7 @@ func (s *served) serveGTIDs(t *rapid.T, text string) [][]byte {
 	first := s.name + ".000001"
 	head := &history{flavor: s.flavor, file: first, pos: 4}
 	out := head.artificial(typeRotate, rotateBody(first, 4)).raws
-	asked, err := parseGTIDSet(s.flavor, text)
+	asked, err := ParseSet(s.flavor, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,13 +238,13 @@ func (s *served) serveGTIDs(t *rapid.T, text string) [][]byte {
 	return out
 }
 
-func contains(set gtidSet, g string) bool {
-	if m, ok := set.(mariaSet); ok {
-		want, _ := parseMariaGTIDText(g)
-		return slices.ContainsFunc(m, func(e mariaGTID) bool { return e.domain == want.domain && e.seq >= want.seq })
+func contains(set Set, g string) bool {
+	if m, ok := set.(MariaDBSet); ok {
+		want, _ := ParseMariaDB(g)
+		return slices.ContainsFunc(m, func(e MariaDB) bool { return e.Domain == want.Domain && e.Seq >= want.Seq })
 	}
-	one, _ := parseMySQLSet(g)
-	return set.(*mysqlSet).without(one).String() != set.String()
+	one, _ := ParseMySQLSet(g)
+	return set.(*MySQLSet).Without(one).String() != set.String()
 }
 
 // read returns the items of a server from start on, and the position after each.
