@@ -5,14 +5,15 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
 // Cover tells which transactions lie before a position. It may be used concurrently.
 type Cover struct {
 	flavor event.Flavor
-	mysql  *MySQLSet  // nil without GTIDs
-	maria  MariaDBSet // nil without GTIDs
+	mysql  *gtid.MySQLSet  // nil without GTIDs
+	maria  gtid.MariaDBSet // nil without GTIDs
 	file   string
 	offset uint64
 }
@@ -25,9 +26,9 @@ func NewCover(p event.Position) (Cover, error) {
 	}
 	var err error
 	if p.Flavor == event.MariaDB {
-		c.maria, err = ParseMariaDBSet(p.GTIDs.String())
+		c.maria, err = gtid.ParseMariaDBSet(p.GTIDs.String())
 	} else {
-		c.mysql, err = ParseMySQLSet(p.GTIDs.String())
+		c.mysql, err = gtid.ParseMySQLSet(p.GTIDs.String())
 	}
 	return c, err
 }
@@ -40,13 +41,13 @@ func (c Cover) Has(id string) (bool, error) {
 	case c.mysql == nil && c.maria == nil:
 		return c.hasPlace(id)
 	case c.flavor == event.MariaDB:
-		g, ok := ParseMariaDB(id)
+		g, ok := gtid.ParseMariaDB(id)
 		if !ok {
-			return false, Malformed(id, "is not domain-server-sequence")
+			return false, gtid.Malformed(id, "is not domain-server-sequence")
 		}
 		return c.maria.Contains(g), nil
 	}
-	one, err := ParseMySQLSet(id)
+	one, err := gtid.ParseMySQLSet(id)
 	return err == nil && c.mysql.Includes(one), err
 }
 
@@ -54,7 +55,7 @@ func (c Cover) hasPlace(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)
 	if i < 0 || err != nil {
-		return false, Malformed(id, "is not file:offset")
+		return false, gtid.Malformed(id, "is not file:offset")
 	}
 	return ComparePlaces(id[:i], offset, c.file, c.offset) < 0, nil
 }

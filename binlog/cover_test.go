@@ -5,7 +5,13 @@ import (
 
 	"github.com/google/uuid"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
+)
+
+const (
+	uuidA = "b46a8801-e6e3-11f1-9a31-02fc00000001"
+	uuidB = "c46a8801-e6e3-11f1-9a31-02fc00000001"
 )
 
 func TestCover_Has(t *testing.T) {
@@ -55,15 +61,15 @@ func TestCover_PassedBy(t *testing.T) {
 	f(low, mysql(uuidA+":1-4"), false)
 	f(low, mysql(uuidA+":1-5:9"), true)
 	f(low, mysql(uuidB+":1-5"), false)
-	set, err := ParseMySQLSet(uuidA + ":1-4")
+	set, err := gtid.ParseMySQLSet(uuidA + ":1-4")
 	if err != nil {
 		t.Fatal(err)
 	}
-	key := SID{UUID: uuid.MustParse(uuidA)}
-	read := event.Position{Flavor: event.MySQL, GTIDs: set.Add(&MySQL{SID: key, GNO: 5})}
+	key := gtid.SID{UUID: uuid.MustParse(uuidA)}
+	read := event.Position{Flavor: event.MySQL, GTIDs: set.Add(&gtid.MySQL{SID: key, GNO: 5})}
 	f(low, read, true)
 	f(mysql(uuidA+":1-6"), read, false)
-	read.GTIDs = set.Add(&MySQL{SID: key, GNO: 5}).Add(&MySQL{SID: key, GNO: 6})
+	read.GTIDs = set.Add(&gtid.MySQL{SID: key, GNO: 5}).Add(&gtid.MySQL{SID: key, GNO: 6})
 	f(mysql(uuidA+":1-6"), read, true)
 	maria := event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-7")}
 	f(maria, event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-2-8,3-1-1")}, true)

@@ -4,12 +4,14 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+
+	"cdcd/binlog/internal/gtid"
 )
 
 // gtidEvent is what the reader keeps of a GTID event of either flavor.
 type gtidEvent struct {
-	gtid         ID    // nil for an anonymous transaction
-	mysql        MySQL // what that points to on MySQL
+	gtid         gtid.ID    // nil for an anonymous transaction
+	mysql        gtid.MySQL // what that points to on MySQL
 	commitMicros int64
 	standalone   bool // MariaDB: the group is a single statement without COMMIT
 	prepares     bool // MariaDB: the group is an XA branch and ends in XA PREPARE
@@ -145,7 +147,7 @@ const (
 // Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	f := fields{b: body}
-	g := MariaDB{Seq: f.u64(), Domain: f.u32(), Server: serverID}
+	g := gtid.MariaDB{Seq: f.u64(), Domain: f.u32(), Server: serverID}
 	flags := f.u8()
 	if flags&mariaCommitID != 0 {
 		f.skip(8)

@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -11,7 +12,7 @@ const groupsAtOnce = 16
 // groupMemory allocates what items tell of a group. It uses nothing again.
 type groupMemory struct {
 	txns  []event.Txn
-	gtids Printer
+	gtids gtid.Printer
 }
 
 // txn returns an empty transaction.

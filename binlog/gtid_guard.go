@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -19,11 +20,11 @@ var ErrRepeated = errors.New("the server sends a transaction again that was read
 // may write lower ones into the same domain, and whoever sets gtid_seq_no by hand may
 // repeat them, as mariadb-binlog does. So the guard does not watch a stream that begins
 // at a proven place: there the next group is new, whatever its number.
-type gtidGuard map[uint32]MariaDB
+type gtidGuard map[uint32]gtid.MariaDB
 
 // newGTIDGuard returns nil where there is nothing to watch.
-func newGTIDGuard(set Set) gtidGuard {
-	last, ok := set.(MariaDBSet)
+func newGTIDGuard(set gtid.Set) gtidGuard {
+	last, ok := set.(gtid.MariaDBSet)
 	if !ok || len(last) == 0 {
 		return nil
 	}
@@ -35,11 +36,11 @@ func newGTIDGuard(set Set) gtidGuard {
 }
 
 // pass is told of each group that is to be yielded.
-func (w gtidGuard) pass(id ID) error {
+func (w gtidGuard) pass(id gtid.ID) error {
 	if len(w) == 0 {
 		return nil
 	}
-	g, ok := id.(MariaDB)
+	g, ok := id.(gtid.MariaDB)
 	if !ok {
 		return nil
 	}
@@ -59,8 +60,8 @@ func (w gtidGuard) pass(id ID) error {
 // failover, the new server may have logged transactions in another order than the old one.
 // They are skipped, as a dump by GTIDs would skip them. The server's own GTIDs repeat only
 // after a reset of its binlog, which is an error.
-func (r *reader) wasRead(id ID) (bool, error) {
-	g, ok := id.(*MySQL)
+func (r *reader) wasRead(id gtid.ID) (bool, error) {
+	g, ok := id.(*gtid.MySQL)
 	switch {
 	case !ok || r.started == nil || !r.started.Contains(g):
 		return false, nil

@@ -5,8 +5,12 @@ import (
 	"regexp"
 	"strconv"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
+
+// ErrBadGTID says that a stored or configured GTID set cannot be read.
+var ErrBadGTID = gtid.ErrMalformed
 
 // filePlace is file:offset; binlog files end in a number.
 var filePlace = regexp.MustCompile(`^([\w.@%+-]+\.\d+):(\d+)$`)
@@ -22,9 +26,9 @@ func ParsePosition(flavor event.Flavor, text string) (event.Position, error) {
 		}
 		return event.Position{Flavor: flavor, File: m[1], Offset: offset}, nil
 	}
-	set, err := ParseSet(flavor, text)
+	set, err := gtid.ParseSet(flavor, text)
 	if err == nil && set.String() == "" {
-		err = Malformed(text, "is empty")
+		err = gtid.Malformed(text, "is empty")
 	}
 	if err != nil {
 		return event.Position{}, wrongFlavor(flavor, text, err)
@@ -38,7 +42,7 @@ func wrongFlavor(flavor event.Flavor, text string, err error) error {
 	if flavor == event.MariaDB {
 		other = event.MySQL
 	}
-	if _, wrong := ParseSet(other, text); wrong == nil {
+	if _, wrong := gtid.ParseSet(other, text); wrong == nil {
 		return fmt.Errorf("%w: it is a set of %s, and the connector is made for %s", err, other, flavor)
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
 	"cdcd/schema"
@@ -88,9 +89,9 @@ type reader struct {
 
 	file     string
 	pos      uint64 // end of the last event
-	gtids    Set
+	gtids    gtid.Set
 	opening  gtidEvent      // the last one
-	pending  ID             // of the open group, nil when anonymous; a part of opening
+	pending  gtid.ID        // of the open group, nil when anonymous; a part of opening
 	prepared []event.Branch // XA branches not decided here; never changed in place
 
 	again *catchUp        // what comes that was read before; nil when nothing does
@@ -98,7 +99,7 @@ type reader struct {
 	floor *event.Position // the start, until a new group ends after it
 	guard gtidGuard       // of groups that lie before the start; nil for none
 	// started is the GTID set at the start of a verified MySQL dump, otherwise nil.
-	started *MySQLSet
+	started *gtid.MySQLSet
 
 	txn      *event.Txn           // set by a GTID event or BEGIN, nil between groups
 	open     bool                 // Begin was yielded, Commit not yet
@@ -149,14 +150,14 @@ func newReader(cfg readerConfig, s stream, start event.Position) (*reader, error
 		r.cfg.tagger = newTagger(nil, nil)
 	}
 	if start.GTIDs != nil {
-		set, err := ParseSet(cfg.flavor, start.GTIDs.String())
+		set, err := gtid.ParseSet(cfg.flavor, start.GTIDs.String())
 		if err != nil {
 			return nil, err
 		}
 		r.gtids = set
 		if !cfg.proven {
 			r.guard = newGTIDGuard(set)
-		} else if started, ok := set.(*MySQLSet); ok {
+		} else if started, ok := set.(*gtid.MySQLSet); ok {
 			r.started = started
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
 )
@@ -49,7 +50,7 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 }
 
 // judge decides whether the group that begins at start is new.
-func (r *reader) judge(start uint64, id ID) (err error) {
+func (r *reader) judge(start uint64, id gtid.ID) (err error) {
 	r.how = yielded
 	if r.again == nil {
 		read, err := r.wasRead(id)

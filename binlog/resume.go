@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -66,12 +67,12 @@ func toProve(start event.Position) event.Position {
 }
 
 func planMySQL(start event.Position, missing []event.Branch) (resume, error) {
-	set, err := ParseMySQLSet(start.GTIDs.String())
+	set, err := gtid.ParseMySQLSet(start.GTIDs.String())
 	if err != nil {
 		return resume{}, err
 	}
 	for _, b := range missing {
-		g, err := ParseMySQLSet(b.GTID)
+		g, err := gtid.ParseMySQLSet(b.GTID)
 		if err != nil {
 			return resume{}, err
 		}
@@ -88,15 +89,15 @@ func planMaria(start event.Position, missing []event.Branch) (resume, error) {
 	if start.File != "" && missing[0].Offset < 1<<32 {
 		return resume{ask: placeOf(missing[0]), again: newCatchUp(start, missing), floor: true, place: toProve(start)}, nil
 	}
-	end, err := ParseMariaDBSet(start.GTIDs.String())
+	end, err := gtid.ParseMariaDBSet(start.GTIDs.String())
 	if err != nil {
 		return resume{}, err
 	}
-	before, err := ParseMariaDBSet(missing[0].Before)
+	before, err := gtid.ParseMariaDBSet(missing[0].Before)
 	if err != nil {
 		return resume{}, err
 	}
-	again := &catchUp{missing: missing, reached: true, behind: map[uint32]MariaDB{}}
+	again := &catchUp{missing: missing, reached: true, behind: map[uint32]gtid.MariaDB{}}
 	for _, g := range end {
 		if !slices.Contains(before, g) {
 			again.behind[g.Domain] = g
@@ -152,10 +153,10 @@ const (
 // catchUp tells groups that were read before from new ones, until all of them
 // have come.
 type catchUp struct {
-	missing []event.Branch     // whose groups are still to come
-	until   event.Position     // by place: where new groups begin
-	reached bool               // by place: until was reached; always true by GTID
-	behind  map[uint32]MariaDB // by MariaDB's GTIDs: the last group that was read, of domains that have not got there
+	missing []event.Branch          // whose groups are still to come
+	until   event.Position          // by place: where new groups begin
+	reached bool                    // by place: until was reached; always true by GTID
+	behind  map[uint32]gtid.MariaDB // by MariaDB's GTIDs: the last group that was read, of domains that have not got there
 }
 
 func newCatchUp(start event.Position, missing []event.Branch) *catchUp {
@@ -163,13 +164,13 @@ func newCatchUp(start event.Position, missing []event.Branch) *catchUp {
 }
 
 // judge decides on the group that begins at file and pos.
-func (c *catchUp) judge(file string, pos uint64, id ID) (passage, error) {
+func (c *catchUp) judge(file string, pos uint64, id gtid.ID) (passage, error) {
 	c.at(file, pos)
 	how := yielded
 	if !c.reached {
 		how = passedOver
 	}
-	if g, ok := id.(MariaDB); ok && c.behind != nil {
+	if g, ok := id.(gtid.MariaDB); ok && c.behind != nil {
 		known, err := c.known(g)
 		if err != nil {
 			return how, err
@@ -188,7 +189,7 @@ func (c *catchUp) judge(file string, pos uint64, id ID) (passage, error) {
 }
 
 // known reports whether a group of MariaDB was read before.
-func (c *catchUp) known(g MariaDB) (bool, error) {
+func (c *catchUp) known(g gtid.MariaDB) (bool, error) {
 	last, behind := c.behind[g.Domain]
 	switch {
 	case !behind:
@@ -210,7 +211,7 @@ func (c *catchUp) at(file string, pos uint64) {
 func (c *catchUp) left(file string) { c.reached = c.reached || file == c.until.File }
 
 // find returns which of the missing groups this one is, or -1.
-func (c *catchUp) find(file string, pos uint64, id ID) int {
+func (c *catchUp) find(file string, pos uint64, id gtid.ID) int {
 	return slices.IndexFunc(c.missing, func(b event.Branch) bool {
 		if b.GTID != "" {
 			return id != nil && id.String() == b.GTID

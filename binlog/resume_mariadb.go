@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -30,10 +31,10 @@ func IsPlace(p event.Position, answer string, known bool) (bool, error) {
 	if !known {
 		return false, nil
 	}
-	there, err := ParseMariaDBSet(answer)
+	there, err := gtid.ParseMariaDBSet(answer)
 	if err != nil {
 		return false, err
 	}
-	read, err := ParseMariaDBSet(p.GTIDs.String())
+	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
 	return err == nil && slices.Equal(there, read), err
 }

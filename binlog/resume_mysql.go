@@ -12,6 +12,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -30,7 +31,7 @@ type queryFunc = func(ctx context.Context, statement string) ([][]sql.NullString
 // For a position without a file it reports whether the server has all GTIDs of p. For one
 // without GTIDs it can only verify that an event starts at the offset.
 func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), p event.Position) (bool, error) {
-	none := &MySQLSet{}
+	none := &gtid.MySQLSet{}
 	v := &offsetVerifier{query: query, at: p, read: none, executed: none, committing: none, purged: none}
 	if p.GTIDs != nil {
 		if err := v.loadGTIDs(ctx); err != nil {
@@ -89,10 +90,10 @@ type offsetVerifier struct {
 	byGTID bool   // the position has GTIDs and gtid_mode is ON
 	uuid   string // of the server
 
-	read       *MySQLSet // the position's GTIDs
-	executed   *MySQLSet
-	committing *MySQLSet // gtid_owned: a transaction is sent before it is in gtid_executed
-	purged     *MySQLSet
+	read       *gtid.MySQLSet // the position's GTIDs
+	executed   *gtid.MySQLSet
+	committing *gtid.MySQLSet // gtid_owned: a transaction is sent before it is in gtid_executed
+	purged     *gtid.MySQLSet
 }
 
 var (
@@ -102,16 +103,16 @@ var (
 
 // parseOwned parses gtid_owned, which has a thread id after each number and no separator
 // between sources. A value that cannot be parsed counts as empty, which makes the check stricter.
-func parseOwned(text string) *MySQLSet {
-	set, err := ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
+func parseOwned(text string) *gtid.MySQLSet {
+	set, err := gtid.ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
 	if err != nil {
-		return &MySQLSet{}
+		return &gtid.MySQLSet{}
 	}
 	return set
 }
 
 func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
-	if v.read, err = ParseMySQLSet(v.at.GTIDs.String()); err != nil {
+	if v.read, err = gtid.ParseMySQLSet(v.at.GTIDs.String()); err != nil {
 		return err
 	}
 	// A GTID moves from gtid_owned to gtid_executed, so they are read in that order.
@@ -124,15 +125,15 @@ func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
 	}
 	row := rows[0]
 	v.committing, v.byGTID, v.uuid = parseOwned(row[0].String), row[3].String == "ON", row[4].String
-	if v.executed, err = ParseMySQLSet(row[1].String); err != nil {
+	if v.executed, err = gtid.ParseMySQLSet(row[1].String); err != nil {
 		return err
 	}
-	v.purged, err = ParseMySQLSet(row[2].String)
+	v.purged, err = gtid.ParseMySQLSet(row[2].String)
 	return err
 }
 
 // hasOwn reports whether a set contains a GTID that the server itself assigned.
-func (v *offsetVerifier) hasOwn(s *MySQLSet) bool {
+func (v *offsetVerifier) hasOwn(s *gtid.MySQLSet) bool {
 	return s.HasSource(v.uuid)
 }
 
@@ -206,8 +207,8 @@ const (
 // findUnread verifies that the unread transactions of the position's file all lie after an
 // offset, which remaining bytes follow. It stops once it has seen the earliest ones of every
 // source without a gap.
-func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *MySQLSet) (offsetResult, error) {
-	page, start, seen := windowEvents, offset, &MySQLSet{}
+func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *gtid.MySQLSet) (offsetResult, error) {
+	page, start, seen := windowEvents, offset, &gtid.MySQLSet{}
 	if remaining > maxListedBytes {
 		page = smallPage
 	}
@@ -239,13 +240,13 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 }
 
 // collectUnread adds the GTIDs of events to seen. The result is offsetValid if none was read before.
-func (v *offsetVerifier) collectUnread(events []listedEvent, seen *MySQLSet) (offsetResult, error) {
+func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet) (offsetResult, error) {
 	for _, e := range events {
 		_, id, ok := strings.Cut(e.info, "'")
 		if !ok || !strings.HasPrefix(e.kind, "Gtid") {
 			continue
 		}
-		one, err := ParseMySQLSet(strings.TrimSuffix(id, "'"))
+		one, err := gtid.ParseMySQLSet(strings.TrimSuffix(id, "'"))
 		switch {
 		case err != nil:
 			return offsetUnknown, err
@@ -261,17 +262,17 @@ func (v *offsetVerifier) collectUnread(events []listedEvent, seen *MySQLSet) (of
 
 // skipsOwn reports whether rest has a GTID of the server itself below one that was seen. The
 // server logs its own GTIDs in order, so that transaction lies before the offset.
-func (v *offsetVerifier) skipsOwn(rest, seen *MySQLSet) bool {
+func (v *offsetVerifier) skipsOwn(rest, seen *gtid.MySQLSet) bool {
 	return rest.StartsBefore(seen, v.uuid)
 }
 
 // previousGTIDs returns the GTIDs that were logged before a file, or nil if it does not list them.
-func previousGTIDs(ctx context.Context, query queryFunc, file string) (*MySQLSet, error) {
+func previousGTIDs(ctx context.Context, query queryFunc, file string) (*gtid.MySQLSet, error) {
 	events, err := listEvents(ctx, query, file, uint64(len(magic)), 2)
 	if err != nil || len(events) < 2 || events[1].kind != "Previous_gtids" {
 		return nil, err
 	}
-	return ParseMySQLSet(events[1].info)
+	return gtid.ParseMySQLSet(events[1].info)
 }
 
 // listedEvent is a row of SHOW BINLOG EVENTS. Its info may contain row values.

@@ -3,6 +3,7 @@ package binlog
 import (
 	"slices"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 )
 
@@ -18,10 +19,10 @@ func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, matters
 	if flavor == event.MariaDB {
 		return elsewhereMaria(set, executed, matters)
 	}
-	var sets [3]*MySQLSet
+	var sets [3]*gtid.MySQLSet
 	for i, text := range []event.GTIDSet{set, executed, purged} {
 		var err error
-		if sets[i], err = ParseMySQLSet(text.String()); err != nil {
+		if sets[i], err = gtid.ParseMySQLSet(text.String()); err != nil {
 			return nil, err
 		}
 	}
@@ -33,15 +34,15 @@ func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, matters
 }
 
 func elsewhereMaria(set, executed event.GTIDSet, matters func(source string) bool) (event.GTIDSet, error) {
-	read, err := ParseMariaDBSet(set.String())
+	read, err := gtid.ParseMariaDBSet(set.String())
 	if err != nil {
 		return nil, err
 	}
-	known, err := ParseMariaDBSet(executed.String())
+	known, err := gtid.ParseMariaDBSet(executed.String())
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(read, func(g MariaDB) bool {
-		return !matters(g.Source()) && !slices.ContainsFunc(known, func(k MariaDB) bool { return k.Domain == g.Domain })
+	return slices.DeleteFunc(read, func(g gtid.MariaDB) bool {
+		return !matters(g.Source()) && !slices.ContainsFunc(known, func(k gtid.MariaDB) bool { return k.Domain == g.Domain })
 	}), nil
 }

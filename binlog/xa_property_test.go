@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"cdcd/binlog/internal/gtid"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -226,7 +227,7 @@ func (s *served) serveGTIDs(t *rapid.T, text string) [][]byte {
 	first := s.name + ".000001"
 	head := &history{flavor: s.flavor, file: first, pos: 4}
 	out := head.artificial(typeRotate, rotateBody(first, 4)).raws
-	asked, err := ParseSet(s.flavor, text)
+	asked, err := gtid.ParseSet(s.flavor, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,13 +239,13 @@ func (s *served) serveGTIDs(t *rapid.T, text string) [][]byte {
 	return out
 }
 
-func contains(set Set, g string) bool {
-	if m, ok := set.(MariaDBSet); ok {
-		want, _ := ParseMariaDB(g)
-		return slices.ContainsFunc(m, func(e MariaDB) bool { return e.Domain == want.Domain && e.Seq >= want.Seq })
+func contains(set gtid.Set, g string) bool {
+	if m, ok := set.(gtid.MariaDBSet); ok {
+		want, _ := gtid.ParseMariaDB(g)
+		return slices.ContainsFunc(m, func(e gtid.MariaDB) bool { return e.Domain == want.Domain && e.Seq >= want.Seq })
 	}
-	one, _ := ParseMySQLSet(g)
-	return set.(*MySQLSet).Without(one).String() != set.String()
+	one, _ := gtid.ParseMySQLSet(g)
+	return set.(*gtid.MySQLSet).Without(one).String() != set.String()
 }
 
 // read returns the items of a server from start on, and the position after each.

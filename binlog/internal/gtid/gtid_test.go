@@ -1,4 +1,4 @@
-package binlog
+package gtid
 
 import (
 	"errors"
@@ -73,7 +73,7 @@ func TestMySQLSet_Without(t *testing.T) {
 func TestGTIDSet_MalformedIsRefused(t *testing.T) {
 	f := func(flavor event.Flavor, in string) {
 		t.Helper()
-		if _, err := ParseSet(flavor, in); !errors.Is(err, ErrBadGTID) {
+		if _, err := ParseSet(flavor, in); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%q: got %v, want ErrMalformed", in, err)
 		}
 	}

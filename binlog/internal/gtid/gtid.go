@@ -1,4 +1,4 @@
-package binlog
+package gtid
 
 import (
 	"errors"
@@ -9,8 +9,8 @@ import (
 	"cdcd/event"
 )
 
-// ErrBadGTID says that a stored or configured GTID set cannot be read.
-var ErrBadGTID = errors.New("GTID set is malformed")
+// ErrMalformed says that a stored or configured GTID set cannot be read.
+var ErrMalformed = errors.New("GTID set is malformed")
 
 // ID is the id of one transaction: *MySQL or MariaDB.
 type ID interface {
@@ -36,7 +36,7 @@ func ParseSet(flavor event.Flavor, text string) (Set, error) {
 }
 
 // Malformed returns an ErrMalformed that quotes text.
-func Malformed(text, why string) error { return fmt.Errorf("%w: %q %s", ErrBadGTID, text, why) }
+func Malformed(text, why string) error { return fmt.Errorf("%w: %q %s", ErrMalformed, text, why) }
 
 // allocBatch is the number of sets or strings in one allocation. One allocation for each would
 // cost a small transaction more than its rows.
