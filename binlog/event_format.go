@@ -20,18 +20,18 @@ type formatDescription struct {
 // in the algorithm byte and four bytes of checksum, whatever the algorithm, in
 // servers that know checksums (MySQL 5.6.1, MariaDB 5.3).
 func parseFormat(body []byte) (*formatDescription, error) {
-	f := fields{b: body}
-	if v := f.u16(); f.err == nil && v != 4 {
+	f := Reader{Data: body}
+	if v := f.U16(); f.Err == nil && v != 4 {
 		return nil, fmt.Errorf("binlog format version %d is not supported, only 4 (MySQL 5.0 and later)", v)
 	}
-	version := f.bytes(50)
-	created := f.u32()
-	if n := f.u8(); f.err == nil && n != headerSize {
+	version := f.Bytes(50)
+	created := f.U32()
+	if n := f.U8(); f.Err == nil && n != headerSize {
 		return nil, fmt.Errorf("binlog header length %d is not supported, only %d", n, headerSize)
 	}
-	rest := f.rest()
-	if f.err != nil || len(rest) < 5+int(typeTableMap) {
-		return nil, fmt.Errorf("format description: %w", errTruncated)
+	rest := f.Rest()
+	if f.Err != nil || len(rest) < 5+int(typeTableMap) {
+		return nil, fmt.Errorf("format description: %w", ErrTruncated)
 	}
 	d := &formatDescription{serverVersion: cstring(version), created: created, postHeader: rest[:len(rest)-5]}
 	switch alg := rest[len(rest)-5]; alg {
@@ -67,7 +67,7 @@ func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
 		return len(raw), nil
 	}
 	if end = len(raw) - checksumSize; end < headerSize {
-		return 0, errTruncated
+		return 0, ErrTruncated
 	}
 	if !h.artificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
 		return 0, errChecksum

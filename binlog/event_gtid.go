@@ -3,7 +3,6 @@ package binlog
 import (
 	"encoding/binary"
 	"fmt"
-	"math/bits"
 
 	"cdcd/binlog/internal/gtid"
 )
@@ -40,7 +39,7 @@ func (e *gtidEvent) parse(h *header, body []byte) error {
 func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 	const uuid, number, clock, times = 1, 17, 25, 42 // where they begin
 	if len(body) < clock {
-		return fmt.Errorf("GTID event: %w", errTruncated)
+		return fmt.Errorf("GTID event: %w", ErrTruncated)
 	}
 	if anonymous {
 		return nil
@@ -49,17 +48,17 @@ func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 	if e.gtid = &e.mysql; len(body) < times+7 {
 		return nil
 	}
-	f := fields{b: body[times:]}
+	f := Reader{Data: body[times:]}
 	e.commitMicros = commitMicros(&f)
-	return f.err
+	return f.Err
 }
 
-func commitMicros(f *fields) int64 {
-	immediate := f.uint(7)
+func commitMicros(f *Reader) int64 {
+	immediate := f.Uint(7)
 	if immediate&originalFollows == 0 {
 		return int64(immediate)
 	}
-	return int64(f.uint(7))
+	return int64(f.Uint(7))
 }
 
 // Fields of GTID_TAGGED_LOG_EVENT that are read; those after them are not.
@@ -79,51 +78,36 @@ const (
 // with mysql::serialization: version, size and last required field of the
 // message, then each field after its number.
 func (e *gtidEvent) parseTagged(body []byte) error {
-	f := fields{b: body}
-	f.serial()
-	f.serial()
-	f.serial()
+	f := Reader{Data: body}
+	f.Serial()
+	f.Serial()
+	f.Serial()
 	g := &e.mysql
-	for len(f.b) > 0 && f.err == nil {
-		id := f.serial()
+	for len(f.Data) > 0 && f.Err == nil {
+		id := f.Serial()
 		if id > taggedOriginal {
 			break
 		}
 		switch id {
 		case taggedUUID:
 			for i := range g.SID.UUID {
-				g.SID.UUID[i] = byte(f.serial())
+				g.SID.UUID[i] = byte(f.Serial())
 			}
 		case taggedGNO:
-			g.GNO = f.serial() >> 1 // signed: the low bit is the sign
+			g.GNO = f.Serial() >> 1 // signed: the low bit is the sign
 		case taggedTag:
-			g.SID.Tag = string(f.bytes(int(min(f.serial(), 1<<20))))
+			g.SID.Tag = string(f.Bytes(int(min(f.Serial(), 1<<20))))
 		case taggedImmediate, taggedOriginal:
-			e.commitMicros = int64(f.serial())
+			e.commitMicros = int64(f.Serial())
 		default:
-			f.serial()
+			f.Serial()
 		}
 	}
-	if f.err != nil || g.GNO == 0 {
-		return fmt.Errorf("tagged GTID event: %w", errTruncated)
+	if f.Err != nil || g.GNO == 0 {
+		return fmt.Errorf("tagged GTID event: %w", ErrTruncated)
 	}
 	e.gtid = g
 	return nil
-}
-
-// serial reads a number of mysql::serialization: as many bytes follow the first
-// as its low end has ones.
-func (f *fields) serial() uint64 {
-	if len(f.b) == 0 {
-		f.err = errTruncated
-		return 0
-	}
-	more := bits.TrailingZeros8(^f.b[0])
-	if more == 8 {
-		f.skip(1)
-		return f.u64()
-	}
-	return f.uint(more+1) >> (more + 1)
 }
 
 // Flags of MariaDB's GTID event. Source: MariaDB sql/log_event.h, Gtid_log_event.
@@ -146,22 +130,22 @@ const (
 // flags, where the first says so. Short events are filled up with zeros.
 // Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
-	f := fields{b: body}
-	g := gtid.MariaDB{Seq: f.u64(), Domain: f.u32(), Server: serverID}
-	flags := f.u8()
+	f := Reader{Data: body}
+	g := gtid.MariaDB{Seq: f.U64(), Domain: f.U32(), Server: serverID}
+	flags := f.U8()
 	if flags&mariaCommitID != 0 {
-		f.skip(8)
+		f.Skip(8)
 	}
 	if flags&(mariaPreparedXA|mariaDecidedXA) != 0 {
-		f.skip(4)
-		f.skip(int(f.u8()) + int(f.u8()))
+		f.Skip(4)
+		f.Skip(int(f.U8()) + int(f.U8()))
 	}
-	if f.err != nil {
-		return fmt.Errorf("MariaDB GTID event: %w", f.err)
+	if f.Err != nil {
+		return fmt.Errorf("MariaDB GTID event: %w", f.Err)
 	}
 	e.gtid, e.standalone, e.prepares, e.decides = g, flags&mariaStandalone != 0, flags&mariaPreparedXA != 0, flags&mariaDecidedXA != 0
-	if len(f.b) > 0 {
-		e.undecided = f.u8()&(mariaStartAlter|mariaRollbackAlter) != 0
+	if len(f.Data) > 0 {
+		e.undecided = f.U8()&(mariaStartAlter|mariaRollbackAlter) != 0
 	}
 	return nil
 }

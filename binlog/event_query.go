@@ -33,21 +33,21 @@ const loadExtra = 13
 // parseQuery decodes a QUERY event, MariaDB's QUERY_COMPRESSED_EVENT, or
 // EXECUTE_LOAD_QUERY.
 func parseQuery(t eventType, body []byte) (queryEvent, error) {
-	f := fields{b: body}
-	q := queryEvent{thread: f.u32()}
-	f.skip(4)
-	dbLen := int(f.u8())
-	q.failed = f.u16() != 0
-	varsLen := int(f.u16())
+	f := Reader{Data: body}
+	q := queryEvent{thread: f.U32()}
+	f.Skip(4)
+	dbLen := int(f.U8())
+	q.failed = f.U16() != 0
+	varsLen := int(f.U16())
 	if t == typeExecuteLoadQuery {
-		f.skip(loadExtra)
+		f.Skip(loadExtra)
 	}
-	q.vars = parseStatusVars(f.bytes(varsLen))
-	q.database = string(f.bytes(dbLen))
-	f.skip(1)
-	text := f.rest()
-	if f.err != nil {
-		return q, fmt.Errorf("query event: %w", f.err)
+	q.vars = parseStatusVars(f.Bytes(varsLen))
+	q.database = string(f.Bytes(dbLen))
+	f.Skip(1)
+	text := f.Rest()
+	if f.Err != nil {
+		return q, fmt.Errorf("query event: %w", f.Err)
 	}
 	if t == typeMariaQueryCompressed {
 		var err error
@@ -75,7 +75,7 @@ func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
 // Source: MariaDB sql/log_event.cc, binlog_buf_uncompress.
 func inflateMaria(b []byte, limit int) ([]byte, error) {
 	if len(b) == 0 || len(b) < 1+int(b[0]&7) || b[0]&0x80 == 0 {
-		return nil, errTruncated
+		return nil, ErrTruncated
 	}
 	if b[0]>>4&7 != 0 {
 		return nil, fmt.Errorf("compression algorithm %d is not known", b[0]>>4&7)

@@ -74,79 +74,79 @@ var varSizes = [256]uint8{
 // size nobody tells.
 func parseStatusVars(b []byte) statusVars {
 	var v statusVars
-	for f := (fields{b: b}); len(f.b) > 0 && f.err == nil && v.unknown == 0; {
-		v.read(&f, f.u8())
+	for f := (Reader{Data: b}); len(f.Data) > 0 && f.Err == nil && v.unknown == 0; {
+		v.read(&f, f.U8())
 	}
 	return v
 }
 
-func (v *statusVars) read(f *fields, code uint8) {
+func (v *statusVars) read(f *Reader, code uint8) {
 	switch code {
 	case varFlags2:
-		v.flags2 = f.u32()
+		v.flags2 = f.U32()
 	case varSQLMode:
-		v.sqlMode = f.u64()
+		v.sqlMode = f.U64()
 	case varCharset:
-		v.clientCharset = f.u16()
-		v.connection = f.u16()
-		v.serverCollation = f.u16()
+		v.clientCharset = f.U16()
+		v.connection = f.U16()
+		v.serverCollation = f.U16()
 	case varDatabases:
 		v.databases = updatedDatabases(f)
 	case varTimestamps:
 		v.timestamps = timestampsImplicit
-		if f.u8() != 0 {
+		if f.U8() != 0 {
 			v.timestamps = timestampsExplicit
 		}
 	case varXID:
 		v.atomic = true
-		f.skip(8)
+		f.Skip(8)
 	default:
 		v.pass(f, code)
 	}
 }
 
 // pass passes over a variable that says nothing to the reader.
-func (v *statusVars) pass(f *fields, code uint8) {
+func (v *statusVars) pass(f *Reader, code uint8) {
 	switch code {
 	case varCatalogZero:
-		f.skip(int(f.u8()) + 1)
+		f.Skip(int(f.U8()) + 1)
 	case varTimeZone, varCatalog:
-		f.skip(int(f.u8()))
+		f.Skip(int(f.U8()))
 	case varInvoker:
-		f.skip(int(f.u8()))
-		f.skip(int(f.u8()))
+		f.Skip(int(f.U8()))
+		f.Skip(int(f.U8()))
 	case varMariaAlter:
-		if f.u8()&(mariaCommitAlter|mariaRollbackAlter) != 0 {
-			f.skip(8)
+		if f.U8()&(mariaCommitAlter|mariaRollbackAlter) != 0 {
+			f.Skip(8)
 		}
 	case varMariaCollations:
-		f.skip(4 * int(f.u8()))
+		f.Skip(4 * int(f.U8()))
 	case varMariaPadding:
-		f.rest()
+		f.Rest()
 	default:
 		if varSizes[code] == 0 {
 			v.unknown = code
 		}
-		f.skip(int(varSizes[code]))
+		f.Skip(int(varSizes[code]))
 	}
 }
 
 // updatedDatabases reads the names of the databases that a statement changes, also
 // through views, triggers and functions; nil where they are too many to be listed.
-func updatedDatabases(f *fields) []byte {
-	count, list := f.u8(), f.b
+func updatedDatabases(f *Reader) []byte {
+	count, list := f.U8(), f.Data
 	if count > maxUpdatedDatabases {
 		return nil
 	}
 	for range count {
-		end := bytes.IndexByte(f.b, 0)
+		end := bytes.IndexByte(f.Data, 0)
 		if end < 0 {
-			f.err = errTruncated
+			f.Err = ErrTruncated
 			return nil
 		}
-		f.skip(end + 1)
+		f.Skip(end + 1)
 	}
-	return list[:len(list)-len(f.b)]
+	return list[:len(list)-len(f.Data)]
 }
 
 // errCharset says that the character set of a statement cannot be told.

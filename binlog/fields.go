@@ -3,72 +3,105 @@ package binlog
 import (
 	"encoding/binary"
 	"errors"
+	"math/bits"
 )
 
-// errTruncated says that an event ends before the fields it must have.
-var errTruncated = errors.New("event is truncated")
+// ErrTruncated says that an event ends before the fields it must have.
+var ErrTruncated = errors.New("event is truncated")
 
-// fields reads little-endian fields from an event body. Reads past the end
-// give zeros and set err, so that a decoder checks once, at its end.
-type fields struct {
-	b   []byte
-	err error
+// Reader reads little-endian fields from an event body. Reads past the end
+// give zeros and set Err, so that a decoder checks once, at its end.
+type Reader struct {
+	Data []byte // the unread bytes
+	Err  error
 }
 
-func (f *fields) bytes(n int) []byte {
-	if n < 0 || n > len(f.b) {
-		f.err, f.b = errTruncated, nil
+// Bytes returns the next n bytes without copying them.
+func (f *Reader) Bytes(n int) []byte {
+	if n < 0 || n > len(f.Data) {
+		f.Err, f.Data = ErrTruncated, nil
 		return nil
 	}
-	v := f.b[:n]
-	f.b = f.b[n:]
+	v := f.Data[:n]
+	f.Data = f.Data[n:]
 	return v
 }
 
-func (f *fields) skip(n int) { f.bytes(n) }
+// Skip discards n bytes.
+func (f *Reader) Skip(n int) { f.Bytes(n) }
 
-// uint reads an unsigned number of n <= 8 bytes.
-func (f *fields) uint(n int) (v uint64) {
-	if b := f.b; len(b) >= 8 {
-		f.b = b[n:]
+// Uint reads an unsigned number of n <= 8 bytes.
+func (f *Reader) Uint(n int) (v uint64) {
+	if b := f.Data; len(b) >= 8 {
+		f.Data = b[n:]
 		return binary.LittleEndian.Uint64(b) & (1<<(8*uint(n)) - 1)
 	}
-	for i, c := range f.bytes(n) {
+	for i, c := range f.Bytes(n) {
 		v |= uint64(c) << (8 * i)
 	}
 	return v
 }
 
-func (f *fields) u8() uint8 {
-	if len(f.b) == 0 {
-		f.err = errTruncated
+// U8 reads one byte.
+func (f *Reader) U8() uint8 {
+	if len(f.Data) == 0 {
+		f.Err = ErrTruncated
 		return 0
 	}
-	v := f.b[0]
-	f.b = f.b[1:]
+	v := f.Data[0]
+	f.Data = f.Data[1:]
 	return v
 }
 
-func (f *fields) u16() uint16 { return uint16(f.uint(2)) }
-func (f *fields) u32() uint32 { return uint32(f.uint(4)) }
-func (f *fields) u64() uint64 { return f.uint(8) }
+// U16 reads two bytes.
+func (f *Reader) U16() uint16 { return uint16(f.Uint(2)) }
 
-// packed reads MySQL's length-encoded integer.
-func (f *fields) packed() uint64 {
-	switch first := f.u8(); first {
+// U32 reads four bytes.
+func (f *Reader) U32() uint32 { return uint32(f.Uint(4)) }
+
+// U64 reads eight bytes.
+func (f *Reader) U64() uint64 { return f.Uint(8) }
+
+// Packed reads MySQL's length-encoded integer.
+func (f *Reader) Packed() uint64 {
+	switch first := f.U8(); first {
 	case 0xfc:
-		return f.uint(2)
+		return f.Uint(2)
 	case 0xfd:
-		return f.uint(3)
+		return f.Uint(3)
 	case 0xfe:
-		return f.uint(8)
+		return f.Uint(8)
 	case 0xfb, 0xff:
-		f.err = errors.New("event holds an invalid length")
+		f.Err = errors.New("event holds an invalid length")
 		return 0
 	default:
 		return uint64(first)
 	}
 }
 
-// rest returns what is left.
-func (f *fields) rest() []byte { return f.bytes(len(f.b)) }
+// Rest returns what is left.
+func (f *Reader) Rest() []byte { return f.Bytes(len(f.Data)) }
+
+// PackedLen reads a length; one that cannot be is given as -1, which no read
+// satisfies.
+func (f *Reader) PackedLen() int {
+	if n := f.Packed(); n <= uint64(len(f.Data)) {
+		return int(n)
+	}
+	return -1
+}
+
+// Serial reads a number of mysql::serialization: as many bytes follow the first
+// as its low end has ones.
+func (f *Reader) Serial() uint64 {
+	if len(f.Data) == 0 {
+		f.Err = ErrTruncated
+		return 0
+	}
+	more := bits.TrailingZeros8(^f.Data[0])
+	if more == 8 {
+		f.Skip(1)
+		return f.U64()
+	}
+	return f.Uint(more+1) >> (more + 1)
+}

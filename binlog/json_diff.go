@@ -31,7 +31,7 @@ func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 		return dst, err
 	}
 	j := jsonText{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
-	for f := (&fields{b: diffs}); len(f.b) > 0; {
+	for f := (&Reader{Data: diffs}); len(f.Data) > 0; {
 		d, err := readJSONDiff(f)
 		if err != nil {
 			return dst, err
@@ -53,17 +53,17 @@ type jsonDiff struct {
 
 // readJSONDiff reads an operation, a path and a value, the latter two with
 // their lengths before them.
-func readJSONDiff(f *fields) (d jsonDiff, err error) {
-	d.op = f.u8()
-	path := string(f.bytes(packedLen(f)))
-	if f.err != nil || d.op > jsonDiffRemove {
+func readJSONDiff(f *Reader) (d jsonDiff, err error) {
+	d.op = f.U8()
+	path := string(f.Bytes(f.PackedLen()))
+	if f.Err != nil || d.op > jsonDiffRemove {
 		return d, errJSONDiff
 	}
 	if d.path, err = parseJSONPath(path); err != nil || d.op == jsonDiffRemove {
 		return d, err
 	}
-	value := f.bytes(packedLen(f))
-	if f.err != nil {
+	value := f.Bytes(f.PackedLen())
+	if f.Err != nil {
 		return d, errJSONDiff
 	}
 	d.value, err = newJSONNode(value)

@@ -382,11 +382,11 @@ func (t eventType) betweenGroups() bool {
 // onRotate follows the stream into another file; the artificial one at the
 // start of a dump tells where it starts.
 func (r *reader) onRotate(body []byte) error {
-	f := fields{b: body}
-	pos := f.u64()
-	file := cstring(f.rest())
-	if f.err != nil || file == "" {
-		return fmt.Errorf("rotate event: %w", errTruncated)
+	f := Reader{Data: body}
+	pos := f.U64()
+	file := cstring(f.Rest())
+	if f.Err != nil || file == "" {
+		return fmt.Errorf("rotate event: %w", ErrTruncated)
 	}
 	if r.again != nil && file != r.file {
 		r.again.left(r.file)

@@ -64,27 +64,27 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 }
 
 func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
-	f := fields{b: body}
+	f := Reader{Data: body}
 	size := uint64(math.MaxUint64) // where it is not told
-	for f.err == nil {
-		kind := f.packed()
+	for f.Err == nil {
+		kind := f.Packed()
 		if kind == payloadEnd {
 			break
 		}
-		value := fields{b: f.bytes(int(min(f.packed(), 1<<20)))}
+		value := Reader{Data: f.Bytes(int(min(f.Packed(), 1<<20)))}
 		switch kind {
 		case payloadCompression:
-			algorithm = value.packed()
+			algorithm = value.Packed()
 		case payloadSize:
-			size = value.packed()
+			size = value.Packed()
 		}
 	}
-	data = f.rest()
-	if f.err == nil && size != math.MaxUint64 && size != uint64(len(data)) {
-		f.err = errTruncated
+	data = f.Rest()
+	if f.Err == nil && size != math.MaxUint64 && size != uint64(len(data)) {
+		f.Err = ErrTruncated
 	}
-	if f.err != nil {
-		return 0, nil, fmt.Errorf("compressed transaction: %w", f.err)
+	if f.Err != nil {
+		return 0, nil, fmt.Errorf("compressed transaction: %w", f.Err)
 	}
 	return algorithm, data, nil
 }

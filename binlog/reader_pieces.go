@@ -24,18 +24,18 @@ var errPieces = errors.New("a rows event that comes in parts is not whole")
 // Source: MariaDB documentation, "PARTIAL_ROW_DATA_EVENT".
 func (r *reader) onPiece(start uint64, body []byte) error {
 	const sizeFollows = 1
-	f := fields{b: body}
-	count, number, flags := f.u32(), f.u32(), f.u8()
+	f := Reader{Data: body}
+	count, number, flags := f.U32(), f.U32(), f.U8()
 	if number == 1 && r.pieces == nil && flags&sizeFollows != 0 {
-		size := f.u64()
+		size := f.U64()
 		if size < headerSize || size > math.MaxUint32 {
 			return fmt.Errorf("%w: it would have %d bytes", errPieces, size)
 		}
 		r.pieces = &pieces{count: count, size: int(size), start: start}
 	}
-	part := f.rest()
+	part := f.Rest()
 	p := r.pieces
-	if f.err != nil || p == nil || count != p.count || number != p.read+1 || number > count || len(part) > p.size-len(p.raw) {
+	if f.Err != nil || p == nil || count != p.count || number != p.read+1 || number > count || len(part) > p.size-len(p.raw) {
 		return errPieces
 	}
 	p.raw = append(p.raw, part...)

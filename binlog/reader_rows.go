@@ -23,7 +23,7 @@ type binding struct {
 
 func (r *reader) onTableMap(body []byte) error {
 	postHeader := r.format.postHeaderLen(typeTableMap)
-	if b := r.tables[tableNumber(&fields{b: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
+	if b := r.tables[tableNumber(&Reader{Data: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
 		if b.table != nil {
 			r.adopt(b.id)
 		}
@@ -90,25 +90,25 @@ func (r *reader) bind(b *binding, body []byte) error {
 
 // tableMapID reads the table's number and name only.
 func tableMapID(body []byte, postHeaderLen int) (uint64, schema.ID, error) {
-	f := fields{b: body}
+	f := Reader{Data: body}
 	number := tableNumber(&f, postHeaderLen)
-	f.skip(2)
-	db := f.bytes(int(f.u8()))
-	f.skip(1)
-	name := f.bytes(int(f.u8()))
-	if f.err != nil {
-		return 0, schema.ID{}, fmt.Errorf("table map event: %w", f.err)
+	f.Skip(2)
+	db := f.Bytes(int(f.U8()))
+	f.Skip(1)
+	name := f.Bytes(int(f.U8()))
+	if f.Err != nil {
+		return 0, schema.ID{}, fmt.Errorf("table map event: %w", f.Err)
 	}
 	return number, schema.ID{Database: string(db), Name: string(name)}, nil
 }
 
 // tableNumber reads the number of the table, which had four bytes before
 // MySQL 5.1.4.
-func tableNumber(f *fields, postHeaderLen int) uint64 {
+func tableNumber(f *Reader, postHeaderLen int) uint64 {
 	if postHeaderLen == 6 {
-		return f.uint(4)
+		return f.Uint(4)
 	}
-	return f.uint(6)
+	return f.Uint(6)
 }
 
 // dummyTable is the number that a rows event without rows carries; it only
@@ -116,10 +116,10 @@ func tableNumber(f *fields, postHeaderLen int) uint64 {
 const dummyTable = 0xffffff
 
 func (r *reader) onRows(h *header, start uint64, body []byte) error {
-	f, postHeader := fields{b: body}, r.format.postHeaderLen(h.Type)
-	number, flags := tableNumber(&f, postHeader), f.u16()
-	if f.err != nil {
-		return fmt.Errorf("rows event: %w", f.err)
+	f, postHeader := Reader{Data: body}, r.format.postHeaderLen(h.Type)
+	number, flags := tableNumber(&f, postHeader), f.U16()
+	if f.Err != nil {
+		return fmt.Errorf("rows event: %w", f.Err)
 	}
 	var held heldRows
 	held.header, held.postHeader, held.start, held.origin, held.body = h, postHeader, start, r.origin, body

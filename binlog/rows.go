@@ -67,19 +67,19 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	if kind.op == 0 {
 		return fmt.Errorf("event type %d is not a rows event", t)
 	}
-	f := &fields{b: body}
+	f := &Reader{Data: body}
 	h.op, h.partial, h.table = kind.op, kind.partial, tableNumber(f, postHeaderLen)
-	f.skip(2) // flags
+	f.Skip(2) // flags
 	if postHeaderLen == 10 {
-		f.skip(int(f.u16()) - 2) // extra data; the length counts itself
+		f.Skip(int(f.U16()) - 2) // extra data; the length counts itself
 	}
 	h.readPresences(f)
-	if f.err != nil {
-		return fmt.Errorf("rows event: %w", f.err)
+	if f.Err != nil {
+		return fmt.Errorf("rows event: %w", f.Err)
 	}
-	h.images = f.b
+	h.images = f.Data
 	if kind.compressed {
-		h.images, err = inflateMaria(f.b, maxInflated)
+		h.images, err = inflateMaria(f.Data, maxInflated)
 	}
 	return err
 }
@@ -90,10 +90,10 @@ func (h *rowsHeader) lacking() bool {
 }
 
 // readPresences reads the number of columns and which of them the images hold.
-func (h *rowsHeader) readPresences(f *fields) {
-	n := f.packed()
+func (h *rowsHeader) readPresences(f *Reader) {
+	n := f.Packed()
 	if n == 0 || n > maxColumns {
-		f.err = errTruncated
+		f.Err = ErrTruncated
 		return
 	}
 	h.columns = int(n)
@@ -105,8 +105,8 @@ func (h *rowsHeader) readPresences(f *fields) {
 	}
 }
 
-func (p *presence) read(f *fields, columns int) {
-	bitmap, count := f.bytes((columns+7)/8), 0
+func (p *presence) read(f *Reader, columns int) {
+	bitmap, count := f.Bytes((columns+7)/8), 0
 	for i, b := range bitmap {
 		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set
 	}

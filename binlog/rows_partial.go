@@ -50,19 +50,19 @@ func (r *rowsReader) partial(before, after []event.Value) error {
 
 // differing reads which JSON columns have differences, nil for none.
 func (r *rowsReader) differing() ([]byte, error) {
-	f := fields{b: r.cursor.b}
-	options := f.packed()
+	f := Reader{Data: r.cursor.b}
+	options := f.Packed()
 	var bits []byte
 	if options == partialJSON {
-		bits = f.bytes((len(r.plan.json) + 7) / 8)
+		bits = f.Bytes((len(r.plan.json) + 7) / 8)
 	}
 	switch {
 	case options > partialJSON:
 		return nil, errValueOptions
-	case f.err != nil:
+	case f.Err != nil:
 		return nil, errRowShort
 	}
-	r.cursor.b = f.b
+	r.cursor.b = f.Data
 	return bits, nil
 }
 

@@ -115,7 +115,7 @@ func (s *fileStream) event() ([]byte, error) {
 // damaged hides the ends of file that a reader of connections tries again.
 func (s *fileStream) damaged(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errTruncated
+		err = ErrTruncated
 	}
 	return fmt.Errorf("%s: %w", s.file.Name(), err)
 }

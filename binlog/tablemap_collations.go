@@ -17,16 +17,16 @@ func (m *metadata) merge(collations []uint64) {
 
 // defaultCollations reads the collation that most covered columns have, then
 // pairs of (number among the covered columns, collation) for the others.
-func (m *metadata) defaultCollations(v *fields, is func(uint8) bool) []uint64 {
+func (m *metadata) defaultCollations(v *Reader, is func(uint8) bool) []uint64 {
 	idx, out := m.covered(is), make([]uint64, len(m.columns))
-	common := v.packed()
+	common := v.Packed()
 	for _, i := range idx {
 		out[i] = common
 	}
-	for len(v.b) > 0 {
-		n, collation := v.packed(), v.packed()
+	for len(v.Data) > 0 {
+		n, collation := v.Packed(), v.Packed()
 		if n >= uint64(len(idx)) {
-			v.err = errMetadata
+			v.Err = errMetadata
 			break
 		}
 		out[idx[n]] = collation
@@ -35,10 +35,10 @@ func (m *metadata) defaultCollations(v *fields, is func(uint8) bool) []uint64 {
 }
 
 // columnCollations reads one collation a covered column.
-func (m *metadata) columnCollations(v *fields, is func(uint8) bool) []uint64 {
+func (m *metadata) columnCollations(v *Reader, is func(uint8) bool) []uint64 {
 	out := m.spread(v, is)
-	if len(v.b) > 0 {
-		v.err = errMetadata
+	if len(v.Data) > 0 {
+		v.Err = errMetadata
 	}
 	return out
 }

@@ -48,11 +48,11 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 	if flavor == event.MariaDB {
 		md.isCharacter = isMariaCharacter
 	}
-	f := &fields{b: b}
-	for len(f.b) > 0 {
-		t := f.u8()
-		v := &fields{b: f.bytes(packedLen(f))}
-		if f.err != nil {
+	f := &Reader{Data: b}
+	for len(f.Data) > 0 {
+		t := f.U8()
+		v := &Reader{Data: f.Bytes(f.PackedLen())}
+		if f.Err != nil {
 			return errMetadata
 		}
 		if err := md.once(t, v); err != nil {
@@ -64,21 +64,21 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 }
 
 // once reads a field that is known; each may come once.
-func (m *metadata) once(t byte, v *fields) error {
+func (m *metadata) once(t byte, v *Reader) error {
 	if int(t) >= len(m.seen) {
 		return nil
 	}
 	if !m.seen[t] {
 		m.field(t, v)
 	}
-	if v.err != nil || m.seen[t] {
+	if v.Err != nil || m.seen[t] {
 		return fmt.Errorf("%w: field %d", errMetadata, t)
 	}
 	m.seen[t] = true
 	return nil
 }
 
-func (m *metadata) field(t byte, v *fields) {
+func (m *metadata) field(t byte, v *Reader) {
 	switch t {
 	case metaSignedness:
 		m.Unsigned = m.flags(v, isNumeric)
@@ -150,10 +150,10 @@ func (m *metadata) covered(is func(uint8) bool) []int {
 }
 
 // flags reads one bit a covered column, the highest of each byte first.
-func (m *metadata) flags(v *fields, is func(uint8) bool) []bool {
+func (m *metadata) flags(v *Reader, is func(uint8) bool) []bool {
 	idx := m.covered(is)
-	bits := v.bytes((len(idx) + 7) / 8)
-	if v.err != nil {
+	bits := v.Bytes((len(idx) + 7) / 8)
+	if v.Err != nil {
 		return nil
 	}
 	out := make([]bool, len(m.columns))
@@ -164,58 +164,58 @@ func (m *metadata) flags(v *fields, is func(uint8) bool) []bool {
 }
 
 // spread reads one number a covered column.
-func (m *metadata) spread(v *fields, is func(uint8) bool) []uint64 {
+func (m *metadata) spread(v *Reader, is func(uint8) bool) []uint64 {
 	out := make([]uint64, len(m.columns))
 	for _, i := range m.covered(is) {
-		out[i] = v.packed()
+		out[i] = v.Packed()
 	}
 	return out
 }
 
-func (m *metadata) visibility(v *fields) {
+func (m *metadata) visibility(v *Reader) {
 	m.Invisible = m.flags(v, func(uint8) bool { return true })
 	for i := range m.Invisible {
 		m.Invisible[i] = !m.Invisible[i]
 	}
 }
 
-func (m *metadata) names(v *fields) {
+func (m *metadata) names(v *Reader) {
 	m.Names = make([]string, len(m.columns))
 	for i := range m.Names {
-		m.Names[i] = string(v.bytes(int(v.u8())))
+		m.Names[i] = string(v.Bytes(int(v.U8())))
 	}
 }
 
 // members reads the labels of all columns of type t.
-func (m *metadata) members(v *fields, t uint8) {
+func (m *metadata) members(v *Reader, t uint8) {
 	if m.Members == nil {
 		m.Members = make([][]string, len(m.columns))
 	}
 	for _, i := range m.covered(func(c uint8) bool { return c == t }) {
-		n := packedLen(v) // a label has at least its length byte
+		n := v.PackedLen() // a label has at least its length byte
 		if n < 0 {
-			v.err = errMetadata
+			v.Err = errMetadata
 			return
 		}
 		labels := make([]string, n)
 		for j := range labels {
-			labels[j] = string(v.bytes(packedLen(v)))
+			labels[j] = string(v.Bytes(v.PackedLen()))
 		}
 		m.Members[i] = labels
 	}
 }
 
 // key reads the primary key's columns, with prefix lengths or without.
-func (m *metadata) key(v *fields, prefixes bool) {
-	for len(v.b) > 0 {
-		i := v.packed()
+func (m *metadata) key(v *Reader, prefixes bool) {
+	for len(v.Data) > 0 {
+		i := v.Packed()
 		if i >= uint64(len(m.columns)) || len(m.Key) == len(m.columns) {
-			v.err = errMetadata
+			v.Err = errMetadata
 			return
 		}
 		m.Key = append(m.Key, int(i))
 		if prefixes {
-			m.KeyPrefix = append(m.KeyPrefix, v.packed())
+			m.KeyPrefix = append(m.KeyPrefix, v.Packed())
 		}
 	}
 }

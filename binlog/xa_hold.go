@@ -216,10 +216,10 @@ func (r *records) next() (heldRows, error) {
 	if err != nil {
 		return heldRows{}, err
 	}
-	f := fields{b: b}
-	h := heldRows{header: &header{Type: eventType(f.u8())}, postHeader: int(f.u8())}
-	h.header.Timestamp, h.header.ServerID, h.start = f.u32(), f.u32(), f.u64()
-	number, query, tags, body := f.u32(), int(f.u32()), int(f.u32()), int(f.u32())
+	f := Reader{Data: b}
+	h := heldRows{header: &header{Type: eventType(f.U8())}, postHeader: int(f.U8())}
+	h.header.Timestamp, h.header.ServerID, h.start = f.U32(), f.U32(), f.U64()
+	number, query, tags, body := f.U32(), int(f.U32()), int(f.U32()), int(f.U32())
 	if b, err = r.take(query + tags + body); err != nil {
 		return heldRows{}, errors.Join(errSpillShort, err)
 	}

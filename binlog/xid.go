@@ -53,13 +53,13 @@ func hexLiteral(s string) (b []byte, rest string, ok bool) {
 // parseXAPrepare decodes XA_PREPARE_LOG_EVENT. Source: MySQL control_events.h,
 // XA_prepare_event.
 func parseXAPrepare(body []byte) (x xid, onePhase bool, err error) {
-	f := fields{b: body}
-	onePhase = f.u8() != 0
-	formatID := f.u32()
-	gtridLen, bqualLen := int(f.u32()), int(f.u32())
-	gtrid, bqual := f.bytes(gtridLen), f.bytes(bqualLen)
-	if f.err != nil {
-		return "", false, fmt.Errorf("XA prepare event: %w", f.err)
+	f := Reader{Data: body}
+	onePhase = f.U8() != 0
+	formatID := f.U32()
+	gtridLen, bqualLen := int(f.U32()), int(f.U32())
+	gtrid, bqual := f.Bytes(gtridLen), f.Bytes(bqualLen)
+	if f.Err != nil {
+		return "", false, fmt.Errorf("XA prepare event: %w", f.Err)
 	}
 	return newXID(uint64(formatID), gtrid, bqual), onePhase, nil
 }
