@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // formatDescription is what the reader keeps of a FORMAT_DESCRIPTION event:
@@ -20,7 +22,7 @@ type formatDescription struct {
 // in the algorithm byte and four bytes of checksum, whatever the algorithm, in
 // servers that know checksums (MySQL 5.6.1, MariaDB 5.3).
 func parseFormat(body []byte) (*formatDescription, error) {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	if v := f.U16(); f.Err == nil && v != 4 {
 		return nil, fmt.Errorf("binlog format version %d is not supported, only 4 (MySQL 5.0 and later)", v)
 	}
@@ -31,7 +33,7 @@ func parseFormat(body []byte) (*formatDescription, error) {
 	}
 	rest := f.Rest()
 	if f.Err != nil || len(rest) < 5+int(typeTableMap) {
-		return nil, fmt.Errorf("format description: %w", ErrTruncated)
+		return nil, fmt.Errorf("format description: %w", fields.ErrTruncated)
 	}
 	d := &formatDescription{serverVersion: cstring(version), created: created, postHeader: rest[:len(rest)-5]}
 	switch alg := rest[len(rest)-5]; alg {
@@ -67,7 +69,7 @@ func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
 		return len(raw), nil
 	}
 	if end = len(raw) - checksumSize; end < headerSize {
-		return 0, ErrTruncated
+		return 0, fields.ErrTruncated
 	}
 	if !h.artificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
 		return 0, errChecksum

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/gtid"
 )
 
@@ -39,7 +40,7 @@ func (e *gtidEvent) parse(h *header, body []byte) error {
 func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 	const uuid, number, clock, times = 1, 17, 25, 42 // where they begin
 	if len(body) < clock {
-		return fmt.Errorf("GTID event: %w", ErrTruncated)
+		return fmt.Errorf("GTID event: %w", fields.ErrTruncated)
 	}
 	if anonymous {
 		return nil
@@ -48,12 +49,12 @@ func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 	if e.gtid = &e.mysql; len(body) < times+7 {
 		return nil
 	}
-	f := Reader{Data: body[times:]}
+	f := fields.Reader{Data: body[times:]}
 	e.commitMicros = commitMicros(&f)
 	return f.Err
 }
 
-func commitMicros(f *Reader) int64 {
+func commitMicros(f *fields.Reader) int64 {
 	immediate := f.Uint(7)
 	if immediate&originalFollows == 0 {
 		return int64(immediate)
@@ -78,7 +79,7 @@ const (
 // with mysql::serialization: version, size and last required field of the
 // message, then each field after its number.
 func (e *gtidEvent) parseTagged(body []byte) error {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	f.Serial()
 	f.Serial()
 	f.Serial()
@@ -104,7 +105,7 @@ func (e *gtidEvent) parseTagged(body []byte) error {
 		}
 	}
 	if f.Err != nil || g.GNO == 0 {
-		return fmt.Errorf("tagged GTID event: %w", ErrTruncated)
+		return fmt.Errorf("tagged GTID event: %w", fields.ErrTruncated)
 	}
 	e.gtid = g
 	return nil
@@ -130,7 +131,7 @@ const (
 // flags, where the first says so. Short events are filled up with zeros.
 // Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	g := gtid.MariaDB{Seq: f.U64(), Domain: f.U32(), Server: serverID}
 	flags := f.U8()
 	if flags&mariaCommitID != 0 {

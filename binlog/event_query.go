@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/schema"
 )
 
@@ -33,7 +34,7 @@ const loadExtra = 13
 // parseQuery decodes a QUERY event, MariaDB's QUERY_COMPRESSED_EVENT, or
 // EXECUTE_LOAD_QUERY.
 func parseQuery(t eventType, body []byte) (queryEvent, error) {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	q := queryEvent{thread: f.U32()}
 	f.Skip(4)
 	dbLen := int(f.U8())
@@ -75,7 +76,7 @@ func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
 // Source: MariaDB sql/log_event.cc, binlog_buf_uncompress.
 func inflateMaria(b []byte, limit int) ([]byte, error) {
 	if len(b) == 0 || len(b) < 1+int(b[0]&7) || b[0]&0x80 == 0 {
-		return nil, ErrTruncated
+		return nil, fields.ErrTruncated
 	}
 	if b[0]>>4&7 != 0 {
 		return nil, fmt.Errorf("compression algorithm %d is not known", b[0]>>4&7)

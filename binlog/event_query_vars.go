@@ -3,6 +3,8 @@ package binlog
 import (
 	"bytes"
 	"fmt"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // statusVars is what the reader keeps of a query's status variables.
@@ -74,13 +76,13 @@ var varSizes = [256]uint8{
 // size nobody tells.
 func parseStatusVars(b []byte) statusVars {
 	var v statusVars
-	for f := (Reader{Data: b}); len(f.Data) > 0 && f.Err == nil && v.unknown == 0; {
+	for f := (fields.Reader{Data: b}); len(f.Data) > 0 && f.Err == nil && v.unknown == 0; {
 		v.read(&f, f.U8())
 	}
 	return v
 }
 
-func (v *statusVars) read(f *Reader, code uint8) {
+func (v *statusVars) read(f *fields.Reader, code uint8) {
 	switch code {
 	case varFlags2:
 		v.flags2 = f.U32()
@@ -106,7 +108,7 @@ func (v *statusVars) read(f *Reader, code uint8) {
 }
 
 // pass passes over a variable that says nothing to the reader.
-func (v *statusVars) pass(f *Reader, code uint8) {
+func (v *statusVars) pass(f *fields.Reader, code uint8) {
 	switch code {
 	case varCatalogZero:
 		f.Skip(int(f.U8()) + 1)
@@ -133,7 +135,7 @@ func (v *statusVars) pass(f *Reader, code uint8) {
 
 // updatedDatabases reads the names of the databases that a statement changes, also
 // through views, triggers and functions; nil where they are too many to be listed.
-func updatedDatabases(f *Reader) []byte {
+func updatedDatabases(f *fields.Reader) []byte {
 	count, list := f.U8(), f.Data
 	if count > maxUpdatedDatabases {
 		return nil
@@ -141,7 +143,7 @@ func updatedDatabases(f *Reader) []byte {
 	for range count {
 		end := bytes.IndexByte(f.Data, 0)
 		if end < 0 {
-			f.Err = ErrTruncated
+			f.Err = fields.ErrTruncated
 			return nil
 		}
 		f.Skip(end + 1)

@@ -3,6 +3,8 @@ package binlog
 import (
 	"errors"
 	"slices"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // Operations of a JSON difference. Source: MySQL sql-common/json_diff.h,
@@ -31,7 +33,7 @@ func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 		return dst, err
 	}
 	j := jsonText{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
-	for f := (&Reader{Data: diffs}); len(f.Data) > 0; {
+	for f := (&fields.Reader{Data: diffs}); len(f.Data) > 0; {
 		d, err := readJSONDiff(f)
 		if err != nil {
 			return dst, err
@@ -53,7 +55,7 @@ type jsonDiff struct {
 
 // readJSONDiff reads an operation, a path and a value, the latter two with
 // their lengths before them.
-func readJSONDiff(f *Reader) (d jsonDiff, err error) {
+func readJSONDiff(f *fields.Reader) (d jsonDiff, err error) {
 	d.op = f.U8()
 	path := string(f.Bytes(f.PackedLen()))
 	if f.Err != nil || d.op > jsonDiffRemove {

@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
 	"cdcd/event"
@@ -382,11 +383,11 @@ func (t eventType) betweenGroups() bool {
 // onRotate follows the stream into another file; the artificial one at the
 // start of a dump tells where it starts.
 func (r *reader) onRotate(body []byte) error {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	pos := f.U64()
 	file := cstring(f.Rest())
 	if f.Err != nil || file == "" {
-		return fmt.Errorf("rotate event: %w", ErrTruncated)
+		return fmt.Errorf("rotate event: %w", fields.ErrTruncated)
 	}
 	if r.again != nil && file != r.file {
 		r.again.left(r.file)

@@ -11,6 +11,8 @@ import (
 	"slices"
 
 	"github.com/klauspost/compress/zstd"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // payloadStream reads the events inside a TRANSACTION_PAYLOAD event one by one;
@@ -64,14 +66,14 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 }
 
 func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	size := uint64(math.MaxUint64) // where it is not told
 	for f.Err == nil {
 		kind := f.Packed()
 		if kind == payloadEnd {
 			break
 		}
-		value := Reader{Data: f.Bytes(int(min(f.Packed(), 1<<20)))}
+		value := fields.Reader{Data: f.Bytes(int(min(f.Packed(), 1<<20)))}
 		switch kind {
 		case payloadCompression:
 			algorithm = value.Packed()
@@ -81,7 +83,7 @@ func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
 	}
 	data = f.Rest()
 	if f.Err == nil && size != math.MaxUint64 && size != uint64(len(data)) {
-		f.Err = ErrTruncated
+		f.Err = fields.ErrTruncated
 	}
 	if f.Err != nil {
 		return 0, nil, fmt.Errorf("compressed transaction: %w", f.Err)

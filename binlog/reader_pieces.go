@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // pieces are the parts so far of a rows event that a server has cut (MariaDB 12.3,
@@ -24,7 +26,7 @@ var errPieces = errors.New("a rows event that comes in parts is not whole")
 // Source: MariaDB documentation, "PARTIAL_ROW_DATA_EVENT".
 func (r *reader) onPiece(start uint64, body []byte) error {
 	const sizeFollows = 1
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	count, number, flags := f.U32(), f.U32(), f.U8()
 	if number == 1 && r.pieces == nil && flags&sizeFollows != 0 {
 		size := f.U64()

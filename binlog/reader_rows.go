@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -23,7 +24,7 @@ type binding struct {
 
 func (r *reader) onTableMap(body []byte) error {
 	postHeader := r.format.postHeaderLen(typeTableMap)
-	if b := r.tables[tableNumber(&Reader{Data: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
+	if b := r.tables[tableNumber(&fields.Reader{Data: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
 		if b.table != nil {
 			r.adopt(b.id)
 		}
@@ -90,7 +91,7 @@ func (r *reader) bind(b *binding, body []byte) error {
 
 // tableMapID reads the table's number and name only.
 func tableMapID(body []byte, postHeaderLen int) (uint64, schema.ID, error) {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	number := tableNumber(&f, postHeaderLen)
 	f.Skip(2)
 	db := f.Bytes(int(f.U8()))
@@ -104,7 +105,7 @@ func tableMapID(body []byte, postHeaderLen int) (uint64, schema.ID, error) {
 
 // tableNumber reads the number of the table, which had four bytes before
 // MySQL 5.1.4.
-func tableNumber(f *Reader, postHeaderLen int) uint64 {
+func tableNumber(f *fields.Reader, postHeaderLen int) uint64 {
 	if postHeaderLen == 6 {
 		return f.Uint(4)
 	}
@@ -116,7 +117,7 @@ func tableNumber(f *Reader, postHeaderLen int) uint64 {
 const dummyTable = 0xffffff
 
 func (r *reader) onRows(h *header, start uint64, body []byte) error {
-	f, postHeader := Reader{Data: body}, r.format.postHeaderLen(h.Type)
+	f, postHeader := fields.Reader{Data: body}, r.format.postHeaderLen(h.Type)
 	number, flags := tableNumber(&f, postHeader), f.U16()
 	if f.Err != nil {
 		return fmt.Errorf("rows event: %w", f.Err)

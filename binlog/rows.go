@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 )
 
@@ -67,7 +68,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	if kind.op == 0 {
 		return fmt.Errorf("event type %d is not a rows event", t)
 	}
-	f := &Reader{Data: body}
+	f := &fields.Reader{Data: body}
 	h.op, h.partial, h.table = kind.op, kind.partial, tableNumber(f, postHeaderLen)
 	f.Skip(2) // flags
 	if postHeaderLen == 10 {
@@ -90,10 +91,10 @@ func (h *rowsHeader) lacking() bool {
 }
 
 // readPresences reads the number of columns and which of them the images hold.
-func (h *rowsHeader) readPresences(f *Reader) {
+func (h *rowsHeader) readPresences(f *fields.Reader) {
 	n := f.Packed()
 	if n == 0 || n > maxColumns {
-		f.Err = ErrTruncated
+		f.Err = fields.ErrTruncated
 		return
 	}
 	h.columns = int(n)
@@ -105,7 +106,7 @@ func (h *rowsHeader) readPresences(f *Reader) {
 	}
 }
 
-func (p *presence) read(f *Reader, columns int) {
+func (p *presence) read(f *fields.Reader, columns int) {
 	bitmap, count := f.Bytes((columns+7)/8), 0
 	for i, b := range bitmap {
 		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 )
 
@@ -50,7 +51,7 @@ func (r *rowsReader) partial(before, after []event.Value) error {
 
 // differing reads which JSON columns have differences, nil for none.
 func (r *rowsReader) differing() ([]byte, error) {
-	f := Reader{Data: r.cursor.b}
+	f := fields.Reader{Data: r.cursor.b}
 	options := f.Packed()
 	var bits []byte
 	if options == partialJSON {

@@ -9,6 +9,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // fileStream reads the events of binlog files that lie on disk, one after the
@@ -115,7 +117,7 @@ func (s *fileStream) event() ([]byte, error) {
 // damaged hides the ends of file that a reader of connections tries again.
 func (s *fileStream) damaged(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = ErrTruncated
+		err = fields.ErrTruncated
 	}
 	return fmt.Errorf("%s: %w", s.file.Name(), err)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -26,7 +27,7 @@ var errTableMap = errors.New("table map event is malformed")
 //
 // Source: MySQL sql/rpl_utility.cc, table_def::table_def.
 func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema.TableMap, error) {
-	f := &Reader{Data: body}
+	f := &fields.Reader{Data: body}
 	m := &schema.TableMap{TableNumber: tableNumber(f, postHeaderLen)}
 	f.Skip(2) // flags
 	m.ID.Database = prefixedName(f)
@@ -36,7 +37,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 		return nil, fmt.Errorf("table map of %s: %d columns", m.ID, n)
 	}
 	types := f.Bytes(int(n))
-	meta := &Reader{Data: f.Bytes(f.PackedLen())}
+	meta := &fields.Reader{Data: f.Bytes(f.PackedLen())}
 	nullable := f.Bytes((int(n) + 7) / 8)
 	if f.Err != nil {
 		return nil, fmt.Errorf("table map event: %w", f.Err)
@@ -56,7 +57,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 }
 
 // prefixedName reads a name with a length byte before and a zero byte behind.
-func prefixedName(f *Reader) string {
+func prefixedName(f *fields.Reader) string {
 	s := string(f.Bytes(int(f.U8())))
 	f.Skip(1)
 	return s
@@ -66,7 +67,7 @@ func prefixedName(f *Reader) string {
 func bitAt(bitmap []byte, i int) bool { return bitmap[i>>3]>>(i&7)&1 != 0 }
 
 // wireColumn reads the metadata of a column of type t.
-func wireColumn(t byte, meta *Reader) schema.WireColumn {
+func wireColumn(t byte, meta *fields.Reader) schema.WireColumn {
 	switch t {
 	case schema.WireString, schema.WireEnum, schema.WireSet:
 		return unfoldString(meta)
@@ -87,7 +88,7 @@ func wireColumn(t byte, meta *Reader) schema.WireColumn {
 // 255 bytes folds the upper two bits of its length, inverted, into bits 4 and
 // 5 of the type byte, which are set in every string type.
 // Source: MySQL sql/field.cc, Field_string::do_save_field_metadata.
-func unfoldString(meta *Reader) schema.WireColumn {
+func unfoldString(meta *fields.Reader) schema.WireColumn {
 	folded, length := meta.U8(), uint16(meta.U8())
 	c := schema.WireColumn{Type: folded | 0x30, Meta: uint16(^folded&0x30)<<4 | length}
 	if c.Type != schema.WireString && (folded != c.Type || !isEnumOrSet(c.Type)) {

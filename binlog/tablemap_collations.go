@@ -1,5 +1,7 @@
 package binlog
 
+import "cdcd/binlog/internal/fields"
+
 // binaryCollation is the id of the collation "binary".
 const binaryCollation = 63
 
@@ -17,7 +19,7 @@ func (m *metadata) merge(collations []uint64) {
 
 // defaultCollations reads the collation that most covered columns have, then
 // pairs of (number among the covered columns, collation) for the others.
-func (m *metadata) defaultCollations(v *Reader, is func(uint8) bool) []uint64 {
+func (m *metadata) defaultCollations(v *fields.Reader, is func(uint8) bool) []uint64 {
 	idx, out := m.covered(is), make([]uint64, len(m.columns))
 	common := v.Packed()
 	for _, i := range idx {
@@ -35,7 +37,7 @@ func (m *metadata) defaultCollations(v *Reader, is func(uint8) bool) []uint64 {
 }
 
 // columnCollations reads one collation a covered column.
-func (m *metadata) columnCollations(v *Reader, is func(uint8) bool) []uint64 {
+func (m *metadata) columnCollations(v *fields.Reader, is func(uint8) bool) []uint64 {
 	out := m.spread(v, is)
 	if len(v.Data) > 0 {
 		v.Err = errMetadata

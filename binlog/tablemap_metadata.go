@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -48,10 +49,10 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 	if flavor == event.MariaDB {
 		md.isCharacter = isMariaCharacter
 	}
-	f := &Reader{Data: b}
+	f := &fields.Reader{Data: b}
 	for len(f.Data) > 0 {
 		t := f.U8()
-		v := &Reader{Data: f.Bytes(f.PackedLen())}
+		v := &fields.Reader{Data: f.Bytes(f.PackedLen())}
 		if f.Err != nil {
 			return errMetadata
 		}
@@ -64,7 +65,7 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 }
 
 // once reads a field that is known; each may come once.
-func (m *metadata) once(t byte, v *Reader) error {
+func (m *metadata) once(t byte, v *fields.Reader) error {
 	if int(t) >= len(m.seen) {
 		return nil
 	}
@@ -78,7 +79,7 @@ func (m *metadata) once(t byte, v *Reader) error {
 	return nil
 }
 
-func (m *metadata) field(t byte, v *Reader) {
+func (m *metadata) field(t byte, v *fields.Reader) {
 	switch t {
 	case metaSignedness:
 		m.Unsigned = m.flags(v, isNumeric)
@@ -150,7 +151,7 @@ func (m *metadata) covered(is func(uint8) bool) []int {
 }
 
 // flags reads one bit a covered column, the highest of each byte first.
-func (m *metadata) flags(v *Reader, is func(uint8) bool) []bool {
+func (m *metadata) flags(v *fields.Reader, is func(uint8) bool) []bool {
 	idx := m.covered(is)
 	bits := v.Bytes((len(idx) + 7) / 8)
 	if v.Err != nil {
@@ -164,7 +165,7 @@ func (m *metadata) flags(v *Reader, is func(uint8) bool) []bool {
 }
 
 // spread reads one number a covered column.
-func (m *metadata) spread(v *Reader, is func(uint8) bool) []uint64 {
+func (m *metadata) spread(v *fields.Reader, is func(uint8) bool) []uint64 {
 	out := make([]uint64, len(m.columns))
 	for _, i := range m.covered(is) {
 		out[i] = v.Packed()
@@ -172,14 +173,14 @@ func (m *metadata) spread(v *Reader, is func(uint8) bool) []uint64 {
 	return out
 }
 
-func (m *metadata) visibility(v *Reader) {
+func (m *metadata) visibility(v *fields.Reader) {
 	m.Invisible = m.flags(v, func(uint8) bool { return true })
 	for i := range m.Invisible {
 		m.Invisible[i] = !m.Invisible[i]
 	}
 }
 
-func (m *metadata) names(v *Reader) {
+func (m *metadata) names(v *fields.Reader) {
 	m.Names = make([]string, len(m.columns))
 	for i := range m.Names {
 		m.Names[i] = string(v.Bytes(int(v.U8())))
@@ -187,7 +188,7 @@ func (m *metadata) names(v *Reader) {
 }
 
 // members reads the labels of all columns of type t.
-func (m *metadata) members(v *Reader, t uint8) {
+func (m *metadata) members(v *fields.Reader, t uint8) {
 	if m.Members == nil {
 		m.Members = make([][]string, len(m.columns))
 	}
@@ -206,7 +207,7 @@ func (m *metadata) members(v *Reader, t uint8) {
 }
 
 // key reads the primary key's columns, with prefix lengths or without.
-func (m *metadata) key(v *Reader, prefixes bool) {
+func (m *metadata) key(v *fields.Reader, prefixes bool) {
 	for len(v.Data) > 0 {
 		i := v.Packed()
 		if i >= uint64(len(m.columns)) || len(m.Key) == len(m.columns) {

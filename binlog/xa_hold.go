@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 )
 
@@ -216,7 +217,7 @@ func (r *records) next() (heldRows, error) {
 	if err != nil {
 		return heldRows{}, err
 	}
-	f := Reader{Data: b}
+	f := fields.Reader{Data: b}
 	h := heldRows{header: &header{Type: eventType(f.U8())}, postHeader: int(f.U8())}
 	h.header.Timestamp, h.header.ServerID, h.start = f.U32(), f.U32(), f.U64()
 	number, query, tags, body := f.U32(), int(f.U32()), int(f.U32()), int(f.U32())

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"cdcd/binlog/internal/fields"
 )
 
 // xid names an XA branch as servers print it: X'gtrid',X'bqual',formatID, in
@@ -53,7 +55,7 @@ func hexLiteral(s string) (b []byte, rest string, ok bool) {
 // parseXAPrepare decodes XA_PREPARE_LOG_EVENT. Source: MySQL control_events.h,
 // XA_prepare_event.
 func parseXAPrepare(body []byte) (x xid, onePhase bool, err error) {
-	f := Reader{Data: body}
+	f := fields.Reader{Data: body}
 	onePhase = f.U8() != 0
 	formatID := f.U32()
 	gtridLen, bqualLen := int(f.U32()), int(f.U32())

@@ -1,4 +1,4 @@
-package binlog
+package fields
 
 import (
 	"encoding/binary"
