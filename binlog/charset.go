@@ -38,22 +38,19 @@ func charsetNamed(name string) (*charset, error) {
 	return nil, fmt.Errorf("character set %q is not supported", name)
 }
 
-// DecodeText converts text in a character set of the server to UTF-8, as for a row. It
-// returns false if the character set is unknown, or if text is invalid UTF-8.
-func DecodeText(charsetName string, text []byte) (string, bool) {
+// ToUTF8 converts text from a character set of the server. It returns text itself if the
+// character set is UTF-8, and with the error for an unknown one.
+func ToUTF8(charsetName, text string) (string, error) {
 	c, err := charsetNamed(charsetName)
-	if err != nil {
-		return "", false
+	if err != nil || c.transcode == nil {
+		return text, err
 	}
-	if c.transcode != nil {
-		text = c.transcode(nil, text)
-	}
-	return string(text), utf8.Valid(text)
+	return string(c.transcode(nil, []byte(text))), nil
 }
 
 // utf8 returns b in UTF-8: b itself where that is the same, else text in the
 // scratch space.
-func (c *charset) utf8(r *cursor, b []byte) []byte {
+func (c *charset) utf8(r *Cursor, b []byte) []byte {
 	if c.transcode == nil || c.ascii && isASCII(b) {
 		return b
 	}

@@ -6,18 +6,18 @@ import (
 	"cdcd/schema"
 )
 
-// literals are the character sets of a session, as ids of collations: 0 for one that its
+// Literals are the character sets of a session, as ids of collations: 0 for one that its
 // statement does not tell. It is a [schema.Encoder].
-type literals struct{ client, connection uint16 }
+type Literals struct{ Client, Connection uint16 }
 
 // Encode returns the bytes of a literal, whose text is that of the statement in UTF-8.
-func (l literals) Encode(literal string, asSent bool) ([]byte, bool) {
-	client, _ := schema.CollationCharset(uint64(l.client))
-	connection, _ := schema.CollationCharset(uint64(l.connection))
+func (l Literals) Encode(literal string, asSent bool) ([]byte, bool) {
+	client, _ := schema.CollationCharset(uint64(l.Client))
+	connection, _ := schema.CollationCharset(uint64(l.Connection))
 	if asSent || connection == "binary" {
 		connection = client
 	}
-	if l.client == 0 || client == "binary" { // the text was not converted
+	if l.Client == 0 || client == "binary" { // the text was not converted
 		return []byte(literal), true
 	}
 	cs, err := charsetNamed(connection)

@@ -15,7 +15,7 @@ func TestCharset_Text(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := cursor{workspace: new(workspace)}
+		r := Cursor{Workspace: new(Workspace)}
 		if got := string(c.utf8(&r, []byte(in))); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}

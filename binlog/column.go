@@ -9,11 +9,11 @@ import (
 	"cdcd/schema"
 )
 
-// column is one column of a rowsPlan: how to decode it, and what the decoding
+// Decoder is one column of a table: how to decode it, and what the decoding
 // function needs to know. Fields that the function does not use are zero.
-type column struct {
-	name    string
-	decode  decodeFunc
+type Decoder struct {
+	Name    string
+	Decode  decodeFunc
 	simple  simple
 	kind    event.Kind // of what decodeBytes and decodeText yield
 	size    int        // bytes of the value, or of the length before it
@@ -23,7 +23,7 @@ type column struct {
 	decimal decimal.Layout
 }
 
-// simple names the decoding functions that [cursor.fullImage] does without a call.
+// simple names the decoding functions that [Cursor.FullImage] does without a call.
 type simple uint8
 
 const (
@@ -35,42 +35,42 @@ const (
 
 // decodeFunc decodes one value that is not NULL from the cursor into v. Errors
 // never name bytes of the value.
-type decodeFunc func(c *column, r *cursor, v *event.Value) error
+type decodeFunc func(c *Decoder, r *Cursor, v *event.Value) error
 
 var errColumnType = errors.New("the type in the binlog does not fit the definition")
 
-// compileColumn prepares the decoding of column i.
-func compileColumn(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) (column, error) {
-	if !fits(def.Type, w.Type) {
-		return column{}, fmt.Errorf("%w: type %d for %s", errColumnType, w.Type, def.TypeText)
+// Compile prepares the decoding of column i.
+func Compile(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) (Decoder, error) {
+	if !Fits(def.Type, w.Type) {
+		return Decoder{}, fmt.Errorf("%w: type %d for %s", errColumnType, w.Type, def.TypeText)
 	}
 	if meta != nil {
 		if err := checkMetadata(def, w, meta, i); err != nil {
-			return column{}, err
+			return Decoder{}, err
 		}
 	}
-	c := column{name: def.Name}
+	c := Decoder{Name: def.Name}
 	if err := c.compile(def, w); err != nil {
-		return column{}, err
+		return Decoder{}, err
 	}
 	return c, nil
 }
 
 // compile chooses the decoding function by the type on the wire.
-func (c *column) compile(def *schema.Column, w schema.WireColumn) error {
+func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	switch w.Type {
 	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong:
 		c.compileInt(def, w)
 	case schema.WireFloat:
-		c.decode = decodeFloat32
+		c.Decode = decodeFloat32
 	case schema.WireDouble:
-		c.decode = decodeFloat64
+		c.Decode = decodeFloat64
 	case schema.WireNewDecimal:
 		return c.compileDecimal(def, w)
 	case schema.WireBit:
 		return c.compileBit(w)
 	case schema.WireYear:
-		c.decode = decodeYear
+		c.Decode = decodeYear
 	case schema.WireEnum, schema.WireSet:
 		return c.compileMembers(def, w)
 	case schema.WireDate, schema.WireNewDate, schema.WireTime, schema.WireDatetime, schema.WireTimestamp, schema.WireTime2, schema.WireDatetime2, schema.WireTimestamp2:
@@ -81,8 +81,8 @@ func (c *column) compile(def *schema.Column, w schema.WireColumn) error {
 	return nil
 }
 
-// fits reports whether a column defined as t may travel as type w.
-func fits(t schema.Type, w uint8) bool {
+// Fits reports whether a column defined as t may travel as type w.
+func Fits(t schema.Type, w uint8) bool {
 	switch t {
 	case schema.TypeBool, schema.TypeTinyInt:
 		return w == schema.WireTiny
@@ -146,15 +146,28 @@ func isBlob(w uint8) bool {
 // checkMetadata compares the definition with what the server says beside the
 // types: a difference means that a DDL statement was missed.
 func checkMetadata(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) error {
-	if meta.Unsigned != nil && isNumeric(w.Type) && w.Type != schema.WireYear &&
+	if meta.Unsigned != nil && IsNumeric(w.Type) && w.Type != schema.WireYear &&
 		meta.Unsigned[i] != (def.Unsigned || def.Zerofill) {
 		return fmt.Errorf("%w: UNSIGNED in one of them only", errColumnType)
 	}
 	if meta.Collations == nil || !isText(def.Type) {
 		return nil
 	}
-	if c := meta.Collations[i]; c != 0 && (c == binaryCollation) != isBinary(def) {
+	if c := meta.Collations[i]; c != 0 && (c == BinaryCollation) != isBinary(def) {
 		return fmt.Errorf("%w: text in one of them, bytes in the other", errColumnType)
 	}
 	return nil
 }
+
+// IsNumeric reports whether a table map has a signedness bit for a wire type.
+func IsNumeric(t uint8) bool {
+	switch t {
+	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong,
+		schema.WireDecimal, schema.WireNewDecimal, schema.WireFloat, schema.WireDouble, schema.WireYear:
+		return true
+	}
+	return false
+}
+
+// BinaryCollation is the id of the collation "binary".
+const BinaryCollation = 63

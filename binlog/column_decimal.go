@@ -8,7 +8,7 @@ import (
 	"cdcd/schema"
 )
 
-func (c *column) compileDecimal(def *schema.Column, w schema.WireColumn) error {
+func (c *Decoder) compileDecimal(def *schema.Column, w schema.WireColumn) error {
 	precision, scale := int(w.Meta>>8), int(w.Meta&0xff)
 	if p, s := decimal.Declared(def); p != precision || s != scale {
 		return fmt.Errorf("%w: DECIMAL(%d,%d) for DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
@@ -16,27 +16,27 @@ func (c *column) compileDecimal(def *schema.Column, w schema.WireColumn) error {
 	if !c.decimal.Set(precision, scale) {
 		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)
 	}
-	c.decode = decodeBigDecimal
+	c.Decode = decodeBigDecimal
 	if precision <= decimal.MaxSmall {
-		c.decode = decodeDecimal
+		c.Decode = decodeDecimal
 	}
 	return nil
 }
 
-func decodeDecimal(c *column, r *cursor, v *event.Value) error {
-	b, ok := r.take(c.decimal.Size)
+func decodeDecimal(c *Decoder, r *Cursor, v *event.Value) error {
+	b, ok := r.Take(c.decimal.Size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	n, err := c.decimal.Unscaled(b)
 	*v = event.Value{Kind: event.Decimal, Num: uint64(n)}
 	return err
 }
 
-func decodeBigDecimal(c *column, r *cursor, v *event.Value) error {
-	b, ok := r.take(c.decimal.Size)
+func decodeBigDecimal(c *Decoder, r *Cursor, v *event.Value) error {
+	b, ok := r.Take(c.decimal.Size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	_, err := c.decimal.Unscaled(b)
 	*v = event.Value{Kind: event.BigDecimal, Bytes: b}

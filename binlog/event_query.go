@@ -11,7 +11,6 @@ import (
 	"unicode/utf8"
 
 	"cdcd/binlog/internal/fields"
-	"cdcd/schema"
 )
 
 // queryEvent is a decoded QUERY event.
@@ -105,25 +104,6 @@ func (q queryEvent) utf8() (string, error) {
 		return "", q.vars.errCharset()
 	}
 	return toUTF8(q.vars.clientCharset, q.text)
-}
-
-// toUTF8 converts a statement from its session's character_set_client.
-func toUTF8(collation uint16, text string) (string, error) {
-	if collation == 0 {
-		return text, nil
-	}
-	name, ok := schema.CollationCharset(uint64(collation))
-	if !ok {
-		return "", fmt.Errorf("statement in a character set that is not known: collation id %d", collation)
-	}
-	if name == "binary" {
-		return text, nil
-	}
-	cs, err := charsetNamed(name)
-	if err != nil || cs.transcode == nil {
-		return text, err
-	}
-	return string(cs.transcode(nil, []byte(text))), nil
 }
 
 // verb returns the first word of the statement in upper case, and the

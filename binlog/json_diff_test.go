@@ -5,10 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
-
-	"cdcd/schema"
 )
 
 // jsonDiffBytes builds one difference; a nil value is left out.
@@ -37,7 +36,7 @@ func TestJSONDiff_Applies(t *testing.T) {
 	f := func(want string, diffs ...[]byte) {
 		t.Helper()
 		doc := jsonObject()
-		got, err := appendPatchedJSON([]byte("kept"), doc, join(diffs...))
+		got, err := appendPatchedJSON([]byte("kept"), doc, slices.Concat(diffs...))
 		if err != nil || string(got) != "kept"+want {
 			t.Errorf("%q: %s, want %s (%v)", diffs, got, want, err)
 		}
@@ -63,7 +62,7 @@ func TestJSONDiff_Applies(t *testing.T) {
 func TestJSONDiff_Refused(t *testing.T) {
 	f := func(want error, diffs ...[]byte) {
 		t.Helper()
-		if _, err := appendPatchedJSON(nil, jsonObject(), join(diffs...)); !errors.Is(err, want) {
+		if _, err := appendPatchedJSON(nil, jsonObject(), slices.Concat(diffs...)); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", diffs, err, want)
 		}
 	}
@@ -129,52 +128,11 @@ func showPath(legs []jsonLeg) string {
 	return b.String()
 }
 
-// A partial update of a table with two JSON columns, of which the images hold
-// one or none: there is a bit for both.
-func TestRows_PartialJSON(t *testing.T) {
-	m := &schema.TableMap{Columns: []schema.WireColumn{
-		{Type: schema.WireJSON, Meta: 4, Nullable: true}, {Type: schema.WireLong}, {Type: schema.WireJSON, Meta: 4, Nullable: true},
-	}}
-	p, err := compileRows(m, tableLike(m))
-	if err != nil {
-		t.Fatal(err)
-	}
-	sized := func(b []byte) []byte { return join(le(4, uint64(len(b))), b) }
-	diff := sized(jsonDiffBytes(jsonDiffReplace, "$.a", []byte{jsonInt16, 2, 0}))
-	doc, id := sized(jsonObject()), le(4, 7)
-	event := func(before, after byte, parts ...[]byte) []byte {
-		return rowsEventV2(3, append([]byte{before, after}, join(parts...)...)...)
-	}
-	f := func(body []byte, want string) {
-		t.Helper()
-		got, err := readAll(t, p, typePartialUpdateRows, body)
-		if err != nil || strings.Join(got, " ") != want {
-			t.Errorf("%q, want %q (%v)", got, want, err)
-		}
-	}
-	full, patched := `{"a":1,"b":[10,20],"ab":"x"}`, `{"a":2,"b":[10,20],"ab":"x"}`
-	f(event(6, 4, []byte{0}, id, doc, []byte{1, 2, 0}, diff), "absent 7 "+full+" ->absent 7 "+patched+" ")
-	f(event(6, 4, []byte{0}, id, doc, []byte{0, 0}, doc), "absent 7 "+full+" ->absent 7 "+full+" ")
-	f(event(6, 4, []byte{2}, id, []byte{1, 0, 1}), "absent 7 null ->absent 7 null ")
-	f(event(2, 4, []byte{0}, id, []byte{1, 2, 0}, diff), "absent 7 absent ->absent 7 absent ")
-	f(event(7, 5, []byte{0}, doc, id, doc, []byte{1, 2, 0}, doc, diff), full+" 7 "+full+" ->"+full+" 7 "+patched+" ")
-
-	g := func(body []byte, want error) {
-		t.Helper()
-		if _, err := readAll(t, p, typePartialUpdateRows, body); !errors.Is(err, want) {
-			t.Errorf("%v, want %v", err, want)
-		}
-	}
-	g(event(6, 4, []byte{2}, id, []byte{1, 2, 0}, diff), errJSON) // of NULL
-	g(event(6, 4, []byte{0}, id, doc, []byte{2, 2, 0}, diff), errValueOptions)
-	g(event(6, 4, []byte{0}, id, doc), errRowShort)
-}
-
 // FuzzJSONDiff applies damaged differences to damaged documents.
 func FuzzJSONDiff(f *testing.F) {
 	two := []byte{jsonInt16, 2, 0}
 	f.Add(jsonObject(), jsonDiffBytes(jsonDiffReplace, "$.b[last-1]", two))
-	f.Add(jsonObject(), join(jsonDiffBytes(jsonDiffInsert, `$."c d"`, jsonObject()), jsonDiffBytes(jsonDiffRemove, `$."c d".b[0]`, nil)))
+	f.Add(jsonObject(), slices.Concat(jsonDiffBytes(jsonDiffInsert, `$."c d"`, jsonObject()), jsonDiffBytes(jsonDiffRemove, `$."c d".b[0]`, nil)))
 	f.Add(jsonArray(jsonArray(), jsonArray([]byte{jsonString, 1, 'x'})), jsonDiffBytes(jsonDiffInsert, "$[1][0]", jsonDoubleValue(1e21)))
 	f.Fuzz(func(t *testing.T, doc, diffs []byte) {
 		got, err := appendPatchedJSON(nil, doc, diffs)

@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
-	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -156,53 +156,13 @@ func TestJSON_DeepestAllowed(t *testing.T) {
 	}
 }
 
-// recordedJSON returns the binary documents of the recorded files.
-func recordedJSON(t testing.TB) [][]byte {
-	t.Helper()
-	var docs [][]byte
-	recordedCase(t, "types").rowsOf(t, func(m *schema.TableMap, e recordedEvent) {
-		if m.ID.Name != "t_json" {
-			return
-		}
-		p, err := compileRows(m, tableLike(m))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i := range p.columns[1:] {
-			p.columns[1+i].decode, p.columns[1+i].kind = decodeBytes, event.Binary
-		}
-		row := make([]event.Value, len(m.Columns))
-		for rd := e.reader(t, p); ; {
-			ok, err := rd.Next(row, row)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !ok {
-				return
-			}
-			docs = append(docs, row[1].Bytes, row[2].Bytes)
-		}
-	})
-	return docs
-}
-
-func TestJSON_NoAllocations(t *testing.T) {
-	docs := recordedJSON(t)
-	dst := make([]byte, 0, 1<<20)
-	if n := testing.AllocsPerRun(10, func() {
-		for _, d := range docs {
-			dst, _ = appendJSON(dst[:0], d)
-		}
-	}); n > 0 {
-		t.Errorf("%v allocations", n)
-	}
-}
-
 func FuzzJSON(f *testing.F) {
-	for _, d := range recordedJSON(f) {
-		if len(d) < 1000 {
-			f.Add(d)
-		}
+	seeds, err := os.ReadFile("testdata/json_seeds.hex") // the small documents of the golden case "types"
+	if err != nil {
+		f.Fatal(err)
+	}
+	for line := range strings.Lines(string(seeds)) {
+		f.Add(unhex(f, strings.TrimSpace(line)))
 	}
 	f.Fuzz(func(t *testing.T, doc []byte) {
 		checkEscaped(t, doc)

@@ -8,6 +8,10 @@ import (
 	"io"
 )
 
+// MaxInflated bounds what a compressed event or value may inflate to: the
+// largest packet of either server.
+const MaxInflated = 1 << 30
+
 var errInflate = errors.New("a compressed value is malformed")
 
 // inflateColumn returns the value of a column with MariaDB's COMPRESSED
@@ -35,7 +39,7 @@ func inflateColumn(b []byte) ([]byte, error) {
 
 // inflateTo inflates b, which must give size bytes.
 func inflateTo(b []byte, size int, bare bool) ([]byte, error) {
-	if size > maxInflated || size > len(b)*maxDeflateRatio {
+	if size > MaxInflated || size > len(b)*maxDeflateRatio {
 		return nil, errInflate
 	}
 	z, err := inflater(b, bare)

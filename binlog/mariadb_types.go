@@ -17,10 +17,10 @@ import (
 // UUID::pack.
 
 // fixedBytes fills dst with the value and the zero bytes it was cut of.
-func (c *column) fixedBytes(r *cursor, dst []byte) error {
+func (c *Decoder) fixedBytes(r *Cursor, dst []byte) error {
 	b, ok := c.prefixed(r)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	if len(b) > len(dst) {
 		return fmt.Errorf("%w: a value of %d bytes for one of %d", errColumnType, len(b), len(dst))
@@ -29,7 +29,7 @@ func (c *column) fixedBytes(r *cursor, dst []byte) error {
 	return nil
 }
 
-func decodeInet4(c *column, r *cursor, v *event.Value) error {
+func decodeInet4(c *Decoder, r *Cursor, v *event.Value) error {
 	var b [4]byte
 	if err := c.fixedBytes(r, b[:]); err != nil {
 		return err
@@ -40,7 +40,7 @@ func decodeInet4(c *column, r *cursor, v *event.Value) error {
 	return nil
 }
 
-func decodeInet6(c *column, r *cursor, v *event.Value) error {
+func decodeInet6(c *Decoder, r *Cursor, v *event.Value) error {
 	var b [16]byte
 	if err := c.fixedBytes(r, b[:]); err != nil {
 		return err
@@ -110,10 +110,10 @@ func isCompressed(w schema.WireColumn) bool {
 
 // decodeCompressed decodes text and bytes of a column with the COMPRESSED
 // attribute. It allocates: an inflater is worth more than the value.
-func decodeCompressed(c *column, r *cursor, v *event.Value) error {
+func decodeCompressed(c *Decoder, r *Cursor, v *event.Value) error {
 	b, ok := c.prefixed(r)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	b, err := inflateColumn(b)
 	if err != nil {

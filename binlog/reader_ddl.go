@@ -14,7 +14,7 @@ func (r *reader) statement(q queryEvent) (schema.DDL, error) {
 	charset, _ := schema.CollationCharset(uint64(q.vars.serverCollation))
 	return schema.DDL{
 		Database: q.database, Statement: text, SQLMode: q.vars.sqlMode, ServerCharset: charset,
-		Literals:           literals{q.vars.clientCharset, q.vars.connection},
+		Literals:           Literals{Client: q.vars.clientCharset, Connection: q.vars.connection},
 		ImplicitTimestamps: r.implicitTimestamps(q.vars), Failed: q.failed,
 	}, err
 }

@@ -9,14 +9,7 @@ import (
 	"cdcd/event"
 )
 
-var (
-	errRowShort = errors.New("the row image is shorter than its table map says")
-	errRowLong  = errors.New("the row images do not end where the event ends")
-)
-
-// maxInflated bounds what a compressed event or value may inflate to: the
-// largest packet of either server.
-const maxInflated = 1 << 30
+var errRowLong = errors.New("the row images do not end where the event ends")
 
 // rowsHeader is a rows event up to its images. It aliases the event.
 type rowsHeader struct {
@@ -80,7 +73,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	}
 	h.images = f.Data
 	if kind.compressed {
-		h.images, err = inflateMaria(f.Data, maxInflated)
+		h.images, err = inflateMaria(f.Data, MaxInflated)
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package binlog
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -117,6 +118,7 @@ func (e recordedEvent) withBody(body []byte) recordedEvent {
 // orderDocument is the binary JSON of
 // {"sku":"SKU-7346c439","gift":true,"ship":{"zip":"8001","city":"Zürich"},"price":7.06,"coupon":null}.
 func orderDocument() []byte {
+	const jsonSmallObject, jsonLiteral, jsonDouble, jsonString = 0x00, 0x04, 0x0b, 0x0c
 	object := func(keys []string, values ...[]byte) []byte {
 		var keyEntries, valueEntries, rest []byte
 		at := func() []byte { return le(2, uint64(4+7*len(keys)+len(rest))) }
@@ -134,7 +136,7 @@ func orderDocument() []byte {
 	}
 	text := func(s string) []byte { return append([]byte{jsonString, byte(len(s))}, s...) }
 	return object([]string{"sku", "gift", "ship", "price", "coupon"}, text("SKU-7346c439"), []byte{jsonLiteral, 1},
-		object([]string{"zip", "city"}, text("8001"), text("Zürich")), jsonDoubleValue(7.06), []byte{jsonLiteral, 0})
+		object([]string{"zip", "city"}, text("8001"), text("Zürich")), join([]byte{jsonDouble}, le(8, math.Float64bits(7.06))), []byte{jsonLiteral, 0})
 }
 
 // tenColumns is a row as applications have it: numbers, short strings, a

@@ -132,7 +132,7 @@ func tableLike(m *schema.TableMap) *schema.Table {
 		if m.Meta != nil && m.Meta.Unsigned != nil {
 			c.Unsigned = m.Meta.Unsigned[i]
 		}
-		if m.Meta != nil && m.Meta.Collations != nil && m.Meta.Collations[i] == binaryCollation {
+		if m.Meta != nil && m.Meta.Collations != nil && m.Meta.Collations[i] == BinaryCollation {
 			c.Charset = "binary"
 		}
 		switch w.Type {
@@ -152,7 +152,7 @@ func tableLike(m *schema.TableMap) *schema.Table {
 
 func typeLike(w uint8) schema.Type {
 	for t := schema.TypeBool; t <= schema.TypeInet6; t++ {
-		if fits(t, w) {
+		if Fits(t, w) {
 			return t
 		}
 	}

@@ -20,7 +20,7 @@ var errValueOptions = errors.New("the row has value options that are not known t
 func (p *rowsPlan) keepRaw() {
 	p.raw = slices.Clone(p.columns)
 	for _, i := range p.json {
-		p.raw[i].decode, p.raw[i].kind = decodeBytes, event.JSON
+		p.raw[i].KeepBinary()
 	}
 }
 
@@ -41,9 +41,9 @@ func (r *rowsReader) partial(before, after []event.Value) error {
 		return err
 	}
 	for n, i := range r.plan.json {
-		err := r.document(&before[i], &after[i], len(differs) > 0 && bitAt(differs, n))
+		err := r.cursor.PrintJSON(&before[i], &after[i], len(differs) > 0 && bitAt(differs, n))
 		if err != nil {
-			return fmt.Errorf("column %s: %w", r.plan.columns[i].name, err)
+			return fmt.Errorf("column %s: %w", r.plan.columns[i].Name, err)
 		}
 	}
 	return nil
@@ -51,7 +51,7 @@ func (r *rowsReader) partial(before, after []event.Value) error {
 
 // differing reads which JSON columns have differences, nil for none.
 func (r *rowsReader) differing() ([]byte, error) {
-	f := fields.Reader{Data: r.cursor.b}
+	f := fields.Reader{Data: r.cursor.Data}
 	options := f.Packed()
 	var bits []byte
 	if options == partialJSON {
@@ -61,35 +61,8 @@ func (r *rowsReader) differing() ([]byte, error) {
 	case options > partialJSON:
 		return nil, errValueOptions
 	case f.Err != nil:
-		return nil, errRowShort
+		return nil, ErrRowShort
 	}
-	r.cursor.b = f.Data
+	r.cursor.Data = f.Data
 	return bits, nil
-}
-
-// document turns the binary JSON of both images into text.
-func (r *rowsReader) document(before, after *event.Value, differs bool) error {
-	var err error
-	switch {
-	case !differs || after.Kind != event.JSON:
-		err = r.text(after)
-	case before.Kind == event.Absent:
-		*after = event.Value{Kind: event.Absent}
-	default:
-		start := len(r.cursor.scratch)
-		r.cursor.scratch, err = appendPatchedJSON(r.cursor.scratch, before.Bytes, after.Bytes)
-		after.Bytes = r.cursor.kept(start)
-	}
-	if err != nil {
-		return err
-	}
-	return r.text(before)
-}
-
-// text does what [decodeJSON] does, where a value has been read already.
-func (r *rowsReader) text(v *event.Value) error {
-	if v.Kind != event.JSON {
-		return nil
-	}
-	return r.cursor.document(v.Bytes, v)
 }

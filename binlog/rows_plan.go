@@ -11,11 +11,11 @@ import (
 // rowsPlan decodes the row images of one table map with one table version.
 // Any number of goroutines may use readers of it at the same time.
 type rowsPlan struct {
-	columns []column
+	columns []Decoder
 	hidden  int       // columns after them in the images, which are MariaDB's own
-	raw     []column  // the same, with JSON documents as they are; nil without JSON
+	raw     []Decoder // the same, with JSON documents as they are; nil without JSON
 	json    []int     // the columns of binary JSON
-	scratch sync.Pool // *workspace, lent to readers
+	scratch sync.Pool // *column.Workspace, lent to readers
 
 	// mismatch is the template of the error for a value that the definition does not have.
 	mismatch UnreadError
@@ -30,9 +30,9 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 		return nil, fmt.Errorf("table %s has %d columns in the binlog but %d in its definition (version %d)",
 			t.ID, len(m.Columns), len(t.Columns), t.Version)
 	}
-	p := &rowsPlan{columns: make([]column, len(t.Columns)), hidden: hidden}
+	p := &rowsPlan{columns: make([]Decoder, len(t.Columns)), hidden: hidden}
 	for i := range t.Columns {
-		c, err := compileColumn(&t.Columns[i], m.Columns[i], m.Meta, i)
+		c, err := Compile(&t.Columns[i], m.Columns[i], m.Meta, i)
 		if err != nil {
 			return nil, fmt.Errorf("table %s, column %s: %w", t.ID, t.Columns[i].Name, err)
 		}
@@ -42,7 +42,7 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 		}
 	}
 	p.keepRaw()
-	p.scratch.New = func() any { return new(workspace) }
+	p.scratch.New = func() any { return new(Workspace) }
 	return p, nil
 }
 
@@ -53,7 +53,7 @@ func (p *rowsPlan) open(r *rowsReader) error {
 	if all := len(p.columns) + p.hidden; h.columns != all {
 		return fmt.Errorf("%w: rows event of %d columns for a table map of %d", event.ErrDamaged, h.columns, all)
 	}
-	r.plan, r.cursor.b = p, h.images
+	r.plan, r.cursor.Data = p, h.images
 	if h.op == event.Create {
 		r.missing = event.Default
 	}

@@ -126,7 +126,7 @@ func TestRows_Malformed(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	f("bytes behind", append(body, 0, 1), errRowShort)
+	f("bytes behind", append(body, 0, 1), ErrRowShort)
 	f("another table's columns", rowsEventV2(3, 7, 0), nil)
 	f("images of nothing", rowsEventV2(2, 0, 1), errRowLong)
 	f("no columns", rowsEventV2(0), nil)
@@ -143,7 +143,7 @@ func TestRows_Sticky(t *testing.T) {
 	}
 	row := make([]event.Value, 2)
 	_, first := rd.Next(row, row)
-	if _, again := rd.Next(row, row); first == nil || !errors.Is(again, errRowShort) {
+	if _, again := rd.Next(row, row); first == nil || !errors.Is(again, ErrRowShort) {
 		t.Errorf("%v, then %v", first, again)
 	}
 }

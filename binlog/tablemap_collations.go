@@ -2,9 +2,6 @@ package binlog
 
 import "cdcd/binlog/internal/fields"
 
-// binaryCollation is the id of the collation "binary".
-const binaryCollation = 63
-
 // merge adds the collations of further columns.
 func (m *metadata) merge(collations []uint64) {
 	if m.Collations == nil {

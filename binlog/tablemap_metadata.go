@@ -82,7 +82,7 @@ func (m *metadata) once(t byte, v *fields.Reader) error {
 func (m *metadata) field(t byte, v *fields.Reader) {
 	switch t {
 	case metaSignedness:
-		m.Unsigned = m.flags(v, isNumeric)
+		m.Unsigned = m.flags(v, IsNumeric)
 	case metaDefaultCharset:
 		m.merge(m.defaultCollations(v, m.isCharacter))
 	case metaColumnCharset:
@@ -113,15 +113,6 @@ func (m *metadata) field(t byte, v *fields.Reader) {
 // Which columns a per-column field covers. YEAR counts as numeric.
 // Source: MySQL sql/log_event.cc, Table_map_log_event::init_metadata_fields;
 // YEAR and VECTOR as recorded from MySQL 9.7.
-
-func isNumeric(t uint8) bool {
-	switch t {
-	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong,
-		schema.WireDecimal, schema.WireNewDecimal, schema.WireFloat, schema.WireDouble, schema.WireYear:
-		return true
-	}
-	return false
-}
 
 func isCharacter(t uint8) bool {
 	switch t {

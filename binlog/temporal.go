@@ -17,18 +17,18 @@ const (
 
 // compileTemporal chooses between the formats of MySQL 5.6 and later, whose
 // metadata is the number of fraction digits, and the older ones.
-func (c *column) compileTemporal(def *schema.Column, w schema.WireColumn) error {
+func (c *Decoder) compileTemporal(def *schema.Column, w schema.WireColumn) error {
 	c.fsp = max(def.Scale, 0)
 	switch w.Type {
 	case schema.WireDate, schema.WireNewDate:
-		c.decode = decodeDate
+		c.Decode = decodeDate
 		return nil
 	case schema.WireTime2:
-		c.decode = decodeTime2
+		c.Decode = decodeTime2
 	case schema.WireDatetime2:
-		c.decode = decodeDatetime2
+		c.Decode = decodeDatetime2
 	case schema.WireTimestamp2:
-		c.decode = decodeTimestamp2
+		c.Decode = decodeTimestamp2
 	default:
 		return c.compileOldTemporal(w)
 	}
@@ -49,10 +49,10 @@ func split(n uint64, size int) (whole, micros uint64) {
 }
 
 // decodeDate reads 15 bits of year, 4 of month, 5 of day, little-endian.
-func decodeDate(_ *column, r *cursor, v *event.Value) error {
+func decodeDate(_ *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.little(3)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	return setCivil(v, event.Date, event.Civil{Year: int(n >> 9), Month: int(n >> 5 & 15), Day: int(n & 31)})
 }
@@ -61,10 +61,10 @@ func decodeDate(_ *column, r *cursor, v *event.Value) error {
 // of hour, 6 of minute, 6 of second, then the fraction, big-endian. The whole,
 // fraction included, is one number in two's complement.
 // Source: MySQL my_time.cc, my_time_packed_from_binary.
-func decodeTime2(c *column, r *cursor, v *event.Value) error {
+func decodeTime2(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(3 + c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	n -= 0x800000 << (8 * uint(c.size))
 	negative := int64(n) < 0
@@ -77,10 +77,10 @@ func decodeTime2(c *column, r *cursor, v *event.Value) error {
 
 // decodeDatetime2 reads one sign bit, always set, 17 bits of year*13+month, 5
 // of day, 5 of hour, 6 of minute, 6 of second, then the fraction, big-endian.
-func decodeDatetime2(c *column, r *cursor, v *event.Value) error {
+func decodeDatetime2(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(5 + c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	s, micros := split(n, c.size)
 	s ^= 1 << 39
@@ -93,10 +93,10 @@ func decodeDatetime2(c *column, r *cursor, v *event.Value) error {
 
 // decodeTimestamp2 reads the seconds since the epoch in 4 bytes, then the
 // fraction, big-endian.
-func decodeTimestamp2(c *column, r *cursor, v *event.Value) error {
+func decodeTimestamp2(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(4 + c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	seconds, micros := split(n, c.size)
 	return setTimestamp(v, seconds, micros)

@@ -15,20 +15,20 @@ import (
 // Source: MariaDB sql/field.cc, Field_time_hires and its like.
 
 // compileOldTemporal prepares types 7, 11 and 12.
-func (c *column) compileOldTemporal(w schema.WireColumn) error {
+func (c *Decoder) compileOldTemporal(w schema.WireColumn) error {
 	if c.fsp > 6 {
 		return fmt.Errorf("%w: %d fraction digits", errColumnType, c.fsp)
 	}
 	hires := c.fsp > 0
 	switch w.Type {
 	case schema.WireTime:
-		c.decode = pick(hires, decodeTimeHires, decodeTimeOld)
+		c.Decode = pick(hires, decodeTimeHires, decodeTimeOld)
 		c.size = [7]int{3, 4, 4, 5, 5, 5, 6}[c.fsp]
 	case schema.WireDatetime:
-		c.decode = pick(hires, decodeDatetimeHires, decodeDatetimeOld)
+		c.Decode = pick(hires, decodeDatetimeHires, decodeDatetimeOld)
 		c.size = [7]int{8, 6, 6, 7, 7, 7, 8}[c.fsp]
 	default:
-		c.decode = pick(hires, decodeTimestampHires, decodeTimestampOld)
+		c.Decode = pick(hires, decodeTimestampHires, decodeTimestampOld)
 		c.size = [7]int{4, 5, 5, 6, 6, 7, 7}[c.fsp]
 	}
 	return nil
@@ -42,10 +42,10 @@ func pick(first bool, a, b decodeFunc) decodeFunc {
 }
 
 // decodeTimeOld reads the decimal number hhmmss, signed, little-endian.
-func decodeTimeOld(_ *column, r *cursor, v *event.Value) error {
+func decodeTimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.little(3)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	t := int64(n<<40) >> 40
 	abs := uint64(max(t, -t))
@@ -53,10 +53,10 @@ func decodeTimeOld(_ *column, r *cursor, v *event.Value) error {
 }
 
 // decodeDatetimeOld reads the decimal number yyyymmddhhmmss, little-endian.
-func decodeDatetimeOld(_ *column, r *cursor, v *event.Value) error {
+func decodeDatetimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.little(8)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	date, time := n/1_000_000, int(n%1_000_000)
 	if date > 9999_12_31 {
@@ -70,23 +70,23 @@ func decodeDatetimeOld(_ *column, r *cursor, v *event.Value) error {
 }
 
 // decodeTimestampOld reads the seconds since the epoch, little-endian.
-func decodeTimestampOld(_ *column, r *cursor, v *event.Value) error {
+func decodeTimestampOld(_ *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.little(4)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	return setTimestamp(v, n, 0)
 }
 
 // unit returns the microseconds in one unit of the last fraction digit.
-func (c *column) unit() uint64 { return decimal.Powers[6-c.fsp] }
+func (c *Decoder) unit() uint64 { return decimal.Powers[6-c.fsp] }
 
 // decodeTimeHires reads the time in units of the last fraction digit, shifted
 // by the largest time, big-endian.
-func decodeTimeHires(c *column, r *cursor, v *event.Value) error {
+func decodeTimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	const limit = (maxTimeHours*3600 + 59*60 + 59 + 1) * microsPerSecond
 	t := int64(n-limit/c.unit()) * int64(c.unit())
@@ -96,10 +96,10 @@ func decodeTimeHires(c *column, r *cursor, v *event.Value) error {
 
 // decodeDatetimeHires reads year, month, day, hour, minute, second and
 // fraction as digits of a number of bases 13, 32, 24, 60, 60, big-endian.
-func decodeDatetimeHires(c *column, r *cursor, v *event.Value) error {
+func decodeDatetimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	perSecond := microsPerSecond / c.unit()
 	s, fraction := n/perSecond, n%perSecond
@@ -115,10 +115,10 @@ func decodeDatetimeHires(c *column, r *cursor, v *event.Value) error {
 
 // decodeTimestampHires reads the seconds since the epoch in 4 bytes, then the
 // fraction in units of its last digit, big-endian.
-func decodeTimestampHires(c *column, r *cursor, v *event.Value) error {
+func decodeTimestampHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.big(c.size)
 	if !ok {
-		return errRowShort
+		return ErrRowShort
 	}
 	bits := 8 * uint(c.size-4)
 	return setTimestamp(v, n>>bits, n&(1<<bits-1)*c.unit())

@@ -12,7 +12,7 @@ import (
 )
 
 // temporalColumn compiles a column of one temporal type.
-func temporalColumn(t testing.TB, typ schema.Type, wire uint8, fsp int) column {
+func temporalColumn(t testing.TB, typ schema.Type, wire uint8, fsp int) Decoder {
 	t.Helper()
 	def := schema.Column{Name: "c", Type: typ, Length: -1, Scale: fsp}
 	w := schema.WireColumn{Type: wire}
@@ -20,22 +20,22 @@ func temporalColumn(t testing.TB, typ schema.Type, wire uint8, fsp int) column {
 	case schema.WireTime2, schema.WireDatetime2, schema.WireTimestamp2:
 		w.Meta = uint16(fsp)
 	}
-	c, err := compileColumn(&def, w, nil, 0)
+	c, err := Compile(&def, w, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-func decodeOne(c *column, b []byte) (event.Value, []byte, error) {
-	r := cursor{b: b}
+func decodeOne(c *Decoder, b []byte) (event.Value, []byte, error) {
+	r := Cursor{Data: b}
 	var v event.Value
-	err := c.decode(c, &r, &v)
-	return v, r.b, err
+	err := c.Decode(c, &r, &v)
+	return v, r.Data, err
 }
 
 // decodeHex decodes the whole of packed.
-func decodeHex(t *testing.T, c *column, packed string) event.Value {
+func decodeHex(t *testing.T, c *Decoder, packed string) event.Value {
 	t.Helper()
 	v, rest, err := decodeOne(c, unhex(t, packed))
 	if err != nil || len(rest) > 0 {

@@ -1,0 +1,33 @@
+package binlog
+
+import (
+	"fmt"
+	"unicode/utf8"
+
+	"cdcd/schema"
+)
+
+// DecodeText converts text in a character set of the server to UTF-8, as for a row. It
+// returns false if the character set is unknown, or if text is invalid UTF-8.
+func DecodeText(charsetName string, text []byte) (string, bool) {
+	decoded, err := ToUTF8(charsetName, string(text))
+	if err != nil {
+		return "", false
+	}
+	return decoded, utf8.ValidString(decoded)
+}
+
+// toUTF8 converts a statement from its session's character_set_client.
+func toUTF8(collation uint16, text string) (string, error) {
+	if collation == 0 {
+		return text, nil
+	}
+	name, ok := schema.CollationCharset(uint64(collation))
+	if !ok {
+		return "", fmt.Errorf("statement in a character set that is not known: collation id %d", collation)
+	}
+	if name == "binary" {
+		return text, nil
+	}
+	return ToUTF8(name, text)
+}
