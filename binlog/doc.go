@@ -17,15 +17,12 @@
 //	    schema; the only place that knows all event types. What it does not know
 //	    stops the stream.
 //	  - event_*.go: one file per decoded event.
-//	  - gtid*.go: executed sets of both flavors. cover.go: which transactions lie
+//	  - internal/gtid: executed sets of both flavors. cover.go: which transactions lie
 //	    before a position.
-//	  - tablemap.go, rows*.go, column*.go: row images to event.Value. A plan is
+//	  - tablemap.go, rows*.go, internal/column: row images to event.Value. A plan is
 //	    compiled once per table version and run per row by other goroutines.
 //	    rows_item.go has the memory of rows events, which is used again, and group_memory.go
 //	    that of their transactions.
-//	  - json*.go: binary JSON to text. json_diff.go applies the differences of
-//	    partial updates, along paths (json_path.go), to a document that is taken
-//	    apart only where it changes (json_tree.go).
 //	  - tailer.go: connects, and reconnects between transactions. Its Poll tells a backlog
 //	    from a server that is idle.
 //	  - temporary.go: which statements are about temporary tables of their session.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -14,7 +15,7 @@ func (r *reader) statement(q queryEvent) (schema.DDL, error) {
 	charset, _ := schema.CollationCharset(uint64(q.vars.serverCollation))
 	return schema.DDL{
 		Database: q.database, Statement: text, SQLMode: q.vars.sqlMode, ServerCharset: charset,
-		Literals:           Literals{Client: q.vars.clientCharset, Connection: q.vars.connection},
+		Literals:           column.Literals{Client: q.vars.clientCharset, Connection: q.vars.connection},
 		ImplicitTimestamps: r.implicitTimestamps(q.vars), Failed: q.failed,
 	}, err
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -43,7 +44,7 @@ func (r *reader) unread(id schema.ID, m *schema.TableMap, err error) error {
 // definition: a label was added outside the binlog, and the table map does not show that. Any
 // other row that cannot be decoded is damaged.
 func (r *rowsReader) classify(err error) error {
-	if r.txn == nil || !errors.Is(err, ErrMember) {
+	if r.txn == nil || !errors.Is(err, column.ErrMember) {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, err)
 	}
 	e := r.plan.mismatch

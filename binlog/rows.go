@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 )
@@ -73,7 +74,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	}
 	h.images = f.Data
 	if kind.compressed {
-		h.images, err = inflateMaria(f.Data, MaxInflated)
+		h.images, err = inflateMaria(f.Data, column.MaxInflated)
 	}
 	return err
 }

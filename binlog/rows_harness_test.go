@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -132,7 +133,7 @@ func tableLike(m *schema.TableMap) *schema.Table {
 		if m.Meta != nil && m.Meta.Unsigned != nil {
 			c.Unsigned = m.Meta.Unsigned[i]
 		}
-		if m.Meta != nil && m.Meta.Collations != nil && m.Meta.Collations[i] == BinaryCollation {
+		if m.Meta != nil && m.Meta.Collations != nil && m.Meta.Collations[i] == column.BinaryCollation {
 			c.Charset = "binary"
 		}
 		switch w.Type {
@@ -152,7 +153,7 @@ func tableLike(m *schema.TableMap) *schema.Table {
 
 func typeLike(w uint8) schema.Type {
 	for t := schema.TypeBool; t <= schema.TypeInet6; t++ {
-		if Fits(t, w) {
+		if column.Fits(t, w) {
 			return t
 		}
 	}

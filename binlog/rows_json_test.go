@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -54,7 +55,7 @@ func TestRows_PartialJSON(t *testing.T) {
 		t.Errorf("diff of NULL: %v", err)
 	}
 	g(event(6, 4, []byte{0}, id, doc, []byte{2, 2, 0}, diff), errValueOptions)
-	g(event(6, 4, []byte{0}, id, doc), ErrRowShort)
+	g(event(6, 4, []byte{0}, id, doc), column.ErrRowShort)
 }
 
 // recordedJSON returns the binary documents of the recorded files.
@@ -89,8 +90,8 @@ func recordedJSON(t testing.TB) [][]byte {
 
 func TestJSON_NoAllocations(t *testing.T) {
 	docs := recordedJSON(t)
-	var c Cursor
-	pool := sync.Pool{New: func() any { return new(Workspace) }}
+	var c column.Cursor
+	pool := sync.Pool{New: func() any { return new(column.Workspace) }}
 	if n := testing.AllocsPerRun(10, func() {
 		for _, d := range docs {
 			c.Borrow(&pool)

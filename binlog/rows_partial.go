@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 )
@@ -61,7 +62,7 @@ func (r *rowsReader) differing() ([]byte, error) {
 	case options > partialJSON:
 		return nil, errValueOptions
 	case f.Err != nil:
-		return nil, ErrRowShort
+		return nil, column.ErrRowShort
 	}
 	r.cursor.Data = f.Data
 	return bits, nil

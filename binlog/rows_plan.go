@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -11,11 +12,11 @@ import (
 // rowsPlan decodes the row images of one table map with one table version.
 // Any number of goroutines may use readers of it at the same time.
 type rowsPlan struct {
-	columns []Decoder
-	hidden  int       // columns after them in the images, which are MariaDB's own
-	raw     []Decoder // the same, with JSON documents as they are; nil without JSON
-	json    []int     // the columns of binary JSON
-	scratch sync.Pool // *column.Workspace, lent to readers
+	columns []column.Decoder
+	hidden  int              // columns after them in the images, which are MariaDB's own
+	raw     []column.Decoder // the same, with JSON documents as they are; nil without JSON
+	json    []int            // the columns of binary JSON
+	scratch sync.Pool        // *column.Workspace, lent to readers
 
 	// mismatch is the template of the error for a value that the definition does not have.
 	mismatch UnreadError
@@ -30,9 +31,9 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 		return nil, fmt.Errorf("table %s has %d columns in the binlog but %d in its definition (version %d)",
 			t.ID, len(m.Columns), len(t.Columns), t.Version)
 	}
-	p := &rowsPlan{columns: make([]Decoder, len(t.Columns)), hidden: hidden}
+	p := &rowsPlan{columns: make([]column.Decoder, len(t.Columns)), hidden: hidden}
 	for i := range t.Columns {
-		c, err := Compile(&t.Columns[i], m.Columns[i], m.Meta, i)
+		c, err := column.Compile(&t.Columns[i], m.Columns[i], m.Meta, i)
 		if err != nil {
 			return nil, fmt.Errorf("table %s, column %s: %w", t.ID, t.Columns[i].Name, err)
 		}
@@ -42,7 +43,7 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 		}
 	}
 	p.keepRaw()
-	p.scratch.New = func() any { return new(Workspace) }
+	p.scratch.New = func() any { return new(column.Workspace) }
 	return p, nil
 }
 

@@ -3,6 +3,7 @@ package binlog
 import (
 	"fmt"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 )
 
@@ -12,7 +13,7 @@ type rowsReader struct {
 	txn     *event.Txn // nil if it is not known
 	header  rowsHeader
 	missing event.Kind // of a column that the image leaves out
-	cursor  Cursor
+	cursor  column.Cursor
 	read    int // rows so far
 	err     error
 	block   *rowsBlock // that it lies in; nil where that is not to be used again
@@ -99,13 +100,13 @@ func (r *rowsReader) images(before, after []event.Value) error {
 }
 
 // image decodes one row image into out.
-func (r *rowsReader) image(columns []Decoder, p *presence, out []event.Value) error {
+func (r *rowsReader) image(columns []column.Decoder, p *presence, out []event.Value) error {
 	if len(out) != len(columns) {
 		return fmt.Errorf("%d values to fill for %d columns", len(out), len(columns))
 	}
 	nulls, ok := r.cursor.Take((p.count + 7) / 8)
 	if !ok {
-		return ErrRowShort
+		return column.ErrRowShort
 	}
 	if p.count == len(columns) && r.plan.hidden == 0 {
 		return r.cursor.FullImage(columns, nulls, out)
@@ -142,7 +143,7 @@ func (r *rowsReader) passHidden(p *presence, nulls []byte, bit int) error {
 			continue
 		}
 		if _, ok := r.cursor.Take(8); !ok {
-			return ErrRowShort
+			return column.ErrRowShort
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/event"
 	"cdcd/schema"
 )
@@ -126,7 +127,7 @@ func TestRows_Malformed(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	f("bytes behind", append(body, 0, 1), ErrRowShort)
+	f("bytes behind", append(body, 0, 1), column.ErrRowShort)
 	f("another table's columns", rowsEventV2(3, 7, 0), nil)
 	f("images of nothing", rowsEventV2(2, 0, 1), errRowLong)
 	f("no columns", rowsEventV2(0), nil)
@@ -143,7 +144,7 @@ func TestRows_Sticky(t *testing.T) {
 	}
 	row := make([]event.Value, 2)
 	_, first := rd.Next(row, row)
-	if _, again := rd.Next(row, row); first == nil || !errors.Is(again, ErrRowShort) {
+	if _, again := rd.Next(row, row); first == nil || !errors.Is(again, column.ErrRowShort) {
 		t.Errorf("%v, then %v", first, again)
 	}
 }

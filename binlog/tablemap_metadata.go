@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/binlog/internal/fields"
 	"cdcd/event"
 	"cdcd/schema"
@@ -82,7 +83,7 @@ func (m *metadata) once(t byte, v *fields.Reader) error {
 func (m *metadata) field(t byte, v *fields.Reader) {
 	switch t {
 	case metaSignedness:
-		m.Unsigned = m.flags(v, IsNumeric)
+		m.Unsigned = m.flags(v, column.IsNumeric)
 	case metaDefaultCharset:
 		m.merge(m.defaultCollations(v, m.isCharacter))
 	case metaColumnCharset:

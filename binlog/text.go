@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"cdcd/binlog/internal/column"
 	"cdcd/schema"
 )
 
 // DecodeText converts text in a character set of the server to UTF-8, as for a row. It
 // returns false if the character set is unknown, or if text is invalid UTF-8.
 func DecodeText(charsetName string, text []byte) (string, bool) {
-	decoded, err := ToUTF8(charsetName, string(text))
+	decoded, err := column.ToUTF8(charsetName, string(text))
 	if err != nil {
 		return "", false
 	}
@@ -29,5 +30,5 @@ func toUTF8(collation uint16, text string) (string, error) {
 	if name == "binary" {
 		return text, nil
 	}
-	return ToUTF8(name, text)
+	return column.ToUTF8(name, text)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// file is what package binlog reads: lines of text, of which one a character set says
+// file is what package column reads: lines of text, of which one a character set says
 // where its tables begin, an empty line, and the tables. These are 16-bit numbers, the
 // lower byte first: Unicode characters, 0 where there is none.
 //

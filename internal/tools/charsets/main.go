@@ -1,4 +1,4 @@
-// Command charsets writes binlog/charsets.bin: the characters of the server's character
+// Command charsets writes binlog/internal/column/charsets.bin: the characters of the server's character
 // sets, as a real MySQL converts them to Unicode. Run it from the top of the repository:
 //
 //	go run ./internal/tools/charsets
@@ -21,7 +21,7 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-const target = "binlog/charsets.bin"
+const target = "binlog/internal/column/charsets.bin"
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)

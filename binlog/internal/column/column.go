@@ -1,4 +1,4 @@
-package binlog
+package column
 
 import (
 	"errors"
