@@ -3,13 +3,13 @@
 //
 // The data flow, and the file that holds each step:
 //
-//		dump connection ─▶ stream ─▶ reader ─────────────▶ Tailer ─▶ event.Item
+//		dump connection ─▶ Stream ─▶ reader ─────────────▶ Tailer ─▶ event.Item
 //		(go-mysql)         raw      header, transaction,   reconnect
 //		                   events   position, tracker
 //		                              │
 //		                              └─ TABLE_MAP + image ─▶ rowsPlan ─▶ event.Rows
 //
-//	  - stream_dump.go, stream_file.go: whole raw events from a server or a file.
+//	  - stream_dump.go, stream_file.go: the [Stream] of raw events from a server or a file.
 //	    dump_request.go asks for the dump, dump_packets.go frames it in a buffer that is
 //	    used again, dump_run.go verifies the events that came together, dump_conn.go bounds
 //	    the waits.

@@ -22,9 +22,6 @@ const (
 	maxReadBuffer = 256 << 10
 )
 
-// maxLent is the size of the largest event that a [stream] may write over.
-const maxLent = maxReadBuffer
-
 // packets frames the messages of a connection, in one buffer that is used again. A read that
 // fails loses nothing: next may be called again.
 type packets struct {
@@ -77,6 +74,24 @@ func (p *packets) next() ([]byte, error) {
 
 // begun tells whether something of the next message has come.
 func (p *packets) begun() bool { return p.start < p.end || p.large != nil }
+
+// ReadBuffered fills bodies with the next messages that are completely buffered and start with
+// the byte marker, which it omits. It returns their number, and the part of the buffer that their
+// packets occupy. The caller may modify that part until the next read. ReadBuffered does not wait.
+func (p *packets) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte) {
+	const prefix = packetHeader + 1
+	buf, at := p.buf[p.start:p.end], 0
+	for ; p.large == nil && at+prefix < len(buf) && n < len(bodies); n++ {
+		head := (*[prefix]byte)(buf[at : at+prefix])
+		end := at + packetHeader + packetLength(head[:])
+		if end <= at+prefix || end > len(buf) || head[3] != p.sequence+byte(n) || head[packetHeader] != marker {
+			break
+		}
+		bodies[n], at = buf[at+prefix:end:end], end
+	}
+	p.start, p.sequence = p.start+at, p.sequence+byte(n)
+	return n, buf[:at]
+}
 
 // lend returns the packet that is next, where it lies.
 func (p *packets) lend(length int) ([]byte, error) {

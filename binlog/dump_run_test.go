@@ -16,15 +16,20 @@ import (
 // dumpOf is a dump that has the events, and then ends.
 func dumpOf(t *testing.T, raws [][]byte, pieces func(io.Reader) io.Reader) *dumpStream {
 	t.Helper()
+	near, far := net.Pipe()
+	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: newPackets(pieces(bytes.NewReader(dumpPackets(raws))), 1, maxReadBuffer)}
+	s.conn.watch(t.Context())
+	t.Cleanup(func() { _, _ = s.Close(), far.Close() })
+	return s
+}
+
+// dumpPackets frames events as a server does in a dump.
+func dumpPackets(raws [][]byte) []byte {
 	messages := make([][]byte, len(raws))
 	for i, raw := range raws {
 		messages[i] = append([]byte{0}, raw...)
 	}
-	near, far := net.Pipe()
-	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: newPackets(pieces(bytes.NewReader(packetsOf(messages...))), 1, maxReadBuffer)}
-	s.conn.watch(t.Context())
-	t.Cleanup(func() { _, _ = s.close(), far.Close() })
-	return s
+	return packetsOf(messages...)
 }
 
 func atOnce(r io.Reader) io.Reader { return r }
@@ -44,17 +49,14 @@ func TestRun_SameEvents(t *testing.T) {
 	s := dumpOf(t, raws, func(r io.Reader) io.Reader { return halting{r, rand.New(rand.NewPCG(1, 2))} })
 	together := 0
 	for i := 0; i < len(raws); {
-		raw, err := s.next(t.Context())
-		if errors.Is(err, errLate) {
-			continue
+		events, err := s.Next(t.Context())
+		if s.Verified() {
+			together += len(events)
 		}
-		if s.run.intact() {
-			together++
+		if want := raws[i:][:len(events)]; err != nil || !slices.EqualFunc(events, want, bytes.Equal) {
+			t.Fatalf("events from %d are %x, want %x (%v)", i, events, want, err)
 		}
-		if err != nil || !bytes.Equal(raw, raws[i]) {
-			t.Fatalf("event %d is %x, want %x (%v)", i, raw, raws[i], err)
-		}
-		i++
+		i += len(events)
 	}
 	if together < len(raws)*9/10 {
 		t.Errorf("%d of %d events were verified together", together, len(raws))
@@ -71,8 +73,7 @@ func TestRun_Damaged(t *testing.T) {
 			raws[n] = slices.Clone(raws[n])
 			raws[n][at] ^= 1 << (at % 8)
 			r := of(h).open(t)
-			dump := dumpOf(t, raws, atOnce)
-			r.stream, r.run = dump, &dump.run
+			r.stream = dumpOf(t, raws, atOnce)
 			commits := 0
 			item, err := r.next(t.Context())
 			for ; err == nil; item, err = r.next(t.Context()) {

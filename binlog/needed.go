@@ -161,18 +161,21 @@ func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) 
 	if err != nil {
 		return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
 	}
-	defer func() { _ = s.close() }()
-	for described := false; ; {
+	defer func() { _ = s.Close() }()
+	var events [][]byte
+	for described := false; ; events = events[1:] {
+		if len(events) == 0 {
+			events, err = s.Next(ctx)
+		}
 		var h header
-		raw, err := s.next(ctx)
 		if err == nil {
-			err = h.parse(raw)
+			err = h.parse(events[0])
 		}
 		switch {
 		case err != nil:
 			return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
 		case h.Type == typeFormatDescription:
-			format, err := parseFormat(raw[headerSize:])
+			format, err := parseFormat(events[0][headerSize:])
 			if err != nil {
 				return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
 			}

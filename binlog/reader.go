@@ -8,6 +8,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"cmp"
+
 	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/gtid"
 	"cdcd/binlog/sqlcommenter"
@@ -38,21 +40,6 @@ type Tables interface {
 	Table(schema.ID) *schema.Table
 }
 
-// stream yields whole raw events: header, body and, where the format says so,
-// checksum. The bytes are valid until the next call: see [retain]. io.EOF ends a file.
-type stream interface {
-	next(ctx context.Context) ([]byte, error)
-	close() error
-}
-
-// retain returns a part of an event so that it outlasts the next one.
-func retain(b []byte) []byte {
-	if len(b) > maxLent {
-		return b
-	}
-	return slices.Clone(b)
-}
-
 // readerConfig is what stays the same over the life of a reader.
 type readerConfig struct {
 	flavor   event.Flavor
@@ -81,12 +68,14 @@ type readerConfig struct {
 // and no clock: the same events give the same items.
 type reader struct {
 	cfg    readerConfig
-	stream stream
-	run    *eventRun // of a dump: what its next would return, while there is something
+	stream Stream
 	format *formatDescription
 	header header // of the event that is being handled
 	groups groupMemory
 	rows   *rowsMemory
+
+	events   [][]byte // returned by the stream and not handled yet
+	verified bool     // the stream has verified their checksums
 
 	file     string
 	pos      uint64 // end of the last event
@@ -133,13 +122,10 @@ type reader struct {
 
 // newReader starts at position start, between two transactions; the stream
 // must be what [planResume] asks for there.
-func newReader(cfg readerConfig, s stream, start event.Position) (*reader, error) {
+func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*binding{}, prepared: start.Prepared, hold: cfg.hold,
 		temporary: cfg.temporary, named: map[schema.ID]Named{}, rows: &rowsMemory{},
-	}
-	if dump, ok := s.(*dumpStream); ok {
-		r.run = &dump.run
 	}
 	if r.hold == nil {
 		r.hold = newHold(0, "")
@@ -210,19 +196,21 @@ func (r *reader) more(ctx context.Context) (err error) {
 
 // step reads and handles one event of the stream.
 func (r *reader) step(ctx context.Context) (err error) {
-	var raw []byte
-	if !r.run.empty() {
-		raw = r.run.next()
-	} else if raw, err = r.stream.next(ctx); err != nil {
-		return err
+	if len(r.events) == 0 {
+		if r.events, err = r.stream.Next(ctx); len(r.events) == 0 {
+			return cmp.Or(err, errLate)
+		}
+		r.verified = r.format != nil && r.format.checksum != 0 && r.stream.Verified()
 	}
+	raw := r.events[0]
+	r.events = r.events[1:]
 	h := &r.header
 	if err := h.parse(raw); err != nil {
 		return r.fail(r.pos, err)
 	}
 	start := r.advance(h)
 	end := len(raw) - checksumSize
-	if f := r.format; f == nil || f.checksum == 0 || end < headerSize || h.Type == typeFormatDescription || !r.run.intact() {
+	if f := r.format; f == nil || f.checksum == 0 || end < headerSize || h.Type == typeFormatDescription || !r.verified {
 		if end, err = f.verify(h, raw); err != nil {
 			return r.fail(start, err)
 		}

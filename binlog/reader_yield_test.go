@@ -70,22 +70,22 @@ func TestReader_TableGone(t *testing.T) {
 
 // lateStream is a stream that is late before each of its events.
 type lateStream struct {
-	stream
+	Stream
 	due bool
 }
 
-func (s *lateStream) next(ctx context.Context) ([]byte, error) {
+func (s *lateStream) Next(ctx context.Context) ([][]byte, error) {
 	if s.due = !s.due; s.due {
-		return nil, errLate
+		return nil, nil
 	}
-	return s.stream.next(ctx)
+	return s.Stream.Next(ctx)
 }
 
 // TestReader_SmallGoesOn: what was read of a transaction before an event was late is not lost.
 func TestReader_SmallGoesOn(t *testing.T) {
 	p := of(mysqlHistory().gtid(1).begin().insert("t", 1).insert("t", 2).xid())
 	r := p.open(t)
-	r.stream = &lateStream{stream: r.stream}
+	r.stream = &lateStream{Stream: r.stream}
 	item, err := r.nextSmall(t.Context())
 	for errors.Is(err, errLate) {
 		item, err = r.nextSmall(t.Context())

@@ -35,7 +35,7 @@ func openDump(ctx context.Context, cfg Config, plan resume) (*dumpStream, error)
 	}
 	s := &dumpStream{conn: conn, client: c, plan: plan}
 	if err := requestDump(ctx, c, cfg, plan); err != nil {
-		return nil, errors.Join(dumpError(err, plan), s.close())
+		return nil, errors.Join(dumpError(err, plan), s.Close())
 	}
 	// go-mysql has read nothing ahead: the server was silent until it was asked.
 	s.packets = newPackets(s.client.Conn.Conn, s.client.Sequence, cfg.QueueBytes)
@@ -87,39 +87,38 @@ func logIn(ctx context.Context, conn net.Conn, cfg Config) (*client.Conn, error)
 // minErrorPacket is an error's mark, code and SQL state.
 const minErrorPacket = 9
 
-// errLate says that an event has not come by the time that the connection was given.
-var errLate = errors.New("the next event has not come")
+// Pending reports whether part of the next event has arrived.
+func (s *dumpStream) Pending() bool { return s.packets.begun() || len(s.conn.unread) > 0 }
 
-// begun tells whether something of the next event has come.
-func (s *dumpStream) begun() bool {
-	return !s.run.empty() || s.packets.begun() || len(s.conn.unread) > 0
-}
+func (s *dumpStream) SetDeadline(t time.Time) { s.conn.by = t }
 
-// next waits for an event. After ctx's error and after errLate it may be called again.
-func (s *dumpStream) next(ctx context.Context) ([]byte, error) {
-	if s.run.empty() {
-		if s.err != nil {
-			return nil, s.err
-		}
-		if s.run.take(s.packets); s.run.empty() {
-			return s.await(ctx)
-		}
+func (s *dumpStream) Verified() bool { return s.run.intact() }
+
+// Next returns the buffered events, or waits for one.
+func (s *dumpStream) Next(ctx context.Context) ([][]byte, error) {
+	if s.err != nil {
+		return nil, s.err
 	}
-	return s.run.next(), nil
+	r := &s.run
+	clear(r.events[:max(r.count, 1)]) // An idle dump must not keep a large event or an old buffer.
+	if r.count, r.buf = s.packets.ReadBuffered(r.events[:], mysql.OK_HEADER); r.count == 0 {
+		return s.await(ctx)
+	}
+	return r.events[:r.count], nil
 }
 
-// await is next for an event that has not come whole yet, or for what the server says in place
+// await is Next for an event that has not come whole yet, or for what the server says in place
 // of one.
-func (s *dumpStream) await(ctx context.Context) ([]byte, error) {
+func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
 	s.conn.watch(ctx)
 	message, err := s.packets.next()
 	switch {
 	case err == nil && len(message) > 0 && message[0] == mysql.OK_HEADER:
-		return message[1:], nil
+		return append(s.run.events[:0], message[1:]), nil
 	case errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case errors.Is(err, os.ErrDeadlineExceeded) && !s.conn.by.IsZero():
-		return nil, errLate
+		return nil, nil
 	case errors.Is(err, ErrDump), errors.Is(err, errLost):
 		s.err = err
 	case err != nil && !errors.Is(err, io.EOF):
@@ -132,5 +131,5 @@ func (s *dumpStream) await(ctx context.Context) ([]byte, error) {
 	return nil, s.err
 }
 
-// close cuts the connection, which the server notices when it next writes.
-func (s *dumpStream) close() error { return s.conn.Close() }
+// Close cuts the connection, which the server notices when it next writes.
+func (s *dumpStream) Close() error { return s.conn.Close() }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"cdcd/binlog/internal/fields"
 )
@@ -18,7 +19,8 @@ import (
 type fileStream struct {
 	paths []string
 	file  *os.File
-	seek  int64 // where to go on after the first event, 0 for straight on
+	batch [1][]byte // the result of Next
+	seek  int64     // where to go on after the first event, 0 for straight on
 }
 
 var errEncrypted = errors.New("the file is encrypted: only its server can read it")
@@ -54,9 +56,9 @@ func (s *fileStream) openNext() error {
 	return nil
 }
 
-// next announces every file but the first as a server does, since one that the
+// Next announces every file but the first as a server does, since one that the
 // server did not close does not name the file that follows.
-func (s *fileStream) next(ctx context.Context) ([]byte, error) {
+func (s *fileStream) Next(ctx context.Context) ([][]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -64,17 +66,27 @@ func (s *fileStream) next(ctx context.Context) ([]byte, error) {
 		return nil, io.EOF
 	}
 	raw, err := s.event()
-	if !errors.Is(err, io.EOF) {
-		return raw, err
+	if err == nil {
+		return append(s.batch[:0], raw), nil
 	}
-	if err := s.close(); err != nil {
+	if !errors.Is(err, io.EOF) {
+		return nil, err
+	}
+	if err := s.Close(); err != nil {
 		return nil, err
 	}
 	if err := s.openNext(); err != nil {
 		return nil, err
 	}
-	return announce(filepath.Base(s.file.Name())), nil
+	return append(s.batch[:0], announce(filepath.Base(s.file.Name()))), nil
 }
+
+func (s *fileStream) Pending() bool { return s.file != nil }
+
+// SetDeadline has no effect, because Next never waits for a file to grow.
+func (s *fileStream) SetDeadline(time.Time) {}
+
+func (s *fileStream) Verified() bool { return false }
 
 // announce is an artificial rotate event. The zeros stand for its checksum,
 // where there is one, and otherwise end the name.
@@ -122,7 +134,7 @@ func (s *fileStream) damaged(err error) error {
 	return fmt.Errorf("%s: %w", s.file.Name(), err)
 }
 
-func (s *fileStream) close() error {
+func (s *fileStream) Close() error {
 	f := s.file
 	s.file = nil
 	if f == nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"cdcd/event"
@@ -26,9 +27,9 @@ type fakeStream struct {
 	lent   []byte // the last event
 }
 
-var _ stream = (*fakeStream)(nil)
+var _ Stream = (*fakeStream)(nil)
 
-func (s *fakeStream) next(ctx context.Context) ([]byte, error) {
+func (s *fakeStream) Next(ctx context.Context) ([][]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -39,10 +40,14 @@ func (s *fakeStream) next(ctx context.Context) ([]byte, error) {
 		clear(s.lent) // as a dump writes over it
 	}
 	s.lent, s.raws = slices.Clone(s.raws[0]), s.raws[1:]
-	return s.lent, nil
+	return [][]byte{s.lent}, nil
 }
 
-func (s *fakeStream) close() error {
+func (s *fakeStream) Verified() bool        { return false }
+func (s *fakeStream) SetDeadline(time.Time) {}
+func (s *fakeStream) Pending() bool         { return len(s.raws) > 0 }
+
+func (s *fakeStream) Close() error {
 	s.closed = true
 	return nil
 }

@@ -179,7 +179,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 	rc.proven, rc.lastFile = !plan.place.IsZero(), &t.lastFile
 	r, err := newReader(rc, s, t.last)
 	if err != nil {
-		return errors.Join(err, s.close())
+		return errors.Join(err, s.Close())
 	}
 	t.reader, t.since, t.checked = r, time.Now(), time.Now()
 	return nil
@@ -219,18 +219,14 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 	if t.reader == nil {
 		return nil, false, nil
 	}
-	dump, ok := t.reader.stream.(*dumpStream)
-	if !ok {
-		item, err = t.Next(ctx) // files have it at hand
-		return item, false, err
-	}
-	behind := func() bool { return t.reader.txn != nil || dump.begun() }
+	r := t.reader
+	behind := func() bool { return r.txn != nil || len(r.events) > 0 || r.stream.Pending() }
 	if !behind() {
 		deadline = longAgo()
 	}
-	dump.conn.by = deadline
-	item, err = t.reader.nextSmall(ctx)
-	dump.conn.by = time.Time{}
+	r.stream.SetDeadline(deadline)
+	item, err = r.nextSmall(ctx)
+	r.stream.SetDeadline(time.Time{})
 	switch {
 	case err == nil:
 		t.note(item)
@@ -324,5 +320,5 @@ func (t *Tailer) disconnect() error {
 	}
 	s := t.reader.stream
 	t.reader = nil
-	return s.close()
+	return s.Close()
 }

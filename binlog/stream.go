@@ -1,0 +1,44 @@
+package binlog
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// Stream is a source of raw binlog events, such as a dump connection or binlog files. It is
+// not safe for concurrent use.
+type Stream interface {
+	// Next returns the next events, each with its header, body and checksum, if any. It waits
+	// only for the first one, and returns no events and no error if the deadline passes first.
+	// Neither the deadline nor the end of ctx loses an event. A complete stream ends with
+	// io.EOF, an interrupted one with a [Retryable] error. An error comes without events.
+	//
+	// The next call may overwrite the slice and the events, except those larger than 256 KiB.
+	Next(ctx context.Context) ([][]byte, error)
+	// Verified reports whether all events of the last Next are known to end in a correct
+	// CRC-32. If it returns false, the caller verifies each event.
+	Verified() bool
+	// SetDeadline limits how long Next waits. The zero time removes the limit.
+	SetDeadline(time.Time)
+	// Pending reports whether more events, or the end of the stream, are known to follow
+	// even if the server logs nothing new.
+	Pending() bool
+	// Close releases the stream. It may be called more than once.
+	Close() error
+}
+
+// maxLent is the size of the largest event that a [Stream] may write over.
+const maxLent = maxReadBuffer
+
+// retain returns a part of an event so that it outlasts the next one.
+func retain(b []byte) []byte {
+	if len(b) > maxLent {
+		return b
+	}
+	return slices.Clone(b)
+}
+
+// errLate says that an event has not come by the time that the stream was given.
+var errLate = errors.New("the next event has not come")
