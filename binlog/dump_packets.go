@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -9,24 +10,29 @@ import (
 // A packet of MySQL's protocol has three bytes of length and one of sequence. A message is
 // packets of the largest length, and a shorter one that ends it.
 const (
-	packetHeader = 4
-	maxPacket    = 1<<24 - 1
+	HeaderSize = 4
+	MaxPayload = 1<<24 - 1
 )
 
-func packetLength(head []byte) int { return int(head[0]) | int(head[1])<<8 | int(head[2])<<16 }
+// Length returns the payload length in a packet header.
+func Length(head []byte) int { return int(head[0]) | int(head[1])<<8 | int(head[2])<<16 }
 
-// The buffer of a dump begins small, for a node may have hundreds that are idle, and grows
-// while the server has more to send than it holds.
-const (
-	minReadBuffer = 16 << 10
-	maxReadBuffer = 256 << 10
-)
+// ErrTooLarge reports a message that exceeds [Options.MaxMessage].
+var ErrTooLarge = errors.New("the message is too large")
 
-// packets frames the messages of a connection, in one buffer that is used again. A read that
-// fails loses nothing: next may be called again.
-type packets struct {
+// Options sets the limits of a [Reader].
+type Options struct {
+	MinBuffer, MaxBuffer int  // initial and largest size of the buffer, below 16 MiB
+	MaxMessage           int  // size after which a further packet is an error; 0 for no limit
+	IgnoreSequence       bool // accept any sequence number
+	ReuseLarge           bool // reuse the memory of messages that exceed MaxBuffer
+}
+
+// Reader frames the messages of a connection, in one buffer that is used again. A read that
+// fails loses nothing: Next may be called again.
+type Reader struct {
 	in       io.Reader
-	limit    int  // of buf
+	opts     Options
 	sequence byte // of the next packet
 
 	buf        []byte
@@ -35,56 +41,63 @@ type packets struct {
 	large   []byte // a message that does not fit into buf, so far
 	missing int    // bytes of its current packet
 	last    bool   // that packet ends it
+	spare   []byte // memory for the next large message
 }
 
-// newPackets reads the answer to a command that took so many packets, up to limit bytes ahead.
-func newPackets(in io.Reader, sequence byte, limit int64) *packets {
-	return &packets{in: in, sequence: sequence, limit: int(min(max(limit, minReadBuffer), maxReadBuffer)), buf: make([]byte, minReadBuffer)}
+// NewReader reads the answer to a command that took so many packets.
+func NewReader(in io.Reader, sequence byte, opts Options) *Reader {
+	return &Reader{in: in, opts: opts, sequence: sequence, buf: make([]byte, opts.MinBuffer)}
 }
 
-// next returns a message. One that is larger than maxLent is the caller's, any other is valid
-// until the next call.
-func (p *packets) next() ([]byte, error) {
+// Next returns a message, which is valid until the next read. One that exceeds MaxBuffer belongs
+// to the caller, unless ReuseLarge is set.
+func (p *Reader) Next() ([]byte, error) {
 	for {
 		if err := p.readLarge(); err != nil {
 			return nil, err
 		}
 		if message := p.large; p.last {
 			p.large, p.last = nil, false
+			if p.opts.ReuseLarge {
+				p.spare = message[:0]
+			}
 			return message, nil
 		}
-		if err := p.fill(packetHeader); err != nil {
+		if err := p.fill(HeaderSize); err != nil {
 			return nil, err
 		}
-		head := p.buf[p.start:][:packetHeader]
-		length := packetLength(head)
-		if head[3] != p.sequence {
-			return nil, fmt.Errorf("%w: packet %d came in place of %d", errLost, head[3], p.sequence)
+		head := p.buf[p.start:][:HeaderSize]
+		length := Length(head)
+		if head[3] != p.sequence && !p.opts.IgnoreSequence {
+			return nil, fmt.Errorf("packet %d came in place of %d", head[3], p.sequence)
 		}
-		if p.large == nil && packetHeader+length <= p.limit {
+		if p.large == nil && HeaderSize+length <= p.opts.MaxBuffer {
 			return p.lend(length)
 		}
-		if len(p.large) > maxInnerEvent {
-			return nil, fmt.Errorf("%w: it sends an event of more than %d bytes", ErrDump, maxInnerEvent)
+		if p.opts.MaxMessage > 0 && len(p.large) > p.opts.MaxMessage {
+			return nil, ErrTooLarge
 		}
-		p.start, p.sequence = p.start+packetHeader, p.sequence+1
-		p.large, p.missing, p.last = slices.Grow(p.large, length), length, length < maxPacket
+		if p.large == nil {
+			p.large = p.spare
+		}
+		p.start, p.sequence = p.start+HeaderSize, p.sequence+1
+		p.large, p.missing, p.last = slices.Grow(p.large, length), length, length < MaxPayload
 	}
 }
 
-// begun tells whether something of the next message has come.
-func (p *packets) begun() bool { return p.start < p.end || p.large != nil }
+// Pending tells whether something of the next message has come.
+func (p *Reader) Pending() bool { return p.start < p.end || p.large != nil }
 
 // ReadBuffered fills bodies with the next messages that are completely buffered and start with
 // the byte marker, which it omits. It returns their number, and the part of the buffer that their
 // packets occupy. The caller may modify that part until the next read. ReadBuffered does not wait.
-func (p *packets) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte) {
-	const prefix = packetHeader + 1
+func (p *Reader) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte) {
+	const prefix = HeaderSize + 1
 	buf, at := p.buf[p.start:p.end], 0
 	for ; p.large == nil && at+prefix < len(buf) && n < len(bodies); n++ {
 		head := (*[prefix]byte)(buf[at : at+prefix])
-		end := at + packetHeader + packetLength(head[:])
-		if end <= at+prefix || end > len(buf) || head[3] != p.sequence+byte(n) || head[packetHeader] != marker {
+		end := at + HeaderSize + Length(head[:])
+		if end <= at+prefix || end > len(buf) || head[3] != p.sequence+byte(n) || head[HeaderSize] != marker {
 			break
 		}
 		bodies[n], at = buf[at+prefix:end:end], end
@@ -94,16 +107,16 @@ func (p *packets) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte
 }
 
 // lend returns the packet that is next, where it lies.
-func (p *packets) lend(length int) ([]byte, error) {
-	if err := p.fill(packetHeader + length); err != nil {
+func (p *Reader) lend(length int) ([]byte, error) {
+	if err := p.fill(HeaderSize + length); err != nil {
 		return nil, err
 	}
-	p.start, p.sequence = p.start+packetHeader+length, p.sequence+1
+	p.start, p.sequence = p.start+HeaderSize+length, p.sequence+1
 	return p.buf[p.start-length : p.start : p.start], nil
 }
 
 // readLarge completes the current packet of a large message.
-func (p *packets) readLarge() error {
+func (p *Reader) readLarge() error {
 	for p.missing > 0 {
 		room := p.large[len(p.large):][:p.missing]
 		n := copy(room, p.buf[p.start:p.end])
@@ -119,13 +132,13 @@ func (p *packets) readLarge() error {
 }
 
 // fill reads until n bytes wait in buf.
-func (p *packets) fill(n int) error {
+func (p *Reader) fill(n int) error {
 	if p.end-p.start >= n {
 		return nil
 	}
 	rest := p.buf[p.start:p.end]
-	if size := len(p.buf); size < p.limit && (n > size || p.end == size) {
-		p.buf = make([]byte, min(max(n, 2*size), p.limit))
+	if size := len(p.buf); size < p.opts.MaxBuffer && (n > size || p.end == size) {
+		p.buf = make([]byte, min(max(n, 2*size), p.opts.MaxBuffer))
 	}
 	p.start, p.end = 0, copy(p.buf, rest)
 	read, err := io.ReadAtLeast(p.in, p.buf[p.end:], n-p.end)

@@ -135,5 +135,5 @@ func dumpGTIDs(c *client.Conn, cfg Config, gtids string) error {
 
 func sendCommand(c *client.Conn, code byte, body []byte) error {
 	c.ResetSequence()
-	return c.WritePacket(slices.Concat(make([]byte, packetHeader), []byte{code}, body))
+	return c.WritePacket(slices.Concat(make([]byte, HeaderSize), []byte{code}, body))
 }

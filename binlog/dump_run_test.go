@@ -17,7 +17,7 @@ import (
 func dumpOf(t *testing.T, raws [][]byte, pieces func(io.Reader) io.Reader) *dumpStream {
 	t.Helper()
 	near, far := net.Pipe()
-	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: newPackets(pieces(bytes.NewReader(dumpPackets(raws))), 1, maxReadBuffer)}
+	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: NewReader(pieces(bytes.NewReader(dumpPackets(raws))), 1, dumpOptions(maxReadBuffer))}
 	s.conn.watch(t.Context())
 	t.Cleanup(func() { _, _ = s.Close(), far.Close() })
 	return s
@@ -86,4 +86,19 @@ func TestRun_Damaged(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestDump_FramingErrors(t *testing.T) {
+	f := func(wire []byte, sequence byte, retryable bool, want string) {
+		t.Helper()
+		s, opts := dumpOf(t, nil, atOnce), dumpOptions(0)
+		opts.MaxMessage = 1 << 20
+		s.packets = NewReader(bytes.NewReader(wire), sequence, opts)
+		if _, err := s.Next(t.Context()); err == nil || err.Error() != want || Retryable(err) != retryable || errors.Is(err, io.EOF) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	f(nil, 1, true, "connection lost: the server has closed it")
+	f(packetsOf([]byte("a")), 2, true, "connection lost: packet 1 came in place of 2")
+	f(packetsOf(make([]byte, MaxPayload)), 1, false, "the server cannot send its binlog: it sends an event of more than 1073741824 bytes")
 }

@@ -46,7 +46,7 @@ func TestStream_Dump(t *testing.T) {
 		})
 		conn := &dumpConn{Conn: near, idle: time.Hour}
 		conn.watch(t.Context())
-		return &dumpStream{conn: conn, packets: newPackets(conn, 1, maxReadBuffer)}
+		return &dumpStream{conn: conn, packets: NewReader(conn, 1, dumpOptions(maxReadBuffer))}
 	})
 }
 

@@ -14,6 +14,13 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
+// The buffer of a dump begins small, for a node may have hundreds that are idle, and grows
+// while the server has more to send than it holds.
+const (
+	minReadBuffer = 16 << 10
+	maxReadBuffer = 256 << 10
+)
+
 // dumpStream is a dump connection. go-mysql logs in and runs the statements before the dump.
 // Its events are framed here, by the goroutine that wants them: one that nobody keeps costs
 // no copy, allocation or channel. What is not read waits in the socket, which slows the
@@ -21,7 +28,7 @@ import (
 type dumpStream struct {
 	conn    *dumpConn
 	client  *client.Conn
-	packets *packets
+	packets *Reader
 	run     eventRun
 	plan    resume
 	err     error // that has ended the dump
@@ -37,12 +44,19 @@ func openDump(ctx context.Context, cfg Config, plan resume) (*dumpStream, error)
 	if err := requestDump(ctx, c, cfg, plan); err != nil {
 		return nil, errors.Join(dumpError(err, plan), s.Close())
 	}
+	options := dumpOptions(cfg.QueueBytes)
 	// go-mysql has read nothing ahead: the server was silent until it was asked.
-	s.packets = newPackets(s.client.Conn.Conn, s.client.Sequence, cfg.QueueBytes)
+	s.packets = NewReader(s.client.Conn.Conn, s.client.Sequence, options)
 	if cfg.TLS != nil {
-		s.conn.limit = s.packets.limit
+		s.conn.limit = options.MaxBuffer
 	}
 	return s, nil
+}
+
+// dumpOptions returns the limits of a dump that reads up to queueBytes ahead.
+func dumpOptions(queueBytes int64) Options {
+	limit := min(max(queueBytes, minReadBuffer), maxReadBuffer)
+	return Options{MinBuffer: minReadBuffer, MaxBuffer: int(limit), MaxMessage: maxInnerEvent}
 }
 
 // dialServer connects and logs in. Reads of the connection end with ctx.
@@ -88,7 +102,7 @@ func logIn(ctx context.Context, conn net.Conn, cfg Config) (*client.Conn, error)
 const minErrorPacket = 9
 
 // Pending reports whether part of the next event has arrived.
-func (s *dumpStream) Pending() bool { return s.packets.begun() || len(s.conn.unread) > 0 }
+func (s *dumpStream) Pending() bool { return s.packets.Pending() || len(s.conn.unread) > 0 }
 
 func (s *dumpStream) SetDeadline(t time.Time) { s.conn.by = t }
 
@@ -111,7 +125,7 @@ func (s *dumpStream) Next(ctx context.Context) ([][]byte, error) {
 // of one.
 func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
 	s.conn.watch(ctx)
-	message, err := s.packets.next()
+	message, err := s.packets.Next()
 	switch {
 	case err == nil && len(message) > 0 && message[0] == mysql.OK_HEADER:
 		return append(s.run.events[:0], message[1:]), nil
@@ -119,8 +133,8 @@ func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
 		return nil, ctx.Err()
 	case errors.Is(err, os.ErrDeadlineExceeded) && !s.conn.by.IsZero():
 		return nil, nil
-	case errors.Is(err, ErrDump), errors.Is(err, errLost):
-		s.err = err
+	case errors.Is(err, ErrTooLarge):
+		s.err = fmt.Errorf("%w: it sends an event of more than %d bytes", ErrDump, maxInnerEvent)
 	case err != nil && !errors.Is(err, io.EOF):
 		s.err = fmt.Errorf("%w: %w", errLost, err)
 	case len(message) >= minErrorPacket && message[0] == mysql.ERR_HEADER:

@@ -70,7 +70,7 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			near, far := net.Pipe()
 			dump := &dumpStream{conn: &dumpConn{Conn: near, idle: time.Hour, unread: sent}}
-			dump.packets = newPackets(dump.conn, 1, 0)
+			dump.packets = NewReader(dump.conn, 1, dumpOptions(0))
 			tailer := newTailer(Config{}.withDefaults())
 			tailer.reader = &reader{stream: dump, txn: txn}
 			began := time.Now()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -222,7 +223,7 @@ func TestTailer_Stalls(t *testing.T) {
 			<-time.After(3 * s.cfg.ReadTimeout) // this is what is tested
 			queued := 0
 			for n := 2; ; n++ {
-				queued = max(queued, len(s.reader.stream.(*dumpStream).packets.buf))
+				queued = max(queued, reflect.ValueOf(s.reader.stream.(*dumpStream).packets).Elem().FieldByName("buf").Len())
 				item, err := s.item(t)
 				if err != nil {
 					t.Fatal(err)
