@@ -10,7 +10,7 @@
 //		                              └─ TABLE_MAP + image ─▶ rowsPlan ─▶ event.Rows
 //
 //	  - stream_dump.go, stream_file.go: the [Stream] of raw events from a server or a file.
-//	    dump_request.go asks for the dump, dump_packets.go frames it in a buffer that is
+//	    dump_request.go asks for the dump, package mysqlpacket frames it in a buffer that is
 //	    used again, dump_run.go verifies the events that came together, dump_conn.go bounds
 //	    the waits.
 //	  - reader*.go: the state machine that follows transactions, positions and

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"cdcd/event"
+	"cdcd/internal/mysqlpacket"
 )
 
 // netWriteTimeout is how long the server may wait for us to drain the dump
@@ -135,5 +136,5 @@ func dumpGTIDs(c *client.Conn, cfg Config, gtids string) error {
 
 func sendCommand(c *client.Conn, code byte, body []byte) error {
 	c.ResetSequence()
-	return c.WritePacket(slices.Concat(make([]byte, HeaderSize), []byte{code}, body))
+	return c.WritePacket(slices.Concat(make([]byte, mysqlpacket.HeaderSize), []byte{code}, body))
 }

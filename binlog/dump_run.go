@@ -2,10 +2,12 @@ package binlog
 
 import (
 	"hash/crc32"
+
+	"cdcd/internal/mysqlpacket"
 )
 
 // eventHead is what stands before an event in a dump: a packet's header, and its mark.
-const eventHead = HeaderSize + 1
+const eventHead = mysqlpacket.HeaderSize + 1
 
 // eventRun is events that have come together, in the buffer of their packets. Their checksums
 // are verified together, too: for a small event the beginning and the end of a CRC cost three

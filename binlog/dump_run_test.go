@@ -6,18 +6,20 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/mysqlpacket"
 )
 
 // dumpOf is a dump that has the events, and then ends.
 func dumpOf(t *testing.T, raws [][]byte, pieces func(io.Reader) io.Reader) *dumpStream {
 	t.Helper()
 	near, far := net.Pipe()
-	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: NewReader(pieces(bytes.NewReader(dumpPackets(raws))), 1, dumpOptions(maxReadBuffer))}
+	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: mysqlpacket.NewReader(pieces(bytes.NewReader(dumpPackets(raws))), 1, dumpOptions(maxReadBuffer))}
 	s.conn.watch(t.Context())
 	t.Cleanup(func() { _, _ = s.Close(), far.Close() })
 	return s
@@ -93,12 +95,37 @@ func TestDump_FramingErrors(t *testing.T) {
 		t.Helper()
 		s, opts := dumpOf(t, nil, atOnce), dumpOptions(0)
 		opts.MaxMessage = 1 << 20
-		s.packets = NewReader(bytes.NewReader(wire), sequence, opts)
+		s.packets = mysqlpacket.NewReader(bytes.NewReader(wire), sequence, opts)
 		if _, err := s.Next(t.Context()); err == nil || err.Error() != want || Retryable(err) != retryable || errors.Is(err, io.EOF) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 	f(nil, 1, true, "connection lost: the server has closed it")
 	f(packetsOf([]byte("a")), 2, true, "connection lost: packet 1 came in place of 2")
-	f(packetsOf(make([]byte, MaxPayload)), 1, false, "the server cannot send its binlog: it sends an event of more than 1073741824 bytes")
+	f(packetsOf(make([]byte, mysqlpacket.MaxPayload)), 1, false, "the server cannot send its binlog: it sends an event of more than 1073741824 bytes")
+}
+
+// packetsOf writes messages as a server does.
+func packetsOf(messages ...[]byte) (wire []byte) {
+	sequence := byte(1)
+	for _, m := range messages {
+		for n := mysqlpacket.MaxPayload; n == mysqlpacket.MaxPayload; sequence++ {
+			n = min(len(m), mysqlpacket.MaxPayload)
+			wire, m = append(append(wire, byte(n), byte(n>>8), byte(n>>16), sequence), m[:n]...), m[n:]
+		}
+	}
+	return wire
+}
+
+// halting delivers pieces of any size, with timeouts between them.
+type halting struct {
+	io.Reader
+	rng *rand.Rand
+}
+
+func (h halting) Read(b []byte) (int, error) {
+	if h.rng.IntN(3) == 0 {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return h.Reader.Read(b[:min(len(b), 1<<h.rng.IntN(20))])
 }

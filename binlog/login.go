@@ -6,6 +6,8 @@ import (
 	"net"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/mysqlpacket"
 )
 
 // EveryWay returns a connection without TLS on which go-mysql can log in to accounts of
@@ -58,36 +60,36 @@ const (
 // next reads a packet, and leaves it to go-mysql unless it is answered here.
 func (w *everyWay) next() error {
 	const most = 1 << 16
-	var begin [HeaderSize]byte
+	var begin [mysqlpacket.HeaderSize]byte
 	if _, err := io.ReadFull(w.Conn, begin[:]); err != nil {
 		return err
 	}
-	length := Length(begin[:])
+	length := mysqlpacket.Length(begin[:])
 	if length == 0 || length > most { // nobody who speaks MySQL
 		w.rest, w.over = begin[:], true
 		return nil
 	}
-	packet := make([]byte, HeaderSize+length)
+	packet := make([]byte, mysqlpacket.HeaderSize+length)
 	copy(packet, begin[:])
-	if _, err := io.ReadFull(w.Conn, packet[HeaderSize:]); err != nil {
+	if _, err := io.ReadFull(w.Conn, packet[mysqlpacket.HeaderSize:]); err != nil {
 		return err
 	}
 	sequence := packet[3]
 	packet[3] -= w.hidden
-	switch kind := packet[HeaderSize]; {
+	switch kind := packet[mysqlpacket.HeaderSize]; {
 	case !w.greeted:
 		w.greeted, w.over = true, kind == loginError
 	case kind == loginOK || kind == loginError:
 		w.over = true
 	case kind == loginMore && w.answered:
-		if length == 2 && packet[HeaderSize+1] == mysql.CACHE_SHA2_FAST_AUTH {
+		if length == 2 && packet[mysqlpacket.HeaderSize+1] == mysql.CACHE_SHA2_FAST_AUTH {
 			w.hidden++
 			return nil
 		}
 		packet, w.over = append([]byte{byte(len(refusal)), 0, 0, packet[3]}, refusal...), true
 	case kind == loginSwitch:
 		w.asked++
-		if answer := w.answer(packet[HeaderSize+1:]); w.asked > 1 && answer != nil {
+		if answer := w.answer(packet[mysqlpacket.HeaderSize+1:]); w.asked > 1 && answer != nil {
 			w.answered = true
 			w.hidden += 2
 			_, err := w.Write(append([]byte{byte(len(answer)), 0, 0, sequence + 1}, answer...))

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cdcd/internal/mysqlpacket"
 )
 
 // openStreamFunc returns a stream that ends after raws.
@@ -46,7 +48,7 @@ func TestStream_Dump(t *testing.T) {
 		})
 		conn := &dumpConn{Conn: near, idle: time.Hour}
 		conn.watch(t.Context())
-		return &dumpStream{conn: conn, packets: NewReader(conn, 1, dumpOptions(maxReadBuffer))}
+		return &dumpStream{conn: conn, packets: mysqlpacket.NewReader(conn, 1, dumpOptions(maxReadBuffer))}
 	})
 }
 

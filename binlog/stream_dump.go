@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/client"
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/mysqlpacket"
 )
 
 // The buffer of a dump begins small, for a node may have hundreds that are idle, and grows
@@ -28,7 +30,7 @@ const (
 type dumpStream struct {
 	conn    *dumpConn
 	client  *client.Conn
-	packets *Reader
+	packets *mysqlpacket.Reader
 	run     eventRun
 	plan    resume
 	err     error // that has ended the dump
@@ -46,7 +48,7 @@ func openDump(ctx context.Context, cfg Config, plan resume) (*dumpStream, error)
 	}
 	options := dumpOptions(cfg.QueueBytes)
 	// go-mysql has read nothing ahead: the server was silent until it was asked.
-	s.packets = NewReader(s.client.Conn.Conn, s.client.Sequence, options)
+	s.packets = mysqlpacket.NewReader(s.client.Conn.Conn, s.client.Sequence, options)
 	if cfg.TLS != nil {
 		s.conn.limit = options.MaxBuffer
 	}
@@ -54,9 +56,9 @@ func openDump(ctx context.Context, cfg Config, plan resume) (*dumpStream, error)
 }
 
 // dumpOptions returns the limits of a dump that reads up to queueBytes ahead.
-func dumpOptions(queueBytes int64) Options {
+func dumpOptions(queueBytes int64) mysqlpacket.Options {
 	limit := min(max(queueBytes, minReadBuffer), maxReadBuffer)
-	return Options{MinBuffer: minReadBuffer, MaxBuffer: int(limit), MaxMessage: maxInnerEvent}
+	return mysqlpacket.Options{MinBuffer: minReadBuffer, MaxBuffer: int(limit), MaxMessage: maxInnerEvent}
 }
 
 // dialServer connects and logs in. Reads of the connection end with ctx.
@@ -133,7 +135,7 @@ func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
 		return nil, ctx.Err()
 	case errors.Is(err, os.ErrDeadlineExceeded) && !s.conn.by.IsZero():
 		return nil, nil
-	case errors.Is(err, ErrTooLarge):
+	case errors.Is(err, mysqlpacket.ErrTooLarge):
 		s.err = fmt.Errorf("%w: it sends an event of more than %d bytes", ErrDump, maxInnerEvent)
 	case err != nil && !errors.Is(err, io.EOF):
 		s.err = fmt.Errorf("%w: %w", errLost, err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/mysqlpacket"
 	"cdcd/internal/testenv/mysqltest"
 )
 
@@ -70,7 +71,7 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			near, far := net.Pipe()
 			dump := &dumpStream{conn: &dumpConn{Conn: near, idle: time.Hour, unread: sent}}
-			dump.packets = NewReader(dump.conn, 1, dumpOptions(0))
+			dump.packets = mysqlpacket.NewReader(dump.conn, 1, dumpOptions(0))
 			tailer := newTailer(Config{}.withDefaults())
 			tailer.reader = &reader{stream: dump, txn: txn}
 			began := time.Now()

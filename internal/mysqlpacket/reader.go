@@ -1,4 +1,4 @@
-package binlog
+package mysqlpacket
 
 import (
 	"errors"
