@@ -1,7 +1,6 @@
 package source
 
 import (
-	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -9,14 +8,15 @@ import (
 	"io"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/mysqlpacket"
 )
 
 // errBadResult says that an answer is none to a SELECT.
 var errBadResult = errors.New("the server's answer to a query cannot be read")
 
-// maxPacket is what one packet of the protocol holds; what is longer goes on in the
-// next one.
-const maxPacket = 1<<24 - 1
+// packets frames the results of [Server.Stream].
+type packets = mysqlpacket.Reader
 
 // Stream runs one SELECT and gives each row to f as it comes in the text protocol:
 // length-encoded strings, 0xFB for NULL. The bytes are valid until f returns. An
@@ -47,19 +47,20 @@ func (s *Server) stream(query string, f func(row []byte) error) (warnings uint16
 		return 0, err
 	}
 	if s.packets == nil {
+		opts := mysqlpacket.Options{MinBuffer: 64 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
 		// go-mysql reads no further than the end of an answer.
-		s.packets = &packets{r: bufio.NewReaderSize(s.conn.Conn.Conn, 64<<10)}
+		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
 	}
 	columns, err := s.columns()
 	if err != nil {
 		return 0, err
 	}
 	for range columns {
-		if _, err := s.packets.next(); err != nil {
+		if _, err := s.packets.Next(); err != nil {
 			return 0, err
 		}
 	}
-	if _, err := s.packets.next(); err != nil { // EOF
+	if _, err := s.packets.Next(); err != nil { // EOF
 		return 0, err
 	}
 	return s.rows(f)
@@ -94,7 +95,7 @@ func (s *Server) send(query string) error {
 
 // columns is how many columns the result has.
 func (s *Server) columns() (int, error) {
-	b, err := s.packets.next()
+	b, err := s.packets.Next()
 	if err != nil {
 		return 0, err
 	}
@@ -110,7 +111,7 @@ func (s *Server) columns() (int, error) {
 
 func (s *Server) rows(f func(row []byte) error) (warnings uint16, err error) {
 	for {
-		b, err := s.packets.next()
+		b, err := s.packets.Next()
 		switch {
 		case err != nil:
 			return 0, err
@@ -126,55 +127,6 @@ func (s *Server) rows(f func(row []byte) error) (warnings uint16, err error) {
 		}
 		if err := f(b); err != nil {
 			return 0, err
-		}
-	}
-}
-
-// packets takes packets from a connection.
-type packets struct {
-	r    *bufio.Reader
-	used int    // of r: the packet before
-	long []byte // a packet that does not fit into r
-}
-
-// next returns the payload of the next packet, valid until the next call.
-func (p *packets) next() ([]byte, error) {
-	if _, err := p.r.Discard(p.used); err != nil {
-		return nil, err
-	}
-	p.used = 0
-	header, err := p.r.Peek(4)
-	if err != nil {
-		return nil, err
-	}
-	n := int(binary.LittleEndian.Uint32(header) & maxPacket)
-	if 4+n > p.r.Size() {
-		return p.assemble()
-	}
-	b, err := p.r.Peek(4 + n)
-	if err != nil {
-		return nil, err
-	}
-	p.used = 4 + n
-	return b[4:], nil
-}
-
-// assemble reads a packet that does not fit into the buffer, of one part or more.
-func (p *packets) assemble() ([]byte, error) {
-	p.long = p.long[:0]
-	for {
-		var header [4]byte
-		if _, err := io.ReadFull(p.r, header[:]); err != nil {
-			return nil, err
-		}
-		n := int(binary.LittleEndian.Uint32(header[:]) & maxPacket)
-		have := len(p.long)
-		p.long = append(p.long, make([]byte, n)...)
-		if _, err := io.ReadFull(p.r, p.long[have:]); err != nil {
-			return nil, err
-		}
-		if n < maxPacket {
-			return p.long, nil
 		}
 	}
 }
