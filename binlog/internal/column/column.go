@@ -15,7 +15,7 @@ type Decoder struct {
 	Name    string
 	Decode  decodeFunc
 	simple  simple
-	kind    event.Kind // of what decodeBytes and decodeText yield
+	kind    event.Kind // of what decodeUint, decodeBytes and decodeText yield
 	size    int        // bytes of the value, or of the length before it
 	fsp     int        // fraction digits of temporal types
 	members int        // of ENUM and SET
@@ -62,9 +62,9 @@ func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong:
 		c.compileInt(def, w)
 	case schema.WireFloat:
-		c.Decode = decodeFloat32
+		c.Decode, c.kind, c.size = decodeUint, event.Float32, 4
 	case schema.WireDouble:
-		c.Decode = decodeFloat64
+		c.Decode, c.kind, c.size = decodeUint, event.Float64, 8
 	case schema.WireNewDecimal:
 		return c.compileDecimal(def, w)
 	case schema.WireBit:

@@ -3,6 +3,7 @@ package column
 import (
 	"encoding/binary"
 	"fmt"
+	"net/netip"
 	"strconv"
 
 	"cdcd/event"
@@ -35,7 +36,7 @@ func decodeInet4(c *Decoder, r *Cursor, v *event.Value) error {
 		return err
 	}
 	start := len(r.scratch)
-	r.scratch = appendInet4(r.scratch, b[:])
+	r.scratch = netip.AddrFrom4(b).AppendTo(r.scratch)
 	*v = event.Value{Kind: event.String, Bytes: r.kept(start)}
 	return nil
 }
@@ -49,16 +50,6 @@ func decodeInet6(c *Decoder, r *Cursor, v *event.Value) error {
 	r.scratch = appendInet6(r.scratch, b[:])
 	*v = event.Value{Kind: event.String, Bytes: r.kept(start)}
 	return nil
-}
-
-func appendInet4(dst, b []byte) []byte {
-	for i, c := range b {
-		if i > 0 {
-			dst = append(dst, '.')
-		}
-		dst = strconv.AppendUint(dst, uint64(c), 10)
-	}
-	return dst
 }
 
 // appendInet6 prints an address as the server does, so that a row looks the
@@ -76,7 +67,7 @@ func appendInet6(dst, b []byte) []byte {
 			}
 			dst, i = append(dst, ':'), i+length-1
 		case i == 6 && gap == 0 && (length == 6 || length == 5 && word(5) == 0xffff):
-			return appendInet4(dst, b[12:])
+			return netip.AddrFrom4([4]byte(b[12:])).AppendTo(dst)
 		default:
 			dst = strconv.AppendUint(dst, uint64(word(i)), 16)
 			if i < 7 {

@@ -15,7 +15,7 @@ func (c *Decoder) compileInt(def *schema.Column, w schema.WireColumn) {
 	c.size = map[uint8]int{schema.WireTiny: 1, schema.WireShort: 2, schema.WireInt24: 3, schema.WireLong: 4, schema.WireLongLong: 8}[w.Type]
 	c.Decode, c.simple = decodeInt, signed
 	if def.Unsigned || def.Zerofill {
-		c.Decode, c.simple = decodeUint, unsigned
+		c.Decode, c.simple, c.kind = decodeUint, unsigned, event.Uint
 	}
 }
 
@@ -29,30 +29,13 @@ func decodeInt(c *Decoder, r *Cursor, v *event.Value) error {
 	return nil
 }
 
+// decodeUint reads an unsigned integer, or the bits of a FLOAT or DOUBLE.
 func decodeUint(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.little(c.size)
 	if !ok {
 		return ErrRowShort
 	}
-	*v = event.Value{Kind: event.Uint, Num: n}
-	return nil
-}
-
-func decodeFloat32(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(4)
-	if !ok {
-		return ErrRowShort
-	}
-	*v = event.Value{Kind: event.Float32, Num: n}
-	return nil
-}
-
-func decodeFloat64(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(8)
-	if !ok {
-		return ErrRowShort
-	}
-	*v = event.Value{Kind: event.Float64, Num: n}
+	*v = event.Value{Kind: c.kind, Num: n}
 	return nil
 }
 
