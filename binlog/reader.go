@@ -1,14 +1,13 @@
 package binlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	"go.uber.org/zap"
-
-	"cmp"
 
 	"cdcd/binlog/internal/fields"
 	"cdcd/binlog/internal/gtid"

@@ -5,6 +5,7 @@ import (
 	"slices"
 )
 
+// Empty reports whether the set contains no GTID.
 func (s *MySQLSet) Empty() bool { return len(s.sids) == 0 }
 
 // Continues reports whether every source of s is in earlier too, with lower numbers only.
