@@ -53,8 +53,10 @@ func NewReader(in io.Reader, sequence byte, opts Options) *Reader {
 // to the caller, unless ReuseLarge is set.
 func (p *Reader) Next() ([]byte, error) {
 	for {
-		if err := p.readLarge(); err != nil {
-			return nil, err
+		for p.missing > 0 {
+			if err := p.readLarge(); err != nil {
+				return nil, err
+			}
 		}
 		if message := p.large; p.last {
 			p.large, p.last = nil, false
@@ -115,19 +117,17 @@ func (p *Reader) lend(length int) ([]byte, error) {
 	return p.buf[p.start-length : p.start : p.start], nil
 }
 
-// readLarge completes the current packet of a large message.
+// readLarge reads more of the current packet of a large message.
 func (p *Reader) readLarge() error {
-	for p.missing > 0 {
-		room := p.large[len(p.large):][:p.missing]
-		n := copy(room, p.buf[p.start:p.end])
-		if p.start += n; n == 0 {
-			var err error
-			if n, err = io.ReadAtLeast(p.in, room, 1); err != nil {
-				return err
-			}
+	room := p.large[len(p.large):][:p.missing]
+	n := copy(room, p.buf[p.start:p.end])
+	if p.start += n; n == 0 {
+		var err error
+		if n, err = io.ReadAtLeast(p.in, room, 1); err != nil {
+			return err
 		}
-		p.large, p.missing = p.large[:len(p.large)+n], p.missing-n
 	}
+	p.large, p.missing = p.large[:len(p.large)+n], p.missing-n
 	return nil
 }
 
