@@ -15,6 +15,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/binlog"
+	"cdcd/internal/mysqlpacket"
 	"cdcd/schema"
 )
 
@@ -23,8 +24,8 @@ type Server struct {
 	conn    *client.Conn
 	raw     net.Conn
 	tls     *tls.Config
-	timeout time.Duration // of a statement, 0 for none
-	packets *packets      // of Stream, once it was used
+	timeout time.Duration       // of a statement, 0 for none
+	packets *mysqlpacket.Reader // of Stream, once it was used
 }
 
 // Dial logs in, makes the session neutral and runs the initial statements. Whatever these

@@ -15,9 +15,6 @@ import (
 // errBadResult says that an answer is none to a SELECT.
 var errBadResult = errors.New("the server's answer to a query cannot be read")
 
-// packets frames the results of [Server.Stream].
-type packets = mysqlpacket.Reader
-
 // Stream runs one SELECT and gives each row to f as it comes in the text protocol:
 // length-encoded strings, 0xFB for NULL. The bytes are valid until f returns. An
 // error of f ends the connection, as an end of ctx does. A connection that ends among

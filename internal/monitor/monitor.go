@@ -52,7 +52,7 @@ func (s *Status) Replication() string {
 
 // Problem is a condition that an operator should know of.
 type Problem struct {
-	source.Finding
+	event.Finding
 	// Blocking means that changes of captured tables do not reach the server's binlog now.
 	Blocking bool
 
@@ -294,7 +294,7 @@ func (c *checker) readVariables(ctx context.Context) error {
 }
 
 func (c *checker) warn(key, format string, args ...any) *Problem {
-	p := &Problem{Finding: source.Finding{Text: fmt.Sprintf(format, args...)}, key: key}
+	p := &Problem{Finding: event.Finding{Text: fmt.Sprintf(format, args...)}, key: key}
 	c.status.Problems = append(c.status.Problems, p)
 	return p
 }
