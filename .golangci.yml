@@ -81,10 +81,8 @@ linters:
             - {pkg: math/rand$, desc: math/rand/v2}
         product:
           list-mode: lax
-          files: ["!$test", "!**/internal/**", "!**/cmd/**"]
-          allow: [cdcd/internal/java, cdcd/internal/panics, cdcd/internal/message, cdcd/internal/monitor]
+          files: ["!$test", "!**/internal/{testenv,oracle,suite,lint,tools}/**", "!**/cmd/**"]
           deny:
-            - {pkg: cdcd/internal, desc: internal is for tests and tools}
             - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: the independent consumer of tests}
             - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: metrics go to the registry that is passed in}
     errcheck:
@@ -202,9 +200,9 @@ linters:
       # asked for its error, in plain sight.
       - source: ^\s*defer .*\.Close\(\)$
         linters: [errcheck]
-      # internal holds what tests, the demo and the benchmarks share: it starts
-      # processes with arguments of its own making and reports on the terminal.
-      - path: ^internal/
+      # These serve tests, the demo and the benchmarks: they start processes with
+      # their own arguments and report on the terminal.
+      - path: ^internal/(testenv|oracle|suite|lint|tools)/
         linters: [forbidigo, gosec]
       # main owns the terminal, the root context and the exit code.
       - path: ^cmd/

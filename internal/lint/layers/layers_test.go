@@ -20,6 +20,9 @@ func TestImportTable(t *testing.T) {
 	for file, imports := range readImports(t) {
 		pkg := path.Dir(file)
 		may, known := lookup(table, pkg)
+		if own, ok := table[file]; ok { // a file's row replaces its package's
+			may = own
+		}
 		if !known {
 			t.Errorf("%s has no row in docs/architecture.md's import table", pkg)
 		}

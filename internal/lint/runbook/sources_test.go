@@ -39,13 +39,14 @@ func (m message) counts() bool { return m.kind >= named }
 // place, or the name of the setting, is added by who calls them.
 var decoding = []string{
 	"binlog", "schema", "event", "snapshot", "offsets", "sink/format", "connector/property", "connector/signal",
+	"binlog/internal/column", "binlog/internal/fields",
 }
 
 // readMessages returns the messages of the product.
 func readMessages(t *testing.T) (all []message) {
 	t.Helper()
 	for _, s := range readSources(t) {
-		r := reader{files: s.files, decodes: slices.Contains(decoding, path.Dir(s.name))}
+		r := reader{files: s.files, decodes: slices.Contains(decoding, path.Dir(s.name)), internal: strings.Contains(s.name, "/internal/")}
 		for _, d := range s.syntax.Decls {
 			r.declaration(d)
 		}
@@ -69,7 +70,7 @@ func readSources(t *testing.T) (all []source) {
 		switch {
 		case err != nil:
 			return err
-		case path.Dir(name) == "internal" && name != "internal/monitor" && name != "internal/java":
+		case path.Dir(name) == "internal" && slices.Contains([]string{"testenv", "oracle", "suite", "lint", "tools"}, d.Name()):
 			return fs.SkipDir
 		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
 			return fs.SkipDir
@@ -93,10 +94,11 @@ func readSources(t *testing.T) (all []source) {
 
 // reader collects the messages of a file.
 type reader struct {
-	files   *token.FileSet
-	decodes bool
-	checks  bool // the method that is read looks at the server
-	all     []message
+	files    *token.FileSet
+	decodes  bool
+	internal bool // exported names are not part of the API
+	checks   bool // the method that is read looks at the server
+	all      []message
 }
 
 func (r *reader) add(k kind, e ast.Expr) {
@@ -147,7 +149,7 @@ func (r *reader) values(v *ast.ValueSpec) {
 			continue
 		}
 		k := named
-		if r.decodes && !v.Names[i].IsExported() {
+		if r.decodes && (r.internal || !v.Names[i].IsExported()) {
 			k = detail
 		}
 		r.add(k, call.Args[0])
