@@ -44,15 +44,18 @@ func Breaks(written, next string) []Break {
 func resolveReferences(root *avro.SchemaNode) *avro.SchemaNode {
 	defined := map[string]*avro.SchemaNode{}
 	for _, t := range listTypes(root, "") {
-		switch t.Type {
-		case "null", "boolean", "int", "long", "float", "double", "bytes", "string", "array", "map", "union":
-		case "record", "enum", "fixed":
+		switch { // Type does not identify a reference: a record may be named "map"
+		case t.Name != "":
 			defined[fullName(t.SchemaNode)] = t.SchemaNode
-		default:
+		case t.Items == nil && t.Values == nil && t.Branches == nil && !isPrimitive(t.Type):
 			*t.SchemaNode = *cmp.Or(defined[t.scope+"."+t.Type], defined[t.Type], t.SchemaNode)
 		}
 	}
 	return root
+}
+
+func isPrimitive(name string) bool {
+	return slices.Contains([]string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}, name)
 }
 
 // comparison has the pairs of records that were compared: each breaks once, also where

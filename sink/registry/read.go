@@ -81,7 +81,7 @@ func compileDecoder(text string) (*avro.Schema, error) {
 	}
 	// A Go map would lose the order of the entries. An array of pairs has the same encoding.
 	for i, t := range slices.Backward(listTypes(root, "")) {
-		if t.Type == "map" {
+		if t.Values != nil {
 			fields := []avro.SchemaField{{Name: "key", Type: avro.SchemaNode{Type: "string"}}, {Name: "value", Type: *t.Values}}
 			entry := avro.SchemaNode{Type: "record", Name: fmt.Sprint("@entry", i), Namespace: t.scope, Fields: fields}
 			// The array is wrapped in a record, because a union must not contain two arrays.
