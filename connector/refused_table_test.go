@@ -11,7 +11,6 @@ import (
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
-	"cdcd/sink/target"
 )
 
 // TestClassify_Kafka: what Kafka refuses is the sink's, and what a grant mends is tried
@@ -23,7 +22,7 @@ func TestClassify_Kafka(t *testing.T) {
 			t.Errorf("%v: class %s, again %v", err, class, got)
 		}
 	}
-	f(&kafka.TxnError{Err: target.Retryable("sink", kafkago.TransactionalIDAuthorizationFailed)}, true)
+	f(&kafka.TxnError{Err: kafkago.TransactionalIDAuthorizationFailed}, true)
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.TopicAuthorizationFailed}, true)
 	f(&kafka.ProduceError{Class: kafka.Renew, Err: kafkago.UnknownProducerId}, true)
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.InvalidRecord}, false)

@@ -90,5 +90,8 @@ func rebuild(ctx context.Context, store History, out target.Sink, newest schema.
 		}
 		lost = append(lost, t)
 	}
+	if len(lost) == 0 {
+		return nil
+	}
 	return store.PutTables(ctx, lost)
 }

@@ -30,7 +30,7 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("query the server: %w", context.Cause(ctx))
-	case errors.Is(err, io.EOF): // it would say that all is well
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // callers take io.EOF for success
 		return fmt.Errorf("query the server: the connection ended: %w", io.ErrUnexpectedEOF)
 	case err != nil:
 		return fmt.Errorf("query the server: %w", err)

@@ -23,6 +23,9 @@ func (e *TxnError) Error() string {
 
 func (e *TxnError) Unwrap() error { return e.Err }
 
+// As makes a refusal a [target.Error], without hiding the broker's code in Err.
+func (e *TxnError) As(to any) bool { return errors.As(retryRefusal(e.Err), to) }
+
 // coordinators is our own table of the coordinator: one entry, asked for at once
 // after an error. One goroutine at a time uses it.
 type coordinators struct {

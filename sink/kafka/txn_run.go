@@ -194,7 +194,7 @@ func (t *Transactional) insist(ctx context.Context, op string, step Step, f func
 		case ctx.Err() != nil && !step.ends():
 			return context.Cause(ctx)
 		case class == Fatal:
-			return &TxnError{Op: op, ID: t.id, Err: retryRefusal(err)}
+			return &TxnError{Op: op, ID: t.id, Err: err}
 		case class == Resolve, step.ends() && ctx.Err() != nil, time.Now().After(deadline):
 			return &ResolveError{Op: op, Err: last}
 		case class == Refresh:
