@@ -2,10 +2,18 @@ package offsets
 
 import "cdcd/internal/oracle/mutant"
 
+// opening is set while a daemon with the bug AnySession applies a Session command.
+var opening bool
+
 var _ = mutant.Replace(mutant.AnySession, (*State).open, func(s *State, c Session) error {
-	err := s.open(c)
-	if err != nil && c.ID > s.connector(c.Connector).session.ID {
-		s.ensure(c.Connector).session, err = c, nil
+	opening = true
+	defer func() { opening = false }()
+	return s.open(c)
+})
+
+var _ = mutant.Replace(mutant.AnySession, (*State).Owns, func(s *State, node, name string, g Generation) error {
+	if opening {
+		return nil
 	}
-	return err
+	return s.Owns(node, name, g)
 })

@@ -22,7 +22,7 @@ var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Tra
 	}
 	claim := target.Claim{ProducerID: owner.id, Epoch: owner.epoch}
 	if found {
-		claim.Last = &last
+		claim.Last, claim.Foreign = &last, checkOrigin(last, t.cfg, t.kafkaID)
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err == nil {
