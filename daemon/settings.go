@@ -28,7 +28,7 @@ type Settings struct {
 }
 
 // target chooses the system that a connector writes to.
-func (s Settings) target(cfg config.Config) target.Target { //nolint:iface // callers must not depend on the choice
+func (s Settings) target(cfg config.Config) target.Target {
 	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
 }
 

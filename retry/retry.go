@@ -55,5 +55,5 @@ func (b *Backoff) Do(ctx context.Context, attempt func() (again bool, err error)
 	}
 }
 
-// Reset makes the next delay Min. An attempt that made progress calls it.
+// Reset restarts the delays at Min. An attempt that made progress calls it.
 func (b *Backoff) Reset() { b.failures = 0 }

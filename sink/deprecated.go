@@ -15,22 +15,60 @@ import (
 // Deprecated: use [event.Finding].
 type Finding = event.Finding
 
-// These have moved.
+// Claim has moved.
 //
-// Deprecated: use the same names in package target.
-type (
-	Claim          = target.Claim
-	Destination    = target.Destination
-	Grant          = target.Grant
-	Needs          = target.Needs
-	Owner          = target.Owner
-	PartitionError = target.PartitionError
-	Peeked         = target.Peeked
-	Report         = target.Report
-	StateRecord    = target.StateRecord
-	TableRecord    = target.TableRecord
-	TooLargeError  = target.TooLargeError
-)
+// Deprecated: use [target.Claim].
+type Claim = target.Claim
+
+// Destination has moved.
+//
+// Deprecated: use [target.Destination].
+type Destination = target.Destination
+
+// Grant has moved.
+//
+// Deprecated: use [target.Grant].
+type Grant = target.Grant
+
+// Needs has moved.
+//
+// Deprecated: use [target.Needs].
+type Needs = target.Needs
+
+// Owner has moved.
+//
+// Deprecated: use [target.Owner].
+type Owner = target.Owner
+
+// PartitionError has moved.
+//
+// Deprecated: use [target.PartitionError].
+type PartitionError = target.PartitionError
+
+// Peeked has moved.
+//
+// Deprecated: use [target.Peeked].
+type Peeked = target.Peeked
+
+// Report has moved.
+//
+// Deprecated: use [target.Report].
+type Report = target.Report
+
+// StateRecord has moved.
+//
+// Deprecated: use [target.StateRecord].
+type StateRecord = target.StateRecord
+
+// TableRecord has moved.
+//
+// Deprecated: use [target.TableRecord].
+type TableRecord = target.TableRecord
+
+// TooLargeError has moved.
+//
+// Deprecated: use [target.TooLargeError].
+type TooLargeError = target.TooLargeError
 
 // These have moved.
 //
@@ -50,41 +88,105 @@ func ResetCommand(connector, to string) string { return target.ResetCommand(conn
 // Deprecated: use [target.StateTopic].
 func StateTopic(connector string) string { return target.StateTopic(connector) }
 
-// These have moved.
+// Options has moved.
 //
-// Deprecated: use the same names in package stdout.
-type (
-	Options = stdout.Options
-	Stdout  = stdout.Stdout
-)
+// Deprecated: use [stdout.Options].
+type Options = stdout.Options
+
+// Stdout has moved.
+//
+// Deprecated: use [stdout.Stdout].
+type Stdout = stdout.Stdout
 
 // NewStdout has moved.
 //
 // Deprecated: use [stdout.New].
 func NewStdout(w io.Writer, o Options) *Stdout { return stdout.New(w, o) }
 
-// These have moved.
+// Brokers has moved.
 //
-// Deprecated: use the same names in package kafka.
-type (
-	Brokers       = kafka.Brokers
-	Class         = kafka.Class
-	Compression   = kafka.Compression
-	Config        = kafka.Config
-	Events        = kafka.Events
-	Failure       = kafka.Failure
-	Kafka         = kafka.Kafka
-	ProduceError  = kafka.ProduceError
-	Produced      = kafka.Produced
-	Reader        = kafka.Reader
-	ResolveError  = kafka.ResolveError
-	SASL          = kafka.SASL
-	Step          = kafka.Step
-	TopicDefaults = kafka.TopicDefaults
-	Transactional = kafka.Transactional
-	TxnConfig     = kafka.TxnConfig
-	TxnError      = kafka.TxnError
-)
+// Deprecated: use [kafka.Brokers].
+type Brokers = kafka.Brokers
+
+// Class has moved.
+//
+// Deprecated: use [kafka.Class].
+type Class = kafka.Class
+
+// Compression has moved.
+//
+// Deprecated: use [kafka.Compression].
+type Compression = kafka.Compression
+
+// Config has moved.
+//
+// Deprecated: use [kafka.Config].
+type Config = kafka.Config
+
+// Events has moved.
+//
+// Deprecated: use [kafka.Events].
+type Events = kafka.Events
+
+// Failure has moved.
+//
+// Deprecated: use [kafka.Failure].
+type Failure = kafka.Failure
+
+// Kafka has moved.
+//
+// Deprecated: use [kafka.Kafka].
+type Kafka = kafka.Kafka
+
+// ProduceError has moved.
+//
+// Deprecated: use [kafka.ProduceError].
+type ProduceError = kafka.ProduceError
+
+// Produced has moved.
+//
+// Deprecated: use [kafka.Produced].
+type Produced = kafka.Produced
+
+// Reader has moved.
+//
+// Deprecated: use [kafka.Reader].
+type Reader = kafka.Reader
+
+// ResolveError has moved.
+//
+// Deprecated: use [kafka.ResolveError].
+type ResolveError = kafka.ResolveError
+
+// SASL has moved.
+//
+// Deprecated: use [kafka.SASL].
+type SASL = kafka.SASL
+
+// Step has moved.
+//
+// Deprecated: use [kafka.Step].
+type Step = kafka.Step
+
+// TopicDefaults has moved.
+//
+// Deprecated: use [kafka.TopicDefaults].
+type TopicDefaults = kafka.TopicDefaults
+
+// Transactional has moved.
+//
+// Deprecated: use [kafka.Transactional].
+type Transactional = kafka.Transactional
+
+// TxnConfig has moved.
+//
+// Deprecated: use [kafka.TxnConfig].
+type TxnConfig = kafka.TxnConfig
+
+// TxnError has moved.
+//
+// Deprecated: use [kafka.TxnError].
+type TxnError = kafka.TxnError
 
 // These have moved.
 //

@@ -1,9 +1,6 @@
 package property
 
-import (
-	"cdcd/internal/java"
-	"cdcd/internal/redact"
-)
+import "cdcd/internal/java"
 
 // These names moved to an internal package. The aliases keep released programs compiling.
 
@@ -20,9 +17,3 @@ func ParseMatcher(list string) (*Matcher, error) { return java.ParseMatcher(list
 func ParseRewrite(regex, replacement string) (*Rewrite, error) {
 	return java.ParseRewrite(regex, replacement)
 }
-
-// Secret is a string that prints as a placeholder. Only Reveal returns its value.
-type Secret = redact.Secret
-
-// NewSecret wraps a string in a [Secret].
-func NewSecret(text string) Secret { return redact.NewSecret(text) }

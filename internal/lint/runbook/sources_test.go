@@ -39,14 +39,14 @@ func (m message) counts() bool { return m.kind >= named }
 // place, or the name of the setting, is added by who calls them.
 var decoding = []string{
 	"binlog", "schema", "event", "snapshot", "offsets", "sink/format", "connector/property", "connector/signal",
-	"binlog/internal/column", "binlog/internal/fields",
+	"binlog/internal/column", "binlog/internal/fields", "internal/decimal", "internal/mysqlpacket",
 }
 
 // readMessages returns the messages of the product.
 func readMessages(t *testing.T) (all []message) {
 	t.Helper()
 	for _, s := range readSources(t) {
-		r := reader{files: s.files, decodes: slices.Contains(decoding, path.Dir(s.name)), internal: strings.Contains(s.name, "/internal/")}
+		r := reader{files: s.files, decodes: slices.Contains(decoding, path.Dir(s.name)), internal: strings.Contains(s.name, "internal/")}
 		for _, d := range s.syntax.Decls {
 			r.declaration(d)
 		}

@@ -71,7 +71,7 @@ type splitPoint struct {
 	events      int
 }
 
-// Sink implements connector.Sink and connector.Splitter in memory.
+// Sink is a [target.Writer] in memory that also accepts split transactions.
 type Sink struct {
 	records     []record
 	checkpoints []checkpoint

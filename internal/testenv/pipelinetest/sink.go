@@ -132,11 +132,11 @@ type Transcript struct {
 // Append implements [target.Transactional].
 func (s *Transcript) Append(_ context.Context, b *format.Batch) error {
 	for i, r := range b.Records {
-		text := fmt.Sprintf("%s %s %s", r.Topic.Name, b.Key(i), b.Value(i))
+		text := fmt.Appendf(nil, "%s %s %s", r.Topic.Name, b.Key(i), b.Value(i))
 		for _, h := range ReadHeaders(r.Headers) {
-			text += fmt.Sprintf(" %s=%s", h.Name, *h.Value)
+			text = fmt.Appendf(text, " %s=%s", h.Name, *h.Value)
 		}
-		s.Records = append(s.Records, text)
+		s.Records = append(s.Records, string(text))
 	}
 	return nil
 }

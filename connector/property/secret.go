@@ -1,0 +1,9 @@
+package property
+
+import "cdcd/internal/redact"
+
+// Secret is a string that prints as a placeholder. Only Reveal returns its value.
+type Secret = redact.Secret
+
+// NewSecret wraps a string in a [Secret].
+func NewSecret(text string) Secret { return redact.NewSecret(text) }
