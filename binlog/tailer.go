@@ -101,15 +101,16 @@ var ErrInterrupted = errors.New("the connection to the server broke inside of a 
 
 // Tailer follows a server's binlog. One goroutine at a time calls Next and Poll.
 type Tailer struct {
-	cfg    Config
-	reader *reader      // nil when not connected
-	hold   *hold        // has what last lists, or the reader reads it again
-	temps  *temporaries // as of last
-	tagger *tagger
-	last   event.Position // the last boundary between transactions
-	left   *leftPlace     // that of last, where the server does not have it; else nil
-	since  time.Time      // when it last connected
-	closed bool
+	cfg           Config
+	reader        *reader      // nil when not connected
+	hold          *hold        // has what last lists, or the reader reads it again
+	temps         *temporaries // as of last
+	tagger        *tagger
+	last          event.Position // the last boundary between transactions
+	left          *leftPlace     // that of last, where the server does not have it; else nil
+	since         time.Time      // when it last connected
+	closed        bool
+	separateItems bool // Poll never returns an event.Transaction
 
 	lastFile fileIdentity
 	checked  time.Time // when the binlog was last checked for a reset
@@ -143,6 +144,7 @@ func OpenFiles(cfg Config, paths ...string) (*Tailer, error) {
 		return nil, err
 	}
 	t := newTailer(cfg)
+	t.separateItems = true
 	t.reader, err = newReader(t.readerConfig(), s, cfg.Start)
 	return t, err
 }
@@ -211,7 +213,7 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 
 // Poll is Next for an item that is on its way. It returns nil at once where the server has
 // sent all it has, and nil with more where the next item has not come by the deadline. A small
-// transaction is one item.
+// transaction is one item, except after [OpenFiles].
 //
 // A server sends what it has whenever its buffer is full, and when it reaches the end of its
 // binlog. So a dump that pauses within an event or a group is not at that end.
@@ -225,7 +227,11 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 		deadline = longAgo()
 	}
 	r.stream.SetDeadline(deadline)
-	item, err = r.nextSmall(ctx)
+	if t.separateItems {
+		item, err = r.next(ctx)
+	} else {
+		item, err = r.nextSmall(ctx)
+	}
 	r.stream.SetDeadline(time.Time{})
 	switch {
 	case err == nil:

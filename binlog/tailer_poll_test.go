@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"testing"
@@ -88,4 +89,25 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 	f("within a packet", packetsOf(make([]byte, 100))[:50], nil, true)
 	f("within a large packet", packetsOf(make([]byte, maxLent+1))[:50], nil, true)
 	f("within a group", nil, &event.Txn{}, true)
+}
+
+// Programs that poll files need not handle event.Transaction.
+func TestTailer_PollOfFilesReturnsSeparateItems(t *testing.T) {
+	h := smallTransactions(3)
+	cfg := Config{Flavor: h.flavor, Start: event.Position{File: "binlog.000001"}, Tables: testTables(t), Capture: captured}
+	tailer, err := OpenFiles(cfg, binlogFile(t, t.TempDir(), cfg.Start.File, h.raws))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tailer.Close()
+	commits := 0
+	item, err := tailer.Next(t.Context())
+	for ; item != nil; item, _, err = tailer.Poll(t.Context(), longAgo()) {
+		if _, ok := item.(event.Commit); ok {
+			commits++
+		}
+	}
+	if commits != 3 || !errors.Is(err, io.EOF) {
+		t.Errorf("%d commits, then %v; want 3 and io.EOF", commits, err)
+	}
 }
