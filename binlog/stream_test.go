@@ -25,6 +25,7 @@ type fakeStream struct {
 	err    error
 	closed bool
 	lent   []byte // the last event
+	batch  [1][]byte
 }
 
 var _ Stream = (*fakeStream)(nil)
@@ -40,7 +41,7 @@ func (s *fakeStream) Next(ctx context.Context) ([][]byte, error) {
 		clear(s.lent) // as a dump writes over it
 	}
 	s.lent, s.raws = slices.Clone(s.raws[0]), s.raws[1:]
-	return [][]byte{s.lent}, nil
+	return append(s.batch[:0], s.lent), nil
 }
 
 func (s *fakeStream) Verified() bool        { return false }
