@@ -36,8 +36,8 @@ func tailCommand() *cobra.Command {
 			"With --snapshot the rows that are there come first (op r), then the changes. A bar on\n" +
 			"stderr says how far they are while stdout goes to a file or a pipe. Nothing is kept\n" +
 			"of it: the next time all rows come again.\n\n" +
-			"--format avro, and others that need a schema registry, have one in memory, unless\n" +
-			"--registry names another. What the records say is printed as JSON.",
+			"The formats avro, jsonschema and protobuf use a schema registry in memory, unless\n" +
+			"--registry names another. Avro records are decoded and printed as JSON.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return tail(cmd, f) },
 	}
