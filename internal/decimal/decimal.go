@@ -180,9 +180,8 @@ func (s *Layout) AppendPacked(dst, text []byte, negative bool) ([]byte, bool) {
 		if negative {
 			x = ^x
 		}
-		for shift := 8 * (int(g.size) - 1); shift >= 0; shift -= 8 {
-			dst = append(dst, byte(x>>shift))
-		}
+		end := len(dst) + int(g.size)
+		dst = binary.BigEndian.AppendUint32(dst, x<<((32-8*g.size)&31))[:end]
 		text = text[g.digits:]
 	}
 	dst[start] ^= 0x80
