@@ -17,7 +17,7 @@ import (
 // suspect is a daemon with a bug, and how it is found out.
 type suspect struct {
 	name  string
-	bug   mutant.Bug
+	bugs  []mutant.Bug
 	props map[string]string
 	// run leads to where the bug shows. It is not told whether it did: what does
 	// not arrive is waited for a while only.
@@ -54,7 +54,7 @@ func TestMutants(t *testing.T) {
 
 func (m suspect) caught(t *testing.T, g ground) {
 	t.Helper()
-	report := m.judged(t, g, daemontest.BuildMutant(t, m.bug))
+	report := m.judged(t, g, daemontest.BuildMutant(t, m.bugs...))
 	t.Log(report.Summary())
 	for _, i := range m.want {
 		if report.Counts[i] == 0 {

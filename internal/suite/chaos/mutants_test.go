@@ -20,44 +20,44 @@ import (
 func suspects() []suspect {
 	return []suspect{{
 		name: "goes on from raft's copy of the position", level: 2, run: behindMirror, quick: true,
-		bug:  mutant.BehindMirror,
+		bugs: []mutant.Bug{mutant.BehindMirror},
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}, {
 		name: "reads the state before it is the owner", level: 2, run: zombieOfAStart,
-		bug:  mutant.EarlyState,
+		bugs: []mutant.Bug{mutant.EarlyState},
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}, {
 		name: "takes part without a session of its own", level: 2, run: zombieOfAStop, props: hasty(),
-		bug:  mutant.NoSession,
+		bugs: []mutant.Bug{mutant.NoSession},
 		want: []checker.Invariant{checker.Session},
 	}, {
 		name: "writes a refused batch again as another producer", level: 2, run: zombieOfABatch,
-		bug:  mutant.Zombie,
+		bugs: []mutant.Bug{mutant.Zombie, mutant.Stubborn}, // a long pause would stop the connector first
 		want: []checker.Invariant{checker.Duplicate},
 	}, {
 		name: "repeats EndTxn when in doubt", level: 1, run: lateCommit,
 		props: map[string]string{
 			"producer.override.request.timeout.ms": "1000", "producer.override.batch.size": "4096", "producer.override.max.request.size": "8192",
 		},
-		bug:  mutant.BlindEndTxn,
+		bugs: []mutant.Bug{mutant.BlindEndTxn},
 		want: []checker.Invariant{checker.Loss, checker.Atomicity},
 	}, {
 		name: "commits in the middle of a transaction", level: 2, run: largeBehindCommit,
 		props: map[string]string{"producer.override.buffer.memory": "1048576", "producer.override.batch.size": "1"},
-		bug:   mutant.MidCommit,
+		bugs:  []mutant.Bug{mutant.MidCommit},
 		want:  []checker.Invariant{checker.Atomicity},
 	}, {
 		name: "is a transaction ahead with the position", level: 2, run: killedBetween,
-		bug:  mutant.AheadPosition,
+		bugs: []mutant.Bug{mutant.AheadPosition},
 		want: []checker.Invariant{checker.Loss},
 	}, {
 		name: "shares the state partition with another connector", level: 2, run: neighbours, state: "__cdcd-state-shared",
-		bug:  mutant.SharedState,
+		bugs: []mutant.Bug{mutant.SharedState},
 		want: []checker.Invariant{checker.Loss, checker.Chain},
 	}, {
 		name: "reconnects in the middle of a transaction", level: 2, run: cutInside,
 		props: map[string]string{"producer.override.buffer.memory": "1048576", "max.queue.size.in.bytes": "1048576"},
-		bug:   mutant.MidReconnect,
+		bugs:  []mutant.Bug{mutant.MidReconnect},
 		want:  []checker.Invariant{checker.Loss, checker.Final},
 	}}
 }

@@ -43,8 +43,9 @@ func suspects() []suspect {
 		name: "repeats EndTxn when in doubt", bugs: []mutant.Bug{mutant.BlindEndTxn}, level: 1, props: small, big: 2000, make: (*storm).staleCommit,
 		want: []checker.Invariant{checker.Atomicity},
 	}, {
-		name: "commits in the middle of a transaction", bugs: []mutant.Bug{mutant.MidCommit}, level: 2, big: 10_000,
-		props: map[string]string{"producer.override.buffer.memory": "1048576"}, make: (*storm).slowCommit,
+		name: "commits in the middle of a transaction", bugs: []mutant.Bug{mutant.MidCommit}, level: 2, big: 500,
+		// With one record in each batch, few bytes fill the buffer, so the sink cuts instead of streaming.
+		props: map[string]string{"producer.override.buffer.memory": "1048576", "producer.override.batch.size": "1"}, make: (*storm).slowCommit,
 		want: []checker.Invariant{checker.Atomicity},
 	}, {
 		name: "goes on from raft's copy of the position", bugs: []mutant.Bug{mutant.BehindMirror}, level: 2, big: 200,
