@@ -96,8 +96,7 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 // of the old one, MySQL sends heartbeats until the new file has grown to the old offset. Only
 // the first file of a binlog can have that name.
 func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error {
-	live := t.reader.cfg.lastFile != nil
-	if !live || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checked) < 2*t.cfg.ReadTimeout {
+	if t.fromFiles || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checked) < 2*t.cfg.ReadTimeout {
 		return nil
 	}
 	t.checked = time.Now()

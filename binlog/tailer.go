@@ -101,16 +101,16 @@ var ErrInterrupted = errors.New("the connection to the server broke inside of a 
 
 // Tailer follows a server's binlog. One goroutine at a time calls Next and Poll.
 type Tailer struct {
-	cfg           Config
-	reader        *reader      // nil when not connected
-	hold          *hold        // has what last lists, or the reader reads it again
-	temps         *temporaries // as of last
-	tagger        *tagger
-	last          event.Position // the last boundary between transactions
-	left          *leftPlace     // that of last, where the server does not have it; else nil
-	since         time.Time      // when it last connected
-	closed        bool
-	separateItems bool // Poll never returns an event.Transaction
+	cfg       Config
+	reader    *reader      // nil when not connected
+	hold      *hold        // has what last lists, or the reader reads it again
+	temps     *temporaries // as of last
+	tagger    *tagger
+	last      event.Position // the last boundary between transactions
+	left      *leftPlace     // that of last, where the server does not have it; else nil
+	since     time.Time      // when it last connected
+	closed    bool
+	fromFiles bool // opened by OpenFiles
 
 	lastFile fileIdentity
 	checked  time.Time // when the binlog was last checked for a reset
@@ -144,7 +144,7 @@ func OpenFiles(cfg Config, paths ...string) (*Tailer, error) {
 		return nil, err
 	}
 	t := newTailer(cfg)
-	t.separateItems = true
+	t.fromFiles = true
 	t.reader, err = newReader(t.readerConfig(), s, cfg.Start)
 	return t, err
 }
@@ -227,7 +227,7 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 		deadline = longAgo()
 	}
 	r.stream.SetDeadline(deadline)
-	if t.separateItems {
+	if t.fromFiles {
 		item, err = r.next(ctx)
 	} else {
 		item, err = r.nextSmall(ctx)

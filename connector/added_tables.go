@@ -104,7 +104,7 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		for _, t := range tables {
 			b.tracker.Put(t)
 		}
-		if err := keep(s.deps.Store, s.out)(ctx, tables); err != nil {
+		if err := s.storeTables(ctx, tables); err != nil {
 			return err
 		}
 		b.state.Schema = b.tracker.Version()

@@ -153,7 +153,7 @@ func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) 
 		return nil, err
 	}
 	if gone := tracker.Untrack(); len(gone) > 0 {
-		if err := keep(s.deps.Store, s.out)(ctx, gone); err != nil {
+		if err := s.storeTables(ctx, gone); err != nil {
 			return nil, err
 		}
 		tables, state.Schema = append(tables, gone...), tracker.Version()
@@ -361,7 +361,7 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 // gives them: connectors of one process share what is equal there.
 func (s *session) storeFirst(ctx context.Context, b *startPoint, tables []*schema.Table) error {
 	turn := &permit{limiter: s.deps.Turns}
-	if err := turn.do(ctx, func() error { return keep(s.deps.Store, s.out)(ctx, tables) }); err != nil {
+	if err := turn.do(ctx, func() error { return s.storeTables(ctx, tables) }); err != nil {
 		return err
 	}
 	if err := s.tellFirst(ctx, b); err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/testenv/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -19,7 +20,7 @@ func (failingEncoder) Plan(*schema.Table) (format.Plan, error) { return nil, pip
 func TestCommitLag_RegistryUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items, sink := changed(2*time.Second), &stuck{metrics: NewMetrics("c", nil)}
-		session := func(e Encoder) error {
+		session := func(e pipeline.Encoder) error {
 			sink.metrics.commits.begin()
 			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, e, 1<<20)
 			p.Metrics = pipelineMetrics{sink.metrics}

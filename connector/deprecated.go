@@ -7,6 +7,8 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/sink/format"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 	"cdcd/source"
@@ -416,3 +418,10 @@ func (l legacySink) Tables(ctx context.Context) ([]target.TableRecord, error) {
 }
 
 func (l legacySink) Abort(context.Context) error { return l.Close() }
+
+// Encoder compiles plans; *format.JSON implements it.
+//
+// Deprecated: nothing in this package accepts an Encoder.
+type Encoder interface {
+	Plan(t *schema.Table) (format.Plan, error)
+}

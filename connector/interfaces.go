@@ -6,7 +6,6 @@ import (
 	"cdcd/event"
 	"cdcd/offsets"
 	"cdcd/schema"
-	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
 
@@ -87,9 +86,4 @@ type Stored struct {
 	Fenced  bool           // that session wrote in Kafka transactions: Kafka may know a later state
 	Session uint64         // the newest
 	Tables  schema.Version // the newest
-}
-
-// Encoder compiles plans; *format.JSON implements it.
-type Encoder interface {
-	Plan(t *schema.Table) (format.Plan, error)
 }

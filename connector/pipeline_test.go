@@ -14,7 +14,7 @@ import (
 	"cdcd/schema"
 )
 
-func testConfig(src Source, sink Sink, enc Encoder, queueBytes int64) pipeline.Config {
+func testConfig(src Source, sink Sink, enc pipeline.Encoder, queueBytes int64) pipeline.Config {
 	out, atomic := adaptSink(sink)
 	return pipeline.Config{
 		Source: src, Sink: out, Atomic: atomic, Encoder: enc, Workers: 4, QueueBytes: queueBytes, Metrics: pipelineMetrics{NewMetrics("test", nil)},

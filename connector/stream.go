@@ -66,7 +66,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
 		Source: src, Encoder: s.json, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.fenced(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
-		Version: s.at.tracker.Version, StoreTables: keep(s.deps.Store, s.out), Capture: s.cfg.Filter.Table,
+		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table,
 	}
 	if n := s.notifications(); n != nil {
 		p.Notify = n.sendFromSource

@@ -39,15 +39,13 @@ func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*sc
 	return t, t.Restore(history, v)
 }
 
-// keep returns what stores table versions before rows use them: in the store,
-// and where the sink keeps a history too, with the next commit.
-func keep(store History, out target.Sink) func(context.Context, []*schema.Table) error {
-	return func(ctx context.Context, tables []*schema.Table) error {
-		if err := store.PutTables(ctx, tables); err != nil {
-			return fmt.Errorf("store table versions: %w", err)
-		}
-		return keepAgain(out, tables)
+// storeTables stores table versions before rows use them. A transactional sink also writes them
+// with its next commit.
+func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error {
+	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
+		return fmt.Errorf("store table versions: %w", err)
 	}
+	return keepAgain(s.out, tables)
 }
 
 // keepAgain gives a sink that keeps a history the table versions of the store,
