@@ -17,7 +17,7 @@ func TestCopy_Unseen(t *testing.T) {
 	t.Parallel()
 	for _, v := range []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011} {
 		t.Run(string(v), func(t *testing.T) {
-			server := mysqltest.Shared(t, v)
+			server := mysqltest.Start(t, v) // another test's DDL on a table t would defeat the schema proof
 			db := server.Database(t)
 			user := "blind_" + db
 			t.Cleanup(func() { _, _ = server.DB(t).ExecContext(context.WithoutCancel(t.Context()), "DROP USER "+user) })
