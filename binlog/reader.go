@@ -80,7 +80,7 @@ type reader struct {
 	pos      uint64 // end of the last event
 	gtids    gtid.Set
 	opening  gtidEvent      // the last one
-	pending  gtid.ID        // of the open group, nil when anonymous; a part of opening
+	pending  gtid.ID        // the open group's GTID, nil if anonymous; points into opening
 	prepared []event.Branch // XA branches not decided here; never changed in place
 
 	again *catchUp        // what comes that was read before; nil when nothing does

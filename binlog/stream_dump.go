@@ -123,8 +123,8 @@ func (s *dumpStream) Next(ctx context.Context) ([][]byte, error) {
 	return r.events[:r.count], nil
 }
 
-// await is Next for an event that has not come whole yet, or for what the server says in place
-// of one.
+// await waits for an event that is not completely buffered. It also handles the server's error
+// and EOF packets.
 func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
 	s.conn.watch(ctx)
 	message, err := s.packets.Next()

@@ -20,7 +20,7 @@ type fileStream struct {
 	paths []string
 	file  *os.File
 	batch [1][]byte // the result of Next
-	seek  int64     // where to go on after the first event, 0 for straight on
+	seek  int64     // the offset to seek to after the first event, or 0
 }
 
 var errEncrypted = errors.New("the file is encrypted: only its server can read it")

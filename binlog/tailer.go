@@ -103,7 +103,7 @@ var ErrInterrupted = errors.New("the connection to the server broke inside of a 
 type Tailer struct {
 	cfg       Config
 	reader    *reader      // nil when not connected
-	hold      *hold        // has what last lists, or the reader reads it again
+	hold      *hold        // the prepared XA branches of last; missing ones are read again
 	temps     *temporaries // as of last
 	tagger    *tagger
 	last      event.Position // the last boundary between transactions

@@ -11,7 +11,7 @@
 //
 // From the bottom up, file by file:
 //
-//	the port      internal/wire     one TCP port: who connects, to whom, for what
+//	the port      internal/wire     one TCP port for raft and calls
 //	calls         calls.go          nodes ask each other: JSON over HTTP over the port
 //	              calls_error.go    errors on their way to another node
 //	the disk      datadir.go        whose data folder it is

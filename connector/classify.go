@@ -20,7 +20,7 @@ var ErrUnavailable = errors.New("the cluster does not answer")
 var (
 	// ErrUndecided means that a sink without transactions has delivered rows that were rolled back.
 	ErrUndecided = pipeline.ErrUndecided
-	// ErrUndoneSplit says the same of a transaction whose first part is durable.
+	// ErrUndoneSplit means that a split transaction was rolled back after its first part was committed.
 	ErrUndoneSplit = errors.New("a transaction was rolled back of which a part is on the topics: it was split, since it took longer than a Kafka transaction may; " +
 		"raise producer.override.transaction.timeout.ms, and decide with cdcd offsets reset where to go on")
 )

@@ -63,7 +63,7 @@ type Connector struct {
 
 	again    bool                    // a session has ended in this process
 	begun    bool                    // a session has begun in this process
-	instance string                  // of MariaDB, at which the last one began
+	instance string                  // the MariaDB instance of the last session
 	left     string                  // stored file and offset that the server does not have; "" for none
 	copy     atomic.Pointer[rowCopy] // the newest copy of this process
 

@@ -29,7 +29,7 @@ type takeover struct {
 	store Store
 	known Stored
 	last  *target.StateRecord // Kafka's, nil when there is none
-	state event.State         // where to go on; the zero Position is as at a first start
+	state event.State         // the state to resume from; a zero Position means a first start
 
 	abandons bool // the state is of a copy that is not gone on with
 }

@@ -24,8 +24,8 @@ type Server struct {
 	conn    *client.Conn
 	raw     net.Conn
 	tls     *tls.Config
-	timeout time.Duration       // of a statement, 0 for none
-	packets *mysqlpacket.Reader // of Stream, once it was used
+	timeout time.Duration       // the limit for a statement, 0 for none
+	packets *mysqlpacket.Reader // created by the first call of Stream
 }
 
 // Dial logs in, makes the session neutral and runs the initial statements. Whatever these

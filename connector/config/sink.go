@@ -27,7 +27,7 @@ type SinkOverrides struct {
 // KafkaOverride is a connector's own Kafka cluster, or its own way to connect to the daemon's.
 type KafkaOverride struct {
 	Brokers []string      // nil for the daemon's
-	Secure  *kafka.Config // of which TLS, Trusted and SASL count; nil for as the daemon connects
+	Secure  *kafka.Config // only TLS, Trusted and SASL apply; nil uses the daemon's
 }
 
 // apply returns other settings with what is a connector's own in them. It may be nil.

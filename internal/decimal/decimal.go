@@ -32,8 +32,8 @@ var digitBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 // Powers contains the powers of ten that fit an int64.
 var Powers = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
-// Set fills an empty shape. It reports false for what no server has: MySQL goes to a
-// precision of 65 and a scale of 30, MariaDB to a scale of 38.
+// Set fills an empty layout. It reports false for a type that no server supports: MySQL allows a
+// precision of 65 and a scale of 30, MariaDB a scale of 38.
 func (s *Layout) Set(precision, scale int) bool {
 	if precision < 1 || precision > MaxPrecision || scale < 0 || scale > 38 || scale > precision {
 		return false

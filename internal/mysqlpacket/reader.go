@@ -87,7 +87,7 @@ func (p *Reader) Next() ([]byte, error) {
 	}
 }
 
-// Pending tells whether something of the next message has come.
+// Pending reports whether part of the next message has arrived.
 func (p *Reader) Pending() bool { return p.start < p.end || p.large != nil }
 
 // ReadBuffered fills bodies with the next messages that are completely buffered and start with

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// Placeholder is what a secret prints as, whatever it is printed with.
+// Placeholder replaces a secret in every output format.
 const Placeholder = "[redacted]"
 
 // Secret is a value that must not be seen. It prints, marshals and formats as

@@ -115,16 +115,16 @@ func (s Step) classify(code kafkago.Error) Class {
 
 	case kafkago.OutOfOrderSequenceNumber, // the log lost batches, or producer.id.expiration.ms passed
 		kafkago.UnknownProducerId,    // the same, older brokers
-		kafkago.InvalidProducerEpoch: // in a transaction: fenced, or timed out at the broker. Else nobody has our id: its state is from another life
+		kafkago.InvalidProducerEpoch: // in a transaction: fenced, or timed out at the broker. Otherwise the broker's state for our id is stale
 		if s == Write {
 			return Renew
 		}
 		return Resolve
 
-	case kafkago.ProducerFenced, kafkago.TransactionCoordinatorFenced, // somebody took over
+	case kafkago.ProducerFenced, kafkago.TransactionCoordinatorFenced, // another owner took over
 		kafkago.InvalidTransactionState,  // fenced, or a timeout's abort met our commit (KAFKA-20785)
 		kafkago.InvalidProducerIDMapping, // transactional.id.expiration.ms passed
-		errAbortable:                     // KIP-890: abort and write again, which is what taking over does
+		errAbortable:                     // KIP-890: abort and write again, as a takeover does
 		return Resolve
 
 	case kafkago.InvalidMessage: // checksum: once is the network, twice is our encoder

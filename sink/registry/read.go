@@ -18,7 +18,7 @@ import (
 // may use it.
 type Reader struct {
 	client *Client
-	known  map[uint32]*avro.Schema // by id; nil for what is none of Avro
+	known  map[uint32]*avro.Schema // by id; nil if the schema is not Avro
 }
 
 // NewReader returns a reader that asks a client's registry for schemas.

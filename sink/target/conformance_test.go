@@ -25,7 +25,7 @@ const bufferBytes = 1 << 20
 type fixture struct {
 	topic string
 	open  func(context.Context, target.Hooks) (target.Sink, error)
-	read  func() []record                              // returns what an independent consumer of committed records sees
+	read  func() []record                              // returns the committed records, read by an independent consumer
 	peek  func(context.Context) (target.Peeked, error) // required if transactional
 
 	transactional bool

@@ -15,7 +15,7 @@ type Decoder struct {
 	Name    string
 	Decode  decodeFunc
 	simple  simple
-	kind    event.Kind // of what decodeUint, decodeBytes and decodeText yield
+	kind    event.Kind // the kind that decodeUint, decodeBytes and decodeText return
 	size    int        // bytes of the value, or of the length before it
 	fsp     int        // fraction digits of temporal types
 	members int        // of ENUM and SET

@@ -14,12 +14,12 @@ var ErrRowShort = errors.New("the row image is shorter than its table map says")
 
 // Cursor reads values off the row images of an event.
 type Cursor struct {
-	Data       []byte // what is left of the images
+	Data       []byte // the unread bytes of the images
 	Escapes    bool   // documents are to be event.Escaped
 	*Workspace        // the plan's, while rows are read
 }
 
-// Workspace is what is made of the current row.
+// Workspace holds the converted values of the current row.
 type Workspace struct {
 	scratch   []byte            // text that had to be converted
 	documents []printedDocument // most updates leave them as they are

@@ -79,7 +79,7 @@ func (f *Reader) Packed() uint64 {
 	}
 }
 
-// Rest returns what is left.
+// Rest returns the unread bytes.
 func (f *Reader) Rest() []byte { return f.Bytes(len(f.Data)) }
 
 // PackedLen reads a length; one that cannot be is given as -1, which no read

@@ -47,7 +47,7 @@ type Printer struct {
 	texts strings.Builder
 
 	last   []byte // the text of the last GTID
-	origin SID    // of that, on MySQL
+	origin SID    // the origin of the last MySQL GTID
 	number int    // where its number begins; 0 where that is not known
 }
 

@@ -80,7 +80,7 @@ func ParseMariaDB(text string) (MariaDB, bool) {
 	return MariaDB{uint32(domain), uint32(server), seq}, err1 == nil && err2 == nil && err3 == nil
 }
 
-// Contains tells whether g is not after the last transaction of its domain.
+// Contains reports whether g is not after the last transaction of its domain.
 func (s MariaDBSet) Contains(g MariaDB) bool {
 	for _, last := range s {
 		if last.Domain == g.Domain {

@@ -22,7 +22,7 @@ func (s *MySQLSet) Continues(earlier *MySQLSet) bool {
 	return true
 }
 
-// Includes tells whether every GTID of o, which no Add has made, is in the set.
+// Includes reports whether the set contains every GTID of o, which must not be a result of Add.
 func (s *MySQLSet) Includes(o *MySQLSet) bool { return len(o.Without(s.plain()).sids) == 0 }
 
 // plain is the set with its hot interval folded back.

@@ -66,7 +66,7 @@ func (w *Wire) WatchExpiry(ctx context.Context) {
 	}
 }
 
-// ValidUntil is when the wire's certificate runs out, zero in the clear.
+// ValidUntil returns when the wire's certificate expires, or the zero time without TLS.
 func (w *Wire) ValidUntil() time.Time {
 	if w.credentials == nil {
 		return time.Time{}

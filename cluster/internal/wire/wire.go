@@ -45,7 +45,7 @@ const (
 	clearRemedy = "set cluster.tls, or cluster.insecure if the network is trusted"
 )
 
-// Purpose is what a connection is for.
+// Purpose identifies the protocol that a connection carries.
 type Purpose byte
 
 // The purposes, whose letters are part of the protocol.
@@ -180,7 +180,7 @@ func (w *Wire) Addr() net.Addr {
 	return w.tcp.Addr()
 }
 
-// Listener returns what accepts connections for a purpose, the same for every
+// Listener returns the listener for a purpose, the same for every
 // call. To close it ends neither other purposes nor connections that were
 // accepted. A connection that nobody accepts waits; too many are refused.
 func (w *Wire) Listener(p Purpose) net.Listener { return w.listeners[p] }

@@ -2,13 +2,13 @@ package pipeline
 
 import "cdcd/event"
 
-// Tally is what the metrics have not been told of the items of a batch.
+// Tally counts the items of a batch that are not yet in the metrics.
 type Tally struct {
 	Events, Bytes, Transactions int
 	Newest                      int64 // time of the last rows
 
 	Bounded       bool
-	Before, After changeTime // of the first change before the last boundary, and after it
+	Before, After changeTime // the first change before the last boundary, and the first after it
 }
 
 // changeTime is when a change happened, where there is one.

@@ -48,7 +48,7 @@ func suspects() []suspect {
 		props: map[string]string{"producer.override.buffer.memory": "1048576", "producer.override.batch.size": "1"}, make: (*storm).slowCommit,
 		want: []checker.Invariant{checker.Atomicity},
 	}, {
-		name: "goes on from raft's copy of the position", bugs: []mutant.Bug{mutant.BehindMirror}, level: 2, big: 200,
+		name: "resumes from raft's copy of the position", bugs: []mutant.Bug{mutant.BehindMirror}, level: 2, big: 200,
 		make: func(s *storm) bool { return s.killed(s.owner()) },
 		want: []checker.Invariant{checker.Duplicate, checker.Chain},
 	}}

@@ -19,7 +19,7 @@ import (
 // ErrSink is the error of a failing Recorder.
 var ErrSink = errors.New("sink is broken")
 
-// Recorder is a sink that keeps what it got, and fails at its nth append.
+// Recorder is a sink that stores event numbers and states. It fails after FailAt records.
 type Recorder struct {
 	Seen    []uint64
 	Commits []event.State

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// file is what package column reads: lines of text, of which one a character set says
-// where its tables begin, an empty line, and the tables. These are 16-bit numbers, the
+// file is the input of package column: lines of text, including one per character set with
+// the start of its tables, an empty line, and the tables. These are 16-bit numbers, the
 // lower byte first: Unicode characters, 0 where there is none.
 //
 //	single   256 characters, by the byte
