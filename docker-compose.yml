@@ -9,7 +9,7 @@
 #   docker compose exec mysql mysql -uroot -proot shop \
 #     -e "INSERT INTO orders (customer, amount) VALUES ('Ada', 12.50)"
 #
-# The same in Avro, with a schema registry: docs/formats.md.
+# The same in Avro, with a schema registry: docs/reference/formats.md.
 #
 # The passwords are for trying things on one machine only: every port is bound
 # to the loopback address.

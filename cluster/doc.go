@@ -4,7 +4,7 @@
 //
 // A [Node] is one member; a cluster of one needs no peers. A [Runner] is what it
 // has run its connectors. A [Store] is what one connector sees of the cluster. A
-// [Client] is what a command line sees. docs/cluster.md is the page for whoever
+// [Client] is what a command line sees. docs/guides/cluster.md is the page for whoever
 // operates all this, and says why two owners cannot both write.
 //
 // # Layers

@@ -22,7 +22,7 @@
 // # Snapshots
 //
 // The rows that are there already are copied by the same pipeline, from a source of
-// package snapshot in place of the stream, or beside it. docs/snapshots.md says what
+// package snapshot in place of the stream, or beside it. docs/guides/snapshots.md says what
 // is promised.
 //
 //	a view          view.go, lock.go      sessions that see one moment, and what is certain of it

@@ -10,7 +10,7 @@ import (
 	"cdcd/connector/property"
 )
 
-// TestDaemonConfig_Documented: docs/configuration.md has a row for each key of cdcd.yaml, and
+// TestDaemonConfig_Documented: docs/reference/configuration.md has a row for each key of cdcd.yaml, and
 // none that cdcd does not read.
 func TestDaemonConfig_Documented(t *testing.T) {
 	keys := keysOf(reflect.TypeFor[Config](), "")
@@ -21,12 +21,12 @@ func TestDaemonConfig_Documented(t *testing.T) {
 	rows := documentedKeys(t)
 	for _, key := range keys {
 		if !slices.Contains(rows, key) {
-			t.Errorf("%s has no row in docs/configuration.md", key)
+			t.Errorf("%s has no row in docs/reference/configuration.md", key)
 		}
 	}
 	for _, row := range rows {
 		if !slices.Contains(keys, row) {
-			t.Errorf("docs/configuration.md has %s, which cdcd.yaml has not", row)
+			t.Errorf("docs/reference/configuration.md has %s, which cdcd.yaml has not", row)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func keysOf(of reflect.Type, path string) (keys []string) {
 // documentedKeys are the first cells of the tables of keys.
 func documentedKeys(t *testing.T) (keys []string) {
 	t.Helper()
-	text, err := os.ReadFile("../docs/configuration.md")
+	text, err := os.ReadFile("../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

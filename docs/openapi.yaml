@@ -3,7 +3,7 @@ openapi: 3.1.0
 info:
   title: cdcd
   version: "0.3"
-  description: Kafka Connect's REST interface, and cdcd's own paths. docs/rest.md says who may do what, and where it differs from Kafka Connect.
+  description: Kafka Connect's REST interface, and cdcd's own paths. docs/reference/rest.md says who may do what, and where it differs from Kafka Connect.
 security: [{}, {token: []}, {password: []}]
 paths:
   /:

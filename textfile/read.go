@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Limits of files. docs/limits.md lists them.
+// Limits of files. docs/reference/limits.md lists them.
 const (
 	maxFileBytes       = 16 << 20
 	maxReferencedBytes = 4 << 20

@@ -11,7 +11,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits of a YAML file. docs/limits.md lists them. The library has none. It keeps the whole
+// Limits of a YAML file. docs/reference/limits.md lists them. The library has none. It keeps the whole
 // path of each node, and takes quadratic time for the keys of a mapping and for empty values.
 const (
 	maxYAMLBytes      = 4 << 20

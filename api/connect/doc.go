@@ -1,5 +1,5 @@
 // Package connect is Kafka Connect's REST interface, as scripts, operators and user
-// interfaces know it: the same paths, methods, codes and forms. docs/rest.md says where it
+// interfaces know it: the same paths, methods, codes and forms. docs/reference/rest.md says where it
 // differs, docs/openapi.yaml has every path.
 //
 // A [Router] finds what answers a request, and refuses others in Kafka Connect's order. What

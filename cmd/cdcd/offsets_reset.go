@@ -105,7 +105,7 @@ func cost(to connector.Target) string {
 	case connector.ToNow:
 		return "Changes between the stored position and that start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
 			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, see \"Delete stale rows\" in\n" +
-			"docs/libraries.md before you start the connector."
+			"docs/guides/libraries.md before you start the connector."
 	}
 	return "Tables must not have been altered between that place and now: they are read as they are now, and a change\n" +
 		"from before an ALTER TABLE would be taken for one after it. Changes after the place that were written\n" +

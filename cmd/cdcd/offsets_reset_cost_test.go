@@ -13,8 +13,8 @@ func TestResetToNow_WarnsThatDeletesAreLost(t *testing.T) {
 	if text := cost(connector.ToNow); !strings.Contains(text, "no deletes") || !strings.Contains(text, section) {
 		t.Errorf("the message does not explain that deleted rows stay: %s", text)
 	}
-	page, err := os.ReadFile("../../docs/libraries.md")
+	page, err := os.ReadFile("../../docs/guides/libraries.md")
 	if err != nil || !strings.Contains(string(page), "# "+section+"\n") {
-		t.Errorf("docs/libraries.md has no section %q: %v", section, err)
+		t.Errorf("docs/guides/libraries.md has no section %q: %v", section, err)
 	}
 }

@@ -312,7 +312,7 @@ func TestParseConfig_AsksForRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	known, err := os.ReadFile("../../docs/properties.md") // generated from the table
+	known, err := os.ReadFile("../../docs/reference/properties.md") // generated from the table
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,5 +14,5 @@
 //	inbox.go       signals on their way to the stream
 //	channel*.go    Kafka and a file; signal_row.go for the signal table
 //
-// docs/snapshots.md says what is guaranteed.
+// docs/guides/snapshots.md says what is guaranteed.
 package incremental

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// releasedRows returns the rows of docs/properties.md of a release, by property.
+// releasedRows returns the rows of docs/reference/properties.md of a release, by property.
 func releasedRows(t *testing.T, path string) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(path)

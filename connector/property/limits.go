@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Limits of a configuration. docs/limits.md lists them.
+// Limits of a configuration. docs/reference/limits.md lists them.
 const (
 	maxProperties    = 10_000
 	maxReferences    = 1000

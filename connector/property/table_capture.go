@@ -25,7 +25,7 @@ func capture() []Definition {
 
 func values() []Definition {
 	return []Definition{
-		supported("debezium.version", Choice, "3.6").since(2).of("3.6", "3.7").note("of cdcd: the release of Debezium whose records are written, see [connectors.md](connectors.md#debezium-36-or-37)"),
+		supported("debezium.version", Choice, "3.6").since(2).of("3.6", "3.7").note("of cdcd: the release of Debezium whose records are written, see [connectors.md](../guides/connectors.md#debezium-36-or-37)"),
 		supported("cdcd.key.compatibility", Choice, "auto").since(3).of("auto", "0.2", "debezium").note("of cdcd: whether keys, partitions and framing are those of release 0.2 or of Debezium, in the few configurations in which they differ. With `auto`, a connector that release 0.1 or 0.2 has run keeps its keys"),
 		supported("cdcd.tinyint.int16.columns", Patterns, "").since(2).note("of cdcd: the TINYINT columns that stay `int16` under `debezium.version=3.7`"),
 		supported("decimal.handling.mode", Choice, "precise").of("precise", "double", "string"),

@@ -139,7 +139,7 @@ func producer() []Definition {
 		ignored("producer.override.metadata.max.age.ms", Millis, "300000", "cdcd asks when a leader has moved"),
 		refused("producer.override.partitioner.class", Class, "", "the partition is Kafka's default, murmur2 of the key"),
 		refused("producer.override.partitioner.ignore.keys", Bool, "false", "the partition is Kafka's default, murmur2 of the key"),
-		supported("producer.override.bootstrap.servers", List, "").since(2).note("another Kafka cluster than that of cdcd.yaml, [for this connector](exactly-once.md#a-kafka-cluster-for-one-connector)"),
+		supported("producer.override.bootstrap.servers", List, "").since(2).note("another Kafka cluster than that of cdcd.yaml, [for this connector](../internals/exactly-once.md#a-kafka-cluster-for-one-connector)"),
 		refused("producer.override.security.<option>", Text, "", noLogin),
 		refused("producer.override.sasl.<option>", Password, "", noLogin),
 		refused("producer.override.ssl.<option>", Password, "", noLogin),
@@ -158,10 +158,10 @@ func delivery() []Definition {
 		ignored("transaction.boundary", Choice, "poll", "a Kafka transaction holds whole transactions of the server, many small ones together").of("poll", "interval", "connector"),
 		ignored("transaction.boundary.interval.ms", Millis, "", "Kafka transactions are cut when the one before is committed, not by time"),
 		supported("cdcd.transaction.oversize", Choice, "fail").of("fail", "split").note("of cdcd: what becomes of a transaction of the server that takes longer than 0.8 of `producer.override.transaction.timeout.ms`; `split` has readers see it in parts, the later ones with a header `cdcd.split`"),
-		supported("cdcd.transaction.protocol", Choice, "auto").since(2).of("auto", "classic").note("of cdcd: `classic` speaks the first protocol of Kafka transactions, also to brokers that do not show that they refuse late writes, as [Redpanda](exactly-once.md#what-it-needs)"),
+		supported("cdcd.transaction.protocol", Choice, "auto").since(2).of("auto", "classic").note("of cdcd: `classic` speaks the first protocol of Kafka transactions, also to brokers that do not show that they refuse late writes, as [Redpanda](../internals/exactly-once.md#what-it-needs)"),
 		supported("cdcd.event.headers", Bool, "false").note("of cdcd: headers `cdcd.gtid` (or file:pos) and `cdcd.seq` (index of the row in its transaction) on every record, the same in every replay"),
 		supported("cdcd.revision.headers", Bool, "false").since(2).note("of cdcd: headers `cdcd.revision` and `cdcd.stream` on every record of a row. Of two records of one row, the one with the larger [revision](revisions.md) is the later"),
-		supported("cdcd.context.headers", List, "").since(2).checked(contextNames).note("of cdcd: names, such as `traceparent,tracestate,requestId`, whose values become headers of a change. They come from a [comment in the SQL statement](context.md) that made it, which the server must log: `binlog_rows_query_log_events=ON`, MariaDB `binlog_annotate_row_events=ON`"),
+		supported("cdcd.context.headers", List, "").since(2).checked(contextNames).note("of cdcd: names, such as `traceparent,tracestate,requestId`, whose values become headers of a change. They come from a [comment in the SQL statement](../guides/context.md) that made it, which the server must log: `binlog_rows_query_log_events=ON`, MariaDB `binlog_annotate_row_events=ON`"),
 	}
 }
 

@@ -47,7 +47,7 @@ func snapshotCopy() []Definition {
 		ignored("internal.legacy.snapshot.max.threads", Bool, "false", oneThread),
 		supported("snapshot.tables.order.by.row.count", Choice, "disabled").of("ascending", "descending", "disabled").note("unless set, in the order of table.include.list"),
 		supported("cdcd.snapshot.keyless", Choice, "exactly-once").of("exactly-once", "at-least-once").note("of cdcd: how a table without a key is copied: in one Kafka transaction, refused where that is too long for one, or in several, which begin again from the table's first row after a restart"),
-		supported("cdcd.snapshot.keys.as.streamed", Bool, "false").since(3).note("of cdcd: snapshot records write key columns exactly as streamed records do, so that a row has one key. With `false` they have Debezium's bytes, which [differ for some values](snapshots.md#keys-in-snapshots)"),
+		supported("cdcd.snapshot.keys.as.streamed", Bool, "false").since(3).note("of cdcd: snapshot records write key columns exactly as streamed records do, so that a row has one key. With `false` they have Debezium's bytes, which [differ for some values](../guides/snapshots.md#keys-in-snapshots)"),
 		ignored("query.fetch.size", Int, "0", noJDBC),
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write docs/properties.md anew")
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/properties.md anew")
 
 // instance makes a name of a pattern.
 var instance = strings.NewReplacer("<N>", "10", "<algo>", "SHA-256", "<salt>", "abc", ".*", ".anything", "<", "", ">", "")
@@ -100,9 +100,9 @@ func today(d Definition) string {
 	return ""
 }
 
-const docs = "../../docs/properties.md"
+const docs = "../../docs/reference/properties.md"
 
-// TestDocs compares docs/properties.md with the table; -rewrite writes it.
+// TestDocs compares docs/reference/properties.md with the table; -rewrite writes it.
 func TestDocs(t *testing.T) {
 	want := document()
 	if *rewrite {
@@ -115,7 +115,7 @@ func TestDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Error("docs/properties.md is not what the table says: go test ./connector/property -run TestDocs -rewrite")
+		t.Error("docs/reference/properties.md is not what the table says: go test ./connector/property -run TestDocs -rewrite")
 	}
 }
 
@@ -130,9 +130,9 @@ Every property that Debezium 3.6 and Kafka Connect know for a MySQL or MariaDB c
 - **warning**: a value that does not work yet is named in a warning when the connector starts.
 - **refused**: a value that does not work yet keeps the connector from starting, because leaving it out would change what is published.
 - **today**: an old name. A configuration of Debezium 1.x, which has no ` + "`topic.prefix`" + `, is taken as it was meant there, with warnings. Beside a ` + "`topic.prefix`" + ` old names have no effect, as in Debezium since 2.0, and a warning says what is published.
-- **since**: the release that added the property. After an upgrade from an earlier release, it can be set only once the cluster is [finalized](cluster.md#to-a-new-release).
+- **since**: the release that added the property. After an upgrade from an earlier release, it can be set only once the cluster is [finalized](../guides/cluster.md#to-a-new-release).
 
-A name that is not here is named in a warning, and refused where it looks like one that masks or truncates columns, or that says what is captured. Any value may be a reference: ` + "`${env:NAME}`, `${file:/path}` and [others](secrets.md)" + `. Names of databases, tables and columns are matched by Java regular expressions, without case and in full. [A few constructs](transforms.md#regular-expressions) are refused.
+A name that is not here is named in a warning, and refused where it looks like one that masks or truncates columns, or that says what is captured. Any value may be a reference: ` + "`${env:NAME}`, `${file:/path}` and [others](../guides/secrets.md)" + `. Names of databases, tables and columns are matched by Java regular expressions, without case and in full. [A few constructs](transforms.md#regular-expressions) are refused.
 `)
 	for _, s := range Table() {
 		fmt.Fprintf(&b, "\n## %s\n\n| property | type | default | cdcd |\n|---|---|---|---|\n", s.Title)

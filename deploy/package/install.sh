@@ -25,7 +25,7 @@ put share/zsh/site-functions/_cdcd "$bin/cdcd" completion zsh
 put share/man/man1/cdcd.1 "$bin/cdcd" man
 gzip -9nf "$target/share/man/man1/cdcd.1"
 put $doc/licences.txt cat "$bin/licences.txt"
-for name in LICENSE ./*.md docs/*; do
+for name in LICENSE ./*.md docs/*.* docs/*/*; do
   put "$doc/$name" cat "$name"
 done
 for name in cdcd.yaml shop.json; do

@@ -2,7 +2,7 @@ package java
 
 import "fmt"
 
-// Limits of the regular expressions that share a budget. docs/limits.md lists them.
+// Limits of the regular expressions that share a budget. docs/reference/limits.md lists them.
 const (
 	maxPatterns      = 50_000
 	maxPatternBytes  = 1 << 20

@@ -9,7 +9,7 @@ import (
 	"github.com/dlclark/regexp2/v2"
 )
 
-// Limits of one backtracking match. docs/limits.md lists them.
+// Limits of one backtracking match. docs/reference/limits.md lists them.
 const (
 	matchTimeout      = time.Second
 	maxBacktrackSlots = 4 << 20 // of 8 bytes

@@ -32,7 +32,7 @@ type fixture struct {
 	refreshes int
 }
 
-// newFixture monitors a server with the account that docs/database.md describes.
+// newFixture monitors a server with the account that docs/guides/database.md describes.
 func newFixture(t *testing.T, server *mysqltest.Server, props map[string]string) *fixture {
 	t.Helper()
 	if rows, _ := mysqltest.Query(t.Context(), server.DB(t), "SELECT 1 FROM mysql.user WHERE user = 'cdcd'"); len(rows) == 0 {

@@ -62,7 +62,7 @@ func (e *ProduceError) RejectedTopic() string {
 }
 
 // allRights saves finding out one right after the other.
-const allRights = "; docs/runbook.md lists all rights in Kafka that cdcd needs"
+const allRights = "; docs/guides/runbook.md lists all rights in Kafka that cdcd needs"
 
 // lacking names the right on a topic for want of which Kafka refused, where that
 // is what err says.

@@ -16,7 +16,7 @@ import (
 	"cdcd/sink/shape"
 )
 
-// maxLiteralDepth bounds the nesting of a header literal. docs/limits.md lists it.
+// maxLiteralDepth bounds the nesting of a header literal. docs/reference/limits.md lists it.
 const maxLiteralDepth = 100
 
 var (

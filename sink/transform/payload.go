@@ -13,7 +13,7 @@ import (
 	"cdcd/internal/java"
 )
 
-// Limits of an outbox payload that is expanded. docs/limits.md lists them.
+// Limits of an outbox payload that is expanded. docs/reference/limits.md lists them.
 const (
 	maxPayloadDepth     = 1000     // Jackson's limit, and so Debezium's
 	maxPayloadValues    = 1 << 20  // in the text, and in the record with its missing fields

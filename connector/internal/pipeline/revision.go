@@ -9,7 +9,7 @@ type Revisions struct {
 }
 
 // revisions numbers the records of rows, so that a consumer can tell which of two is the
-// later: see docs/revisions.md. It is a hybrid logical clock over the source's commit times.
+// later: see docs/reference/revisions.md. It is a hybrid logical clock over the source's commit times.
 //
 // Without Kafka transactions records may be out whose state is not stored. They have to get
 // the same revisions when they are written again, or a new change could get one that a

@@ -59,7 +59,7 @@ func (c checker) json(text string) error {
 	return nil
 }
 
-// properties checks name=value lines. If docs/properties.md lists one of the names, they are
+// properties checks name=value lines. If docs/reference/properties.md lists one of the names, they are
 // checked as part of a connector.
 func (c checker) properties(text string) error {
 	values, ours := map[string]any{}, false
@@ -72,7 +72,7 @@ func (c checker) properties(text string) error {
 			return fmt.Errorf("%q is not name=value", line)
 		}
 		values[name] = value
-		ours = ours || strings.Contains(c.read("docs/properties.md"), "\n| `"+name+"`")
+		ours = ours || strings.Contains(c.read("docs/reference/properties.md"), "\n| `"+name+"`")
 	}
 	if !ours {
 		return nil
@@ -155,12 +155,12 @@ func kafkaSection(text string) error {
 
 var metricName = regexp.MustCompile(`\bcdcd_\w+`)
 
-// prometheus checks a file with promtool, and its metric names against docs/metrics.md, which
+// prometheus checks a file with promtool, and its metric names against docs/reference/metrics.md, which
 // internal/lint/runbook compares with the sources.
 func (c checker) prometheus(kind, text string) error {
 	for _, name := range metricName.FindAllString(text, -1) {
-		if !strings.Contains(c.read("docs/metrics.md"), "\n| `"+name+"`") {
-			return fmt.Errorf("docs/metrics.md lists no metric %s", name)
+		if !strings.Contains(c.read("docs/reference/metrics.md"), "\n| `"+name+"`") {
+			return fmt.Errorf("docs/reference/metrics.md lists no metric %s", name)
 		}
 	}
 	return c.debianTool("promtool", "promtool", "check", kind, c.write("prometheus.yaml", text))

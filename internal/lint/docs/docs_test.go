@@ -17,11 +17,12 @@ import (
 const root = "../../.."
 
 func TestPages(t *testing.T) {
-	pages, err := filepath.Glob(root + "/docs/*.md")
+	pages, err := filepath.Glob(root + "/docs/*/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("no pages: %v", err)
 	}
-	for _, path := range append(pages, root+"/README.md", root+"/SECURITY.md") {
+	top, _ := filepath.Glob(root + "/docs/*.md")
+	for _, path := range append(append(pages, top...), root+"/README.md", root+"/SECURITY.md") {
 		name := strings.TrimPrefix(path, root+"/")
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()

@@ -1,5 +1,5 @@
-// Package runbook holds no product code: its tests hold docs/runbook.md against the
-// messages in the sources, and docs/metrics.md against the metrics there.
+// Package runbook holds no product code: its tests hold docs/guides/runbook.md against the
+// messages in the sources, and docs/reference/metrics.md against the metrics there.
 //
 // A message that an operator may look up is
 //

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestMetrics: docs/metrics.md has a row for each metric of cdcd's own, and for no other.
+// TestMetrics: docs/reference/metrics.md has a row for each metric of cdcd's own, and for no other.
 func TestMetrics(t *testing.T) {
 	var made []string
 	for _, s := range readSources(t) {
@@ -30,12 +30,12 @@ func TestMetrics(t *testing.T) {
 	rows := documentedMetrics(t)
 	for _, name := range made {
 		if !slices.Contains(rows, name) {
-			t.Errorf("%s has no row in docs/metrics.md", name)
+			t.Errorf("%s has no row in docs/reference/metrics.md", name)
 		}
 	}
 	for _, name := range rows {
 		if !slices.Contains(made, name) {
-			t.Errorf("docs/metrics.md has %s, which cdcd does not have", name)
+			t.Errorf("docs/reference/metrics.md has %s, which cdcd does not have", name)
 		}
 	}
 }
@@ -44,7 +44,7 @@ var metricRow = regexp.MustCompile("(?m)^\\| `((?:cdcd|debezium)_\\w+)")
 
 func documentedMetrics(t *testing.T) (names []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/metrics.md")
+	text, err := os.ReadFile("../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

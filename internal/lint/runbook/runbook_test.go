@@ -16,7 +16,7 @@ var unseen = []string{
 	"the payload is not a JSON object or array with consistent types", "no credentials here", "the literal is a string",
 }
 
-// TestRunbook: docs/runbook.md explains each message that an operator may look up, once,
+// TestRunbook: docs/guides/runbook.md explains each message that an operator may look up, once,
 // and no message that cdcd does not have.
 func TestRunbook(t *testing.T) {
 	messages, rows := readMessages(t), readRows(t)
@@ -32,16 +32,16 @@ func TestRunbook(t *testing.T) {
 		}
 		switch len(in) {
 		case 0:
-			t.Errorf("%s: not in docs/runbook.md: %q", m.where, m.text)
+			t.Errorf("%s: not in docs/guides/runbook.md: %q", m.where, m.text)
 		case 1:
 		default:
-			t.Errorf("%s: %q is explained more than once in docs/runbook.md:\n%s", m.where, m.text, strings.Join(in, "\n"))
+			t.Errorf("%s: %q is explained more than once in docs/guides/runbook.md:\n%s", m.where, m.text, strings.Join(in, "\n"))
 		}
 	}
 	for _, r := range rows {
 		for _, quote := range r.quotes {
 			if !slices.ContainsFunc(messages, func(m message) bool { return strings.Contains(m.text, quote) }) {
-				t.Errorf("docs/runbook.md explains %q, which cdcd does not say", quote)
+				t.Errorf("docs/guides/runbook.md explains %q, which cdcd does not say", quote)
 			}
 		}
 	}
@@ -71,7 +71,7 @@ var quoted = regexp.MustCompile("`([^`]+)`")
 // readRows returns the rows of the tables whose head says that messages are quoted.
 func readRows(t *testing.T) (rows []row) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/runbook.md")
+	text, err := os.ReadFile("../../../docs/guides/runbook.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func readRows(t *testing.T) (rows []row) {
 		}
 	}
 	if len(rows) == 0 {
-		t.Fatal("docs/runbook.md quotes no message")
+		t.Fatal("docs/guides/runbook.md quotes no message")
 	}
 	return rows
 }

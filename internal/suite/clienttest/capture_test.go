@@ -78,10 +78,10 @@ func newCaptures(t *testing.T) []*capture {
 	})
 }
 
-// documentedProperties returns the connector properties that docs/libraries.md requires.
+// documentedProperties returns the connector properties that docs/guides/libraries.md requires.
 func documentedProperties(t *testing.T) (properties map[string]string) {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/libraries.md")
+	page, err := os.ReadFile("../../../docs/guides/libraries.md")
 	check(t, err)
 	_, rest, _ := strings.Cut(string(page), "```json\n")
 	block, _, _ := strings.Cut(rest, "```")

@@ -54,7 +54,7 @@ func (s *shards) await(t *testing.T, d *daemontest.Daemon, count int) (records [
 }
 
 // recovery expects a partial row image and the TRUNCATE of one shard to be refused. It then follows
-// "Delete stale rows" in docs/libraries.md, after which the read model must equal the source.
+// "Delete stale rows" in docs/guides/libraries.md, after which the read model must equal the source.
 func (s *shards) recovery(t *testing.T, d *daemontest.Daemon) scenario {
 	t.Helper()
 	s.await(t, d, 3)

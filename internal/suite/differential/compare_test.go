@@ -27,7 +27,7 @@ type mismatch struct {
 
 // difference is an intended kind of mismatch.
 type difference struct {
-	doc     string // a quotation from docs/differences.md
+	doc     string // a quotation from docs/reference/differences.md
 	matches func(m *mismatch) bool
 }
 
@@ -38,13 +38,13 @@ func differences() []difference {
 }
 
 func TestDifferencesAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../docs/differences.md")
+	doc, err := os.ReadFile("../../../docs/reference/differences.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, d := range differences() {
 		if !strings.Contains(string(doc), d.doc) {
-			t.Errorf("docs/differences.md lacks %q", d.doc)
+			t.Errorf("docs/reference/differences.md lacks %q", d.doc)
 		}
 	}
 }

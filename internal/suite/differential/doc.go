@@ -7,7 +7,7 @@
 //
 //   - topics, partitions, timestamps, keys, values and headers are equal, or both sides fail;
 //   - cdcd refuses the configuration; or
-//   - the mismatch is a known difference, which quotes docs/differences.md.
+//   - the mismatch is a known difference, which quotes docs/reference/differences.md.
 //
 // Usage:
 //
@@ -20,5 +20,5 @@
 // also requires that every option of every class has produced equal records.
 //
 // To add a class, write a generator, as in kafka_test.go. To accept a mismatch, add its row to
-// docs/differences.md and a difference beside the generator.
+// docs/reference/differences.md and a difference beside the generator.
 package differential

@@ -12,16 +12,16 @@ import (
 	"cdcd/internal/testenv/pythontest"
 )
 
-// documented: the connector, the row and the reader that docs/formats.md has for Avro work,
+// documented: the connector, the row and the reader that docs/reference/formats.md has for Avro work,
 // with other servers than those of docker-compose.yml.
 func (r *rig) documented(t *testing.T) {
 	t.Helper()
 	python := pythontest.Interpreter(t)
-	page, compose := file(t, "docs/formats.md"), file(t, "docker-compose.yml")
+	page, compose := file(t, "docs/reference/formats.md"), file(t, "docker-compose.yml")
 	reader := regexp.MustCompile("(?s)```python\n(.*?)```").FindStringSubmatch(page)
 	insert := regexp.MustCompile(`mysql -uroot -proot shop -e "(.*)"`).FindStringSubmatch(page)
 	if reader == nil || insert == nil {
-		t.Fatal("docs/formats.md has no reader, or no row")
+		t.Fatal("docs/reference/formats.md has no reader, or no row")
 	}
 	var c struct {
 		Name   string

@@ -60,8 +60,8 @@ func TestPackages_FirstEventOnBareDebian(t *testing.T) {
 
 	for _, p := range []struct{ format, prefix, install, upgrade, remove string }{
 		{"deb", "/usr", installDeb, "dpkg -i cdcd_*.deb", "dpkg --purge cdcd"},
-		{"rpm", "/usr", apt + "rpm\n" + rpm + block(t, "docs/install.md", "rpm", "sh"), rpm + "rpm -U --force cdcd-*.rpm", "rpm -e cdcd"},
-		{"tar.gz", "/usr/local", apt + "systemd-standalone-sysusers\n" + block(t, "docs/install.md", "tarball", "sh") + linkUnit, "", ""},
+		{"rpm", "/usr", apt + "rpm\n" + rpm + block(t, "docs/guides/install.md", "rpm", "sh"), rpm + "rpm -U --force cdcd-*.rpm", "rpm -e cdcd"},
+		{"tar.gz", "/usr/local", apt + "systemd-standalone-sysusers\n" + block(t, "docs/guides/install.md", "tarball", "sh") + linkUnit, "", ""},
 	} {
 		t.Run(p.format, func(t *testing.T) {
 			root := filepath.Join(t.TempDir(), "debian")

@@ -50,16 +50,16 @@ func block(t *testing.T, page, section, language string) string {
 func checkFiles(t *testing.T, root, prefix string) {
 	t.Helper()
 	for pattern, want := range map[string]string{
-		"lib/systemd/system/cdcd.service":           "\nExecStart=" + prefix + "/bin/cdcd run ",
-		"lib/sysusers.d/cdcd.conf":                  "u cdcd ",
-		"share/bash-completion/completions/cdcd":    "__start_cdcd",
-		"share/fish/vendor_completions.d/cdcd.fish": "complete -c cdcd",
-		"share/zsh/*/_cdcd":                         "#compdef cdcd",
-		"share/man/man1/cdcd.1.gz":                  ".TH ",
-		"share/doc/cdcd/LICENSE":                    "Apache License",
-		"share/doc/cdcd/licences.txt":               "github.com/hashicorp/raft ",
-		"share/doc/cdcd/docs/configuration.md":      "node.data",
-		"share/doc/cdcd/examples/shop.json":         "connector.class",
+		"lib/systemd/system/cdcd.service":                "\nExecStart=" + prefix + "/bin/cdcd run ",
+		"lib/sysusers.d/cdcd.conf":                       "u cdcd ",
+		"share/bash-completion/completions/cdcd":         "__start_cdcd",
+		"share/fish/vendor_completions.d/cdcd.fish":      "complete -c cdcd",
+		"share/zsh/*/_cdcd":                              "#compdef cdcd",
+		"share/man/man1/cdcd.1.gz":                       ".TH ",
+		"share/doc/cdcd/LICENSE":                         "Apache License",
+		"share/doc/cdcd/licences.txt":                    "github.com/hashicorp/raft ",
+		"share/doc/cdcd/docs/reference/configuration.md": "node.data",
+		"share/doc/cdcd/examples/shop.json":              "connector.class",
 	} {
 		if !strings.Contains(run(t, root, "gzip", "-dcf", only(t, root, prefix, pattern)), want) {
 			t.Errorf("%s lacks %q", pattern, want)

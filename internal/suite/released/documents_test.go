@@ -98,7 +98,7 @@ func TestDocuments_Compose(t *testing.T) {
 }
 
 // TestDocuments_Cluster makes the certificates and starts the three nodes that
-// docs/cluster.md of release 0.1 shows, and does there what the documents show of a cluster.
+// docs/guides/cluster.md of release 0.1 shows, and does there what the documents show of a cluster.
 func TestDocuments_Cluster(t *testing.T) {
 	server, kafka := mysqltest.Shared(t, mysqltest.MySQL97), kafkatest.Fake(t)
 	peers := []string{

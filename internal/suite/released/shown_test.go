@@ -200,7 +200,7 @@ func takes(d property.Definition, kind string) bool {
 // TestDocuments_Settings checks that every cdcd.yaml key of release 0.2 is still documented. A
 // test in package daemon compares that page with the code.
 func TestDocuments_Settings(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/configuration.md")
+	page, err := os.ReadFile("../../../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestDocuments_Settings(t *testing.T) {
 	}
 	for key := range strings.FieldsSeq(string(keys)) {
 		if !strings.Contains(string(page), "\n| `"+key+"` |") {
-			t.Errorf("docs/configuration.md no longer lists %s", key)
+			t.Errorf("docs/reference/configuration.md no longer lists %s", key)
 		}
 	}
 }

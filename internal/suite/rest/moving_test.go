@@ -28,7 +28,7 @@ const (
 	rowsPerTransaction = 3
 )
 
-// TestMoving runs the commands of docs/moving.md against the real Debezium while rows are
+// TestMoving runs the commands of docs/guides/moving.md against the real Debezium while rows are
 // written, and renames a column before each move. Kafka Connect starts too slowly for make test.
 func TestMoving(t *testing.T) {
 	if !daemontest.Everything() {
@@ -74,7 +74,7 @@ func TestMoving(t *testing.T) {
 	}
 }
 
-// TestMoving_ManualHasTheBlocks fails in make test if docs/moving.md no longer has the blocks that
+// TestMoving_ManualHasTheBlocks fails in make test if docs/guides/moving.md no longer has the blocks that
 // TestMoving runs.
 func TestMoving_ManualHasTheBlocks(t *testing.T) {
 	blocks := readManual(t)
@@ -87,10 +87,10 @@ func TestMoving_ManualHasTheBlocks(t *testing.T) {
 	}
 }
 
-// readManual returns the sh blocks of docs/moving.md by section anchor.
+// readManual returns the sh blocks of docs/guides/moving.md by section anchor.
 func readManual(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/moving.md")
+	page, err := os.ReadFile("../../../docs/guides/moving.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func readManual(t *testing.T) map[string][]string {
 	return blocks
 }
 
-// manualShell runs scripts as a reader who has pasted the functions of docs/moving.md would.
+// manualShell runs scripts as a reader who has pasted the functions of docs/guides/moving.md would.
 type manualShell struct {
 	t       *testing.T
 	blocks  map[string][]string

@@ -14,7 +14,7 @@ import (
 	"cdcd/internal/java"
 )
 
-// maxDigits limits the precision and the scale of a BigDecimal. docs/limits.md lists it.
+// maxDigits limits the precision and the scale of a BigDecimal. docs/reference/limits.md lists it.
 const maxDigits = 10_000
 
 // decimal adds Groovy's arithmetic to a BigDecimal. It is immutable.

@@ -9,7 +9,7 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Limits of one evaluation. docs/limits.md lists them.
+// Limits of one evaluation. docs/reference/limits.md lists them.
 const (
 	// An evaluation may allocate maxMemory, plus memoryPerColumnByte times the size of the
 	// largest value that it reads.

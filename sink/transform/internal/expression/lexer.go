@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Limits of the source text. docs/limits.md lists them.
+// Limits of the source text. docs/reference/limits.md lists them.
 const (
 	maxDepth = 1000
 	// maxTokens also bounds the depth of evaluation: a || b || c nests to the left.
