@@ -186,7 +186,7 @@ func TestConnect_RefusedChangesAreSeen(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodDelete, "http://localhost/connectors/shop", http.NoBody)
 	r.Header.Set("Authorization", "Bearer guess")
 	h.ServeHTTP(httptest.NewRecorder(), r)
-	if text := fmt.Sprint(logged.All()); logged.Len() != 1 || !strings.Contains(text, "a request was refused over HTTP") || strings.Contains(text, "guess") {
+	if text := fmt.Sprint(logged.All()); logged.Len() != 1 || !strings.Contains(text, "unauthorized HTTP request rejected") || strings.Contains(text, "guess") {
 		t.Errorf("logged %s", text)
 	}
 	if _, body := request(t, h, http.MethodGet, "/metrics"); !strings.Contains(body, `cdcd_http_refused_changes_total{code="401"} 1`) {

@@ -1,6 +1,6 @@
 package api
 
-// Part was renamed.
+// Part is the former name of [Component].
 //
 // Deprecated: use [Component].
 type Part = Component

@@ -1,8 +1,7 @@
-// Package api is what cdcd answers over HTTP: /metrics for Prometheus, /healthz
-// and /readyz for whoever runs the process, /status for people, signals to connectors,
-// /connectors/{name}/notifications for what Debezium shows over JMX, and Kafka Connect's
-// paths, which package connect has.
+// Package api serves cdcd's HTTP endpoints: /metrics for Prometheus, /healthz and /readyz for
+// probes, /status for operators, connector signals, and /connectors/{name}/notifications, which
+// replaces Debezium's JMX notifications. Package connect implements the Kafka Connect routes.
 //
-// Whoever calls may look; no answer holds a row value. To change something, and to see
-// passwords, takes a token, or a call from the same machine.
+// By default any caller may read, and no response contains a row value. Changes and passwords
+// require a token or, if none is configured, a request from the same machine.
 package api

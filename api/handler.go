@@ -19,33 +19,33 @@ import (
 	"cdcd/internal/status"
 )
 
-// Handler returns what a [Server] answers, which listens on a loopback address if
-// local. The daemon is ready when all of its parts are.
+// Handler returns the handler of a [Server]. local reports whether the server listens on a
+// loopback address. The daemon is ready when all its components are ready.
 func Handler(cfg Config, local bool) http.Handler {
 	rules := cfg.Access
 	rules.Token = cmp.Or(rules.Token, cfg.Token)
-	g, err := access.New(rules, local, newRefusals(cfg).answer)
+	g, err := access.New(rules, local, newRefusalReporter(cfg).rejectRequest)
 	if err != nil {
-		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { connect.Refuse(w, err) }) // Open refuses it
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { connect.Refuse(w, err) }) // Open rejects such a configuration earlier
 	}
-	return g.Pages(handler(cfg, g))
+	return g.Pages(newRouter(cfg, g))
 }
 
-func handler(cfg Config, g *access.Guard) http.Handler {
-	p := health{all: cfg.Parts, cluster: cfg.Cluster, access: g}
+func newRouter(cfg Config, g *access.Guard) http.Handler {
+	p := health{components: cfg.Parts, cluster: cfg.Cluster, access: g}
 	routes := &connect.Router{}
-	shows := func(path string, h http.HandlerFunc) { routes.Handle(http.MethodGet, path, g.Require(access.Read, h)) }
-	routes.Handle(http.MethodGet, "/healthz", http.HandlerFunc(healthz))
-	routes.Handle(http.MethodGet, "/readyz", http.HandlerFunc(p.readyz))
-	shows("/metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}).ServeHTTP)
-	shows("/status", p.status)
-	shows("/connectors/{name}/notifications", p.notifications)
+	get := func(path string, h http.HandlerFunc) { routes.Handle(http.MethodGet, path, g.Require(access.Read, h)) }
+	routes.Handle(http.MethodGet, "/healthz", http.HandlerFunc(serveHealthz))
+	routes.Handle(http.MethodGet, "/readyz", http.HandlerFunc(p.serveReadyz))
+	get("/metrics", promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}).ServeHTTP)
+	get("/status", p.serveStatus)
+	get("/connectors/{name}/notifications", p.serveNotifications)
 	if cfg.Connectors == nil {
 		return routes
 	}
-	s := signals{cfg.Connectors, g, cfg.auditLogger()}
-	routes.Handle(http.MethodPost, "/connectors/{name}/signals", g.Require(access.Operate, s.receive))
-	if worker, whole := cfg.Connectors.(connect.Worker); whole {
+	s := signalHandler{cfg.Connectors, g, cfg.auditLogger()}
+	routes.Handle(http.MethodPost, "/connectors/{name}/signals", g.Require(access.Operate, s.serveSignal))
+	if worker, ok := cfg.Connectors.(connect.Worker); ok {
 		connect.Register(routes, connect.Config{
 			Worker: worker, Access: g, Loggers: cmp.Or(cfg.Loggers, &connect.Loggers{}), Commit: cfg.Version, Logger: cfg.auditLogger(),
 		})
@@ -53,17 +53,17 @@ func handler(cfg Config, g *access.Guard) http.Handler {
 	return routes
 }
 
-// healthz says that the process answers.
-func healthz(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }
+// serveHealthz serves the liveness probe.
+func serveHealthz(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") }
 
 type health struct {
-	all     func() map[string]Component
-	cluster func(context.Context) any // nil for none
-	access  *access.Guard
+	components func() map[string]Component
+	cluster    func(context.Context) any // optional
+	access     *access.Guard
 }
 
-// reasons returns why parts are not ready, by name.
-func reasons(all map[string]Component) map[string]string {
+// notReadyReasons maps the name of each component that is not ready to the reason.
+func notReadyReasons(all map[string]Component) map[string]string {
 	reasons := map[string]string{}
 	for name, part := range all {
 		if err := part.Ready(); err != nil {
@@ -73,10 +73,10 @@ func reasons(all map[string]Component) map[string]string {
 	return reasons
 }
 
-// readyz answers 503 while a part is not ready, with the reasons for whoever may look.
-// With exclude=replication it ignores the state of the connectors' replicas.
-func (p health) readyz(w http.ResponseWriter, r *http.Request) {
-	reasons := reasons(p.all())
+// serveReadyz responds with 503 while a component is not ready. Callers with the read role also
+// get the reasons. With exclude=replication it ignores the state of the connectors' replicas.
+func (p health) serveReadyz(w http.ResponseWriter, r *http.Request) {
+	reasons := notReadyReasons(p.components())
 	if slices.Contains(r.URL.Query()["exclude"], "replication") {
 		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, status.ReplicationPrefix) })
 	}
@@ -95,10 +95,10 @@ func (p health) readyz(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// notifications prints the last notifications of a connector that this node runs.
-func (p health) notifications(w http.ResponseWriter, r *http.Request) {
+// serveNotifications responds with the recent notifications of a connector on this node.
+func (p health) serveNotifications(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
-	part, ok := p.all()[status.ConnectorPrefix+name].(Notifier)
+	part, ok := p.components()[status.ConnectorPrefix+name].(Notifier)
 	if !ok {
 		connect.Refuse(w, &connect.Problem{Code: http.StatusNotFound, Message: fmt.Sprintf("Connector %s does not run on this node", name)})
 		return
@@ -106,10 +106,10 @@ func (p health) notifications(w http.ResponseWriter, r *http.Request) {
 	connect.Answer(w, http.StatusOK, part.Notifications())
 }
 
-// status prints what every part has to show.
-func (p health) status(w http.ResponseWriter, r *http.Request) {
-	all := p.all()
-	body := status.Response[any, any]{Reasons: reasons(all), Parts: map[string]any{}}
+// serveStatus responds with the status of every component.
+func (p health) serveStatus(w http.ResponseWriter, r *http.Request) {
+	all := p.components()
+	body := status.Response[any, any]{Reasons: notReadyReasons(all), Parts: map[string]any{}}
 	body.Ready = len(body.Reasons) == 0
 	if p.cluster != nil {
 		body.Cluster = p.cluster(r.Context())
@@ -119,7 +119,7 @@ func (p health) status(w http.ResponseWriter, r *http.Request) {
 	}
 	text, err := json.MarshalIndent(body, "", "  ")
 	if err != nil {
-		http.Error(w, "the status cannot be printed: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "cannot encode the status: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -14,19 +14,20 @@ import (
 	"cdcd/api/connect"
 )
 
-// refusals are requests of who may not: somebody may be guessing at a token.
-type refusals struct {
-	log   *zap.Logger // writes a few in a second
+// refusalReporter logs and counts unauthorized requests, which may be attempts to guess a
+// token.
+type refusalReporter struct {
+	log   *zap.Logger // sampled to a few entries per second
 	count *prometheus.CounterVec
 }
 
-func newRefusals(cfg Config) *refusals {
-	r := &refusals{
+func newRefusalReporter(cfg Config) *refusalReporter {
+	r := &refusalReporter{
 		log: cfg.auditLogger().WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 			return zapcore.NewSamplerWithOptions(c, time.Second, 5, 0)
 		})),
 		count: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Namespace: "cdcd", Subsystem: "http", Name: "refused_changes_total", Help: "Changes that were asked for over HTTP by who may not, by the code of the answer.",
+			Namespace: "cdcd", Subsystem: "http", Name: "refused_changes_total", Help: "HTTP change requests rejected as unauthorized, by status code.",
 		}, []string{"code"}),
 	}
 	for _, code := range []int{http.StatusUnauthorized, http.StatusForbidden} {
@@ -38,12 +39,13 @@ func newRefusals(cfg Config) *refusals {
 	return r
 }
 
-// answer tells who may not why, and logs and counts it, without what the call brought.
-func (f *refusals) answer(w http.ResponseWriter, r *http.Request, why *access.Refusal) {
+// rejectRequest sends the refusal, and logs and counts it. It never logs credentials or the
+// body.
+func (f *refusalReporter) rejectRequest(w http.ResponseWriter, r *http.Request, refusal *access.Refusal) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		f.count.WithLabelValues(strconv.Itoa(why.Code)).Inc()
+		f.count.WithLabelValues(strconv.Itoa(refusal.Code)).Inc()
 	}
-	f.log.Warn("a request was refused over HTTP", zap.String("method", r.Method), zap.String("path", fmt.Sprintf("%.200s", r.URL.Path)), zap.String("connector", r.PathValue("name")),
-		zap.Int("code", why.Code), zap.String("remote", r.RemoteAddr), zap.Error(why))
-	connect.Refuse(w, why)
+	f.log.Warn("unauthorized HTTP request rejected", zap.String("method", r.Method), zap.String("path", fmt.Sprintf("%.200s", r.URL.Path)), zap.String("connector", r.PathValue("name")),
+		zap.Int("code", refusal.Code), zap.String("remote", r.RemoteAddr), zap.Error(refusal))
+	connect.Refuse(w, refusal)
 }

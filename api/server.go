@@ -18,69 +18,68 @@ import (
 	"cdcd/offsets"
 )
 
-// Component is something of the daemon that may be unable to do its work, and that
-// people want to look into. Its methods are called concurrently and answer at
-// once.
+// Component is a part of the daemon that reports its readiness and status. Its methods are
+// called concurrently and must not block.
 type Component interface {
-	// Ready returns nil, or why the part cannot do its work now.
+	// Ready returns nil, or the reason why the component is not ready.
 	Ready() error
-	// Status returns what there is to see, to be printed as JSON.
+	// Status returns a value that /status encodes as JSON.
 	Status() any
 }
 
-// Notifier is a Component that tells what it has done. That of a connector has the name
-// "connector" and the connector's, with a space between.
+// Notifier is a Component that keeps recent notifications. A connector's component is named
+// "connector NAME".
 type Notifier interface {
-	// Notifications returns the last notifications, to be printed as JSON.
+	// Notifications returns the recent notifications as a value to encode as JSON.
 	Notifications() any
 }
 
-// Connectors is what is asked of connectors, wherever they run. Those of a whole node are
-// a [connect.Worker], too.
+// Connectors controls the connectors on any node. The daemon's implementation is also a
+// [connect.Worker].
 type Connectors interface {
 	All(ctx context.Context) (map[string]Connector, error)
 	SetTarget(ctx context.Context, name string, t offsets.Target) error
 	Delete(ctx context.Context, name string) error
-	// Signal returns when what the signal changes is durable, or as
-	// [connector.Connector.Signal] does.
+	// Signal returns once the signal's effect is durable. Its errors are those of
+	// [connector.Connector.Signal].
 	Signal(ctx context.Context, name string, m signal.Message) error
 }
 
-// Connector is where a connector stands.
+// Connector is the current state of a connector.
 type Connector struct {
 	Target offsets.Target
-	Node   string          // "" while it is nowhere
-	Phase  connector.Phase // "" while Node has not said any
-	Reason string          // why it does not get on
+	Node   string          // "" while the connector is unassigned
+	Phase  connector.Phase // "" until Node has reported a phase
+	Reason string          // why the connector makes no progress
 }
 
 // Config describes a server.
 type Config struct {
 	Listen   string // host:port
 	Gatherer prometheus.Gatherer
-	// Parts returns the parts of the daemon by name.
+	// Parts returns the daemon's components, keyed by name.
 	Parts func() map[string]Component
-	// Cluster returns what the whole cluster has to show; nil for none.
+	// Cluster returns the status of the whole cluster. It may be nil.
 	Cluster func(context.Context) any
-	// Connectors is for signals, and for Kafka Connect's paths if it is a [connect.Worker];
-	// nil for none.
+	// Connectors serves signals and, if it is a [connect.Worker], the Kafka Connect routes. It
+	// may be nil.
 	Connectors Connectors
-	// Loggers are those of this process, which Kafka Connect's paths set; nil for none that
-	// does as they say.
+	// Loggers holds the log levels that /admin/loggers sets. If it is nil, those levels have no
+	// effect.
 	Loggers *connect.Loggers
 	// Version is the release of cdcd.
 	Version string
-	// Token is what changes need that are asked for; "" allows those from this
-	// machine, if Listen is one of its loopback addresses.
+	// Token is required for changes. If it is empty and Listen is a loopback address, local
+	// callers may make changes.
 	Token string
-	// Access has more rules; its Token, if there is one, counts in place of Token.
+	// Access holds further rules. Its Token, if set, overrides Token.
 	Access access.Rules
 	TLS    access.TLS
-	Logger *zap.Logger // nil for none
+	Logger *zap.Logger // optional
 	// AuditLogger logs changes and refused requests. Loggers must not apply to it. If it is
 	// nil, Logger is used.
 	AuditLogger *zap.Logger
-	// Registerer gets the metrics of the server; nil for none.
+	// Registerer registers the server's metrics. It may be nil.
 	Registerer prometheus.Registerer
 }
 
@@ -98,14 +97,14 @@ func (c Config) auditLogger() *zap.Logger {
 	return c.AuditLogger
 }
 
-// Server answers until Close.
+// Server serves HTTP until it is closed.
 type Server struct {
 	http *http.Server
 	addr net.Addr
 	done chan struct{}
 }
 
-// Open listens and starts to answer.
+// Open listens on cfg.Listen and starts serving.
 func Open(ctx context.Context, cfg Config) (*Server, error) {
 	if _, err := access.New(cfg.Access, false, nil); err != nil {
 		return nil, err
@@ -129,11 +128,11 @@ func Open(ctx context.Context, cfg Config) (*Server, error) {
 	if s.http.TLSConfig = keys; keys != nil {
 		serve = func(l net.Listener) error { return s.http.ServeTLS(l, "", "") }
 	}
-	l = bounded(l, maxConnections)
+	l = limitListener(l, maxConnections)
 	go func() {
 		defer close(s.done)
 		if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("HTTP ended", zap.Error(err))
+			log.Error("HTTP server failed", zap.Error(err))
 		}
 	}()
 	return s, nil
@@ -154,7 +153,7 @@ func newHTTP(handler http.Handler, log *zap.Logger) *http.Server {
 // Addr returns the address that the server listens on.
 func (s *Server) Addr() string { return s.addr.String() }
 
-// Close lets answers under way finish until ctx ends, and ends the server.
+// Close stops the server. It waits for active requests until ctx is done.
 func (s *Server) Close(ctx context.Context) error {
 	err := s.http.Shutdown(ctx)
 	if err != nil {

@@ -108,7 +108,7 @@ func TestServer_TLS(t *testing.T) {
 	if err := os.WriteFile(file("cdcd.example.pem"), []byte("half"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code := pause(renewed, deploy); code != 202 || logged.FilterMessageSnippet("http.tls cannot be read anew").Len() != 1 {
+	if code := pause(renewed, deploy); code != 202 || logged.FilterMessageSnippet("cannot reload http.tls").Len() != 1 {
 		t.Errorf("while its file is broken: %d, logged %v", code, logged.All())
 	}
 }
@@ -119,9 +119,9 @@ func TestBounded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(healthz)}
+	s := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(serveHealthz)}
 	done := make(chan error)
-	go func() { done <- s.Serve(bounded(l, 2)) }()
+	go func() { done <- s.Serve(limitListener(l, 2)) }()
 	defer func() {
 		_ = s.Close()
 		if err := <-done; !errors.Is(err, http.ErrServerClosed) {

@@ -21,40 +21,39 @@ import (
 // maxSignal bounds the body of a signal, in bytes.
 const maxSignal = 1 << 20
 
-// patience is how long a connector may take over a signal, an election included.
-const patience = 10 * time.Second
+// signalTimeout limits the delivery of a signal, including a leader election.
+const signalTimeout = 10 * time.Second
 
-// signals receives signals for connectors.
-type signals struct {
-	all    Connectors
-	access *access.Guard
-	log    *zap.Logger
+type signalHandler struct {
+	connectors Connectors
+	access     *access.Guard
+	log        *zap.Logger
 }
 
-// receive gives a connector a signal, {"id": …, "type": …, "data": {…}}, and answers with
-// its id when what it changes is durable. What it holds is not logged.
-func (s signals) receive(w http.ResponseWriter, r *http.Request) {
+// serveSignal sends a signal, {"id": …, "type": …, "data": {…}}, to a connector, and
+// responds with its id once its effect is durable. The signal's data is not logged.
+func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 	m, action, err := readSignal(http.MaxBytesReader(w, r.Body, maxSignal))
 	if err != nil {
 		code := http.StatusBadRequest
 		if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-			code, err = http.StatusRequestEntityTooLarge, fmt.Errorf("a signal has %d bytes at most", tooLarge.Limit)
+			code, err = http.StatusRequestEntityTooLarge, fmt.Errorf("the signal exceeds the limit of %d bytes", tooLarge.Limit)
 		}
 		connect.Refuse(w, &connect.Problem{Code: code, Message: err.Error()})
 		return
 	}
 	role := access.Operate
 	if _, moves := action.(signal.SetPosition); moves {
-		role = access.Administer // as for the offsets: it can skip or repeat any changes
+		role = access.Administer // like an offset change, it can skip or repeat records
 	}
-	s.access.Require(role, func(w http.ResponseWriter, r *http.Request) { s.deliver(w, r, m) })(w, r)
+	s.access.Require(role, func(w http.ResponseWriter, r *http.Request) { s.deliverSignal(w, r, m) })(w, r)
 }
 
-func (s signals) deliver(w http.ResponseWriter, r *http.Request, m signal.Message) {
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+func (s signalHandler) deliverSignal(w http.ResponseWriter, r *http.Request, m signal.Message) {
+	ctx, cancel := context.WithTimeout(r.Context(), signalTimeout)
 	defer cancel()
 	name := r.PathValue("name")
-	if err := s.all.Signal(ctx, name, m); err != nil {
+	if err := s.connectors.Signal(ctx, name, m); err != nil {
 		connect.Refuse(w, connect.Missing(err, name))
 		return
 	}
@@ -64,7 +63,7 @@ func (s signals) deliver(w http.ResponseWriter, r *http.Request, m signal.Messag
 	}{m.ID})
 }
 
-// readSignal reads a signal that can be understood, and gives it an id if it has none.
+// readSignal parses and validates a signal, and generates an id if it has none.
 func readSignal(body io.Reader) (signal.Message, signal.Action, error) {
 	text, err := io.ReadAll(body)
 	if err != nil {

@@ -63,7 +63,7 @@ func TestSignal_Refused(t *testing.T) {
 	f(`{"type":"log","data":["s3cret"]}`, "want a JSON object")
 	f(`{"type":"unheard-of","data":"s3cret"}`, "type of the signal is not known")
 	f(`{"type":"execute-snapshot","data":{"data-collections":["s3cret("]}}`, "no regular expression")
-	f(`{"type":"log","data":{"message":"`+strings.Repeat("x", maxSignal)+`"}}`, "a signal has 1048576 bytes at most")
+	f(`{"type":"log","data":{"message":"`+strings.Repeat("x", maxSignal)+`"}}`, "the signal exceeds the limit of 1048576 bytes")
 }
 
 func TestSignal_NotTaken(t *testing.T) {

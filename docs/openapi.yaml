@@ -1,19 +1,19 @@
-# What a node of cdcd answers on http.listen. A test compares it with the program.
+# The routes that a node serves on http.listen. A test compares this file with the router.
 openapi: 3.1.0
 info:
   title: cdcd
   version: "0.3"
-  description: Kafka Connect's REST interface, and cdcd's own paths. docs/reference/rest.md says who may do what, and where it differs from Kafka Connect.
+  description: The Kafka Connect REST API and cdcd's own routes. docs/reference/rest.md describes access control and the differences from Kafka Connect.
 security: [{}, {token: []}, {password: []}]
 paths:
   /:
-    get: {summary: The release of Kafka Connect whose interface this is, responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get: {summary: Get the implemented Kafka Connect version, responses: {"200": {$ref: "#/components/responses/Done"}}}
   /health:
-    get: {summary: Whether the cluster decides things, responses: {"200": {$ref: "#/components/responses/Done"}, "503": {$ref: "#/components/responses/Done"}}}
+    get: {summary: Check that the leader is reachable, responses: {"200": {$ref: "#/components/responses/Done"}, "503": {$ref: "#/components/responses/Done"}}}
 
   /connectors:
     get:
-      summary: The names of the connectors, or more of each
+      summary: List the connectors
       parameters: [{name: expand, in: query, schema: {type: array, items: {enum: [info, status]}}}]
       responses: {"200": {$ref: "#/components/responses/Done"}}
     post:
@@ -22,11 +22,11 @@ paths:
       responses: {"201": {$ref: "#/components/responses/Connector"}, "400": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}
   /connectors/{name}:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: A connector with its configuration, responses: {"200": {$ref: "#/components/responses/Connector"}, "404": {$ref: "#/components/responses/Error"}}}
-    delete: {summary: Delete a connector; its position stays, responses: {"204": {description: Done}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get a connector, responses: {"200": {$ref: "#/components/responses/Connector"}, "404": {$ref: "#/components/responses/Error"}}}
+    delete: {summary: Delete a connector and keep its position, responses: {"204": {description: Done}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/config:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: The configuration as it was sent, responses: {"200": {$ref: "#/components/responses/Config"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get the configuration, responses: {"200": {$ref: "#/components/responses/Config"}, "404": {$ref: "#/components/responses/Error"}}}
     put:
       summary: Create a connector, or replace its configuration
       requestBody: {$ref: "#/components/requestBodies/Config"}
@@ -37,72 +37,72 @@ paths:
       responses: {"200": {$ref: "#/components/responses/Connector"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/status:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: Where a connector and its task stand, responses: {"200": {$ref: "#/components/responses/Status"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get the connector status, responses: {"200": {$ref: "#/components/responses/Status"}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/pause:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: Have a connector run nowhere until it is resumed, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
+    put: {summary: Pause a connector, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/resume:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: Have a connector run, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
+    put: {summary: Resume a connector, responses: {"202": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/stop:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: As pause; the position may be changed then, responses: {"204": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
+    put: {summary: Stop a connector so that its offsets can be changed, responses: {"204": {description: Stored}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/restart:
     parameters:
       - {$ref: "#/components/parameters/name"}
-      - {name: includeTasks, in: query, description: Without it nothing begins anew, schema: {type: boolean, default: false}}
+      - {name: includeTasks, in: query, description: Nothing restarts unless this is true, schema: {type: boolean, default: false}}
       - {name: onlyFailed, in: query, schema: {type: boolean, default: false}}
-    post: {summary: Have the task of a connector begin anew, responses: {"202": {$ref: "#/components/responses/Status"}, "204": {description: Done}, "404": {$ref: "#/components/responses/Error"}}}
+    post: {summary: Restart a connector, responses: {"202": {$ref: "#/components/responses/Status"}, "204": {description: Done}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/tasks:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: The task and its configuration, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
-    post: {summary: For workers of Kafka Connect among themselves, responses: {"400": {$ref: "#/components/responses/Error"}}}
+    get: {summary: List the tasks, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    post: {summary: Internal to Kafka Connect, responses: {"400": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/fence:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: For workers of Kafka Connect among themselves, responses: {"400": {$ref: "#/components/responses/Error"}}}
+    put: {summary: Internal to Kafka Connect, responses: {"400": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/tasks/{task}/status:
     parameters: [{$ref: "#/components/parameters/name"}, {$ref: "#/components/parameters/task"}]
-    get: {summary: Where the task stands, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get the task status, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/tasks/{task}/restart:
     parameters: [{$ref: "#/components/parameters/name"}, {$ref: "#/components/parameters/task"}]
-    post: {summary: Have the task begin anew, responses: {"204": {description: Done}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}}
+    post: {summary: Restart the task, responses: {"204": {description: Done}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}}
   /connectors/{name}/topics:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: The topics that a connector has written to, responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get: {summary: List the topics that a connector has written to, responses: {"200": {$ref: "#/components/responses/Done"}}}
   /connectors/{name}/topics/reset:
     parameters: [{$ref: "#/components/parameters/name"}]
-    put: {summary: Begin anew with the topics, responses: {"202": {description: Done}}}
+    put: {summary: Clear the topic list, responses: {"202": {description: Done}}}
   /connectors/{name}/offsets:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: "The position, as Debezium stores it", responses: {"200": {$ref: "#/components/responses/Offsets"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get the offsets in Debezium's format, responses: {"200": {$ref: "#/components/responses/Offsets"}, "404": {$ref: "#/components/responses/Error"}}}
     patch:
-      summary: Have a connector that is stopped go on elsewhere
+      summary: Set the offsets of a stopped connector
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
-    delete: {summary: Have a connector that is stopped begin as at a first start, responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}}
+    delete: {summary: Reset the offsets of a stopped connector, responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}}
 
   /connector-plugins:
     get:
-      summary: The classes that a configuration may name
+      summary: List the plugins
       parameters: [{name: connectorsOnly, in: query, schema: {type: boolean, default: true}}]
       responses: {"200": {$ref: "#/components/responses/Done"}}
   /connector-plugins/{plugin}/config:
     parameters: [{$ref: "#/components/parameters/plugin"}]
-    get: {summary: The properties of a class, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: List a plugin's properties, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
   /connector-plugins/{plugin}/config/validate:
     parameters: [{$ref: "#/components/parameters/plugin"}]
     put:
-      summary: Say what is wrong with a configuration, property by property
+      summary: Validate a configuration
       requestBody: {$ref: "#/components/requestBodies/Config"}
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}}
 
   /admin/loggers:
-    get: {summary: The levels of the loggers, responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get: {summary: List the log levels, responses: {"200": {$ref: "#/components/responses/Done"}}}
   /admin/loggers/{logger}:
     parameters: [{name: logger, in: path, required: true, schema: {type: string}}]
-    get: {summary: The level of a logger, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: Get a log level, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
     put:
-      summary: Set the level of a logger and those below it
+      summary: Set the level of a logger and its descendants
       parameters: [{name: scope, in: query, schema: {enum: [worker, cluster], default: worker}}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {level: {enum: [TRACE, DEBUG, INFO, WARN, ERROR, FATAL, "OFF"]}}}}}}
       responses: {"200": {$ref: "#/components/responses/Done"}, "204": {description: Done}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}}
@@ -110,7 +110,7 @@ paths:
   /connectors/{name}/signals:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:
-      summary: Send a connector a signal of Debezium's
+      summary: Send a Debezium signal
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [type], properties: {id: {type: string}, type: {type: string}, data: {type: object}}}}}}
       responses: {"202": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "404": {$ref: "#/components/responses/Error"}, "409": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/added-tables:
@@ -121,24 +121,24 @@ paths:
       responses: {"200": {$ref: "#/components/responses/Done"}, "400": {$ref: "#/components/responses/Error"}, "500": {$ref: "#/components/responses/Error"}}
   /connectors/{name}/notifications:
     parameters: [{$ref: "#/components/parameters/name"}]
-    get: {summary: The last notifications of a connector that this node runs, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
+    get: {summary: List the recent notifications of a connector on this node, responses: {"200": {$ref: "#/components/responses/Done"}, "404": {$ref: "#/components/responses/Error"}}}
   /metrics:
-    get: {summary: For Prometheus, responses: {"200": {description: Metrics}}}
+    get: {summary: Get Prometheus metrics, responses: {"200": {description: Metrics}}}
   /healthz:
-    get: {summary: Whether the process lives, responses: {"200": {description: It does}}}
+    get: {summary: Check liveness, responses: {"200": {description: Alive}}}
   /readyz:
     get:
-      summary: Whether all connectors of the node are reading and writing
+      summary: Check that all connectors of the node are reading and writing
       parameters:
         - {name: exclude, in: query, description: Ignore stalled replicas, schema: {type: string, enum: [replication]}}
-      responses: {"200": {description: They are}, "503": {description: Why not}}
+      responses: {"200": {description: Ready}, "503": {description: Not ready}}
   /status:
-    get: {summary: Where the node and every connector stand, responses: {"200": {$ref: "#/components/responses/Done"}}}
+    get: {summary: Get the status of the node and all connectors, responses: {"200": {$ref: "#/components/responses/Done"}}}
 
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: The text of http.token}
-    password: {type: http, scheme: basic, description: "The text of http.token as the password, with any user"}
+    token: {type: http, scheme: bearer, description: The value of http.token}
+    password: {type: http, scheme: basic, description: "The value of http.token as the password, with any user"}
   parameters:
     name: {name: name, in: path, required: true, schema: {type: string}}
     task: {name: task, in: path, required: true, schema: {type: integer}}
@@ -151,7 +151,7 @@ components:
     Config: {description: The configuration, content: {application/json: {schema: {$ref: "#/components/schemas/Config"}}}}
     Status: {description: The status, content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}}
     Offsets: {description: The position, content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}}
-    Error: {description: What is wrong, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
+    Error: {description: The error, content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
   schemas:
     Config: {type: object, additionalProperties: {type: [string, number, boolean, "null"]}}
     Creation:

@@ -11,42 +11,42 @@ import (
 	"cdcd/textfile"
 )
 
-// TLS names the PEM files of a server. The zero value is to talk in the clear.
+// TLS names a server's PEM files. The zero value disables TLS.
 type TLS struct {
-	Cert string // of the server, with those between it and its CA
-	Key  string // of Cert
-	// CA is who signs certificates of users, "" where none are asked for.
+	Cert string // the server certificate and its intermediates
+	Key  string // the private key of Cert
+	// CA verifies client certificates. If it is empty, the server does not request any.
 	CA string
 }
 
-// Server returns what a server needs, nil for one that talks in the clear. The files are
-// read for each connection, so that renewed ones count from the next one on. Where they
-// cannot be read then, those before them go on to serve.
+// Server returns the TLS configuration, or nil if TLS is disabled. The files are reloaded for
+// each connection, so a renewed certificate needs no restart. If reloading fails, the previous
+// certificate stays in use.
 func (t TLS) Server(log *zap.Logger) (*tls.Config, error) {
 	if t == (TLS{}) {
-		return nil, nil //nolint:nilnil // as http.Server wants it
+		return nil, nil //nolint:nilnil // http.Server uses a nil configuration for plain HTTP
 	}
-	last, err := t.read()
+	last, err := t.loadConfig()
 	if err != nil {
 		return nil, err
 	}
 	var mu sync.Mutex // guards last and failed
 	failed := false
 	return &tls.Config{MinVersion: tls.VersionTLS12, GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		now, err := t.read()
+		now, err := t.loadConfig()
 		mu.Lock()
 		defer mu.Unlock()
 		if err == nil {
 			last = now
 		} else if !failed {
-			log.Warn("http.tls cannot be read anew: the certificate that was there before goes on to serve", zap.Error(err))
+			log.Warn("cannot reload http.tls; using the previous certificate", zap.Error(err))
 		}
 		failed = err != nil
 		return last, nil
 	}}, nil
 }
 
-func (t TLS) read() (*tls.Config, error) {
+func (t TLS) loadConfig() (*tls.Config, error) {
 	cert, err := textfile.Read(t.Cert)
 	if err != nil {
 		return nil, err

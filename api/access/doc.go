@@ -1,4 +1,5 @@
-// Package access decides who may do what over HTTP: whoever is known by a token or a
-// certificate has a role; others look, and where nobody is known change what they want from
-// the same machine. Pages in a browser may what they may whose origin is listed.
+// Package access authenticates and authorizes HTTP requests. A token or a client certificate
+// identifies a user, who has a role. Anonymous callers may read. If no user is configured,
+// local callers may also make changes. Cross-origin browser requests are allowed only from the
+// listed origins.
 package access

@@ -11,42 +11,41 @@ import (
 	"strings"
 )
 
-// Rules say who may what.
+// Rules is the access policy of a server.
 type Rules struct {
-	// Token lets whoever knows it administer, "" for none.
+	// Token, if set, grants the administer role.
 	Token string
 	Users []User
-	// Closed keeps those out who are not known. They may look otherwise.
+	// Closed denies read access to anonymous callers.
 	Closed bool
-	// Origins are those of pages that a browser lets in, as https://ui.example.
+	// Origins lists the allowed CORS origins, such as https://ui.example.
 	Origins []string
 }
 
-// User is somebody who is known by a token, or by a certificate that the server has
-// verified.
+// User is a caller identified by a token or a verified client certificate.
 type User struct {
 	Name        string
-	Token       string // "" for none
-	Certificate string // the common name or an alternative name of the subject, "" for none
+	Token       string // optional
+	Certificate string // the subject's common name or an alternative name; optional
 	Role        Role
 }
 
-// Guard applies rules.
+// Guard enforces [Rules].
 type Guard struct {
 	Rules
 
-	local  bool
-	refuse func(http.ResponseWriter, *http.Request, *Refusal)
-	pages  *http.CrossOriginProtection
+	local       bool
+	refuse      func(http.ResponseWriter, *http.Request, *Refusal)
+	crossOrigin *http.CrossOriginProtection
 }
 
-// New returns a guard for a server, which listens on a loopback address if local. refuse
-// answers who may not.
+// New returns a guard. local reports whether the server listens on a loopback address. refuse
+// responds to unauthorized requests.
 func New(r Rules, local bool, refuse func(http.ResponseWriter, *http.Request, *Refusal)) (*Guard, error) {
-	g := &Guard{Rules: r, local: local, refuse: refuse, pages: http.NewCrossOriginProtection()}
+	g := &Guard{Rules: r, local: local, refuse: refuse, crossOrigin: http.NewCrossOriginProtection()}
 	for _, origin := range r.Origins {
-		if err := g.pages.AddTrustedOrigin(origin); err != nil {
-			return nil, fmt.Errorf("%w: want one as https://host or http://host:port", err)
+		if err := g.crossOrigin.AddTrustedOrigin(origin); err != nil {
+			return nil, fmt.Errorf("%w: want an origin such as https://host or http://host:port", err)
 		}
 	}
 	if r.Token != "" {
@@ -55,83 +54,84 @@ func New(r Rules, local bool, refuse func(http.ResponseWriter, *http.Request, *R
 	return g, nil
 }
 
-// Refusal is why somebody may not.
-type Refusal struct { //nolint:errname // it is an answer, too
-	Code int // of HTTP
+// Refusal is the reason why a request is unauthorized.
+type Refusal struct { //nolint:errname // it is also a response
+	Code int // the HTTP status code
 	Why  string
 }
 
 // Error returns the reason.
 func (r *Refusal) Error() string { return r.Why }
 
-// Require lets requests through to next of who has a role.
+// Require returns a handler that calls next only if the caller has the role want.
 func (g *Guard) Require(want Role, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if why := g.Check(r, want); why != nil {
-			g.refuse(w, r, why)
+		if refusal := g.Check(r, want); refusal != nil {
+			g.refuse(w, r, refusal)
 			return
 		}
 		next(w, r)
 	}
 }
 
-// Check returns nil for a request of who has a role, or why not.
+// Check returns nil if the caller has the role want, and the refusal otherwise.
 func (g *Guard) Check(r *http.Request, want Role) *Refusal {
-	if err := g.pages.Check(r); err != nil {
+	if err := g.crossOrigin.Check(r); err != nil {
 		return &Refusal{http.StatusForbidden, err.Error()}
 	}
 	if want == Read && !g.Closed {
 		return nil
 	}
-	u, known := g.user(r)
+	u, known := g.authenticate(r)
 	switch {
 	case known && u.Role >= want:
 		return nil
 	case known:
-		return &Refusal{http.StatusForbidden, fmt.Sprintf("%s has the role %s: this needs %s", u.Name, u.Role, want)}
+		return &Refusal{http.StatusForbidden, fmt.Sprintf("%s has the role %s, but this request requires %s", u.Name, u.Role, want)}
 	case want == Read:
-		return &Refusal{http.StatusUnauthorized, "this node shows nothing to who is not known: it needs the header Authorization: Bearer with the token of a user"}
+		return &Refusal{http.StatusUnauthorized, "authentication required: send a user's token in the header Authorization: Bearer"}
 	case len(g.Users) > 0:
-		return &Refusal{http.StatusUnauthorized, "changes need the header Authorization: Bearer with the text of http.token, or with the token of a user"}
+		return &Refusal{http.StatusUnauthorized, "changes require authentication: send http.token or a user's token in the header Authorization: Bearer"}
 	}
-	return g.stranger(r)
+	return g.checkLocalCaller(r)
 }
 
-// stranger returns why somebody may change nothing where nobody is known.
-func (g *Guard) stranger(r *http.Request) *Refusal {
-	no := func(why string) *Refusal { return &Refusal{http.StatusForbidden, why} }
+// checkLocalCaller authorizes a change when no user is configured. Only direct requests to a
+// loopback address are allowed.
+func (g *Guard) checkLocalCaller(r *http.Request) *Refusal {
+	forbid := func(why string) *Refusal { return &Refusal{http.StatusForbidden, why} }
 	switch {
 	case !g.local:
-		return no("changes need http.token, since http.listen is not a loopback address; or use cdcd connectors on the machine of a node")
-	case proxied(r):
-		return no("changes without http.token are not taken from a proxy, which may ask for anybody: set http.token")
-	case !namesThisMachine(r.Host):
-		return no("changes without http.token have to be asked of localhost, whatever other name leads here")
+		return forbid("changes require http.token because http.listen is not a loopback address; set it, or run cdcd connectors on a node")
+	case isProxied(r):
+		return forbid("changes through a proxy require authentication; set http.token")
+	case !isLoopbackHost(r.Host):
+		return forbid("without http.token, changes must be addressed to localhost; use that host name or set http.token")
 	}
 	return nil
 }
 
-// Name is who asks, "" for who is not known.
+// Name returns the caller's user name, or "" for an anonymous caller.
 func (g *Guard) Name(r *http.Request) string {
-	u, _ := g.user(r)
+	u, _ := g.authenticate(r)
 	return u.Name
 }
 
-// user is who a request comes from. Of a token and a certificate the token counts.
-func (g *Guard) user(r *http.Request) (who User, known bool) {
-	if token := given(r); token != "" {
-		sum := sha256.Sum256([]byte(token)) // so that the time tells nothing of its length
+// authenticate identifies the caller. A token takes precedence over a certificate.
+func (g *Guard) authenticate(r *http.Request) (user User, known bool) {
+	if token := requestToken(r); token != "" {
+		sum := sha256.Sum256([]byte(token)) // hashed so that timing does not reveal the length
 		for _, u := range g.Users {
 			if own := sha256.Sum256([]byte(u.Token)); u.Token != "" && subtle.ConstantTimeCompare(own[:], sum[:]) == 1 {
-				who, known = u, true
+				user, known = u, true
 			}
 		}
-		return who, known
+		return user, known
 	}
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return User{}, false
 	}
-	names := namesOf(r.TLS.VerifiedChains[0][0])
+	names := certificateNames(r.TLS.VerifiedChains[0][0])
 	i := slices.IndexFunc(g.Users, func(u User) bool { return u.Certificate != "" && slices.Contains(names, u.Certificate) })
 	if i < 0 {
 		return User{}, false
@@ -139,8 +139,8 @@ func (g *Guard) user(r *http.Request) (who User, known bool) {
 	return g.Users[i], true
 }
 
-// namesOf is whom a certificate is for.
-func namesOf(c *x509.Certificate) []string {
+// certificateNames returns the common name and all alternative names of c.
+func certificateNames(c *x509.Certificate) []string {
 	names := slices.Concat([]string{c.Subject.CommonName}, c.DNSNames, c.EmailAddresses)
 	for _, u := range c.URIs {
 		names = append(names, u.String())
@@ -151,9 +151,10 @@ func namesOf(c *x509.Certificate) []string {
 	return names
 }
 
-// given is the token that a call brings, "" for none: many clients of Kafka Connect can
-// send a password only, whoever the user is. The word before it has no case.
-func given(r *http.Request) string {
+// requestToken returns the request's token, or "". It also accepts the password of basic
+// authentication with any user name, because many Kafka Connect clients support nothing else.
+// The scheme is case-insensitive.
+func requestToken(r *http.Request) string {
 	if _, password, basic := r.BasicAuth(); basic {
 		return password
 	}
@@ -164,8 +165,8 @@ func given(r *http.Request) string {
 	return strings.TrimLeft(token, " ")
 }
 
-// proxied tells whether a call came through a proxy that says so.
-func proxied(r *http.Request) bool {
+// isProxied reports whether the request has a header that proxies add.
+func isProxied(r *http.Request) bool {
 	for name := range r.Header {
 		if name == "Forwarded" || name == "Via" || name == "X-Real-Ip" || strings.HasPrefix(name, "X-Forwarded-") {
 			return true
@@ -174,9 +175,9 @@ func proxied(r *http.Request) bool {
 	return false
 }
 
-// namesThisMachine tells whether a host can only mean this machine. A page may give
-// its own name the address of this one, and is then of the same origin.
-func namesThisMachine(host string) bool {
+// isLoopbackHost reports whether host can only refer to this machine. It prevents DNS
+// rebinding, in which a web page resolves its own name to a loopback address.
+func isLoopbackHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}

@@ -5,29 +5,28 @@ import (
 	"strings"
 )
 
-// Role is what somebody may. Each may what those before it may.
+// Role is a level of access. Each role includes the lower ones.
 type Role uint8
 
-// The roles.
+// The roles, in ascending order.
 const (
 	None       Role = iota
-	Read            // look at everything that is no secret
-	Operate         // pause, resume, stop and restart; signals, levels of loggers
-	Administer      // configurations, positions, and passwords in clear
+	Read            // read everything except secrets
+	Operate         // pause, resume, stop, restart, send signals and set log levels
+	Administer      // change configurations and offsets, and read passwords
 )
 
-// roles are the names of the roles.
-var roles = [...]string{"none", "read", "operate", "administer"}
+var roleNames = [...]string{"none", "read", "operate", "administer"}
 
-// String returns the name.
-func (r Role) String() string { return roles[r] }
+// String returns the role's name.
+func (r Role) String() string { return roleNames[r] }
 
-// ParseRole returns the role of a name.
+// ParseRole returns the role with the given name, ignoring case.
 func ParseRole(name string) (Role, error) {
-	for i, known := range roles {
+	for i, known := range roleNames {
 		if strings.EqualFold(name, known) {
 			return Role(i), nil
 		}
 	}
-	return None, fmt.Errorf("%q: want one of %s", name, strings.Join(roles[:], ", "))
+	return None, fmt.Errorf("unknown role %q: want one of %s", name, strings.Join(roleNames[:], ", "))
 }

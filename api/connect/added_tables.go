@@ -19,14 +19,14 @@ type addedTablesFinder interface {
 func (c rest) addedTables(r *http.Request) (reply, error) {
 	finder, supported := c.Worker.(addedTablesFinder)
 	if !supported {
-		return reply{}, plain(http.StatusNotFound)
+		return reply{}, statusProblem(http.StatusNotFound)
 	}
 	sent, err := readConfig(r)
 	if err != nil {
 		return reply{}, err
 	}
 	name := r.PathValue("name")
-	old, err := c.settings(r.Context(), name)
+	old, err := c.loadSettings(r.Context(), name)
 	if err != nil && !errors.Is(err, offsets.ErrUnknownConnector) {
 		return reply{}, err
 	}

@@ -1,22 +1,21 @@
-// Package connect is Kafka Connect's REST interface, as scripts, operators and user
-// interfaces know it: the same paths, methods, codes and forms. docs/reference/rest.md says where it
-// differs, docs/openapi.yaml has every path.
+// Package connect implements the Kafka Connect REST API, with the same paths, methods, status
+// codes and bodies. docs/reference/rest.md lists the differences, and docs/openapi.yaml
+// describes every route.
 //
-// A [Router] finds what answers a request, and refuses others in Kafka Connect's order. What
-// is behind it asks a [Worker], which is the whole cluster on whatever node it is asked:
-// what it answers is what the leader knows, and what it was told to change is in raft when
-// it returns.
+// A [Router] selects the handler, and rejects invalid requests in the same order as Kafka
+// Connect. Handlers call a [Worker], which represents the whole cluster on every node: reads
+// return the leader's state, and changes are committed to raft before the call returns.
 //
-//	router.go      path, method, types of bodies
-//	answer.go      answers and errors
-//	body.go        the JSON that is sent
-//	connectors.go  list, show, create, change and delete
+//	router.go      paths, methods and media types
+//	response.go    responses and errors
+//	body.go        request bodies
+//	connectors.go  list, show, create, update and delete
 //	state.go       status, pause, resume, stop, restart, tasks, topics
-//	validate.go    what is wrong with a configuration
-//	plugins.go     which classes there are, and what they take
-//	offsets.go     positions as Debezium stores them
-//	loggers.go     levels of loggers
+//	validate.go    configuration errors
+//	plugins.go     plugin classes and their properties
+//	offsets.go     offsets in Debezium's format
+//	loggers.go     log levels
 //	process.go     version and health
 //
-// Who may not change anything sees no passwords: see [Config].
+// Passwords are masked for callers without the administer role.
 package connect

@@ -12,12 +12,12 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// rootLogger is the one that all others are below.
+// rootLogger is the ancestor of all loggers.
 const rootLogger = "root"
 
-// Loggers are the levels from which on loggers of a process log. A level counts for those
-// below a name, too, which goes on after a dot. The zero value logs from INFO on. Its
-// methods may be called concurrently.
+// Loggers holds the log levels of a process. A level also applies to a logger's descendants:
+// the level of "a" applies to "a.b". The zero value logs at INFO. It is safe for concurrent
+// use.
 type Loggers struct {
 	mu  sync.Mutex
 	set map[string]loggerLevel
@@ -26,28 +26,28 @@ type Loggers struct {
 // loggerLevel is a level as Kafka Connect shows it.
 type loggerLevel struct {
 	Level    string `json:"level"`
-	Modified *int64 `json:"last_modified"` // in milliseconds since 1970, null for never
+	Modified *int64 `json:"last_modified"` // Unix milliseconds; null if never changed
 }
 
-// levels are those that Kafka Connect knows. cdcd says nothing below INFO.
-func levels() map[string]zapcore.Level {
+// levelsByName maps Kafka Connect's level names to zap levels. cdcd logs nothing below INFO.
+func levelsByName() map[string]zapcore.Level {
 	return map[string]zapcore.Level{
 		"TRACE": zapcore.DebugLevel, "DEBUG": zapcore.DebugLevel, "INFO": zapcore.InfoLevel, "WARN": zapcore.WarnLevel,
 		"ERROR": zapcore.ErrorLevel, "FATAL": zapcore.FatalLevel, "OFF": zapcore.InvalidLevel,
 	}
 }
 
-// Set gives a logger, and all that are set below it, a level. It returns those that had
-// another one, in order, and false where there is no such level.
+// Set sets the level of a logger and its descendants. It returns the sorted names of the
+// loggers that changed, and false if the level is unknown.
 func (l *Loggers) Set(name, level string) (changed []string, known bool) {
 	level = strings.ToUpper(level)
-	if _, known := levels()[level]; !known {
+	if _, known := levelsByName()[level]; !known {
 		return nil, false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	names := []string{name}
-	for other := range l.all() {
+	for other := range l.levelsLocked() {
 		if name == rootLogger || strings.HasPrefix(other, name+".") {
 			names = append(names, other)
 		}
@@ -56,7 +56,7 @@ func (l *Loggers) Set(name, level string) (changed []string, known bool) {
 	now := time.Now().UnixMilli()
 	changed = []string{}
 	for _, name := range slices.Compact(names) {
-		if was, there := l.all()[name]; !there || was.Level != level {
+		if was, found := l.levelsLocked()[name]; !found || was.Level != level {
 			changed = append(changed, name)
 			l.set[name] = loggerLevel{level, &now}
 		}
@@ -64,59 +64,59 @@ func (l *Loggers) Set(name, level string) (changed []string, known bool) {
 	return changed, true
 }
 
-// all are the levels that are set, with that of the root. The caller holds the lock.
-func (l *Loggers) all() map[string]loggerLevel {
+// levelsLocked returns the configured levels, including the root's. The caller holds l.mu.
+func (l *Loggers) levelsLocked() map[string]loggerLevel {
 	if l.set == nil {
 		l.set = map[string]loggerLevel{rootLogger: {Level: "INFO"}}
 	}
 	return l.set
 }
 
-// Logs tells whether a logger logs an entry of a level; the name is "" for the root.
+// Logs reports whether a level is enabled for a logger. The root's name is "".
 func (l *Loggers) Logs(name string, level zapcore.Level) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for ; name != ""; name = name[:max(0, strings.LastIndexByte(name, '.'))] {
-		if set, there := l.all()[name]; there {
-			return level >= levels()[set.Level]
+		if set, found := l.levelsLocked()[name]; found {
+			return level >= levelsByName()[set.Level]
 		}
 	}
-	return level >= levels()[l.all()[rootLogger].Level]
+	return level >= levelsByName()[l.levelsLocked()[rootLogger].Level]
 }
 
 func (l *Loggers) list() map[string]loggerLevel {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return maps.Clone(l.all())
+	return maps.Clone(l.levelsLocked())
 }
 
-func (c rest) loggers(*http.Request) (reply, error) { return ok(c.Loggers.list()), nil }
+func (c rest) listLoggers(*http.Request) (reply, error) { return ok(c.Loggers.list()), nil }
 
-func (c rest) logger(r *http.Request) (reply, error) {
-	level, there := c.Loggers.list()[r.PathValue("logger")]
-	if !there {
-		return reply{}, problem(http.StatusNotFound, "Logger %s not found.", r.PathValue("logger"))
+func (c rest) getLogger(r *http.Request) (reply, error) {
+	level, found := c.Loggers.list()[r.PathValue("logger")]
+	if !found {
+		return reply{}, newProblem(http.StatusNotFound, "Logger %s not found.", r.PathValue("logger"))
 	}
 	return ok(level), nil
 }
 
-// setLogger sets a level on this node, or on all.
+// setLogger sets a level on this node or, with scope=cluster, on all nodes.
 func (c rest) setLogger(r *http.Request) (reply, error) {
-	body, err := read(r)
+	body, err := readObject(r)
 	if err != nil {
 		return reply{}, err
 	}
 	if isNull(body["level"]) {
-		return reply{}, problem(http.StatusBadRequest, "Desired 'level' parameter was not specified in request.")
+		return reply{}, newProblem(http.StatusBadRequest, "Desired 'level' parameter was not specified in request.")
 	}
-	level, err := scalar("level", body["level"])
+	level, err := parseScalar("level", body["level"])
 	if err != nil {
 		return reply{}, err
 	}
 	name := r.PathValue("logger")
 	changed, known := c.Loggers.Set(name, level)
 	if !known {
-		return reply{}, problem(http.StatusNotFound, "invalid log level '%s'.", level)
+		return reply{}, newProblem(http.StatusNotFound, "invalid log level '%s'.", level)
 	}
 	everywhere := strings.EqualFold(r.URL.Query().Get("scope"), "cluster")
 	c.Logger.Info("a log level was changed over HTTP", zap.String("name", name), zap.String("to", level), zap.Bool("cluster", everywhere),

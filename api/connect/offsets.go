@@ -11,125 +11,125 @@ import (
 	"cdcd/offsets"
 )
 
-// Place is where a connector goes on, as Debezium stores it. Where there are GTIDs they
-// decide, and file and position may be of an earlier moment.
+// Place is a connector's position in Debezium's offset format. GTIDs take precedence: if they
+// are set, File and Pos may be older.
 type Place struct {
 	File     string `json:"file,omitempty"`
 	Pos      uint64 `json:"pos"`
 	GTIDs    string `json:"gtids,omitempty"`
-	Snapshot string `json:"snapshot,omitempty"` // INITIAL while the rows are copied that were there
+	Snapshot string `json:"snapshot,omitempty"` // INITIAL during the initial snapshot
 }
 
-// partitioned is an offset with whose it is.
-type partitioned struct {
+// partitionOffset is an offset with its source partition.
+type partitionOffset struct {
 	Partition map[string]string `json:"partition"`
 	Offset    *Place            `json:"offset"`
 }
 
-func (c rest) offsets(r *http.Request) (reply, error) {
+func (c rest) getOffsets(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
-	s, err := c.settings(r.Context(), name)
+	s, err := c.loadSettings(r.Context(), name)
 	if err != nil {
-		return reply{}, unknown(err, notFound, name)
+		return reply{}, asNotFound(err, notFound, name)
 	}
 	at, err := c.Worker.Place(r.Context(), name)
-	all := []partitioned{}
+	all := []partitionOffset{}
 	if at != nil {
-		all = append(all, partitioned{map[string]string{"server": property.TopicPrefix(s.Config)}, at})
+		all = append(all, partitionOffset{map[string]string{"server": property.TopicPrefix(s.Config)}, at})
 	}
 	return ok(map[string]any{"offsets": all}), err
 }
 
-// What Kafka Connect says when offsets are changed.
+// Kafka Connect's responses to offset changes.
 const (
 	altered = "The Connect framework-managed offsets for this connector have been altered successfully"
 	reset   = "The Connect framework-managed offsets for this connector have been reset successfully"
 )
 
-// resetOffsets has a connector that is stopped begin as at a first start.
+// resetOffsets makes a stopped connector start like a new one.
 func (c rest) resetOffsets(r *http.Request) (reply, error) {
-	return c.move(r, func(string) (connector.Target, error) { return connector.ToNow, nil }, reset)
+	return c.setOffsets(r, func(string) (connector.Target, error) { return connector.ToNow, nil }, reset)
 }
 
-// alterOffsets has a connector that is stopped go on elsewhere, if its server can be read
-// from there.
+// alterOffsets sets the position of a stopped connector, if its server can stream from there.
 func (c rest) alterOffsets(r *http.Request) (reply, error) {
-	body, err := read(r, "offsets")
+	body, err := readObject(r, "offsets")
 	if err != nil {
 		return reply{}, err
 	}
-	return c.move(r, func(prefix string) (connector.Target, error) { return target(body["offsets"], prefix) }, altered)
+	return c.setOffsets(r, func(prefix string) (connector.Target, error) { return parseOffsets(body["offsets"], prefix) }, altered)
 }
 
-func (c rest) move(r *http.Request, to func(prefix string) (connector.Target, error), done string) (reply, error) {
-	name, s, at, err := c.one(r)
+func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Target, error), done string) (reply, error) {
+	name, s, at, err := c.lookUpConnector(r)
 	if err != nil {
 		return reply{}, err
 	}
 	if at.Target != offsets.Stopped {
-		return reply{}, problem(http.StatusBadRequest, "Connectors must be in the STOPPED state before their offsets can be modified. "+
+		return reply{}, newProblem(http.StatusBadRequest, "Connectors must be in the STOPPED state before their offsets can be modified. "+
 			"This can be done for the specified connector by issuing a 'PUT' request to the '/connectors/%s/stop' endpoint", name)
 	}
-	place, err := to(property.TopicPrefix(s.Config))
+	position, err := to(property.TopicPrefix(s.Config))
 	if err != nil {
 		return reply{}, err
 	}
-	return ok(map[string]string{"message": done}), c.Worker.Move(r.Context(), name, place)
+	return ok(map[string]string{"message": done}), c.Worker.Move(r.Context(), name, position)
 }
 
-// target reads the one offset that a connector has. No value is in an error.
-func target(sent json.RawMessage, prefix string) (connector.Target, error) {
-	wrong := func(format string, args ...any) (connector.Target, error) {
-		return "", problem(http.StatusBadRequest, format, args...)
+// parseOffsets parses a list that must contain exactly one offset. Its errors contain no
+// values.
+func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error) {
+	badRequest := func(format string, args ...any) (connector.Target, error) {
+		return "", newProblem(http.StatusBadRequest, format, args...)
 	}
 	var all []struct {
 		Partition map[string]any             `json:"partition"`
 		Offset    map[string]json.RawMessage `json:"offset"`
 	}
 	if err := json.Unmarshal(sent, &all); err != nil && !isNull(sent) {
-		return wrong("offsets: want a list of {\"partition\": {…}, \"offset\": {…}}")
+		return badRequest("offsets: want a list of {\"partition\": {…}, \"offset\": {…}}")
 	}
 	switch {
 	case len(all) == 0:
-		return wrong("Partitions / offsets need to be provided for an alter offsets request")
+		return badRequest("Partitions / offsets need to be provided for an alter offsets request")
 	case len(all) > 1 || len(all[0].Partition) != 1 || all[0].Partition["server"] != prefix:
-		return wrong("offsets: the connector has one, with the partition {\"server\": %q}", prefix)
+		return badRequest("offsets: want exactly one offset, with the partition {\"server\": %q}", prefix)
 	case all[0].Offset == nil:
 		return connector.ToNow, nil
 	}
-	return placeOf(all[0].Offset)
+	return parseOffset(all[0].Offset)
 }
 
-// placeOf reads an offset of Debezium's. Of a transaction that it has read in part, or
-// after which it has seen nothing, all is read again.
-func placeOf(offset map[string]json.RawMessage) (connector.Target, error) {
+// parseOffset converts a Debezium offset. If Debezium stopped inside a transaction, or saw no
+// event after it, the whole transaction is read again.
+func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	text := map[string]string{}
 	for _, name := range []string{"file", "pos", "gtids", "snapshot", "incremental_snapshot_collections"} {
 		if isNull(offset[name]) {
 			continue
 		}
-		value, err := scalar(name, offset[name])
+		value, err := parseScalar(name, offset[name])
 		if err != nil {
 			return "", err
 		}
 		text[name] = strings.TrimSpace(value)
 	}
-	wrong := func(what string) (connector.Target, error) {
-		return "", problem(http.StatusBadRequest, "offset: %s", what)
+	badRequest := func(reason string) (connector.Target, error) {
+		return "", newProblem(http.StatusBadRequest, "offset: %s", reason)
 	}
 	if text["incremental_snapshot_collections"] != "" {
-		return wrong("an incremental snapshot is under way in it, which cannot be gone on with here: end it before, or send its signal anew and leave incremental_snapshot_… out")
+		return badRequest("cannot resume Debezium's incremental snapshot; let it finish first, or remove the incremental_snapshot_… fields and send the signal again")
 	}
 	switch snapshot := strings.ToUpper(text["snapshot"]); {
 	case snapshot != "" && snapshot != "FALSE" && snapshot != "INCREMENTAL":
-		return connector.ToNow, nil // the copy begins again, as in Debezium
+		return connector.ToNow, nil // the snapshot restarts, as in Debezium
 	case text["gtids"] != "":
 		return connector.Target(text["gtids"]), nil
 	case text["file"] == "":
-		return wrong("it needs gtids, or file and pos")
+		return badRequest("either gtids, or file and pos, are required")
 	}
 	if _, err := strconv.ParseUint(text["pos"], 10, 64); err != nil {
-		return wrong("pos is no number")
+		return badRequest("pos is not a number")
 	}
 	return connector.Target(text["file"] + ":" + text["pos"]), nil
 }

@@ -10,9 +10,9 @@ import (
 	"cdcd/connector/property"
 )
 
-// short returns the names by which configurations may name a class beside its own: without
-// the package, and a connector without the word at its end.
-func short(p property.Plugin) []string {
+// pluginAliases returns the short names of a class: its name without the package and, for a
+// connector, also without the suffix "Connector".
+func pluginAliases(p property.Plugin) []string {
 	name := p.Class[strings.LastIndexByte(p.Class, '.')+1:]
 	if p.Kind != "source" {
 		return []string{name}
@@ -20,23 +20,23 @@ func short(p property.Plugin) []string {
 	return []string{name, strings.TrimSuffix(name, "Connector")}
 }
 
-// plugin returns what a name stands for.
-func plugin(name string) (property.Plugin, bool) {
+// findPlugin looks up a plugin by class name or alias.
+func findPlugin(name string) (property.Plugin, bool) {
 	all := property.Plugins()
-	i := slices.IndexFunc(all, func(p property.Plugin) bool { return name == p.Class || slices.Contains(short(p), name) })
+	i := slices.IndexFunc(all, func(p property.Plugin) bool { return name == p.Class || slices.Contains(pluginAliases(p), name) })
 	if i < 0 {
 		return property.Plugin{}, false
 	}
 	return all[i], true
 }
 
-// connectorClass returns the whole class of a connector.
+// connectorClass resolves a connector's class name or alias to the fully qualified name.
 func connectorClass(name string) (class string, known bool) {
-	p, known := plugin(name)
+	p, known := findPlugin(name)
 	return p.Class, known && p.Kind == "source"
 }
 
-// connectorClasses are the connectors that cdcd takes the place of.
+// connectorClasses returns the Debezium connector classes that cdcd replaces.
 func connectorClasses() (all []string) {
 	for _, p := range property.Plugins() {
 		if p.Kind == "source" {
@@ -46,8 +46,8 @@ func connectorClasses() (all []string) {
 	return all
 }
 
-// plugins lists the connectors, or all classes that a configuration may name.
-func (c rest) plugins(r *http.Request) (reply, error) {
+// listPlugins lists the connectors, or all classes that a configuration may name.
+func (c rest) listPlugins(r *http.Request) (reply, error) {
 	type description struct {
 		Class   string `json:"class"`
 		Type    string `json:"type"`
@@ -70,7 +70,7 @@ func versionOf(class string) string {
 	return config.DebeziumVersion
 }
 
-// definition is a property as forms want it.
+// definition describes a property to a user interface.
 type definition struct {
 	Name       string   `json:"name"`
 	Type       string   `json:"type"`
@@ -86,7 +86,7 @@ type definition struct {
 }
 
 func definitionOf(d property.Described) definition {
-	some := func(text string) *string {
+	nilIfEmpty := func(text string) *string {
 		if text == "" {
 			return nil
 		}
@@ -94,12 +94,12 @@ func definitionOf(d property.Described) definition {
 	}
 	label := strings.ReplaceAll(d.Name, ".", " ")
 	return definition{
-		Name: d.Name, Type: d.Kind(), Required: d.Required, Default: some(d.Default), Importance: d.Importance, Text: d.Text,
-		Group: some(d.Group), Order: d.Order, Width: width(d.Type), Label: strings.ToUpper(label[:1]) + label[1:], Dependents: []string{},
+		Name: d.Name, Type: d.Kind(), Required: d.Required, Default: nilIfEmpty(d.Default), Importance: d.Importance, Text: d.Text,
+		Group: nilIfEmpty(d.Group), Order: d.Order, Width: fieldWidth(d.Type), Label: strings.ToUpper(label[:1]) + label[1:], Dependents: []string{},
 	}
 }
 
-func width(t property.Type) string {
+func fieldWidth(t property.Type) string {
 	switch t {
 	case property.Bool, property.Int, property.Long, property.Millis:
 		return "SHORT"
@@ -110,11 +110,11 @@ func width(t property.Type) string {
 	return "MEDIUM"
 }
 
-// pluginConfig has the definitions of what a plugin takes.
+// pluginConfig responds with the definitions of a plugin's properties.
 func (c rest) pluginConfig(r *http.Request) (reply, error) {
-	p, known := plugin(r.PathValue("plugin"))
+	p, known := findPlugin(r.PathValue("plugin"))
 	if !known {
-		return reply{}, problem(http.StatusNotFound, "Unknown plugin %s.", r.PathValue("plugin"))
+		return reply{}, newProblem(http.StatusNotFound, "Unknown plugin %s.", r.PathValue("plugin"))
 	}
 	all := []definition{}
 	for _, d := range p.Describe() {
@@ -123,7 +123,7 @@ func (c rest) pluginConfig(r *http.Request) (reply, error) {
 	return ok(all), nil
 }
 
-// validation says of each property what it is, and what is wrong with it.
+// validation is the response of config/validate: each property's definition and errors.
 type validation struct {
 	Name    string          `json:"name"`
 	Count   int             `json:"error_count"`
@@ -144,33 +144,33 @@ type validValue struct {
 	Visible     bool     `json:"visible"`
 }
 
-// validate looks at a configuration as the creation of a connector does.
-func (c rest) validate(r *http.Request) (reply, error) {
+// validateConfig runs the same checks as the creation of a connector.
+func (c rest) validateConfig(r *http.Request) (reply, error) {
 	p, err := readConfig(r)
 	if err != nil {
 		return reply{}, err
 	}
-	asked, class := r.PathValue("plugin"), p.set["connector.class"]
-	whole, _ := connectorClass(asked)
-	if own, known := connectorClass(class); class != "" && (whole == "" || known && own != whole || !known) && asked != class {
-		return reply{}, problem(http.StatusBadRequest, "Included connector type %s does not match request type %s", class, asked)
+	requested, class := r.PathValue("plugin"), p.set["connector.class"]
+	fullName, _ := connectorClass(requested)
+	if own, known := connectorClass(class); class != "" && (fullName == "" || known && own != fullName || !known) && requested != class {
+		return reply{}, newProblem(http.StatusBadRequest, "Included connector type %s does not match request type %s", class, requested)
 	}
-	if err := hasClass(p.set); err != nil {
+	if err := checkClass(p.set); err != nil {
 		return reply{}, err
 	}
-	return ok(validated(p.set, c.faults(r.Context(), p.set["name"], p))), nil
+	return ok(newValidation(p.set, c.findConfigErrors(r.Context(), p.set["name"], p))), nil
 }
 
-func validated(config property.Map, faults []fault) validation {
-	v := validation{Name: config["connector.class"], Count: len(faults), Configs: []validProperty{}}
-	wrong := map[string][]string{}
-	for _, f := range faults {
-		wrong[f.property] = append(wrong[f.property], f.text)
+func newValidation(config property.Map, errs []configError) validation {
+	v := validation{Name: config["connector.class"], Count: len(errs), Configs: []validProperty{}}
+	messages := map[string][]string{}
+	for _, f := range errs {
+		messages[f.property] = append(messages[f.property], f.text)
 	}
 	add := func(d property.Described, value *string) {
-		is := validValue{Name: d.Name, Value: value, Recommended: append([]string{}, d.Shown()...), Errors: append([]string{}, wrong[d.Name]...), Visible: true}
-		v.Configs = append(v.Configs, validProperty{definitionOf(d), is})
-		delete(wrong, d.Name)
+		result := validValue{Name: d.Name, Value: value, Recommended: append([]string{}, d.Shown()...), Errors: append([]string{}, messages[d.Name]...), Visible: true}
+		v.Configs = append(v.Configs, validProperty{definitionOf(d), result})
+		delete(messages, d.Name)
 	}
 	for _, d := range property.Describe() {
 		if !slices.Contains(v.Groups, d.Group) {
@@ -178,14 +178,14 @@ func validated(config property.Map, faults []fault) validation {
 		}
 		add(d, shownValue(config, d))
 	}
-	for _, name := range slices.Sorted(maps.Keys(wrong)) { // which no form has
+	for _, name := range slices.Sorted(maps.Keys(messages)) { // properties without a definition
 		add(property.Described{Definition: property.Definition{Name: name, Type: property.Text}, Importance: "LOW"}, nil)
 	}
 	return v
 }
 
-// shownValue is what a property has, or comes to. Kafka Connect shows that of its own
-// properties only, and none of those is a secret.
+// shownValue returns a property's value or default. Like Kafka Connect, it does so only for
+// Connect's own properties, none of which is a secret.
 func shownValue(config property.Map, d property.Described) *string {
 	value, set := config[d.Name]
 	if !set {

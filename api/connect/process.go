@@ -2,11 +2,11 @@ package connect
 
 import "net/http"
 
-// version is the release of Kafka Connect whose interface this is: clients ask for it to
-// know what they may use.
+// version is the Kafka Connect release whose API this package implements. Clients use it to
+// detect features.
 const version = "4.3.1"
 
-func (c rest) root(r *http.Request) (reply, error) {
+func (c rest) getServerInfo(r *http.Request) (reply, error) {
 	return ok(struct {
 		Version string `json:"version"`
 		Commit  string `json:"commit"`
@@ -14,15 +14,15 @@ func (c rest) root(r *http.Request) (reply, error) {
 	}{version, c.Commit, c.Worker.KafkaCluster(r.Context())}), nil
 }
 
-// health answers while the cluster decides things.
-func (c rest) health(r *http.Request) (reply, error) {
+// getHealth responds with 503 unless the cluster's leader is reachable.
+func (c rest) getHealth(r *http.Request) (reply, error) {
 	a := struct {
 		Status  string `json:"status"`
 		Message string `json:"message"`
 	}{"healthy", "Worker has completed startup and is ready to handle requests."}
 	if _, err := c.Worker.States(r.Context()); err != nil {
 		a.Status, a.Message = "unhealthy", err.Error()
-		return reply{code: http.StatusServiceUnavailable, body: a}, nil //nolint:nilerr // the answer says it
+		return reply{code: http.StatusServiceUnavailable, body: a}, nil //nolint:nilerr // the response contains the error
 	}
 	return ok(a), nil
 }

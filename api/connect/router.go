@@ -11,33 +11,31 @@ import (
 	"strings"
 )
 
-// Router finds what answers a request. What nothing answers it refuses as Kafka Connect
-// does, by the first of these that is wrong: the path, the method, the type of the body,
-// the type that is wanted of the answer. The zero value knows no path.
+// Router dispatches requests to handlers. Like Kafka Connect, it checks the path, the method,
+// Content-Type and Accept, in that order. The zero value has no routes.
 type Router struct{ routes []*route }
 
-// route is a path and what its methods do.
+// route is a path with a handler for each method.
 type route struct {
-	path    []string // its segments; {name} stands for any text
-	methods map[string]http.Handler
-	typed   bool // bodies and answers are JSON
+	path     []string // path segments; {name} matches any segment
+	methods  map[string]http.Handler
+	jsonOnly bool // requests and responses must be JSON
 }
 
-// Handle has a method of a path of cdcd's own answered, whatever types a request names.
-// Segments in braces are the path values of the request.
+// Handle registers a cdcd-specific route, which accepts any media type. Segments in braces
+// become the request's path values.
 func (t *Router) Handle(method, path string, h http.Handler) { t.add(method, path, false, h) }
 
-// add has a method of a path answered.
-func (t *Router) add(method, path string, typed bool, h http.Handler) {
+func (t *Router) add(method, path string, jsonOnly bool, h http.Handler) {
 	segments := strings.Split(strings.Trim(path, "/"), "/")
 	at := slices.IndexFunc(t.routes, func(r *route) bool { return slices.Equal(r.path, segments) })
 	if at < 0 {
-		at, t.routes = len(t.routes), append(t.routes, &route{path: segments, methods: map[string]http.Handler{}, typed: typed})
+		at, t.routes = len(t.routes), append(t.routes, &route{path: segments, methods: map[string]http.Handler{}, jsonOnly: jsonOnly})
 	}
 	t.routes[at].methods[method] = h
 }
 
-// Paths are the methods that are answered, by path.
+// Paths returns the registered methods of each path.
 func (t *Router) Paths() map[string][]string {
 	all := map[string][]string{}
 	for _, r := range t.routes {
@@ -46,20 +44,20 @@ func (t *Router) Paths() map[string][]string {
 	return all
 }
 
-// ServeHTTP answers.
+// ServeHTTP implements [http.Handler].
 func (t *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	path, err := segments(r.URL)
+	path, err := splitPath(r.URL)
 	if err != nil {
 		Refuse(w, &Problem{http.StatusBadRequest, err.Error()})
 		return
 	}
 	found := t.find(path)
 	if found == nil {
-		bare(w, http.StatusNotFound)
+		writeRoutingError(w, http.StatusNotFound)
 		return
 	}
 	if r.Method == http.MethodOptions {
-		found.options(w)
+		found.serveOptions(w)
 		return
 	}
 	method := r.Method
@@ -68,75 +66,76 @@ func (t *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h, ok := found.methods[method]
 	if !ok {
-		bare(w, http.StatusMethodNotAllowed)
+		writeRoutingError(w, http.StatusMethodNotAllowed)
 		return
 	}
-	if code := found.refuses(r); code != 0 {
-		bare(w, code)
+	if code := found.checkMediaTypes(r); code != 0 {
+		writeRoutingError(w, code)
 		return
 	}
 	for i, name := range found.path {
-		if isValue(name) {
+		if isWildcard(name) {
 			r.SetPathValue(name[1:len(name)-1], path[i])
 		}
 	}
 	h.ServeHTTP(w, r)
 }
 
-// segments are those of a path, unescaped. A slash at its end says nothing.
-func segments(u *url.URL) ([]string, error) {
+// splitPath returns the unescaped segments of a path. It ignores a trailing slash.
+func splitPath(u *url.URL) ([]string, error) {
 	all := strings.Split(strings.TrimSuffix(strings.TrimPrefix(u.EscapedPath(), "/"), "/"), "/")
 	for i, s := range all {
 		text, err := url.PathUnescape(s)
 		switch {
 		case err != nil:
-			return nil, fmt.Errorf("the path is not escaped as URLs are: %w", err)
+			return nil, fmt.Errorf("invalid escape in the URL path: %w", err)
 		case text == "" && len(all) > 1:
-			return nil, fmt.Errorf("the path has nothing between two slashes")
+			return nil, fmt.Errorf("the URL path has an empty segment")
 		case text == "." || text == "..":
-			return nil, fmt.Errorf("the path has a part %q", text)
+			return nil, fmt.Errorf("the URL path must not contain the segment %q", text)
 		}
 		all[i] = text
 	}
 	return all, nil
 }
 
-func isValue(segment string) bool { return strings.HasPrefix(segment, "{") }
+func isWildcard(segment string) bool { return strings.HasPrefix(segment, "{") }
 
-// find returns the route of a path, one that names more of it first; nil for none.
+// find returns the matching route with the fewest wildcards, or nil.
 func (t *Router) find(path []string) (best *route) {
 	for _, r := range t.routes {
-		fits := slices.EqualFunc(r.path, path, func(want, got string) bool { return want == got || isValue(want) })
-		if fits && (best == nil || r.values() < best.values()) {
+		fits := slices.EqualFunc(r.path, path, func(want, got string) bool { return want == got || isWildcard(want) })
+		if fits && (best == nil || r.countWildcards() < best.countWildcards()) {
 			best = r
 		}
 	}
 	return best
 }
 
-func (r *route) values() (n int) {
+func (r *route) countWildcards() (n int) {
 	for _, s := range r.path {
-		if isValue(s) {
+		if isWildcard(s) {
 			n++
 		}
 	}
 	return n
 }
 
-// options says which methods there are.
-func (r *route) options(w http.ResponseWriter) {
+// serveOptions responds with the allowed methods.
+func (r *route) serveOptions(w http.ResponseWriter) {
 	all := append(slices.Sorted(maps.Keys(r.methods)), http.MethodOptions)
 	if r.methods[http.MethodGet] != nil {
 		all = append(all, http.MethodHead)
 	}
 	w.Header().Set("Allow", strings.Join(all, ","))
 	w.Header().Set("Content-Type", "text/plain")
-	_, _ = fmt.Fprint(w, strings.Join(all, ", ")) // the caller went away
+	_, _ = fmt.Fprint(w, strings.Join(all, ", ")) // fails only if the client disconnected
 }
 
-// refuses returns the code for a request whose types the route does not take, 0 for others.
-func (r *route) refuses(req *http.Request) (code int) {
-	if !r.typed {
+// checkMediaTypes returns the error status for an unsupported Content-Type or Accept header, or
+// 0.
+func (r *route) checkMediaTypes(req *http.Request) (code int) {
+	if !r.jsonOnly {
 		return 0
 	}
 	if sent := req.Header.Get("Content-Type"); sent != "" {
@@ -153,7 +152,7 @@ func (r *route) refuses(req *http.Request) (code int) {
 	return 0
 }
 
-// acceptsJSON tells whether an answer in JSON is wanted, as who names no type does.
+// acceptsJSON reports whether the Accept headers allow JSON. A missing header allows it.
 func acceptsJSON(accept []string) bool {
 	all := strings.Join(accept, ",")
 	if strings.TrimSpace(all) == "" {

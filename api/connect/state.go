@@ -12,7 +12,7 @@ import (
 	"cdcd/offsets"
 )
 
-// The states of connectors and tasks: clients know no others.
+// Connector and task states. Clients recognize no others.
 const (
 	running    = "RUNNING"
 	failed     = "FAILED"
@@ -22,7 +22,7 @@ const (
 	restarting = "RESTARTING"
 )
 
-// status is where a connector stands, with its one task.
+// status is the state of a connector and its single task.
 type status struct {
 	Name      string       `json:"name"`
 	Connector workState    `json:"connector"`
@@ -40,16 +40,17 @@ type taskStatus struct {
 	ID int `json:"id"`
 	workState
 
-	Trace string `json:"trace,omitempty"` // of a task that has failed
+	Trace string `json:"trace,omitempty"` // set if the task failed
 }
 
-// hasTask tells whether the connector's task runs, or will when it is resumed.
+// hasTask reports whether the connector's task is running or paused.
 func (c Connector) hasTask() bool {
 	return c.Target == offsets.Running || c.Target == offsets.Paused && !c.Rested
 }
 
-// statusOf is a connector as Kafka Connect has it: one whose task has failed runs. So has
-// one that waits to try again. A worker is a node's id.
+// statusOf converts a connector's state to Kafka Connect's model, in which a connector stays
+// RUNNING when its task fails. A connector that waits to retry also has a FAILED task. The
+// worker id is the node id.
 func statusOf(name string, c Connector) status {
 	worker := c.Node
 	if worker == "" {
@@ -76,16 +77,16 @@ func statusOf(name string, c Connector) status {
 	return s
 }
 
-func (c rest) status(r *http.Request) (reply, error) {
+func (c rest) getStatus(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
-	s, err := c.statusNow(r, name)
+	s, err := c.loadStatus(r, name)
 	if err != nil {
-		return reply{}, unknown(err, noStatus, name)
+		return reply{}, asNotFound(err, noStatus, name)
 	}
 	return ok(s), nil
 }
 
-func (c rest) statusNow(r *http.Request, name string) (status, error) {
+func (c rest) loadStatus(r *http.Request, name string) (status, error) {
 	all, err := c.Worker.States(r.Context())
 	one, known := all[name]
 	if err == nil && !known {
@@ -94,34 +95,34 @@ func (c rest) statusNow(r *http.Request, name string) (status, error) {
 	return statusOf(name, one), err
 }
 
-// task returns the number of the task that a request names.
-func task(r *http.Request) (int, error) {
+// parseTaskID returns the task number in the request path.
+func parseTaskID(r *http.Request) (int, error) {
 	n, err := strconv.ParseInt(r.PathValue("task"), 10, 32)
 	if err != nil {
-		return 0, plain(http.StatusNotFound)
+		return 0, statusProblem(http.StatusNotFound)
 	}
 	return int(n), nil
 }
 
 func (c rest) taskStatus(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
-	n, err := task(r)
+	n, err := parseTaskID(r)
 	if err != nil {
 		return reply{}, err
 	}
-	s, err := c.statusNow(r, name)
+	s, err := c.loadStatus(r, name)
 	switch {
 	case err != nil && !errors.Is(err, offsets.ErrUnknownConnector):
 		return reply{}, err
 	case err != nil || n < 0 || n >= len(s.Tasks):
-		return reply{}, problem(http.StatusNotFound, "No status found for task %s-%d", name, n)
+		return reply{}, newProblem(http.StatusNotFound, "No status found for task %s-%d", name, n)
 	}
 	return ok(s.Tasks[n]), nil
 }
 
-// tasks has what the one task is configured with.
-func (c rest) tasks(r *http.Request) (reply, error) {
-	name, s, at, err := c.one(r)
+// listTasks responds with the configuration of the single task.
+func (c rest) listTasks(r *http.Request) (reply, error) {
+	name, s, at, err := c.lookUpConnector(r)
 	if err != nil {
 		return reply{}, err
 	}
@@ -131,7 +132,7 @@ func (c rest) tasks(r *http.Request) (reply, error) {
 	}
 	all := []taskInfo{}
 	if at.hasTask() {
-		config := c.visible(r, name, s.Config)
+		config := c.visibleConfig(r, name, s.Config)
 		class, _ := connectorClass(config["connector.class"])
 		config["task.class"] = class + "Task"
 		all = append(all, taskInfo{taskID{name, 0}, config})
@@ -140,29 +141,29 @@ func (c rest) tasks(r *http.Request) (reply, error) {
 }
 
 func (c rest) pause(r *http.Request) (reply, error) {
-	return c.target(r, offsets.Paused, http.StatusAccepted)
+	return c.setTarget(r, offsets.Paused, http.StatusAccepted)
 }
 
 func (c rest) resume(r *http.Request) (reply, error) {
-	return c.target(r, offsets.Running, http.StatusAccepted)
+	return c.setTarget(r, offsets.Running, http.StatusAccepted)
 }
 
 func (c rest) stop(r *http.Request) (reply, error) {
-	return c.target(r, offsets.Stopped, http.StatusNoContent)
+	return c.setTarget(r, offsets.Stopped, http.StatusNoContent)
 }
 
-func (c rest) target(r *http.Request, t offsets.Target, code int) (reply, error) {
+func (c rest) setTarget(r *http.Request, t offsets.Target, code int) (reply, error) {
 	name := r.PathValue("name")
-	return reply{code: code}, unknown(c.Worker.SetTarget(r.Context(), name, t), notGoverned, name)
+	return reply{code: code}, asNotFound(c.Worker.SetTarget(r.Context(), name, t), unknownOnStateChange, name)
 }
 
-// restart has the task begin anew that is asked for. Without includeTasks that is none: a
-// connector is nothing here beside its task.
+// restart restarts the task if includeTasks is set. Otherwise it does nothing, because a cdcd
+// connector has no state apart from its task.
 func (c rest) restart(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
-	s, err := c.statusNow(r, name)
+	s, err := c.loadStatus(r, name)
 	if err != nil {
-		return reply{}, unknown(err, notToBeStarted, name)
+		return reply{}, asNotFound(err, unknownOnRestart, name)
 	}
 	isSet := func(option string) bool { return strings.EqualFold(r.URL.Query().Get(option), "true") }
 	tasks, onlyFailed := isSet("includeTasks"), isSet("onlyFailed")
@@ -183,24 +184,25 @@ func (c rest) restart(r *http.Request) (reply, error) {
 
 func (c rest) restartTask(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
-	n, err := task(r)
+	n, err := parseTaskID(r)
 	if err != nil {
 		return reply{}, err
 	}
-	s, err := c.statusNow(r, name)
+	s, err := c.loadStatus(r, name)
 	switch {
 	case err != nil:
-		return reply{}, unknown(err, notToBeStarted, name)
+		return reply{}, asNotFound(err, unknownOnRestart, name)
 	case len(s.Tasks) == 0:
-		return reply{}, problem(http.StatusConflict, "Connector %s has no task now, since it is %s: resume it", name, strings.ToLower(s.Connector.State))
+		return reply{}, newProblem(http.StatusConflict, "Connector %s has no task because it is %s; resume it first", name, strings.ToLower(s.Connector.State))
 	case n != 0:
-		return reply{}, problem(http.StatusNotFound, "Unknown task: %s-%d", name, n)
+		return reply{}, newProblem(http.StatusNotFound, "Unknown task: %s-%d", name, n)
 	}
 	return reply{code: http.StatusNoContent}, c.Worker.Restart(r.Context(), name)
 }
 
-// topics has those that a connector has written to, none for one that is not there.
-func (c rest) topics(r *http.Request) (reply, error) {
+// listTopics responds with the topics that a connector has written to. The list is empty for an
+// unknown connector.
+func (c rest) listTopics(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
 	all, err := c.Worker.Settings(r.Context(), name)
 	type topics struct {

@@ -13,43 +13,43 @@ import (
 	"cdcd/connector/property"
 )
 
-// name gives a configuration the name of its connector. It may not have another one.
-func (p properties) name(name string) error {
+// setName sets the name property. It fails if the configuration has a different name.
+func (p properties) setName(name string) error {
 	if own, named := p.set["name"]; named && own != name {
-		return problem(http.StatusBadRequest, "Connector name configuration (%s) doesn't match connector name in the URL (%s)", own, name)
+		return newProblem(http.StatusBadRequest, "Connector name configuration (%s) doesn't match connector name in the URL (%s)", own, name)
 	}
 	p.set["name"] = name
 	return nil
 }
 
-// fault is something that is wrong with a property.
-type fault struct{ property, text string }
+// configError is a validation error of one property.
+type configError struct{ property, text string }
 
-// accept returns an error that lists all that is wrong with a configuration.
-func (c rest) accept(ctx context.Context, name string, p properties) error {
-	if err := hasClass(p.set); err != nil {
+// requireValid returns an error that lists all validation errors of a configuration.
+func (c rest) requireValid(ctx context.Context, name string, p properties) error {
+	if err := checkClass(p.set); err != nil {
 		return err
 	}
-	faults := c.faults(ctx, name, p)
-	if len(faults) == 0 {
+	errs := c.findConfigErrors(ctx, name, p)
+	if len(errs) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("Connector configuration is invalid and contains the following %d error(s):", len(faults))}
-	for _, f := range faults {
+	lines := []string{fmt.Sprintf("Connector configuration is invalid and contains the following %d error(s):", len(errs))}
+	for _, f := range errs {
 		lines = append(lines, f.text)
 	}
 	return &Problem{http.StatusBadRequest, strings.Join(lines, "\n")}
 }
 
-// hasClass returns nil where a configuration has the class of a connector that cdcd is.
-// What else it has may be secret, so that only the names are in the error.
-func hasClass(config property.Map) error {
-	class, there := config["connector.class"]
-	if !there {
-		return problem(http.StatusBadRequest, "Connector config {%s} contains no connector type", strings.Join(publicNames(config), ", "))
+// checkClass verifies that connector.class is supported. Its error lists only property names,
+// because values may be secret.
+func checkClass(config property.Map) error {
+	class, found := config["connector.class"]
+	if !found {
+		return newProblem(http.StatusBadRequest, "Connector config {%s} contains no connector type", strings.Join(publicNames(config), ", "))
 	}
 	if _, known := connectorClass(class); !known {
-		return problem(http.StatusBadRequest, "Failed to find any class that implements Connector and which name matches %s, available connectors are: %s",
+		return newProblem(http.StatusBadRequest, "Failed to find any class that implements Connector and which name matches %s, available connectors are: %s",
 			class, strings.Join(connectorClasses(), ", "))
 	}
 	return nil
@@ -63,30 +63,30 @@ func publicNames(config property.Map) (names []string) {
 	return names
 }
 
-// faults lists what is wrong with a configuration, property by property. Whether its server
-// can be reached is tried when all else is right.
-func (c rest) faults(ctx context.Context, name string, p properties) []fault {
-	var all []fault
+// findConfigErrors validates each property. If all are valid, it also tests the connection to
+// the database server.
+func (c rest) findConfigErrors(ctx context.Context, name string, p properties) []configError {
+	var all []configError
 	for _, name := range p.null {
 		if !property.Known(name) {
-			all = append(all, fault{name, "Null value can not be supplied as the configuration value."})
+			all = append(all, configError{name, "Null value can not be supplied as the configuration value."})
 		}
 	}
-	all = append(all, nameFaults(p.set)...)
+	all = append(all, checkName(p.set)...)
 	cfg, err := c.Worker.Parse(name, maps.Clone(p.set))
-	all = append(all, faultsOf(err)...)
+	all = append(all, splitConfigErrors(err)...)
 	if len(all) > 0 {
 		return all
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	if checker, ok := c.Worker.(levelChecker); ok {
 		if err := checker.CheckLevel(ctx, name, p.set); err != nil {
-			return faultsOf(err)
+			return splitConfigErrors(err)
 		}
 	}
 	if err := c.Worker.Reach(ctx, cfg); err != nil {
-		all = append(all, fault{"database.hostname", "Unable to connect: " + err.Error()})
+		all = append(all, configError{"database.hostname", "Unable to connect: " + err.Error()})
 	}
 	return all
 }
@@ -98,42 +98,42 @@ type levelChecker interface {
 	CheckLevel(ctx context.Context, name string, config property.Map) error
 }
 
-func nameFaults(config property.Map) []fault {
-	switch name, there := config["name"]; {
-	case !there:
-		return []fault{{"name", `Missing required configuration "name" which has no default value.`}}
+func checkName(config property.Map) []configError {
+	switch name, found := config["name"]; {
+	case !found:
+		return []configError{{"name", `Missing required configuration "name" which has no default value.`}}
 	case strings.TrimSpace(name) == "":
-		return []fault{{"name", fmt.Sprintf("Invalid value %s for configuration name: String may not be empty", name)}}
+		return []configError{{"name", fmt.Sprintf("Invalid value %s for configuration name: String may not be empty", name)}}
 	case strings.ContainsFunc(name, unicode.IsControl):
-		return []fault{{"name", "Invalid value for configuration name: it has control characters"}}
+		return []configError{{"name", "Invalid value for configuration name: it has control characters"}}
 	case name == "." || name == "..":
-		return []fault{{"name", fmt.Sprintf("Invalid value %s for configuration name: it cannot be used in a URL path", name)}}
+		return []configError{{"name", fmt.Sprintf("Invalid value %s for configuration name: it cannot be used in a URL path", name)}}
 	}
 	return nil
 }
 
-// faultsOf takes an error of [config.Parse] apart.
-func faultsOf(err error) (all []fault) {
-	if p, ok := err.(property.Error); ok { //nolint:errorlint // one of a tree, which is walked here
-		return []fault{{p.Name, worded(p)}}
+// splitConfigErrors splits an error of [config.Parse] by property.
+func splitConfigErrors(err error) (all []configError) {
+	if p, ok := err.(property.Error); ok { //nolint:errorlint // this function walks the error tree itself
+		return []configError{{p.Name, formatPropertyError(p)}}
 	}
-	switch inner := err.(type) { //nolint:errorlint // likewise
+	switch inner := err.(type) { //nolint:errorlint // this function walks the error tree itself
 	case nil:
 	case interface{ Unwrap() []error }:
 		for _, one := range inner.Unwrap() {
-			all = append(all, faultsOf(one)...)
+			all = append(all, splitConfigErrors(one)...)
 		}
 	case interface{ Unwrap() error }:
-		all = faultsOf(errors.Unwrap(err))
+		all = splitConfigErrors(errors.Unwrap(err))
 	default:
-		all = []fault{{"connector.class", err.Error()}}
+		all = []configError{{"connector.class", err.Error()}}
 	}
 	return all
 }
 
-// worded says what is wrong as Kafka Connect does of its own properties, or as Debezium
-// does of the others.
-func worded(p property.Error) string {
+// formatPropertyError uses Kafka Connect's wording for Connect's properties, and Debezium's for
+// the others.
+func formatPropertyError(p property.Error) string {
 	own, required := property.OfConnect(p.Name), p.Text == property.Required
 	switch {
 	case own && required:

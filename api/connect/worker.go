@@ -9,54 +9,56 @@ import (
 	"cdcd/offsets"
 )
 
-// Connector is where a connector stands.
+// Connector is the current state of a connector.
 type Connector struct {
 	Target offsets.Target
-	Node   string          // "" while it is nowhere
-	Phase  connector.Phase // "" while Node has not said any
-	Reason string          // why it does not get on
-	// Leader is the node that answers for a connector that is nowhere.
+	Node   string          // "" while the connector is unassigned
+	Phase  connector.Phase // "" until Node has reported a phase
+	Reason string          // why the connector makes no progress
+	// Leader is the node that is reported as the worker of an unassigned connector.
 	Leader string
-	// Rested says that it has not run since it was stopped, or was made so as not to run.
+	// Rested is true if the connector has not run since it was stopped, or since it was created
+	// as paused or stopped.
 	Rested bool
 }
 
 // Settings are a connector's configuration.
 type Settings struct {
-	Config property.Map // as it was sent, secrets in clear
-	// Revision is another one with each other configuration, and never 0.
+	Config property.Map // as submitted, with unmasked secrets
+	// Revision changes with each new configuration. It is never 0.
 	Revision uint64
-	Topics   []string // that it has written to, in order
+	Topics   []string // sorted topics that the connector has written to
 }
 
-// Worker is what Kafka Connect's paths show and change, of the whole cluster. What it has
-// changed is durable when it returns. For a connector that is not there it returns an
-// offsets.ErrUnknownConnector, and a connector.ErrUnavailable while nobody decides.
-type Worker interface { //nolint:interfacebloat // all that the paths do
-	// States returns where the connectors stand.
+// Worker gives the Kafka Connect routes access to the whole cluster. A change is durable when
+// its method returns. Methods return offsets.ErrUnknownConnector for an unknown connector, and
+// connector.ErrUnavailable while the cluster has no leader.
+type Worker interface { //nolint:interfacebloat // it covers every route
+	// States returns the state of every connector.
 	States(ctx context.Context) (map[string]Connector, error)
-	// Settings returns those of the connectors that are there, of all where none is named.
+	// Settings returns the settings of the named connectors that exist, or of all connectors if
+	// names is empty.
 	Settings(ctx context.Context, names ...string) (map[string]Settings, error)
-	// Configure stores a configuration in place of that of a revision, 0 for none; another
-	// one in between is an offsets.ErrChanged. The target is that of a new connector.
+	// Configure replaces the configuration whose revision is over, or creates the connector
+	// with target t if over is 0. It returns offsets.ErrChanged if the revision differs.
 	Configure(ctx context.Context, name string, config property.Map, over uint64, t offsets.Target) error
-	// Parse reads a configuration as the connector's start does.
+	// Parse parses a configuration in the same way as a starting connector.
 	Parse(name string, config property.Map) (config.Config, error)
-	// Reach returns why a connector could not log in to its server.
+	// Reach tests the login to the connector's database server.
 	Reach(ctx context.Context, c config.Config) error
 	SetTarget(ctx context.Context, name string, t offsets.Target) error
-	// Restart has a connector that is to run begin anew.
+	// Restart restarts a connector unless it is paused or stopped.
 	Restart(ctx context.Context, name string) error
 	Delete(ctx context.Context, name string) error
-	// ForgetTopics begins anew with the topics of Settings.
+	// ForgetTopics clears Settings.Topics.
 	ForgetTopics(ctx context.Context, name string) error
-	// Place returns where a connector goes on, nil where that is not decided.
+	// Place returns the position at which a connector resumes, or nil if it has none.
 	Place(ctx context.Context, name string) (*Place, error)
-	// Move has a connector go on elsewhere that was stopped. It waits until it has ended. A
-	// place from which its server cannot be read is a [Problem].
+	// Move waits for a stopped connector to exit, and sets its position. It returns a [Problem]
+	// if the server cannot stream from that position.
 	Move(ctx context.Context, name string, to connector.Target) error
-	// SetLogger gives a logger a level on the other nodes.
+	// SetLogger sets a log level on the other nodes.
 	SetLogger(ctx context.Context, name, level string) error
-	// KafkaCluster returns the id of the Kafka cluster, "" where it is not known.
+	// KafkaCluster returns the Kafka cluster id, or "" if it is unknown.
 	KafkaCluster(ctx context.Context) string
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// Pages has a browser show answers to pages of the listed origins (CORS), and answers what
-// it asks before it sends a change.
+// Pages adds CORS headers for the listed origins, and responds to their preflight requests.
 func (g *Guard) Pages(next http.Handler) http.Handler {
 	if len(g.Origins) == 0 {
 		return next
