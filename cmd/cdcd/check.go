@@ -18,51 +18,51 @@ import (
 	"cdcd/event"
 )
 
-const checkHelp = `Say of each connector in the files whether it runs on cdcd, and why not: one line a
-connector. Nothing is started, and no server, broker or registry is asked. References
-such as ${file:/path} are not looked up, so that it can be done on any machine.
+const checkHelp = `Check whether each connector in the files can run on cdcd. No daemon is needed.
+By default the check opens no connection and does not resolve references such as
+${file:/path}, so it works on any machine.
 
-With --connect the connector's server, the Kafka cluster of cdcd.yaml (--config) and the
-schema registry are looked at, too, as a start of the connector does it. Nothing is
-started or changed there. Each finding is ok, a warning or an error, with the statement,
-command or setting that mends it.
+With --connect it also checks the database server, the Kafka cluster in --config
+and the schema registry, without changing them. Each finding is ok, a warning or
+an error, and includes the statement, command or setting that fixes it. To test
+only the database login, from a running node, use "cdcd connectors validate".
 
-A FILE is in any form that people have: what POST /connectors of Kafka Connect takes, or
-PUT /connectors/NAME/config, or what GET /connectors?expand=info answers; the .properties
-of Connect's standalone mode; Strimzi's KafkaConnector in YAML. Of a folder all files are
-read.
+FILE is one of these, or a directory of them:
 
-If the file is the response to GET /connectors?expand=info&expand=status, the check also
-warns if debezium.version does not match the Debezium version in a connector's status.
+  - the JSON body of Kafka Connect's POST /connectors or PUT /connectors/NAME/config
+  - the response to GET /connectors?expand=info; with &expand=status, the check
+    warns if debezium.version does not match the running Debezium
+  - a .properties file of Kafka Connect's standalone mode
+  - a Strimzi KafkaConnector in YAML
 
-The exit code is 0 where all connectors run, 1 where one is refused, and 2 where the
-command line is wrong, or a file is not there.`
+The exit code is 0 if all connectors can run, 1 if one is refused, and 2 if the
+command line is invalid or a file is missing.`
 
-// The answers of cdcd check. They are a part of its output in JSON.
+// The results of cdcd check. They are part of the JSON output and must not change.
 const (
-	runs             = "runs"
-	runsWithWarnings = "runs with warnings"
-	isRefused        = "refused"
+	resultRuns     = "runs"
+	resultWarnings = "runs with warnings"
+	resultRefused  = "refused"
 )
 
-// checked is what cdcd check says of a connector.
-type checked struct {
-	Connector   string   `json:"connector"` // "" where the file does not say it
+// checkResult is the result of cdcd check for one connector.
+type checkResult struct {
+	Connector   string   `json:"connector"` // "" if the file has no name
 	File        string   `json:"file"`
 	Result      string   `json:"result"`
 	Errors      []string `json:"errors"`
 	Warnings    []string `json:"warnings"`
-	Differences []string `json:"differences"` // from Debezium on Kafka Connect
+	Differences []string `json:"differences"` // differences from Debezium
 
-	Findings []finding `json:"findings,omitempty"` // with --connect
+	Findings []finding `json:"findings,omitempty"` // set only with --connect
 
 	config map[string]string
 }
 
-// usageError is an error of who typed the command. The exit code is 2.
+// usageError is an invalid command line. The exit code is 2.
 type usageError struct{ error }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the underlying error.
 func (m usageError) Unwrap() error { return m.error }
 
 func checkCommand() *cobra.Command {
@@ -70,20 +70,22 @@ func checkCommand() *cobra.Command {
 	var connect, asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check FILE...",
-		Short: "Say whether connectors would run, without starting any",
+		Short: "Check connector files without running them",
 		Long:  checkHelp,
+		Example: `  cdcd check shop.json
+  cdcd check --connect --config cdcd.yaml connectors.d`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usageError{errors.New("check needs the files of connectors, as in: cdcd check connectors.d")}
+				return usageError{errors.New("check requires a connector file or directory, for example: cdcd check connectors.d")}
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, files []string) error {
-			write := printChecked
+			write := printResults
 			if asJSON {
-				write = printCheckedJSON
+				write = printResultsJSON
 			}
-			all, err := check(config, files)
+			all, err := checkFiles(config, files)
 			if err != nil {
 				return usageError{err}
 			}
@@ -92,20 +94,21 @@ func checkCommand() *cobra.Command {
 				if err != nil {
 					return usageError{err}
 				}
-				connectAll(cmd.Context(), s, all)
+				checkAllServers(cmd.Context(), s, all)
 			}
-			return errors.Join(write(cmd.OutOrStdout(), all), refusedOf(all))
+			return errors.Join(write(cmd.OutOrStdout(), all), refusedError(all))
 		},
 	}
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
-	cmd.Flags().StringVar(&config, "config", "", "a cdcd.yaml whose worker section counts for connectors that name no converter, and whose Kafka cluster --connect looks at")
-	cmd.Flags().BoolVar(&connect, "connect", false, "look at the server, the Kafka cluster and the schema registry, too, without changing anything")
+	cmd.Flags().StringVar(&config, "config", "", "cdcd.yaml with the worker defaults and, for --connect, the Kafka cluster")
+	cmd.Flags().BoolVar(&connect, "connect", false, "also check the database server, Kafka and the schema registry")
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
 }
 
-// check judges the connectors of files and folders. An error means that one cannot be read.
-func check(yamlPath string, paths []string) (all []checked, err error) {
+// checkFiles checks the connectors in files and directories. It returns an error if a path
+// cannot be read.
+func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
 	var worker config.Worker
 	if yamlPath != "" {
 		c, err := daemon.LoadConfig(yamlPath)
@@ -115,40 +118,40 @@ func check(yamlPath string, paths []string) (all []checked, err error) {
 		worker = c.ConnectorWorker()
 	}
 	for _, path := range paths {
-		files, err := connectorsIn(path, yamlPath)
+		files, err := readConnectors(path, yamlPath)
 		if err != nil {
 			return nil, err
 		}
 		for _, f := range files {
-			all = append(all, judge(worker, f))
+			all = append(all, checkConnector(worker, f))
 		}
 	}
 	return all, nil
 }
 
-// connectorsIn reads a file, or a folder of them.
-func connectorsIn(path, config string) ([]configfile.Connector, error) {
+// readConnectors reads the connectors in a file or directory.
+func readConnectors(path, config string) ([]configfile.Connector, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
 	}
 	reader := configfile.Reader{All: true}
 	if info.IsDir() {
-		folder, err := reader.Folder(path, config)
-		return folder.Connectors, err
+		dir, err := reader.Folder(path, config)
+		return dir.Connectors, err
 	}
 	files := reader.File(path)
 	if len(files) == 0 {
-		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: holds no connector: none has connector.class", path)}}
+		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: a connector needs connector.class", path)}}
 	}
 	return files, nil
 }
 
-// judge checks a connector's configuration without connecting to a server.
-func judge(worker config.Worker, f configfile.Connector) checked {
-	c := checked{Connector: f.Name, File: f.Path, config: f.Config, Result: runs, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
+// checkConnector checks a connector's configuration without connecting to a server.
+func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
+	c := checkResult{Connector: f.Name, File: f.Path, config: f.Config, Result: resultRuns, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
 	if f.Err != nil {
-		c.Result, c.Errors = isRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
+		c.Result, c.Errors = resultRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
 		return c
 	}
 	warnings, err := worker.Inspect(f.Name, f.Config)
@@ -160,16 +163,16 @@ func judge(worker config.Worker, f configfile.Connector) checked {
 		}
 	}
 	for _, name := range f.Repeated {
-		c.Warnings = append(c.Warnings, name+": is there twice, and the last one counts")
+		c.Warnings = append(c.Warnings, name+": duplicate property; the last value is used")
 	}
 	if w := versionWarning(worker, f.Config, f.PluginVersion); w != "" {
 		c.Warnings = append(c.Warnings, w)
 	}
 	if f.Config["value.converter"] == "" && worker.Properties["value.converter"] == "" {
-		c.Differences = append(c.Differences, "value.converter: is not set: Kafka Connect takes its worker's, and cdcd writes JSON with schemas unless cdcd.yaml has another in its section worker")
+		c.Differences = append(c.Differences, "value.converter: not set; cdcd defaults to JSON with schemas")
 	}
-	for _, problem := range problemsOf(err) {
-		if errors.Is(problem, fs.ErrNotExist) { // it may be where the connector runs
+	for _, problem := range splitErrors(err) {
+		if errors.Is(problem, fs.ErrNotExist) { // the file may exist on the node
 			c.Warnings = append(c.Warnings, problem.Error())
 			continue
 		}
@@ -177,21 +180,21 @@ func judge(worker config.Worker, f configfile.Connector) checked {
 	}
 	switch {
 	case len(c.Errors) > 0:
-		c.Result = isRefused
+		c.Result = resultRefused
 	case len(c.Warnings) > 0:
-		c.Result = runsWithWarnings
+		c.Result = resultWarnings
 	}
 	return c
 }
 
-// problemsOf takes the error of a configuration apart.
-func problemsOf(err error) (all []error) {
+// splitErrors flattens the joined errors of a configuration.
+func splitErrors(err error) (all []error) {
 	if err == nil {
 		return nil
 	}
 	if inner := errors.Unwrap(err); inner != nil {
 		if _, several := inner.(interface{ Unwrap() []error }); several {
-			return problemsOf(inner)
+			return splitErrors(inner)
 		}
 	}
 	several, ok := err.(interface{ Unwrap() []error })
@@ -199,14 +202,14 @@ func problemsOf(err error) (all []error) {
 		return []error{err}
 	}
 	for _, one := range several.Unwrap() {
-		all = append(all, problemsOf(one)...)
+		all = append(all, splitErrors(one)...)
 	}
 	return all
 }
 
-func printChecked(w io.Writer, all []checked) error {
+func printResults(w io.Writer, all []checkResult) error {
 	for _, c := range all {
-		if _, err := fmt.Fprintln(w, event.Printable(c.line())); err != nil {
+		if _, err := fmt.Fprintln(w, event.Printable(c.summaryLine())); err != nil {
 			return err
 		}
 		if err := printFindings(w, c.Findings); err != nil {
@@ -216,13 +219,14 @@ func printChecked(w io.Writer, all []checked) error {
 	return nil
 }
 
-// line says first what has to be done first: a connector that is refused has its errors only.
-func (c *checked) line() string {
+// summaryLine returns the connector's line of output. For a refused connector it lists only the
+// errors, which must be fixed first.
+func (c *checkResult) summaryLine() string {
 	line := cmp.Or(c.Connector, c.File) + ": " + c.Result
-	if c.Result == isRefused && len(c.Errors) == 0 {
-		return line // the findings below say why
+	if c.Result == resultRefused && len(c.Errors) == 0 {
+		return line // the findings follow with the reason
 	}
-	if c.Result == isRefused {
+	if c.Result == resultRefused {
 		return line + ": " + strings.Join(c.Errors, "; ")
 	}
 	if len(c.Warnings) > 0 {
@@ -234,18 +238,18 @@ func (c *checked) line() string {
 	return line
 }
 
-func printCheckedJSON(w io.Writer, all []checked) error {
+func printResultsJSON(w io.Writer, all []checkResult) error {
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
-	return e.Encode(append([]checked{}, all...))
+	return e.Encode(append([]checkResult{}, all...))
 }
 
-// refusedOf is nil where all connectors run.
-func refusedOf(all []checked) error {
+// refusedError returns an error if any connector is refused.
+func refusedError(all []checkResult) error {
 	refused := 0
 	for _, c := range all {
-		if c.Result == isRefused {
+		if c.Result == resultRefused {
 			refused++
 		}
 	}

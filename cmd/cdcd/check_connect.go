@@ -15,28 +15,28 @@ import (
 	"cdcd/internal/panics"
 )
 
-// checkTimeout bounds how long the surroundings of one connector are looked at.
+// checkTimeout limits the --connect checks of one connector.
 const checkTimeout = 2 * time.Minute
 
-// The levels of what --connect finds. They are a part of the output in JSON.
+// The levels of findings. They are part of the JSON output and must not change.
 const (
 	levelOK      = "ok"
 	levelWarning = "warning"
 	levelError   = "error"
 )
 
-// finding is what cdcd check --connect says of a connector's surroundings.
+// finding is one result of cdcd check --connect.
 type finding struct {
 	Level string `json:"level"`
 	Part  string `json:"part"` // server, kafka or schema registry
 	Text  string `json:"text"`
-	Fix   string `json:"fix,omitempty"` // the statement, command or setting that mends it
+	Fix   string `json:"fix,omitempty"` // the statement, command or setting that fixes it
 }
 
-// settingsFor reads what --connect needs of cdcd.yaml, references included.
+// settingsFor loads cdcd.yaml and resolves its references.
 func settingsFor(config string) (daemon.Settings, error) {
 	if config == "" {
-		return daemon.Settings{}, errors.New("--connect needs the file that names the Kafka cluster: --config cdcd.yaml")
+		return daemon.Settings{}, errors.New("--connect requires --config cdcd.yaml to locate the Kafka cluster")
 	}
 	c, err := daemon.LoadConfig(config)
 	if err != nil {
@@ -45,38 +45,38 @@ func settingsFor(config string) (daemon.Settings, error) {
 	return daemon.NewSettings(c, nil, zap.NewNop())
 }
 
-// checkedAtOnce is how many connectors are looked at beside each other: where servers are
-// away, each takes its time.
-const checkedAtOnce = 8
+// maxConcurrentChecks limits how many connectors are checked concurrently. The checks overlap
+// because each may wait for an unreachable server.
+const maxConcurrentChecks = 8
 
-// connectAll looks at what connectors would meet.
-func connectAll(ctx context.Context, s daemon.Settings, all []checked) {
+// checkAllServers runs the --connect checks of every connector.
+func checkAllServers(ctx context.Context, s daemon.Settings, all []checkResult) {
 	var g errgroup.Group
-	g.SetLimit(checkedAtOnce)
+	g.SetLimit(maxConcurrentChecks)
 	for i := range all {
 		g.Go(func() error {
-			if err := all[i].connect(ctx, s); err != nil {
-				all[i].Errors, all[i].Result = append(all[i].Errors, err.Error()), isRefused
+			if err := all[i].checkServers(ctx, s); err != nil {
+				all[i].Errors, all[i].Result = append(all[i].Errors, err.Error()), resultRefused
 			}
 			return nil
 		})
 	}
-	_ = g.Wait() // what went wrong is among the findings
+	_ = g.Wait() // errors are recorded in the results
 }
 
-// connect looks at what a connector would meet. One that is refused already is left alone.
-// The error is that of a regular expression that timed out.
-func (c *checked) connect(ctx context.Context, s daemon.Settings) (aborted error) {
+// checkServers checks a connector's database server, Kafka cluster and schema registry, unless
+// the connector is already refused. It returns an error only if a regular expression times out.
+func (c *checkResult) checkServers(ctx context.Context, s daemon.Settings) (aborted error) {
 	defer panics.RecoverAbort(&aborted)
-	if c.Result == isRefused {
+	if c.Result == resultRefused {
 		return nil
 	}
 	cfg, _, err := s.Config.ConnectorWorker().ParseConfig(c.Connector, c.config)
-	if err != nil { // a reference leads nowhere on this machine
-		for _, problem := range problemsOf(err) {
+	if err != nil { // a reference cannot be resolved on this machine
+		for _, problem := range splitErrors(err) {
 			c.Errors = append(c.Errors, problem.Error())
 		}
-		c.Result = isRefused
+		c.Result = resultRefused
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
@@ -85,9 +85,9 @@ func (c *checked) connect(ctx context.Context, s daemon.Settings) (aborted error
 		for _, found := range e.Found {
 			level := levelWarning
 			if found.Fatal {
-				level, c.Result = levelError, isRefused
-			} else if c.Result == runs {
-				c.Result = runsWithWarnings
+				level, c.Result = levelError, resultRefused
+			} else if c.Result == resultRuns {
+				c.Result = resultWarnings
 			}
 			c.Findings = append(c.Findings, finding{level, e.Part, found.Text, found.Fix})
 		}
@@ -98,7 +98,7 @@ func (c *checked) connect(ctx context.Context, s daemon.Settings) (aborted error
 	return nil
 }
 
-// printFindings writes a line for each, and the remedy on a line of its own, to be copied.
+// printFindings prints each fix on its own line, so that it is easy to copy.
 func printFindings(w io.Writer, all []finding) error {
 	for _, f := range all {
 		if _, err := fmt.Fprintf(w, "  %-7s  %s: %s\n", f.Level, f.Part, event.Printable(f.Text)); err != nil {

@@ -95,7 +95,7 @@ func (s *surroundings) check(props map[string]string) (found []finding, exit int
 	if err != nil {
 		exit = exitCode(err)
 	}
-	var all []checked
+	var all []checkResult
 	if err := json.Unmarshal([]byte(out.String()), &all); err != nil || len(all) != 1 || len(all[0].Errors) > 0 {
 		s.t.Fatalf("%v, %s", err, out.String())
 	}

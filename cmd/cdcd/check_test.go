@@ -53,7 +53,7 @@ f: refused: database.ssl.truststore.password: ${nobody:…}: provider "nobody" i
 
 func TestCheck_JSON(t *testing.T) {
 	out, err := checks(t, map[string]string{"a": `, "errors.tolerance": "all", "topic.prefix": "p", "unheard.of": "x", "tasks.max": "4"`}, "--output", "json")
-	var all []checked
+	var all []checkResult
 	if json.Unmarshal([]byte(out), &all) != nil || len(all) != 1 || exitCode(err) != 1 {
 		t.Fatalf("%s, %v", out, err)
 	}
@@ -75,7 +75,7 @@ kafka: {bootstrap.servers: "127.0.0.1:1"}
 connectors: .
 `+"worker: {value.converter: org.apache.kafka.connect.json.JsonConverter}\n")
 	f.write("shop.properties", "connector.class=MySql\ntopic.prefix=p\ndatabase.hostname=db\ndatabase.user=u\ndatabase.server.id=7\n")
-	for flags, want := range map[string]string{"": "shop: runs. Differs from Debezium: value.converter: is not set", "--config " + filepath.Join(f.path, "cdcd.yaml"): "shop: runs\n"} {
+	for flags, want := range map[string]string{"": "shop: runs. Differs from Debezium: value.converter: not set", "--config " + filepath.Join(f.path, "cdcd.yaml"): "shop: runs\n"} {
 		var out strings.Builder
 		if err := run(t.Context(), append([]string{"check", filepath.Join(f.path, "shop.properties")}, strings.Fields(flags)...), &out, &out); err != nil || !strings.HasPrefix(out.String(), want) {
 			t.Errorf("%s: %s, %v", flags, out.String(), err)

@@ -12,44 +12,47 @@ import (
 	"cdcd/daemon"
 )
 
-const recoverHelp = `Go on without the nodes that are lost, when those that are left are no majority.
-It works on the data folder of a node that is stopped, and makes this node the only
-member, or the nodes of --keep. Without --yes it only says what it would do.
+const recoverHelp = `Recover a cluster that has permanently lost a majority of its nodes. If a majority
+is still available, use "cdcd cluster remove" instead.
 
-  1  Stop every node that is left, and its supervisor.
-  2  Delete the data folders of the lost nodes, or make sure that they never run
-     again.
-  3  Run this on each node that is left, without --yes. The newest log is the one
-     with the greatest term, and of those the one with the greatest index.
-  4  Run it with --yes on the node that has it, and start that node. With --keep run
-     it with the same list on each node that is kept, and start all of them.
-  5  Start every other node with an empty data folder, and make it a member with
-     cdcd cluster join.
+The command edits the data directory of a stopped node. It makes that node, or the
+nodes in --keep, the only members. Without --yes it only prints the plan.
 
-What was decided last, and had not reached this folder, is lost. cluster.peers may
-stay as it is: the ids count at the first start of a cluster only.
+  1. Stop every surviving node and its supervisor.
+  2. Delete the data directories of the lost nodes, or make sure that they never
+     start again.
+  3. Run the command without --yes on each surviving node. The newest log has the
+     highest term and, within that term, the highest index.
+  4. Run it with --yes on the node with the newest log, and start that node. With
+     --keep, run it with the same list on each listed node, and start them all.
+  5. Start every other node with an empty data directory, and add it with
+     "cdcd cluster join".
 
-A lost node that comes back with its old folder ends as soon as it reaches a
-recovered node, which takes nothing from it. While it reaches none, it and enough
-others like it are a majority of the cluster of before, and go on as that: two
-clusters then run the same connectors. Kafka fences the one that took a connector
-over first, and those with exactly.once.support=disabled write twice. So step 2
-comes first.`
+Raft entries that had not reached this node are lost. You need not edit
+cluster.peers: it defines the members only at a cluster's first start.
+
+Do not skip step 2. A lost node that returns with its old data exits when it
+reaches a recovered node, which rejects its requests. Until then, lost nodes can
+form a majority of the old cluster, and two clusters run the same connectors. Kafka
+fences the earlier owner of each connector, but connectors with
+exactly.once.support=disabled write duplicates.`
 
 func clusterRecoverCommand(config *string) *cobra.Command {
 	var keep []string
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "recover [--keep ID,ID] [--yes]",
-		Short: "Go on without the nodes that are lost, when those that are left are no majority",
+		Short: "Recover a cluster that has lost its quorum",
 		Long:  recoverHelp,
-		Args:  cobra.NoArgs,
+		Example: `  cdcd cluster recover
+  cdcd cluster recover --keep n1,n2 --yes`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return recoverCluster(cmd.OutOrStdout(), *config, keep, yes)
 		},
 	}
-	cmd.Flags().StringSliceVar(&keep, "keep", nil, "the nodes that stay members, this one among them (this one alone by default)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do it")
+	cmd.Flags().StringSliceVar(&keep, "keep", nil, "nodes that remain members, including this one (default: only this node)")
+	cmd.Flags().BoolVar(&yes, "yes", false, "apply the recovery")
 	return cmd
 }
 
@@ -62,16 +65,16 @@ func recoverCluster(out io.Writer, config string, keep []string, yes bool) error
 	if err != nil {
 		return err
 	}
-	return errors.Join(carryOut(out, cfg, r, yes), r.Close())
+	return errors.Join(applyRecovery(out, cfg, r, yes), r.Close())
 }
 
-// carryOut says what the recovery does, and does it if it may.
-func carryOut(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bool) error {
+// applyRecovery prints the recovery plan, and commits it if yes is set.
+func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bool) error {
 	if err := printRecovery(out, cfg, r); err != nil {
 		return err
 	}
 	if !yes {
-		return errors.New("nothing was changed: give --yes to do it")
+		return errors.New("nothing was changed: pass --yes to apply the recovery")
 	}
 	if err := r.Commit(); err != nil {
 		return err
@@ -85,9 +88,9 @@ func carryOut(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bool) e
 
 func printRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error {
 	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	say := printfTo(t)
-	say("The log of node %s of cluster %s ends with term %d, index %d.\n\n", r.Node, cfg.Cluster.Name, r.Term, r.Index)
-	say("MEMBER\tADDRESS\tBEFORE\tAFTER\n")
+	printf := printfTo(t)
+	printf("The log of node %s of cluster %s ends with term %d, index %d.\n\n", r.Node, cfg.Cluster.Name, r.Term, r.Index)
+	printf("MEMBER\tADDRESS\tBEFORE\tAFTER\n")
 	after := map[string]string{}
 	for _, m := range r.After {
 		after[m.ID] = "voter"
@@ -95,10 +98,10 @@ func printRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error 
 	for _, m := range r.Before {
 		before := "voter"
 		if !m.Voter {
-			before = "no vote yet"
+			before = "nonvoter"
 		}
-		say("%s\t%s\t%s\t%s\n", m.ID, m.Address, before, after[m.ID])
+		printf("%s\t%s\t%s\t%s\n", m.ID, m.Address, before, after[m.ID])
 	}
-	say("\n")
+	printf("\n")
 	return t.Flush()
 }

@@ -74,7 +74,7 @@ func TestRun_WithoutALeader(t *testing.T) {
 		return shop != nil && shop.Ready() != nil && shop.Ready().Error() == "starting: the cluster has no leader"
 	})
 	out, err := commands(t, filepath.Join(folders[1].path, "cdcd.yaml"), "cluster status")
-	if err == nil || !strings.Contains(err.Error(), "no leader answers") || !strings.Contains(out, "this is what node n2 knows") {
+	if err == nil || !strings.Contains(err.Error(), "the cluster leader is unavailable") || !strings.Contains(out, "showing the local state of node n2") {
 		t.Errorf("cluster status: %v\n%s", err, out)
 	}
 }

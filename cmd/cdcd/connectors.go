@@ -13,39 +13,64 @@ import (
 	"cdcd/offsets"
 )
 
-const deleteHelp = `Forget a connector's configuration, and whether it was paused. As in Kafka Connect
-its position stays: a connector of the same name goes on there.
+const deleteHelp = `Delete a connector's configuration and target state. As in Kafka Connect, its
+position is kept, and a new connector with the same name resumes from it.
 
-Remove its file from the folder of connectors on every node first. A node that has
-the file, unchanged since it gave it to the cluster, leaves the connector deleted;
-but one whose file changed, or whose data folder is new, gives it to the cluster
-again at its next start.`
+First remove the connector's file from the connectors directory on every node.
+Otherwise a node creates the connector again when it starts with a changed file or
+a new data directory.`
 
 func connectorsCommand() *cobra.Command {
 	var config string
-	cmd := newCommandGroup("connectors", "Show, create, change, pause, resume, restart, stop, signal and delete the connectors of a cluster")
+	cmd := newCommandGroup("connectors", "Manage connectors", "  cdcd connectors apply shop.json")
 	cmd.PersistentFlags().StringVar(&config, "config", "cdcd.yaml", "the configuration of a node on this machine")
 	target := func(t offsets.Target) func(context.Context, daemon.Admin, string) error {
 		return func(ctx context.Context, g daemon.Admin, name string) error { return g.SetTarget(ctx, name, t) }
 	}
-	remove := connectorVerb(&config, "delete NAME", "Forget a connector's configuration; its position stays",
-		func(ctx context.Context, g daemon.Admin, name string) error { return g.Delete(ctx, name) })
-	remove.Long = deleteHelp
+	remove := connectorCommand(&config, &cobra.Command{
+		Use:     "delete NAME",
+		Short:   "Delete a connector",
+		Long:    deleteHelp,
+		Example: "  cdcd connectors delete shop",
+	}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Delete(ctx, name) })
 	cmd.AddCommand(connectorsListCommand(&config), remove,
-		connectorVerb(&config, "pause NAME", "Have a connector run nowhere until it is resumed", target(offsets.Paused)),
-		connectorVerb(&config, "resume NAME", "Have a paused, stopped or failed connector run again", target(offsets.Running)),
-		connectorVerb(&config, "restart NAME", "Have a connector begin anew that is to run",
-			func(ctx context.Context, g daemon.Admin, name string) error { return g.Restart(ctx, name) }),
-		connectorVerb(&config, "stop NAME", "As pause, and shown as stopped", target(offsets.Stopped)),
+		connectorCommand(&config, &cobra.Command{
+			Use:   "pause NAME",
+			Short: "Pause a connector",
+			Long: `Pause a connector until "cdcd connectors resume". It keeps its position. To change
+the position, use "cdcd connectors stop" instead.`,
+			Example: "  cdcd connectors pause shop",
+		}, target(offsets.Paused)),
+		connectorCommand(&config, &cobra.Command{
+			Use:     "resume NAME",
+			Short:   "Resume a paused, stopped or failed connector",
+			Example: "  cdcd connectors resume shop",
+		}, target(offsets.Running)),
+		connectorCommand(&config, &cobra.Command{
+			Use:   "restart NAME",
+			Short: "Restart a connector",
+			Long: `Restart a connector from its last committed position. For a paused or stopped
+connector, use "cdcd connectors resume".`,
+			Example: "  cdcd connectors restart shop",
+		}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Restart(ctx, name) }),
+		connectorCommand(&config, &cobra.Command{
+			Use:   "stop NAME",
+			Short: "Stop a connector",
+			Long: `Stop a connector until "cdcd connectors resume". This is like "cdcd connectors pause",
+but also allows "cdcd connectors offsets --set" to change the position.`,
+			Example: "  cdcd connectors stop shop",
+		}, target(offsets.Stopped)),
 		connectorsSignalCommand(&config),
 		connectorsApplyCommand(&config), connectorsShowCommand(&config), connectorsValidateCommand(&config), connectorsOffsetsCommand(&config))
 	return cmd
 }
 
-func connectorVerb(config *string, use, short string, do func(ctx context.Context, g daemon.Admin, name string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: cobra.ExactArgs(1), ValidArgsFunction: connectorNames(config), RunE: func(cmd *cobra.Command, args []string) error {
+func connectorCommand(config *string, cmd *cobra.Command, do func(ctx context.Context, g daemon.Admin, name string) error) *cobra.Command {
+	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), connectorNames(config)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return withCluster(cmd.Context(), *config, func(ctx context.Context, c *cluster.Client) error { return do(ctx, daemon.NewAdmin(c), args[0]) })
-	}}
+	}
+	return cmd
 }
 
 // connectorNames completes the name of a connector in a shell.
@@ -67,7 +92,13 @@ func connectorNames(config *string) cobra.CompletionFunc {
 }
 
 func connectorsListCommand(config *string) *cobra.Command {
-	return viewCommand(config, "list", "Show the connectors, and where they run", func(v cluster.View) any { return v.Connectors }, func(t io.Writer, _ *cluster.Client, v cluster.View) {
+	return viewCommand(config, &cobra.Command{
+		Use:   "list",
+		Short: "List the connectors",
+		Long: `List the connectors with their node, phase and lag. Run the command on a node.
+For more detail, or from another machine, use "cdcd status".`,
+		Example: "  cdcd connectors list --json",
+	}, func(v cluster.View) any { return v.Connectors }, func(t io.Writer, _ *cluster.Client, v cluster.View) {
 		printConnectors(t, v)
 	})
 }

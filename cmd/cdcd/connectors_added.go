@@ -13,10 +13,10 @@ import (
 
 // addedTablesWarning returns the lines that apply prints if a file adds tables without their
 // existing rows. Call it before the file is applied. A non-empty config is added to the commands.
-func (n node) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
+func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
 	const maxNamed = 20
 	var added struct{ Tables, Commands []string }
-	text, err := n.do(ctx, http.MethodPost, pathTo(f.Name, "added-tables"), f.Config)
+	text, err := n.do(ctx, http.MethodPost, connectorPath(f.Name, "added-tables"), f.Config)
 	if err == nil {
 		err = json.Unmarshal(text, &added)
 	}

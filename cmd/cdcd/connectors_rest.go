@@ -20,28 +20,28 @@ import (
 	"cdcd/textfile"
 )
 
-// restCommand is one that asks a node by Kafka Connect's paths.
-func restCommand(config *string, use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, n node, args []string) error) *cobra.Command {
+// restCommand makes cmd call do with a client for a node's REST API.
+func restCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Command, n nodeClient, args []string) error) *cobra.Command {
 	var f nodeFlags
-	cmd := &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.config = *config
-		n, err := f.open()
+		n, err := f.newClient()
 		if err != nil {
 			return err
 		}
 		return do(cmd, n, args)
-	}}
-	f.add(cmd)
+	}
+	f.register(cmd)
 	return cmd
 }
 
-// each does something with every connector of files and folders, and says what came of it.
-// The notes are printed on separate lines.
-func each(cmd *cobra.Command, paths []string, do func(configfile.Connector) (done string, notes []string, err error)) error {
-	tell := printfTo(cmd.OutOrStdout())
+// forEachConnector calls do for every connector in the files and directories, and prints the
+// outcome. The notes are printed on separate lines.
+func forEachConnector(cmd *cobra.Command, paths []string, do func(configfile.Connector) (done string, notes []string, err error)) error {
+	printf := printfTo(cmd.OutOrStdout())
 	var errs []error
 	for _, path := range paths {
-		files, err := connectorsIn(path, "")
+		files, err := readConnectors(path, "")
 		errs = append(errs, err)
 		for _, f := range files {
 			if f.Err != nil {
@@ -53,43 +53,50 @@ func each(cmd *cobra.Command, paths []string, do func(configfile.Connector) (don
 				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
 				continue
 			}
-			tell("%s: %s\n", f.Name, done)
+			printf("%s: %s\n", f.Name, done)
 			for _, note := range notes {
-				tell("  %s\n", note)
+				printf("  %s\n", note)
 			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// pathTo is the path of a connector, or of what is below it.
-func pathTo(connector string, below ...string) string {
+// connectorPath returns the URL path of a connector or one of its subresources.
+func connectorPath(connector string, below ...string) string {
 	return "/connectors/" + strings.Join(append([]string{url.PathEscape(connector)}, below...), "/")
 }
 
-// connectorsApplyCommand creates connectors, and gives those that are there another
-// configuration.
 func connectorsApplyCommand(config *string) *cobra.Command {
 	var dry bool
-	cmd := restCommand(config, "apply FILE…", "Create the connectors of files, or change them to what the files say", cobra.MinimumNArgs(1),
-		func(cmd *cobra.Command, n node, args []string) error {
-			given := ""
-			if cmd.Flags().Changed("config") {
-				given = *config
-			}
-			return each(cmd, args, func(f configfile.Connector) (string, []string, error) { return n.apply(cmd.Context(), f, dry, given) })
+	cmd := restCommand(config, &cobra.Command{
+		Use:   "apply FILE...",
+		Short: "Create or update connectors from files",
+		Long: `Create or update the connectors in files or directories, without restarting a node.
+"cdcd check --help" lists the file formats.`,
+		Example: `  cdcd connectors apply shop.json
+  cdcd connectors apply --dry-run connectors.d`,
+		Args: cobra.MinimumNArgs(1),
+	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
+		given := ""
+		if cmd.Flags().Changed("config") {
+			given = *config
+		}
+		return forEachConnector(cmd, args, func(f configfile.Connector) (string, []string, error) {
+			return n.applyConnector(cmd.Context(), f, dry, given)
 		})
-	cmd.Flags().BoolVar(&dry, "dry-run", false, "say what would change, and change nothing")
+	})
+	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the changes without applying them")
 	return cmd
 }
 
-// apply creates or updates a connector, and describes the change. config is the
+// applyConnector creates or updates a connector, and describes the change. config is the
 // value of --config, if the flag was given.
-func (n node) apply(ctx context.Context, f configfile.Connector, dry bool, config string) (what string, notes []string, err error) {
-	text, err := n.do(ctx, http.MethodGet, pathTo(f.Name, "config"), nil)
+func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, dry bool, config string) (outcome string, notes []string, err error) {
+	text, err := n.do(ctx, http.MethodGet, connectorPath(f.Name, "config"), nil)
 	known := property.Map{}
-	why, refused := errors.AsType[*connect.Problem](err)
-	missing := refused && why.Code == http.StatusNotFound
+	problem, refused := errors.AsType[*connect.Problem](err)
+	missing := refused && problem.Code == http.StatusNotFound
 	if err == nil {
 		err = json.Unmarshal(text, &known)
 	}
@@ -97,36 +104,35 @@ func (n node) apply(ctx context.Context, f configfile.Connector, dry bool, confi
 		return "", nil, err
 	}
 	wanted := maps.Clone(f.Config)
-	wanted["name"] = f.Name // as the answer has it
-	what, mayAddTables := "created", true
+	wanted["name"] = f.Name // the node's response includes the name
+	outcome, mayAddTables := "created", true
 	if !missing {
-		names := differing(known, wanted)
+		names := changedProperties(known, wanted)
 		if len(names) == 0 {
 			return "unchanged", nil, nil
 		}
-		what = "changed: " + strings.Join(names, ", ")
+		outcome = "changed: " + strings.Join(names, ", ")
 		mayAddTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "list") })
 	}
 	if mayAddTables {
 		notes = n.addedTablesWarning(ctx, f, config)
 	}
 	if dry {
-		return "would be " + what, notes, nil
+		return "would be " + outcome, notes, nil
 	}
-	_, err = n.do(ctx, http.MethodPut, pathTo(f.Name, "config"), f.Config)
-	return what, notes, err
+	_, err = n.do(ctx, http.MethodPut, connectorPath(f.Name, "config"), f.Config)
+	return outcome, notes, err
 }
 
-// differing are the names of properties that two configurations do not have alike, salts
-// hidden.
-func differing(a, b property.Map) (names []string) {
+// changedProperties returns the names of the properties that differ, with hash salts masked.
+func changedProperties(a, b property.Map) (names []string) {
 	for name := range a {
-		if value, there := b[name]; !there || value != a[name] {
+		if value, ok := b[name]; !ok || value != a[name] {
 			names = append(names, property.PublicName(name))
 		}
 	}
 	for name := range b {
-		if _, there := a[name]; !there {
+		if _, ok := a[name]; !ok {
 			names = append(names, property.PublicName(name))
 		}
 	}
@@ -134,33 +140,36 @@ func differing(a, b property.Map) (names []string) {
 	return slices.Compact(names)
 }
 
-// connectorsShowCommand prints a connector.
 func connectorsShowCommand(config *string) *cobra.Command {
 	var asJSON bool
-	cmd := restCommand(config, "show NAME", "Show a connector: its state, its configuration, and topics that it has written to", cobra.ExactArgs(1),
-		func(cmd *cobra.Command, n node, args []string) error {
-			var c shownConnector
-			for path, into := range map[string]any{"": &c, "status": &c.Status, "topics": &c.topics} {
-				text, err := n.do(cmd.Context(), http.MethodGet, strings.TrimSuffix(pathTo(args[0], path), "/"), nil)
-				if err == nil {
-					err = json.Unmarshal(text, into)
-				}
-				if err != nil {
-					return err
-				}
+	cmd := restCommand(config, &cobra.Command{
+		Use:     "show NAME",
+		Short:   "Show a connector's state, topics and configuration",
+		Example: "  cdcd connectors show shop",
+		Args:    cobra.ExactArgs(1),
+	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
+		var c shownConnector
+		for path, into := range map[string]any{"": &c, "status": &c.Status, "topics": &c.topics} {
+			text, err := n.do(cmd.Context(), http.MethodGet, strings.TrimSuffix(connectorPath(args[0], path), "/"), nil)
+			if err == nil {
+				err = json.Unmarshal(text, into)
 			}
-			c.Topics = c.topics[args[0]].Topics
-			if asJSON {
-				return printJSON(cmd.OutOrStdout(), c)
+			if err != nil {
+				return err
 			}
-			c.print(cmd.OutOrStdout())
-			return nil
-		})
+		}
+		c.Topics = c.topics[args[0]].Topics
+		if asJSON {
+			return printJSON(cmd.OutOrStdout(), c)
+		}
+		c.print(cmd.OutOrStdout())
+		return nil
+	})
 	jsonFlags(cmd, &asJSON, "print JSON")
 	return cmd
 }
 
-// shownConnector is what a node answers about a connector.
+// shownConnector is the output of cdcd connectors show.
 type shownConnector struct {
 	Name   string       `json:"name"`
 	Config property.Map `json:"config"`
@@ -180,34 +189,40 @@ type connectorState struct {
 }
 
 func (c shownConnector) print(w io.Writer) {
-	tell := printfTo(w)
-	tell("%s: %s\n", c.Name, strings.ToLower(c.Status.Connector.State))
+	printf := printfTo(w)
+	printf("%s: %s\n", c.Name, strings.ToLower(c.Status.Connector.State))
 	for _, task := range c.Status.Tasks {
-		tell("task: %s on %s\n", strings.ToLower(task.State), task.Worker)
+		printf("task: %s on %s\n", strings.ToLower(task.State), task.Worker)
 		if task.Trace != "" {
-			tell("      %s\n", strings.TrimSpace(task.Trace))
+			printf("      %s\n", strings.TrimSpace(task.Trace))
 		}
 	}
 	for _, topic := range c.Topics {
-		tell("topic: %s\n", topic)
+		printf("topic: %s\n", topic)
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Config)) {
-		tell("%s=%s\n", name, c.Config[name])
+		printf("%s=%s\n", name, c.Config[name])
 	}
 }
 
-// connectorsValidateCommand has a node try configurations, their logins included.
 func connectorsValidateCommand(config *string) *cobra.Command {
-	return restCommand(config, "validate FILE…", "Have a node look into configurations, and log in to their servers, without running them", cobra.MinimumNArgs(1),
-		func(cmd *cobra.Command, n node, args []string) error {
-			return each(cmd, args, func(f configfile.Connector) (string, []string, error) {
-				return "nothing is wrong", nil, n.validate(cmd.Context(), f)
-			})
+	return restCommand(config, &cobra.Command{
+		Use:   "validate FILE...",
+		Short: "Validate connector files on a node",
+		Long: `Validate connector files on a running node, which resolves their references and
+tests the database login. No connector is created. To also check privileges, server
+settings, Kafka and the schema registry, use "cdcd check --connect".`,
+		Example: "  cdcd connectors validate shop.json",
+		Args:    cobra.MinimumNArgs(1),
+	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
+		return forEachConnector(cmd, args, func(f configfile.Connector) (string, []string, error) {
+			return "valid", nil, n.validateConnector(cmd.Context(), f)
 		})
+	})
 }
 
-// validate returns what a node finds wrong with a connector.
-func (n node) validate(ctx context.Context, f configfile.Connector) error {
+// validateConnector returns the validation errors that the node reports.
+func (n nodeClient) validateConnector(ctx context.Context, f configfile.Connector) error {
 	class := f.Config["connector.class"]
 	class = class[strings.LastIndexByte(class, '.')+1:]
 	if class == "" {
@@ -228,7 +243,7 @@ func (n node) validate(ctx context.Context, f configfile.Connector) error {
 		}
 	}
 	if err := json.Unmarshal(text, &found); err != nil {
-		return fmt.Errorf("the answer is no validation: %w", err)
+		return fmt.Errorf("cannot parse the validation response: %w", err)
 	}
 	var errs []error
 	for _, c := range found.Configs {
@@ -239,28 +254,35 @@ func (n node) validate(ctx context.Context, f configfile.Connector) error {
 	return errors.Join(errs...)
 }
 
-// connectorsOffsetsCommand shows a position as Debezium stores it, and sets it.
 func connectorsOffsetsCommand(config *string) *cobra.Command {
 	var from string
-	cmd := restCommand(config, "offsets NAME", "Show where a connector goes on, as Debezium stores it, or set that of a stopped one", cobra.ExactArgs(1),
-		func(cmd *cobra.Command, n node, args []string) error {
-			method, body := http.MethodGet, any(nil)
-			if from != "" {
-				text, err := textfile.Read(from)
-				if err != nil {
-					return err
-				}
-				if err := json.Unmarshal(text, &body); err != nil {
-					return fmt.Errorf("%s: %w", from, err)
-				}
-				method = http.MethodPatch
-			}
-			text, err := n.do(cmd.Context(), method, pathTo(args[0], "offsets"), body)
+	cmd := restCommand(config, &cobra.Command{
+		Use:   "offsets NAME",
+		Short: "Show or set a connector's offsets in Debezium's format",
+		Long: `Show a connector's offsets in Debezium's format, or set those of a stopped connector.
+Use this command to move a connector between Kafka Connect and cdcd. To diagnose or
+repair a position, use "cdcd offsets show" and "cdcd offsets reset".`,
+		Example: `  cdcd connectors offsets shop
+  cdcd connectors offsets shop --set offsets.json`,
+		Args: cobra.ExactArgs(1),
+	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
+		method, body := http.MethodGet, any(nil)
+		if from != "" {
+			text, err := textfile.Read(from)
 			if err != nil {
 				return err
 			}
-			return printJSON(cmd.OutOrStdout(), json.RawMessage(text))
-		})
-	cmd.Flags().StringVar(&from, "set", "", "a file with the offsets to go on from, as this command or Kafka Connect prints them")
+			if err := json.Unmarshal(text, &body); err != nil {
+				return fmt.Errorf("%s: %w", from, err)
+			}
+			method = http.MethodPatch
+		}
+		text, err := n.do(cmd.Context(), method, connectorPath(args[0], "offsets"), body)
+		if err != nil {
+			return err
+		}
+		return printJSON(cmd.OutOrStdout(), json.RawMessage(text))
+	})
+	cmd.Flags().StringVar(&from, "set", "", "file with the new offsets, as printed by this command or by Kafka Connect")
 	return cmd
 }

@@ -12,18 +12,20 @@ import (
 	"cdcd/connector/signal"
 )
 
-const signalHelp = `Send a signal to a connector that streams, on whatever node it runs. It returns when
-what the signal changes is durable.
+const signalHelp = `Send a signal to a streaming connector on any node. The command returns once the
+signal's effect is durable.
 
-  cdcd connectors signal shop --type execute-snapshot --data '{"data-collections": ["shop.orders"]}'
-
-Types and data are Debezium's: execute-snapshot, stop-snapshot, pause-snapshot,
-resume-snapshot, log, set-binlog-position.`
+The types and their data are the same as in Debezium: execute-snapshot,
+stop-snapshot, pause-snapshot, resume-snapshot, log and set-binlog-position.`
 
 func connectorsSignalCommand(config *string) *cobra.Command {
 	var m signal.Message
 	cmd := &cobra.Command{
-		Use: "signal NAME --type TYPE [--data JSON]", Short: "Send a signal to a connector", Long: signalHelp, Args: cobra.ExactArgs(1),
+		Use:     "signal NAME --type TYPE [--data JSON]",
+		Short:   "Send a signal to a connector",
+		Long:    signalHelp,
+		Example: `  cdcd connectors signal shop --type execute-snapshot --data '{"data-collections": ["shop.orders"]}'`,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m.ID = cmp.Or(m.ID, uuid.NewString())
 			if _, err := m.Signal(); err != nil {
@@ -33,14 +35,14 @@ func connectorsSignalCommand(config *string) *cobra.Command {
 				if err := c.Deliver(ctx, args[0], m.Text()); err != nil {
 					return fmt.Errorf("signal %s: %w", m.ID, err)
 				}
-				_, err := fmt.Fprintf(cmd.OutOrStdout(), "Signal %s was taken.\n", m.ID)
+				_, err := fmt.Fprintf(cmd.OutOrStdout(), "Signal %s was accepted.\n", m.ID)
 				return err
 			})
 		},
 	}
-	cmd.Flags().StringVar(&m.Type, "type", "", "what is asked for")
-	cmd.Flags().StringVar(&m.Data, "data", "", "a JSON object")
-	cmd.Flags().StringVar(&m.ID, "id", "", "the signal's id, in notifications; made when there is none")
-	require(cmd, "type")
+	cmd.Flags().StringVar(&m.Type, "type", "", "signal type, such as execute-snapshot")
+	cmd.Flags().StringVar(&m.Data, "data", "", "signal data as a JSON object")
+	cmd.Flags().StringVar(&m.ID, "id", "", "signal id, which appears in notifications (default: a random UUID)")
+	markRequired(cmd, "type")
 	return cmd
 }

@@ -136,7 +136,7 @@ func TestConnectors_Signal(t *testing.T) {
 	}
 	r := receiver{took: make(chan string, 9)}
 	placed(t, node, r)
-	if out := does(t, path, line); out != "Signal 7 was taken.\n" {
+	if out := does(t, path, line); out != "Signal 7 was accepted.\n" {
 		t.Errorf("it says %s", out)
 	}
 	if got := <-r.took; got != `shop {"id":"7","type":"log","data":"{\"message\":\"m\"}"}` {

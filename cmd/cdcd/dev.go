@@ -27,20 +27,21 @@ func devCommand() *cobra.Command {
 	var f devFlags
 	cmd := &cobra.Command{
 		Use:   "dev --mysql URL --tables db.table,…",
-		Short: "Run one node with a Kafka broker inside, for trying things",
-		Long: "Run one node with a Kafka broker inside, for trying things. The broker is in\n" +
-			"memory and the node's data in a temporary folder: both are gone with the process.",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return dev(cmd, f) },
+		Short: "Run a temporary node with an embedded Kafka broker",
+		Long: `Run a single node with an in-memory Kafka broker, to try out consumers. All data
+is deleted when the process exits. To only print changes, use "cdcd tail".`,
+		Example: "  cdcd dev --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return runDev(cmd, f) },
 	}
 	f.source.register(cmd)
-	cmd.Flags().StringVar(&f.kafka, "kafka", "127.0.0.1:9092", "loopback address of the broker; port 0 for any")
-	cmd.Flags().StringVar(&f.http, "http", "127.0.0.1:8083", "address of HTTP; port 0 for any")
-	cmd.Flags().StringVar(&f.prefix, "prefix", "", "topic.prefix (the first database by default)")
+	cmd.Flags().StringVar(&f.kafka, "kafka", "127.0.0.1:9092", "loopback address of the broker; port 0 selects a free port")
+	cmd.Flags().StringVar(&f.http, "http", "127.0.0.1:8083", "HTTP listen address; port 0 selects a free port")
+	cmd.Flags().StringVar(&f.prefix, "prefix", "", "topic.prefix (default: the first database in --tables)")
 	return cmd
 }
 
-func dev(cmd *cobra.Command, f devFlags) (err error) {
+func runDev(cmd *cobra.Command, f devFlags) (err error) {
 	prefix := f.prefix
 	if prefix == "" {
 		prefix = f.source.firstDatabase()
@@ -75,8 +76,8 @@ func dev(cmd *cobra.Command, f devFlags) (err error) {
 	return errors.Join(d.Wait(ctx), d.Stop(ctx))
 }
 
-// startBroker starts the embedded broker on a loopback address. Its topics have one
-// partition: whoever reads them sees the changes of all keys in their order.
+// startBroker starts the embedded broker on a loopback address. Its topics have one partition,
+// so consumers see all changes of a table in order.
 func startBroker(address string) (*kfake.Cluster, error) {
 	host, port, err := net.SplitHostPort(address)
 	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
@@ -93,7 +94,7 @@ func startBroker(address string) (*kfake.Cluster, error) {
 	return broker, nil
 }
 
-// devConfig is a node of its own in dir.
+// devConfig returns the configuration of a single node that stores its data in dir.
 func devConfig(dir, bootstrap, http string) daemon.Config {
 	var c daemon.Config
 	c.Node.ID, c.Node.Data = "dev", dir

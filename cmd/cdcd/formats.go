@@ -21,22 +21,22 @@ import (
 	"cdcd/sink/target"
 )
 
-// formatFlag is how records are written: pretty, or a converter under its short name or its
-// class, with options after it.
+// formatFlag is the value of --format: "pretty", or a converter's short name or class followed
+// by its options.
 type formatFlag struct {
 	text     string
 	registry string // the URL of a schema registry; "" for one in memory
 }
 
-// pretty is for people; the others are what consumers get.
+// pretty is the human-readable format. The others show what a consumer receives.
 const pretty = "pretty"
 
-// single are the converters that write no rows: a transform must have taken one value out.
-var single = []string{"bytearray", "binarydata", "short", "integer", "long", "float", "double", "boolean"}
+// scalarFormats cannot encode a row: a transform must first extract a single value.
+var scalarFormats = []string{"bytearray", "binarydata", "short", "integer", "long", "float", "double", "boolean"}
 
-// converters are the classes that write records, by their short names: AvroConverter is
-// avro. Of two with one name Confluent's counts.
-func converters() map[string]string {
+// converterClasses maps short names to converter classes, such as avro to AvroConverter. If two
+// classes have the same short name, Confluent's wins.
+func converterClasses() map[string]string {
 	classes := map[string]string{}
 	for _, section := range property.Table() {
 		for _, row := range section.Rows {
@@ -45,7 +45,7 @@ func converters() map[string]string {
 			}
 			for _, class := range row.Works {
 				at := strings.LastIndexByte(class, '.')
-				name := shortFormat(strings.TrimSuffix(class[at+1:], "Converter"))
+				name := normalizeFormat(strings.TrimSuffix(class[at+1:], "Converter"))
 				if at >= 0 && (classes[name] == "" || strings.HasPrefix(class, confluent)) {
 					classes[name] = class
 				}
@@ -58,38 +58,38 @@ func converters() map[string]string {
 // confluent is the package of the converters that need a schema registry.
 const confluent = "io.confluent."
 
-// shortFormat has json-schema, JsonSchema and jsonschema be one.
-func shortFormat(name string) string { return strings.ToLower(strings.ReplaceAll(name, "-", "")) }
+// normalizeFormat maps json-schema, JsonSchema and jsonschema to the same name.
+func normalizeFormat(name string) string { return strings.ToLower(strings.ReplaceAll(name, "-", "")) }
 
-// formats are the names that may be given, for people.
-func formats() string {
-	names := slices.Sorted(maps.Keys(converters()))
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(single, name) })
+// formatNames lists the values of --format for help and error messages.
+func formatNames() string {
+	names := slices.Sorted(maps.Keys(converterClasses()))
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(scalarFormats, name) })
 	return strings.Join(append(names, pretty), ", ")
 }
 
-// properties are how keys and values are written.
+// properties returns the key and value converter properties.
 func (f formatFlag) properties() (map[string]string, error) {
 	name, options, _ := strings.Cut(strings.TrimSpace(f.text), " ")
 	if name == pretty && options == "" {
 		return nil, nil
 	}
-	classes := converters()
-	class := classes[shortFormat(name)]
+	classes := converterClasses()
+	class := classes[normalizeFormat(name)]
 	if class == "" && slices.Contains(slices.Collect(maps.Values(classes)), name) {
 		class = name
 	}
 	if class == "" {
-		return nil, fmt.Errorf("--format %q: want one of %s, or the class of a converter", name, formats())
+		return nil, fmt.Errorf("--format %q: want one of %s, or the class of a converter", name, formatNames())
 	}
 	props := map[string]string{"value.converter": class}
-	if !strings.HasSuffix(class, ".CloudEventsConverter") { // which is for values
+	if !strings.HasSuffix(class, ".CloudEventsConverter") { // CloudEvents applies only to values
 		props["key.converter"] = class
 	}
 	for _, option := range splitOptions(options) {
 		key, value, ok := strings.Cut(option, "=")
 		if !ok {
-			return nil, fmt.Errorf("--format %s: %q is no option: write name=value", name, option)
+			return nil, fmt.Errorf("--format %s: invalid option %q; use name=value", name, option)
 		}
 		for _, side := range []string{"key.converter", "value.converter"} {
 			if props[side] != "" {
@@ -100,21 +100,21 @@ func (f formatFlag) properties() (map[string]string, error) {
 	return props, nil
 }
 
-// sink returns what prints the records of a connector with these properties, which it
-// completes with a schema registry where the format needs one.
-func (f formatFlag) sink(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, most int) (func(target.Hooks) connector.Sink, error) {
+// newSinkFactory returns a constructor for a sink that prints records to out. If the format
+// needs a schema registry, it adds the registry's URL to props.
+func (f formatFlag) newSinkFactory(ctx context.Context, tasks *sync.WaitGroup, props map[string]string, out io.Writer, limit int) (func(target.Hooks) connector.Sink, error) {
 	plain := func(h target.Hooks) *stdout.Stdout {
-		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: most, OnCommit: h.Committed})
+		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: limit, OnCommit: h.Committed})
 	}
 	if !strings.HasPrefix(props["value.converter"], confluent) {
 		return func(h target.Hooks) connector.Sink { return plain(h) }, nil
 	}
 	reader, err := f.openRegistry(ctx, tasks, props)
-	return func(h target.Hooks) connector.Sink { return readable{plain(h), reader} }, err
+	return func(h target.Hooks) connector.Sink { return decodingSink{plain(h), reader} }, err
 }
 
-// openRegistry has a connector register its schemas, and returns what reads the records. In
-// memory the registry ends with ctx, and tasks waits for it.
+// openRegistry adds the registry's URL to props, and returns a reader that decodes the records.
+// An in-memory registry runs in tasks until ctx is done.
 func (f formatFlag) openRegistry(ctx context.Context, tasks *sync.WaitGroup, props map[string]string) (*schemas.Reader, error) {
 	address := f.registry
 	if address == "" {
@@ -148,42 +148,42 @@ func serveRegistry(ctx context.Context, tasks *sync.WaitGroup) (string, error) {
 	}
 	server := &http.Server{Handler: schemas.NewMemory(), ReadHeaderTimeout: time.Minute}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
-	tasks.Go(func() { _ = server.Serve(listener) }) // ends with the listener
+	tasks.Go(func() { _ = server.Serve(listener) }) // returns when the server is closed
 	return "http://" + listener.Addr().String(), nil
 }
 
-// readable prints records that only a consumer with a registry could read.
-type readable struct {
+// decodingSink decodes records with a schema registry before it prints them.
+type decodingSink struct {
 	*stdout.Stdout
 
 	reader *schemas.Reader
 }
 
-// Append prints what the records of b say.
-func (r readable) Append(ctx context.Context, b *format.Batch) error {
+// Append decodes and prints the records of b.
+func (r decodingSink) Append(ctx context.Context, b *format.Batch) error {
 	var plain format.Batch
 	for i, record := range b.Records {
-		key, errKey := r.read(ctx, b.Key(i))
-		value, errValue := r.read(ctx, b.Value(i))
+		key, errKey := r.decode(ctx, b.Key(i))
+		value, errValue := r.decode(ctx, b.Value(i))
 		if err := errors.Join(errKey, errValue); err != nil {
 			return fmt.Errorf("read a record of %s: %w", record.Topic.Name, err)
 		}
-		record.Start, record.KeyLen, record.ValueLen, record.Block = int32(len(plain.Data)), length(key), length(value), 0
+		record.Start, record.KeyLen, record.ValueLen, record.Block = int32(len(plain.Data)), nullableLen(key), nullableLen(value), 0
 		plain.Data = append(append(plain.Data, key...), value...)
 		plain.Records = append(plain.Records, record)
 	}
 	return r.Stdout.Append(ctx, &plain)
 }
 
-// read returns null for null.
-func (r readable) read(ctx context.Context, data []byte) ([]byte, error) {
+// decode converts a key or value to JSON. It returns nil for nil.
+func (r decodingSink) decode(ctx context.Context, data []byte) ([]byte, error) {
 	if data == nil {
 		return nil, nil
 	}
 	return r.reader.JSON(ctx, data)
 }
 
-func length(b []byte) int32 {
+func nullableLen(b []byte) int32 {
 	if b == nil {
 		return -1
 	}

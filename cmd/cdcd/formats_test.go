@@ -43,7 +43,7 @@ func TestFormat_Readable(t *testing.T) {
 	}
 	var tasks sync.WaitGroup
 	t.Cleanup(tasks.Wait)
-	open, err := f.sink(t.Context(), &tasks, props, &out, 0)
+	open, err := f.newSinkFactory(t.Context(), &tasks, props, &out, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,14 +7,13 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// The least level that is logged: everything an operator wants of a daemon,
-// only trouble for the verbs that write to a terminal.
+// Minimum log levels: normal for the daemon, and quiet for interactive commands.
 const (
 	normal = zapcore.InfoLevel
 	quiet  = zapcore.WarnLevel
 )
 
-// newLogger writes one JSON object a line.
+// newLogger returns a logger that writes one JSON object per line.
 func newLogger(w io.Writer, level zapcore.Level) *zap.Logger {
 	cfg := zap.NewProductionEncoderConfig()
 	cfg.EncodeTime = zapcore.RFC3339NanoTimeEncoder

@@ -21,11 +21,11 @@ func main() {
 	if err := run(ctx, os.Args[1:], os.Stdout, os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, "cdcd:", event.PrintableLines(err.Error()))
 		stop()
-		os.Exit(exitCode(err)) //nolint:gocritic // the only deferred call was just made
+		os.Exit(exitCode(err)) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
-// exitCode is 2 where the command line is wrong of a command that says so, and otherwise 1.
+// exitCode returns 2 for a [usageError], and 1 otherwise.
 func exitCode(err error) int {
 	if _, misused := errors.AsType[usageError](err); misused {
 		return 2
@@ -33,12 +33,15 @@ func exitCode(err error) int {
 	return 1
 }
 
-// run executes one command line; it is all of main that tests can call.
+// run executes one command line. Tests call it instead of main.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err error) {
 	defer panics.RecoverAbort(&err)
 	root := &cobra.Command{
-		Use:           "cdcd",
-		Short:         "Change data capture from MySQL and MariaDB to Kafka, with Debezium's events",
+		Use:   "cdcd",
+		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka",
+		Example: `  cdcd check shop.json
+  cdcd run --config cdcd.yaml
+  cdcd status`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
@@ -48,12 +51,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	root.SetErr(stderr)
 	err = root.ExecuteContext(ctx)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = nil // asked to stop
+		err = nil // interrupted by a signal
 	}
 	return err
 }
 
 // newCommandGroup returns a parent for subcommands. Run by itself, it prints its help.
-func newCommandGroup(use, short string) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+func newCommandGroup(use, short, example string) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Example: example, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 }

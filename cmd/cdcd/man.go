@@ -14,10 +14,11 @@ import (
 
 func manCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:    "man",
-		Short:  "Print the manual page, in roff",
-		Hidden: true,
-		Args:   cobra.NoArgs,
+		Use:     "man",
+		Short:   "Print the man page in roff format",
+		Hidden:  true,
+		Example: "  cdcd man",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := io.WriteString(cmd.OutOrStdout(), manPage(cmd.Root()))
 			return err
@@ -46,7 +47,7 @@ exits with 2 if its command line is wrong.
 func manPage(root *cobra.Command) string {
 	var commands strings.Builder
 	manCommands(&commands, root)
-	return fmt.Sprintf(manLayout, roff(daemon.Version()), roff(root.Short), commands.String())
+	return fmt.Sprintf(manLayout, escapeRoff(daemon.Version()), escapeRoff(root.Short), commands.String())
 }
 
 // manCommands writes a subsection for each visible command below parent.
@@ -55,11 +56,14 @@ func manCommands(b *strings.Builder, parent *cobra.Command) {
 		if !cmd.IsAvailableCommand() {
 			continue
 		}
-		fmt.Fprintf(b, ".SS \"%s\"\n", roff(parent.CommandPath()+" "+cmd.Use))
+		fmt.Fprintf(b, ".SS \"%s\"\n", escapeRoff(parent.CommandPath()+" "+cmd.Use))
 		manText(b, cmp.Or(cmd.Long, cmd.Short+"."))
+		if cmd.Example != "" {
+			manText(b, "Examples:\n\n"+cmd.Example)
+		}
 		for line := range strings.Lines(cmd.LocalFlags().FlagUsages() + cmd.InheritedFlags().FlagUsages()) {
 			flag, usage, _ := strings.Cut(strings.TrimSpace(line), "  ")
-			fmt.Fprintf(b, ".TP\n.B \"%s\"\n%s\n", roff(flag), roff(strings.TrimSpace(usage)))
+			fmt.Fprintf(b, ".TP\n.B \"%s\"\n%s\n", escapeRoff(flag), escapeRoff(strings.TrimSpace(usage)))
 		}
 		manCommands(b, cmd)
 	}
@@ -69,15 +73,16 @@ func manCommands(b *strings.Builder, parent *cobra.Command) {
 func manText(b *strings.Builder, text string) {
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
 		if strings.HasPrefix(paragraph, " ") || strings.HasPrefix(paragraph, "\t") {
-			fmt.Fprintf(b, ".PP\n.nf\n%s\n.fi\n", roff(paragraph))
+			fmt.Fprintf(b, ".PP\n.nf\n%s\n.fi\n", escapeRoff(paragraph))
 		} else {
-			fmt.Fprintf(b, ".PP\n%s\n", roff(paragraph))
+			fmt.Fprintf(b, ".PP\n%s\n", escapeRoff(paragraph))
 		}
 	}
 }
 
-// roff escapes text: no line becomes a request, and what a reader copies is what a shell needs.
-func roff(text string) string {
+// escapeRoff escapes text so that no line becomes a roff request, and so that commands can be
+// pasted into a shell.
+func escapeRoff(text string) string {
 	escapes := map[rune]string{'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '~': `\(ti`, '^': `\(ha`}
 	var b strings.Builder
 	for i, r := range text {

@@ -14,7 +14,7 @@ func TestMan(t *testing.T) {
 	for _, want := range []string{
 		".TH CDCD 1 ",
 		".SS \"cdcd connectors pause NAME\"\n",
-		".TP\n.B \"\\-\\-yes\"\ndo not ask\n",
+		".TP\n.B \"\\-\\-yes\"\nskip the confirmation\n",
 		".nf\n  last ",
 	} {
 		if !strings.Contains(page.String(), want) {
@@ -27,7 +27,7 @@ func TestMan(t *testing.T) {
 }
 
 func TestRoff_TextStaysText(t *testing.T) {
-	got := roff(".so a.b\n.x\n'y \\n --z…")
+	got := escapeRoff(".so a.b\n.x\n'y \\n --z…")
 	if want := "\\&.so a.b\n\\&.x\n\\(aqy \\en \\-\\-z\\[u2026]"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

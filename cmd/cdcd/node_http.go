@@ -24,7 +24,7 @@ import (
 	"cdcd/textfile"
 )
 
-// nodeFlags say which node is asked over HTTP, and by whom.
+// nodeFlags selects a node's HTTP address and the credentials for it.
 type nodeFlags struct {
 	node   string
 	config string
@@ -32,45 +32,45 @@ type nodeFlags struct {
 	ca     string
 }
 
-func (f *nodeFlags) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.node, "node", "", "URL of the node, such as http://127.0.0.1:8083 (http.listen of --config by default)")
-	cmd.Flags().StringVar(&f.token, "token", "", "a token that the node knows, or a reference to it, as '${env:NAME}' (http.token of --config by default)")
-	cmd.Flags().StringVar(&f.ca, "ca", "", "PEM file of who signed the node's certificate (the system's by default)")
+func (f *nodeFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.node, "node", "", "URL of the node, such as http://127.0.0.1:8083 (default: http.listen in --config)")
+	cmd.Flags().StringVar(&f.token, "token", "", "API token, or a reference such as '${env:NAME}' (default: http.token in --config)")
+	cmd.Flags().StringVar(&f.ca, "ca", "", "PEM file with the CA of the node's certificate (default: the system's CAs)")
 }
 
-// node is one that is asked over HTTP.
-type node struct {
+// nodeClient calls a node's HTTP API.
+type nodeClient struct {
 	url    string
-	token  string // "" for none
+	token  string // optional
 	client *http.Client
 }
 
-// open finds the node.
-func (f *nodeFlags) open() (n node, err error) {
-	trust, name, to := f.ca, "", property.References{}
+// newClient returns a client for --node, or else for the node in the configuration file.
+func (f *nodeFlags) newClient() (n nodeClient, err error) {
+	trust, name, refs := f.ca, "", property.References{}
 	if f.node == "" {
 		cfg, err := daemon.LoadConfig(f.config)
 		if err != nil {
-			return n, fmt.Errorf("where is the node? Say so with --node http://host:port, or with its configuration: %w", err)
+			return n, fmt.Errorf("cannot locate the node; pass --node http://host:port or --config FILE: %w", err)
 		}
-		n.url = "http://" + dialable(cfg.HTTP.Listen)
+		n.url = "http://" + dialAddress(cfg.HTTP.Listen)
 		if cfg.HTTP.TLS.Cert != "" {
-			n.url = "https://" + dialable(cfg.HTTP.Listen)
+			n.url = "https://" + dialAddress(cfg.HTTP.Listen)
 			if trust == "" {
-				trust = cfg.HTTP.TLS.Cert // the very certificate, whatever name leads there
+				trust = cfg.HTTP.TLS.Cert // pin the node's own certificate
 			}
-			if name, err = certified(cfg.HTTP.TLS.Cert); err != nil {
+			if name, err = certificateHost(cfg.HTTP.TLS.Cert); err != nil {
 				return n, fmt.Errorf("http.tls: %w", err)
 			}
 		}
 		if f.token == "" {
-			f.token, to = cfg.HTTP.Token, cfg.ConnectorWorker().References
+			f.token, refs = cfg.HTTP.Token, cfg.ConnectorWorker().References
 		}
 	} else if n.url, err = nodeURL(f.node); err != nil {
 		return n, err
 	}
-	if n.token, err = to.Resolve(f.token); err != nil {
-		return n, fmt.Errorf("the token for %s: %w", n.url, err)
+	if n.token, err = refs.Resolve(f.token); err != nil {
+		return n, fmt.Errorf("cannot resolve the token for %s: %w", n.url, err)
 	}
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, ServerName: name}}
 	if trust != "" {
@@ -82,15 +82,15 @@ func (f *nodeFlags) open() (n node, err error) {
 	return n, nil
 }
 
-// certified is a name that a certificate is for.
-func certified(path string) (string, error) {
+// certificateHost returns a host name or address that the certificate is valid for.
+func certificateHost(path string) (string, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
 		return "", err
 	}
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return "", fmt.Errorf("%s holds no certificate", path)
+		return "", fmt.Errorf("%s contains no PEM certificate", path)
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	switch {
@@ -101,20 +101,20 @@ func certified(path string) (string, error) {
 	case len(cert.IPAddresses) > 0:
 		return cert.IPAddresses[0].String(), nil
 	}
-	return "", fmt.Errorf("%s names no host (it has no SAN)", path)
+	return "", fmt.Errorf("the certificate %s has no subject alternative name (SAN)", path)
 }
 
-// nodeURL is where a node is that was named on the command line.
+// nodeURL validates the value of --node.
 func nodeURL(text string) (string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return "", errors.New("--node must look like http://host:port or https://host") // the error of Parse would print a password
+		return "", errors.New("--node must look like http://host:port or https://host") // the error of url.Parse could contain a password
 	}
 	return strings.TrimSuffix(u.String(), "/"), nil
 }
 
-// dialable is an address that leads to who listens on one.
-func dialable(listen string) string {
+// dialAddress converts a listen address to an address that a local client can dial.
+func dialAddress(listen string) string {
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {
 		return listen
@@ -125,9 +125,9 @@ func dialable(listen string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// do sends a request with a body, nil for none, and returns the answer. One that refuses is
-// a [connect.Problem] where the node says why.
-func (n node) do(ctx context.Context, method, path string, body any) ([]byte, error) {
+// do sends a request with an optional JSON body, and returns the response body. If the node
+// responds with an error message, the error wraps a [connect.Problem].
+func (n nodeClient) do(ctx context.Context, method, path string, body any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
 	var sent io.Reader = http.NoBody
@@ -155,14 +155,14 @@ func (n node) do(ctx context.Context, method, path string, body any) ([]byte, er
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return nil, fmt.Errorf("read the answer of %s: %w", req.URL.Redacted(), err)
+		return nil, fmt.Errorf("read the response from %s: %w", req.URL.Redacted(), err)
 	}
 	if resp.StatusCode < 300 {
 		return answer, nil
 	}
-	why := &connect.Problem{}
-	if err := json.Unmarshal(answer, why); err != nil || why.Message == "" || why.Code == 0 {
-		return nil, fmt.Errorf("%s answers %s", req.URL.Redacted(), resp.Status)
+	problem := &connect.Problem{}
+	if err := json.Unmarshal(answer, problem); err != nil || problem.Message == "" || problem.Code == 0 {
+		return nil, fmt.Errorf("%s returned %s", req.URL.Redacted(), resp.Status)
 	}
-	return nil, fmt.Errorf("%s answers %s: %w", req.URL.Redacted(), resp.Status, why)
+	return nil, fmt.Errorf("%s returned %s: %w", req.URL.Redacted(), resp.Status, problem)
 }

@@ -16,12 +16,12 @@ import (
 )
 
 func offsetsCommand() *cobra.Command {
-	cmd := newCommandGroup("offsets", "Show where a connector goes on at the next start, or decide it")
+	cmd := newCommandGroup("offsets", "Show or reset a connector's position", "  cdcd offsets show --connector shop")
 	cmd.AddCommand(offsetsShowCommand(), offsetsResetCommand())
 	return cmd
 }
 
-// offsetsFlags are the flags of whatever looks at one connector.
+// offsetsFlags selects the connector for the offsets and schema commands.
 type offsetsFlags struct {
 	config    string
 	connector string
@@ -30,11 +30,11 @@ type offsetsFlags struct {
 func (f *offsetsFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.config, "config", "cdcd.yaml", "the daemon's configuration")
 	cmd.Flags().StringVar(&f.connector, "connector", "", "name of the connector")
-	require(cmd, "connector")
+	markRequired(cmd, "connector")
 }
 
-// require makes flags that were registered required.
-func require(cmd *cobra.Command, names ...string) {
+// markRequired marks registered flags as required.
+func markRequired(cmd *cobra.Command, names ...string) {
 	for _, name := range names {
 		if err := cmd.MarkFlagRequired(name); err != nil {
 			panic(err)
@@ -45,7 +45,7 @@ func require(cmd *cobra.Command, names ...string) {
 // opener is [daemon.Inspect] or [daemon.Edit].
 type opener func(ctx context.Context, config, connector string, log *zap.Logger) (*daemon.StoredConnector, error)
 
-// withStored calls do with what is stored of the connector that the flags name.
+// withStored calls do with the stored state of the selected connector.
 func withStored(cmd *cobra.Command, f offsetsFlags, open opener, do func(*daemon.StoredConnector) error) error {
 	stored, err := open(cmd.Context(), f.config, f.connector, newLogger(cmd.ErrOrStderr(), quiet))
 	if err != nil {
@@ -54,15 +54,15 @@ func withStored(cmd *cobra.Command, f offsetsFlags, open opener, do func(*daemon
 	return errors.Join(do(stored), stored.Close())
 }
 
-// describe says what raft and Kafka know.
-func describe(s connector.Offsets) string {
-	return fmt.Sprintf("connector %s\n  raft:  %s\n  Kafka: %s\n", s.Connector, inRaft(s.Raft), inKafka(s))
+// describeOffsets describes the positions stored in raft and in Kafka.
+func describeOffsets(s connector.Offsets) string {
+	return fmt.Sprintf("connector %s\n  raft:  %s\n  Kafka: %s\n", s.Connector, describeRaftState(s.Raft), describeKafkaState(s))
 }
 
-func inRaft(known connector.Stored) string {
+func describeRaftState(known connector.Stored) string {
 	switch {
 	case known.State.N == 0 && known.Writer > 0:
-		return "forgotten by cdcd offsets reset --to kafka"
+		return "cleared by cdcd offsets reset --to kafka"
 	case known.State.N == 0:
 		return "nothing"
 	}
@@ -70,52 +70,53 @@ func inRaft(known connector.Stored) string {
 	if known.Fenced {
 		how = "in Kafka transactions"
 	}
-	return fmt.Sprintf("%s, stored by session %d %s", place(known.State), known.Writer, how)
+	return fmt.Sprintf("%s, stored by session %d %s", describePosition(known.State), known.Writer, how)
 }
 
-func inKafka(s connector.Offsets) string {
+func describeKafkaState(s connector.Offsets) string {
 	topic := target.StateTopic(s.Connector)
 	switch {
 	case s.Unread != nil:
-		return fmt.Sprintf("not known: %v", s.Unread)
+		return fmt.Sprintf("unknown: %v", s.Unread)
 	case s.Kafka.Last == nil:
 		return "nothing in " + topic
 	}
-	text := fmt.Sprintf("%s, written by session %d of cluster.name %s to %s", place(s.Kafka.Last.State), s.Kafka.Last.Session, s.Kafka.Last.Cluster, topic)
+	text := fmt.Sprintf("%s, written by session %d of cluster.name %s to %s", describePosition(s.Kafka.Last.State), s.Kafka.Last.Session, s.Kafka.Last.Cluster, topic)
 	if s.Kafka.Open {
-		text += "; a transaction is open after it, which the next start ends"
+		text += "; an open Kafka transaction follows, which the next start ends"
 	}
 	return text
 }
 
-// place says where a state is. An operator's may be nowhere yet, and knows no
-// tables.
-func place(s event.State) string {
+// describePosition formats a state. A state set by an operator has no table definitions, and
+// may have no position.
+func describePosition(s event.State) string {
 	switch {
 	case s.Position.IsZero():
-		return fmt.Sprintf("commit %d, at no position: as at a first start", s.N)
+		return fmt.Sprintf("commit %d without a position, like a new connector", s.N)
 	case s.Schema == 0:
-		return fmt.Sprintf("commit %d at %s, with the tables as they are when the connector starts", s.N, s.Position)
+		return fmt.Sprintf("commit %d at %s, with table definitions read from the server at startup", s.N, s.Position)
 	}
 	return fmt.Sprintf("commit %d at %s, table version %d", s.N, s.Position, s.Schema)
 }
 
-// next says what the next start does.
-func next(s connector.Offsets) string {
+// describeNextStart describes where the connector would resume.
+func describeNextStart(s connector.Offsets) string {
 	if s.Unread != nil && s.Delivery != config.Disabled {
-		return "not known without Kafka"
+		return "unknown while Kafka is unavailable"
 	}
-	return verdict(s)
+	return describeStartDecision(s)
 }
 
-// verdict is next where Kafka is taken to hold nothing while it is not known.
-func verdict(s connector.Offsets) string {
+// describeStartDecision is like describeNextStart, but treats an unreadable state topic as
+// empty.
+func describeStartDecision(s connector.Offsets) string {
 	state, err := s.Next()
 	switch {
 	case err != nil:
-		return fmt.Sprintf("stops: %v", err)
+		return fmt.Sprintf("fails: %v", err)
 	case state.Position.IsZero():
-		return "begins as at a first start, by snapshot.mode"
+		return "follows snapshot.mode, like a new connector"
 	}
-	return "goes on after " + place(state)
+	return "resumes after " + describePosition(state)
 }

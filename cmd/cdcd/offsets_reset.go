@@ -25,21 +25,26 @@ func offsetsResetCommand() *cobra.Command {
 	var f resetFlags
 	cmd := &cobra.Command{
 		Use:   "reset --connector NAME --to last|kafka|now|GTIDS|FILE:OFFSET",
-		Short: "Decide where a connector goes on that does not run",
-		Long: "Decide where a connector goes on at the next start. On a single node, stop the daemon first.\n" +
-			"In a cluster, leave the daemons running and stop the connector: cdcd connectors stop NAME.\n\n" +
-			"  last         at the last position in the data folder, whatever Kafka says\n" +
-			"  kafka        at the position in Kafka's state topic, whoever wrote it\n" +
-			"  now          as at a first start: snapshot.mode says whether the rows that are there are copied\n" +
-			"  GTIDS        after the transactions of this set\n" +
-			"  FILE:OFFSET  at this place of the binlog, on a server without GTIDs or a MariaDB",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return resetOffsets(cmd, f) },
+		Short: "Reset the position of a stopped connector",
+		Long: `Set the position at which a connector resumes. On a single node, stop the daemon
+first. In a cluster, leave the daemons running and stop the connector with
+"cdcd connectors stop NAME". The values of --to are:
+
+  last         the last position in the data directory, ignoring Kafka
+  kafka        the position in Kafka's state topic, even if another cluster wrote it
+  now          no position: start like a new connector, according to snapshot.mode
+  GTIDS        the position after this GTID set
+  FILE:OFFSET  this binlog position, on MariaDB or on MySQL without GTIDs
+
+To import offsets from Debezium, use "cdcd connectors offsets --set" instead.`,
+		Example: "  cdcd offsets reset --connector shop --to last",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return resetOffsets(cmd, f) },
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.to, "to", "", "where to go on: last, kafka, now, a GTID set, or file:offset")
-	cmd.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
-	require(cmd, "to")
+	cmd.Flags().StringVar(&f.to, "to", "", "new position: last, kafka, now, a GTID set or file:offset")
+	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation")
+	markRequired(cmd, "to")
 	return cmd
 }
 
@@ -50,10 +55,10 @@ func resetOffsets(cmd *cobra.Command, f resetFlags) error {
 	return withStored(cmd, f.offsetsFlags, daemon.Edit, func(stored *daemon.StoredConnector) error { return confirmReset(cmd, stored, f) })
 }
 
-// confirmReset says what is known and what will be, asks, and does it.
+// confirmReset prints the current and new positions, and resets after confirmation.
 func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFlags) error {
 	out := cmd.OutOrStdout()
-	if err := printText(out, describe(stored.Offsets())); err != nil {
+	if err := printText(out, describeOffsets(stored.Offsets())); err != nil {
 		return err
 	}
 	to := connector.Target(f.to)
@@ -61,7 +66,7 @@ func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFla
 	if err != nil {
 		return fmt.Errorf("--to %s: %w", f.to, err)
 	}
-	if err := printText(out, consequences(stored.Offsets(), to, state)); err != nil {
+	if err := printText(out, describeReset(stored.Offsets(), to, state)); err != nil {
 		return err
 	}
 	if err := confirm(cmd, f.yes, f.connector); err != nil {
@@ -74,7 +79,7 @@ func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFla
 	return err
 }
 
-// resumeHint says what has the connector go on.
+// resumeHint returns the instruction for resuming the connector.
 func resumeHint(stored *daemon.StoredConnector) string {
 	if stored.Online() {
 		return "Run cdcd connectors resume " + stored.Name() + "."
@@ -82,42 +87,42 @@ func resumeHint(stored *daemon.StoredConnector) string {
 	return "Start the daemon."
 }
 
-// consequences says where the next start goes on after the reset, and what that
-// costs.
-func consequences(s connector.Offsets, to connector.Target, state event.State) string {
+// describeReset describes where the connector resumes after the reset, and which records are
+// repeated or lost.
+func describeReset(s connector.Offsets, to connector.Target, state event.State) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nAfter the reset the next start %s.\n", verdict(s.After(state)))
-	fmt.Fprintln(&b, cost(to))
+	fmt.Fprintf(&b, "\nAfter the reset the next start %s.\n", describeStartDecision(s.After(state)))
+	fmt.Fprintln(&b, resetWarning(to))
 	if s.Unread != nil {
-		fmt.Fprintln(&b, "Kafka could not be read. If somebody else has written to the state topic meanwhile, the next start stops and says so:\n"+
-			"then repeat this while Kafka answers.")
+		fmt.Fprintln(&b, "Kafka could not be read. If another deployment has written to the state topic, the next start fails.\n"+
+			"In that case, repeat this command when Kafka is available.")
 	}
 	return b.String()
 }
 
-func cost(to connector.Target) string {
+func resetWarning(to connector.Target) string {
 	switch to {
 	case connector.ToLast:
-		return "What was written to Kafka after that place is written again; what Kafka has lost before it stays lost."
+		return "Records after that position are written again. Earlier records that Kafka has lost are not restored."
 	case connector.ToKafka:
-		return "What raft knows is forgotten. What comes after that place is read again from the server: it is written twice where the data\n" +
-			"topics hold it already, and not lost where they do not."
+		return "The position in raft is discarded, and changes after the new position are read again. None is lost, but\n" +
+			"those that are already in the data topics are duplicated."
 	case connector.ToNow:
 		return "Changes between the stored position and that start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
 			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, see \"Delete stale rows\" in\n" +
 			"docs/guides/libraries.md before you start the connector."
 	}
-	return "Tables must not have been altered between that place and now: they are read as they are now, and a change\n" +
-		"from before an ALTER TABLE would be taken for one after it. Changes after the place that were written\n" +
-		"already are written again, those before it that were not are left out."
+	return "No table may have been altered since that position, because all rows are decoded with the current table\n" +
+		"definitions. Changes after the position are written even if they were published before. Unpublished\n" +
+		"changes before it are skipped."
 }
 
-// confirm has the connector's name typed, unless --yes has said so.
+// confirm prompts for the connector's name, unless yes is set.
 func confirm(cmd *cobra.Command, yes bool, name string) error {
 	if yes {
 		return nil
 	}
-	if _, err := fmt.Fprint(cmd.OutOrStdout(), "Type the connector's name to go on: "); err != nil {
+	if _, err := fmt.Fprint(cmd.OutOrStdout(), "Type the connector's name to continue: "); err != nil {
 		return err
 	}
 	line, err := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
@@ -125,7 +130,7 @@ func confirm(cmd *cobra.Command, yes bool, name string) error {
 	case answer == name:
 		return nil
 	case answer == "" && errors.Is(err, io.EOF):
-		return errors.New("nothing was changed: there is no terminal to confirm at; give --yes")
+		return errors.New("nothing was changed: no confirmation on standard input; pass --yes")
 	}
 	return errors.New("nothing was changed: that is not the connector's name")
 }

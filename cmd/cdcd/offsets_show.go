@@ -12,9 +12,13 @@ func offsetsShowCommand() *cobra.Command {
 	var f offsetsFlags
 	cmd := &cobra.Command{
 		Use:   "show --connector NAME",
-		Short: "Print how far raft and Kafka say a connector has got; of a node alone while the daemon is stopped",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return showOffsets(cmd, f) },
+		Short: "Show a connector's position in raft and in Kafka",
+		Long: `Show a connector's position in raft and in Kafka, and where it would resume. On a
+single node, stop the daemon first. For the position in Debezium's format, use
+"cdcd connectors offsets".`,
+		Example: "  cdcd offsets show --connector shop",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return showOffsets(cmd, f) },
 	}
 	f.register(cmd)
 	return cmd
@@ -22,6 +26,6 @@ func offsetsShowCommand() *cobra.Command {
 
 func showOffsets(cmd *cobra.Command, f offsetsFlags) error {
 	return withStored(cmd, f, daemon.Inspect, func(stored *daemon.StoredConnector) error {
-		return printText(cmd.OutOrStdout(), fmt.Sprintf("%s  next start: %s\n", describe(stored.Offsets()), next(stored.Offsets())))
+		return printText(cmd.OutOrStdout(), fmt.Sprintf("%s  next start: %s\n", describeOffsets(stored.Offsets()), describeNextStart(stored.Offsets())))
 	})
 }

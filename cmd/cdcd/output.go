@@ -9,22 +9,22 @@ import (
 // jsonFlags adds --json, and --output json, which means the same.
 func jsonFlags(cmd *cobra.Command, asJSON *bool, usage string) {
 	cmd.Flags().BoolVar(asJSON, "json", false, usage)
-	cmd.Flags().Var(outputForm{asJSON}, "output", "text, or json for programs")
+	cmd.Flags().Var(outputFormat{asJSON}, "output", "output format: text, or json (same as --json)")
 }
 
-// outputForm is the value of --output.
-type outputForm struct{ asJSON *bool }
+// outputFormat is the value of --output.
+type outputFormat struct{ asJSON *bool }
 
-// String returns the form.
-func (f outputForm) String() string {
+// String returns the name of the format.
+func (f outputFormat) String() string {
 	if f.asJSON != nil && *f.asJSON {
 		return "json"
 	}
 	return "text"
 }
 
-// Set takes a form.
-func (f outputForm) Set(form string) error {
+// Set parses the name of a format.
+func (f outputFormat) Set(form string) error {
 	if form != "text" && form != "json" {
 		return errors.New("want text or json")
 	}
@@ -32,5 +32,5 @@ func (f outputForm) Set(form string) error {
 	return nil
 }
 
-// Type is what the help calls the value.
-func (f outputForm) Type() string { return "form" }
+// Type returns the placeholder for the value in the help.
+func (f outputFormat) Type() string { return "format" }

@@ -7,8 +7,8 @@ import (
 	"cdcd/event"
 )
 
-// printfTo returns what prints lines for people to t, a table whose Flush tells what failed:
-// texts in them say nothing to the terminal, and break no line.
+// printfTo returns a printf that escapes control characters and line breaks in string
+// arguments. It ignores write errors, which a tabwriter reports in Flush.
 func printfTo(t io.Writer) func(format string, args ...any) {
 	return func(format string, args ...any) {
 		for i, a := range args {
@@ -20,7 +20,7 @@ func printfTo(t io.Writer) func(format string, args ...any) {
 	}
 }
 
-// printText prints lines for people.
+// printText writes text, escaping control characters other than line breaks.
 func printText(w io.Writer, text string) error {
 	_, err := io.WriteString(w, event.PrintableLines(text))
 	return err

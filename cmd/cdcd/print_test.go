@@ -16,7 +16,7 @@ func TestPrint_NamesSayNothingToTheTerminal(t *testing.T) {
 	var out strings.Builder
 	table := tabwriter.NewWriter(&out, 0, 8, 2, ' ', 0)
 	v := cluster.View{Stale: true, Reason: name, Members: []cluster.Member{{ID: "n1"}}, Connectors: map[string]cluster.ConnectorView{"shop": {Error: name}}}
-	printAge(table, v)
+	printStaleNotice(table, v)
 	printView(table, v)
 	if err := table.Flush(); err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestPrint_NamesSayNothingToTheTerminal(t *testing.T) {
 	if text := out.String(); strings.Contains(text, "\x1b") || strings.Count(text, "\n") != 6 || strings.Count(text, "esc?[31mred DROP") != 2 {
 		t.Errorf("printed %q", text)
 	}
-	if head, _, _ := strings.Cut(printed(&schema.Table{ID: schema.ID{Database: "shop", Name: "a\nDROP"}, Dropped: true}), "\n"); head != "-- shop.a DROP, version 0: dropped" {
+	if head, _, _ := strings.Cut(formatTable(&schema.Table{ID: schema.ID{Database: "shop", Name: "a\nDROP"}, Dropped: true}), "\n"); head != "-- shop.a DROP, version 0: dropped" {
 		t.Errorf("%q", head)
 	}
 }

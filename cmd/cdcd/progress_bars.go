@@ -13,20 +13,20 @@ import (
 	"cdcd/event"
 )
 
-// The sizes of the bars.
+// Limits of the progress display. Widths are in terminal columns.
 const (
-	mostTables = 12 // that are shown
-	leastBar   = 6  // columns, or none at all
-	mostBar    = 30
-	leastName  = 16 // columns of a long one
+	maxTables    = 12
+	minBarWidth  = 6 // a narrower bar is omitted
+	maxBarWidth  = 30
+	minNameWidth = 16 // names are never truncated below this width
 )
 
-// progressBars draws how far a copy is, in at most so many columns and lines of a terminal:
-// some tables, among them those that are read, and all of them together.
+// progressBars renders a snapshot's progress within the given terminal size: a line for each
+// visible table, and one for the total.
 func progressBars(p *daemon.SnapshotProgress, columns, lines int) []string {
 	var rows []progressRow
-	for _, t := range window(p.OfTables, min(max(lines-1, 0), mostTables)) {
-		rows = append(rows, newProgressRow(cut(event.Printable(t.Table), max(columns/3, leastName)), t.Progress))
+	for _, t := range visibleTables(p.OfTables, min(max(lines-1, 0), maxTables)) {
+		rows = append(rows, newProgressRow(truncateLine(event.Printable(t.Table), max(columns/3, minNameWidth)), t.Progress))
 	}
 	if len(p.OfTables) != 1 || len(rows) == 0 {
 		rows = append(rows, newProgressRow(fmt.Sprintf("%d of %d tables", p.Tables-p.TablesLeft, p.Tables), p.Progress))
@@ -34,9 +34,8 @@ func progressBars(p *daemon.SnapshotProgress, columns, lines int) []string {
 	return layOut(rows, columns)
 }
 
-// window is as many tables as there is room for: the first one that is not complete,
-// one before it if it can be, and others afterwards.
-func window(tables []daemon.TableProgress, room int) []daemon.TableProgress {
+// visibleTables selects at most room tables, starting just before the first incomplete one.
+func visibleTables(tables []daemon.TableProgress, room int) []daemon.TableProgress {
 	if len(tables) <= room {
 		return tables
 	}
@@ -51,17 +50,17 @@ func window(tables []daemon.TableProgress, room int) []daemon.TableProgress {
 	return tables[from : from+room]
 }
 
-// progressRow is a line, of which some may be left out for want of columns.
+// progressRow is one line of the display. A narrow terminal omits some of its cells.
 type progressRow struct {
 	name                                  string
-	share                                 int    // percent, for the bar
-	percent, rows, of, bytes, speed, left string // "" where there is nothing to say
+	share                                 int    // percentage of the bar to fill
+	percent, rows, of, bytes, speed, left string // "" if unknown
 }
 
 func newProgressRow(name string, p daemon.Progress) progressRow {
-	r := progressRow{name: name, share: p.Percent, rows: grouped(p.Rows), left: "waits"}
+	r := progressRow{name: name, share: p.Percent, rows: formatCount(p.Rows), left: "queued"}
 	if p.Expected > 0 && !p.Complete {
-		r.of = " of " + grouped(p.Expected)
+		r.of = " of " + formatCount(p.Expected)
 	}
 	if p.Expected > 0 || p.Complete {
 		r.percent = strconv.Itoa(p.Percent) + "%"
@@ -69,17 +68,17 @@ func newProgressRow(name string, p daemon.Progress) progressRow {
 	if !p.Begun() {
 		return r
 	}
-	r.bytes, r.speed, r.left = sized(p.Bytes), grouped(int64(p.RowsPerSecond))+"/s", ""
+	r.bytes, r.speed, r.left = formatBytes(p.Bytes), formatCount(int64(p.RowsPerSecond))+"/s", ""
 	switch {
 	case p.Complete:
-		r.left = "in " + lasting(p.Seconds)
+		r.left = "in " + formatSeconds(p.Seconds)
 	case p.SecondsLeft > 0:
-		r.left = lasting(p.SecondsLeft) + " left"
+		r.left = formatSeconds(p.SecondsLeft) + " left"
 	}
 	return r
 }
 
-// leastDetail is the last one of the details, which begin with 0 for everything.
+// leastDetail is the most compact layout. Layout 0 shows every cell.
 const leastDetail = 4
 
 // cells are the columns after the name and the bar.
@@ -97,9 +96,9 @@ func (r progressRow) cells(detail int) []string {
 	return cells
 }
 
-// layOut aligns rows in the most detail for which there is room.
+// layOut aligns the rows in the most detailed layout that fits.
 func layOut(rows []progressRow, columns int) []string {
-	columns-- // a terminal may go on in the next line when the last column is full
+	columns-- // some terminals wrap when the last column is filled
 	for detail := range leastDetail {
 		if lines, fits := layOutIn(rows, columns, detail); fits {
 			return lines
@@ -112,60 +111,60 @@ func layOut(rows []progressRow, columns int) []string {
 func layOutIn(rows []progressRow, columns, detail int) (lines []string, fits bool) {
 	names, widths, total := 0, []int(nil), 0
 	for _, r := range rows {
-		names = max(names, wide(r.name))
+		names = max(names, textWidth(r.name))
 		for i, c := range r.cells(detail) {
 			if i == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[i] = max(widths[i], wide(c))
+			widths[i] = max(widths[i], textWidth(c))
 		}
 	}
 	for _, w := range widths {
 		total += 2 + w
 	}
-	bar := min(columns-names-total-4, mostBar)
+	bar := min(columns-names-total-4, maxBarWidth)
 	for _, r := range rows {
-		line := r.name + strings.Repeat(" ", names-wide(r.name))
-		if bar >= leastBar && detail < 3 {
-			line += r.bar(bar)
+		line := r.name + strings.Repeat(" ", names-textWidth(r.name))
+		if bar >= minBarWidth && detail < 3 {
+			line += r.renderBar(bar)
 		}
-		lines = append(lines, cut(strings.TrimRight(line+aligned(r.cells(detail), widths), " "), columns))
+		lines = append(lines, truncateLine(strings.TrimRight(line+alignCells(r.cells(detail), widths), " "), columns))
 	}
-	return lines, bar >= leastBar || detail == 3 && names+total <= columns
+	return lines, bar >= minBarWidth || detail == 3 && names+total <= columns
 }
 
-func (r progressRow) bar(columns int) string {
-	full := columns * min(max(r.share, 0), 100) / 100 // a node of another version may say anything
+func (r progressRow) renderBar(columns int) string {
+	full := columns * min(max(r.share, 0), 100) / 100 // another release may report a value out of range
 	return "  [" + strings.Repeat("#", full) + strings.Repeat(".", columns-full) + "]"
 }
 
-// aligned puts cells one after the other, each at the right of its column.
-func aligned(cells []string, widths []int) string {
+// alignCells right-aligns each cell in its column.
+func alignCells(cells []string, widths []int) string {
 	var line strings.Builder
 	for i, c := range cells {
-		line.WriteString(strings.Repeat(" ", 2+widths[i]-wide(c)) + c)
+		line.WriteString(strings.Repeat(" ", 2+widths[i]-textWidth(c)) + c)
 	}
 	return line.String()
 }
 
-// summary is the one line that stays of a copy.
-func summary(p *daemon.SnapshotProgress) string {
-	said := fmt.Sprintf("copied %s rows of %s, %s, in %s (%s rows/s)", grouped(p.Rows), plural(p.Tables, "table"), sized(p.Bytes), lasting(p.Seconds), grouped(int64(p.RowsPerSecond)))
+// snapshotSummary returns the line that replaces the bars when a snapshot ends.
+func snapshotSummary(p *daemon.SnapshotProgress) string {
+	text := fmt.Sprintf("read %s rows from %s, %s, in %s (%s rows/s)", formatCount(p.Rows), plural(p.Tables, "table"), formatBytes(p.Bytes), formatSeconds(p.Seconds), formatCount(int64(p.RowsPerSecond)))
 	if p.Complete {
-		return said
+		return text
 	}
-	return fmt.Sprintf("stopped before the end, with %s left: %s", plural(p.TablesLeft, "table"), said)
+	return fmt.Sprintf("interrupted with %s left: %s", plural(p.TablesLeft, "table"), text)
 }
 
 func plural(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
-	return grouped(int64(n)) + " " + what + "s"
+	return formatCount(int64(n)) + " " + what + "s"
 }
 
-// grouped is a number as people read it: 1,234,567.
-func grouped(n int64) string {
+// formatCount formats n with thousands separators: 1,234,567.
+func formatCount(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	for i := len(digits) - 3; i > 0; i -= 3 {
 		digits = digits[:i] + "," + digits[i:]
@@ -173,8 +172,8 @@ func grouped(n int64) string {
 	return digits
 }
 
-// sized is a number of bytes as people read it.
-func sized(n int64) string {
+// formatBytes formats a size with a decimal unit, such as 1.5 MB.
+func formatBytes(n int64) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10) + " B"
 	}
@@ -187,34 +186,34 @@ func sized(n int64) string {
 	return strconv.FormatFloat(value, 'f', 1, 64) + " " + unit
 }
 
-// lasting is a duration to the second.
-func lasting(seconds float64) string {
+// formatSeconds formats a duration rounded to seconds.
+func formatSeconds(seconds float64) string {
 	return time.Duration(seconds * float64(time.Second)).Round(time.Second).String()
 }
 
-// wide is how many columns a text takes, or more.
-func wide(text string) (columns int) {
+// textWidth returns an upper bound of the terminal columns that text occupies.
+func textWidth(text string) (columns int) {
 	for _, r := range text {
-		columns += wideRune(r)
+		columns += runeWidth(r)
 	}
 	return columns
 }
 
-func wideRune(r rune) int {
+func runeWidth(r rune) int {
 	if k := width.LookupRune(r).Kind(); k == width.EastAsianWide || k == width.EastAsianFullwidth {
 		return 2
 	}
 	return 1
 }
 
-// cut is as much of a line as fits, with a sign that there is more.
-func cut(line string, columns int) string {
-	if wide(line) <= columns {
+// truncateLine shortens a line to the given width, ending it with an ellipsis.
+func truncateLine(line string, columns int) string {
+	if textWidth(line) <= columns {
 		return line
 	}
 	room := columns - 1
 	for i, r := range line {
-		if room -= wideRune(r); room < 0 {
+		if room -= runeWidth(r); room < 0 {
 			return line[:i] + "…"
 		}
 	}

@@ -27,8 +27,8 @@ func TestProgressBars_FitsTheTerminal(t *testing.T) {
 		t.Helper()
 		drawn := progressBars(p, columns, lines)
 		for _, line := range drawn {
-			if wide(line) >= columns {
-				t.Errorf("%d columns of %d: %q", wide(line), columns, line)
+			if textWidth(line) >= columns {
+				t.Errorf("%d columns of %d: %q", textWidth(line), columns, line)
 			}
 		}
 		if got := strings.Join(drawn, "\n"); got != strings.Trim(want, "\n") || len(drawn) > lines {
@@ -38,29 +38,29 @@ func TestProgressBars_FitsTheTerminal(t *testing.T) {
 	f(shop(), 140, 24, `
 shop.customers  [##############################]  100%                 120,000 rows   10.0 MB  17,143/s       in 7s
 shop.orders     [###########...................]   39%  1,014,567 of 2,580,000 rows  302.4 MB  18,117/s  1m26s left
-shop.items      [..............................]    0%              0 of 1,000 rows                           waits
-shop.new        [..............................]                             0 rows                           waits
+shop.items      [..............................]    0%              0 of 1,000 rows                          queued
+shop.new        [..............................]                             0 rows                          queued
 1 of 4 tables   [############..................]   42%  1,134,567 of 2,701,000 rows  312.4 MB  17,952/s  1m27s left
 `)
 	f(shop(), 100, 24, `
 shop.customers  [##############]  100%                 120,000 rows   10.0 MB  17,143/s       in 7s
 shop.orders     [#####.........]   39%  1,014,567 of 2,580,000 rows  302.4 MB  18,117/s  1m26s left
-shop.items      [..............]    0%              0 of 1,000 rows                           waits
-shop.new        [..............]                             0 rows                           waits
+shop.items      [..............]    0%              0 of 1,000 rows                          queued
+shop.new        [..............]                             0 rows                          queued
 1 of 4 tables   [#####.........]   42%  1,134,567 of 2,701,000 rows  312.4 MB  17,952/s  1m27s left
 `)
 	f(shop(), 80, 24, `
 shop.customers  [#######]  100%    120,000 rows   10.0 MB  17,143/s       in 7s
 shop.orders     [##.....]   39%  1,014,567 rows  302.4 MB  18,117/s  1m26s left
-shop.items      [.......]    0%          0 rows                           waits
-shop.new        [.......]                0 rows                           waits
+shop.items      [.......]    0%          0 rows                          queued
+shop.new        [.......]                0 rows                          queued
 1 of 4 tables   [##.....]   42%  1,134,567 rows  312.4 MB  17,952/s  1m27s left
 `)
 	f(shop(), 60, 24, `
 shop.customers  100%    120,000 rows  17,143/s       in 7s
 shop.orders      39%  1,014,567 rows  18,117/s  1m26s left
-shop.items        0%          0 rows                 waits
-shop.new                      0 rows                 waits
+shop.items        0%          0 rows                queued
+shop.new                      0 rows                queued
 1 of 4 tables    42%  1,134,567 rows  17,952/s  1m27s left
 `)
 	f(shop(), 30, 24, `
@@ -122,14 +122,14 @@ func TestProgressBars_ShowsTheTablesThatAreRead(t *testing.T) {
 func TestSummary(t *testing.T) {
 	f := func(p *daemon.SnapshotProgress, want string) {
 		t.Helper()
-		if got := summary(p); got != want {
+		if got := snapshotSummary(p); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
-	f(shop(), "stopped before the end, with 3 tables left: copied 1,134,567 rows of 4 tables, 312.4 MB, in 1m3s (17,952 rows/s)")
+	f(shop(), "interrupted with 3 tables left: read 1,134,567 rows from 4 tables, 312.4 MB, in 1m3s (17,952 rows/s)")
 	p := shop()
 	p.Complete, p.Tables, p.Bytes = true, 1, 0
-	f(p, "copied 1,134,567 rows of 1 table, 0 B, in 1m3s (17,952 rows/s)")
+	f(p, "read 1,134,567 rows from 1 table, 0 B, in 1m3s (17,952 rows/s)")
 }
 
 func TestNumbersAsPeopleReadThem(t *testing.T) {
@@ -139,15 +139,15 @@ func TestNumbersAsPeopleReadThem(t *testing.T) {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
-	f(grouped(0), "0")
-	f(grouped(999), "999")
-	f(grouped(1000), "1,000")
-	f(grouped(1234567), "1,234,567")
-	f(sized(999), "999 B")
-	f(sized(1000), "1.0 kB")
-	f(sized(999_949), "999.9 kB")
-	f(sized(999_951), "1.0 MB")
-	f(sized(7_000_000_000_000_000), "7000.0 TB")
-	f(lasting(0.4), "0s")
-	f(lasting(3725), "1h2m5s")
+	f(formatCount(0), "0")
+	f(formatCount(999), "999")
+	f(formatCount(1000), "1,000")
+	f(formatCount(1234567), "1,234,567")
+	f(formatBytes(999), "999 B")
+	f(formatBytes(1000), "1.0 kB")
+	f(formatBytes(999_949), "999.9 kB")
+	f(formatBytes(999_951), "1.0 MB")
+	f(formatBytes(7_000_000_000_000_000), "7000.0 TB")
+	f(formatSeconds(0.4), "0s")
+	f(formatSeconds(3725), "1h2m5s")
 }

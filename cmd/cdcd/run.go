@@ -14,7 +14,11 @@ func runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run --config cdcd.yaml",
 		Short: "Run the daemon",
-		Args:  cobra.NoArgs,
+		Long: `Run a node: join or create the cluster, load the connectors directory, and serve
+HTTP. Logs are written to stderr as JSON. On SIGINT or SIGTERM, the node stores the
+positions of its connectors and stops gracefully.`,
+		Example: "  cdcd run --config /etc/cdcd/cdcd.yaml",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runDaemon(cmd.Context(), cmd, config)
 		},
@@ -36,7 +40,7 @@ func runDaemon(ctx context.Context, cmd *cobra.Command, path string) error {
 	err = d.Wait(ctx)
 	log.Info("stopping")
 	if err = errors.Join(err, d.Stop(ctx)); err == nil {
-		log.Info("stopped in order")
+		log.Info("stopped gracefully")
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func schemaCommand() *cobra.Command {
-	cmd := newCommandGroup("schema", "Show what a connector takes its tables to look like, or say what one looks like")
+	cmd := newCommandGroup("schema", "Show or set a connector's table definitions", "  cdcd schema show --connector shop")
 	cmd.AddCommand(schemaShowCommand(), schemaSetCommand())
 	return cmd
 }
@@ -30,8 +30,11 @@ func schemaShowCommand() *cobra.Command {
 	var f showFlags
 	cmd := &cobra.Command{
 		Use:   "show --connector NAME [--table DB.TABLE]",
-		Short: "Print the newest version of every table, or all versions of one; of a node alone while the daemon is stopped",
-		Args:  cobra.NoArgs,
+		Short: "Show a connector's table definitions",
+		Long: `Show the latest definition of every table, or all versions of one table. On a
+single node, stop the daemon first.`,
+		Example: "  cdcd schema show --connector shop --table shop.orders",
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withStored(cmd, f.offsetsFlags, daemon.Inspect, func(stored *daemon.StoredConnector) error {
 				return showTables(cmd.Context(), stored, cmd.OutOrStdout(), f.table)
@@ -39,36 +42,36 @@ func schemaShowCommand() *cobra.Command {
 		},
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.table, "table", "", "a table, as database.table")
+	cmd.Flags().StringVar(&f.table, "table", "", "show all versions of this table, given as database.table")
 	return cmd
 }
 
-// showTables prints what raft has, which is up to a second older than what a
-// connector that runs has.
+// showTables prints the definitions stored in raft, which lag a running connector by up to a
+// second.
 func showTables(ctx context.Context, stored *daemon.StoredConnector, out io.Writer, table string) error {
 	history, err := stored.History(ctx)
 	if err != nil {
 		return err
 	}
 	if table == "" {
-		history = newest(history)
+		history = latestVersions(history)
 	} else {
 		history = slices.DeleteFunc(history, func(t *schema.Table) bool { return t.ID.IsDatabase() || t.ID.String() != table })
 	}
 	if len(history) == 0 {
-		return fmt.Errorf("connector %s knows no version of such a table", stored.Name())
+		return fmt.Errorf("connector %s has no matching table definition", stored.Name())
 	}
 	for _, t := range history {
-		if err := printSQL(out, printed(t)); err != nil {
+		if err := printSQL(out, formatTable(t)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// newest returns the last version of each table that is there, and what was said of
-// tables for later.
-func newest(history []*schema.Table) []*schema.Table {
+// latestVersions returns the latest version of each existing table, and the definitions from
+// cdcd schema set.
+func latestVersions(history []*schema.Table) []*schema.Table {
 	last := map[schema.ID]*schema.Table{}
 	for _, t := range history {
 		if t.From == "" {
@@ -81,7 +84,8 @@ func newest(history []*schema.Table) []*schema.Table {
 	})
 }
 
-// printSQL prints SQL: as it is where it may be kept, and for people on a terminal.
+// printSQL escapes control characters on a terminal, and writes sql unchanged to a file or
+// pipe.
 func printSQL(out io.Writer, sql string) error {
 	if screenOf(out) != nil {
 		return printText(out, sql)
@@ -90,22 +94,22 @@ func printSQL(out io.Writer, sql string) error {
 	return err
 }
 
-// printed is a table version as text that SQL can read. Its comment is one line,
-// whatever is in the names.
-func printed(t *schema.Table) string {
+// formatTable returns a table version as valid SQL. Names are escaped in the header comment, so
+// that it stays on one line.
+func formatTable(t *schema.Table) string {
 	head := event.Printable(fmt.Sprintf("-- %s, version %d", t.ID, t.Version))
 	switch {
 	case t.From != "":
-		return fmt.Sprintf("%s: said to count from transaction %s on\n%s;\n\n", head, event.Printable(t.From), t.SQL())
+		return fmt.Sprintf("%s: set manually, applies from transaction %s\n%s;\n\n", head, event.Printable(t.From), t.SQL())
 	case t.Unread != "":
-		return fmt.Sprintf("%s: not known any more: %s\n\n", head, event.Printable(t.Unread))
+		return fmt.Sprintf("%s: definition unknown: %s\n\n", head, event.Printable(t.Unread))
 	case t.Dropped:
 		return head + ": dropped\n\n"
 	}
 	return fmt.Sprintf("%s\n%s;\n\n", head, t.SQL())
 }
 
-// tableID reads database.table.
+// tableID parses database.table.
 func tableID(text string) (schema.ID, error) {
 	database, name, _ := strings.Cut(text, ".")
 	if database == "" || name == "" {

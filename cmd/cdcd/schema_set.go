@@ -27,22 +27,26 @@ func schemaSetCommand() *cobra.Command {
 	var f setFlags
 	cmd := &cobra.Command{
 		Use:   "set --connector NAME --table DB.TABLE --from TRANSACTION --file FILE",
-		Short: "Say what a table looks like where a connector has stopped that does not know it",
-		Long: "Say what a table looks like from a transaction on, where a connector has stopped because a\n" +
-			"statement was not understood or rows do not look as it knows the table. The reason that it gives\n" +
-			"has the command with the table and the transaction. The file holds one CREATE TABLE, as SHOW\n" +
-			"CREATE TABLE printed it there: with --file - it is read from stdin.\n\n" +
-			"On a single node, stop the daemon first. In a cluster, leave the daemons running and stop the\n" +
-			"connector: cdcd connectors stop NAME. The connector's position does not change.",
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return setTable(cmd, f) },
+		Short: "Set a table's definition",
+		Long: `Set a table's definition, starting at a given transaction. Use this command if a
+connector failed because it cannot parse a DDL statement, or because rows do not
+match the stored definition. The error message contains the table and transaction.
+
+The file must contain one CREATE TABLE statement, as SHOW CREATE TABLE would have
+printed it at that transaction. The connector's position does not change.
+
+On a single node, stop the daemon first. In a cluster, leave the daemons running
+and stop the connector with "cdcd connectors stop NAME".`,
+		Example: "  cdcd schema set --connector shop --table shop.orders --from binlog.000042:1234 --file orders.sql",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return setTable(cmd, f) },
 	}
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.table, "table", "", "the table, as database.table")
-	cmd.Flags().StringVar(&f.from, "from", "", "the transaction from which on it looks so: a GTID, or file:pos where there are none")
+	cmd.Flags().StringVar(&f.from, "from", "", "first transaction with this definition: a GTID, or file:pos without GTIDs")
 	cmd.Flags().StringVar(&f.file, "file", "", "file with the CREATE TABLE statement, - for stdin")
-	cmd.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
-	require(cmd, "table", "from", "file")
+	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation")
+	markRequired(cmd, "table", "from", "file")
 	return cmd
 }
 
@@ -52,10 +56,10 @@ func setTable(cmd *cobra.Command, f setFlags) error {
 		return err
 	}
 	if f.from == "" {
-		return errors.New("--from: want the transaction that the reason of the stop names")
+		return errors.New("--from is empty; use the transaction in the connector's error message")
 	}
 	if f.file == "-" && !f.yes {
-		return errors.New("--file -: there is nobody to ask then; give --yes")
+		return errors.New("--file - uses standard input, so --yes is required")
 	}
 	text, err := definitionText(cmd.InOrStdin(), f.file)
 	if err != nil {
@@ -64,8 +68,7 @@ func setTable(cmd *cobra.Command, f setFlags) error {
 	return withStored(cmd, f.offsetsFlags, daemon.Edit, func(stored *daemon.StoredConnector) error { return confirmTable(cmd, stored, f, id, text) })
 }
 
-// maxText bounds the text of a definition, in bytes.
-const maxText = 1 << 20
+const maxDefinitionBytes = 1 << 20
 
 func definitionText(stdin io.Reader, file string) (string, error) {
 	if file != "-" {
@@ -76,15 +79,16 @@ func definitionText(stdin io.Reader, file string) (string, error) {
 		defer func() { _ = in.Close() }()
 		stdin = in
 	}
-	text, err := io.ReadAll(io.LimitReader(stdin, maxText+1))
-	if len(text) > maxText {
-		return "", fmt.Errorf("the definition exceeds the limit of %d MiB", maxText>>20)
+	text, err := io.ReadAll(io.LimitReader(stdin, maxDefinitionBytes+1))
+	if len(text) > maxDefinitionBytes {
+		return "", fmt.Errorf("the definition exceeds the limit of %d MiB", maxDefinitionBytes>>20)
 	}
 	text = textfile.Decode(text)
 	return string(text), errors.Join(err, textfile.Check(text))
 }
 
-// confirmTable says what is known of the table and what will be, asks, and does it.
+// confirmTable prints the current and new definitions, and stores the new one after
+// confirmation.
 func confirmTable(cmd *cobra.Command, stored *daemon.StoredConnector, f setFlags, id schema.ID, text string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	state, err := stored.Offsets().Define()
@@ -99,11 +103,11 @@ func confirmTable(cmd *cobra.Command, stored *daemon.StoredConnector, f setFlags
 	if err != nil {
 		return fmt.Errorf("--file: %w", err)
 	}
-	if name := columnTwice(given); name != "" {
-		return fmt.Errorf("--file: column %q is there twice", name)
+	if name := duplicateColumn(given); name != "" {
+		return fmt.Errorf("--file: duplicate column %q", name)
 	}
 	given = schema.Given(given, f.from, state.Schema)
-	if err := printSQL(out, replaced(tables, id)+printed(given)); err != nil {
+	if err := printSQL(out, describeReplaced(tables, id)+formatTable(given)); err != nil {
 		return err
 	}
 	if err := confirm(cmd, f.yes, f.connector); err != nil {
@@ -116,9 +120,8 @@ func confirmTable(cmd *cobra.Command, stored *daemon.StoredConnector, f setFlags
 	return err
 }
 
-// columnTwice returns the name of a column that a table cannot have, "" for none: names of
-// columns have no case.
-func columnTwice(t *schema.Table) string {
+// duplicateColumn returns the first repeated column name, ignoring case, or "".
+func duplicateColumn(t *schema.Table) string {
 	seen := map[string]bool{}
 	for _, c := range t.Columns {
 		name := strings.ToLower(c.Name)
@@ -130,10 +133,10 @@ func columnTwice(t *schema.Table) string {
 	return ""
 }
 
-// replaced says what is known of a table before.
-func replaced(tables *schema.Tracker, id schema.ID) string {
+// describeReplaced returns the current definition of a table, and the heading for the new one.
+func describeReplaced(tables *schema.Tracker, id schema.ID) string {
 	if t := tables.Table(id); t != nil {
-		return "In place of\n\n" + printed(t) + "comes\n\n"
+		return "Current definition:\n\n" + formatTable(t) + "New definition:\n\n"
 	}
-	return fmt.Sprintf("In place of nothing, since %s is not known, comes\n\n", id)
+	return fmt.Sprintf("%s has no current definition. New definition:\n\n", id)
 }

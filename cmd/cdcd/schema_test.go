@@ -35,13 +35,13 @@ func TestNewest(t *testing.T) {
 	}
 	history = append(history, schema.Given(said, "g:6", tr.Version()+1))
 	var text strings.Builder
-	for _, tb := range newest(history) {
-		text.WriteString(printed(tb))
+	for _, tb := range latestVersions(history) {
+		text.WriteString(formatTable(tb))
 	}
 	const want = "-- d.a, version 2\n" +
 		"CREATE TABLE `d`.`a` (\n  `x` INT NULL,\n  `y` INT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n\n" +
-		"-- d.c, version 6: not known any more: ALTER TABLE d.c: the statement is not understood near FROBNICATE (transaction g:5)\n\n" +
-		"-- d.c, version 8: said to count from transaction g:6 on\n" +
+		"-- d.c, version 6: definition unknown: ALTER TABLE d.c: the statement is not understood near FROBNICATE (transaction g:5)\n\n" +
+		"-- d.c, version 8: set manually, applies from transaction g:6\n" +
 		"CREATE TABLE `d`.`c` (\n  `z` INT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n\n"
 	if text.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", text.String(), want)
@@ -51,7 +51,7 @@ func TestNewest(t *testing.T) {
 func TestColumnTwice(t *testing.T) {
 	for statement, want := range map[string]string{"CREATE TABLE d.a (x int, y int)": "", "CREATE TABLE d.a (x int, y int, X int)": "X"} {
 		given, err := schema.New().Define(schema.ID{Database: "d", Name: "a"}, statement)
-		if err != nil || columnTwice(given) != want {
+		if err != nil || duplicateColumn(given) != want {
 			t.Errorf("%s: %v", statement, err)
 		}
 	}

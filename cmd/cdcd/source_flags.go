@@ -13,65 +13,65 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// sourceFlags are the flags of the verbs that need no connector file.
+// sourceFlags configures a connector for tail and dev, which use no connector file.
 type sourceFlags struct {
-	dsn      string
-	tables   string
-	serverID uint32
-	changes  []string
+	dsn        string
+	tables     string
+	serverID   uint32
+	transforms []string
 }
 
 func (s *sourceFlags) register(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&s.dsn, "mysql", "", "server as mysql://user:password@host:port or mariadb://…; ?ssl-mode= as in database.ssl.mode. Others see a command line: the password may be ${env:NAME} or ${file:/path}, in single quotes")
-	f.StringVar(&s.tables, "tables", "", "tables to follow: database.table, comma separated; regular expressions as in table.include.list")
-	f.Uint32Var(&s.serverID, "server-id", 0, "replica id to use (a random one by default)")
-	f.StringArrayVar(&s.changes, "transform", nil, "a transform and its options: 'ExtractNewRecordState add.fields=op,table'; several make a chain")
-	require(cmd, "mysql", "tables")
+	f.StringVar(&s.dsn, "mysql", "", "server URL: mysql://user:password@host:port or mariadb://…, optionally with ?ssl-mode=MODE. To keep the password out of the process list, write ${env:NAME} or ${file:/path} in single quotes")
+	f.StringVar(&s.tables, "tables", "", "tables to capture: comma-separated database.table patterns, as in table.include.list")
+	f.Uint32Var(&s.serverID, "server-id", 0, "server id of the replication client (default: random)")
+	f.StringArrayVar(&s.transforms, "transform", nil, "transform and its options, such as 'ExtractNewRecordState add.fields=op,table'; repeat for a chain")
+	markRequired(cmd, "mysql", "tables")
 }
 
-// connectorClasses are Debezium's, by the scheme of the URL.
+// connectorClasses maps URL schemes to Debezium's connector classes.
 var connectorClasses = map[string]string{
 	"mysql":   "io.debezium.connector.mysql.MySqlConnector",
 	"mariadb": "io.debezium.connector.mariadb.MariaDbConnector",
 }
 
-// dsnReference is a reference as a connector's properties have it.
+// dsnReference matches a reference such as ${env:NAME}.
 var dsnReference = regexp.MustCompile(`\$\{[^}]*\}`)
 
-// server reads --mysql. No error has a part of it: with a sign in the password that ends
-// the address anything may be the password.
-func (s *sourceFlags) server() (*url.URL, error) {
+// parseURL parses --mysql. Its errors never quote the URL: if the password has an unescaped
+// delimiter, any component may contain a part of it.
+func (s *sourceFlags) parseURL() (*url.URL, error) {
 	u, err := url.Parse(dsnReference.ReplaceAllStringFunc(s.dsn, func(ref string) string {
 		return strings.ReplaceAll(url.QueryEscape(ref), "+", "%20")
 	}))
 	if err != nil {
-		return nil, errors.New("--mysql is not a URL: mysql://user:password@host:port" + inPasswords)
+		return nil, errors.New("--mysql is not a URL: mysql://user:password@host:port" + passwordEscapeHint)
 	}
 	if _, ok := connectorClasses[u.Scheme]; !ok || u.Hostname() == "" {
 		return nil, errors.New("--mysql must look like mysql://user:password@host:port or mariadb://user:password@host:port")
 	}
 	if strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
-		return nil, errors.New("--mysql has an @ after its host" + inPasswords)
+		return nil, errors.New("--mysql has an @ after its host" + passwordEscapeHint)
 	}
 	for key := range u.Query() {
 		if key != "ssl-mode" {
-			return nil, errors.New("--mysql has a parameter that is not known: only ssl-mode is")
+			return nil, errors.New("--mysql has an unknown parameter; only ssl-mode is supported")
 		}
 	}
 	return u, nil
 }
 
-const inPasswords = "; in a password write %2F for /, %3F for ?, %23 for #, %40 for @ and %25 for %"
+const passwordEscapeHint = "; in a password write %2F for /, %3F for ?, %23 for #, %40 for @ and %25 for %"
 
 // properties translates the flags into a connector's properties.
 func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
-	u, err := s.server()
+	u, err := s.parseURL()
 	if err != nil {
 		return nil, err
 	}
 	password, _ := u.User.Password()
-	id := cmp.Or(s.serverID, 1<<30+rand.Uint32N(1<<30)) //nolint:gosec // unlikely to be taken is enough
+	id := cmp.Or(s.serverID, 1<<30+rand.Uint32N(1<<30)) //nolint:gosec // the id only has to be unlikely to collide
 	props := map[string]string{
 		"connector.class":                connectorClasses[u.Scheme],
 		"database.hostname":              u.Hostname(),
@@ -89,7 +89,7 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 		"value.converter.schemas.enable": "false",
 	}
 	var names []string
-	for i, change := range s.changes {
+	for i, change := range s.transforms {
 		class, options, _ := strings.Cut(strings.TrimSpace(change), " ")
 		name := "t" + strconv.Itoa(i+1)
 		names = append(names, name)
@@ -97,7 +97,7 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 		for _, option := range splitOptions(options) {
 			key, value, ok := strings.Cut(option, "=")
 			if !ok {
-				return nil, fmt.Errorf("--transform %s: %q is no option: write name=value", class, option)
+				return nil, fmt.Errorf("--transform %s: invalid option %q; use name=value", class, option)
 			}
 			props["transforms."+name+"."+key] = value
 		}
@@ -111,12 +111,11 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 	return props, nil
 }
 
-// anOption is where an option begins: a name with an equals sign, after a blank. A value
-// may have blanks.
-var anOption = regexp.MustCompile(`(?:^|\s)[\w.]+=`)
+// optionStart matches the "name=" that starts an option. Values may contain spaces.
+var optionStart = regexp.MustCompile(`(?:^|\s)[\w.]+=`)
 
 func splitOptions(text string) (options []string) {
-	starts := anOption.FindAllStringIndex(text, -1)
+	starts := optionStart.FindAllStringIndex(text, -1)
 	if len(starts) == 0 && strings.TrimSpace(text) != "" {
 		return []string{strings.TrimSpace(text)}
 	}
@@ -130,7 +129,7 @@ func splitOptions(text string) (options []string) {
 	return options
 }
 
-// firstDatabase is the database of the first table named, a readable prefix.
+// firstDatabase returns the first database in --tables as a valid topic prefix.
 func (s *sourceFlags) firstDatabase() string {
 	db, _, _ := strings.Cut(s.tables, ".")
 	return strings.Map(func(r rune) rune {

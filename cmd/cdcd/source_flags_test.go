@@ -47,7 +47,7 @@ func TestTail_Decimals(t *testing.T) {
 
 // TestSourceFlags_Transforms: values may have blanks.
 func TestSourceFlags_Transforms(t *testing.T) {
-	s := sourceFlags{dsn: "mysql://cdcd@db.example", tables: "a.b", changes: []string{
+	s := sourceFlags{dsn: "mysql://cdcd@db.example", tables: "a.b", transforms: []string{
 		"ExtractNewRecordState add.fields=op,table drop.tombstones=false", "Filter language=jsr223.groovy condition=value.id == 1 && topic != 'x'",
 	}}
 	props, err := s.properties("a")
@@ -62,7 +62,7 @@ func TestSourceFlags_Transforms(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, props[name], want)
 		}
 	}
-	s.changes = []string{"RegexRouter regex"}
+	s.transforms = []string{"RegexRouter regex"}
 	if _, err := s.properties("a"); err == nil {
 		t.Error("an option without a value was taken")
 	}

@@ -27,30 +27,36 @@ func statusCommand() *cobra.Command {
 	var f statusFlags
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the connectors of a node's cluster, and how far snapshots are",
-		Long: "Show the connectors of a node's cluster, and how far snapshots are: of the connectors\n" +
-			"that run on the node itself. It is asked over HTTP, which needs a token only where http.guests is none.",
+		Short: "Show connector health, lag and snapshot progress",
+		Long: `Show the health, lag and position of every connector in the cluster, and the
+progress of snapshots on the queried node. Use this command first when you
+troubleshoot. For members and leadership, use "cdcd cluster status".
+
+The command uses HTTP, so it also works remotely. It needs a token only if
+http.guests is none.`,
+		Example: `  cdcd status --watch
+  cdcd status --node http://cdc1.example:8083 --json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return showStatus(cmd, f) },
 	}
-	f.add(cmd)
+	f.register(cmd)
 	cmd.Flags().StringVar(&f.config, "config", "cdcd.yaml", "the configuration of a node on this machine")
-	cmd.Flags().BoolVar(&f.watch, "watch", false, "draw it again each second, until Ctrl-C")
-	jsonFlags(cmd, &f.asJSON, "print JSON, as the node answers it")
+	cmd.Flags().BoolVar(&f.watch, "watch", false, "refresh every second until interrupted")
+	jsonFlags(cmd, &f.asJSON, "print the node's JSON response")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json", "output")
 	cmd.MarkFlagsMutuallyExclusive("node", "config")
 	return cmd
 }
 
 func showStatus(cmd *cobra.Command, f statusFlags) error {
-	node, err := f.open()
+	node, err := f.newClient()
 	if err != nil {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	terminal := screenOf(out)
 	if f.watch && terminal == nil {
-		return errors.New("--watch draws on a terminal, and stdout is none: leave it out, or ask again and again with --json")
+		return errors.New("--watch requires a terminal; in a script, poll with --json")
 	}
 	body, err := node.do(ctx, http.MethodGet, "/status", nil)
 	if err != nil {
@@ -71,36 +77,34 @@ func showStatus(cmd *cobra.Command, f statusFlags) error {
 	if terminal != nil {
 		columns, _ = terminal.Size()
 	}
-	_, err = io.WriteString(out, strings.Join(s.lines(columns), "\n")+"\n")
+	_, err = io.WriteString(out, strings.Join(s.renderLines(columns), "\n")+"\n")
 	return err
 }
 
-// parseStatus reads what a node answers.
 func parseStatus(body []byte) (nodeStatus, error) {
 	var s nodeStatus
 	if err := json.Unmarshal(body, &s); err != nil || s.Cluster.Name == "" {
-		return s, errors.Join(errors.New("the answer is not one of cdcd's /status"), err)
+		return s, errors.Join(errors.New("the response is not a cdcd /status document"), err)
 	}
 	return s, nil
 }
 
-// watchEvery is how often a node is asked.
-const watchEvery = time.Second
+const watchInterval = time.Second
 
-// watchStatus draws a status again and again until ctx ends, which is no error. A node
-// that does not answer may be about to start again: what it said last stays.
-func watchStatus(ctx context.Context, terminal screen, node node, s nodeStatus) error {
+// watchStatus redraws the status until ctx is done, and then returns nil. While the node is
+// unreachable, for example during a restart, it keeps showing the last status.
+func watchStatus(ctx context.Context, terminal screen, node nodeClient, s nodeStatus) error {
 	f := &footer{screen: terminal}
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
-	var away error
+	var pollErr error
 	for {
 		columns, height := terminal.Size()
-		lines := s.lines(columns)
-		if away != nil {
-			lines = append([]string{"what follows is old: " + event.Printable(away.Error())}, lines...)
+		lines := s.renderLines(columns)
+		if pollErr != nil {
+			lines = append([]string{"showing the last known status: " + event.Printable(pollErr.Error())}, lines...)
 		}
-		if err := f.draw(fitted(lines, columns, height)); err != nil {
+		if err := f.draw(fitToScreen(lines, columns, height)); err != nil {
 			return err
 		}
 		select {
@@ -113,21 +117,21 @@ func watchStatus(ctx context.Context, terminal screen, node node, s nodeStatus) 
 		if err == nil {
 			now, err = parseStatus(body)
 		}
-		if away = err; err == nil {
+		if pollErr = err; err == nil {
 			s = now
 		}
 	}
 }
 
-// fitted is what of lines a terminal has room for, less one line for the cursor.
-func fitted(lines []string, columns, height int) []string {
+// fitToScreen truncates lines to the terminal's size, leaving one line for the cursor.
+func fitToScreen(lines []string, columns, height int) []string {
 	if room := max(height-1, 1); len(lines) > room {
-		more := fmt.Sprintf("… and %d lines more: the terminal is too low", len(lines)-room+1)
+		more := fmt.Sprintf("… and %d more lines; enlarge the terminal", len(lines)-room+1)
 		lines = append(lines[:room-1:room-1], more)
 	}
 	out := make([]string, len(lines))
 	for i, l := range lines {
-		out[i] = cut(l, columns-1)
+		out[i] = truncateLine(l, columns-1)
 	}
 	return out
 }

@@ -18,41 +18,42 @@ import (
 // nodeStatus is a decoded /status. Parts are decoded on demand, because their types differ.
 type nodeStatus status.Response[cluster.View, json.RawMessage]
 
-// lines are for people: the node, the connectors of the cluster, why some of them do
-// not get on, and how far snapshots are that the node makes.
-func (s nodeStatus) lines(columns int) []string {
+// renderLines formats the node's readiness, the cluster's connectors and their errors, and the
+// progress of the node's snapshots.
+func (s nodeStatus) renderLines(columns int) []string {
 	var text strings.Builder
 	t := tabwriter.NewWriter(&text, 0, 8, 2, ' ', 0)
-	printAge(t, s.Cluster)
+	printStaleNotice(t, s.Cluster)
 	s.printTable(t)
 	s.printSources(t)
-	_ = t.Flush() // to memory: does not fail
+	_ = t.Flush() // writing to a strings.Builder cannot fail
 	lines := []string{s.headline()}
 	for line := range strings.Lines(text.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	why := s.why()
-	for _, part := range slices.Sorted(maps.Keys(why)) {
-		lines = append(lines, event.Printable(part+": "+why[part]))
+	reasons := s.allReasons()
+	for _, part := range slices.Sorted(maps.Keys(reasons)) {
+		lines = append(lines, event.Printable(part+": "+reasons[part]))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
 		lines = append(lines, s.sourceWarnings(name)...)
-		lines = append(lines, s.snapshot(name, columns)...)
-		lines = append(lines, s.increments(name)...)
+		lines = append(lines, s.snapshotLines(name, columns)...)
+		lines = append(lines, s.incrementalSection(name)...)
 	}
 	return lines
 }
 
-// why is what keeps parts of the node, and connectors of any node, by their names.
-func (s nodeStatus) why() map[string]string {
-	why := map[string]string{}
+// allReasons returns the errors of this node's components and of all connectors, keyed by
+// component name.
+func (s nodeStatus) allReasons() map[string]string {
+	reasons := map[string]string{}
 	for name, c := range s.Cluster.Connectors {
 		if c.Error != "" {
-			why[status.ConnectorPrefix+name] = c.Error
+			reasons[status.ConnectorPrefix+name] = c.Error
 		}
 	}
-	maps.Copy(why, s.Reasons)
-	return why
+	maps.Copy(reasons, s.Reasons)
+	return reasons
 }
 
 func (s nodeStatus) headline() string {
@@ -63,19 +64,19 @@ func (s nodeStatus) headline() string {
 	return event.Printable(fmt.Sprintf("node %s of cluster %s: %s", s.Cluster.Node, s.Cluster.Name, ready))
 }
 
-// printTable adds the connectors to t, first those that the cluster has, then those that
-// only the node knows. The position is last: a set of GTIDs is long.
+// printTable lists the cluster's connectors, followed by those that only this node reports. The
+// position is the last column because GTID sets are long.
 func (s nodeStatus) printTable(t *tabwriter.Writer) {
-	say := printfTo(t)
-	say("CONNECTOR\tTARGET\tNODE\tPHASE\tLAG\tCOMMIT LAG\tPOSITION\n")
+	printf := printfTo(t)
+	printf("CONNECTOR\tTARGET\tNODE\tPHASE\tLAG\tCOMMIT LAG\tPOSITION\n")
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
 		c := s.Cluster.Connectors[name]
-		say("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.phase(name, c), lag(c.LagSeconds), commitLag(c), c.Position)
+		printf("%s\t%s\t%s\t%s\t%s\t%s\t%s\n", name, c.Target, c.Node, s.describePhase(name, c), formatLag(c.LagSeconds), formatCommitLag(c), c.Position)
 	}
 	for _, part := range slices.Sorted(maps.Keys(s.Parts)) {
 		name, ok := strings.CutPrefix(part, status.ConnectorPrefix)
 		if _, known := s.Cluster.Connectors[name]; ok && !known {
-			say("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.part(name).Phase)
+			printf("%s\t\t%s\t%s\t\t\t\n", name, s.Cluster.Node, s.connectorStatus(name).Phase)
 		}
 	}
 }
@@ -90,10 +91,10 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 		}
 		replicaLag, purge := "", "unknown"
 		if source.ReplicaLagSeconds != nil {
-			replicaLag = lag(*source.ReplicaLagSeconds)
+			replicaLag = formatLag(*source.ReplicaLagSeconds)
 		}
 		if source.SecondsUntilPurge != nil {
-			purge = lag(*source.SecondsUntilPurge)
+			purge = formatLag(*source.SecondsUntilPurge)
 		} else if source.NeverPurged {
 			purge = "never"
 		}
@@ -119,39 +120,40 @@ func (s nodeStatus) sourceWarnings(name string) (lines []string) {
 	return lines
 }
 
-// phase says that a connector copies rows, which is a kind of running.
-func (s nodeStatus) phase(name string, c cluster.ConnectorView) string {
-	if p := s.part(name).Snapshot; p != nil && p.Running && c.Phase != "" {
+// describePhase returns the connector's phase, with a suffix during a snapshot.
+func (s nodeStatus) describePhase(name string, c cluster.ConnectorView) string {
+	if p := s.connectorStatus(name).Snapshot; p != nil && p.Running && c.Phase != "" {
 		return c.Phase + ", snapshot"
 	}
 	return c.Phase
 }
 
-// part is what the node says of a connector that it runs.
-func (s nodeStatus) part(name string) (c daemon.ConnectorStatus) {
-	_ = json.Unmarshal(s.Parts[status.ConnectorPrefix+name], &c) // there is none, or it is of another version
+// connectorStatus returns the detailed status of a connector that runs on this node.
+func (s nodeStatus) connectorStatus(name string) (c daemon.ConnectorStatus) {
+	_ = json.Unmarshal(s.Parts[status.ConnectorPrefix+name], &c) // a missing or incompatible status leaves c empty
 	return c
 }
 
-func (s nodeStatus) snapshot(name string, columns int) []string {
-	p := s.part(name).Snapshot
+func (s nodeStatus) snapshotLines(name string, columns int) []string {
+	p := s.connectorStatus(name).Snapshot
 	if p == nil {
 		return nil
 	}
 	title := "snapshot of " + event.Printable(name)
 	if !p.Running {
-		return []string{title + ": " + summary(p)}
+		return []string{title + ": " + snapshotSummary(p)}
 	}
 	lines := []string{title + ":"}
-	for _, l := range progressBars(p, columns-2, mostTables+1) {
+	for _, l := range progressBars(p, columns-2, maxTables+1) {
 		lines = append(lines, "  "+l)
 	}
 	return lines
 }
 
-// increments are the tables of an incremental snapshot, as many as there is room for.
-func (s nodeStatus) increments(name string) []string {
-	p := s.part(name).Incremental
+// incrementalSection formats the progress of an incremental snapshot, for at most maxTables
+// tables.
+func (s nodeStatus) incrementalSection(name string) []string {
+	p := s.connectorStatus(name).Incremental
 	if p == nil {
 		return nil
 	}
@@ -161,10 +163,10 @@ func (s nodeStatus) increments(name string) []string {
 	}
 	lines := []string{title + ":"}
 	all := incrementalLines(p)
-	for _, l := range all[:min(len(all), mostTables)] {
+	for _, l := range all[:min(len(all), maxTables)] {
 		lines = append(lines, "  "+l)
 	}
-	if more := len(all) - mostTables; more > 0 {
+	if more := len(all) - maxTables; more > 0 {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
 	}
 	return lines

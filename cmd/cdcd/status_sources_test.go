@@ -35,7 +35,7 @@ b          stopped                   never
 c          unknown                   unknown
 replication of connector b: not running
 server of connector b: delayed`
-	if diff := cmp.Diff(want, strings.Join(s.lines(100), "\n")); diff != "" {
+	if diff := cmp.Diff(want, strings.Join(s.renderLines(100), "\n")); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -69,7 +69,7 @@ old        running  n1    running            1.5s  1m30s       bin.000001:4
 shop       running  n1    running, snapshot  1.5s  1m30s       bin.000001:4
 connector far: no binlog
 disk: no room
-snapshot of old: copied 1,000 rows of 1 table, 10.0 kB, in 4s (250 rows/s)
+snapshot of old: read 1,000 rows from 1 table, 10.0 kB, in 4s (250 rows/s)
 snapshot of shop:
   d.t  [#######.......................]  25%  250 of 1,000 rows  2.5 kB  N/s  Ns left
 `
@@ -158,7 +158,7 @@ func TestStatus_WatchDrawsInPlace(t *testing.T) {
 	copies.Store(copyAt(time.Now().Add(-10*time.Second), 500))
 	p.shows(t, "500 of 1,000 rows")
 	s.Close()
-	p.shows(t, "what follows is old: ")
+	p.shows(t, "showing the last known status: ")
 	if n := strings.Count(p.seen(), "snapshot of shop"); n != 1 {
 		t.Errorf("it is drawn %d times:\n%s", n, p.seen())
 	}
@@ -168,14 +168,14 @@ func TestStatus_WatchDrawsInPlace(t *testing.T) {
 func TestStatus_Fitted(t *testing.T) {
 	f := func(columns, height int, want string) {
 		t.Helper()
-		if got := strings.Join(fitted([]string{"one line", "two lines", "three lines"}, columns, height), "|"); got != want {
+		if got := strings.Join(fitToScreen([]string{"one line", "two lines", "three lines"}, columns, height), "|"); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
 	f(80, 4, "one line|two lines|three lines")
 	f(9, 4, "one line|two lin…|three l…")
-	f(80, 3, "one line|… and 2 lines more: the terminal is too low")
-	f(80, 1, "… and 3 lines more: the terminal is too low")
+	f(80, 3, "one line|… and 2 more lines; enlarge the terminal")
+	f(80, 1, "… and 3 more lines; enlarge the terminal")
 }
 
 func TestStatus_WhereTheNodeIs(t *testing.T) {
@@ -186,7 +186,7 @@ func TestStatus_WhereTheNodeIs(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := (&nodeFlags{config: path}).open(); got.url != want || err != nil {
+		if got, err := (&nodeFlags{config: path}).newClient(); got.url != want || err != nil {
 			t.Errorf("%s: %s %v, want %s", listen, got.url, err, want)
 		}
 	}
@@ -230,6 +230,6 @@ func TestStatus_Refused(t *testing.T) {
 	f("--node http://u:hidden@"+closed, closed)
 	f("--watch --node http://"+closed, "--watch", "terminal", "--json")
 	f("--watch --json --node http://"+closed, "watch", "json")
-	f("--node "+other.URL, "not one of cdcd's")
+	f("--node "+other.URL, "not a cdcd /status document")
 	f("--node "+other.URL+"/none", "404", "/none/status")
 }

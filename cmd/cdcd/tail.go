@@ -31,32 +31,36 @@ func tailCommand() *cobra.Command {
 	var f tailFlags
 	cmd := &cobra.Command{
 		Use:   "tail --mysql URL --tables db.table,…",
-		Short: "Print changes to the terminal: no Kafka, no configuration, no state",
-		Long: "Print changes to the terminal: no Kafka, no configuration, no state.\n\n" +
-			"With --snapshot the rows that are there come first (op r), then the changes. A bar on\n" +
-			"stderr says how far they are while stdout goes to a file or a pipe. Nothing is kept\n" +
-			"of it: the next time all rows come again.\n\n" +
-			"The formats avro, jsonschema and protobuf use a schema registry in memory, unless\n" +
-			"--registry names another. Avro records are decoded and printed as JSON.",
+		Short: "Print row changes to the terminal",
+		Long: `Print row changes to the terminal. The command needs no Kafka or configuration
+file, and stores no state. To try out a Kafka consumer, use "cdcd dev".
+
+With --snapshot, every run first prints the existing rows (op r). If stdout is
+redirected, the snapshot's progress appears on stderr.
+
+The formats avro, jsonschema and protobuf use an in-memory schema registry, unless
+--registry is set. Avro records are decoded and printed as JSON.`,
+		Example: `  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders
+  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders --snapshot --format json`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return tail(cmd, f) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runTail(cmd, f) },
 	}
 	f.source.register(cmd)
-	cmd.Flags().BoolVar(&f.snapshot, "snapshot", false, "first the rows that are there")
-	cmd.Flags().StringVar(&f.from, "from", "now", "where to begin: now or earliest")
-	cmd.Flags().IntVar(&f.max, "max", 0, "end after this many records, 0 for never")
-	cmd.Flags().StringVar(&f.format.text, "format", pretty, formats()+"; or the class of a converter. Its options may follow: 'json schemas.enable=true'")
-	cmd.Flags().StringVar(&f.format.registry, "registry", "", "URL of a schema registry, where the format needs one; your topics' own would keep the schemas (one in memory by default)")
+	cmd.Flags().BoolVar(&f.snapshot, "snapshot", false, "snapshot the existing rows first")
+	cmd.Flags().StringVar(&f.from, "from", "now", "start position: now or earliest")
+	cmd.Flags().IntVar(&f.max, "max", 0, "exit after this many records (default: no limit)")
+	cmd.Flags().StringVar(&f.format.text, "format", pretty, formatNames()+", or a converter class; options may follow, as in 'json schemas.enable=true'")
+	cmd.Flags().StringVar(&f.format.registry, "registry", "", "URL of a schema registry, in which the schemas stay registered (default: an in-memory registry)")
 	return cmd
 }
 
-func (f tailFlags) check() error {
+func (f tailFlags) validate() error {
 	var errs []error
 	if f.from != "now" && f.from != "earliest" {
 		errs = append(errs, fmt.Errorf("--from %q: want now or earliest", f.from))
 	}
 	if f.snapshot && f.from != "now" {
-		errs = append(errs, errors.New("--snapshot begins with the rows as they are now: leave --from out"))
+		errs = append(errs, errors.New("--snapshot cannot be combined with --from: a snapshot reads the current rows"))
 	}
 	if _, err := f.format.properties(); err != nil {
 		errs = append(errs, err)
@@ -76,16 +80,16 @@ func (f tailFlags) properties() (map[string]string, error) {
 		props["snapshot.mode"] = "initial"
 	}
 	if f.format.text == pretty {
-		props["decimal.handling.mode"] = "string" // Debezium's default, which the others keep, is for programs
+		props["decimal.handling.mode"] = "string" // the default, base64, is not human-readable
 	}
 	written, err := f.format.properties()
 	maps.Copy(props, written)
 	return props, err
 }
 
-// tail runs one connector with a terminal for a sink.
-func tail(cmd *cobra.Command, f tailFlags) error {
-	if err := f.check(); err != nil {
+// runTail runs one connector that prints its records.
+func runTail(cmd *cobra.Command, f tailFlags) error {
+	if err := f.validate(); err != nil {
 		return err
 	}
 	props, err := f.properties()
@@ -96,7 +100,7 @@ func tail(cmd *cobra.Command, f tailFlags) error {
 	defer tasks.Wait()
 	serving, stop := context.WithCancel(cmd.Context())
 	defer stop()
-	open, err := f.format.sink(serving, &tasks, props, cmd.OutOrStdout(), f.max)
+	open, err := f.format.newSinkFactory(serving, &tasks, props, cmd.OutOrStdout(), f.max)
 	if err != nil {
 		return err
 	}
@@ -114,7 +118,7 @@ func tail(cmd *cobra.Command, f tailFlags) error {
 			return open(h), nil
 		},
 	})
-	end := screen.watch(func() *snapshot.Status { return c.Status().Copy })
+	end := screen.watchSnapshot(func() *snapshot.Status { return c.Status().Copy })
 	err = c.Run(cmd.Context())
 	if end(); errors.Is(err, target.ErrMax) {
 		return nil
@@ -122,8 +126,8 @@ func tail(cmd *cobra.Command, f tailFlags) error {
 	return err
 }
 
-// checkLogin returns why the server does not let the account in: whoever has typed it is there
-// to correct it, while a connector waits and tries again.
+// checkLogin returns authentication and TLS errors immediately. A connector would retry them,
+// but an interactive user can correct the command.
 func checkLogin(ctx context.Context, cfg config.Config) error {
 	srv, err := source.Dial(ctx, cfg.Source())
 	switch {

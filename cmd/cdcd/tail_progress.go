@@ -11,23 +11,21 @@ import (
 	"cdcd/snapshot"
 )
 
-// redraw is how often the bar is drawn: as seldom as still looks alive.
-const redraw = 250 * time.Millisecond
+// redrawInterval is the longest interval at which the progress bar still looks smooth.
+const redrawInterval = 250 * time.Millisecond
 
-// tailScreen is where cdcd tail says how it gets on: with a bar on stderr where that is
-// a terminal and stdout is not. Where both are, rows scroll by on the same terminal:
-// they are the sign of life themselves, and a bar between them would be torn off
-// stdout's lines, of which this process does not know where they end. Where stderr is
-// none, the log's line each ten seconds says it.
+// tailScreen reports the snapshot progress of cdcd tail. It draws a bar if stderr is a terminal
+// and stdout is not. If both are terminals, the rows themselves show progress, and a bar would
+// interleave with them. If stderr is not a terminal, progress is logged every ten seconds.
 type tailScreen struct {
-	bar *footer // nil for none
+	bar *footer // nil if no bar is drawn
 	log *zap.Logger
 }
 
-func newTailScreen(stdout, stderr io.Writer, copies bool) tailScreen {
+func newTailScreen(stdout, stderr io.Writer, withSnapshot bool) tailScreen {
 	terminal := screenOf(stderr)
 	switch {
-	case !copies:
+	case !withSnapshot:
 		return tailScreen{log: newLogger(stderr, quiet)}
 	case terminal == nil:
 		return tailScreen{log: newLogger(stderr, normal)}
@@ -38,16 +36,16 @@ func newTailScreen(stdout, stderr io.Writer, copies bool) tailScreen {
 	return tailScreen{bar: bar, log: newLogger(bar, quiet)}
 }
 
-// watch draws how far a copy is, until it is complete or end is called. One line about
-// it stays.
-func (t tailScreen) watch(status func() *snapshot.Status) (end func()) {
+// watchSnapshot draws the progress until the snapshot completes or end is called, and then
+// prints a summary.
+func (t tailScreen) watchSnapshot(status func() *snapshot.Status) (end func()) {
 	if t.bar == nil {
 		return func() {}
 	}
 	ended := make(chan struct{})
 	var done sync.WaitGroup
 	done.Go(func() {
-		tick := time.NewTicker(redraw)
+		tick := time.NewTicker(redrawInterval)
 		defer tick.Stop()
 		for more := true; more; {
 			select {
@@ -55,7 +53,7 @@ func (t tailScreen) watch(status func() *snapshot.Status) (end func()) {
 				more = false
 			case <-tick.C:
 			}
-			if !t.show(daemon.SnapshotProgressOf(status()), more) {
+			if !t.drawProgress(daemon.SnapshotProgressOf(status()), more) {
 				return
 			}
 		}
@@ -63,16 +61,16 @@ func (t tailScreen) watch(status func() *snapshot.Status) (end func()) {
 	return func() { close(ended); done.Wait() }
 }
 
-// show returns whether to go on. What cannot be drawn is no reason to end a copy.
-func (t tailScreen) show(p *daemon.SnapshotProgress, more bool) bool {
+// drawProgress reports whether to keep drawing. A write error does not stop the snapshot.
+func (t tailScreen) drawProgress(p *daemon.SnapshotProgress, more bool) bool {
 	switch {
 	case p == nil:
 		return more
 	case more && !p.Complete:
 		columns, lines := t.bar.screen.Size()
-		return t.bar.draw(progressBars(p, columns, lines-1)) == nil // less one for the cursor
+		return t.bar.draw(progressBars(p, columns, lines-1)) == nil // one line is left for the cursor
 	}
 	_ = t.bar.draw(nil)
-	_, _ = t.bar.Write([]byte(summary(p) + "\n"))
+	_, _ = t.bar.Write([]byte(snapshotSummary(p) + "\n"))
 	return false
 }

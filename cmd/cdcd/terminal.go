@@ -11,11 +11,11 @@ import (
 // screen is a terminal.
 type screen interface {
 	io.Writer
-	// Size returns how many columns and lines there are now.
+	// Size returns the current size of the terminal.
 	Size() (columns, lines int)
 }
 
-// screenOf returns the terminal that w is, nil where it is none.
+// screenOf returns w as a screen, or nil if w is not a terminal.
 func screenOf(w io.Writer) screen {
 	switch w := w.(type) {
 	case screen:
@@ -28,11 +28,11 @@ func screenOf(w io.Writer) screen {
 	return nil
 }
 
-// terminal is a file that is one.
+// terminal is a [screen] backed by a file.
 type terminal struct{ *os.File }
 
-// Size implements [screen]. Terminals that do not know, such as those of a serial line,
-// have the size of a VT100.
+// Size implements [screen]. It returns 80 by 24 if the terminal reports no size, as on a serial
+// line.
 func (t terminal) Size() (columns, lines int) {
 	columns, lines, _ = terminalSize(t.File)
 	if columns <= 0 || lines <= 0 {
@@ -41,14 +41,13 @@ func (t terminal) Size() (columns, lines int) {
 	return columns, lines
 }
 
-// footer is lines at the end of what a terminal shows, drawn again in place. What is
-// written to it, whole lines each time, goes above them. Its methods may be called
-// concurrently.
+// footer redraws a block of lines at the bottom of a terminal. Writes, which must be whole
+// lines, appear above the block. It is safe for concurrent use.
 type footer struct {
 	screen screen
 
 	mu    sync.Mutex // guards lines
-	lines []string   // as drawn
+	lines []string   // the lines currently on the screen
 }
 
 var _ io.Writer = (*footer)(nil)
@@ -57,24 +56,24 @@ var _ io.Writer = (*footer)(nil)
 func (f *footer) Write(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.put(p, f.lines); err != nil {
+	if err := f.redrawLocked(p, f.lines); err != nil {
 		return 0, err
 	}
 	return len(p), nil
 }
 
-// draw replaces the lines, each of which has to fit.
+// draw replaces the block. Each line must fit the terminal's width.
 func (f *footer) draw(lines []string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.put(nil, lines)
+	return f.redrawLocked(nil, lines)
 }
 
-// put writes in one go, so that nothing of it is seen half.
-func (f *footer) put(above []byte, lines []string) error {
+// redrawLocked uses a single write to avoid flicker.
+func (f *footer) redrawLocked(above []byte, lines []string) error {
 	var b bytes.Buffer
 	if n := len(f.lines); n > 0 {
-		fmt.Fprintf(&b, "\r\x1b[%dA\x1b[J", n) // ECMA-48: CUU to the first of them, ED to the end of the screen
+		fmt.Fprintf(&b, "\r\x1b[%dA\x1b[J", n) // ECMA-48: cursor up (CUU), then erase to the end of the screen (ED)
 	}
 	b.Write(above)
 	for _, l := range lines {

@@ -4,5 +4,5 @@ package main
 
 import "os"
 
-// terminalSize knows no terminals here: what is drawn on one is left out.
+// terminalSize detects no terminal on this platform, which disables progress bars.
 func terminalSize(*os.File) (columns, lines int, ok bool) { return 0, 0, false }

@@ -108,7 +108,7 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 		screen := newTailScreen(&bytes.Buffer{}, stderr, true)
 		var mu sync.Mutex
 		var now *snapshot.Status
-		end := screen.watch(func() *snapshot.Status {
+		end := screen.watchSnapshot(func() *snapshot.Status {
 			mu.Lock()
 			defer mu.Unlock()
 			return now
@@ -118,7 +118,7 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 			mu.Lock()
 			now = s
 			mu.Unlock()
-			time.Sleep(redraw)
+			time.Sleep(redrawInterval)
 			synctest.Wait()
 			if got := stderr.seen(); got != want {
 				t.Errorf("the terminal shows %q, want %q", got, want)
@@ -130,7 +130,7 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 		screen.log.Warn("hot", zap.String("a", "b"))
 		const warning = `{"level":"warn","ts":"2000-01-01T00:00:10Z","msg":"hot","a":"b"}` + "\n"
 		f(copyAt(began, 500), warning+"d.t  [######.......]  50%  500 rows  5.0 kB  49/s  10s left\n")
-		const stays = warning + "copied 1,000 rows of 1 table, 10.0 kB, in 10s (98 rows/s)\n"
+		const stays = warning + "read 1,000 rows from 1 table, 10.0 kB, in 10s (98 rows/s)\n"
 		f(copyAt(began, 1000), stays)
 		f(copyAt(began, 100), stays)
 		end()
@@ -140,10 +140,10 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 func TestTailScreen_EndsBeforeTheCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stderr := &paper{columns: 60, height: 24}
-		end := newTailScreen(&bytes.Buffer{}, stderr, true).watch(func() *snapshot.Status { return copyAt(time.Now().Add(-10*time.Second), 500) })
-		time.Sleep(3 * redraw)
+		end := newTailScreen(&bytes.Buffer{}, stderr, true).watchSnapshot(func() *snapshot.Status { return copyAt(time.Now().Add(-10*time.Second), 500) })
+		time.Sleep(3 * redrawInterval)
 		end()
-		if got := stderr.seen(); got != "stopped before the end, with 1 table left: copied 500 rows of 1 table, 5.0 kB, in 10s (50 rows/s)\n" {
+		if got := stderr.seen(); got != "interrupted with 1 table left: read 500 rows from 1 table, 5.0 kB, in 10s (50 rows/s)\n" {
 			t.Errorf("the terminal shows %q", got)
 		}
 	})
@@ -158,7 +158,7 @@ func TestTailScreen_OnlyWhereItFits(t *testing.T) {
 		if (s.bar != nil) != bar || s.log.Core().Enabled(normal) != informs {
 			t.Errorf("a bar: %t, the log says how it is: %t", s.bar != nil, s.log.Core().Enabled(normal))
 		}
-		s.watch(func() *snapshot.Status { return nil })()
+		s.watchSnapshot(func() *snapshot.Status { return nil })()
 	}
 	file, terminal := &bytes.Buffer{}, &paper{}
 	f(file, terminal, true, true, false)
