@@ -1,4 +1,4 @@
-# One MySQL, one Kafka, one cdcd that follows the first into the second:
+# MySQL, Kafka, and a cdcd node that streams changes from one to the other:
 #
 #   docker compose up -d --build --wait
 #   docker compose exec kafka /opt/kafka/bin/kafka-console-consumer.sh \
@@ -11,7 +11,7 @@
 #
 # The same in Avro, with a schema registry: docs/reference/formats.md.
 #
-# The passwords are for trying things on one machine only: every port is bound
+# The passwords and the http.token "demo" are for local use only: every port is bound
 # to the loopback address.
 name: cdcd
 
@@ -87,8 +87,8 @@ services:
     depends_on:
       mysql: {condition: service_healthy}
       kafka: {condition: service_healthy}
-    # The image holds nothing but the binary, so no health command runs inside:
-    # ask http://localhost:8083/readyz from outside.
+    # The image contains only the binary, so it cannot run a health check:
+    # probe http://localhost:8083/readyz from outside.
     ports: ["127.0.0.1:8083:8083"]
     volumes:
       - ./deploy/cdcd.yaml:/etc/cdcd/cdcd.yaml:ro

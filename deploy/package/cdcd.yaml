@@ -1,4 +1,4 @@
-# A single cdcd node. docs/reference/configuration.md, in share/doc/cdcd, describes every key.
+# A single cdcd node. docs/configuration.md, in share/doc/cdcd, describes every key.
 node:
   id: n1
   data: /var/lib/cdcd

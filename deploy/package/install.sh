@@ -28,6 +28,9 @@ put $doc/licences.txt cat "$bin/licences.txt"
 for name in LICENSE ./*.md docs/*.* docs/*/*; do
   put "$doc/$name" cat "$name"
 done
+# The packaged cdcd.yaml mentions this path. Changing that file would make dpkg prompt during
+# the upgrade of every edited copy.
+ln -sf reference/configuration.md "$target/$doc/docs/configuration.md"
 for name in cdcd.yaml shop.json; do
   put $doc/examples/$name cat deploy/package/$name
 done

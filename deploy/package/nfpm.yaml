@@ -31,9 +31,9 @@ contents:
 
 scripts:
   preinstall: deploy/package/preinstall.sh
-  postinstall: deploy/package/reload.sh
+  postinstall: deploy/package/postinstall.sh
   preremove: deploy/package/preremove.sh
-  postremove: deploy/package/reload.sh
+  postremove: deploy/package/postremove.sh
 
 deb:
   predepends: [passwd]

@@ -29,11 +29,16 @@ const whileRunning = `
 test -z "$(command -v go)"
 test "$(stat -c %U /var/lib/cdcd/raft.db)" = cdcd
 test "$(stat -c %U:%G:%a /etc/cdcd /var/lib/cdcd | xargs)" = 'root:cdcd:750 cdcd:cdcd:700'
+cdcd status # finds /etc/cdcd/cdcd.yaml
 systemctl stop cdcd
 `
 
 // lifecycle takes the commands that upgrade and remove a package, and checks what they keep.
+// The installation must have generated a token, and the upgrade must not add one.
 const lifecycle = `
+grep -Eq '^  token: "[0-9a-f]{48}"' /etc/cdcd/cdcd.yaml
+test "$(stat -c %%U:%%G:%%a /etc/cdcd/cdcd.yaml)" = root:cdcd:640
+sed -i /token:/d /etc/cdcd/cdcd.yaml
 cp /etc/cdcd/cdcd.yaml edited.yaml
 %s
 cmp /etc/cdcd/cdcd.yaml edited.yaml
