@@ -67,6 +67,11 @@ func (r *Refusal) Error() string { return r.Why }
 func (g *Guard) Require(want Role, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if refusal := g.Check(r, want); refusal != nil {
+			if refusal.Code == http.StatusUnauthorized {
+				// Some clients send credentials only after a challenge (RFC 9110, 15.5.2).
+				w.Header().Add("WWW-Authenticate", `Basic realm="cdcd"`)
+				w.Header().Add("WWW-Authenticate", `Bearer realm="cdcd"`)
+			}
 			g.refuse(w, r, refusal)
 			return
 		}

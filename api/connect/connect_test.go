@@ -24,6 +24,7 @@ type memory struct {
 	all    map[string]Settings
 	target map[string]offsets.Target
 	moved  []connector.Target
+	parsed int
 	// between is called once, before a configuration is stored.
 	between func()
 }
@@ -66,6 +67,7 @@ func (m *memory) Configure(_ context.Context, name string, config property.Map, 
 }
 
 func (m *memory) Parse(name string, props property.Map) (config.Config, error) {
+	m.parsed++
 	cfg, _, err := config.Parse(name, props)
 	return cfg, err
 }

@@ -68,7 +68,7 @@ func (c rest) listConnectors(r *http.Request) (reply, error) {
 	for name, one := range all {
 		out[name] = map[string]any{}
 		if slices.Contains(wanted, "status") {
-			out[name]["status"] = statusOf(name, one)
+			out[name]["status"] = statusOf(name, c.debeziumVersion(name), one)
 		}
 	}
 	if !slices.Contains(wanted, "info") {

@@ -13,6 +13,7 @@
 //	state.go       status, pause, resume, stop, restart, tasks, topics
 //	validate.go    configuration errors
 //	plugins.go     plugin classes and their properties
+//	definitions.go definitions that depend on the configuration
 //	offsets.go     offsets in Debezium's format
 //	loggers.go     log levels
 //	process.go     version and health

@@ -46,9 +46,8 @@ func Register(t *Router, cfg Config) {
 	read("/health", c.getHealth)
 	read("/connector-plugins", c.listPlugins)
 	read("/connector-plugins/{plugin}/config", c.pluginConfig)
-	// Validation makes this node log in to any server that the configuration names.
-	t.add(http.MethodPut, "/connector-plugins/{plugin}/config/validate", true, c.Access.Require(access.Administer, c.newHandler(serverTimeout, c.validateConfig)))
-	// This route also logs in to a server. Kafka Connect does not have it.
+	t.add(http.MethodPut, "/connector-plugins/{plugin}/config/validate", true, http.HandlerFunc(c.serveValidation))
+	// This route, which Kafka Connect lacks, logs in to any server that the configuration names.
 	t.add(http.MethodPost, "/connectors/{name}/added-tables", true, c.Access.Require(access.Administer, c.newHandler(serverTimeout, c.addedTables)))
 
 	read("/connectors", c.listConnectors)
@@ -80,6 +79,16 @@ func Register(t *Router, cfg Config) {
 	// Kafka Connect uses these two routes only between its workers.
 	t.add(http.MethodPost, "/connectors/{name}/tasks", true, c.readHandler(rejectInternal))
 	t.add(http.MethodPut, "/connectors/{name}/fence", true, c.readHandler(rejectInternal))
+}
+
+// serveValidation admits readers, but rejects unknown credentials instead of treating their
+// sender as anonymous.
+func (c rest) serveValidation(w http.ResponseWriter, r *http.Request) {
+	role := access.Read
+	if r.Header.Get("Authorization") != "" && c.Access.Name(r) == "" {
+		role = access.Administer
+	}
+	c.Access.Require(role, c.newHandler(serverTimeout, c.validateConfig))(w, r)
 }
 
 func rejectInternal(*http.Request) (reply, error) {

@@ -5,7 +5,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"cdcd/api/access"
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 )
@@ -20,10 +22,14 @@ func pluginAliases(p property.Plugin) []string {
 	return []string{name, strings.TrimSuffix(name, "Connector")}
 }
 
+func hasName(p property.Plugin, name string) bool {
+	return name == p.Class || slices.Contains(pluginAliases(p), name)
+}
+
 // findPlugin looks up a plugin by class name or alias.
 func findPlugin(name string) (property.Plugin, bool) {
 	all := property.Plugins()
-	i := slices.IndexFunc(all, func(p property.Plugin) bool { return name == p.Class || slices.Contains(pluginAliases(p), name) })
+	i := slices.IndexFunc(all, func(p property.Plugin) bool { return hasName(p, name) })
 	if i < 0 {
 		return property.Plugin{}, false
 	}
@@ -93,9 +99,10 @@ func definitionOf(d property.Described) definition {
 		return &text
 	}
 	label := strings.ReplaceAll(d.Name, ".", " ")
+	_, first := utf8.DecodeRuneInString(label)
 	return definition{
 		Name: d.Name, Type: d.Kind(), Required: d.Required, Default: nilIfEmpty(d.Default), Importance: d.Importance, Text: d.Text,
-		Group: nilIfEmpty(d.Group), Order: d.Order, Width: fieldWidth(d.Type), Label: strings.ToUpper(label[:1]) + label[1:], Dependents: []string{},
+		Group: nilIfEmpty(d.Group), Order: d.Order, Width: fieldWidth(d.Type), Label: strings.ToUpper(label[:first]) + label[first:], Dependents: []string{},
 	}
 }
 
@@ -158,7 +165,21 @@ func (c rest) validateConfig(r *http.Request) (reply, error) {
 	if err := checkClass(p.set); err != nil {
 		return reply{}, err
 	}
+	if c.Access.Check(r, access.Administer) != nil {
+		return describeWithoutValidation(p.set)
+	}
 	return ok(newValidation(p.set, c.findConfigErrors(r.Context(), p.set["name"], p))), nil
+}
+
+// describeWithoutValidation serves a caller who may only read, such as a UI that needs the
+// definitions to display a configuration. Validation would resolve references and log in to any
+// server that the caller names. The response has an error, so that no script takes it as success.
+func describeWithoutValidation(config property.Map) (reply, error) {
+	const maxProperties = 1000 // bounds the response, which is much larger than the request
+	if len(config) > maxProperties {
+		return reply{}, newProblem(http.StatusRequestEntityTooLarge, "a configuration with more than %d properties requires the administer role", maxProperties)
+	}
+	return ok(newValidation(config, []configError{{"connector.class", "The configuration was not validated: validation requires http.token or a user with the administer role."}})), nil
 }
 
 func newValidation(config property.Map, errs []configError) validation {
@@ -168,24 +189,28 @@ func newValidation(config property.Map, errs []configError) validation {
 		messages[f.property] = append(messages[f.property], f.text)
 	}
 	add := func(d property.Described, value *string) {
+		if !slices.Contains(v.Groups, d.Group) {
+			v.Groups = append(v.Groups, d.Group)
+		}
 		result := validValue{Name: d.Name, Value: value, Recommended: append([]string{}, d.Shown()...), Errors: append([]string{}, messages[d.Name]...), Visible: true}
 		v.Configs = append(v.Configs, validProperty{definitionOf(d), result})
 		delete(messages, d.Name)
 	}
-	for _, d := range property.Describe() {
-		if !slices.Contains(v.Groups, d.Group) {
-			v.Groups = append(v.Groups, d.Group)
-		}
-		add(d, shownValue(config, d))
+	standard, masked := property.Describe(), property.Mask(config)
+	for _, d := range standard {
+		add(d, shownValue(masked, d))
 	}
-	for _, name := range slices.Sorted(maps.Keys(messages)) { // properties without a definition
-		add(property.Described{Definition: property.Definition{Name: name, Type: property.Text}, Importance: "LOW"}, nil)
+	for _, d := range describeExtra(config, standard) {
+		add(d, nil) // the value may be a secret
+	}
+	for _, name := range slices.Sorted(maps.Keys(messages)) { // missing properties without a definition
+		add(describeGeneric(name, property.Text, otherGroup), nil)
 	}
 	return v
 }
 
 // shownValue returns a property's value or default. Like Kafka Connect, it does so only for
-// Connect's own properties, none of which is a secret.
+// Connect's own properties.
 func shownValue(config property.Map, d property.Described) *string {
 	value, set := config[d.Name]
 	if !set {

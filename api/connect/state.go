@@ -51,12 +51,12 @@ func (c Connector) hasTask() bool {
 // statusOf converts a connector's state to Kafka Connect's model, in which a connector stays
 // RUNNING when its task fails. A connector that waits to retry also has a FAILED task. The
 // worker id is the node id.
-func statusOf(name string, c Connector) status {
+func statusOf(name, version string, c Connector) status {
 	worker := c.Node
 	if worker == "" {
 		worker = c.Leader
 	}
-	at := func(state string) workState { return workState{state, worker, config.DebeziumVersion} }
+	at := func(state string) workState { return workState{state, worker, version} }
 	s := status{Name: name, Connector: at(running), Tasks: []taskStatus{}, Type: "source"}
 	task := taskStatus{workState: at(unassigned)}
 	switch {
@@ -77,6 +77,19 @@ func statusOf(name string, c Connector) status {
 	return s
 }
 
+// versionReporter is an optional extension of [Worker].
+type versionReporter interface {
+	// DebeziumVersion returns the Debezium version whose records a connector writes.
+	DebeziumVersion(name string) string
+}
+
+func (c rest) debeziumVersion(name string) string {
+	if reporter, supported := c.Worker.(versionReporter); supported {
+		return reporter.DebeziumVersion(name)
+	}
+	return config.DebeziumVersion
+}
+
 func (c rest) getStatus(r *http.Request) (reply, error) {
 	name := r.PathValue("name")
 	s, err := c.loadStatus(r, name)
@@ -92,7 +105,7 @@ func (c rest) loadStatus(r *http.Request, name string) (status, error) {
 	if err == nil && !known {
 		err = offsets.ErrUnknownConnector
 	}
-	return statusOf(name, one), err
+	return statusOf(name, c.debeziumVersion(name), one), err
 }
 
 // parseTaskID returns the task number in the request path.

@@ -1,0 +1,74 @@
+package connect
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"cdcd/connector/property"
+)
+
+// describeExtra returns the definitions that an edit form needs besides the standard ones: the
+// options of the configured plugins, and every other property in config. Forms such as AKHQ's
+// drop any property without a definition when they save.
+func describeExtra(config property.Map, standard []property.Described) (all []property.Described) {
+	defined, groupSize := map[string]bool{}, map[string]int{}
+	add := func(d property.Described) {
+		if !defined[d.Name] {
+			defined[d.Name] = true
+			groupSize[d.Group]++
+			d.Order = groupSize[d.Group]
+			all = append(all, d)
+		}
+	}
+	for _, d := range standard {
+		defined[d.Name] = true
+	}
+	names, plugins := slices.Sorted(maps.Keys(config)), property.Plugins()
+	for _, name := range names {
+		prefix, group, kind := pluginSlot(name)
+		i := slices.IndexFunc(plugins, func(p property.Plugin) bool { return p.Kind == kind && hasName(p, config[name]) })
+		if i < 0 {
+			continue
+		}
+		add(describeGeneric(name, property.Class, group))
+		for _, d := range plugins[i].Describe() {
+			d.Name, d.Group = prefix+d.Name, group
+			add(d)
+		}
+	}
+	masked := property.Mask(config)
+	for _, name := range names {
+		kind := property.Text
+		if value, found := masked[name]; found && value != config[name] {
+			kind = property.Password
+		}
+		add(describeGeneric(name, kind, otherGroup))
+	}
+	return all
+}
+
+// otherGroup is the form group of properties without a specific definition.
+const otherGroup = "Other"
+
+func describeGeneric(name string, t property.Type, group string) property.Described {
+	return property.Described{Definition: property.Definition{Name: name, Type: t}, Group: group, Importance: "LOW"}
+}
+
+// pluginSlot returns the option prefix, form group and plugin kind for a property that selects
+// a plugin class. For any other property it returns empty strings.
+func pluginSlot(name string) (prefix, group, kind string) {
+	section, rest, _ := strings.Cut(name, ".")
+	alias, isType := strings.CutSuffix(rest, ".type")
+	switch {
+	case name == "key.converter", name == "value.converter":
+		return name + ".", "Converter: " + section, "converter"
+	case name == "header.converter":
+		return name + ".", "Converter: " + section, "header_converter"
+	case isType && section == "transforms":
+		return section + "." + alias + ".", "Transforms: " + alias, "transformation"
+	case isType && section == "predicates":
+		return section + "." + alias + ".", "Predicates: " + alias, "predicate"
+	}
+	return "", "", ""
+}
