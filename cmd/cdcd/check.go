@@ -8,6 +8,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -110,12 +112,13 @@ func checkCommand() *cobra.Command {
 // cannot be read.
 func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
 	var worker config.Worker
+	var ignored []string
 	if yamlPath != "" {
 		c, err := daemon.LoadConfig(yamlPath)
 		if err != nil {
 			return nil, err
 		}
-		worker = c.ConnectorWorker()
+		worker, ignored = c.ConnectorWorker(), ignoredFiles(c, yamlPath)
 	}
 	for _, path := range paths {
 		files, err := readConnectors(path, yamlPath)
@@ -123,10 +126,26 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 			return nil, err
 		}
 		for _, f := range files {
-			all = append(all, checkConnector(worker, f))
+			all = append(all, checkConnector(worker, f, ignored))
 		}
 	}
 	return all, nil
+}
+
+// ignoredFiles returns the paths of the files that the daemon skips in its connectors directory.
+func ignoredFiles(c daemon.Config, yamlPath string) (paths []string) {
+	reader := configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all")}
+	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath) // the directory may exist only on the node
+	for _, name := range dir.PassedOver {
+		paths = append(paths, filepath.Join(c.Connectors.Directory, name))
+	}
+	return paths
+}
+
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 // readConnectors reads the connectors in a file or directory.
@@ -142,17 +161,21 @@ func readConnectors(path, config string) ([]configfile.Connector, error) {
 	}
 	files := reader.File(path)
 	if len(files) == 0 {
-		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: a connector needs connector.class", path)}}
+		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: want connector.class, or kind: KafkaConnector", path)}}
 	}
 	return files, nil
 }
 
 // checkConnector checks a connector's configuration without connecting to a server.
-func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
+func checkConnector(worker config.Worker, f configfile.Connector, ignored []string) checkResult {
 	c := checkResult{Connector: f.Name, File: f.Path, config: f.Config, Result: resultRuns, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
 	if f.Err != nil {
 		c.Result, c.Errors = resultRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
 		return c
+	}
+	if slices.ContainsFunc(ignored, func(path string) bool { return isSameFile(path, f.Path) }) {
+		c.Warnings = append(c.Warnings, "the daemon ignores "+filepath.Base(f.Path)+" because of its name; it reads only *.json files, "+
+			"and also *.properties and *.yaml files with connectors: {directory: DIR, formats: all} in cdcd.yaml")
 	}
 	warnings, err := worker.Inspect(f.Name, f.Config)
 	for _, w := range warnings {

@@ -72,7 +72,7 @@ func TestCheck_Worker(t *testing.T) {
 http: {listen: "127.0.0.1:0"}
 cluster: {name: c, listen: "127.0.0.1:0"}
 kafka: {bootstrap.servers: "127.0.0.1:1"}
-connectors: .
+connectors: {directory: ., formats: all}
 `+"worker: {value.converter: org.apache.kafka.connect.json.JsonConverter}\n")
 	f.write("shop.properties", "connector.class=MySql\ntopic.prefix=p\ndatabase.hostname=db\ndatabase.user=u\ndatabase.server.id=7\n")
 	for flags, want := range map[string]string{"": "shop: runs. Differs from Debezium: value.converter: not set", "--config " + filepath.Join(f.path, "cdcd.yaml"): "shop: runs\n"} {
@@ -93,6 +93,23 @@ func TestCheck_Misuse(t *testing.T) {
 		var out strings.Builder
 		if err := run(t.Context(), strings.Fields(line), &out, &out); err == nil || exitCode(err) != want {
 			t.Errorf("cdcd %s: %v, exit code %d", line, err, exitCode(err))
+		}
+	}
+}
+
+func TestCheck_FileThatTheDaemonIgnores(t *testing.T) {
+	f := folder{t: t, path: t.TempDir()}
+	f.write("shop.properties", "connector.class=MySql\ntopic.prefix=p\ndatabase.hostname=db\ndatabase.user=u\ndatabase.server.id=7\n")
+	for connectors, want := range map[string]bool{".": true, "{directory: ., formats: all}": false, "elsewhere": false} {
+		f.write("cdcd.yaml", `node: {id: n1, data: ./data}
+http: {listen: "127.0.0.1:0"}
+cluster: {name: c, listen: "127.0.0.1:0"}
+kafka: {bootstrap.servers: "127.0.0.1:1"}
+connectors: `+connectors)
+		var out strings.Builder
+		err := run(t.Context(), []string{"check", "--config", filepath.Join(f.path, "cdcd.yaml"), f.path}, &out, &out)
+		if err != nil || strings.HasPrefix(out.String(), "shop: runs with warnings: the daemon ignores shop.properties") != want {
+			t.Errorf("connectors: %s: %s, %v", connectors, &out, err)
 		}
 	}
 }

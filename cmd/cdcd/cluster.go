@@ -23,7 +23,7 @@ const clusterTimeout = 15 * time.Second
 func clusterCommand() *cobra.Command {
 	var config string
 	cmd := newCommandGroup("cluster", "Manage the nodes of a cluster", "  cdcd cluster status")
-	cmd.PersistentFlags().StringVar(&config, "config", "cdcd.yaml", "the configuration of a node on this machine")
+	addConfigFlag(cmd.PersistentFlags(), &config)
 	cmd.AddCommand(clusterStatusCommand(&config), clusterJoinCommand(&config),
 		nodeCommand(&config, &cobra.Command{
 			Use:   "remove NODE",

@@ -23,7 +23,7 @@ a new data directory.`
 func connectorsCommand() *cobra.Command {
 	var config string
 	cmd := newCommandGroup("connectors", "Manage connectors", "  cdcd connectors apply shop.json")
-	cmd.PersistentFlags().StringVar(&config, "config", "cdcd.yaml", "the configuration of a node on this machine")
+	addConfigFlag(cmd.PersistentFlags(), &config)
 	target := func(t offsets.Target) func(context.Context, daemon.Admin, string) error {
 		return func(ctx context.Context, g daemon.Admin, name string) error { return g.SetTarget(ctx, name, t) }
 	}

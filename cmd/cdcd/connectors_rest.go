@@ -141,7 +141,7 @@ func changedProperties(a, b property.Map) (names []string) {
 }
 
 func connectorsShowCommand(config *string) *cobra.Command {
-	var asJSON bool
+	var asJSON, showSecrets bool
 	cmd := restCommand(config, &cobra.Command{
 		Use:     "show NAME",
 		Short:   "Show a connector's state, topics and configuration",
@@ -162,10 +162,14 @@ func connectorsShowCommand(config *string) *cobra.Command {
 		if asJSON {
 			return printJSON(cmd.OutOrStdout(), c)
 		}
+		if !showSecrets {
+			c.Config = property.Mask(c.Config)
+		}
 		c.print(cmd.OutOrStdout())
 		return nil
 	})
-	jsonFlags(cmd, &asJSON, "print JSON")
+	jsonFlags(cmd, &asJSON, "print JSON, including the secrets that the node returns")
+	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "do not mask passwords in the text output")
 	return cmd
 }
 

@@ -1,12 +1,16 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -17,10 +21,12 @@ import (
 
 // devFlags are the flags of cdcd dev.
 type devFlags struct {
-	source sourceFlags
-	kafka  string
-	http   string
-	prefix string
+	source   sourceFlags
+	kafka    string
+	http     string
+	prefix   string
+	snapshot bool
+	format   formatFlag
 }
 
 func devCommand() *cobra.Command {
@@ -29,7 +35,12 @@ func devCommand() *cobra.Command {
 		Use:   "dev --mysql URL --tables db.table,…",
 		Short: "Run a temporary node with an embedded Kafka broker",
 		Long: `Run a single node with an in-memory Kafka broker, to try out consumers. All data
-is deleted when the process exits. To only print changes, use "cdcd tail".`,
+is deleted when the process exits. To only print changes, use "cdcd tail".
+
+Unlike a connector under "cdcd run", it takes no snapshot and writes JSON without
+schemas by default. For the same row records as a default connector, pass
+--snapshot --format 'json schemas.enable=true'. The formats avro, jsonschema and
+protobuf start an in-memory schema registry and print its URL.`,
 		Example: "  cdcd dev --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runDev(cmd, f) },
@@ -38,17 +49,43 @@ is deleted when the process exits. To only print changes, use "cdcd tail".`,
 	cmd.Flags().StringVar(&f.kafka, "kafka", "127.0.0.1:9092", "loopback address of the broker; port 0 selects a free port")
 	cmd.Flags().StringVar(&f.http, "http", "127.0.0.1:8083", "HTTP listen address; port 0 selects a free port")
 	cmd.Flags().StringVar(&f.prefix, "prefix", "", "topic.prefix (default: the first database in --tables)")
+	cmd.Flags().BoolVar(&f.snapshot, "snapshot", false, "snapshot the existing rows first")
+	cmd.Flags().StringVar(&f.format.text, "format", "json", "record format and its options, as for cdcd tail, except pretty")
 	return cmd
 }
 
-func runDev(cmd *cobra.Command, f devFlags) (err error) {
-	prefix := f.prefix
-	if prefix == "" {
-		prefix = f.source.firstDatabase()
+func (f devFlags) properties() (map[string]string, error) {
+	if strings.TrimSpace(f.format.text) == pretty {
+		return nil, errors.New("--format pretty is only for cdcd tail; use a record format such as json")
 	}
-	props, err := f.source.properties(prefix)
+	props, err := f.source.properties(cmp.Or(f.prefix, f.source.firstDatabase()))
+	if err != nil {
+		return nil, err
+	}
+	if f.snapshot {
+		props["snapshot.mode"] = "initial"
+	}
+	converters, err := f.format.properties()
+	maps.Copy(props, converters)
+	return props, err
+}
+
+func runDev(cmd *cobra.Command, f devFlags) (err error) {
+	props, err := f.properties()
 	if err != nil {
 		return err
+	}
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+	// The registry outlives an interrupt, because the connector flushes records while it stops.
+	serving, stop := context.WithCancel(context.WithoutCancel(cmd.Context()))
+	defer stop()
+	registry := ""
+	if needsRegistry(props) {
+		if _, err := f.format.openRegistry(serving, &tasks, props); err != nil {
+			return err
+		}
+		registry = "schema.registry.url=" + props["value.converter.schema.registry.url"] + "\n"
 	}
 	broker, err := startBroker(f.kafka)
 	if err != nil {
@@ -62,7 +99,7 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	bootstrap := strings.Join(broker.ListenAddrs(), ",")
 	ctx, log := cmd.Context(), newLogger(cmd.ErrOrStderr(), quiet)
-	s, err := daemon.NewSettings(devConfig(dir, bootstrap, f.http), []configfile.Connector{{Name: prefix, Config: props}}, log)
+	s, err := daemon.NewSettings(devConfig(dir, bootstrap, f.http), []configfile.Connector{{Name: props["topic.prefix"], Config: props}}, log)
 	if err != nil {
 		return err
 	}
@@ -70,7 +107,7 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(cmd.OutOrStdout(), "kafka.bootstrap.servers=%s\nhttp=http://%s\n", bootstrap, d.Addr()); err != nil {
+	if _, err := fmt.Fprintf(cmd.OutOrStdout(), "kafka.bootstrap.servers=%s\nhttp=http://%s\n%s", bootstrap, d.Addr(), registry); err != nil {
 		return errors.Join(err, d.Stop(ctx))
 	}
 	return errors.Join(d.Wait(ctx), d.Stop(ctx))

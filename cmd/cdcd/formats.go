@@ -58,6 +58,10 @@ func converterClasses() map[string]string {
 // confluent is the package of the converters that need a schema registry.
 const confluent = "io.confluent."
 
+func needsRegistry(props map[string]string) bool {
+	return strings.HasPrefix(props["value.converter"], confluent)
+}
+
 // normalizeFormat maps json-schema, JsonSchema and jsonschema to the same name.
 func normalizeFormat(name string) string { return strings.ToLower(strings.ReplaceAll(name, "-", "")) }
 
@@ -106,7 +110,7 @@ func (f formatFlag) newSinkFactory(ctx context.Context, tasks *sync.WaitGroup, p
 	plain := func(h target.Hooks) *stdout.Stdout {
 		return stdout.New(out, stdout.Options{Pretty: f.text == pretty, Max: limit, OnCommit: h.Committed})
 	}
-	if !strings.HasPrefix(props["value.converter"], confluent) {
+	if !needsRegistry(props) {
 		return func(h target.Hooks) connector.Sink { return plain(h) }, nil
 	}
 	reader, err := f.openRegistry(ctx, tasks, props)

@@ -19,3 +19,12 @@ func newLogger(w io.Writer, level zapcore.Level) *zap.Logger {
 	cfg.EncodeTime = zapcore.RFC3339NanoTimeEncoder
 	return zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(cfg), zapcore.Lock(zapcore.AddSync(w)), level))
 }
+
+// newTextLogger returns a logger for interactive use. Each line has the level, the message and
+// the fields.
+func newTextLogger(w io.Writer, level zapcore.Level) *zap.Logger {
+	cfg := zap.NewProductionEncoderConfig()
+	cfg.TimeKey, cfg.NameKey, cfg.ConsoleSeparator = zapcore.OmitKey, zapcore.OmitKey, ": "
+	cfg.EncodeTime = zapcore.RFC3339TimeEncoder
+	return zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(cfg), zapcore.Lock(zapcore.AddSync(w)), level))
+}

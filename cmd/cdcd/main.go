@@ -36,16 +36,7 @@ func exitCode(err error) int {
 // run executes one command line. Tests call it instead of main.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err error) {
 	defer panics.RecoverAbort(&err)
-	root := &cobra.Command{
-		Use:   "cdcd",
-		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka",
-		Example: `  cdcd check shop.json
-  cdcd run --config cdcd.yaml
-  cdcd status`,
-		SilenceUsage:  true,
-		SilenceErrors: true,
-	}
-	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), versionCommand(), manCommand())
+	root := rootCommand()
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
@@ -54,6 +45,22 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 		err = nil // interrupted by a signal
 	}
 	return err
+}
+
+func rootCommand() *cobra.Command {
+	root := &cobra.Command{
+		Use:   "cdcd",
+		Short: "Debezium-compatible change data capture from MySQL and MariaDB to Kafka",
+		Example: `  cdcd check shop.json
+  cdcd run --config cdcd.yaml
+  cdcd status`,
+		Version:       versionLine(),
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), versionCommand(), manCommand())
+	root.SetVersionTemplate("{{.Version}}")
+	return root
 }
 
 // newCommandGroup returns a parent for subcommands. Run by itself, it prints its help.

@@ -28,7 +28,7 @@ type offsetsFlags struct {
 }
 
 func (f *offsetsFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.config, "config", "cdcd.yaml", "the daemon's configuration")
+	addConfigFlag(cmd.Flags(), &f.config)
 	cmd.Flags().StringVar(&f.connector, "connector", "", "name of the connector")
 	markRequired(cmd, "connector")
 }

@@ -40,7 +40,7 @@ http.guests is none.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return showStatus(cmd, f) },
 	}
 	f.register(cmd)
-	cmd.Flags().StringVar(&f.config, "config", "cdcd.yaml", "the configuration of a node on this machine")
+	addConfigFlag(cmd.Flags(), &f.config)
 	cmd.Flags().BoolVar(&f.watch, "watch", false, "refresh every second until interrupted")
 	jsonFlags(cmd, &f.asJSON, "print the node's JSON response")
 	cmd.MarkFlagsMutuallyExclusive("watch", "json", "output")

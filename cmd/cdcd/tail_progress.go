@@ -26,14 +26,14 @@ func newTailScreen(stdout, stderr io.Writer, withSnapshot bool) tailScreen {
 	terminal := screenOf(stderr)
 	switch {
 	case !withSnapshot:
-		return tailScreen{log: newLogger(stderr, quiet)}
+		return tailScreen{log: newTextLogger(stderr, quiet)}
 	case terminal == nil:
-		return tailScreen{log: newLogger(stderr, normal)}
+		return tailScreen{log: newTextLogger(stderr, normal)}
 	case screenOf(stdout) != nil:
-		return tailScreen{log: newLogger(stderr, quiet)}
+		return tailScreen{log: newTextLogger(stderr, quiet)}
 	}
 	bar := &footer{screen: terminal}
-	return tailScreen{bar: bar, log: newLogger(bar, quiet)}
+	return tailScreen{bar: bar, log: newTextLogger(bar, quiet)}
 }
 
 // watchSnapshot draws the progress until the snapshot completes or end is called, and then

@@ -128,7 +128,7 @@ func TestTailScreen_DrawsUntilTheCopyIsComplete(t *testing.T) {
 		time.Sleep(9500 * time.Millisecond)
 		f(copyAt(began, 100), "d.t  [#..........]  10%  100 rows  1.0 kB  10/s  1m30s left\n")
 		screen.log.Warn("hot", zap.String("a", "b"))
-		const warning = `{"level":"warn","ts":"2000-01-01T00:00:10Z","msg":"hot","a":"b"}` + "\n"
+		const warning = `warn: hot: {"a": "b"}` + "\n"
 		f(copyAt(began, 500), warning+"d.t  [######.......]  50%  500 rows  5.0 kB  49/s  10s left\n")
 		const stays = warning + "read 1,000 rows from 1 table, 10.0 kB, in 10s (98 rows/s)\n"
 		f(copyAt(began, 1000), stays)

@@ -122,6 +122,8 @@ func (d *daemon) applies(props map[string]string) {
 	d.Connector("it", props)
 	says("it: would be changed: max.batch.size\n", "apply", "--dry-run", file)
 	says("max.batch.size=1000\n", "show", "it")
+	says("database.password=********\n", "show", "it")
+	says("database.password="+props["database.password"]+"\n", "show", "--show-secrets", "it")
 	says("it: changed: max.batch.size\n", "apply", file)
 	says("max.batch.size=3000\n", "show", "it")
 	says(`"server": "it"`, "offsets", "it")
