@@ -39,12 +39,12 @@ func readConfigChange(from registry, key property.Key, worker config.Worker, nam
 	c := configChange{worker: worker, name: name, props: props}
 	var sealed []byte
 	from.Read(func(s *offsets.State) { sealed, c.stored = s.LastConfig(name), s.Offset(name) })
-	c.previous, _ = openConfig(key, name, sealed) // addedTables reports a missing one
+	c.previous, _ = openConfig(key, name, sealed) // addedTables reports a missing configuration
 	return c
 }
 
-// addedTables returns the result of [connector.AddedTables]. It connects to the database
-// server only if a list has changed.
+// addedTables returns the result of [connector.AddedTables]. It connects to the database server
+// only if an include or exclude list has changed.
 func (c configChange) addedTables(ctx context.Context) (tables, commands []string, err error) {
 	changed := slices.ContainsFunc(filterProperties, func(name string) bool { return c.previous[name] != c.props[name] })
 	if c.stored.Position.IsZero() || c.previous != nil && !changed {

@@ -21,12 +21,12 @@ func TestSubmit_AddedTablesWithoutServer(t *testing.T) {
 	warnings := func(list, password string) int {
 		t.Helper()
 		core, logs := observer.New(zap.WarnLevel)
-		s := submission{to: f.to, key: f.key, data: f.data, log: zap.New(core)}
+		s := submission{registry: f.to, key: f.key, dataDir: f.data, log: zap.New(core)}
 		config := property.Map{
 			"connector.class": "MySql", "database.hostname": host, "database.port": port, "database.user": "u", "database.password": password,
 			"database.server.id": "7", "topic.prefix": "p", "table.include.list": list,
 		}
-		if _, err := s.submit(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil {
+		if _, err := s.submitFiles(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil {
 			t.Fatal(err)
 		}
 		return logs.FilterMessageSnippet("cannot check whether the configuration adds tables").Len()

@@ -12,21 +12,21 @@ import (
 	"cdcd/retry"
 )
 
-// Admin changes what is wanted of connectors, through a client of the cluster or
-// a node of it.
-type Admin struct{ cluster leader }
+// Admin pauses, resumes, stops, restarts and deletes connectors, through a cluster client or a
+// local node.
+type Admin struct{ cluster leaderClient }
 
 // NewAdmin returns an Admin that works through a client of a running cluster.
 func NewAdmin(c *cluster.Client) Admin { return Admin{c} }
 
-type leader interface {
+type leaderClient interface {
 	LeaderView(ctx context.Context) (cluster.View, error)
 	Apply(ctx context.Context, c offsets.Command) error
 	Deliver(ctx context.Context, connector string, message []byte) error
 }
 
-// SetTarget is refused by the cluster where there is no such connector. One that has
-// failed and is to run starts anew.
+// SetTarget sets a connector's target state. It fails if the connector does not exist. Setting
+// a failed connector to Running restarts it.
 func (a Admin) SetTarget(ctx context.Context, name string, t offsets.Target) error {
 	if t == offsets.Running {
 		return a.resume(ctx, name)
@@ -34,8 +34,8 @@ func (a Admin) SetTarget(ctx context.Context, name string, t offsets.Target) err
 	return a.cluster.Apply(ctx, offsets.SetTarget{Connector: name, Target: t})
 }
 
-// Delete is done, for the cluster, where there is nothing to delete: so it is asked
-// before.
+// Delete deletes a connector. It first checks that the connector exists, because the cluster
+// treats deleting an unknown connector as a success.
 func (a Admin) Delete(ctx context.Context, name string) error {
 	v, err := a.cluster.LeaderView(ctx)
 	if err != nil {
@@ -47,14 +47,15 @@ func (a Admin) Delete(ctx context.Context, name string) error {
 	return a.cluster.Apply(ctx, offsets.DeleteConnector{Connector: name})
 }
 
-// pollInterval is how often the cluster is asked whether a connector has left its node.
+// pollInterval is how often Admin polls the leader while it waits for a connector's state to
+// change.
 const pollInterval = 50 * time.Millisecond
 
-// resume has a connector run, also one that has failed. The leader hears of a failure up to
-// a second later than whoever looks at the node: a report that says otherwise counts only
-// when it is younger than the wish.
+// resume sets a connector's target to Running, and restarts the connector if it has failed. The
+// leader learns of a failure up to a second after the node shows it, so a report without a
+// failure is trusted only if it is newer than this call.
 func (a Admin) resume(ctx context.Context, name string) error {
-	asked := time.Now()
+	requestedAt := time.Now()
 	for {
 		v, err := a.cluster.LeaderView(ctx)
 		if err != nil {
@@ -62,10 +63,10 @@ func (a Admin) resume(ctx context.Context, name string) error {
 		}
 		c := v.Connectors[name]
 		switch {
-		case c.Target != offsets.Running.String(), c.Phase != string(connector.Failed) && reportedSince(c, asked):
+		case c.Target != offsets.Running.String(), c.Phase != string(connector.Failed) && reportedSince(c, requestedAt):
 			return a.cluster.Apply(ctx, offsets.SetTarget{Connector: name, Target: offsets.Running})
 		case c.Phase == string(connector.Failed):
-			return a.begin(ctx, name, v)
+			return a.applyRestart(ctx, name, v)
 		}
 		if retry.Sleep(ctx, pollInterval) != nil {
 			return ctx.Err()
@@ -73,12 +74,12 @@ func (a Admin) resume(ctx context.Context, name string) error {
 	}
 }
 
-// reportedSince tells whether what the leader says of a connector is younger than a moment.
+// reportedSince reports whether the leader's report on a connector is newer than moment.
 func reportedSince(c cluster.ConnectorView, moment time.Time) bool {
 	return c.ReportAge <= time.Since(moment).Seconds()
 }
 
-// Restart has a connector begin anew that is to run; others are left as they are.
+// Restart restarts a connector. It does nothing if the connector is paused or stopped.
 func (a Admin) Restart(ctx context.Context, name string) error {
 	v, err := a.cluster.LeaderView(ctx)
 	if err != nil {
@@ -91,12 +92,12 @@ func (a Admin) Restart(ctx context.Context, name string) error {
 	case c.Target != offsets.Running.String():
 		return nil
 	}
-	return a.begin(ctx, name, v)
+	return a.applyRestart(ctx, name, v)
 }
 
-// begin has a connector that is to run begin anew. Where an earlier release has to know
-// what it is told, the connector leaves its node for that.
-func (a Admin) begin(ctx context.Context, name string, v cluster.View) error {
+// applyRestart restarts a connector whose target is Running. Below Level2, older nodes do not
+// know the Restart command, so it pauses and resumes the connector instead.
+func (a Admin) applyRestart(ctx context.Context, name string, v cluster.View) error {
 	if v.Level >= offsets.Level2 {
 		return a.cluster.Apply(ctx, offsets.Restart{Connector: name, Revision: v.Connectors[name].Revision})
 	}
@@ -104,13 +105,13 @@ func (a Admin) begin(ctx context.Context, name string, v cluster.View) error {
 		return err
 	}
 	run := offsets.SetTarget{Connector: name, Target: offsets.Running}
-	left := a.awaitUnplaced(ctx, name)
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTimeout)
+	waitErr := a.awaitUnplaced(ctx, name)
+	resumeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTimeout)
 	defer cancel()
-	return errors.Join(left, a.cluster.Apply(last, run)) // whatever happened: nobody wanted it paused
+	return errors.Join(waitErr, a.cluster.Apply(resumeCtx, run)) // resume even after an error
 }
 
-// awaitUnplaced waits until a connector is placed nowhere.
+// awaitUnplaced waits until a connector is no longer assigned to any node.
 func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 	for {
 		v, err := a.cluster.LeaderView(ctx)
@@ -123,25 +124,25 @@ func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 	}
 }
 
-// awaitEnded waits until a connector that was stopped has written what it had. A report from
-// before says nothing: the connector may have begun since.
+// awaitEnded waits until a stopped connector has flushed its pending records. It ignores
+// reports older than this call, because the connector may have started since.
 func (a Admin) awaitEnded(ctx context.Context, name string) error {
-	var still error
-	asked := time.Now()
+	var stoppingErr error
+	requestedAt := time.Now()
 	for {
 		v, err := a.cluster.LeaderView(ctx)
 		if err != nil {
-			return errors.Join(still, err)
+			return errors.Join(stoppingErr, err)
 		}
 		switch c := v.Connectors[name]; {
 		case c.Node != "":
 			return fmt.Errorf("connector %s runs on node %s: stop it first, with cdcd connectors stop %s", name, c.Node, name)
-		case c.Phase != cluster.PhaseEnding && reportedSince(c, asked):
+		case c.Phase != cluster.PhaseEnding && reportedSince(c, requestedAt):
 			return nil
 		}
-		still = fmt.Errorf("connector %s is still ending; try again once it has: cdcd cluster status shows it", name)
+		stoppingErr = fmt.Errorf("connector %s is still stopping; retry when cdcd cluster status shows that it has stopped", name)
 		if retry.Sleep(ctx, pollInterval) != nil {
-			return errors.Join(still, context.Cause(ctx))
+			return errors.Join(stoppingErr, context.Cause(ctx))
 		}
 	}
 }

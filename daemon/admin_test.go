@@ -13,7 +13,7 @@ import (
 // placing is a cluster that takes a connector off its node when it is not to run, after a
 // while, and where it has failed until it is placed anew.
 type placing struct {
-	leader
+	leaderClient
 
 	failed  bool
 	news    int // after how many looks the leader hears of that

@@ -17,7 +17,7 @@ import (
 	"cdcd/textfile"
 )
 
-// Config is cdcd.yaml.
+// Config holds the contents of cdcd.yaml.
 type Config struct {
 	Node struct {
 		ID   string `yaml:"id"`
@@ -28,33 +28,33 @@ type Config struct {
 		Name   string            `yaml:"name"`
 		Listen string            `yaml:"listen"`
 		Peers  map[string]string `yaml:"peers"`
-		Timing string            `yaml:"timing"` // lan, wan
+		Timing string            `yaml:"timing"` // "lan" or "wan"
 		TLS    struct {
 			CA   string `yaml:"ca"`
 			Cert string `yaml:"cert"`
 			Key  string `yaml:"key"`
 		} `yaml:"tls"`
 		Insecure bool   `yaml:"insecure"`
-		Secret   string `yaml:"secret"` // seals passwords in the raft log
+		Secret   string `yaml:"secret"` // encrypts passwords in the raft log
 	} `yaml:"cluster"`
 	Secrets struct {
-		Programs []string `yaml:"programs"` // that ${exec:…} may run
+		Programs []string `yaml:"programs"` // programs that ${exec:…} may run
 	} `yaml:"secrets"`
-	// Kafka holds Kafka's own property names.
+	// Kafka holds the client properties, under Kafka's names.
 	Kafka kafkaProperties `yaml:"kafka"`
-	// Worker holds what Kafka Connect's worker has for all connectors, by its names there.
+	// Worker holds the Kafka Connect worker properties, which apply to all connectors.
 	Worker     kafkaProperties `yaml:"worker"`
 	Connectors connectorFiles  `yaml:"connectors"`
 }
 
-// LoadConfig reads and checks the file. Relative paths in it are relative to
-// its folder. The error lists everything that is wrong; with it comes what could
-// be read.
+// LoadConfig reads and validates cdcd.yaml. Relative paths are resolved against the file's
+// directory. If validation fails, it returns the values that it could read and an error that
+// lists every problem.
 func LoadConfig(path string) (Config, error) {
 	var c Config
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return c, fmt.Errorf("%w: --config says where the daemon's configuration is", err)
+		return c, fmt.Errorf("%w; use --config to specify the daemon's configuration file", err)
 	}
 	if err != nil {
 		return c, err
@@ -63,7 +63,7 @@ func LoadConfig(path string) (Config, error) {
 		return c, fmt.Errorf("%s: %w", path, err)
 	}
 	if err := yaml.Unmarshal(text, &c); err != nil {
-		return Config{}, fmt.Errorf("%s: %w", path, plainYAML(text, err))
+		return Config{}, fmt.Errorf("%s: %w", path, simplifyYAMLError(text, err))
 	}
 	unknown := yaml.UnmarshalWithOptions(text, &Config{}, yaml.Strict())
 	dir := filepath.Dir(path)
@@ -72,13 +72,13 @@ func LoadConfig(path string) (Config, error) {
 			*p = filepath.Join(dir, *p)
 		}
 	}
-	if err := errors.Join(plainYAML(text, unknown), c.check()); err != nil {
+	if err := errors.Join(simplifyYAMLError(text, unknown), c.validate()); err != nil {
 		return c, fmt.Errorf("%s:\n%w", path, err)
 	}
 	return c, nil
 }
 
-func (c Config) check() error {
+func (c Config) validate() error {
 	var errs []error
 	required := func(name, value string) {
 		if value == "" {
@@ -90,7 +90,7 @@ func (c Config) check() error {
 	required("cluster.name", c.Cluster.Name)
 	required("kafka.bootstrap.servers", c.Kafka["bootstrap.servers"])
 	required("connectors", c.Connectors.Directory)
-	errs = append(errs, c.Connectors.check())
+	errs = append(errs, c.Connectors.validate())
 	address := func(name, value string) {
 		required(name, value)
 		if _, _, err := net.SplitHostPort(value); value != "" && err != nil {
@@ -100,7 +100,7 @@ func (c Config) check() error {
 	address("http.listen", c.HTTP.Listen)
 	address("cluster.listen", c.Cluster.Listen)
 	if _, ok := c.Cluster.Peers[c.Node.ID]; len(c.Cluster.Peers) > 0 && !ok {
-		errs = append(errs, fmt.Errorf("cluster.peers does not name this node, %q", c.Node.ID))
+		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q", c.Node.ID))
 	}
 	if t := c.Cluster.Timing; t != "" && !strings.EqualFold(t, "lan") && !strings.EqualFold(t, "wan") {
 		errs = append(errs, fmt.Errorf("cluster.timing: %q: want lan or wan", t))
@@ -110,18 +110,18 @@ func (c Config) check() error {
 	}
 	for _, program := range c.Secrets.Programs {
 		if !filepath.IsAbs(program) || strings.ContainsFunc(program, unicode.IsSpace) {
-			errs = append(errs, fmt.Errorf("secrets.programs: %q: want the whole path of a program, without blanks or arguments", program))
+			errs = append(errs, fmt.Errorf("secrets.programs: %q: want the absolute path of a program, without spaces or arguments", program))
 		}
 	}
-	return errors.Join(append(errs, c.HTTP.check())...)
+	return errors.Join(append(errs, c.HTTP.validate())...)
 }
 
-// ConnectorWorker is what all connectors have in common.
+// ConnectorWorker returns the settings that all connectors share.
 func (c Config) ConnectorWorker() config.Worker {
 	return config.Worker{Properties: c.Worker, References: property.References(c.Secrets)}
 }
 
-// ClusterConfig is what the cluster is told of this node.
+// ClusterConfig returns this node's configuration for package cluster.
 func (c Config) ClusterConfig() cluster.Config {
 	timing := cluster.LAN()
 	if strings.EqualFold(c.Cluster.Timing, "wan") {

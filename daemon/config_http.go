@@ -11,18 +11,18 @@ import (
 	"cdcd/connector/property"
 )
 
-// httpConfig is the section http of cdcd.yaml.
+// httpConfig is the http section of cdcd.yaml.
 type httpConfig struct {
 	Listen string `yaml:"listen"`
-	Token  string `yaml:"token"` // lets whoever knows it change connectors
-	// TLS has the certificate of the server, and who signs those of users.
+	Token  string `yaml:"token"` // authorizes changes to connectors
+	// TLS holds the server certificate and the CA that signs client certificates.
 	TLS struct {
 		Cert string `yaml:"cert"`
 		Key  string `yaml:"key"`
 		CA   string `yaml:"ca"`
 	} `yaml:"tls"`
 	Users   map[string]httpUser `yaml:"users"`
-	Guests  string              `yaml:"guests"` // read, none
+	Guests  string              `yaml:"guests"` // "read" or "none"
 	Origins []string            `yaml:"origins"`
 }
 
@@ -32,12 +32,12 @@ type httpUser struct {
 	Role        string `yaml:"role"`
 }
 
-func (c httpConfig) check() error {
+func (c httpConfig) validate() error {
 	var errs []error
 	if (c.TLS.Cert == "") != (c.TLS.Key == "") || c.TLS.CA != "" && c.TLS.Cert == "" {
 		errs = append(errs, errors.New("http.tls needs cert and key"))
 	}
-	if g, err := access.ParseRole(c.guests()); err != nil || g > access.Read {
+	if g, err := access.ParseRole(c.guestRole()); err != nil || g > access.Read {
 		errs = append(errs, fmt.Errorf("http.guests: %q: want read or none", c.Guests))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
@@ -49,7 +49,7 @@ func (c httpConfig) check() error {
 			errs = append(errs, fmt.Errorf("http.users.%s needs a token or a certificate, and not both", name))
 		}
 		if u.Certificate != "" && c.TLS.CA == "" {
-			errs = append(errs, fmt.Errorf("http.users.%s has a certificate: http.tls.ca must say who signs it", name))
+			errs = append(errs, fmt.Errorf("http.users.%s has a certificate, so http.tls.ca is required", name))
 		}
 	}
 	if _, err := access.New(access.Rules{Origins: c.Origins}, false, nil); err != nil {
@@ -58,31 +58,31 @@ func (c httpConfig) check() error {
 	return errors.Join(errs...)
 }
 
-// guests is what those may who are not known.
-func (c httpConfig) guests() string {
+// guestRole returns the role of unauthenticated clients.
+func (c httpConfig) guestRole() string {
 	if c.Guests == "" {
 		return access.Read.String()
 	}
 	return c.Guests
 }
 
-// rules say who may what over HTTP. The configuration has been checked.
-func (c httpConfig) rules(to property.References) (r access.Rules, err error) {
-	guests, err := access.ParseRole(c.guests())
+// accessRules returns the HTTP authorization rules. The configuration must have been validated.
+func (c httpConfig) accessRules(refs property.References) (r access.Rules, err error) {
+	guests, err := access.ParseRole(c.guestRole())
 	if err != nil {
 		return r, err
 	}
 	r.Closed, r.Origins = guests == access.None, c.Origins
-	if r.Token, err = httpToken(to, "http.token", c.Token); err != nil {
+	if r.Token, err = resolveHTTPToken(refs, "http.token", c.Token); err != nil {
 		return r, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
-		own := c.Users[name]
-		u := access.User{Name: name, Certificate: own.Certificate}
-		if u.Role, err = access.ParseRole(own.Role); err != nil {
+		configured := c.Users[name]
+		u := access.User{Name: name, Certificate: configured.Certificate}
+		if u.Role, err = access.ParseRole(configured.Role); err != nil {
 			return r, err
 		}
-		if u.Token, err = httpToken(to, "http.users."+name+".token", own.Token); err != nil {
+		if u.Token, err = resolveHTTPToken(refs, "http.users."+name+".token", configured.Token); err != nil {
 			return r, err
 		}
 		r.Users = append(r.Users, u)
@@ -90,15 +90,16 @@ func (c httpConfig) rules(to property.References) (r access.Rules, err error) {
 	return r, nil
 }
 
-// httpToken is a token as it is configured under a name, "" where none is. One that is
-// empty once it is resolved would be none, too, without a word.
-func httpToken(to property.References, name, configured string) (string, error) {
+// resolveHTTPToken resolves the token of the named setting, or returns "" if none is
+// configured. A reference to an empty value is an error, because it would silently disable the
+// token.
+func resolveHTTPToken(refs property.References, name, configured string) (string, error) {
 	if configured == "" {
 		return "", nil
 	}
-	token, err := to.Resolve(configured)
+	token, err := refs.Resolve(configured)
 	if err == nil && strings.TrimSpace(token) == "" {
-		err = errors.New("what it refers to is empty: put a token there, or leave it out")
+		err = errors.New("the reference resolves to an empty value; store a token there, or remove the setting")
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", name, err)

@@ -57,10 +57,10 @@ func TestLoadSettings_AsSaved(t *testing.T) {
 		{name: "comment in a code page", daemon: with("# größe", legacy("# größe"))},
 		{name: "name in a code page", daemon: legacy, wrongDaemon: "line 4 is not in UTF-8"},
 		{name: "connector in a code page", connector: legacy, refusal: "line 5 is not in UTF-8"},
-		{name: "mapping of brokers", daemon: with("a:1,b:2", "{a: 1}"), wrongDaemon: "[6:22] want a text"},
+		{name: "mapping of brokers", daemon: with("a:1,b:2", "{a: 1}"), wrongDaemon: "[6:22] want a string"},
 		{name: "non-breaking space", daemon: with("kafka:\n", "kafka:\u00a0\n"), wrongDaemon: "line 5 has a non-breaking space"},
 		{name: "mapping with a tag", daemon: with("a:1,b:2", "!x {a: 1}"), wrongDaemon: "[6:"},
-		{name: "list for a text", daemon: with("id: n1", "id: [n1]"), wrongDaemon: "[2:12] want a text"},
+		{name: "list for a text", daemon: with("id: n1", "id: [n1]"), wrongDaemon: "[2:12] want a string"},
 		{name: "blank around a name", connector: with("\"db\"", "\" db\\u00a0\"")},
 		{name: "comment", connector: with("  \"config", "  // hidden\n  \"config"), refusal: "line 3, column 3: JSON has no comments"},
 		{name: "comma at the end", connector: with("shop.größe\"", "shop.größe\","), refusal: "line 6, column 3: a comma stands before the end"},
@@ -94,12 +94,12 @@ func TestLoadSettings_AsSaved(t *testing.T) {
 				t.Errorf("cdcd.yaml is read as %+v", d)
 			}
 			if c.refusal != "" {
-				if err := s.refused.err(); err == nil || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "hidden") {
+				if err := s.rejected.joinErrors(); err == nil || !strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), "hidden") {
 					t.Errorf("refused with %v, want %s", err, c.refusal)
 				}
 				return
 			}
-			if err := s.refused.err(); err != nil || len(s.files) != 1 || s.files[0].Name != "shop" || s.files[0].Config["table.include.list"] != "shop.größe" {
+			if err := s.rejected.joinErrors(); err != nil || len(s.files) != 1 || s.files[0].Name != "shop" || s.files[0].Config["table.include.list"] != "shop.größe" {
 				t.Errorf("shop.json is read as %+v, %v", s.files, err)
 			}
 			if cfg, err := ParseConnector(zap.NewNop(), config.Worker{}, "shop", s.files[0].Config); cfg.Host != "db" || err != nil {

@@ -14,13 +14,13 @@ import (
 	"cdcd/textfile"
 )
 
-// kafkaProperties are properties of which each may be a text, or a list of them in place of
-// one with commas.
+// kafkaProperties maps property names to values. In YAML a value is a string, or a list of
+// strings, which are joined with commas.
 type kafkaProperties map[string]string
 
 // UnmarshalYAML reads a mapping.
 func (p *kafkaProperties) UnmarshalYAML(unmarshal func(any) error) error {
-	var values map[string]textOrList
+	var values map[string]stringOrList
 	if err := unmarshal(&values); err != nil {
 		return err
 	}
@@ -31,74 +31,74 @@ func (p *kafkaProperties) UnmarshalYAML(unmarshal func(any) error) error {
 	return nil
 }
 
-type textOrList string
+type stringOrList string
 
-// UnmarshalYAML reads a text or a list.
-func (t *textOrList) UnmarshalYAML(unmarshal func(any) error) error {
-	wrong := unmarshal((*string)(t))
-	var value any // the library panics where a tag says that something else is a list
-	if wrong == nil || unmarshal(&value) != nil {
-		return wrong
+// UnmarshalYAML reads a string or a list of strings.
+func (t *stringOrList) UnmarshalYAML(unmarshal func(any) error) error {
+	stringErr := unmarshal((*string)(t))
+	var value any // not a slice: the library panics on a non-list tagged as a list
+	if stringErr == nil || unmarshal(&value) != nil {
+		return stringErr
 	}
 	items, ok := value.([]any)
 	if !ok {
-		return wrong
+		return stringErr
 	}
 	texts := make([]string, len(items))
 	for i, item := range items {
 		if texts[i], ok = item.(string); !ok {
-			return wrong
+			return stringErr
 		}
 	}
-	*t = textOrList(strings.Join(texts, ","))
+	*t = stringOrList(strings.Join(texts, ","))
 	return nil
 }
 
-// connectorFiles says where the connectors' files are, and which forms are read: the folder
-// alone, or a mapping.
+// connectorFiles is the connectors section of cdcd.yaml: the directory of the connector files
+// and the accepted formats.
 type connectorFiles struct {
 	Directory string `yaml:"directory"`
-	Formats   string `yaml:"formats"` // json, all
+	Formats   string `yaml:"formats"` // "json" or "all"
 }
 
-// UnmarshalYAML reads the name of a folder, or a mapping.
+// UnmarshalYAML reads a directory name or a mapping.
 func (c *connectorFiles) UnmarshalYAML(unmarshal func(any) error) error {
 	if err := unmarshal(&c.Directory); err == nil {
 		return nil
 	}
-	type mapping connectorFiles // without this method
+	type mapping connectorFiles // has no UnmarshalYAML, which avoids recursion
 	return unmarshal((*mapping)(c))
 }
 
-func (c connectorFiles) check() error {
-	if f := c.Formats; f != "" && !strings.EqualFold(f, "json") && !c.all() {
+func (c connectorFiles) validate() error {
+	if f := c.Formats; f != "" && !strings.EqualFold(f, "json") && !c.allFormats() {
 		return fmt.Errorf("connectors.formats: %q: want json or all", f)
 	}
 	return nil
 }
 
-func (c connectorFiles) all() bool { return strings.EqualFold(c.Formats, "all") }
+func (c connectorFiles) allFormats() bool { return strings.EqualFold(c.Formats, "all") }
 
-// plainYAML leaves out the lines around what is wrong, which may hold a
-// password, and Go's names of types.
-func plainYAML(text []byte, err error) error {
+// simplifyYAMLError removes Go type names from a YAML error, and also the quoted source lines,
+// which may contain a password.
+func simplifyYAMLError(text []byte, err error) error {
 	var mismatch *yaml.TypeError
 	if errors.As(err, &mismatch) && mismatch.Token != nil {
 		at := mismatch.Token.Position
-		return fmt.Errorf("[%d:%d] want %s", at.Line, at.Column, wanted(mismatch.DstType))
+		return fmt.Errorf("[%d:%d] want %s", at.Line, at.Column, describeYAMLType(mismatch.DstType))
 	}
 	return textfile.PlainYAML(text, err)
 }
 
-// wanted says what a field of the configuration takes.
-func wanted(t reflect.Type) string {
+// describeYAMLType describes the YAML value that a field of type t accepts.
+func describeYAMLType(t reflect.Type) string {
 	switch t.Kind() {
 	case reflect.Bool:
 		return "true or false"
 	case reflect.Struct, reflect.Map:
-		return "names with values"
+		return "a mapping"
 	}
-	return "a text"
+	return "a string"
 }
 
 // checkYAML refuses text that exceeds a limit, has a syntax error, or is not UTF-8 outside

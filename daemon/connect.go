@@ -14,14 +14,14 @@ import (
 	"cdcd/offsets"
 )
 
-// connectWorker is what Kafka Connect's paths see of the cluster, and change.
+// connectWorker lets the Kafka Connect REST API read and change the cluster.
 type connectWorker struct {
 	Admin
 
 	node     *cluster.Node
-	key      property.Key // of what the cluster stores
+	key      property.Key // encrypts secrets in stored configurations
 	kafka    *kafkaCluster
-	settings Settings // of the daemon
+	settings Settings
 	log      *zap.Logger
 }
 
@@ -30,7 +30,7 @@ var (
 	_ connect.Worker = connectWorker{}
 )
 
-// All returns where the connectors stand.
+// All returns the status of every connector.
 func (c connectWorker) All(ctx context.Context) (map[string]api.Connector, error) {
 	states, err := c.States(ctx)
 	if err != nil {
@@ -47,37 +47,37 @@ func (c connectWorker) All(ctx context.Context) (map[string]api.Connector, error
 func (c connectWorker) States(ctx context.Context) (map[string]connect.Connector, error) {
 	v, err := c.cluster.LeaderView(ctx)
 	if err != nil {
-		return nil, unavailable(err)
+		return nil, wrapUnavailable(err)
 	}
 	all := map[string]connect.Connector{}
 	for name, one := range v.Connectors {
 		all[name] = connect.Connector{
-			Target: targetOf(one.Target), Node: one.Node, Phase: connector.Phase(one.Phase), Reason: one.Error,
+			Target: parseTarget(one.Target), Node: one.Node, Phase: connector.Phase(one.Phase), Reason: one.Error,
 			Leader: v.Leader, Rested: one.Rested,
 		}
 	}
 	return all, nil
 }
 
-// targetOf is the inverse of [offsets.Target.String].
-func targetOf(text string) offsets.Target {
+// parseTarget is the inverse of [offsets.Target.String].
+func parseTarget(text string) offsets.Target {
 	if text == offsets.Running.String() {
 		return offsets.Running
 	}
 	return offsets.Target(text)
 }
 
-// SetTarget says what is wanted of a connector.
+// SetTarget sets a connector's target state.
 func (c connectWorker) SetTarget(ctx context.Context, name string, t offsets.Target) error {
-	return unavailable(c.Admin.SetTarget(ctx, name, t))
+	return wrapUnavailable(c.Admin.SetTarget(ctx, name, t))
 }
 
-// Signal gives a signal to a connector, on whatever node it runs.
+// Signal sends a signal to a connector, on whichever node it runs.
 func (c connectWorker) Signal(ctx context.Context, name string, m signal.Message) error {
-	return signalError(c.cluster.Deliver(ctx, name, m.Text()))
+	return translateSignalError(c.cluster.Deliver(ctx, name, m.Text()))
 }
 
-// Delete forgets a connector.
+// Delete deletes a connector.
 func (c connectWorker) Delete(ctx context.Context, name string) error {
-	return unavailable(c.Admin.Delete(ctx, name))
+	return wrapUnavailable(c.Admin.Delete(ctx, name))
 }

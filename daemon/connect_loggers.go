@@ -11,19 +11,19 @@ import (
 	"cdcd/cluster"
 )
 
-// leveled writes what its loggers log.
-type leveled struct {
+// levelFilterCore filters log entries by the per-logger levels that were set over HTTP.
+type levelFilterCore struct {
 	zapcore.Core
 	loggers *connect.Loggers
 }
 
-// With keeps the levels.
-func (l leveled) With(fields []zapcore.Field) zapcore.Core {
-	return leveled{l.Core.With(fields), l.loggers}
+// With adds fields and keeps the level filter.
+func (l levelFilterCore) With(fields []zapcore.Field) zapcore.Core {
+	return levelFilterCore{l.Core.With(fields), l.loggers}
 }
 
-// Check asks by the name of the logger.
-func (l leveled) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+// Check drops an entry that is below the level of its logger.
+func (l levelFilterCore) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if !l.loggers.Logs(e.LoggerName, e.Level) {
 		return to
 	}
@@ -33,34 +33,34 @@ func (l leveled) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcore.Check
 // ignoringLevels returns a logger that the levels set over HTTP do not apply to.
 func ignoringLevels(log *zap.Logger) *zap.Logger {
 	return log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
-		if l, ok := c.(leveled); ok {
+		if l, ok := c.(levelFilterCore); ok {
 			return l.Core
 		}
 		return c
 	}))
 }
 
-// loggerOrder is what a node tells the others about a logger.
-type loggerOrder struct {
+// logLevelChange is the message that broadcasts a logger's new level to the other nodes.
+type logLevelChange struct {
 	Logger string `json:"logger"`
 	Level  string `json:"level"`
 }
 
-// SetLogger tells the other nodes.
+// SetLogger broadcasts a logger's new level to the other nodes.
 func (c connectWorker) SetLogger(ctx context.Context, name, level string) error {
-	message, err := json.Marshal(loggerOrder{name, level})
+	message, err := json.Marshal(logLevelChange{name, level})
 	if err != nil {
 		return err
 	}
-	return unavailable(c.node.Tell(ctx, message))
+	return wrapUnavailable(c.node.Tell(ctx, message))
 }
 
 var _ cluster.Listener = (*runner)(nil)
 
-// Hear does what another node was told about a logger. What a later release may say
-// besides is passed over.
+// Hear applies a log level change that another node broadcast. It ignores other messages, which
+// a later release may send.
 func (r *runner) Hear(message []byte) {
-	var o loggerOrder
+	var o logLevelChange
 	if err := json.Unmarshal(message, &o); err == nil && o.Logger != "" {
 		r.loggers.Set(o.Logger, o.Level)
 	}

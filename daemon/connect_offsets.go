@@ -13,8 +13,8 @@ import (
 	"cdcd/source"
 )
 
-// parsed returns a connector's configuration as its next start reads it.
-func (c connectWorker) parsed(ctx context.Context, name string) (config.Config, error) {
+// loadConfig parses a connector's stored configuration, as its next start would.
+func (c connectWorker) loadConfig(ctx context.Context, name string) (config.Config, error) {
 	all, err := c.Settings(ctx, name)
 	if err != nil {
 		return config.Config{}, err
@@ -26,16 +26,18 @@ func (c connectWorker) parsed(ctx context.Context, name string) (config.Config, 
 	return c.Parse(name, s.Config)
 }
 
-// Place returns the place in raft, which is a second behind Kafka's while the connector
-// runs. Of one that is not to run any more it is the last. Debezium needs the name of a file, also where GTIDs say all: the server's present
-// one then, if it answers.
+// Place returns the position stored in raft. It is about a second behind the position in Kafka
+// while the connector runs, and final if the connector is paused or stopped.
+//
+// Debezium requires a file name even with GTIDs. If the position has none, Place uses the
+// server's current binlog file, provided that the server is reachable.
 func (c connectWorker) Place(ctx context.Context, name string) (*connect.Place, error) {
 	if err := c.awaitStopped(ctx, name); err != nil {
-		return nil, unavailable(err)
+		return nil, wrapUnavailable(err)
 	}
-	stored, err := c.store(name).Load(ctx)
+	stored, err := c.offsetStore(name).Load(ctx)
 	if err != nil || stored.Offset.Position.IsZero() {
-		return nil, unavailable(err)
+		return nil, wrapUnavailable(err)
 	}
 	state := stored.Offset
 	at := &connect.Place{File: state.Position.File, Pos: state.Position.Offset}
@@ -46,12 +48,12 @@ func (c connectWorker) Place(ctx context.Context, name string) (*connect.Place, 
 		at.Snapshot = "INITIAL"
 	}
 	if at.File == "" {
-		at.File, at.Pos = c.presentFile(ctx, name), firstEvent
+		at.File, at.Pos = c.currentBinlogFile(ctx, name), firstEventOffset
 	}
 	return at, nil
 }
 
-// awaitStopped waits until a connector that is not to run has written what it had.
+// awaitStopped waits until a paused or stopped connector has flushed its pending records.
 func (c connectWorker) awaitStopped(ctx context.Context, name string) error {
 	v, err := c.cluster.LeaderView(ctx)
 	if err != nil || v.Connectors[name].Target == offsets.Running.String() {
@@ -60,12 +62,13 @@ func (c connectWorker) awaitStopped(ctx context.Context, name string) error {
 	return errors.Join(c.awaitUnplaced(ctx, name), c.awaitEnded(ctx, name))
 }
 
-// firstEvent is where the first event of a binlog file begins.
-const firstEvent = 4
+// firstEventOffset is the offset of the first event in a binlog file.
+const firstEventOffset = 4
 
-// presentFile is the binlog file that a connector's server writes, "" where it does not say.
-func (c connectWorker) presentFile(ctx context.Context, name string) string {
-	cfg, err := c.parsed(ctx, name)
+// currentBinlogFile returns the current binlog file of a connector's server, or "" on any
+// error.
+func (c connectWorker) currentBinlogFile(ctx context.Context, name string) string {
+	cfg, err := c.loadConfig(ctx, name)
 	if err != nil {
 		return ""
 	}
@@ -81,18 +84,18 @@ func (c connectWorker) presentFile(ctx context.Context, name string) string {
 	return info.Position.File
 }
 
-// Move decides where a connector goes on, as cdcd offsets reset does.
+// Move sets the position from which a connector resumes, like cdcd offsets reset.
 func (c connectWorker) Move(ctx context.Context, name string, to connector.Target) error {
-	cfg, err := c.parsed(ctx, name)
+	cfg, err := c.loadConfig(ctx, name)
 	if err != nil {
 		return err
 	}
 	if err := errors.Join(c.awaitUnplaced(ctx, name), c.awaitEnded(ctx, name)); err != nil {
-		return unavailable(err)
+		return wrapUnavailable(err)
 	}
-	h := &StoredConnector{store: c.store(name), config: cfg, settings: c.settings}
-	if err := h.load(ctx); err != nil {
-		return unavailable(err)
+	h := &StoredConnector{store: c.offsetStore(name), config: cfg, settings: c.settings}
+	if err := h.loadOffsets(ctx); err != nil {
+		return wrapUnavailable(err)
 	}
 	state, err := h.PlanReset(ctx, to)
 	if errors.Is(err, source.ErrNoPlace) || errors.Is(err, binlog.ErrBadGTID) {
@@ -101,12 +104,12 @@ func (c connectWorker) Move(ctx context.Context, name string, to connector.Targe
 	if err != nil {
 		return err
 	}
-	return unavailable(h.Reset(ctx, state))
+	return wrapUnavailable(h.Reset(ctx, state))
 }
 
-// store is how far a connector has got.
-func (c connectWorker) store(name string) offsetStore {
-	var placed offsets.Generation
-	c.node.Read(func(s *offsets.State) { placed = s.Generation(name) })
-	return c.node.Store(name, placed)
+// offsetStore returns the store for a connector's current generation.
+func (c connectWorker) offsetStore(name string) offsetStore {
+	var generation offsets.Generation
+	c.node.Read(func(s *offsets.State) { generation = s.Generation(name) })
+	return c.node.Store(name, generation)
 }

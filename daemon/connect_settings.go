@@ -14,11 +14,12 @@ import (
 	"cdcd/source"
 )
 
-// Settings returns what was stored of connectors before the call. One whose secrets do not
-// open here has no properties among all.
+// Settings returns the stored settings of the named connectors, or of all if names is empty. It
+// reflects every change made before the call. A configuration that this node cannot decrypt is
+// an error if its connector was named, and is otherwise returned empty.
 func (c connectWorker) Settings(ctx context.Context, names ...string) (map[string]connect.Settings, error) {
 	if err := c.node.Sync(ctx); err != nil {
-		return nil, unavailable(err)
+		return nil, wrapUnavailable(err)
 	}
 	stored, all := map[string][]byte{}, map[string]connect.Settings{}
 	c.node.Read(func(s *offsets.State) {
@@ -36,7 +37,7 @@ func (c connectWorker) Settings(ctx context.Context, names ...string) (map[strin
 			settings.Config = opened
 		case len(names) > 0:
 			return nil, err
-		default: // the others are to be seen all the same
+		default: // still list the other connectors
 			settings.Config = property.Map{}
 		}
 		all[name] = settings
@@ -44,28 +45,29 @@ func (c connectWorker) Settings(ctx context.Context, names ...string) (map[strin
 	return all, nil
 }
 
-// Configure seals a configuration, and stores it if the connector still has the revision over.
-func (c connectWorker) Configure(ctx context.Context, name string, config property.Map, over uint64, t offsets.Target) error {
+// Configure encrypts a configuration's secrets and stores it, if the connector's revision still
+// equals expectedRevision.
+func (c connectWorker) Configure(ctx context.Context, name string, config property.Map, expectedRevision uint64, t offsets.Target) error {
 	sealed, err := sealConfig(c.key, name, config)
 	if err != nil {
 		return &connect.Problem{Code: 400, Message: err.Error()}
 	}
 	var revision uint64
-	var known []byte
-	c.node.Read(func(s *offsets.State) { revision, known = s.Revision(name), s.Config(name) })
-	change := offsets.Configure{Connector: name, Config: sealed, Over: over, Target: t}
-	if replaced, err := openConfig(c.key, name, known); err == nil && revision == over {
+	var stored []byte
+	c.node.Read(func(s *offsets.State) { revision, stored = s.Revision(name), s.Config(name) })
+	change := offsets.Configure{Connector: name, Config: sealed, Over: expectedRevision, Target: t}
+	if replaced, err := openConfig(c.key, name, stored); err == nil && revision == expectedRevision {
 		change.Replaces = c.key.Digest(name, replaced)
 	}
 	pending := readConfigChange(c.node, c.key, c.settings.worker(), name, config)
 	if err := c.node.Apply(ctx, change); err != nil {
-		return unavailable(err)
+		return wrapUnavailable(err)
 	}
 	pending.warnAddedTables(context.WithoutCancel(ctx), c.log) // the change is stored, even if the client has disconnected
 	return nil
 }
 
-// Parse reads a configuration as the connector's start does.
+// Parse parses a configuration in the same way as a starting connector.
 func (c connectWorker) Parse(name string, config property.Map) (config.Config, error) {
 	cfg, _, err := c.settings.worker().ParseConfig(name, config)
 	return cfg, err
@@ -80,14 +82,14 @@ func (c connectWorker) Reach(ctx context.Context, cfg config.Config) error {
 	return server.Close()
 }
 
-// Restart has a connector begin anew where it is.
+// Restart restarts a connector.
 func (c connectWorker) Restart(ctx context.Context, name string) error {
-	return unavailable(c.Admin.Restart(ctx, name))
+	return wrapUnavailable(c.Admin.Restart(ctx, name))
 }
 
-// ForgetTopics has the cluster forget which topics a connector has written to.
+// ForgetTopics clears the list of topics that a connector has written to.
 func (c connectWorker) ForgetTopics(ctx context.Context, name string) error {
-	return unavailable(c.node.Apply(ctx, offsets.NoteTopics{Connector: name, Anew: true}))
+	return wrapUnavailable(c.node.Apply(ctx, offsets.NoteTopics{Connector: name, Anew: true}))
 }
 
 // kafkaCluster is the Kafka cluster that the daemon writes to.
@@ -95,20 +97,20 @@ type kafkaCluster struct {
 	config kafka.Config
 
 	mu sync.Mutex // guards id
-	id string     // "" until a broker has told it
+	id string     // empty until fetched from a broker
 }
 
-// clusterIDTimeout is how long a broker may take to tell the id of its cluster.
+// clusterIDTimeout limits the request for the Kafka cluster ID.
 const clusterIDTimeout = 2 * time.Second
 
-// KafkaCluster returns the id of the Kafka cluster, "" while no broker tells it.
+// KafkaCluster returns the Kafka cluster ID, or "" if no broker has responded yet.
 func (c connectWorker) KafkaCluster(ctx context.Context) string {
 	c.kafka.mu.Lock()
 	defer c.kafka.mu.Unlock()
 	if c.kafka.id == "" {
 		ctx, cancel := context.WithTimeout(ctx, clusterIDTimeout)
 		defer cancel()
-		c.kafka.id, _ = kafka.ClusterID(ctx, c.kafka.config) // the next call asks again
+		c.kafka.id, _ = kafka.ClusterID(ctx, c.kafka.config) // the next call retries
 	}
 	return c.kafka.id
 }

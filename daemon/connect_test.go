@@ -28,10 +28,10 @@ func TestConnect_Signal(t *testing.T) {
 	}
 	f(c.Signal(t.Context(), "nobody", signal.Message{Type: "log"}), offsets.ErrUnknownConnector)
 	f(c.Signal(t.Context(), "shop", signal.Message{Type: "log"}), incremental.ErrNotStreaming, cluster.ErrNotStreaming)
-	f(signalError(fmt.Errorf("x: %w", incremental.ErrBusy)), cluster.ErrBusy)
-	f(signalError(incremental.ErrUnsettled), cluster.ErrOutcomeUnknown)
-	f(signalError(cluster.ErrBusy), incremental.ErrBusy)
-	if err := signalError(nil); err != nil {
+	f(translateSignalError(fmt.Errorf("x: %w", incremental.ErrBusy)), cluster.ErrBusy)
+	f(translateSignalError(incremental.ErrUnsettled), cluster.ErrOutcomeUnknown)
+	f(translateSignalError(cluster.ErrBusy), incremental.ErrBusy)
+	if err := translateSignalError(nil); err != nil {
 		t.Error(err)
 	}
 	run := &runner{manager: connector.NewManager(t.Context(), nil)}

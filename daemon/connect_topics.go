@@ -17,16 +17,16 @@ import (
 	"cdcd/sink/target"
 )
 
-// topicsEvery is how often the cluster is told of topics that connectors have begun to
-// write to.
-const topicsEvery = time.Second
+// topicReportInterval is how often newly used topics are stored in the cluster.
+const topicReportInterval = time.Second
 
-// topicsAtOnce is how many one command has at most, whose names have 249 letters at most.
-const topicsAtOnce = 1000
+// maxTopicsPerCommand bounds the size of a raft command. A topic name has at most 249
+// characters.
+const maxTopicsPerCommand = 1000
 
-// topicTracker are the topics that the connectors of this node write to, for Kafka Connect's
-// paths. A round lasts topicsEvery; in each a topic is noted once, so that one that the
-// cluster was told to forget comes back with its next record.
+// topicTracker collects the topics that this node's connectors write to, for the Kafka Connect
+// REST API. It records a topic once in each round of topicReportInterval, so after a reset of
+// the topic list, a topic reappears with its next record.
 type topicTracker struct {
 	round atomic.Uint32
 
@@ -34,8 +34,8 @@ type topicTracker struct {
 	names map[string]map[string]bool
 }
 
-// sinks notes what the sinks write to that open opens.
-func (n *topicTracker) sinks(open connector.SinkOpener) connector.SinkOpener {
+// wrapOpener returns an opener whose sinks record the topics that they write to.
+func (n *topicTracker) wrapOpener(open connector.SinkOpener) connector.SinkOpener {
 	return func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 		s, err := open(ctx, cfg, h)
 		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
@@ -54,9 +54,9 @@ type watchedTransactional struct {
 	topics *topicWatch
 }
 
-// Append is the sink's.
+// Append records the batch's topics and passes the batch to the sink.
 func (w watchedTransactional) Append(ctx context.Context, b *format.Batch) error {
-	w.topics.look(b)
+	w.topics.recordTopics(b)
 	return w.Transactional.Append(ctx, b)
 }
 
@@ -65,20 +65,20 @@ type watchedSink struct {
 	topics *topicWatch
 }
 
-// Append is the sink's.
+// Append records the batch's topics and passes the batch to the sink.
 func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
-	w.topics.look(b)
+	w.topics.recordTopics(b)
 	return w.Sink.Append(ctx, b)
 }
 
-// topicWatch looks at what one sink is given, by one goroutine.
+// topicWatch records the topics of one sink. It is not safe for concurrent use.
 type topicWatch struct {
 	tracker   *topicTracker
 	connector string
-	seen      map[*format.Topic]uint32 // in which round last, counted from 1
+	seen      map[*format.Topic]uint32 // last round that recorded the topic, from 1
 }
 
-func (w *topicWatch) look(b *format.Batch) {
+func (w *topicWatch) recordTopics(b *format.Batch) {
 	round := w.tracker.round.Load() + 1
 	var last *format.Topic
 	for i := range b.Records {
@@ -105,8 +105,8 @@ func (n *topicTracker) add(connector, topic string) {
 	n.names[connector][topic] = true
 }
 
-// take returns what was noted since the last call.
-func (n *topicTracker) take() map[string]map[string]bool {
+// nextRound starts a new round and returns the topics recorded in the previous one.
+func (n *topicTracker) nextRound() map[string]map[string]bool {
 	n.round.Add(1)
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -115,9 +115,9 @@ func (n *topicTracker) take() map[string]map[string]bool {
 	return names
 }
 
-// run tells the cluster until ctx ends, and once more then.
+// run stores new topics periodically, and a last time when ctx ends.
 func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Logger) {
-	tick := time.NewTicker(topicsEvery)
+	tick := time.NewTicker(topicReportInterval)
 	defer tick.Stop()
 	for ended := false; !ended; {
 		select {
@@ -125,18 +125,18 @@ func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Log
 		case <-ctx.Done():
 			ended = true
 		}
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), topicsEvery)
-		if err := n.tell(last, node); err != nil {
-			log.Info("the cluster was not told which topics connectors write to; it will be with their next records", zap.Error(err))
+		storeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), topicReportInterval)
+		if err := n.storeNewTopics(storeCtx, node); err != nil {
+			log.Info("cannot store the connectors' active topics; retrying with their next records", zap.Error(err))
 		}
 		cancel()
 	}
 }
 
-// tell has the cluster know the topics that it does not. Where an earlier release has to
-// read them it is not told.
-func (n *topicTracker) tell(ctx context.Context, node *cluster.Node) error {
-	for connector, topics := range n.take() {
+// storeNewTopics stores the recorded topics that the cluster does not have yet. It stores
+// nothing below Level2, because older nodes could not read the command.
+func (n *topicTracker) storeNewTopics(ctx context.Context, node *cluster.Node) error {
+	for connector, topics := range n.nextRound() {
 		var fresh []string
 		node.Read(func(s *offsets.State) {
 			known := s.Topics(connector)
@@ -147,8 +147,8 @@ func (n *topicTracker) tell(ctx context.Context, node *cluster.Node) error {
 			}
 		})
 		slices.Sort(fresh)
-		for some := range slices.Chunk(fresh, topicsAtOnce) {
-			if err := node.Apply(ctx, offsets.NoteTopics{Connector: connector, Topics: some}); err != nil {
+		for batch := range slices.Chunk(fresh, maxTopicsPerCommand) {
+			if err := node.Apply(ctx, offsets.NoteTopics{Connector: connector, Topics: batch}); err != nil {
 				return err
 			}
 		}

@@ -6,22 +6,23 @@ import (
 	"cdcd/connector/configfile"
 )
 
-// loadConnectors reads the files of the connectors that cdcd.yaml, read from path, names.
-// There are none where it names no folder. With them come the names of files that hold none.
-func loadConnectors(c connectorFiles, path string) (files []configfile.Connector, refused refusals, passedOver []string, err error) {
+// loadConnectors reads the connector files in the configured directory, if there is one. path
+// is the path of cdcd.yaml. It also returns the invalid files, and the names of the files that
+// were skipped because they define no connector.
+func loadConnectors(c connectorFiles, path string) (files []configfile.Connector, rejected rejectedFiles, skipped []string, err error) {
 	if c.Directory == "" {
 		return nil, nil, nil, nil
 	}
-	folder, err := configfile.Reader{All: c.all()}.Folder(c.Directory, path)
+	dir, err := configfile.Reader{All: c.allFormats()}.Folder(c.Directory, path)
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("connectors: %w", err)
 	}
-	for _, f := range folder.Connectors {
+	for _, f := range dir.Connectors {
 		if f.Err != nil {
-			refused = refused.add(f, f.Err)
+			rejected = rejected.add(f, f.Err)
 		} else {
 			files = append(files, f)
 		}
 	}
-	return files, refused, folder.PassedOver, nil
+	return files, rejected, dir.PassedOver, nil
 }

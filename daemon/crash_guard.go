@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// maxStartAttempts is how often a node starts a connector that may have crashed it.
+	// maxStartAttempts is how many times a node starts a connector that may have crashed it.
 	maxStartAttempts = 3
-	// suspectTimeout limits how long one suspect delays the next one.
+	// suspectTimeout limits how long one suspect (see [crashGuard]) delays the start of the
+	// next.
 	suspectTimeout = 5 * time.Minute
 	// A connector that reports an error is waiting for a server, and processes nothing. After
 	// blamelessAfter an exit does not count against it. After yieldAfter the next suspect starts;
@@ -29,7 +30,8 @@ var (
 	errSuspectQueued = errors.New("waiting for another connector to catch up: after an unclean exit, the connectors that were starting are started one at a time")
 )
 
-// startNote counts the attempts to start one revision of a connector that were never cleared.
+// startNote counts the starts of one connector revision that neither became stable nor ended
+// cleanly.
 type startNote struct {
 	Revision uint64 `json:"revision"`
 	Attempts int    `json:"attempts"`
@@ -55,7 +57,7 @@ func (a *attempt) blockedFor(d time.Duration, now time.Time) bool {
 // start one at a time, so that the next exit is blamed on one of them only. Other connectors
 // start at once.
 type crashGuard struct {
-	suspects map[string]startNote // from earlier processes
+	suspects map[string]startNote // loaded from the notes of earlier processes
 	jobs     map[string]connector.Job
 	attempts map[string]*attempt
 }
@@ -74,21 +76,21 @@ func (g *crashGuard) assign(jobs []connector.Job) {
 		if was, ok := previous[j.Name]; ok && was.Generation != j.Generation {
 			delete(g.suspects, j.Name)
 		}
-		g.pardon(j.Name, j.Revision)
+		g.clearSuspect(j.Name, j.Revision)
 	}
 }
 
-// pardon forgets a suspect that is not to run (revision 0), or that has a newer revision: a
-// resume, a restart and a new configuration each raise it. An older revision only means that
-// the node is still replaying raft's log.
-func (g *crashGuard) pardon(name string, revision uint64) {
+// clearSuspect removes a suspect that should no longer run (revision 0) or has a newer
+// revision. A resume, a restart and a new configuration each raise the revision. An older
+// revision only means that the node is still replaying the raft log.
+func (g *crashGuard) clearSuspect(name string, revision uint64) {
 	if revision == 0 || revision > g.suspects[name].Revision {
 		delete(g.suspects, name)
 	}
 }
 
-// observe clears the attempts of connectors that are stable or have ended without a crash.
-func (g *crashGuard) observe(runs []connector.Run, now time.Time) {
+// observeRuns clears the attempts of connectors that are stable or have ended without a crash.
+func (g *crashGuard) observeRuns(runs []connector.Run, now time.Time) {
 	running := map[string]connector.Run{}
 	for _, r := range runs {
 		running[r.Name] = r
@@ -99,10 +101,10 @@ func (g *crashGuard) observe(runs []connector.Run, now time.Time) {
 		switch {
 		case !ok && sameJob(g.jobs[name], a.job): // its predecessor is still stopping
 		case !ok:
-			g.clear(a)
+			g.clearAttempt(a)
 			delete(g.attempts, name)
 		case r.Stable, r.Phase == connector.Failed, r.Phase == connector.Stopped:
-			g.clear(a)
+			g.clearAttempt(a)
 		case r.Reason() == nil, isReadingSecrets(r.Reason()):
 			a.failingSince = time.Time{}
 		case a.failingSince.IsZero():
@@ -111,8 +113,9 @@ func (g *crashGuard) observe(runs []connector.Run, now time.Time) {
 	}
 }
 
-// settled reports whether observe has nothing to do: every attempt is cleared and still assigned.
-func (g *crashGuard) settled() bool {
+// isSettled reports whether observeRuns has nothing to do: every attempt is cleared and still
+// assigned.
+func (g *crashGuard) isSettled() bool {
 	for name, a := range g.attempts {
 		if !a.cleared || !sameJob(g.jobs[name], a.job) {
 			return false
@@ -127,16 +130,16 @@ func isReadingSecrets(reason error) bool {
 	return ok
 }
 
-func (g *crashGuard) clear(a *attempt) {
+func (g *crashGuard) clearAttempt(a *attempt) {
 	a.cleared = true
 	delete(g.suspects, a.job.Name)
 }
 
 // next returns the jobs that may start now: all that are not suspects, and one suspect if no
-// other is on trial. The suspect with the fewest attempts goes first.
+// other suspect is still starting. The suspect with the fewest attempts goes first.
 func (g *crashGuard) next(now time.Time) (jobs []connector.Job) {
 	var queued []connector.Job
-	for _, j := range g.withheld() {
+	for _, j := range g.withheldJobs() {
 		switch n := g.suspects[j.Name].Attempts; {
 		case n == 0:
 			jobs = append(jobs, j)
@@ -144,7 +147,7 @@ func (g *crashGuard) next(now time.Time) (jobs []connector.Job) {
 			queued = append(queued, j)
 		}
 	}
-	if len(queued) == 0 || g.suspectOnTrial(now) {
+	if len(queued) == 0 || g.isSuspectStarting(now) {
 		return jobs
 	}
 	return append(jobs, slices.MinFunc(queued, func(a, b connector.Job) int {
@@ -152,7 +155,7 @@ func (g *crashGuard) next(now time.Time) (jobs []connector.Job) {
 	}))
 }
 
-func (g *crashGuard) suspectOnTrial(now time.Time) bool {
+func (g *crashGuard) isSuspectStarting(now time.Time) bool {
 	for name := range g.suspects {
 		if a, ok := g.attempts[name]; ok && !a.blockedFor(yieldAfter, now) && now.Sub(a.started) < suspectTimeout {
 			return true
@@ -161,15 +164,16 @@ func (g *crashGuard) suspectOnTrial(now time.Time) bool {
 	return false
 }
 
-// start records the attempts. The jobs are among those that admitted returns from now on.
-func (g *crashGuard) start(jobs []connector.Job, now time.Time) {
+// recordStarts records an attempt for each job, after which admittedJobs includes the job.
+func (g *crashGuard) recordStarts(jobs []connector.Job, now time.Time) {
 	for _, j := range jobs {
 		g.attempts[j.Name] = &attempt{job: j, started: now}
 	}
 }
 
-// notes returns what the next process must find if this one exits while jobs are starting.
-func (g *crashGuard) notes(starting []connector.Job, now time.Time) map[string]startNote {
+// notesToSave returns the notes that the next process needs if this one exits while jobs are
+// starting.
+func (g *crashGuard) notesToSave(starting []connector.Job, now time.Time) map[string]startNote {
 	notes := maps.Clone(g.suspects)
 	count := func(j connector.Job) {
 		earlier := g.suspects[j.Name]
@@ -186,17 +190,17 @@ func (g *crashGuard) notes(starting []connector.Job, now time.Time) map[string]s
 	return notes
 }
 
-// admitted returns the jobs to run.
-func (g *crashGuard) admitted() []connector.Job {
-	return g.selectJobs(g.started)
+// admittedJobs returns the jobs to run.
+func (g *crashGuard) admittedJobs() []connector.Job {
+	return g.selectJobs(g.hasStarted)
 }
 
-// withheld returns the jobs that are to run here and have not started.
-func (g *crashGuard) withheld() []connector.Job {
-	return g.selectJobs(func(j connector.Job) bool { return !g.started(j) && !j.HandingOver })
+// withheldJobs returns the jobs that are assigned to this node and have not started.
+func (g *crashGuard) withheldJobs() []connector.Job {
+	return g.selectJobs(func(j connector.Job) bool { return !g.hasStarted(j) && !j.HandingOver })
 }
 
-func (g *crashGuard) started(j connector.Job) bool {
+func (g *crashGuard) hasStarted(j connector.Job) bool {
 	a, ok := g.attempts[j.Name]
 	return ok && sameJob(a.job, j)
 }

@@ -49,15 +49,15 @@ func (n *guardedNode) assign() {
 func (n *guardedNode) step(d time.Duration) {
 	n.now = n.now.Add(d)
 	var runs []connector.Run
-	for _, j := range n.guard.admitted() {
+	for _, j := range n.guard.admittedJobs() {
 		r := n.runs[j.Name]
 		r.Job = j
 		runs = append(runs, r)
 	}
-	n.guard.observe(runs, n.now)
+	n.guard.observeRuns(runs, n.now)
 	starting := n.guard.next(n.now)
-	n.disk = n.guard.notes(starting, n.now)
-	n.guard.start(starting, n.now)
+	n.disk = n.guard.notesToSave(starting, n.now)
+	n.guard.recordStarts(starting, n.now)
 }
 
 func (n *guardedNode) catchUp(name string) {
@@ -68,7 +68,7 @@ func (n *guardedNode) catchUp(name string) {
 func (n *guardedNode) wantRunning(want string) {
 	n.t.Helper()
 	var names []string
-	for _, j := range n.guard.admitted() {
+	for _, j := range n.guard.admittedJobs() {
 		names = append(names, j.Name)
 	}
 	if got := strings.Join(names, " "); got != want {
@@ -104,7 +104,7 @@ func TestCrashGuard_WhatEndsTheFailure(t *testing.T) {
 		want   string
 	}{
 		"resume":                   {func(n *guardedNode) { n.jobs[0].Revision++ }, "bad"},
-		"pause and resume":         {func(n *guardedNode) { n.guard.pardon("bad", 0) }, "bad"},
+		"pause and resume":         {func(n *guardedNode) { n.guard.clearSuspect("bad", 0) }, "bad"},
 		"both in one assignment":   {func(n *guardedNode) { n.jobs[0].Generation += 2 }, "bad"},
 		"an hour":                  {func(n *guardedNode) { n.step(time.Hour) }, ""},
 		"replay of an old version": {func(n *guardedNode) { n.jobs[0].Revision-- }, ""},

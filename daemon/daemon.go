@@ -24,12 +24,12 @@ import (
 
 // Daemon is a running node: raft, connectors, HTTP.
 type Daemon struct {
-	log    *zap.Logger
-	node   *cluster.Node
-	runner *runner
-	server *api.Server
-	data   string // the node's folder
-	worker config.Worker
+	log     *zap.Logger
+	node    *cluster.Node
+	runner  *runner
+	server  *api.Server
+	dataDir string
+	worker  config.Worker
 
 	loggers      connect.Loggers
 	topics       topicTracker
@@ -37,42 +37,42 @@ type Daemon struct {
 	stopTracking context.CancelFunc // stops topics and monitors
 	tracking     sync.WaitGroup
 
-	refused          refusals
-	unresolved       *error                // why this node runs no connectors until its next start
-	submitted        atomic.Bool           // the cluster has the connectors of this node's files
+	rejected         rejectedFiles
+	unresolved       *error                // unresolved references that cordon the node until restart
+	submitted        atomic.Bool           // this node's connector files have been submitted
 	cordoned         atomic.Pointer[error] // why this node cannot run all connectors
-	stopResubmitting context.CancelFunc    // ends settling
+	stopResubmitting context.CancelFunc
 	resubmitting     sync.WaitGroup
 
-	// deferred are the files that are refused until the cluster is finalized.
-	deferred atomic.Pointer[refusals]
+	// deferred holds the connector files that cannot be stored until the cluster is finalized.
+	deferred atomic.Pointer[rejectedFiles]
 
-	fatal chan error // what ends the process: the node's disk
+	fatal chan error // receives a disk error, which ends the process
 }
 
-// Start starts a node. It answers HTTP from early on; the connectors come
-// when it has found its cluster.
+// Start starts a node. The HTTP server starts early; connectors start once the node has joined
+// its cluster.
 func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	d := &Daemon{data: s.Config.Node.Data, worker: s.worker(), refused: s.refused, fatal: make(chan error, 1)}
-	log = log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return leveled{c, &d.loggers} }))
+	d := &Daemon{dataDir: s.Config.Node.Data, worker: s.worker(), rejected: s.rejected, fatal: make(chan error, 1)}
+	log = log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return levelFilterCore{c, &d.loggers} }))
 	d.log = log
 	key, err := secretKey(s.Config, s.files)
 	if err != nil {
 		return nil, err
 	}
-	rules, err := s.Config.HTTP.rules(s.worker().References)
+	rules, err := s.Config.HTTP.accessRules(s.worker().References)
 	if err != nil {
 		return nil, err
 	}
-	s.refused.log(log)
-	if err := d.open(ctx, s.Config, registry); err != nil {
+	s.rejected.logErrors(log)
+	if err := d.startRaft(ctx, s.Config, registry); err != nil {
 		return nil, err
 	}
 	login := newKafkaLogin(s)
-	d.runner = newRunner(ctx, d, d.topics.sinks(login.sinks), login.topics, key, registry)
-	if err := d.serve(ctx, s, rules, registry); err != nil {
+	d.runner = newRunner(ctx, d, d.topics.wrapOpener(login.openSink), login.openTopic, key, registry)
+	if err := d.startHTTP(ctx, s, rules, registry); err != nil {
 		return nil, errors.Join(err, d.Stop(ctx))
 	}
 	if err := d.run(ctx, key, s.files); err != nil {
@@ -81,12 +81,12 @@ func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	return d, nil
 }
 
-// open starts raft.
-func (d *Daemon) open(ctx context.Context, cfg Config, registry *prometheus.Registry) (err error) {
+// startRaft starts raft.
+func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus.Registry) (err error) {
 	c := cfg.ClusterConfig()
 	c.Logger, c.Registerer = d.log.Named("cluster"), registry
 	c.OnFatal = func(err error) { d.fatal <- err }
-	c.SourceReports = d.monitors.reports
+	c.SourceReports = d.monitors.sourceReports
 	if d.node, err = cluster.Open(ctx, c); err != nil {
 		return err
 	}
@@ -94,33 +94,33 @@ func (d *Daemon) open(ctx context.Context, cfg Config, registry *prometheus.Regi
 	return nil
 }
 
-// run offers the node to the cluster, and the connectors of its files.
+// run makes the node available for connectors and submits its connector files to the cluster.
 func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.Connector) error {
 	d.node.Run(ctx, d.runner)
-	noting, unnote := context.WithCancel(context.WithoutCancel(ctx))
-	d.stopTracking = unnote
-	d.tracking.Go(func() { d.topics.run(noting, d.node, d.log) })
+	trackingCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	d.stopTracking = cancel
+	d.tracking.Go(func() { d.topics.run(trackingCtx, d.node, d.log) })
 	if err := d.node.WaitLeader(ctx); err != nil {
 		return fmt.Errorf("wait for a leader: %w", err)
 	}
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
-	s := submission{to: d.node, key: key, data: d.data, log: d.log, refused: d.refused, worker: d.runner.worker, good: func(ctx context.Context, connector string) (bool, error) {
+	s := submission{registry: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
 		v, err := d.node.LeaderView(ctx)
-		return err == nil && opensElsewhere(v, connector), err
+		return err == nil && decryptsOnOtherNodes(v, connector), err
 	}}
-	d.tracking.Go(func() { d.monitors.run(noting, d.node, key, d.worker, d.log) }) // the state is current now
+	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, d.log) }) // the state is current now
 	if err := d.checkReferences(ctx, s); err != nil {
 		return err
 	}
-	waiting, err := s.submit(ctx, files)
+	waiting, err := s.submitFiles(ctx, files)
 	if err != nil {
 		return err
 	}
 	if len(waiting) > 0 {
 		ctx, d.stopResubmitting = context.WithCancel(ctx)
-		d.resubmitting.Go(func() { d.resubmit(ctx, s, files, waiting) })
+		d.resubmitting.Go(func() { d.resubmitFiles(ctx, s, files, waiting) })
 	}
 	if err := d.node.Sync(ctx); err != nil {
 		return err
@@ -129,8 +129,8 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	return nil
 }
 
-// serve answers HTTP.
-func (d *Daemon) serve(ctx context.Context, s Settings, rules access.Rules, registry *prometheus.Registry) (err error) {
+// startHTTP starts the HTTP server.
+func (d *Daemon) startHTTP(ctx context.Context, s Settings, rules access.Rules, registry *prometheus.Registry) (err error) {
 	d.server, err = api.Open(ctx, api.Config{
 		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components,
 		Cluster:    func(ctx context.Context) any { return d.node.View(ctx) },
@@ -144,13 +144,13 @@ func (d *Daemon) serve(ctx context.Context, s Settings, rules access.Rules, regi
 	return nil
 }
 
-// Addr returns the address on which the daemon answers HTTP.
+// Addr returns the address of the daemon's HTTP server.
 func (d *Daemon) Addr() string { return d.server.Addr() }
 
-// Node returns the daemon's member of the cluster.
+// Node returns the daemon's cluster node.
 func (d *Daemon) Node() *cluster.Node { return d.node }
 
-// Wait returns nil when ctx ends, or what ends the process.
+// Wait blocks until ctx ends or a fatal error occurs. It returns the fatal error, or nil.
 func (d *Daemon) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -160,15 +160,15 @@ func (d *Daemon) Wait(ctx context.Context) error {
 	}
 }
 
-// How long answers under way, and handing over, may take when the process ends.
+// Shutdown timeouts for in-flight HTTP requests and for handing over connectors.
 const (
 	httpShutdownTimeout = time.Second
 	handOverTimeout     = 5 * time.Second
 )
 
-// Stop ends everything: first the connectors, which other nodes take over, since
-// what they deliver on the way out still moves their offsets; then raft. HTTP
-// answers until then. It has its own timeouts: ctx may have ended.
+// Stop shuts down the node. It first hands the connectors over to other nodes, because their
+// final records still advance the offsets in raft. It then stops raft, and the HTTP server
+// last. Stop uses its own timeouts, so ctx may already be cancelled.
 func (d *Daemon) Stop(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	var errs []error

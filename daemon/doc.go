@@ -9,16 +9,16 @@
 // deletes connectors. [StoredConnector] reads and edits a connector's offsets and tables.
 //
 //	cdcd.yaml          config*.go, settings.go
-//	connectors' files  connector_file.go  reading them; refused.go has the invalid ones
+//	connectors' files  connector_file.go  reading them; rejected_files.go lists the invalid ones
 //	                   submit*.go         storing them in the cluster; resubmit.go retries
 //	                   seal.go            encrypting their passwords
 //	                   references.go      secrets that this node cannot resolve
 //	running            daemon.go          start and stop
-//	                   runner.go          implements cluster.Runner; load.go measures
+//	                   runner.go          implements cluster.Runner; load.go measures read rates
 //	                   store.go           implements connector.Store
-//	                   errors.go          translates errors between the two packages
+//	                   errors.go          translates errors between cluster and connector
 //	                   table_cache.go     definitions that connectors share; gc.go
-//	                   kafka_login.go     credentials that change
+//	                   kafka_login.go     reloads rotated credentials
 //	HTTP               connect*.go        the worker of Kafka Connect's REST API
 //	                   health.go          /readyz and /status; progress.go for snapshots
 //	                   metrics.go         the connectors' part of /metrics

@@ -9,17 +9,17 @@ import (
 	"cdcd/connector/incremental"
 )
 
-// unavailable says in the connector's words that nobody answers.
-func unavailable(err error) error {
+// wrapUnavailable adds [connector.ErrUnavailable] to errors that mean that no leader responded.
+func wrapUnavailable(err error) error {
 	if errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrOutcomeUnknown) {
 		return fmt.Errorf("%w: %w", connector.ErrUnavailable, err)
 	}
 	return err
 }
 
-// signalError is what becomes of a signal, in the words of the cluster and in those of the
-// connector, whichever it is said in.
-func signalError(err error) error {
+// translateSignalError makes a signal delivery error match the equivalent sentinels of both
+// package cluster and package incremental.
+func translateSignalError(err error) error {
 	for _, both := range [][2]error{
 		{cluster.ErrNotStreaming, incremental.ErrNotStreaming},
 		{cluster.ErrBusy, incremental.ErrBusy},
@@ -33,11 +33,11 @@ func signalError(err error) error {
 	return err
 }
 
-// translatedError is an error that is known under two names.
+// translatedError is an error that matches two equivalent sentinel errors.
 type translatedError struct {
 	error
-	is [2]error
+	sentinels [2]error
 }
 
-// Unwrap returns the error and its names.
-func (e *translatedError) Unwrap() []error { return []error{e.error, e.is[0], e.is[1]} }
+// Unwrap returns the error and both sentinels.
+func (e *translatedError) Unwrap() []error { return []error{e.error, e.sentinels[0], e.sentinels[1]} }

@@ -5,35 +5,34 @@ import (
 	"sync"
 )
 
-// bulkGCPercent is how much garbage there may be, in percent of what is in use, while
-// thousands of tables are stored or taken from the store: their forms on the way are
-// garbage at once, and would double the memory of the process for a second's work.
+// bulkGCPercent is the GOGC value used while thousands of tables are stored or loaded. Their
+// temporary encodings would otherwise double the memory of the process for a second's work.
 const bulkGCPercent = 50
 
-// gcTuner has the collector run more often while anybody in the process asks for it. Its
-// methods may be called concurrently.
+// gcTuner lowers GOGC while at least one caller needs it. Its methods may be called
+// concurrently.
 type gcTuner struct {
-	mu     sync.Mutex
-	users  int
-	before int // what the percentage was (GOGC)
+	mu           sync.Mutex
+	users        int
+	savedPercent int // the GOGC value to restore
 }
 
-// begin asks for it until end is called.
-func (t *gcTuner) begin() (end func()) {
+// lowerPercent lowers GOGC until end is called.
+func (t *gcTuner) lowerPercent() (end func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.users++; t.users == 1 {
-		if t.before = debug.SetGCPercent(bulkGCPercent); t.before < bulkGCPercent { // or none, where memory is limited
-			debug.SetGCPercent(t.before)
+		if t.savedPercent = debug.SetGCPercent(bulkGCPercent); t.savedPercent < bulkGCPercent { // already lower, or off with a memory limit
+			debug.SetGCPercent(t.savedPercent)
 		}
 	}
-	return sync.OnceFunc(t.end)
+	return sync.OnceFunc(t.restorePercent)
 }
 
-func (t *gcTuner) end() {
+func (t *gcTuner) restorePercent() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.users--; t.users == 0 {
-		debug.SetGCPercent(t.before)
+		debug.SetGCPercent(t.savedPercent)
 	}
 }

@@ -17,7 +17,7 @@ func TestGCTuner(t *testing.T) {
 		t.Helper()
 		defer debug.SetGCPercent(debug.SetGCPercent(before))
 		var th gcTuner
-		first, second := th.begin(), th.begin()
+		first, second := th.lowerPercent(), th.lowerPercent()
 		first()
 		first() // counts once
 		if got := percent(); got != during {

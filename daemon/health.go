@@ -10,37 +10,38 @@ import (
 	"cdcd/offsets"
 )
 
-// Components is what /readyz asks and /status shows of this node, by name: the
-// connectors are those that it runs now, those that it is to run, or that are placed
-// nowhere yet, and those whose files are refused.
+// Components returns the components of /readyz and /status, keyed by name. They include the
+// connectors that run on this node, are assigned to it or are still unassigned, and the
+// connectors whose files were rejected.
 func (d *Daemon) Components() map[string]api.Component {
 	out := map[string]api.Component{"cluster": nodeComponent{d.node, d.submitted.Load(), d.cordoned.Load()}}
-	why := d.node.Ready() // without a leader nothing starts
+	reason := d.node.Ready() // without a leader nothing starts
 	for _, name := range d.node.Awaited() {
-		out[ConnectorPrefix+name] = ConnectorComponent{connector.Run{Status: connector.Status{Phase: connector.Starting, Err: why}, LagSeconds: -1}}
+		out[ConnectorPrefix+name] = ConnectorComponent{connector.Run{Status: connector.Status{Phase: connector.Starting, Err: reason}, LagSeconds: -1}}
 	}
-	for _, r := range append(d.runner.starter.crashLoopsWithoutGrant(), d.runner.starter.runs()...) {
+	for _, r := range append(d.runner.starter.crashLoopsWithoutGrant(), d.runner.starter.listRuns()...) {
 		out[ConnectorPrefix+r.Name] = ConnectorComponent{r}
 	}
 	d.monitors.addComponents(out)
 	d.node.Read(func(s *offsets.State) {
 		stored := func(name string) bool { return s.Config(name) != nil }
-		d.refused.show(out, stored)
+		d.rejected.addComponents(out, stored)
 		if deferred := d.deferred.Load(); deferred != nil {
-			deferred.show(out, stored)
+			deferred.addComponents(out, stored)
 		}
 	})
 	return out
 }
 
-// nodeComponent shows a node; only the type of its status differs.
+// nodeComponent adapts a cluster node to [api.Component].
 type nodeComponent struct {
 	*cluster.Node
 	submitted bool
-	cordoned  *error // why it cannot run all connectors
+	cordoned  *error // why the node cannot run all connectors
 }
 
-// Ready returns why the node takes no part, or does not know all connectors yet.
+// Ready returns an error if the node is not participating in the cluster, is cordoned, or has
+// not submitted its connector files yet.
 func (n nodeComponent) Ready() error {
 	err := n.Node.Ready()
 	if expired := n.CheckCertificate(); expired != nil {
@@ -54,19 +55,19 @@ func (n nodeComponent) Ready() error {
 	case n.submitted:
 		return nil
 	}
-	return errors.New("the connectors are being given to the cluster")
+	return errors.New("the connector files are still being submitted to the cluster")
 }
 
 // Status returns the node's view of the cluster.
 func (n nodeComponent) Status() any { return n.Node.Status() }
 
-// failedComponent is a part that exists only while it is not ready.
+// failedComponent is a component that is listed only while it has an error.
 type failedComponent struct{ err error }
 
-// Ready returns the reason.
+// Ready returns the error.
 func (c failedComponent) Ready() error { return c.err }
 
-// Status returns the reason as text.
+// Status returns the error message.
 func (c failedComponent) Status() any {
 	return struct {
 		Error string `json:"error"`
@@ -78,10 +79,11 @@ type ConnectorComponent struct{ connector.Run }
 
 var _ api.Notifier = ConnectorComponent{}
 
-// Ready returns why the connector does not stream, or what its server does not log.
+// Ready returns an error if the connector is not streaming or its server omits changes from the
+// binlog.
 func (c ConnectorComponent) Ready() error { return c.Run.Ready() }
 
-// ConnectorStatus is what /status says of a connector that runs on the node.
+// ConnectorStatus is the /status entry of a connector that runs on the node.
 type ConnectorStatus struct {
 	Phase    connector.Phase `json:"phase"`
 	Gen      uint64          `json:"generation"`
@@ -90,17 +92,17 @@ type ConnectorStatus struct {
 	Sink     string          `json:"sink,omitempty"`
 	N        uint64          `json:"n"`
 	Position string          `json:"position"`
-	// LagSeconds is the age of the last event read, -1 while none is.
+	// LagSeconds is the age of the last event read, or -1 if none has been read.
 	LagSeconds float64 `json:"lagSeconds"`
 	// CommitLagSeconds is the age of the oldest change that was read and is not committed
 	// in Kafka, 0 while there is none.
 	CommitLagSeconds float64           `json:"commitLagSeconds"`
 	Snapshot         *SnapshotProgress `json:"snapshot,omitempty"`
-	// Incremental is what signals have asked for and is not copied yet.
+	// Incremental is the progress of the unfinished incremental snapshots.
 	Incremental *IncrementalProgress `json:"incrementalSnapshot,omitempty"`
 }
 
-// Status returns where the connector stands, errors as text.
+// Status returns a [ConnectorStatus].
 func (c ConnectorComponent) Status() any {
 	s := c.Run.Status
 	text := func(err error) string {
@@ -116,10 +118,10 @@ func (c ConnectorComponent) Status() any {
 	}
 }
 
-// Notifications returns the last ones of this process.
+// Notifications returns the connector's most recent notifications in this process.
 func (c ConnectorComponent) Notifications() any {
 	return append([]connector.Notified{}, c.Run.Notifications...)
 }
 
-// ConnectorPrefix is how the parts of a node are called that are connectors.
+// ConnectorPrefix is the prefix of a connector's component name.
 const ConnectorPrefix = status.ConnectorPrefix

@@ -13,9 +13,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// kafkaLogin has connectors reach the Kafka cluster of cdcd.yaml. When it refuses the login,
-// the references there are read again for whoever connects next: a password may have been
-// changed where they lead. The methods may be called concurrently.
+// kafkaLogin opens connections to the Kafka cluster of cdcd.yaml. If Kafka rejects the
+// credentials, it resolves their references again for the next connection, because the password
+// may have been rotated. Its methods may be called concurrently.
 type kafkaLogin struct {
 	mu       sync.Mutex // guards settings
 	settings Settings
@@ -25,34 +25,35 @@ func newKafkaLogin(s Settings) *kafkaLogin {
 	return &kafkaLogin{settings: Settings{Config: s.Config, Kafka: s.Kafka, knownBrokers: &kafka.Clusters{}}}
 }
 
-func (k *kafkaLogin) current() Settings {
+func (k *kafkaLogin) currentSettings() Settings {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.settings
 }
 
-// sinks is a [connector.SinkOpener].
-func (k *kafkaLogin) sinks(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
-	out, err := k.current().target(cfg).Open(ctx, h)
+// openSink is a [connector.SinkOpener].
+func (k *kafkaLogin) openSink(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
+	out, err := k.currentSettings().sinkTarget(cfg).Open(ctx, h)
 	if kafka.Unauthorized(err) {
-		k.reread()
+		k.reloadCredentials()
 	}
 	return out, err
 }
 
-// topics is a [connector.TopicOpener].
-func (k *kafkaLogin) topics(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
-	return incremental.KafkaTopics(k.current().Kafka)(t, log)
+// openTopic is a [connector.TopicOpener].
+func (k *kafkaLogin) openTopic(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
+	return incremental.KafkaTopics(k.currentSettings().Kafka)(t, log)
 }
 
-// reread takes up another login. The cluster stays the one that the records went to.
-func (k *kafkaLogin) reread() {
-	cfg := k.current().Config
-	now, err := kafka.ReadProperties("kafka.", cfg.Kafka, cfg.ConnectorWorker().References.Resolve)
+// reloadCredentials resolves the SASL credentials again. It keeps the other settings, so that
+// records still go to the same Kafka cluster.
+func (k *kafkaLogin) reloadCredentials() {
+	cfg := k.currentSettings().Config
+	reloaded, err := kafka.ReadProperties("kafka.", cfg.Kafka, cfg.ConnectorWorker().References.Resolve)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if old := k.settings.Kafka.SASL; err != nil || now.SASL.User == old.User && now.SASL.Password == old.Password && now.SASL.OAuth == nil {
-		return // the refusal says what is wrong
+	if old := k.settings.Kafka.SASL; err != nil || reloaded.SASL.User == old.User && reloaded.SASL.Password == old.Password && reloaded.SASL.OAuth == nil {
+		return // the caller reports the authentication error
 	}
-	k.settings.Kafka.SASL = now.SASL
+	k.settings.Kafka.SASL = reloaded.SASL
 }

@@ -49,7 +49,7 @@ func TestKafkaLogin_Reread(t *testing.T) {
 	}
 	login := newKafkaLogin(s)
 	open := func() error {
-		out, err := login.sinks(t.Context(), cfg, target.Hooks{Health: func(error) {}})
+		out, err := login.openSink(t.Context(), cfg, target.Hooks{Health: func(error) {}})
 		if err == nil {
 			err = out.Close()
 		}

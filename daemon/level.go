@@ -51,13 +51,13 @@ func withoutName(props property.Map) property.Map {
 	return props
 }
 
-// checkFileLevel returns an offsets.ErrLevel if a file cannot replace the stored
-// configuration, or nil, before the cluster is finalized.
+// checkFileLevel returns an offsets.ErrLevel if a file cannot be stored before the cluster is
+// finalized. stored is the current configuration, or nil.
 func (s submission) checkFileLevel(f configfile.Connector, stored []byte) error {
 	if stored != nil && equalExceptSealed(s.key, f, stored) {
 		return nil
 	}
-	if err := checkLevel(s.to, s.worker, f.Config); err != nil {
+	if err := checkLevel(s.registry, s.worker, f.Config); err != nil {
 		return fmt.Errorf("%s: %w:\n%w", f.Path, offsets.ErrLevel, err)
 	}
 	return nil

@@ -7,27 +7,27 @@ import (
 	"cdcd/connector"
 )
 
-// loadWindow is over which time a load is averaged.
+// loadWindow is the period over which a connector's load is averaged.
 const loadWindow = 30 * time.Second
 
-// load is how many bytes a second a connector reads, averaged.
-type load struct {
+// loadAverage is the moving average of the bytes per second that a connector reads.
+type loadAverage struct {
 	bytes uint64
 	at    time.Time
 	rate  float64
 }
 
-// load measures what a connector read since the last call.
-func (r *runner) load(run connector.Run) float64 {
+// measureLoad updates and returns a connector's average read rate.
+func (r *runner) measureLoad(run connector.Run) float64 {
 	l, ok := r.loads[run.Name]
 	if !ok {
-		l = &load{bytes: run.SourceBytes, at: time.Now()}
+		l = &loadAverage{bytes: run.SourceBytes, at: time.Now()}
 		r.loads[run.Name] = l
 	}
-	return l.measure(run.SourceBytes, time.Now())
+	return l.update(run.SourceBytes, time.Now())
 }
 
-func (l *load) measure(bytes uint64, now time.Time) float64 {
+func (l *loadAverage) update(bytes uint64, now time.Time) float64 {
 	elapsed := now.Sub(l.at)
 	if elapsed <= 0 {
 		return l.rate

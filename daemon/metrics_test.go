@@ -15,13 +15,13 @@ func TestConnectorMetrics(t *testing.T) {
 	all := &connectorMetrics{}
 	registry.MustRegister(all)
 	shop := config.Config{Name: "shop", MetricTags: map[string]string{"team": "a"}}
-	first := all.of(shop)
-	all.of(config.Config{Name: "crm"})
-	if all.of(shop) != first {
+	first := all.forConnector(shop)
+	all.forConnector(config.Config{Name: "crm"})
+	if all.forConnector(shop) != first {
 		t.Error("a connector that runs again has other metrics")
 	}
 	shop.MetricTags = map[string]string{"stage": "b"}
-	if all.of(shop) == first {
+	if all.forConnector(shop) == first {
 		t.Error("a connector with other tags has the old metrics")
 	}
 	families, err := registry.Gather()

@@ -37,11 +37,11 @@ type runningMonitor struct {
 	stop context.CancelFunc
 }
 
-// monitorTarget is the state of a connector whose change calls for an immediate check.
+// monitorTarget holds the connector state that triggers an immediate check when it changes.
 type monitorTarget struct {
 	configVersion
 
-	placed      bool // on this node
+	placed      bool // the connector is placed on this node
 	hasPosition bool
 }
 
@@ -103,8 +103,8 @@ func monitorTargets(node *cluster.Node) map[string]monitorTarget {
 	return targets
 }
 
-// each calls f for every connector that has been checked.
-func (m *monitors) each(f func(name string, s *monitor.Status, placed bool)) {
+// forEachStatus calls f for every connector that has been checked.
+func (m *monitors) forEachStatus(f func(name string, s *monitor.Status, placed bool)) {
 	running := m.running.Load()
 	if running == nil {
 		return
@@ -121,16 +121,17 @@ func (m *monitors) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements [prometheus.Collector].
 func (m *monitors) Collect(to chan<- prometheus.Metric) {
-	m.each(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
+	m.forEachStatus(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
 }
 
-// maxReportedWarnings bounds the size of a heartbeat. A server may have 256 channels.
+// maxReportedWarnings bounds the size of a heartbeat. A server may have 256 replication
+// channels.
 const maxReportedWarnings = 16
 
-// reports returns the results for the leader.
-func (m *monitors) reports() map[string]*cluster.SourceReport {
+// sourceReports returns the monitoring results to send to the leader.
+func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 	all := map[string]*cluster.SourceReport{}
-	m.each(func(name string, s *monitor.Status, _ bool) {
+	m.forEachStatus(func(name string, s *monitor.Status, _ bool) {
 		r := &cluster.SourceReport{Replication: s.Replication()}
 		for _, c := range s.Channels {
 			if lag := c.Lag.Seconds(); lag >= 0 && (r.ReplicaLagSeconds == nil || lag > *r.ReplicaLagSeconds) {
@@ -149,10 +150,11 @@ func (m *monitors) reports() map[string]*cluster.SourceReport {
 	return all
 }
 
-// addComponents adds a part for each connector of this node whose server withholds changes.
-// It is separate from the connector's own report, because moving the connector would not help.
+// addComponents adds a failed component for each connector of this node whose server has a
+// problem that blocks changes. It is separate from the connector's own report, because moving
+// the connector would not help.
 func (m *monitors) addComponents(parts map[string]api.Component) {
-	m.each(func(name string, s *monitor.Status, placed bool) {
+	m.forEachStatus(func(name string, s *monitor.Status, placed bool) {
 		var errs []error
 		for _, p := range s.Problems {
 			if p.Blocking {
@@ -173,7 +175,7 @@ type monitoredConnector struct {
 	name   string
 
 	parsed  *monitor.Config
-	version configVersion // the one that was parsed
+	version configVersion // the version that parsed was built from
 }
 
 // Config parses each version once, since resolving a reference may call a secret store.

@@ -7,69 +7,70 @@ import (
 	"cdcd/snapshot"
 )
 
-// Progress is how far the copy of rows is: of one table, or of all. /status has it,
-// and cdcd status and cdcd tail draw it.
+// Progress is the snapshot progress of one table or of all tables. It appears in /status, and
+// cdcd status and cdcd tail display it.
 type Progress struct {
 	Complete bool  `json:"complete"`
 	Percent  int   `json:"percent"`
 	Rows     int64 `json:"rows"`
-	// Expected is how many rows there are, by the estimate of the server; 0 is not known.
+	// Expected is the server's estimate of the row count, or 0 if unknown.
 	Expected      int64   `json:"expected,omitempty"`
 	Bytes         int64   `json:"bytes"`
-	Seconds       float64 `json:"seconds"` // since it began
+	Seconds       float64 `json:"seconds"` // elapsed time
 	RowsPerSecond float64 `json:"rowsPerSecond"`
 	SecondsLeft   float64 `json:"secondsLeft,omitempty"`
 }
 
-// SnapshotProgress is how far the copy of existing rows is.
+// SnapshotProgress is the progress of an initial or blocking snapshot.
 type SnapshotProgress struct {
 	Progress
 	Running    bool            `json:"running"`
 	Tables     int             `json:"tables"`
 	TablesLeft int             `json:"tablesLeft"`
-	OfTables   []TableProgress `json:"ofTables"` // in the order of copying
+	OfTables   []TableProgress `json:"ofTables"` // in snapshot order
 }
 
-// TableProgress is that of one table.
+// TableProgress is the snapshot progress of one table.
 type TableProgress struct {
 	Table string `json:"table"`
 	Progress
 }
 
-// SnapshotProgressOf is nil where nothing is copied.
+// SnapshotProgressOf converts a snapshot's status. It returns nil if s is nil.
 func SnapshotProgressOf(s *snapshot.Status) *SnapshotProgress {
 	if s == nil {
 		return nil
 	}
-	out := &SnapshotProgress{Progress: counted(s.Count), Running: s.Ended.IsZero(), Tables: s.Tables, TablesLeft: s.Remaining, OfTables: []TableProgress{}}
+	out := &SnapshotProgress{Progress: progressFromCount(s.Count), Running: s.Ended.IsZero(), Tables: s.Tables, TablesLeft: s.Remaining, OfTables: []TableProgress{}}
 	for _, t := range s.Of {
-		out.OfTables = append(out.OfTables, TableProgress{t.ID.String(), counted(t.Count)})
+		out.OfTables = append(out.OfTables, TableProgress{t.ID.String(), progressFromCount(t.Count)})
 	}
 	return out
 }
 
-func counted(c snapshot.Count) Progress {
+func progressFromCount(c snapshot.Count) Progress {
 	return Progress{
 		Complete: c.Complete, Percent: int(100 * c.Share()), Rows: c.Rows, Expected: c.Expected, Bytes: c.Bytes,
 		Seconds: math.Round(10*c.Took().Seconds()) / 10, RowsPerSecond: math.Round(c.Speed()), SecondsLeft: c.Left().Seconds(),
 	}
 }
 
-// IncrementalProgress is how far an incremental snapshot is.
+// IncrementalProgress is the progress of an incremental snapshot.
 type IncrementalProgress struct {
 	Paused bool               `json:"paused"`
-	Tables []IncrementalTable `json:"tables"` // those that are being copied first
+	Tables []IncrementalTable `json:"tables"` // tables in progress come first
 }
 
-// IncrementalTable is that of one table.
+// IncrementalTable is the incremental snapshot progress of one table.
 type IncrementalTable struct {
 	Table    string `json:"table"`
 	Signal   string `json:"signal"`
 	Rows     int64  `json:"rows"`
-	Expected int64  `json:"expected,omitempty"` // as that of progress; not where a condition leaves rows out
+	Expected int64  `json:"expected,omitempty"` // estimated rows; 0 if the snapshot has a filter
 }
 
-// IncrementalProgressOf is nil where nothing waits.
+// IncrementalProgressOf returns the incremental snapshot progress, or nil if no table is
+// pending.
 func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
 	if s == nil || len(s.Tables) == 0 {
 		return nil
@@ -85,5 +86,5 @@ func IncrementalProgressOf(s *event.Signals) *IncrementalProgress {
 	return out
 }
 
-// Begun tells whether something of it was read.
+// Begun reports whether the snapshot has read any rows or is complete.
 func (p Progress) Begun() bool { return p.Rows > 0 || p.Complete }

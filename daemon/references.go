@@ -11,13 +11,14 @@ import (
 	"cdcd/offsets"
 )
 
-// errUnresolved is a fault of this node alone: others may have what it lacks.
-var errUnresolved = errors.New("what its configuration refers to is not on this node, which runs no connectors for that reason: put it there and restart the node")
+// errUnresolved applies only to this node: other nodes may have the missing file or variable.
+var errUnresolved = errors.New("a reference in the configuration cannot be resolved on this node, so the node runs no connectors; " +
+	"provide the missing file or variable and restart the node")
 
-// checkReferences keeps connectors off this node, for as long as the process runs, where one of them
-// would fail here for want of a file or a variable, and other nodes may run it.
+// checkReferences cordons this node until it restarts, if a connector would fail here because
+// of a missing file or variable and the cluster has other nodes.
 func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
-	names := s.unresolved()
+	names := s.unresolvedConnectors()
 	if len(names) == 0 {
 		return nil
 	}
@@ -25,18 +26,19 @@ func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
 	if err != nil || len(v.Members) < 2 {
 		return err
 	}
-	why := fmt.Errorf("connector %s: %w", strings.Join(names, ", "), errUnresolved)
-	d.unresolved = &why
-	d.cordon(nil)
+	reason := fmt.Errorf("connector %s: %w", strings.Join(names, ", "), errUnresolved)
+	d.unresolved = &reason
+	d.updateCordon(nil)
 	return nil
 }
 
-// unresolved returns which connectors that are to run have references that lead nowhere
-// on this node. Their files, which have the same, were refused.
-func (s submission) unresolved() (names []string) {
-	for _, r := range s.refused {
+// unresolvedConnectors returns the connectors that should run but have references that this
+// node cannot resolve. Their files contain the same references, so only rejected files are
+// checked.
+func (s submission) unresolvedConnectors() (names []string) {
+	for _, r := range s.rejected {
 		var config []byte
-		s.to.Read(func(st *offsets.State) {
+		s.registry.Read(func(st *offsets.State) {
 			if st.Wanted(r.connector) {
 				config = st.Config(r.connector)
 			}
@@ -45,7 +47,7 @@ func (s submission) unresolved() (names []string) {
 			continue
 		}
 		props, err := openConfig(s.key, r.connector, config)
-		if err == nil && !resolves(props, s.worker.References) {
+		if err == nil && !canResolve(props, s.worker.References) {
 			names = append(names, r.connector)
 		}
 	}
@@ -70,15 +72,15 @@ func (r *runner) parseStored(name string, props property.Map) (config.Config, er
 	switch {
 	case err == nil:
 		warnOfLevel(r.log, r.node, r.worker, name, props)
-	case !property.SaysAway(err) && !resolves(props, r.worker.References):
+	case !property.SaysAway(err) && !canResolve(props, r.worker.References):
 		err = unresolvedError{err}
 	}
 	return cfg, err
 }
 
-func resolves(props property.Map, to property.References) bool {
+func canResolve(props property.Map, refs property.References) bool {
 	for name, value := range props {
-		if _, err := to.Resolve(value); err != nil && property.Counts(name) && !property.SaysAway(err) {
+		if _, err := refs.Resolve(value); err != nil && property.Counts(name) && !property.SaysAway(err) {
 			return false
 		}
 	}

@@ -28,7 +28,7 @@ func TestUnresolved_IsReported(t *testing.T) {
 		}
 	}
 	// Reports is not safe for concurrent use, so the test has a runner of its own.
-	r := &runner{starter: d.runner.starter, loads: map[string]*load{}}
+	r := &runner{starter: d.runner.starter, loads: map[string]*loadAverage{}}
 	for name, unresolved := range want {
 		var report cluster.Report
 		await(t, name+" has failed", func() bool { report = r.Reports()[name]; return report.Phase == "failed" })

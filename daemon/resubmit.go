@@ -16,69 +16,70 @@ import (
 	"cdcd/retry"
 )
 
-// resubmitEvery is how often it is looked whether files still have to wait.
-const resubmitEvery = 5 * time.Second
+// resubmitInterval is how often pending connector files are submitted again.
+const resubmitInterval = 5 * time.Second
 
 // levelPollInterval is how often a node with deferred files checks the level of the cluster.
 const levelPollInterval = 200 * time.Millisecond
 
-// opensElsewhere tells whether a configuration that does not open here is good: there are
-// other nodes, and none that runs the connector says that it does not open there either.
-// When cluster.secret was changed on all nodes, one of them says so.
-func opensElsewhere(v cluster.View, connector string) bool {
+// decryptsOnOtherNodes reports whether a configuration that this node cannot decrypt is
+// presumably valid: the cluster has other nodes, and none of them reports a decryption error
+// for the connector. If cluster.secret was changed on all nodes, one of them reports that
+// error.
+func decryptsOnOtherNodes(v cluster.View, connector string) bool {
 	c := v.Connectors[connector]
 	return len(v.Members) > 1 && (c.Node == v.Node || !property.SaysUnopened(c.Error))
 }
 
-// resubmit submits the files again until none has to wait. While a stored configuration
-// does not open here, the node takes no connectors: it would fail to run them.
-func (d *Daemon) resubmit(ctx context.Context, s submission, files []configfile.Connector, waiting refusals) {
-	if names := waiting.causedBy(errOtherSecret).connectors(); len(names) > 0 {
-		s.log.Error("the connectors' files are not given to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
+// resubmitFiles submits the files again until none is pending. While this node cannot decrypt a
+// stored configuration, it accepts no connectors, because it would fail to run them.
+func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []configfile.Connector, waiting rejectedFiles) {
+	if names := waiting.causedBy(errOtherSecret).connectorNames(); len(names) > 0 {
+		s.log.Error("not submitting connector files to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
 	}
 	for _, r := range waiting.causedBy(offsets.ErrLevel) {
 		s.log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
 	}
 	s.fullLog = s.log
-	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // what becomes of the other files was said
+	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // the first attempt already logged the other files
 	// submitted is the level at the last attempt. It starts at 0 because the cluster may have
 	// been finalized since the caller's attempt.
 	var submitted offsets.Level
 	for {
-		unopened, deferred := waiting.causedBy(errOtherSecret).connectors(), waiting.causedBy(offsets.ErrLevel)
-		d.cordon(unopened)
+		undecryptable, deferred := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(offsets.ErrLevel)
+		d.updateCordon(undecryptable)
 		d.deferred.Store(&deferred)
 		if len(waiting) == 0 {
-			d.log.Info("the connectors' files are given to the cluster")
+			d.log.Info("submitted the pending connector files to the cluster")
 			return
 		}
 		pause := levelPollInterval
-		if len(unopened) > 0 {
-			pause = resubmitEvery
+		if len(undecryptable) > 0 {
+			pause = resubmitInterval
 		}
 		if retry.Sleep(ctx, pause) != nil {
 			return
 		}
 		level := levelOf(d.node)
-		if len(unopened) == 0 && level == submitted {
+		if len(undecryptable) == 0 && level == submitted {
 			continue
 		}
-		left, err := s.submit(ctx, files)
+		left, err := s.submitFiles(ctx, files)
 		if err != nil {
-			d.log.Warn("the connectors' files could not be given to the cluster", zap.Error(err))
-			_ = retry.Sleep(ctx, resubmitEvery-pause) // the next round returns if ctx has ended
+			d.log.Warn("cannot submit the connector files to the cluster; retrying", zap.Error(err))
+			_ = retry.Sleep(ctx, resubmitInterval-pause) // the next round returns if ctx has ended
 			continue
 		}
 		waiting, submitted = left, level
 	}
 }
 
-// cordon keeps connectors off this node while some that are to run do not open here, or
-// this node lacks what others refer to.
-func (d *Daemon) cordon(waiting []string) {
+// updateCordon keeps connectors off this node while it cannot decrypt the configuration of a
+// connector that should run, or cannot resolve a reference.
+func (d *Daemon) updateCordon(undecryptable []string) {
 	var running []string
 	d.node.Read(func(s *offsets.State) {
-		running = slices.DeleteFunc(slices.Clone(waiting), func(name string) bool { return s.Target(name) != offsets.Running })
+		running = slices.DeleteFunc(slices.Clone(undecryptable), func(name string) bool { return s.Target(name) != offsets.Running })
 	})
 	d.node.StandAside(len(running) > 0 || d.unresolved != nil)
 	if len(running) == 0 {

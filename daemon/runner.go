@@ -24,7 +24,7 @@ type runner struct {
 	topics  incremental.TopicOpener
 	key     property.Key
 	worker  config.Worker
-	data    string // the node's folder
+	dataDir string
 	log     *zap.Logger
 	loggers *connect.Loggers
 	manager *connector.Manager
@@ -33,23 +33,23 @@ type runner struct {
 	tables  tableCache
 	limiter connector.Limiter
 	metrics connectorMetrics
-	loads   map[string]*load // Reports' own
+	loads   map[string]*loadAverage // used only by Reports
 }
 
 var _ cluster.Runner = (*runner)(nil)
 
 func newRunner(ctx context.Context, d *Daemon, sinks connector.SinkOpener, topics incremental.TopicOpener, key property.Key, registry prometheus.Registerer) *runner {
 	r := &runner{
-		node: d.node, sinks: sinks, topics: topics, key: key, worker: d.worker, data: d.data, log: d.log, loggers: &d.loggers,
-		limiter: connector.NewLimiter(), loads: map[string]*load{},
+		node: d.node, sinks: sinks, topics: topics, key: key, worker: d.worker, dataDir: d.dataDir, log: d.log, loggers: &d.loggers,
+		limiter: connector.NewLimiter(), loads: map[string]*loadAverage{},
 	}
 	registry.MustRegister(&r.metrics)
-	r.manager = connector.NewManager(ctx, r.build)
-	r.starter = openStarter(ctx, r.manager, d.data, r.wantedRevision, d.log)
+	r.manager = connector.NewManager(ctx, r.buildConnector)
+	r.starter = openStarter(ctx, r.manager, d.dataDir, r.wantedRevision, d.log)
 	return r
 }
 
-// wantedRevision returns the revision of a connector that is to run, otherwise 0.
+// wantedRevision returns a connector's revision if the connector should run, and otherwise 0.
 func (r *runner) wantedRevision(name string) (revision uint64) {
 	r.node.Read(func(s *offsets.State) {
 		if s.Wanted(name) {
@@ -59,7 +59,7 @@ func (r *runner) wantedRevision(name string) (revision uint64) {
 	return revision
 }
 
-// Assign has the manager run what is placed here.
+// Assign sets the connectors that this node runs.
 func (r *runner) Assign(all []cluster.Assignment, granted bool) {
 	jobs := make([]connector.Job, len(all))
 	for i, a := range all {
@@ -70,15 +70,15 @@ func (r *runner) Assign(all []cluster.Assignment, granted bool) {
 	r.starter.assign(jobs, granted)
 }
 
-// build makes a connector of what the cluster stores. Where that has secrets elsewhere, they
-// are asked for later.
-func (r *runner) build(j connector.Job) (*connector.Connector, error) {
+// buildConnector creates a connector from its stored configuration. If the configuration refers
+// to an external secret store, it defers the work by returning a [connector.LaterError].
+func (r *runner) buildConnector(j connector.Job) (*connector.Connector, error) {
 	return r.buildSafely(j, func() (*connector.Connector, error) {
 		props, err := openConfig(r.key, j.Name, j.Config)
 		if err != nil {
 			return nil, err
 		}
-		create := func() (*connector.Connector, error) { return r.make(j, props) }
+		create := func() (*connector.Connector, error) { return r.newConnector(j, props) }
 		if property.Asks(props) {
 			return nil, &connector.LaterError{Build: func() (*connector.Connector, error) { return r.buildSafely(j, create) }}
 		}
@@ -94,7 +94,7 @@ func (r *runner) buildSafely(j connector.Job, build func() (*connector.Connector
 	return c, err
 }
 
-func (r *runner) make(j connector.Job, props property.Map) (*connector.Connector, error) {
+func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.Connector, error) {
 	cfg, err := r.parseStored(j.Name, props)
 	if err != nil {
 		return nil, err
@@ -105,22 +105,22 @@ func (r *runner) make(j connector.Job, props property.Map) (*connector.Connector
 	}
 	return connector.New(cfg, connector.Deps{
 		Reread: reread,
-		Store:  raftStore{r.node.Store(j.Name, offsets.Generation(j.Generation)), &r.tables}, OpenSink: r.sinks, OpenTopic: r.topics, Metrics: r.metrics.of(cfg), SpillDir: r.data, Turns: r.limiter,
+		Store:  raftStore{r.node.Store(j.Name, offsets.Generation(j.Generation)), &r.tables}, OpenSink: r.sinks, OpenTopic: r.topics, Metrics: r.metrics.forConnector(cfg), SpillDir: r.dataDir, Turns: r.limiter,
 		Logger: r.log.With(zap.String("connector", j.Name), zap.Uint64("generation", j.Generation)),
 	}), nil
 }
 
-// Reports says how the connectors are that run here.
+// Reports returns the status of the connectors on this node.
 func (r *runner) Reports() map[string]cluster.Report {
 	out := map[string]cluster.Report{}
-	for _, run := range r.starter.runs() {
+	for _, run := range r.starter.listRuns() {
 		report := cluster.Report{
 			Generation: offsets.Generation(run.Generation), Revision: run.Revision, Phase: string(run.Phase),
-			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.load(run),
+			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.measureLoad(run),
 		}
 		// The leader moves a connector that reports an error, and a suspect could crash the next node.
-		if why := run.Reason(); why != nil && !errors.Is(why, errSuspectQueued) {
-			report.Error, report.Unresolved = why.Error(), isUnresolved(why)
+		if reason := run.Reason(); reason != nil && !errors.Is(reason, errSuspectQueued) {
+			report.Error, report.Unresolved = reason.Error(), isUnresolved(reason)
 		}
 		if !run.State.Position.IsZero() {
 			report.Position = run.State.Position.String()
@@ -130,11 +130,11 @@ func (r *runner) Reports() map[string]cluster.Report {
 	return out
 }
 
-// Deliver gives a signal to a connector that runs here.
+// Deliver passes a signal to a connector on this node.
 func (r *runner) Deliver(ctx context.Context, name string, message []byte) error {
 	s, err := signal.ParseMessage(message)
 	if err != nil {
 		return err
 	}
-	return signalError(r.manager.Signal(ctx, name, s))
+	return translateSignalError(r.manager.Signal(ctx, name, s))
 }

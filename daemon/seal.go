@@ -15,11 +15,11 @@ import (
 	"cdcd/connector/property"
 )
 
-// secretFile is where a node that is alone keeps the key that nobody configured.
+// secretFile holds the key that a single node generates if cluster.secret is not set.
 const secretFile = "secret"
 
-// secretKey is what seals passwords in the raft log: of cluster.secret, which all
-// nodes have in common; a node that is alone makes one.
+// secretKey returns the key that encrypts passwords in the raft log. It is derived from
+// cluster.secret, which all nodes share. Without that setting, a single node generates a key.
 func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 	if c.Cluster.Secret != "" {
 		text, err := property.ResolveKey(c.Cluster.Secret)
@@ -29,30 +29,32 @@ func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 		return property.NewKey(property.NewSecret(text))
 	}
 	if len(c.Cluster.Peers) > 1 {
-		return property.Key{}, lacksSecret(c.Node.Data, files)
+		return property.Key{}, checkNoLiteralSecrets(c.Node.Data, files)
 	}
-	return ownKey(filepath.Join(c.Node.Data, secretFile))
+	return loadOrCreateKey(filepath.Join(c.Node.Data, secretFile))
 }
 
-// lacksSecret returns nil if nothing has to be sealed. It accepts a file that an earlier release,
-// which recognized fewer secrets, has stored already: refusing it would prevent the upgrade.
-func lacksSecret(data string, files []configfile.Connector) error {
+// checkNoLiteralSecrets returns an error if a file contains a secret that needs encryption. It
+// accepts a file that an earlier release, which recognized fewer secrets, has already stored:
+// rejecting it would prevent the upgrade.
+func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
 	stored, err := readSubmitted(data)
 	errs := []error{err}
 	for _, f := range files {
-		if (submission{}).holds(stored[f.Name], f) {
+		if (submission{}).matchesFile(stored[f.Name], f) {
 			continue
 		}
 		if names := property.HasLiteralSecrets(f.Config); len(names) > 0 {
-			errs = append(errs, fmt.Errorf("connector %s: %s would be in the raft log in clear: set cluster.secret, the same random text on every node, or refer to it with ${file:/path} or ${env:NAME}", f.Name, strings.Join(names, ", ")))
+			errs = append(errs, fmt.Errorf("connector %s: %s would be stored unencrypted in the raft log; set cluster.secret to the same random string on every node, "+
+				"or use a reference such as ${file:/path} or ${env:NAME}", f.Name, strings.Join(names, ", ")))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// ownKey reads the key file, or creates it. An empty file has sealed nothing: earlier
-// releases left one if the disk was full at the first start.
-func ownKey(path string) (property.Key, error) {
+// loadOrCreateKey reads the key file, or creates it. An empty file is safe to replace: earlier
+// releases left one if the disk was full at the first start, and encrypted nothing with it.
+func loadOrCreateKey(path string) (property.Key, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
 		text = []byte(rand.Text())
@@ -62,7 +64,7 @@ func ownKey(path string) (property.Key, error) {
 		}
 	}
 	if err != nil {
-		return property.Key{}, fmt.Errorf("the key for passwords in the raft log: %w", err)
+		return property.Key{}, fmt.Errorf("cannot read or create the key that encrypts passwords in the raft log: %w", err)
 	}
 	key, err := property.NewKey(property.NewSecret(strings.TrimSpace(string(text))))
 	if err != nil {
@@ -75,17 +77,16 @@ func ownKey(path string) (property.Key, error) {
 func openConfig(key property.Key, name string, config []byte) (property.Map, error) {
 	var sealed property.Map
 	if err := json.Unmarshal(config, &sealed); err != nil {
-		return nil, fmt.Errorf("the stored configuration of connector %s: %w", name, err)
+		return nil, fmt.Errorf("cannot parse the stored configuration of connector %s: %w", name, err)
 	}
 	props, err := key.Open(name, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("the stored configuration of connector %s:\n%w", name, err)
+		return nil, fmt.Errorf("cannot decrypt the stored configuration of connector %s:\n%w", name, err)
 	}
 	return props, nil
 }
 
-// sealConfig is what the cluster stores of a configuration: nothing secret can be
-// read in it.
+// sealConfig encodes a configuration for storage in the cluster, with its secrets encrypted.
 func sealConfig(key property.Key, name string, props property.Map) ([]byte, error) {
 	sealed, err := key.Seal(name, props)
 	if err != nil {
@@ -94,8 +95,8 @@ func sealConfig(key property.Key, name string, props property.Map) ([]byte, erro
 	return json.Marshal(sealed)
 }
 
-// equalExceptSealed reports whether a stored configuration was sealed with another key and is
-// otherwise that of a file, as after a change of cluster.secret.
+// equalExceptSealed reports whether a stored configuration was encrypted with another key but
+// otherwise equals the file, as after a change of cluster.secret.
 func equalExceptSealed(key property.Key, f configfile.Connector, stored []byte) bool {
 	var sealed property.Map
 	if _, err := openConfig(key, f.Name, stored); err == nil || json.Unmarshal(stored, &sealed) != nil {

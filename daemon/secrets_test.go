@@ -20,7 +20,7 @@ func TestHTTPToken_EmptyIsAnError(t *testing.T) {
 	t.Setenv("CDCD_TOKEN", "secret")
 	f := func(configured, want, problem string) {
 		t.Helper()
-		rules, err := httpConfig{Token: configured}.rules(property.References{})
+		rules, err := httpConfig{Token: configured}.accessRules(property.References{})
 		token := rules.Token
 		if token != want || (err == nil) != (problem == "") || err != nil && !strings.Contains(err.Error(), problem) {
 			t.Errorf("%s: %q, %v", configured, token, err)
@@ -29,7 +29,7 @@ func TestHTTPToken_EmptyIsAnError(t *testing.T) {
 	f("", "", "")
 	f("text", "text", "")
 	f("${env:CDCD_TOKEN}", "secret", "")
-	f("${env:CDCD_EMPTY}", "", "http.token: what it refers to is empty")
+	f("${env:CDCD_EMPTY}", "", "http.token: the reference resolves to an empty value")
 	f("${env:CDCD_NONE}", "", "http.token: ${env:CDCD_NONE}: the environment has no variable")
 }
 
@@ -55,17 +55,17 @@ func TestLoadSettings_Secrets(t *testing.T) {
 	}
 	allowed := "secrets: {programs: [" + program + "]}\n"
 	for _, user := range []string{"${exec:" + program + " u}", "${vault:kv/db:user}"} {
-		if s, err := load(allowed, user); err != nil || s.refused.err() != nil || strings.Join(s.Kafka.Brokers, " ") != "a:1" {
-			t.Errorf("%s: %v, %v, brokers %v", user, err, s.refused.err(), s.Kafka.Brokers)
+		if s, err := load(allowed, user); err != nil || s.rejected.joinErrors() != nil || strings.Join(s.Kafka.Brokers, " ") != "a:1" {
+			t.Errorf("%s: %v, %v, brokers %v", user, err, s.rejected.joinErrors(), s.Kafka.Brokers)
 		}
 	}
-	if s, err := load(allowed, "${exec:/bin/false}"); err != nil || s.refused.err() == nil {
-		t.Errorf("another program: %v, %v", err, s.refused.err())
+	if s, err := load(allowed, "${exec:/bin/false}"); err != nil || s.rejected.joinErrors() == nil {
+		t.Errorf("another program: %v, %v", err, s.rejected.joinErrors())
 	}
 	if _, err := load("", "u"); err == nil || !strings.Contains(err.Error(), "kafka.bootstrap.servers: ${exec:"+program+" a:1}: cdcd.yaml does not allow the program") {
 		t.Errorf("without permission: %v", err)
 	}
-	if _, err := load("secrets: {programs: [print]}\n", "u"); err == nil || !strings.Contains(err.Error(), `secrets.programs: "print": want the whole path`) {
+	if _, err := load("secrets: {programs: [print]}\n", "u"); err == nil || !strings.Contains(err.Error(), `secrets.programs: "print": want the absolute path`) {
 		t.Errorf("without a path: %v", err)
 	}
 }
@@ -73,7 +73,7 @@ func TestLoadSettings_Secrets(t *testing.T) {
 // TestResolves: what nothing reads may be missing on a node.
 func TestResolves(t *testing.T) {
 	for name, want := range map[string]bool{"schema.history.internal.producer.sasl.jaas.config": true, "database.password": false} {
-		if got := resolves(property.Map{name: "${file:/not/there}"}, property.References{}); got != want {
+		if got := canResolve(property.Map{name: "${file:/not/there}"}, property.References{}); got != want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

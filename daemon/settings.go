@@ -16,80 +16,80 @@ import (
 	"cdcd/sink/target"
 )
 
-// Settings are a daemon's configuration, checked.
+// Settings is a daemon's validated configuration.
 type Settings struct {
 	Config     Config
 	Kafka      kafka.Config
 	connectors []config.Config
-	files      []configfile.Connector // that connectors were made of
-	refused    refusals               // the other files
+	files      []configfile.Connector // the valid connector files
+	rejected   rejectedFiles          // the invalid connector files
 
 	knownBrokers *kafka.Clusters // nil outside a running daemon
 }
 
-// target chooses the system that a connector writes to.
-func (s Settings) target(cfg config.Config) target.Target {
+// sinkTarget chooses the system that a connector writes to.
+func (s Settings) sinkTarget(cfg config.Config) target.Target {
 	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
 }
 
 // Examine checks a connector's server, target and schema registries. It changes nothing.
 func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.Examined {
-	return connector.ExamineWith(ctx, cfg, s.target(cfg))
+	return connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
 }
 
-// LoadSettings reads cdcd.yaml and the connectors' files. An error means that cdcd.yaml
-// is wrong, and lists everything that is wrong in any of them.
+// LoadSettings reads cdcd.yaml and the connector files. It fails only if cdcd.yaml is invalid;
+// the error then also lists the problems of the connector files.
 func LoadSettings(path string, log *zap.Logger) (Settings, error) {
 	cfg, err1 := LoadConfig(path)
-	files, refused, passedOver, err2 := loadConnectors(cfg.Connectors, path)
+	files, rejected, skipped, err2 := loadConnectors(cfg.Connectors, path)
 	s, err3 := NewSettings(cfg, nil, log)
 	switch {
-	case len(passedOver) == 0:
-	case cfg.Connectors.all():
-		log.Warn("files in the folder of the connectors are passed over: they hold none", zap.Strings("files", passedOver))
+	case len(skipped) == 0:
+	case cfg.Connectors.allFormats():
+		log.Warn("skipping files in the connectors directory that define no connector", zap.Strings("files", skipped))
 	default:
-		log.Warn("files in the folder of the connectors are passed over: the name of a connector's file ends in .json, unless cdcd.yaml says connectors: {directory: …, formats: all}", zap.Strings("files", passedOver))
+		log.Warn("skipping files in the connectors directory that do not end in .json; to read other formats, set connectors: {directory: …, formats: all} in cdcd.yaml", zap.Strings("files", skipped))
 	}
-	away := false // what keeps secrets; one wait for it is enough
+	storeUnavailable := false // wait only once for an unavailable secret store
 	for _, f := range files {
 		if len(f.Repeated) > 0 {
-			log.Warn("the connector's file has properties twice, of which the last one counts", zap.String("connector", f.Name), zap.Strings("properties", f.Repeated))
+			log.Warn("the connector file has duplicate properties; using the last value of each", zap.String("connector", f.Name), zap.Strings("properties", f.Repeated))
 		}
-		if err := s.checkFile(f, &away, log); err != nil {
-			refused = refused.add(f, fmt.Errorf("%s: %w", f.Path, err))
+		if err := s.checkFile(f, &storeUnavailable, log); err != nil {
+			rejected = rejected.add(f, fmt.Errorf("%s: %w", f.Path, err))
 		}
-		if !refused.name(f.Name) { // nor another file of the same connector
+		if !rejected.hasConnector(f.Name) { // no file of this connector was rejected
 			s.files = append(s.files, f)
 		}
 	}
-	s.refused = refused
+	s.rejected = rejected
 	if err := errors.Join(err1, err2, err3); err != nil {
-		return s, errors.Join(err, refused.err())
+		return s, errors.Join(err, rejected.joinErrors())
 	}
 	return s, nil
 }
 
-// checkFile says what is wrong with a connector's file. Where what keeps secrets is away it is
-// waited for once; such connectors are read again when they start.
-func (s Settings) checkFile(f configfile.Connector, away *bool, log *zap.Logger) error {
-	if *away && property.Asks(f.Config) {
+// checkFile validates a connector file. Once a secret store has been found unavailable, it
+// skips the files that use one; those are validated when their connectors start.
+func (s Settings) checkFile(f configfile.Connector, storeUnavailable *bool, log *zap.Logger) error {
+	if *storeUnavailable && property.Asks(f.Config) {
 		return nil
 	}
 	_, err := ParseConnector(log, s.worker(), f.Name, f.Config)
 	if property.SaysAway(err) {
-		*away, err = true, nil
+		*storeUnavailable, err = true, nil
 	}
 	return err
 }
 
-// NewSettings checks what the files hold.
+// NewSettings validates a configuration and connector files that are already in memory.
 func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Settings, error) {
 	worker := cfg.ConnectorWorker()
 	base, err1 := kafka.ReadProperties("kafka.", cfg.Kafka, worker.References.Resolve)
 	base.Logger = log
 	warnings, err2 := worker.Check()
 	for _, w := range warnings {
-		log.Warn("property of the worker section", zap.Stringer("warning", w))
+		log.Warn("problem with a worker property", zap.Stringer("warning", w))
 	}
 	if err2 != nil {
 		err2 = fmt.Errorf("worker:\n%w", err2)
@@ -98,7 +98,7 @@ func NewSettings(cfg Config, files []configfile.Connector, log *zap.Logger) (Set
 	return Settings{Config: cfg, Kafka: base, connectors: connectors, files: files}, errors.Join(err1, err2, err3)
 }
 
-// worker is what all connectors have in common.
+// worker returns the settings that all connectors share.
 func (s Settings) worker() config.Worker { return s.Config.ConnectorWorker() }
 
 func parseConnectors(files []configfile.Connector, worker config.Worker, log *zap.Logger) ([]config.Config, error) {
@@ -111,7 +111,7 @@ func parseConnectors(files []configfile.Connector, worker config.Worker, log *za
 	return configs, errors.Join(errs...)
 }
 
-// ParseConnector reads a connector's properties and logs what is doubtful.
+// ParseConnector parses a connector's properties and logs any warnings.
 func ParseConnector(log *zap.Logger, worker config.Worker, name string, props map[string]string) (cfg config.Config, err error) {
 	var warnings []property.Warning
 	if panicked := catchPanic(log, name, func() { cfg, warnings, err = worker.ParseConfig(name, props) }); panicked != nil {

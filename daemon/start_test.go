@@ -144,18 +144,18 @@ func TestOwnKey_EmptyFile(t *testing.T) {
 	dir := folder{t, t.TempDir()}
 	path := filepath.Join(dir.path, secretFile)
 	dir.write(secretFile, "")
-	first, err := ownKey(path)
+	first, err := loadOrCreateKey(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if second, err := ownKey(path); err != nil || first.Digest("c", nil) != second.Digest("c", nil) {
+	if second, err := loadOrCreateKey(path); err != nil || first.Digest("c", nil) != second.Digest("c", nil) {
 		t.Errorf("the next start has another key: %v", err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
 	}
 	dir.write(secretFile, "short")
-	if _, err := ownKey(path); err == nil || !strings.Contains(err.Error(), path) {
+	if _, err := loadOrCreateKey(path); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("the error does not name the damaged file: %v", err)
 	}
 }

@@ -32,7 +32,7 @@ type starter struct {
 	manager *connector.Manager
 	dir     string
 	log     *zap.Logger
-	// revision returns the revision of a connector that is to run on any node, otherwise 0.
+	// revision returns a connector's revision if it should run on any node, and otherwise 0.
 	revision func(name string) uint64
 
 	assigned chan struct{}
@@ -41,7 +41,7 @@ type starter struct {
 	saved    map[string]startNote // owned by the goroutine
 	saveErr  error                // result of the last write; owned by the goroutine
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
 	granted bool
 }
@@ -88,22 +88,22 @@ func (s *starter) assign(jobs []connector.Job, granted bool) {
 	defer s.mu.Unlock()
 	s.granted = granted
 	s.guard.assign(jobs)
-	s.pardonLocked()
-	s.manager.Assign(s.guard.admitted(), granted)
+	s.clearSuspectsLocked()
+	s.manager.Assign(s.guard.admittedJobs(), granted)
 	select {
 	case s.assigned <- struct{}{}:
 	default:
 	}
 }
 
-// pardonLocked forgets the suspects that an operator has paused, resumed, changed or deleted.
+// clearSuspectsLocked forgets the suspects that an operator has paused, resumed, changed or deleted.
 // Without a grant, the node's copy of the cluster's state may be too old to judge by.
-func (s *starter) pardonLocked() {
+func (s *starter) clearSuspectsLocked() {
 	if !s.granted {
 		return
 	}
 	for name := range s.guard.suspects {
-		s.guard.pardon(name, s.revision(name))
+		s.guard.clearSuspect(name, s.revision(name))
 	}
 }
 
@@ -123,27 +123,27 @@ func (s *starter) run(ctx context.Context) {
 
 func (s *starter) step(now time.Time) {
 	s.mu.Lock()
-	s.pardonLocked()
-	if !s.guard.settled() {
-		s.guard.observe(s.manager.Runs(), now)
+	s.clearSuspectsLocked()
+	if !s.guard.isSettled() {
+		s.guard.observeRuns(s.manager.Runs(), now)
 	}
 	starting := s.guard.next(now)
-	notes := s.guard.notes(starting, now)
+	notes := s.guard.notesToSave(starting, now)
 	s.mu.Unlock()
 
-	s.save(notes)
+	s.saveNotes(notes)
 	if len(starting) == 0 {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.guard.start(slices.DeleteFunc(starting, func(j connector.Job) bool { return !sameJob(s.guard.jobs[j.Name], j) }), now)
-	s.manager.Assign(s.guard.admitted(), s.granted)
+	s.guard.recordStarts(slices.DeleteFunc(starting, func(j connector.Job) bool { return !sameJob(s.guard.jobs[j.Name], j) }), now)
+	s.manager.Assign(s.guard.admittedJobs(), s.granted)
 }
 
-// save writes the notes if they have changed. If that fails, connectors start without the
+// saveNotes writes the notes if they have changed. If that fails, connectors start without the
 // guard's protection, and the next step retries.
-func (s *starter) save(notes map[string]startNote) {
+func (s *starter) saveNotes(notes map[string]startNote) {
 	if maps.Equal(notes, s.saved) {
 		return
 	}
@@ -159,12 +159,12 @@ func (s *starter) save(notes map[string]startNote) {
 	s.saveErr = err
 }
 
-// runs returns the manager's runs, and the jobs that have not started.
-func (s *starter) runs() []connector.Run {
+// listRuns returns the manager's runs, and the jobs that have not started.
+func (s *starter) listRuns() []connector.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	runs := s.manager.Runs()
-	for _, j := range s.guard.withheld() {
+	for _, j := range s.guard.withheldJobs() {
 		if !slices.ContainsFunc(runs, func(r connector.Run) bool { return r.Name == j.Name }) {
 			runs = append(runs, connector.Run{Job: j, Status: s.guard.status(j.Name), LagSeconds: -1})
 		}
@@ -172,8 +172,9 @@ func (s *starter) runs() []connector.Run {
 	return runs
 }
 
-// crashLoopsWithoutGrant returns the connectors that have used up their attempts, while the
-// node does not know what is placed on it, for example because the cluster has no quorum.
+// crashLoopsWithoutGrant returns the connectors that have used up their start attempts. It
+// returns them only while the node does not know its assignments, for example because the
+// cluster has no quorum.
 func (s *starter) crashLoopsWithoutGrant() (runs []connector.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -192,8 +193,8 @@ func (s *starter) close() {
 	s.manager.Close()
 	s.mu.Lock()
 	s.guard.assign(nil)
-	s.guard.observe(nil, time.Now())
-	notes := s.guard.notes(nil, time.Now())
+	s.guard.observeRuns(nil, time.Now())
+	notes := s.guard.notesToSave(nil, time.Now())
 	s.mu.Unlock()
-	s.save(notes)
+	s.saveNotes(notes)
 }

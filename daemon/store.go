@@ -12,11 +12,11 @@ import (
 	"cdcd/schema"
 )
 
-// raftStore is what a connector sees of the cluster: it turns table versions
-// into the bytes that the cluster keeps, and back.
+// raftStore implements [connector.Store] on the cluster. It encodes and decodes the table
+// versions, which the cluster stores as bytes.
 type raftStore struct {
 	store *cluster.Store
-	cache *tableCache // of this process; whoever reads no tables needs none
+	cache *tableCache // process-wide; may be nil if no tables are read
 }
 
 var _ connector.Store = raftStore{}
@@ -27,29 +27,29 @@ func (r raftStore) Cluster() string { return r.store.Cluster() }
 // Level implements [connector.Clustered].
 func (r raftStore) Level() offsets.Level { return r.store.Level() }
 
-// Confirm asks the cluster whose the connector is.
-func (r raftStore) Confirm(ctx context.Context) error { return unavailable(r.store.Confirm(ctx)) }
+// Confirm checks with the cluster that this node still owns the connector.
+func (r raftStore) Confirm(ctx context.Context) error { return wrapUnavailable(r.store.Confirm(ctx)) }
 
 // Session makes this process the connector's owner.
 func (r raftStore) Session(ctx context.Context, p connector.Producer, above uint64) (uint64, error) {
 	id, err := r.store.Session(ctx, offsets.Producer(p), offsets.SessionID(above))
-	return uint64(id), unavailable(err)
+	return uint64(id), wrapUnavailable(err)
 }
 
-// Load returns what the cluster knows.
+// Load returns the connector's state as stored in the cluster.
 func (r raftStore) Load(ctx context.Context) (connector.Stored, error) {
 	s, err := r.store.Load(ctx)
-	return storedOf(s), unavailable(err)
+	return convertStored(s), wrapUnavailable(err)
 }
 
-func storedOf(s cluster.Stored) connector.Stored {
+func convertStored(s cluster.Stored) connector.Stored {
 	return connector.Stored{
 		State: s.Offset, Writer: uint64(s.Writer.ID), Fenced: s.Writer.ID > 0 && !s.Writer.Producer.IsZero(),
 		Session: uint64(s.Session.ID), Tables: schema.Version(s.Tables),
 	}
 }
 
-// Mirror stores a state, without the keys of rows: those are in Kafka only.
+// Mirror stores a state without its row keys, which are stored only in Kafka.
 func (r raftStore) Mirror(s event.State) {
 	s.Snapshot, s.Signals = s.Snapshot.WithoutKeys(), s.Signals.WithoutKeys()
 	r.store.Mirror(s)
@@ -60,27 +60,27 @@ func (r raftStore) Flush(ctx context.Context) error { return r.store.Flush(ctx) 
 // tableBatch is how many table versions are stored at once.
 const tableBatch = 256
 
-// PutTables stores a first load of thousands of tables part by part, so that not all
-// of them are in memory in three forms.
+// PutTables stores table versions in batches, so that an initial load of thousands of tables
+// does not keep three representations of each in memory.
 func (r raftStore) PutTables(ctx context.Context, tables []*schema.Table) error {
 	if len(tables) > tableBatch {
 		defer r.cache.saveMemory()()
 	}
 	tables = slices.SortedStableFunc(slices.Values(tables), func(a, b *schema.Table) int { return cmp.Compare(a.Version, b.Version) })
-	for some := range slices.Chunk(tables, tableBatch) {
-		out, err := encoded(some)
+	for batch := range slices.Chunk(tables, tableBatch) {
+		out, err := encodeTables(batch)
 		if err != nil {
 			return err
 		}
 		if err := r.store.PutTables(ctx, out); err != nil {
-			return unavailable(err)
+			return wrapUnavailable(err)
 		}
 	}
 	return nil
 }
 
-// encoded are table versions as the cluster gets them.
-func encoded(tables []*schema.Table) ([]cluster.Table, error) {
+// encodeTables encodes table versions for storage in the cluster.
+func encodeTables(tables []*schema.Table) ([]cluster.Table, error) {
 	out := make([]cluster.Table, len(tables))
 	for i, t := range tables {
 		definition, err := connector.EncodeTable(t)
@@ -95,10 +95,10 @@ func encoded(tables []*schema.Table) ([]cluster.Table, error) {
 func (r raftStore) Tables(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
 	stored, err := r.store.Tables(ctx, offsets.TableVersion(v))
 	if err != nil {
-		return nil, unavailable(err)
+		return nil, wrapUnavailable(err)
 	}
 	if len(stored) > tableBatch {
 		defer r.cache.saveMemory()()
 	}
-	return r.cache.tables(stored)
+	return r.cache.decodeTables(stored)
 }

@@ -21,27 +21,27 @@ import (
 	"cdcd/source"
 )
 
-// How long raft and Kafka may take to answer, and a stopped connector to end. A node alone elects itself at once.
+// Timeouts for raft requests, for Kafka requests, and for a connector to finish stopping. A
+// single node elects itself immediately.
 const (
 	raftTimeout  = 10 * time.Second
 	kafkaTimeout = 8 * time.Second
 	stopTimeout  = 15 * time.Second
 )
 
-// StoredConnector is what raft and Kafka have stored of one connector: its offsets and its table
-// versions. It is for an operator to inspect, or to edit while the connector does not run.
+// StoredConnector gives access to a connector's offsets and table versions in raft and Kafka.
+// An operator can inspect them, or edit them while the connector is not running.
 type StoredConnector struct {
 	store    offsetStore
 	close    func() error
 	config   config.Config
 	settings Settings
-	offsets  connector.Offsets // once looked at
+	offsets  connector.Offsets // set by loadOffsets
 	level    offsets.Level     // the cluster's level, read with the offsets
-	client   *cluster.Client   // of a cluster that runs, else nil
+	client   *cluster.Client   // nil unless connected to a running cluster
 }
 
-// offsetStore is what the cluster knows of a connector, for an operator to see and to
-// decide.
+// offsetStore reads and resets a connector's state in the cluster on behalf of an operator.
 type offsetStore interface {
 	Load(ctx context.Context) (cluster.Stored, error)
 	Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error)
@@ -49,7 +49,7 @@ type offsetStore interface {
 	tableStore
 }
 
-// tableStore is what the cluster knows of the tables of a connector.
+// tableStore reads and edits a connector's table versions in the cluster.
 type tableStore interface {
 	History(ctx context.Context) ([]cluster.Kept, error)
 	// Forget and PutTables need a session.
@@ -63,20 +63,21 @@ func Inspect(ctx context.Context, path, name string, log *zap.Logger) (*StoredCo
 	if err != nil {
 		return nil, err
 	}
-	if err := sc.load(ctx); err != nil {
+	if err := sc.loadOffsets(ctx); err != nil {
 		return nil, errors.Join(err, sc.Close())
 	}
 	return sc, nil
 }
 
-// Edit is [Inspect] for a caller that changes something. It refuses a connector that runs.
+// Edit is like [Inspect], but opens the connector for writing. It fails if the connector is
+// running.
 func Edit(ctx context.Context, path, name string, log *zap.Logger) (*StoredConnector, error) {
 	sc, err := openStored(ctx, path, name, false, log)
 	if err != nil {
 		return nil, err
 	}
 	if err = sc.waitStopped(ctx); err == nil {
-		err = sc.load(ctx)
+		err = sc.loadOffsets(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, sc.Close())
@@ -87,30 +88,31 @@ func Edit(ctx context.Context, path, name string, log *zap.Logger) (*StoredConne
 // Name returns the connector's name.
 func (sc *StoredConnector) Name() string { return sc.config.Name }
 
-// Offsets returns what raft and Kafka held when the connector was opened.
+// Offsets returns the offsets that raft and Kafka held when the connector was opened.
 func (sc *StoredConnector) Offsets() connector.Offsets { return sc.offsets }
 
-// Online tells whether a running cluster answers. Otherwise the data folder of a single
-// node is open, and its daemon does not run.
+// Online reports whether sc is connected to a running cluster. Otherwise it has opened the data
+// directory of a stopped single node.
 func (sc *StoredConnector) Online() bool { return sc.client != nil }
 
-// Close releases the data folder, or the connection to the cluster.
+// Close releases the data directory or the connection to the cluster.
 func (sc *StoredConnector) Close() error { return sc.close() }
 
-// openStored finds a connector. Of a node that is alone the daemon does not run, and its
-// data folder is opened; of several nodes the cluster runs. References of other
-// connectors may lead nowhere here: a shell has not what the daemon's supervisor gives.
+// openStored opens a connector's stored state. For a single node it opens the data directory,
+// so the daemon must be stopped. Otherwise it connects to the running cluster. It does not
+// resolve the references of other connectors, because a shell may lack the daemon's
+// environment.
 func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.Logger) (*StoredConnector, error) {
 	cfg, err1 := LoadConfig(path)
-	files, refused, _, err2 := loadConnectors(cfg.Connectors, path)
+	files, rejected, _, err2 := loadConnectors(cfg.Connectors, path)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	file, err := find(files, name)
-	if err != nil || refused.name(name) {
-		return nil, errors.Join(err, refused.err())
+	file, err := findConnectorFile(files, name)
+	if err != nil || rejected.hasConnector(name) {
+		return nil, errors.Join(err, rejected.joinErrors())
 	}
-	if readOnly { // the database is not asked
+	if readOnly { // reading needs no database connection
 		delete(file.Config, "database.password")
 	}
 	s, err := NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon's log has the warnings
@@ -122,12 +124,12 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 	if len(s.Config.Cluster.Peers) > 1 {
 		err = sc.dial(ctx, s.Config)
 	} else {
-		err = sc.open(ctx, s.Config, log)
+		err = sc.openDataDir(ctx, s.Config, log)
 	}
 	return sc, err
 }
 
-// dial has the running cluster answer.
+// dial connects to the running cluster.
 func (sc *StoredConnector) dial(ctx context.Context, c Config) error {
 	client, err := cluster.Dial(ctx, c.ClusterConfig())
 	if err != nil {
@@ -137,19 +139,19 @@ func (sc *StoredConnector) dial(ctx context.Context, c Config) error {
 	return nil
 }
 
-// open starts raft on the data folder of a node that is alone.
-func (sc *StoredConnector) open(ctx context.Context, c Config, log *zap.Logger) error {
+// openDataDir starts raft on the data directory of a single node.
+func (sc *StoredConnector) openDataDir(ctx context.Context, c Config, log *zap.Logger) error {
 	node, err := openNode(ctx, c, log)
 	if err != nil {
 		return err
 	}
-	var placed offsets.Generation
-	node.Read(func(s *offsets.State) { placed = s.Generation(sc.config.Name) })
-	sc.store, sc.close = node.Store(sc.config.Name, placed), node.Close
+	var generation offsets.Generation
+	node.Read(func(s *offsets.State) { generation = s.Generation(sc.config.Name) })
+	sc.store, sc.close = node.Store(sc.config.Name, generation), node.Close
 	return nil
 }
 
-func find(all []configfile.Connector, name string) (configfile.Connector, error) {
+func findConnectorFile(all []configfile.Connector, name string) (configfile.Connector, error) {
 	var names []string
 	for _, c := range all {
 		if c.Name == name {
@@ -157,20 +159,20 @@ func find(all []configfile.Connector, name string) (configfile.Connector, error)
 		}
 		names = append(names, c.Name)
 	}
-	return configfile.Connector{}, fmt.Errorf("--connector: there is no connector %q; there are: %s", name, strings.Join(names, ", "))
+	return configfile.Connector{}, fmt.Errorf("--connector: unknown connector %q; available connectors: %s", name, strings.Join(names, ", "))
 }
 
-// openNode starts raft on the data folder of a node that is alone. A folder that
-// no daemon has used is not made into one.
+// openNode starts raft on the data directory of a single node. It does not initialize a
+// directory that no daemon has used.
 func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, error) {
 	if _, err := os.Stat(filepath.Join(c.Node.Data, "node.json")); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("node.data %s is not the data folder of a node: no daemon has run on it", c.Node.Data)
+		return nil, fmt.Errorf("node.data %s is not a node's data directory: no daemon has run on it", c.Node.Data)
 	}
 	cfg := c.ClusterConfig()
 	cfg.Logger = log.Named("cluster")
 	node, err := cluster.Open(ctx, cfg)
 	if errors.Is(err, cluster.ErrLocked) {
-		return nil, fmt.Errorf("%w. Stop the daemon first; while it runs, /status shows where its connectors stand", err)
+		return nil, fmt.Errorf("%w. Stop the daemon first; while it runs, /status shows the connectors' positions", err)
 	}
 	if err != nil {
 		return nil, err
@@ -183,54 +185,55 @@ func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, er
 	return node, nil
 }
 
-// load reads the offsets from raft and Kafka. A Kafka that does not answer is no
-// error.
-func (sc *StoredConnector) load(ctx context.Context) error {
-	known, err := sc.known(ctx)
+// loadOffsets reads the offsets from raft and Kafka. A Kafka error is recorded in the offsets
+// instead of being returned.
+func (sc *StoredConnector) loadOffsets(ctx context.Context) error {
+	stored, err := sc.loadFromRaft(ctx)
 	if err != nil {
 		return err
 	}
-	sc.level = known.Level
-	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: storedOf(known)}
+	sc.level = stored.Level
+	sc.offsets = connector.Offsets{Connector: sc.config.Name, Delivery: sc.config.Delivery, Raft: convertStored(stored)}
 	ctx, cancel := context.WithTimeout(ctx, kafkaTimeout)
 	defer cancel()
-	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.target(sc.config).Peek(ctx)
+	sc.offsets.Kafka, sc.offsets.Unread = sc.settings.sinkTarget(sc.config).Peek(ctx)
 	return nil
 }
 
-func (sc *StoredConnector) known(ctx context.Context) (cluster.Stored, error) {
+func (sc *StoredConnector) loadFromRaft(ctx context.Context) (cluster.Stored, error) {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
 	return sc.store.Load(ctx)
 }
 
-// waitStopped makes sure that no node of a running cluster writes for the
-// connector. It waits for one that was stopped, and has not ended yet.
+// waitStopped ensures that no node is writing for the connector. If the connector is still
+// stopping, it waits.
 func (sc *StoredConnector) waitStopped(ctx context.Context) error {
 	if sc.client == nil {
-		return nil // the data folder is ours
+		return nil // this process has locked the data directory
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	return Admin{sc.client}.awaitEnded(ctx, sc.config.Name)
 }
 
-// PlanReset returns the state to store, after the server was asked for a position.
+// PlanReset returns the state that a reset would store. It resolves an explicit position on the
+// database server.
 func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (event.State, error) {
-	var place event.Position
+	var position event.Position
 	switch to {
 	case connector.ToLast, connector.ToKafka, connector.ToNow:
 	default:
 		var err error
-		if place, err = source.Locate(ctx, sc.config.Source(), string(to)); err != nil {
+		if position, err = source.Locate(ctx, sc.config.Source(), string(to)); err != nil {
 			return event.State{}, err
 		}
 	}
-	return sc.offsets.Reset(to, place)
+	return sc.offsets.Reset(to, position)
 }
 
-// Reset stores the state in a session of the operator's own, which is without a
-// producer: that is what makes it count.
+// Reset stores the state in a new operator session. That session has no producer, which gives
+// its state precedence over the state in Kafka.
 func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 	if err := sc.openSession(ctx); err != nil {
 		return err

@@ -9,17 +9,18 @@ import (
 	"cdcd/schema"
 )
 
-// History is all table versions, in order.
+// History returns all table versions in order.
 func (sc *StoredConnector) History(ctx context.Context) ([]*schema.Table, error) {
 	stored, err := sc.store.History(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var d tableCache
-	return d.tables(stored)
+	return d.decodeTables(stored)
 }
 
-// TablesAt is a tracker that has the tables as a connector goes on with them.
+// TablesAt returns a tracker with the table definitions that a connector uses when it resumes
+// at version v.
 func (sc *StoredConnector) TablesAt(ctx context.Context, v schema.Version) (*schema.Tracker, error) {
 	history, err := sc.History(ctx)
 	if err != nil {
@@ -28,11 +29,11 @@ func (sc *StoredConnector) TablesAt(ctx context.Context, v schema.Version) (*sch
 	return connector.TablesAt(sc.config, history, v)
 }
 
-// DefineTable adds the version after those that the connector goes on with, and has
-// it count. A command that fails in between has changed nothing: the version is
-// forgotten when the connector starts.
-func (sc *StoredConnector) DefineTable(ctx context.Context, given *schema.Table, state event.State) error {
-	versions, err := encoded([]*schema.Table{given})
+// DefineTable appends a table version to the connector's current history, then stores the state
+// that activates it. A failure between the two steps has no effect: the connector discards the
+// version when it starts.
+func (sc *StoredConnector) DefineTable(ctx context.Context, table *schema.Table, state event.State) error {
+	versions, err := encodeTables([]*schema.Table{table})
 	if err != nil {
 		return err
 	}

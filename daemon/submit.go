@@ -20,120 +20,122 @@ import (
 	"cdcd/offsets"
 )
 
-// submittedFile is where a node keeps what it gave to the cluster of its files,
-// sealed as it is there.
+// submittedFile records the configurations that this node has submitted from its connector
+// files, with secrets encrypted as in the cluster.
 const submittedFile = "submitted.json"
 
-// submission gives the cluster the connectors of this node's files. A file counts
-// when it is new or has changed since this node gave it: what was changed since by
-// another node's file, or deleted, stays, and so does whether it was paused. A file
-// that is gone changes nothing. A node that does not know what it gave, since its data
-// folder is new, takes nothing back either: the cluster knows which files were given.
+// submission stores this node's connector files in the cluster.
+//
+// A file is applied only if it is new or has changed since this node last submitted it. A later
+// change from another node's file, a deletion and a pause therefore stay in effect. Removing a
+// file changes nothing. A node with a new data directory has no record of its submissions, but
+// it reverts nothing either, because the cluster records which files were submitted.
 type submission struct {
-	to     registry
-	key    property.Key
-	data   string // the node's folder
-	worker config.Worker
-	log    *zap.Logger
+	registry registry
+	key      property.Key
+	dataDir  string
+	worker   config.Worker
+	log      *zap.Logger
 	// fullLog is the original logger if log is restricted to errors, otherwise nil.
 	fullLog *zap.Logger
 	// checks run concurrently, because each may wait for a database server. submit sets it.
 	checks *sync.WaitGroup
-	// refused are files that may count at a later start: what was given of their
-	// connectors is kept until then.
-	refused refusals
-	// good tells whether a stored configuration that does not open here does elsewhere;
-	// nil where there is no other node.
-	good func(ctx context.Context, connector string) (bool, error)
+	// rejected lists the files that may be valid at a later start. The record of their previous
+	// submission is kept until then.
+	rejected rejectedFiles
+	// decryptsElsewhere reports whether other nodes can decrypt a stored configuration that
+	// this node cannot. It is nil if there are no other nodes.
+	decryptsElsewhere func(ctx context.Context, connector string) (bool, error)
 }
 
-// registry is what the cluster has of connectors.
+// registry reads and changes the connectors stored in the cluster.
 type registry interface {
-	Read(look func(*offsets.State))
+	Read(read func(*offsets.State))
 	Apply(ctx context.Context, c offsets.Command) error
 }
 
-// submit returns when the cluster has all that is to be given. What the registry
-// shows is current. It returns the files that have to wait, because the cluster has a
-// good configuration that does not open here, or must be finalized first.
-func (s submission) submit(ctx context.Context, files []configfile.Connector) (waiting refusals, err error) {
-	before, err := readSubmitted(s.data)
+// submitFiles stores the new and changed files in the cluster. The registry must be up to date.
+// It returns the files that must wait, either because this node cannot decrypt a valid stored
+// configuration or because the cluster is not finalized.
+func (s submission) submitFiles(ctx context.Context, files []configfile.Connector) (waiting rejectedFiles, err error) {
+	before, err := readSubmitted(s.dataDir)
 	if err != nil {
 		return nil, err
 	}
 	s.checks = new(sync.WaitGroup)
 	defer s.checks.Wait()
-	given := map[string]json.RawMessage{}
+	submitted := map[string]json.RawMessage{}
 	for _, f := range files {
-		if s.holds(before[f.Name], f) {
-			given[f.Name] = before[f.Name]
-			s.leave(f)
+		if s.matchesFile(before[f.Name], f) {
+			submitted[f.Name] = before[f.Name]
+			s.logUnchangedFile(f)
 			continue
 		}
-		switch config, err := s.give(ctx, f, before[f.Name]); {
+		switch config, err := s.submitFile(ctx, f, before[f.Name]); {
 		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel):
 			waiting = waiting.add(f, err)
 			if before[f.Name] != nil {
-				given[f.Name] = before[f.Name]
+				submitted[f.Name] = before[f.Name]
 			}
 		case err != nil:
 			return nil, err
 		default:
-			given[f.Name] = config
+			submitted[f.Name] = config
 		}
 	}
 	for name, config := range before {
-		if given[name] == nil && s.refused.concern(name) {
-			given[name] = config
+		if submitted[name] == nil && s.rejected.mayDefine(name) {
+			submitted[name] = config
 		}
 	}
-	return waiting, writeSubmitted(s.data, given)
+	return waiting, writeSubmitted(s.dataDir, submitted)
 }
 
-// errOtherSecret means that the cluster has a configuration that opens on other nodes.
-var errOtherSecret = errors.New("this node cannot open what the cluster has of the connector, and others can: its cluster.secret is another one")
+// errOtherSecret means that only other nodes can decrypt a stored configuration.
+var errOtherSecret = errors.New("this node cannot decrypt the connector's stored configuration: its cluster.secret differs from that of the other nodes")
 
-// holds tells whether a stored configuration is that of a file. One that cannot be
-// opened is not: cluster.secret has changed.
-func (s submission) holds(config []byte, f configfile.Connector) bool {
+// matchesFile reports whether a stored configuration equals a file. It returns false if
+// decryption fails, which means that cluster.secret has changed.
+func (s submission) matchesFile(config []byte, f configfile.Connector) bool {
 	props, err := openConfig(s.key, f.Name, config)
 	return err == nil && property.Equal(props, f.Config)
 }
 
-func (s submission) known(f configfile.Connector) (config []byte) {
-	s.to.Read(func(st *offsets.State) { config = st.Config(f.Name) })
+func (s submission) storedConfig(f configfile.Connector) (config []byte) {
+	s.registry.Read(func(st *offsets.State) { config = st.Config(f.Name) })
 	return config
 }
 
-// leave says what becomes of a file that has not changed.
-func (s submission) leave(f configfile.Connector) {
+// logUnchangedFile logs how an unchanged file differs from the cluster's state, and warns about
+// unencrypted credentials.
+func (s submission) logUnchangedFile(f configfile.Connector) {
 	log := s.log.With(zap.String("connector", f.Name))
 	if names := property.HasLiteralSecrets(f.Config); s.key.IsZero() && len(names) > 0 {
 		log.Warn("an earlier release stored credentials unencrypted; replace them with a reference, or set cluster.secret, and rotate them", zap.Strings("properties", names))
 	}
-	switch known := s.known(f); {
-	case known == nil:
-		log.Warn("the connector was deleted, and stays so: to have it again change its file, or start once without it")
-	case !s.holds(known, f):
-		log.Info("the cluster has another configuration than the connector's file, which this node gave it before and has not changed since",
-			zap.Strings("properties", s.changes(known, f)))
+	switch stored := s.storedConfig(f); {
+	case stored == nil:
+		log.Warn("ignoring the file of a deleted connector; to recreate the connector, change the file or start the node once without it")
+	case !s.matchesFile(stored, f):
+		log.Info("keeping the stored configuration: the connector file differs from it, but has not changed since this node submitted it",
+			zap.Strings("properties", s.changedProperties(stored, f)))
 	}
 }
 
-// give returns what the file comes to, sealed, which is mostly what the cluster has then.
-// What this node gave before is nil where it knows of nothing.
-func (s submission) give(ctx context.Context, f configfile.Connector, before []byte) ([]byte, error) {
-	known := s.known(f)
-	if known != nil && s.holds(known, f) {
-		return known, nil
+// submitFile stores a file in the cluster unless it is outdated, and returns the file's sealed
+// configuration. before is this node's previous submission, or nil if there is none.
+func (s submission) submitFile(ctx context.Context, f configfile.Connector, before []byte) ([]byte, error) {
+	stored := s.storedConfig(f)
+	if stored != nil && s.matchesFile(stored, f) {
+		return stored, nil
 	}
-	if known != nil && s.good != nil {
-		if _, err := openConfig(s.key, f.Name, known); err != nil {
-			good, err := s.good(ctx, f.Name)
+	if stored != nil && s.decryptsElsewhere != nil {
+		if _, err := openConfig(s.key, f.Name, stored); err != nil {
+			decrypts, err := s.decryptsElsewhere(ctx, f.Name)
 			if err != nil {
 				return nil, err
 			}
-			if good {
+			if decrypts {
 				return nil, errOtherSecret
 			}
 		}
@@ -142,26 +144,26 @@ func (s submission) give(ctx context.Context, f configfile.Connector, before []b
 	if err != nil {
 		return nil, err
 	}
-	log := s.log.With(zap.String("connector", f.Name), zap.Strings("properties", s.changes(known, f)))
-	if known != nil && s.outdated(f, known, before) {
-		log.Warn("the connector's file is left alone: the cluster had this configuration before, and has a newer one; change the file to make it count")
+	log := s.log.With(zap.String("connector", f.Name), zap.Strings("properties", s.changedProperties(stored, f)))
+	if stored != nil && s.isOutdated(f, stored, before) {
+		log.Warn("ignoring an outdated connector file: the cluster has replaced this configuration with a newer one; change the file to apply it")
 		return config, nil
 	}
-	if err := s.checkFileLevel(f, known); err != nil {
+	if err := s.checkFileLevel(f, stored); err != nil {
 		return nil, err
 	}
-	if known != nil {
+	if stored != nil {
 		log.Info("the connector's file replaces the configuration in the cluster")
 	}
-	change := readConfigChange(s.to, s.key, s.worker, f.Name, f.Config)
-	if err := s.to.Apply(ctx, offsets.PutConnector{Connector: f.Name, Config: config, File: s.origin(f, known)}); err != nil {
-		return nil, fmt.Errorf("give connector %s to the cluster: %w", f.Name, err)
+	change := readConfigChange(s.registry, s.key, s.worker, f.Name, f.Config)
+	if err := s.registry.Apply(ctx, offsets.PutConnector{Connector: f.Name, Config: config, File: s.fileOrigin(f, stored)}); err != nil {
+		return nil, fmt.Errorf("submit connector %s to the cluster: %w", f.Name, err)
 	}
 	s.checks.Go(func() { change.warnAddedTables(ctx, cmp.Or(s.fullLog, s.log)) })
 	return config, nil
 }
 
-func readSubmitted(data string) (given map[string]json.RawMessage, err error) {
+func readSubmitted(data string) (submitted map[string]json.RawMessage, err error) {
 	path := filepath.Join(data, submittedFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -170,21 +172,22 @@ func readSubmitted(data string) (given map[string]json.RawMessage, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(text, &given); err != nil {
-		return nil, fmt.Errorf("%s is damaged; without it every connector's file counts as new: %w", path, err)
+	if err := json.Unmarshal(text, &submitted); err != nil {
+		return nil, fmt.Errorf("%s is damaged; if you delete it, every connector file is treated as new: %w", path, err)
 	}
-	return given, nil
+	return submitted, nil
 }
 
-func writeSubmitted(data string, given map[string]json.RawMessage) error {
-	text, err := json.Marshal(given)
+func writeSubmitted(data string, submitted map[string]json.RawMessage) error {
+	text, err := json.Marshal(submitted)
 	if err != nil {
 		return err
 	}
 	return cluster.WriteFile(data, submittedFile, text)
 }
 
-// ForgetSubmitted has every file count as new at the next start.
+// ForgetSubmitted deletes the record of submitted files, so that the next start treats every
+// file as new.
 func ForgetSubmitted(data string) error {
 	err := os.Remove(filepath.Join(data, submittedFile))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,38 +9,39 @@ import (
 	"cdcd/offsets"
 )
 
-// outdated tells whether a file would undo a newer change. It does not where this node
-// knows the present configuration, and its file was changed since, be it to an old one.
-func (s submission) outdated(f configfile.Connector, known, before []byte) (outdated bool) {
-	s.to.Read(func(st *offsets.State) { outdated = st.Outdated(f.Name, s.key.Digest(f.Name, f.Config)) })
+// isOutdated reports whether applying a file would undo a newer change. If this node submitted
+// the current configuration and the file was edited afterwards, the file is not outdated, even
+// if it restores an old configuration.
+func (s submission) isOutdated(f configfile.Connector, stored, before []byte) (outdated bool) {
+	s.registry.Read(func(st *offsets.State) { outdated = st.Outdated(f.Name, s.key.Digest(f.Name, f.Config)) })
 	if !outdated || before == nil {
 		return outdated
 	}
-	present, err := openConfig(s.key, f.Name, known)
-	return err != nil || !s.holds(before, configfile.Connector{Name: f.Name, Config: present})
+	current, err := openConfig(s.key, f.Name, stored)
+	return err != nil || !s.matchesFile(before, configfile.Connector{Name: f.Name, Config: current})
 }
 
-// origin says which file a configuration is made of, and what it replaces; nil where it
-// was read from none, or an earlier release would not understand.
-func (s submission) origin(f configfile.Connector, known []byte) *offsets.File {
+// fileOrigin identifies the file that a configuration came from and the configuration that it
+// replaces. It returns nil if there is no file, or if older nodes could not read the result.
+func (s submission) fileOrigin(f configfile.Connector, stored []byte) *offsets.File {
 	var level offsets.Level
-	s.to.Read(func(st *offsets.State) { level = st.Level() })
+	s.registry.Read(func(st *offsets.State) { level = st.Level() })
 	if f.Path == "" || level < offsets.Level2 {
 		return nil
 	}
 	from := &offsets.File{Name: strings.ToValidUTF8(filepath.Base(f.Path), "?"), Digest: s.key.Digest(f.Name, f.Config)}
-	if known == nil {
+	if stored == nil {
 		return from
 	}
-	if replaced, err := openConfig(s.key, f.Name, known); err == nil {
+	if replaced, err := openConfig(s.key, f.Name, stored); err == nil {
 		from.Replaces = s.key.Digest(f.Name, replaced)
 	}
 	return from
 }
 
-// changes are the names of the properties in which a file differs from a configuration;
-// none where that does not open.
-func (s submission) changes(config []byte, f configfile.Connector) []string {
+// changedProperties returns the names of the properties that differ between a file and a stored
+// configuration, or nil if decryption fails.
+func (s submission) changedProperties(config []byte, f configfile.Connector) []string {
 	props, err := openConfig(s.key, f.Name, config)
 	if err != nil {
 		return nil

@@ -35,7 +35,7 @@ func TestSubmit_OldFileAfterALostFolder(t *testing.T) {
 	for _, e := range logs.TakeAll() {
 		said += fmt.Sprintln(e.Level, e.Message, e.ContextMap())
 	}
-	if !strings.HasPrefix(said, "warn the connector's file is left alone") || !strings.Contains(said, "properties:[topic.prefix]") {
+	if !strings.HasPrefix(said, "warn ignoring an outdated connector file") || !strings.Contains(said, "properties:[topic.prefix]") {
 		t.Errorf("it says %s", said)
 	}
 	second.starts("1")

@@ -37,7 +37,7 @@ type files struct {
 
 	good    func(context.Context, string) (bool, error)
 	waiting []string
-	refused refusals
+	refused rejectedFiles
 	log     *zap.Logger
 }
 
@@ -63,12 +63,12 @@ func (f *files) starts(version string) {
 	if version != "" {
 		all = []configfile.Connector{{Name: "shop", Config: property.Map{"topic.prefix": version, "database.password": "hunter2"}, Path: "shop.json"}}
 	}
-	s := submission{to: f.to, key: f.key, data: f.data, log: f.log, good: f.good, refused: f.refused}
-	waiting, err := s.submit(f.t.Context(), all)
+	s := submission{registry: f.to, key: f.key, dataDir: f.data, log: f.log, decryptsElsewhere: f.good, rejected: f.refused}
+	waiting, err := s.submitFiles(f.t.Context(), all)
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.waiting = waiting.causedBy(errOtherSecret).connectors()
+	f.waiting = waiting.causedBy(errOtherSecret).connectorNames()
 }
 
 // has checks which version the cluster has, "" for none, and returns its revision.
@@ -130,7 +130,7 @@ func TestSubmit_RefusedFileIsNotAway(t *testing.T) {
 		second := newFiles(t, first.to)
 		first.starts("1")
 		second.starts("2")
-		first.refused = refusals{{connector: name}}
+		first.refused = rejectedFiles{{connector: name}}
 		first.starts("")
 		first.refused = nil
 		first.starts("1")
@@ -213,7 +213,7 @@ func TestOpensElsewhere(t *testing.T) {
 	f := func(want bool, members int, node, reason string) {
 		t.Helper()
 		v := cluster.View{Node: "n1", Members: make([]cluster.Member, members), Connectors: map[string]cluster.ConnectorView{"shop": {Node: node, Error: reason}}}
-		if opensElsewhere(v, "shop") != want {
+		if decryptsOnOtherNodes(v, "shop") != want {
 			t.Errorf("%d members, on %q: %s", members, node, reason)
 		}
 	}

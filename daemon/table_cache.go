@@ -11,49 +11,47 @@ import (
 	"cdcd/schema"
 )
 
-// tableCache has the connectors of a process share what is equal of their tables,
-// in memory and in the work of decoding it: many of them often read one server. It
-// keeps nothing alive that no connector uses. Its methods may be called
-// concurrently.
+// tableCache shares identical table definitions between the connectors of a process, which
+// often read the same server. This saves memory and decoding time. It holds weak pointers, so
+// unused definitions are garbage collected. Its methods may be called concurrently.
 type tableCache struct {
-	gc gcTuner // while there are many of them on the way
+	gc gcTuner // lowers GOGC during bulk loads and stores
 
-	mu    sync.Mutex
-	known map[offsets.Hash]weak.Pointer[schema.Table] // one of those that have the definition
-	swept int                                         // how many there were after the last sweep
+	mu             sync.Mutex
+	byHash         map[offsets.Hash]weak.Pointer[schema.Table] // one table for each definition
+	sizeAfterSweep int                                         // number of entries after the last sweep
 }
 
-// saveMemory saves memory until end is called.
+// saveMemory makes the garbage collector run more often until end is called.
 func (d *tableCache) saveMemory() (end func()) {
 	if d == nil {
 		return func() {}
 	}
-	return d.gc.begin()
+	return d.gc.lowerPercent()
 }
 
-// tables returns table versions.
-func (d *tableCache) tables(stored []cluster.Kept) (out []*schema.Table, err error) {
+func (d *tableCache) decodeTables(stored []cluster.Kept) (out []*schema.Table, err error) {
 	out = make([]*schema.Table, len(stored))
 	for i, k := range stored {
-		if out[i], err = d.table(k); err != nil {
+		if out[i], err = d.decodeTable(k); err != nil {
 			return nil, fmt.Errorf("load the tables: %w", err)
 		}
 	}
 	return out, nil
 }
 
-// table returns a table version. Tables of the same definition share everything but
-// their number; nobody changes a table.
-func (d *tableCache) table(k cluster.Kept) (*schema.Table, error) {
+// decodeTable returns a table version, from the cache if possible. Tables with the same
+// definition share everything except the version number, so callers must not modify them.
+func (d *tableCache) decodeTable(k cluster.Kept) (*schema.Table, error) {
 	version := schema.Version(k.Version())
-	switch t := d.find(k.Hash()); {
+	switch t := d.lookup(k.Hash()); {
 	case t == nil:
 	case t.Version == version:
 		return t, nil
 	default:
-		own := *t
-		own.Version = version
-		return d.keep(k.Hash(), &own), nil
+		clone := *t
+		clone.Version = version
+		return d.put(k.Hash(), &clone), nil
 	}
 	content, err := k.Definition()
 	if err != nil {
@@ -63,35 +61,35 @@ func (d *tableCache) table(k cluster.Kept) (*schema.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.keep(k.Hash(), t), nil
+	return d.put(k.Hash(), t), nil
 }
 
-func (d *tableCache) find(h offsets.Hash) *schema.Table {
+func (d *tableCache) lookup(h offsets.Hash) *schema.Table {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.known[h].Value()
+	return d.byHash[h].Value()
 }
 
-// keep makes t the one that others share.
-func (d *tableCache) keep(h offsets.Hash, t *schema.Table) *schema.Table {
+// put caches t and returns it.
+func (d *tableCache) put(h offsets.Hash, t *schema.Table) *schema.Table {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.known == nil {
-		d.known = map[offsets.Hash]weak.Pointer[schema.Table]{}
+	if d.byHash == nil {
+		d.byHash = map[offsets.Hash]weak.Pointer[schema.Table]{}
 	}
-	d.known[h] = weak.Make(t)
-	if len(d.known) > 2*d.swept+1024 {
+	d.byHash[h] = weak.Make(t)
+	if len(d.byHash) > 2*d.sizeAfterSweep+1024 {
 		d.sweepLocked()
 	}
 	return t
 }
 
-// sweepLocked forgets what no connector uses any more.
+// sweepLocked removes the entries whose tables were garbage collected.
 func (d *tableCache) sweepLocked() {
-	for h, t := range d.known {
+	for h, t := range d.byHash {
 		if t.Value() == nil {
-			delete(d.known, h)
+			delete(d.byHash, h)
 		}
 	}
-	d.swept = len(d.known)
+	d.sizeAfterSweep = len(d.byHash)
 }

@@ -178,12 +178,12 @@ func TestUnfinalized_NewSecretKeepsUnchangedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	node.secret("a second secret of sufficient length")
-	s := submission{to: node.to, key: node.key, data: node.data, log: node.log}
+	s := submission{registry: node.to, key: node.key, dataDir: node.data, log: node.log}
 	changed := maps.Clone(props)
 	changed["topic.prefix"] = "other"
 	for want, config := range []property.Map{props, changed} {
 		_ = node.to.Apply(t.Context(), offsets.PutConnector{Connector: "shop", Config: stored})
-		if waiting, err := s.submit(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil || len(waiting) != want {
+		if waiting, err := s.submitFiles(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil || len(waiting) != want {
 			t.Errorf("%v: waiting %v, %v", config, waiting, err)
 		}
 	}

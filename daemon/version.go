@@ -2,10 +2,10 @@ package daemon
 
 import "runtime/debug"
 
-// release is the one that is being made, or that was: CHANGELOG.md has what is in it.
+// release is the version number of this source tree. CHANGELOG.md lists its changes.
 const release = "0.3.0-dev"
 
-// Version is the release, and the commit that the Go toolchain recorded in the binary.
+// Version returns the release and the commit that the Go toolchain recorded in the binary.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
