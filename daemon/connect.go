@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
 	"go.uber.org/zap"
 
@@ -12,6 +14,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/offsets"
+	"cdcd/sink/format"
 )
 
 // connectWorker lets the Kafka Connect REST API read and change the cluster.
@@ -80,4 +83,20 @@ func (c connectWorker) Signal(ctx context.Context, name string, m signal.Message
 // Delete deletes a connector.
 func (c connectWorker) Delete(ctx context.Context, name string) error {
 	return wrapUnavailable(c.Admin.Delete(ctx, name))
+}
+
+// DebeziumVersion returns the Debezium version whose records a connector writes. Status requests
+// must be fast, so it reads the local raft state and contacts no secret store. It returns the
+// default if the value cannot be resolved.
+func (c connectWorker) DebeziumVersion(name string) string {
+	const key = "debezium.version"
+	var stored []byte
+	c.node.Read(func(s *offsets.State) { stored = s.Config(name) })
+	props, _ := openConfig(c.key, name, stored) // the connector itself reports this error
+	worker := c.settings.Config.ConnectorWorker()
+	release := cmp.Or(strings.TrimSpace(props[key]), worker.Properties[key])
+	if !property.Asks(property.Map{key: release}) {
+		release, _ = worker.References.Resolve(release)
+	}
+	return format.Release(strings.TrimSpace(release)).Version()
 }
