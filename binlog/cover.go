@@ -9,7 +9,7 @@ import (
 	"cdcd/event"
 )
 
-// Cover tells which transactions lie before a position. It may be used concurrently.
+// Cover is the set of transactions that precede a position. It is safe for concurrent use.
 type Cover struct {
 	flavor event.Flavor
 	mysql  *gtid.MySQLSet  // nil without GTIDs
@@ -18,7 +18,7 @@ type Cover struct {
 	offset uint64
 }
 
-// NewCover reads a position. The error is an ErrBadGTID.
+// NewCover returns the Cover of p. Any error wraps [ErrBadGTID].
 func NewCover(p event.Position) (Cover, error) {
 	c := Cover{flavor: p.Flavor, file: p.File, offset: p.Offset}
 	if p.GTIDs == nil {
@@ -33,17 +33,17 @@ func NewCover(p event.Position) (Cover, error) {
 	return c, err
 }
 
-// Has tells whether a transaction lies before the position, given its [event.Txn.ID].
-// One that has no GTID is looked for by its place, which only the server knows that
-// wrote both.
+// Has reports whether the transaction with the given [event.Txn.ID] precedes the position.
+// Without GTIDs it compares files and offsets, which is valid only if the transaction and the
+// position come from the same server.
 func (c Cover) Has(id string) (bool, error) {
 	switch {
 	case c.mysql == nil && c.maria == nil:
-		return c.hasPlace(id)
+		return c.hasFileOffset(id)
 	case c.flavor == event.MariaDB:
 		g, ok := gtid.ParseMariaDB(id)
 		if !ok {
-			return false, gtid.Malformed(id, "is not domain-server-sequence")
+			return false, gtid.Malformed(id, "is not in the form domain-server-sequence")
 		}
 		return c.maria.Contains(g), nil
 	}
@@ -51,16 +51,16 @@ func (c Cover) Has(id string) (bool, error) {
 	return err == nil && c.mysql.Includes(one), err
 }
 
-func (c Cover) hasPlace(id string) (bool, error) {
+func (c Cover) hasFileOffset(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)
 	if i < 0 || err != nil {
-		return false, gtid.Malformed(id, "is not file:offset")
+		return false, gtid.Malformed(id, "is not in the form file:offset")
 	}
 	return ComparePlaces(id[:i], offset, c.file, c.offset) < 0, nil
 }
 
-// PassedBy tells whether everything before the cover's position lies before p too.
+// PassedBy reports whether every transaction in c also precedes p.
 func (c Cover) PassedBy(p event.Position) (bool, error) {
 	if p.GTIDs == nil || c.mysql == nil && c.maria == nil {
 		return ComparePlaces(p.File, p.Offset, c.file, c.offset) >= 0, nil
@@ -80,9 +80,9 @@ func (c Cover) PassedBy(p event.Position) (bool, error) {
 	return true, nil
 }
 
-// ComparePlaces orders two places of one server's binlog: negative when the first one
-// is before the other. The number in a file's name has six digits, and more after
-// 999999.
+// ComparePlaces compares two positions in one server's binlog by file and offset. The result is
+// negative if the first is earlier. A longer file name sorts later, because its six-digit
+// number grows after 999999.
 func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uint64) int {
 	if file == otherFile {
 		return cmp.Compare(offset, otherOffset)

@@ -1,97 +1,93 @@
 // Package binlog turns the replication stream of a MySQL or MariaDB server
-// into [event.Item] values.
+// into [event.Item] values. A group is a binlog event group: the events of one
+// transaction or standalone statement.
 //
-// The data flow, and the file that holds each step:
+// Data flows through these steps:
 //
-//		dump connection ─▶ Stream ─▶ reader ─────────────▶ Tailer ─▶ event.Item
-//		(go-mysql)         raw      header, transaction,   reconnect
-//		                   events   position, tracker
-//		                              │
-//		                              └─ TABLE_MAP + image ─▶ rowsPlan ─▶ event.Rows
+//	dump connection ─▶ Stream ─▶ reader ─────────────▶ Tailer ─▶ event.Item
+//	(go-mysql)         raw      header, transaction,   reconnect
+//	                   events   position, tracker
+//	                              │
+//	                              └─ TABLE_MAP + image ─▶ rowsPlan ─▶ event.Rows
 //
-//	  - stream_dump.go, stream_file.go: the [Stream] of raw events from a server or a file.
-//	    dump_request.go asks for the dump, package mysqlpacket frames it in a buffer that is
-//	    used again, dump_run.go verifies the events that came together, dump_conn.go bounds
-//	    the waits.
-//	  - reader*.go: the state machine that follows transactions, positions and
-//	    schema; the only place that knows all event types. What it does not know
-//	    stops the stream.
-//	  - event_*.go: one file per decoded event.
-//	  - internal/gtid: executed sets of both flavors. cover.go: which transactions lie
-//	    before a position.
-//	  - tablemap.go, rows*.go, internal/column: row images to event.Value. A plan is
-//	    compiled once per table version and run per row by other goroutines.
-//	    rows_item.go has the memory of rows events, which is used again, and group_memory.go
-//	    that of their transactions.
-//	  - tailer.go: connects, and reconnects between transactions. Its Poll tells a backlog
-//	    from a server that is idle.
-//	  - temporary.go: which statements are about temporary tables of their session.
-//	  - rows_query.go: what is kept of the statement that rows come from.
-//	  - xa_hold.go, xa_hold_spill.go: rows of XA branches that are not decided.
-//	  - resume.go: what to ask a server for at a position, and what to pass over.
-//	    resume_verify.go: detects a binlog that was reset. resume_mysql.go: whether a file and
-//	    offset of MySQL still match the position's GTIDs.
-//	    resume_mariadb.go: whether a file and offset are those of the position, where servers
-//	    share an id. resume_fallback.go: the other form of the position, where the server
-//	    does not have the one. gtid_guard.go: no group is yielded twice.
+// The files are organised as follows:
 //
-// Events are yielded as they arrive, so a transaction of any size takes little memory. Only
-// a small one is yielded as a whole, by Poll (reader_yield.go), and an XA branch is held, of
-// which nobody knows yet whether it happens.
+//   - stream_dump.go and stream_file.go implement the [Stream] of raw events.
+//     dump_request.go requests the dump, package mysqlpacket frames it in a reusable
+//     buffer, dump_batch.go verifies checksums, and dump_conn.go enforces timeouts.
+//   - reader*.go is the state machine that tracks transactions, positions and the
+//     schema. It dispatches all event types, and an unknown type stops the stream.
+//   - event_*.go decode one event type each.
+//   - internal/gtid implements the GTID sets of both flavors. cover.go determines
+//     which transactions precede a position.
+//   - tablemap.go, rows*.go and internal/column convert row images to event.Value. A plan
+//     is compiled once per table version and run per row by other goroutines.
+//     rows_item.go pools the memory of rows events, and txn_allocator.go allocates
+//     transaction metadata.
+//   - tailer.go connects, and reconnects between transactions. [Tailer.Poll]
+//     distinguishes a backlog from an idle server.
+//   - temporary.go tracks the temporary tables of each database session.
+//   - rows_query.go extracts the text and tags of the statement that produced rows.
+//   - xa_buffer.go and xa_spill.go buffer the rows of unresolved XA branches.
+//   - resume.go plans which dump to request and which groups to skip. resume_verify.go
+//     detects a binlog reset. resume_mysql.go and resume_mariadb.go verify that a file and
+//     offset match the position's GTIDs. resume_fallback.go switches between resuming by
+//     offset and by GTIDs. gtid_guard.go prevents a group from being yielded twice.
+//
+// Events are yielded as they arrive, so a transaction of any size needs little memory.
+// However, Poll returns a small transaction as one item (reader_yield.go), and an XA
+// branch is buffered until it commits or rolls back.
 // This is the only package that imports go-mysql's replication package.
 //
 // # Replays
 //
-// Whatever the place that reading begins at, a group yields the same
-// *event.Rows items in the same order, with the same event.Txn.ID: a caller may
-// count them, and leave out those that it has written already. This holds for
-// XA branches and after savepoints too. Only Config.Undone changes it.
+// Regardless of the start position, a group yields the same *event.Rows items in
+// the same order, with the same event.Txn.ID. A caller may therefore count them and
+// skip those that it has already written. This also holds for XA branches and after
+// savepoints. Only Config.Undone changes the items.
 //
 // # XA branches
 //
-// The group of XA PREPARE yields event.Commit alone. Its rows come where XA
-// COMMIT stands, after the Begin of the group that prepared them, and not at
-// all after XA ROLLBACK. Those of one phase come at once. In between a Tailer
-// holds them, in memory up to Config.HoldBytes, beyond in a file in
-// Config.SpillDir that has no name; event.Position lists every branch that is
-// prepared, and where its group begins. Nothing of the hold is durable: the
-// list in the stored position is what brings it back.
+// An XA PREPARE group yields only event.Commit. Its rows are yielded at XA COMMIT,
+// after the Begin of the group that prepared them, and are dropped at XA ROLLBACK.
+// A one-phase commit yields its rows immediately. Until a branch is resolved, the
+// Tailer buffers its rows in memory up to Config.HoldBytes, and then in an unlinked
+// file in Config.SpillDir. The buffer is not durable. Instead, event.Position lists
+// each prepared branch with the start of its group, so that it can be read again.
 //
-//	break                            what is held then                      what happens
-//	connection, between groups       all that the position lists            kept; goes on by file and offset
-//	connection, inside of a branch   that, and a part of the new branch     the part is dropped; its group comes again
-//	connection, rows being yielded   cannot be: the server is not read meanwhile
-//	process, anywhere                nothing; the spill file is gone        the listed groups are read again, the others are not
-//	server, branch prepared          all                                    it survives in the server; goes on
-//	server, inside of a branch       a part of the new branch               dropped, as the server does
-//	disk full                        as before                              ErrSpill, which names the folder; final
-//	group purged, process gone       nothing                                ErrPurged, which names branch and remedy; final
+//	failure                           buffer contents          recovery
+//	disconnect between groups         all listed branches      resume by file and offset
+//	disconnect inside a branch        also a partial branch    drop the partial branch and reread it
+//	disconnect while yielding rows    (cannot occur: the connection is not read meanwhile)
+//	process crash                     nothing                  reread only the listed groups
+//	server crash, branch prepared     all listed branches      resume; the server keeps the branch
+//	server crash inside a branch      also a partial branch    drop the partial branch, as the server does
+//	disk full                         unchanged                none: ErrSpill names the directory
+//	process crash and group purged    nothing                  none: ErrPurged names the branch and the fix
 //
-// The listed groups come again from
+// How the listed groups are reread depends on the server:
 //
-//   - MySQL with GTIDs, which is asked for all but the executed set, less these
-//     groups: it sends just them and then what is new, over any number of files.
-//   - MySQL without GTIDs, and MariaDB, from the place of the first of them on
-//     the same server;
-//   - MariaDB elsewhere, from the GTID position before the first of them.
+//   - MySQL with GTIDs is sent the executed set minus these groups. It resends only
+//     them, from any number of files, followed by new transactions.
+//   - MySQL without GTIDs, and the same MariaDB server, start at the file and offset
+//     of the first listed group.
+//   - A different MariaDB server starts at the GTID position before that group.
 //
-// In the last two cases groups that were read before are passed over: nothing
-// of them is decoded, yielded or applied to the schema. Meanwhile there are no
-// heartbeats, since there is no place to report.
+// In the last two cases, other groups that were already read are skipped: they are
+// not decoded, yielded or applied to the schema. No heartbeats are yielded during
+// that time, because there is no position to report.
 //
-// A prepared branch holds the metadata locks of its tables, also after the
-// server restarts (measured with MySQL 9.7 and MariaDB 10.11), so no DDL comes
-// between its rows and their decision; they are decoded with the definitions of
-// the time when they were read. Rows that were
-// prepared before the first position of all are unknown: their XA COMMIT is
-// logged as a warning and yields nothing.
+// A prepared branch holds the metadata locks of its tables, even across a server
+// restart (measured with MySQL 9.7 and MariaDB 10.11), so no DDL changes them before
+// the branch is resolved. Its rows are decoded with the table definitions that
+// applied when they were read. The rows of a branch prepared before the connector's
+// first position are unknown: its XA COMMIT logs a warning and yields no rows.
 //
 // # Rollbacks
 //
-// A group that ends in ROLLBACK has rows that did not happen, and, of tables
-// without transactions, rows that did. Where the former were yielded,
-// event.Rollback names the group; a Tailer that is opened at the last position
-// with this name in Config.Undone leaves them out and ends the group with
-// event.Commit. A group that broke off because its server died has no name:
-// nothing of it is in the server, which may use its GTID again.
+// In a group that ends in ROLLBACK, only changes to non-transactional tables persist.
+// If other rows were already yielded, event.Rollback reports the group's ID. A Tailer
+// opened at the last position with that ID in Config.Undone skips those rows and ends
+// the group with event.Commit. A group truncated by a server crash is reported without
+// an ID, because the server has discarded it and may reuse its GTID.
 package binlog

@@ -8,28 +8,30 @@ import (
 	"time"
 )
 
-// dumpConn is the socket of a dump. A read ends with the context that is watched, or when the
-// server is silent for longer than idle. That time counts from when the read begins, so that a
-// reader that waits for Kafka in between does not fail. One goroutine at a time reads.
+// dumpConn is the socket of a binlog dump. A read fails when the watched context ends or the
+// server is silent for idleTimeout. The timeout starts with each read, so time spent waiting
+// for Kafka between reads does not count. Only one goroutine may read at a time.
 type dumpConn struct {
 	net.Conn
-	idle time.Duration
-	by   time.Time // when a read ends at the latest, as after a timeout; zero for never
+	idleTimeout time.Duration
+	deadline    time.Time // reads time out at this time; zero for no deadline
 
-	// TLS asks for one record at a time. So up to limit bytes are read ahead of it.
-	limit  int
-	buf    []byte
-	unread []byte // of buf
+	// readAhead is the maximum size of buf. Reads are buffered because TLS requests one record
+	// at a time.
+	readAhead int
+	buf       []byte
+	unread    []byte // the part of buf that Read has not returned yet
 
-	done    <-chan struct{} // of the context that is watched
+	done    <-chan struct{} // the watched context's Done channel
 	unwatch func() bool
 }
 
-// longAgo is a deadline that has passed.
-func longAgo() time.Time { return time.Unix(1, 0) }
+// expiredDeadline returns a deadline in the past.
+func expiredDeadline() time.Time { return time.Unix(1, 0) }
 
-// watch has reads end with ctx from now on. They end as after a timeout, which TLS survives.
-func (c *dumpConn) watch(ctx context.Context) {
+// watchContext interrupts reads when ctx ends. They fail with a timeout, which leaves a TLS
+// connection usable.
+func (c *dumpConn) watchContext(ctx context.Context) {
 	if c.unwatch != nil {
 		if ctx.Done() == c.done {
 			return
@@ -37,18 +39,18 @@ func (c *dumpConn) watch(ctx context.Context) {
 		c.unwatch()
 	}
 	c.done = ctx.Done()
-	c.unwatch = context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(longAgo()) })
+	c.unwatch = context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(expiredDeadline()) })
 }
 
 func (c *dumpConn) Read(b []byte) (int, error) {
 	if len(c.unread) == 0 {
-		if len(b) >= c.limit {
-			return c.receive(b)
+		if len(b) >= c.readAhead {
+			return c.readSocket(b)
 		}
-		if size := len(c.buf); size < c.limit && cap(c.unread) == 0 { // the last read filled it
-			c.buf = make([]byte, min(max(2*size, minReadBuffer), c.limit))
+		if size := len(c.buf); size < c.readAhead && cap(c.unread) == 0 { // the last read filled the buffer
+			c.buf = make([]byte, min(max(2*size, minReadBuffer), c.readAhead))
 		}
-		n, err := c.receive(c.buf)
+		n, err := c.readSocket(c.buf)
 		if c.unread = c.buf[:n]; n == 0 {
 			return 0, err
 		}
@@ -58,26 +60,25 @@ func (c *dumpConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// receive reads the socket.
-func (c *dumpConn) receive(b []byte) (int, error) {
+func (c *dumpConn) readSocket(b []byte) (int, error) {
 	now := time.Now()
-	deadline := now.Add(c.idle)
-	if !c.by.IsZero() && c.by.Before(deadline) {
-		deadline = c.by
+	deadline := now.Add(c.idleTimeout)
+	if !c.deadline.IsZero() && c.deadline.Before(deadline) {
+		deadline = c.deadline
 	}
 	for ; now.Before(deadline); now = time.Now() {
 		if err := c.SetReadDeadline(deadline); err != nil {
 			return 0, err
 		}
 		select {
-		case <-c.done: // its deadline may just have been written over
+		case <-c.done: // SetReadDeadline may have overwritten the cancellation
 			return 0, os.ErrDeadlineExceeded
 		default:
 		}
 		if n, err := c.Conn.Read(b); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
-		// A context may have ended that is not watched any more.
+		// Retry, because a previously watched context may have caused the timeout.
 	}
 	return 0, os.ErrDeadlineExceeded
 }

@@ -10,35 +10,36 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
-// Errors that end a dump for good. All but ErrMoved, ErrLogin and ErrRefused only the
-// operator can mend; after these a new Tailer, with the account as it is then, may get
-// further.
+// Errors that a Tailer does not retry. After ErrMoved, ErrLogin or ErrRefused, a new Tailer
+// with current credentials may succeed. The others need operator action.
 var (
-	// ErrPurged: the server no longer has the binlog that the position needs.
+	// ErrPurged means that the server no longer has the binlog needed to resume at the
+	// position.
 	ErrPurged = errors.New("the server no longer has this part of its binlog")
-	// ErrServerID: another replica uses our server id.
-	ErrServerID = errors.New("another replica uses the same server id; give every connector a database.server.id of its own")
-	// ErrLogin: the account cannot log in or lacks a privilege.
-	ErrLogin = errors.New("the server refused the account")
-	// ErrMoved: the address leads to another server than Config.Server, or the server's
-	// binlog was reset. The caller opens a new Tailer, with the position as it is there.
-	ErrMoved = errors.New("another server answers at this address")
-	// ErrDump: the server cannot send its binlog for another reason.
+	// ErrServerID means that another replica uses Config.ServerID.
+	ErrServerID = errors.New("another replica uses the same server id; give each connector a unique database.server.id")
+	// ErrLogin means that the account cannot log in or lacks a privilege.
+	ErrLogin = errors.New("the server denied access to the account")
+	// ErrMoved means that the address now reaches a server other than Config.Server, or that
+	// the binlog was reset. The caller must open a new Tailer with a position that is valid on
+	// that server.
+	ErrMoved = errors.New("the address now points to a different server")
+	// ErrDump means that the server cannot send its binlog and no more specific error applies.
 	ErrDump = errors.New("the server cannot send its binlog")
-	// ErrRefused: the server does not serve us now, as in offline mode or when the account
-	// has used up its connections. It is an ErrDump, too.
-	ErrRefused error = refused{}
+	// ErrRefused means that the server currently rejects the dump, for example in offline mode
+	// or at the account's connection limit. It also matches ErrDump.
+	ErrRefused error = refusedError{}
 )
 
-type refused struct{}
+type refusedError struct{}
 
-func (refused) Error() string { return "the server refuses to serve the account now" }
+func (refusedError) Error() string { return "the server currently rejects requests from the account" }
 
-func (refused) Is(target error) bool { return target == ErrDump }
+func (refusedError) Is(target error) bool { return target == ErrDump }
 
-// Retryable reports whether trying again, later or at another server, can help:
-// true for broken and refused connections, false for what the server refuses
-// and for events that are not understood.
+// Retryable reports whether a retry, later or on another server, may succeed. It is true for
+// lost and refused connections, and false for requests that the server rejects and events that
+// cannot be decoded.
 func Retryable(err error) bool {
 	var netErr net.Error
 	switch {
@@ -46,39 +47,40 @@ func Retryable(err error) bool {
 		return false
 	case errors.Is(err, mysql.ErrBadConn), errors.As(err, &netErr):
 		return true
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, errLost):
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, errConnectionLost):
 		return true
 	}
 	return false
 }
 
-// errLost stands for every break of the connection.
-var errLost = errors.New("connection lost")
+// errConnectionLost is wrapped by the error for any broken connection.
+var errConnectionLost = errors.New("connection lost")
 
-// dumpError gives the error that ended or prevented a dump its class.
-func dumpError(err error, plan resume) error {
-	var my *mysql.MyError
-	if !errors.As(err, &my) {
-		return lost(err)
+// classifyDumpError wraps an error that ended or prevented a dump in the matching sentinel
+// error.
+func classifyDumpError(err error, plan resumePlan) error {
+	var serverErr *mysql.MyError
+	if !errors.As(err, &serverErr) {
+		return classifyClientError(err)
 	}
-	if sharesID(my.Message) {
-		return fmt.Errorf("%w (%s)", ErrServerID, my.Message)
+	if isDuplicateServerID(serverErr.Message) {
+		return fmt.Errorf("%w (%s)", ErrServerID, serverErr.Message)
 	}
-	switch my.Code {
+	switch serverErr.Code {
 	case mysql.ER_MASTER_FATAL_ERROR_READING_BINLOG:
-		return fatalDump(my, plan)
+		return classifyFatalDumpError(serverErr, plan)
 	case mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR,
 		mysql.ER_MUST_CHANGE_PASSWORD, expiredLogin, accountLocked, accountLockedMaria:
-		return fmt.Errorf("%w: %s", ErrLogin, my.Message)
+		return fmt.Errorf("%w: %s", ErrLogin, serverErr.Message)
 	case mysql.ER_SERVER_SHUTDOWN, mysql.ER_NORMAL_SHUTDOWN, mysql.ER_QUERY_INTERRUPTED, mysql.ER_CON_COUNT_ERROR,
 		connectionKilled, clientTimeout:
-		return fmt.Errorf("%w: %s", errLost, my.Message)
+		return fmt.Errorf("%w: %s", errConnectionLost, serverErr.Message)
 	default:
-		return fmt.Errorf("%w: error %d: %s", ErrRefused, my.Code, my.Message)
+		return fmt.Errorf("%w: error %d: %s", ErrRefused, serverErr.Code, serverErr.Message)
 	}
 }
 
-// Codes that go-mysql has no name for.
+// Server error codes that go-mysql does not define.
 const (
 	expiredLogin       = 1862 // ER_MUST_CHANGE_PASSWORD_LOGIN
 	accountLocked      = 3118 // ER_ACCOUNT_HAS_BEEN_LOCKED
@@ -87,61 +89,62 @@ const (
 	clientTimeout      = 4031 // MySQL ER_CLIENT_INTERACTION_TIMEOUT
 )
 
-// sharesID tells the error of the replica that another threw out: 1236 in MySQL
-// and older MariaDB, 4052 in MariaDB since 10.6.
-func sharesID(message string) bool {
+// isDuplicateServerID reports whether the server disconnected this replica because another one
+// connected with the same id. The error code varies: 1236 in MySQL and older MariaDB, 4052
+// since MariaDB 10.6.
+func isDuplicateServerID(message string) bool {
 	text := strings.ToLower(message)
 	return strings.Contains(text, "same server_uuid") || strings.Contains(text, "same server_id")
 }
 
-// noSuchFile is what the server says of a binlog file that it does not have.
+// noSuchFile is part of the server's error message for a missing binlog file.
 const noSuchFile = "could not find first log"
 
-// fatalDump reads the texts of error 1236. Source: MySQL sql/rpl_binlog_sender.cc
-// and MariaDB sql/sql_repl.cc.
-func fatalDump(my *mysql.MyError, plan resume) error {
-	text := strings.ToLower(my.Message)
+// classifyFatalDumpError classifies error 1236 by its message. Source: MySQL
+// sql/rpl_binlog_sender.cc and MariaDB sql/sql_repl.cc.
+func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
+	text := strings.ToLower(serverErr.Message)
 	for _, purged := range []string{
 		"purged", noSuchFile, "impossible position", "position > file size",
 		"not in the master's binlog", "not in the primary's binlog", "could not find gtid state",
 	} {
 		if strings.Contains(text, purged) {
-			err := fmt.Errorf("%w: asked for %s; the server says: %s. %s", ErrPurged, plan.asked(), my.Message, plan.purged())
+			err := fmt.Errorf("%w: requested %s; server error: %s. %s", ErrPurged, plan.describeRequest(), serverErr.Message, plan.purgeAdvice())
 			if purged == noSuchFile {
-				err = &goneError{err}
+				err = &missingFileError{err}
 			}
 			return err
 		}
 	}
 	if strings.Contains(text, "anonymous transaction when auto_position") {
-		return fmt.Errorf("%w: %s. The server has left gtid_mode=ON: go on at that file and offset with cdcd offsets reset", errAnonymous, my.Message)
+		return fmt.Errorf("%w: %s. The server's gtid_mode was changed from ON; resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
 	}
 	for _, reset := range []string{"i/o error reading log event", "could not find next log"} {
 		if strings.Contains(text, reset) {
-			return fmt.Errorf("%w: %s", errUnreadable, my.Message)
+			return fmt.Errorf("%w: %s", errUnreadable, serverErr.Message)
 		}
 	}
-	return fmt.Errorf("%w: %s", ErrDump, my.Message)
+	return fmt.Errorf("%w: %s", ErrDump, serverErr.Message)
 }
 
-// lost classifies errors that did not come from the server. The end of a connection must
-// not pass for io.EOF, which says that all was read.
-func lost(err error) error {
+// classifyClientError classifies an error that the server did not send. The result never
+// matches io.EOF, which would mean that the stream is complete.
+func classifyClientError(err error) error {
 	switch {
 	case errors.Is(err, io.EOF):
-		return fmt.Errorf("%w: the server has closed it", errLost)
+		return fmt.Errorf("%w: closed by the server", errConnectionLost)
 	case Retryable(err):
-		return fmt.Errorf("%w: %w", errLost, err)
+		return fmt.Errorf("%w: %w", errConnectionLost, err)
 	}
 	return Dismissed(err)
 }
 
-// Dismissed returns an error of go-mysql as it is, or one that is [Retryable] where the server
-// has ended the connection. MySQL says why in a packet that answers no request. Of that go-mysql
-// reports only the wrong sequence number, in an error without a type.
+// Dismissed returns a [Retryable] error if a go-mysql error means that the server closed the
+// connection, and err otherwise. MySQL sends the reason in an unsolicited packet, which
+// go-mysql reports only as an untyped error about the sequence number.
 func Dismissed(err error) error {
-	if _, said := errors.AsType[*mysql.MyError](err); said || !strings.Contains(err.Error(), "invalid sequence") {
+	if _, fromServer := errors.AsType[*mysql.MyError](err); fromServer || !strings.Contains(err.Error(), "invalid sequence") {
 		return err
 	}
-	return fmt.Errorf("%w: the server has ended it, as it does after wait_timeout or connect_timeout", errLost)
+	return fmt.Errorf("%w: closed by the server, possibly after wait_timeout or connect_timeout", errConnectionLost)
 }

@@ -22,8 +22,8 @@ import (
 // connection. Its default of 60 s is shorter than a Kafka broker's restart.
 const netWriteTimeout = 10 * time.Minute
 
-// requestDump makes a connection that of a replica, and asks for what the plan says.
-func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resume) error {
+// requestDump sets up c as a replica connection and requests the dump that plan describes.
+func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePlan) error {
 	for _, statement := range append(slices.Clone(cfg.Session), replicaSettings(cfg)) {
 		if _, err := c.Execute(statement); err != nil {
 			return err
@@ -32,32 +32,33 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resume) e
 	if err := checkServer(c, cfg); err != nil {
 		return err
 	}
-	if err := plan.prove(ctx, c, cfg.Flavor); err != nil {
+	if err := plan.verifyPosition(ctx, c, cfg.Flavor); err != nil {
 		return err
 	}
 	if cfg.ServerID != 0 {
-		if err := register(c, cfg); err != nil {
+		if err := registerReplica(c, cfg); err != nil {
 			return err
 		}
 	}
-	if p := plan.ask; p.File != "" {
+	if p := plan.request; p.File != "" {
 		return dumpFile(c, cfg, p.File, max(uint32(p.Offset), uint32(len(magic))))
 	}
-	return dumpGTIDs(c, cfg, plan.ask.GTIDs.String())
+	return dumpGTIDs(c, cfg, plan.request.GTIDs.String())
 }
 
-// replicaSettings are the variables by which a replica tells of itself, under their old and
-// their new names. NONE says that we know checksums and want none on the first rotate event;
-// the others come as they are in the file. Capability 4 has MariaDB send its GTID events.
+// replicaSettings returns the statement that sets a replica's session variables, under both
+// their old and new names. NONE declares support for checksums but omits the checksum of the
+// first rotate event; other events are sent as stored. Capability 4 makes MariaDB send its GTID
+// events.
 func replicaSettings(cfg Config) string {
 	return fmt.Sprintf("SET SESSION net_write_timeout=%d, @master_binlog_checksum='NONE', @source_binlog_checksum='NONE', "+
 		"@master_heartbeat_period=%[2]d, @source_heartbeat_period=%[2]d, @slave_uuid='%[3]s', @replica_uuid='%[3]s', @mariadb_slave_capability=4",
 		int(netWriteTimeout.Seconds()), cfg.Heartbeat.Nanoseconds(), uuid.New())
 }
 
-// checkServer compares the server of this very connection with the one that the
-// position's file is of: an address may lead to another one after a failover,
-// where the same file and offset are another place.
+// checkServer verifies that c is connected to the server that the position belongs to. After a
+// failover the address may reach another server, on which the same file and offset identify
+// different events.
 func checkServer(c *client.Conn, cfg Config) error {
 	if cfg.Server == "" {
 		return nil
@@ -80,23 +81,23 @@ func checkServer(c *client.Conn, cfg Config) error {
 	case err != nil:
 		return err
 	case id != cfg.Server:
-		return fmt.Errorf("%w: %s, not %s", ErrMoved, id, cfg.Server)
+		return fmt.Errorf("%w: found %s, expected %s", ErrMoved, id, cfg.Server)
 	case cfg.Instance != "" && instance != cfg.Instance:
-		return fmt.Errorf("%w: %s, not %s, with the same server_id", ErrMoved, instance, cfg.Instance)
+		return fmt.Errorf("%w: found %s, expected %s (both have the same server_id)", ErrMoved, instance, cfg.Instance)
 	}
 	return nil
 }
 
-// register has the server list us among its replicas, by host and user.
-func register(c *client.Conn, cfg Config) error {
-	host, _ := os.Hostname() // a replica need not say it
+// registerReplica adds this host and user to the server's list of replicas.
+func registerReplica(c *client.Conn, cfg Config) error {
+	host, _ := os.Hostname() // the host name is optional
 	body := binary.LittleEndian.AppendUint32(nil, cfg.ServerID)
 	for _, text := range []string{host, cfg.User, ""} { // no password
 		n := min(len(text), math.MaxUint8)
 		body = append(append(body, byte(n)), text[:n]...)
 	}
 	body = binary.LittleEndian.AppendUint16(body, cfg.Port)
-	body = binary.LittleEndian.AppendUint64(body, 0) // a rank and the source's id, which the server fills in
+	body = binary.LittleEndian.AppendUint64(body, 0) // replication rank and source id, which the server fills in
 	if err := sendCommand(c, mysql.COM_REGISTER_SLAVE, body); err != nil {
 		return err
 	}
@@ -104,8 +105,8 @@ func register(c *client.Conn, cfg Config) error {
 	return err
 }
 
-// dumpFile asks for the binlog from a place on. MariaDB sends the statement that rows come
-// from only to who asks for it.
+// dumpFile requests the binlog from a file and offset. MariaDB sends the original SQL of rows
+// events only if a flag requests it.
 func dumpFile(c *client.Conn, cfg Config, file string, offset uint32) error {
 	flags := replication.BINLOG_DUMP_NEVER_STOP
 	if cfg.Flavor == event.MariaDB {
@@ -116,7 +117,7 @@ func dumpFile(c *client.Conn, cfg Config, file string, offset uint32) error {
 	return sendCommand(c, mysql.COM_BINLOG_DUMP, append(body, file...))
 }
 
-// dumpGTIDs asks for the transactions that are not in a set.
+// dumpGTIDs requests the transactions that are not in gtids.
 func dumpGTIDs(c *client.Conn, cfg Config, gtids string) error {
 	set, err := mysql.ParseGTIDSet(string(cfg.Flavor), gtids)
 	if err != nil {
@@ -130,7 +131,7 @@ func dumpGTIDs(c *client.Conn, cfg Config, gtids string) error {
 	}
 	le, encoded := binary.LittleEndian, set.Encode()
 	body := le.AppendUint32(le.AppendUint16(nil, replication.BINLOG_DUMP_NEVER_STOP), cfg.ServerID)
-	body = le.AppendUint64(le.AppendUint32(body, 0), uint64(len(magic))) // no file, from its first event
+	body = le.AppendUint64(le.AppendUint32(body, 0), uint64(len(magic))) // empty file name, offset of the first event
 	return sendCommand(c, mysql.COM_BINLOG_DUMP_GTID, append(le.AppendUint32(body, uint32(len(encoded))), encoded...))
 }
 

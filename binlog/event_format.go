@@ -10,18 +10,17 @@ import (
 	"cdcd/binlog/internal/fields"
 )
 
-// formatDescription is what the reader keeps of a FORMAT_DESCRIPTION event:
-// the shape of all events that follow.
+// formatDescription is a decoded FORMAT_DESCRIPTION event, which defines the layout of the
+// events that follow.
 type formatDescription struct {
 	serverVersion string
-	created       uint32 // when the server started, in its first file since; 0 in others, and when read from within
+	created       uint32 // server start time; 0 unless this is the first file after startup, read from its start
 	checksum      int    // bytes of checksum after every event, 0 or 4
 	postHeader    []byte
 }
 
-// parseFormat decodes a FORMAT_DESCRIPTION body. The event itself always ends
-// in the algorithm byte and four bytes of checksum, whatever the algorithm, in
-// servers that know checksums (MySQL 5.6.1, MariaDB 5.3).
+// parseFormat decodes a FORMAT_DESCRIPTION body. Since MySQL 5.6.1 and MariaDB 5.3, the event
+// ends with an algorithm byte and four checksum bytes, even if checksums are off.
 func parseFormat(body []byte) (*formatDescription, error) {
 	f := fields.Reader{Data: body}
 	if v := f.U16(); f.Err == nil && v != 4 {
@@ -36,13 +35,13 @@ func parseFormat(body []byte) (*formatDescription, error) {
 	if f.Err != nil || len(rest) < 5+int(typeTableMap) {
 		return nil, fmt.Errorf("format description: %w", fields.ErrTruncated)
 	}
-	d := &formatDescription{serverVersion: cstring(version), created: created, postHeader: rest[:len(rest)-5]}
+	d := &formatDescription{serverVersion: parseCString(version), created: created, postHeader: rest[:len(rest)-5]}
 	switch alg := rest[len(rest)-5]; alg {
 	case 0, 255:
 	case 1:
 		d.checksum = checksumSize
 	default:
-		return nil, fmt.Errorf("binlog checksum algorithm %d is not known", alg)
+		return nil, fmt.Errorf("unknown binlog checksum algorithm %d", alg)
 	}
 	return d, nil
 }
@@ -57,10 +56,10 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 
 const checksumSize = 4
 
-// verify returns where the body of a raw event ends: before its checksum, which it compares.
-// A format description keeps its own. Before the format is known there is but the rotate event
-// that says what file follows, and it has none. d may be nil.
-func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
+// verifyChecksum verifies a raw event and returns the offset at which its body ends. The body
+// excludes the checksum, except in a format description. d is nil before the first format
+// description; only the initial rotate event, which has no checksum, is valid then.
+func (d *formatDescription) verifyChecksum(h *header, raw []byte) (end int, err error) {
 	switch {
 	case h.Type == typeFormatDescription, d == nil && h.Type == typeRotate:
 		return len(raw), nil
@@ -72,7 +71,7 @@ func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
 	if end = len(raw) - checksumSize; end < headerSize {
 		return 0, fields.ErrTruncated
 	}
-	if !h.artificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
+	if !h.isArtificial() && crc32.ChecksumIEEE(raw[:end]) != binary.LittleEndian.Uint32(raw[end:]) {
 		return 0, errChecksum
 	}
 	return end, nil
@@ -80,11 +79,11 @@ func (d *formatDescription) verify(h *header, raw []byte) (end int, err error) {
 
 var (
 	errNoFormat = errors.New("the stream does not begin with a format description")
-	errChecksum = errors.New("event is damaged: its checksum does not match")
+	errChecksum = errors.New("corrupt event: checksum mismatch")
 )
 
-// cstring returns b up to its first zero byte.
-func cstring(b []byte) string {
+// parseCString returns b up to its first zero byte.
+func parseCString(b []byte) string {
 	b, _, _ = bytes.Cut(b, []byte{0})
 	return string(b)
 }

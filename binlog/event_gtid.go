@@ -8,19 +8,19 @@ import (
 	"cdcd/binlog/internal/gtid"
 )
 
-// gtidEvent is what the reader keeps of a GTID event of either flavor.
+// gtidEvent is a decoded MySQL or MariaDB GTID event.
 type gtidEvent struct {
 	gtid         gtid.ID    // nil for an anonymous transaction
-	mysql        gtid.MySQL // what that points to on MySQL
+	mysql        gtid.MySQL // MySQL: the value that gtid points to
 	commitMicros int64
 	standalone   bool // MariaDB: the group is a single statement without COMMIT
-	prepares     bool // MariaDB: the group is an XA branch and ends in XA PREPARE
-	decides      bool // MariaDB: the group is XA COMMIT or XA ROLLBACK
-	undecided    bool // MariaDB: the group is START ALTER or ROLLBACK ALTER, whose statement changes no table
+	preparesXA   bool // MariaDB: the group is an XA branch and ends in XA PREPARE
+	resolvesXA   bool // MariaDB: the group is XA COMMIT or XA ROLLBACK
+	noOpAlter    bool // MariaDB: the group is START ALTER or ROLLBACK ALTER, whose statement changes no table
 }
 
-// originalFollows is the bit of the immediate commit timestamp that says that
-// the original one follows. Source: MySQL control_events.h, Gtid_event.
+// originalFollows is set in the immediate commit timestamp if the original commit timestamp
+// follows it. Source: MySQL control_events.h, Gtid_event.
 const originalFollows = 1 << 55
 
 // parse decodes a GTID event of any type.
@@ -38,7 +38,7 @@ func (e *gtidEvent) parse(h *header, body []byte) error {
 // parseMySQL decodes GTID_LOG_EVENT and ANONYMOUS_GTID_LOG_EVENT. Servers
 // before 8.0.1 send no commit timestamps.
 func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
-	const uuid, number, clock, times = 1, 17, 25, 42 // where they begin
+	const uuid, number, clock, times = 1, 17, 25, 42 // field offsets
 	if len(body) < clock {
 		return fmt.Errorf("GTID event: %w", fields.ErrTruncated)
 	}
@@ -62,8 +62,8 @@ func commitMicros(f *fields.Reader) int64 {
 	return int64(f.Uint(7))
 }
 
-// Fields of GTID_TAGGED_LOG_EVENT that are read; those after them are not.
-// Source: MySQL control_events.h, Gtid_event::define_fields.
+// Field ids of GTID_TAGGED_LOG_EVENT. Later fields are ignored. Source: MySQL control_events.h,
+// Gtid_event::define_fields.
 const (
 	taggedFlags = iota
 	taggedUUID
@@ -118,18 +118,17 @@ const (
 	mariaPreparedXA = 64
 	mariaDecidedXA  = 128
 
-	// Of the second byte of flags. An ALTER in two phases (binlog_alter_two_phase) has
-	// a group where it starts and one where it ends, both with its text. Only the one
-	// that ends well changes the table.
+	// Bits of the second flags byte. A two-phase ALTER (binlog_alter_two_phase) logs its
+	// statement in two groups, at its start and at its end. Only COMMIT ALTER changes the
+	// table.
 	mariaStartAlter    = 2
 	mariaCommitAlter   = 4
 	mariaRollbackAlter = 8
 )
 
-// parseMaria decodes MariaDB's GTID_EVENT, which also begins the group. The number
-// of the group commit and the name of the XA branch stand between the two bytes of
-// flags, where the first says so. Short events are filled up with zeros.
-// Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
+// parseMaria decodes MariaDB's GTID_EVENT, which also begins the group. The group commit id and
+// the XID lie between the two flags bytes if the first byte announces them. Short events are
+// padded with zeros. Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	f := fields.Reader{Data: body}
 	g := gtid.MariaDB{Seq: f.U64(), Domain: f.U32(), Server: serverID}
@@ -144,9 +143,9 @@ func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	if f.Err != nil {
 		return fmt.Errorf("MariaDB GTID event: %w", f.Err)
 	}
-	e.gtid, e.standalone, e.prepares, e.decides = g, flags&mariaStandalone != 0, flags&mariaPreparedXA != 0, flags&mariaDecidedXA != 0
+	e.gtid, e.standalone, e.preparesXA, e.resolvesXA = g, flags&mariaStandalone != 0, flags&mariaPreparedXA != 0, flags&mariaDecidedXA != 0
 	if len(f.Data) > 0 {
-		e.undecided = f.U8()&(mariaStartAlter|mariaRollbackAlter) != 0
+		e.noOpAlter = f.U8()&(mariaStartAlter|mariaRollbackAlter) != 0
 	}
 	return nil
 }

@@ -62,15 +62,15 @@ const (
 
 // Header flags. Source: MySQL log_event.h.
 const (
-	flagSession    = 0x4 // the statement depends on its session: LOG_EVENT_THREAD_SPECIFIC_F
-	flagArtificial = 0x20
-	flagIgnorable  = 0x80
+	flagThreadSpecific = 0x4 // the statement depends on its session: LOG_EVENT_THREAD_SPECIFIC_F
+	flagArtificial     = 0x20
+	flagIgnorable      = 0x80
 )
 
 const headerSize = 19
 
-// header is the common header of every event. It is passed by pointer: a processor stalls on
-// the copy of a struct whose fields were just written one by one.
+// header is the common header of every event. It is passed by pointer, because copying a struct
+// right after writing its fields stalls the CPU.
 type header struct {
 	Timestamp uint32 // seconds since the epoch
 	Type      eventType
@@ -80,7 +80,7 @@ type header struct {
 	Flags     uint16
 }
 
-func (h *header) artificial() bool { return h.Flags&flagArtificial != 0 }
+func (h *header) isArtificial() bool { return h.Flags&flagArtificial != 0 }
 
 // parse reads the header of raw, a whole event.
 func (h *header) parse(raw []byte) error {
@@ -94,7 +94,7 @@ func (h *header) parse(raw []byte) error {
 	h.LogPos = binary.LittleEndian.Uint32(raw[13:])
 	h.Flags = binary.LittleEndian.Uint16(raw[17:])
 	if int64(h.Size) != int64(len(raw)) {
-		return fmt.Errorf("event of type %d says it has %d bytes but came with %d", h.Type, h.Size, len(raw))
+		return fmt.Errorf("event of type %d has size %d in its header, but %d bytes were received", h.Type, h.Size, len(raw))
 	}
 	return nil
 }

@@ -16,18 +16,17 @@ import (
 // queryEvent is a decoded QUERY event.
 type queryEvent struct {
 	thread   uint32
-	failed   bool // it was logged with an error
+	failed   bool // the statement was logged with an error code
 	database string
 	text     string
 	vars     statusVars
 }
 
-// maxQuery bounds what a compressed query may inflate to: the server's own
-// limit of a packet.
+// maxQuery limits the decompressed size of a query. It equals the server's maximum packet size.
 const maxQuery = 1 << 30
 
-// loadExtra is what EXECUTE_LOAD_QUERY has before the status variables: the number of
-// the file, two offsets and how duplicates are handled.
+// loadExtra is the size of the fields that EXECUTE_LOAD_QUERY adds before the status variables:
+// the file id, two offsets and the duplicate handling mode.
 const loadExtra = 13
 
 // parseQuery decodes a QUERY event, MariaDB's QUERY_COMPRESSED_EVENT, or
@@ -59,10 +58,10 @@ func parseQuery(t eventType, body []byte) (queryEvent, error) {
 	return q, nil
 }
 
-// parseBegin recognises the QUERY event that each transaction of MySQL begins with, without
-// decoding the rest of it.
+// parseBegin recognises the BEGIN query that starts a MySQL transaction, without decoding the
+// whole event.
 func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
-	const database, variables, head = 8, 11, 13 // where the lengths of the two stand, and what is before both
+	const database, variables, head = 8, 11, 13 // offsets of the two length fields, and the post-header size
 	if t != typeQuery || len(body) < head {
 		return 0, false
 	}
@@ -78,14 +77,14 @@ func inflateMaria(b []byte, limit int) ([]byte, error) {
 		return nil, fields.ErrTruncated
 	}
 	if b[0]>>4&7 != 0 {
-		return nil, fmt.Errorf("compression algorithm %d is not known", b[0]>>4&7)
+		return nil, fmt.Errorf("unknown compression algorithm %d", b[0]>>4&7)
 	}
 	n, size := int(b[0]&7), 0
 	for _, c := range b[1 : 1+n] {
 		size = size<<8 | int(c)
 	}
 	if size > limit {
-		return nil, fmt.Errorf("inflates to %d bytes, more than the limit of %d", size, limit)
+		return nil, fmt.Errorf("decompressed size of %d bytes exceeds the limit of %d", size, limit)
 	}
 	z, err := zlib.NewReader(bytes.NewReader(b[1+n:]))
 	if err != nil {
@@ -93,22 +92,22 @@ func inflateMaria(b []byte, limit int) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	if m, err := io.Copy(&out, io.LimitReader(z, int64(size)+1)); err != nil || m != int64(size) {
-		return nil, errors.New("compressed data does not have the length it says")
+		return nil, errors.New("decompressed data does not match its declared length")
 	}
 	return out.Bytes(), nil
 }
 
-// utf8 is the statement in UTF-8.
-func (q queryEvent) utf8() (string, error) {
+// utf8Text returns the statement converted to UTF-8.
+func (q queryEvent) utf8Text() (string, error) {
 	if q.vars.clientCharset == 0 && q.vars.unknown != 0 && strings.IndexFunc(q.text, func(r rune) bool { return r >= utf8.RuneSelf }) >= 0 {
 		return "", q.vars.errCharset()
 	}
 	return toUTF8(q.vars.clientCharset, q.text)
 }
 
-// verb returns the first word of the statement in upper case, and the
-// statement from there; leading comments and space are passed over.
-func (q queryEvent) verb() (word, rest string) {
+// firstKeyword skips leading comments and white space. It returns the first word in upper case
+// and the statement starting at that word.
+func (q queryEvent) firstKeyword() (word, rest string) {
 	s := skipSpace(q.text)
 	end := strings.IndexFunc(s, func(r rune) bool { return r != '_' && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z') })
 	if end < 0 {
@@ -117,8 +116,7 @@ func (q queryEvent) verb() (word, rest string) {
 	return strings.ToUpper(s[:end]), s
 }
 
-// skipSpace passes over white space and comments, but not over executable
-// comments (/*! and /*M!).
+// skipSpace skips white space and comments, except executable comments (/*! and /*M!).
 func skipSpace(s string) string {
 	for {
 		s = strings.TrimLeft(s, " \t\r\n\v\f;(")

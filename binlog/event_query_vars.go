@@ -7,32 +7,32 @@ import (
 	"cdcd/binlog/internal/fields"
 )
 
-// statusVars is what the reader keeps of a query's status variables.
+// statusVars holds the status variables of a QUERY event that the reader uses.
 type statusVars struct {
 	flags2          uint32
 	sqlMode         uint64
 	clientCharset   uint16 // collation id of character_set_client, 0 when absent
-	connection      uint16 // collation_connection, of the literals; 0 when absent
+	connection      uint16 // collation_connection, which applies to literals; 0 when absent
 	serverCollation uint16 // collation id of collation_server, 0 when absent
-	timestamps      timestamps
-	databases       []byte // names of the databases that it changes, each with a zero after it; nil when not told
-	atomic          bool   // MySQL 8.0 and later: DDL of a base table, or TRUNCATE
-	unknown         uint8  // the variable that ended the reading, 0 for none
+	timestamps      timestampMode
+	databases       []byte // NUL-terminated names of the changed databases; nil if not logged
+	atomic          bool   // MySQL 8.0 and later: atomic DDL on a base table, or TRUNCATE
+	unknown         uint8  // code of the unknown variable that stopped parsing; 0 for none
 }
 
-// timestamps is explicit_defaults_for_timestamp, as MySQL logs it with the
-// statements that it matters to.
-type timestamps uint8
+// timestampMode is the value of explicit_defaults_for_timestamp. MySQL logs it only with
+// statements that depend on it.
+type timestampMode uint8
 
 const (
-	timestampsUnknown timestamps = iota
+	timestampsUnknown timestampMode = iota
 	timestampsImplicit
 	timestampsExplicit
 )
 
-// Codes of status variables. MariaDB writes its own, from 128 on, among the others.
-// Source: MySQL libs/mysql/binlog/event/statement_events.h, Query_event_status_vars;
-// MariaDB sql/log_event.h.
+// Status variable codes. MariaDB's own codes start at 128 and are interleaved with the others.
+// Source: MySQL libs/mysql/binlog/event/statement_events.h, Query_event_status_vars; MariaDB
+// sql/log_event.h.
 const (
 	varFlags2           = 0
 	varSQLMode          = 1
@@ -58,31 +58,30 @@ const (
 	varCascade          = 21
 	varMariaMicros      = 128
 	varMariaXID         = 129
-	varMariaAlter       = 130 // as in the GTID event
+	varMariaAlter       = 130 // the same ALTER flags as in the GTID event
 	varMariaCollations  = 131
-	varMariaPadding     = 255 // up to the end
-	maxUpdatedDatabases = 16  // more are not listed
+	varMariaPadding     = 255 // fills the rest of the status variables
+	maxUpdatedDatabases = 16  // above this count, the server logs no database names
 )
 
-// varSizes are the sizes of the variables that are passed over and always have the
-// same.
+// varSizes holds the sizes of the fixed-size variables that are skipped.
 var varSizes = [256]uint8{
 	varAutoIncrement: 4, varTimeNames: 2, varDatabaseCharset: 2, varUpdatedTables: 8, varWritten: 4, varMicros: 3,
 	varCommitTime: 8, varCommitTime2: 8, varUTF8Collation: 2, varPrimaryKey: 1, varEncryption: 1, varCascade: 1,
 	varMariaMicros: 3, varMariaXID: 8,
 }
 
-// parseStatusVars reads the variables up to the first one that it does not know, whose
-// size nobody tells.
+// parseStatusVars parses status variables. It stops at the first unknown one, because the
+// format does not store their sizes.
 func parseStatusVars(b []byte) statusVars {
 	var v statusVars
 	for f := (fields.Reader{Data: b}); len(f.Data) > 0 && f.Err == nil && v.unknown == 0; {
-		v.read(&f, f.U8())
+		v.readVariable(&f, f.U8())
 	}
 	return v
 }
 
-func (v *statusVars) read(f *fields.Reader, code uint8) {
+func (v *statusVars) readVariable(f *fields.Reader, code uint8) {
 	switch code {
 	case varFlags2:
 		v.flags2 = f.U32()
@@ -103,12 +102,12 @@ func (v *statusVars) read(f *fields.Reader, code uint8) {
 		v.atomic = true
 		f.Skip(8)
 	default:
-		v.pass(f, code)
+		v.skipVariable(f, code)
 	}
 }
 
-// pass passes over a variable that says nothing to the reader.
-func (v *statusVars) pass(f *fields.Reader, code uint8) {
+// skipVariable skips a variable that the reader does not use.
+func (v *statusVars) skipVariable(f *fields.Reader, code uint8) {
 	switch code {
 	case varCatalogZero:
 		f.Skip(int(f.U8()) + 1)
@@ -133,8 +132,8 @@ func (v *statusVars) pass(f *fields.Reader, code uint8) {
 	}
 }
 
-// updatedDatabases reads the names of the databases that a statement changes, also
-// through views, triggers and functions; nil where they are too many to be listed.
+// updatedDatabases reads the names of the databases that a statement changes, including through
+// views, triggers and functions. It returns nil if there were too many for the server to list.
 func updatedDatabases(f *fields.Reader) []byte {
 	count, list := f.U8(), f.Data
 	if count > maxUpdatedDatabases {
@@ -151,7 +150,7 @@ func updatedDatabases(f *fields.Reader) []byte {
 	return list[:len(list)-len(f.Data)]
 }
 
-// errCharset says that the character set of a statement cannot be told.
+// errCharset returns the error for a statement whose character set cannot be determined.
 func (v *statusVars) errCharset() error {
-	return fmt.Errorf("the statement has a status variable that is not known, %d, and before that none tells its character set", v.unknown)
+	return fmt.Errorf("cannot determine the statement's character set: parsing stopped at unknown status variable %d", v.unknown)
 }

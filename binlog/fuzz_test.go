@@ -102,7 +102,7 @@ func FuzzQuery(f *testing.F) {
 		if err != nil {
 			return
 		}
-		q.verb()
+		q.firstKeyword()
 		_, _ = toUTF8(q.vars.clientCharset, q.text)
 	})
 }
@@ -113,7 +113,7 @@ func FuzzPayload(f *testing.F) {
 	f.Add(payloadBody(compressionZstd, events))
 	f.Add(payloadBody(compressionNone, events))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r := &reader{cfg: readerConfig{flavor: event.MySQL, tables: testTables(t), capture: captured}, tables: map[uint64]*binding{}}
+		r := &reader{cfg: readerConfig{flavor: event.MySQL, tables: testTables(t), capture: captured}, tables: map[uint64]*tableBinding{}}
 		r.format = &formatDescription{postHeader: formatBody(event.MySQL, false)[57:]}
 		if err := r.onPayload(nil, 4, b); err != nil {
 			return

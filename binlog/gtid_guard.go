@@ -8,21 +8,21 @@ import (
 	"cdcd/event"
 )
 
-// ErrRepeated says that a server of MariaDB sends a transaction that the position has
-// already.
-var ErrRepeated = errors.New("the server sends a transaction again that was read before")
+// ErrRepeated means that a MariaDB server sent a transaction that the position already
+// contains.
+var ErrRepeated = errors.New("the server sent a transaction that was already read")
 
-// gtidGuard keeps groups of MariaDB from being yielded that lie before the position,
-// whatever the server sends. It has the last GTID of each domain, until a later one of
-// the same server has come: a stream has no gaps, and what follows that one is new.
+// gtidGuard rejects MariaDB transactions that precede the start position. It holds the last
+// GTID of each domain until a later GTID from the same server arrives. A stream has no gaps, so
+// everything after that GTID is new.
 //
-// Only the numbers of one server are in order. Without gtid_strict_mode another server
-// may write lower ones into the same domain, and whoever sets gtid_seq_no by hand may
-// repeat them, as mariadb-binlog does. So the guard does not watch a stream that begins
-// at a proven place: there the next group is new, whatever its number.
+// Sequence numbers are ordered only per server: without gtid_strict_mode, another server may
+// write lower ones to the same domain. A client that sets gtid_seq_no, as mariadb-binlog does,
+// may also repeat them. The guard is therefore not used if the stream starts at a verified file
+// and offset, where the next transaction is new regardless of its number.
 type gtidGuard map[uint32]gtid.MariaDB
 
-// newGTIDGuard returns nil where there is nothing to watch.
+// newGTIDGuard returns nil unless set is a non-empty MariaDB set.
 func newGTIDGuard(set gtid.Set) gtidGuard {
 	last, ok := set.(gtid.MariaDBSet)
 	if !ok || len(last) == 0 {
@@ -35,8 +35,8 @@ func newGTIDGuard(set gtid.Set) gtidGuard {
 	return g
 }
 
-// pass is told of each group that is to be yielded.
-func (w gtidGuard) pass(id gtid.ID) error {
+// checkNew returns an [ErrRepeated] if id was already read. Call it before yielding each group.
+func (w gtidGuard) checkNew(id gtid.ID) error {
 	if len(w) == 0 {
 		return nil
 	}
@@ -52,18 +52,18 @@ func (w gtidGuard) pass(id gtid.ID) error {
 		delete(w, g.Domain)
 		return nil
 	}
-	return fmt.Errorf("%w: GTID %s is not after %s, up to which domain %d was read. If somebody gave it that number (gtid_seq_no), "+
-		"go on at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
+	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. If the number was set with gtid_seq_no, "+
+		"resume at the transaction's file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
 }
 
-// wasRead reports whether a group of a MySQL dump by offset is in the start position already. After a
-// failover, the new server may have logged transactions in another order than the old one.
-// They are skipped, as a dump by GTIDs would skip them. The server's own GTIDs repeat only
-// after a reset of its binlog, which is an error.
+// wasRead reports whether the start position of a MySQL dump by offset already contains id.
+// After a failover, the new server may have logged transactions in a different order. They are
+// skipped, as a dump by GTIDs would skip them. The server's own GTIDs repeat only after a
+// binlog reset, which is an error.
 func (r *reader) wasRead(id gtid.ID) (bool, error) {
 	g, ok := id.(*gtid.MySQL)
 	switch {
-	case !ok || r.started == nil || !r.started.Contains(g):
+	case !ok || r.startGTIDs == nil || !r.startGTIDs.Contains(g):
 		return false, nil
 	case g.Source() == r.cfg.server:
 		return false, binlogResetError(event.Position{File: r.file, Offset: r.pos})

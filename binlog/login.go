@@ -10,37 +10,38 @@ import (
 	"cdcd/internal/mysqlpacket"
 )
 
-// EveryWay returns a connection without TLS on which go-mysql can log in to accounts of
-// MariaDB that have several ways to log in. The server asks for one after the other until
-// the password is right, and go-mysql answers one request alone. Further ones are
-// answered here, if a scramble of the password does, which gives nothing away.
+// EveryWay wraps a plaintext connection so that go-mysql can log in to MariaDB accounts with
+// several authentication plugins. The server tries each plugin until one accepts the password,
+// but go-mysql answers only one auth switch request. The wrapper answers later requests if they
+// need only a scramble, which does not reveal the password.
 func EveryWay(conn net.Conn, password string) net.Conn {
-	return &everyWay{Conn: conn, password: password}
+	return &multiAuthConn{Conn: conn, password: password}
 }
 
-type everyWay struct {
+type multiAuthConn struct {
 	net.Conn
 	password string
 
-	rest     []byte // of the packet that is being read
+	rest     []byte // unread bytes of the current packet
 	greeted  bool
-	asked    int  // how often the server has asked for another way
-	answered bool // here, the last time
-	hidden   byte // packets that go-mysql does not see, and does not count
-	over     bool // the login
+	switches int  // number of auth switch requests received
+	answered bool // the wrapper has answered an auth switch request
+	hidden   byte // number of packets hidden from go-mysql, to adjust sequence ids
+	done     bool // authentication has ended
 }
 
-// refusal is what go-mysql is told where a way to log in takes more than a scramble: the
-// server's code for refused logins, and why.
-const refusal = "\xff\x15\x04#28000one of the account's ways to log in needs TLS"
+// tlsRequiredPacket is the access-denied error passed to go-mysql if a plugin needs more than a
+// scramble.
+const tlsRequiredPacket = "\xff\x15\x04#28000one of the account's authentication plugins needs TLS"
 
-// Read reads from the packets of the login, and later from the connection.
-func (w *everyWay) Read(b []byte) (int, error) {
+// Read filters packets during authentication, and reads directly from the connection
+// afterwards.
+func (w *multiAuthConn) Read(b []byte) (int, error) {
 	for len(w.rest) == 0 {
-		if w.over {
+		if w.done {
 			return w.Conn.Read(b)
 		}
-		if err := w.next(); err != nil {
+		if err := w.readPacket(); err != nil {
 			return 0, err
 		}
 	}
@@ -49,7 +50,7 @@ func (w *everyWay) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// The first bytes of what a server sends while somebody logs in.
+// Packet types that the server sends during authentication.
 const (
 	loginOK     = 0x00
 	loginMore   = 0x01
@@ -57,20 +58,20 @@ const (
 	loginError  = 0xff
 )
 
-// next reads a packet, and leaves it to go-mysql unless it is answered here.
-func (w *everyWay) next() error {
-	const most = 1 << 16
-	var begin [mysqlpacket.HeaderSize]byte
-	if _, err := io.ReadFull(w.Conn, begin[:]); err != nil {
+// readPacket reads one packet and either answers it or buffers it for go-mysql.
+func (w *multiAuthConn) readPacket() error {
+	const maxLength = 1 << 16
+	var head [mysqlpacket.HeaderSize]byte
+	if _, err := io.ReadFull(w.Conn, head[:]); err != nil {
 		return err
 	}
-	length := mysqlpacket.Length(begin[:])
-	if length == 0 || length > most { // nobody who speaks MySQL
-		w.rest, w.over = begin[:], true
+	length := mysqlpacket.Length(head[:])
+	if length == 0 || length > maxLength { // not the MySQL protocol
+		w.rest, w.done = head[:], true
 		return nil
 	}
 	packet := make([]byte, mysqlpacket.HeaderSize+length)
-	copy(packet, begin[:])
+	copy(packet, head[:])
 	if _, err := io.ReadFull(w.Conn, packet[mysqlpacket.HeaderSize:]); err != nil {
 		return err
 	}
@@ -78,18 +79,18 @@ func (w *everyWay) next() error {
 	packet[3] -= w.hidden
 	switch kind := packet[mysqlpacket.HeaderSize]; {
 	case !w.greeted:
-		w.greeted, w.over = true, kind == loginError
+		w.greeted, w.done = true, kind == loginError
 	case kind == loginOK || kind == loginError:
-		w.over = true
+		w.done = true
 	case kind == loginMore && w.answered:
 		if length == 2 && packet[mysqlpacket.HeaderSize+1] == mysql.CACHE_SHA2_FAST_AUTH {
 			w.hidden++
 			return nil
 		}
-		packet, w.over = append([]byte{byte(len(refusal)), 0, 0, packet[3]}, refusal...), true
+		packet, w.done = append([]byte{byte(len(tlsRequiredPacket)), 0, 0, packet[3]}, tlsRequiredPacket...), true
 	case kind == loginSwitch:
-		w.asked++
-		if answer := w.answer(packet[mysqlpacket.HeaderSize+1:]); w.asked > 1 && answer != nil {
+		w.switches++
+		if answer := w.scramblePassword(packet[mysqlpacket.HeaderSize+1:]); w.switches > 1 && answer != nil {
 			w.answered = true
 			w.hidden += 2
 			_, err := w.Write(append([]byte{byte(len(answer)), 0, 0, sequence + 1}, answer...))
@@ -100,8 +101,9 @@ func (w *everyWay) next() error {
 	return nil
 }
 
-// answer is the scramble that a request for another way wants, nil where it is not known.
-func (w *everyWay) answer(request []byte) []byte {
+// scramblePassword returns the response to an auth switch request, or nil if the plugin is
+// unsupported.
+func (w *multiAuthConn) scramblePassword(request []byte) []byte {
 	plugin, salt, _ := bytes.Cut(request, []byte{0})
 	const short, long = 20, 32
 	switch {

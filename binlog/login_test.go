@@ -47,7 +47,7 @@ func TestEveryWay(t *testing.T) {
 	f(first+loginPacket(4, native)+loginPacket(6, native)+loginPacket(8, "\xff no"), first+loginPacket(4, "\xff no"),
 		loginPacket(5, scramble)+loginPacket(7, scramble))
 	f(first+loginPacket(4, sha2)+loginPacket(6, "\x01\x03")+loginPacket(7, ok)+after, first+loginPacket(4, ok)+after, loginPacket(5, hashed))
-	f(first+loginPacket(4, sha2)+loginPacket(6, "\x01\x04"), first+loginPacket(4, refusal), loginPacket(5, hashed))
+	f(first+loginPacket(4, sha2)+loginPacket(6, "\x01\x04"), first+loginPacket(4, tlsRequiredPacket), loginPacket(5, hashed))
 	unknown := loginPacket(4, "\xfedialog\x00")
 	f(first+unknown, first+unknown, "")
 	f("HTTP/1.1 400", "HTTP/1.1 400", "")

@@ -5,20 +5,21 @@ import (
 	"cdcd/schema"
 )
 
-// statementDML says why a change of the table came as a statement.
-func (r *reader) statementDML(t *schema.Table) error {
+// statementDMLError returns the error for a change to t that was logged in statement format.
+func (r *reader) statementDMLError(t *schema.Table) error {
 	if r.cfg.flavor == event.MariaDB && t.NumbersTransactions() {
-		return numberedError{}
+		return txnVersionedError{}
 	}
 	return ErrStatementDML
 }
 
-// numberedError is the ErrStatementDML of a table whose changes come in no other form.
-type numberedError struct{}
+// txnVersionedError is the ErrStatementDML for a table that is system-versioned by transaction
+// id. MariaDB never logs such a table in row format.
+type txnVersionedError struct{}
 
-func (numberedError) Error() string {
-	return "it is system-versioned by transaction numbers, and MariaDB logs the changes of such tables as statements, whatever binlog_format is; " +
-		"leave it out with table.exclude.list, or version it by time (ALTER TABLE ... DROP SYSTEM VERSIONING with its two columns, then ADD SYSTEM VERSIONING) and take a new snapshot"
+func (txnVersionedError) Error() string {
+	return "the table is system-versioned by transaction id, so MariaDB logs its changes as statements regardless of binlog_format; " +
+		"exclude it with table.exclude.list, or version it by time (ALTER TABLE ... DROP SYSTEM VERSIONING with its two columns, then ADD SYSTEM VERSIONING) and take a new snapshot"
 }
 
-func (numberedError) Is(target error) bool { return target == ErrStatementDML }
+func (txnVersionedError) Is(target error) bool { return target == ErrStatementDML }

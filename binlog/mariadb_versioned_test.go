@@ -14,7 +14,7 @@ func TestReader_StatementOfNumberedTable(t *testing.T) {
 	apply(t, p.tables, "CREATE TABLE numbered (id INT PRIMARY KEY, s BIGINT UNSIGNED GENERATED ALWAYS AS ROW START,"+
 		" e BIGINT UNSIGNED GENERATED ALWAYS AS ROW END, PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING")
 	_, err := p.run(t)
-	if !errors.Is(err, ErrStatementDML) || !strings.Contains(err.Error(), "table d.numbered: it is system-versioned by transaction numbers") ||
+	if !errors.Is(err, ErrStatementDML) || !strings.Contains(err.Error(), "table d.numbered: the table is system-versioned by transaction id") ||
 		strings.Contains(err.Error(), "binlog_format=ROW") {
 		t.Error(err)
 	}

@@ -7,8 +7,8 @@ import (
 	"cdcd/internal/oracle/mutant"
 )
 
-var _ = mutant.Replace(mutant.MidReconnect, (*Tailer).mend, func(t *Tailer, ctx context.Context, err error) error {
-	if err = t.mend(ctx, err); errors.Is(err, ErrInterrupted) {
+var _ = mutant.Replace(mutant.MidReconnect, (*Tailer).handleStreamError, func(t *Tailer, ctx context.Context, err error) error {
+	if err = t.handleStreamError(ctx, err); errors.Is(err, ErrInterrupted) {
 		return t.disconnect()
 	}
 	return err

@@ -71,17 +71,17 @@ func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Positi
 	case branch < 0:
 		byFile = event.Position{File: p.File, Offset: p.Offset}
 	case p.GTIDs == nil: // with GTIDs, the branch may have been read from another server
-		byFile = placeOf(p.Prepared[branch])
+		byFile = branchPosition(p.Prepared[branch])
 	}
 	if p.GTIDs == nil {
 		return byFile, byGTIDs, nil
 	}
 	p.File, p.Offset = "", 0
-	plan, err := planResume(p, newHold(0, ""))
-	if plan.ask.File != "" {
-		return plan.ask, byGTIDs, err
+	plan, err := planResume(p, newXABuffer(0, ""))
+	if plan.request.File != "" {
+		return plan.request, byGTIDs, err
 	}
-	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.ask.GTIDs}, err
+	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.request.GTIDs}, err
 }
 
 // countRead returns how many of the files are preceded only by transactions that p contains.
@@ -147,7 +147,7 @@ func (f NeededFile) LastWrite(ctx context.Context, cfg Config) (at time.Time, ro
 type fileTimes struct {
 	created    uint32
 	atStartup  bool   // the server created the file when it started
-	firstEvent uint32 // at the requested offset; 0 if there is none
+	firstEvent uint32 // time of the event at the requested offset; 0 if there is none
 }
 
 // readFileTimes reads the format description of a file, and the event at a nonzero offset.
@@ -156,8 +156,8 @@ func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) 
 		offset = 0
 	}
 	cfg = cfg.withDefaults()
-	cfg.ServerID = 0 // identifies a client such as mysqlbinlog, which replaces no replica
-	s, err := openDump(ctx, cfg, resume{ask: event.Position{File: file, Offset: offset}})
+	cfg.ServerID = 0 // as with mysqlbinlog, id 0 does not disconnect any replica
+	s, err := openDump(ctx, cfg, resumePlan{request: event.Position{File: file, Offset: offset}})
 	if err != nil {
 		return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
 	}

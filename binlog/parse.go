@@ -9,17 +9,17 @@ import (
 	"cdcd/event"
 )
 
-// ErrBadGTID says that a stored or configured GTID set cannot be read.
+// ErrBadGTID means that a stored or configured GTID set cannot be parsed.
 var ErrBadGTID = gtid.ErrMalformed
 
-// filePlace is file:offset; binlog files end in a number.
-var filePlace = regexp.MustCompile(`^([\w.@%+-]+\.\d+):(\d+)$`)
+// fileOffsetPattern matches file:offset. Binlog file names end in a number.
+var fileOffsetPattern = regexp.MustCompile(`^([\w.@%+-]+\.\d+):(\d+)$`)
 
-// ParsePosition reads a place as a person writes it: a GTID set of the flavor, or
-// file:offset. Whose place it is, and whether it exists, only the server knows.
-// The error is an [ErrBadGTID] that says what is wrong.
+// ParsePosition parses a user-supplied position: a GTID set of the given flavor, or
+// file:offset. It does not check that the position exists on the server. The error for an
+// invalid set wraps [ErrBadGTID].
 func ParsePosition(flavor event.Flavor, text string) (event.Position, error) {
-	if m := filePlace.FindStringSubmatch(text); m != nil {
+	if m := fileOffsetPattern.FindStringSubmatch(text); m != nil {
 		offset, err := strconv.ParseUint(m[2], 10, 64)
 		if err != nil {
 			return event.Position{}, fmt.Errorf("offset %s: %w", m[2], err)
@@ -31,19 +31,19 @@ func ParsePosition(flavor event.Flavor, text string) (event.Position, error) {
 		err = gtid.Malformed(text, "is empty")
 	}
 	if err != nil {
-		return event.Position{}, wrongFlavor(flavor, text, err)
+		return event.Position{}, annotateWrongFlavor(flavor, text, err)
 	}
 	return event.Position{Flavor: flavor, GTIDs: event.GTIDText(set.String())}, nil
 }
 
-// wrongFlavor says so where text is a set of the other server family.
-func wrongFlavor(flavor event.Flavor, text string, err error) error {
+// annotateWrongFlavor adds a hint to err if text is a valid GTID set of the other flavor.
+func annotateWrongFlavor(flavor event.Flavor, text string, err error) error {
 	other := event.MariaDB
 	if flavor == event.MariaDB {
 		other = event.MySQL
 	}
-	if _, wrong := gtid.ParseSet(other, text); wrong == nil {
-		return fmt.Errorf("%w: it is a set of %s, and the connector is made for %s", err, other, flavor)
+	if _, parseErr := gtid.ParseSet(other, text); parseErr == nil {
+		return fmt.Errorf("%w: this is a %s GTID set, but the connector is configured for %s", err, other, flavor)
 	}
 	return err
 }

@@ -32,8 +32,8 @@ func TestParsePosition(t *testing.T) {
 			}
 		}
 	}
-	wrong(event.MySQL, "0-1-48", "does not begin with a server uuid", "a set of mariadb", "made for mysql")
-	wrong(event.MariaDB, uuid+":1-5", "is not domain-server-sequence", "a set of mysql", "made for mariadb")
+	wrong(event.MySQL, "0-1-48", "does not begin with a server uuid", "a mariadb GTID set", "configured for mysql")
+	wrong(event.MariaDB, uuid+":1-5", "is not in the form domain-server-sequence", "a mysql GTID set", "configured for mariadb")
 	wrong(event.MySQL, uuid+":5-1", "interval")
 	wrong(event.MySQL, uuid, "malformed")
 	wrong(event.MySQL, " , ", "is empty")

@@ -103,7 +103,7 @@ func TestReader_Heartbeat(t *testing.T) {
 // TestReader_Fault: an error of the stream comes through unchanged at every
 // place, after all items before it.
 func TestReader_Fault(t *testing.T) {
-	fault := fmt.Errorf("%w: test", errLost)
+	fault := fmt.Errorf("%w: test", errConnectionLost)
 	whole := mysqlHistory().gtid(1).begin().insert("t", 1).xid().gtid(2).query("DROP TABLE u")
 	all, err := of(whole).run(t)
 	if err != nil {

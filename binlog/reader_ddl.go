@@ -9,9 +9,9 @@ import (
 	"cdcd/schema"
 )
 
-// statement returns what the tables have to know of a statement.
-func (r *reader) statement(q queryEvent) (schema.DDL, error) {
-	text, err := q.utf8()
+// buildDDL converts a QUERY event to the input of the schema tracker.
+func (r *reader) buildDDL(q queryEvent) (schema.DDL, error) {
+	text, err := q.utf8Text()
 	charset, _ := schema.CollationCharset(uint64(q.vars.serverCollation))
 	return schema.DDL{
 		Database: q.database, Statement: text, SQLMode: q.vars.sqlMode, ServerCharset: charset,
@@ -20,10 +20,10 @@ func (r *reader) statement(q queryEvent) (schema.DDL, error) {
 	}, err
 }
 
-// onDDL folds the statement. Outside of a transaction it is a group of its own
-// and commits; CREATE TABLE ... SELECT is inside of one.
-func (r *reader) onDDL(h *header, start uint64, d schema.DDL, about aim) error {
-	if r.how == readAgain {
+// onDDL applies a statement to the table definitions. Outside a transaction the statement is
+// its own group and commits. CREATE TABLE ... SELECT is logged inside a transaction.
+func (r *reader) onDDL(h *header, start uint64, d schema.DDL, target targetKind) error {
+	if r.action == actionReread {
 		return errNotPrepared
 	}
 	if r.txn == nil {
@@ -31,42 +31,41 @@ func (r *reader) onDDL(h *header, start uint64, d schema.DDL, about aim) error {
 	}
 	d.Group = r.txn.ID()
 	var changes []schema.Change
-	if about != aimTemporary {
-		clear(r.named)
+	if target != targetTemporary {
+		clear(r.lookups)
 		var err error
 		if changes, err = r.cfg.tables.Follow(d); err != nil {
-			return r.unread(schema.ID{}, nil, err)
+			return r.wrapSchemaError(schema.ID{}, nil, err)
 		}
 	}
-	if len(changes) > 0 && r.hold.current != nil {
-		return errors.New("DDL inside of an XA branch")
+	if len(changes) > 0 && r.xa.current != nil {
+		return errors.New("unexpected DDL in an XA branch")
 	}
-	if parts := r.parts(d); len(changes)+len(parts) > 0 {
-		r.emit(event.DDL{Meta: r.meta(h, start), Database: d.Database, Text: d.Statement, Changes: changes, Parts: parts})
+	if parts := r.ddlParts(d); len(changes)+len(parts) > 0 {
+		r.yieldOrBuffer(event.DDL{Meta: r.eventMeta(h, start), Database: d.Database, Text: d.Statement, Changes: changes, Parts: parts})
 	}
 	return r.endStatement()
 }
 
-// endStatement ends the group of a statement that stands alone.
+// endStatement commits the group if the statement is not part of a transaction.
 func (r *reader) endStatement() error {
-	if r.open || r.hold.current != nil {
+	if r.inTxn || r.xa.current != nil {
 		return nil
 	}
-	return r.commit()
+	return r.commitGroup()
 }
 
-// parts is what is published of a statement.
-func (r *reader) parts(d schema.DDL) []schema.Part {
+// ddlParts returns the parts of a statement to publish, or nil unless Config.Parts is set.
+func (r *reader) ddlParts(d schema.DDL) []schema.Part {
 	if !r.cfg.parts {
 		return nil
 	}
 	return schema.Outline(d, r.cfg.flavor.Dialect())
 }
 
-// implicitTimestamps tells that explicit_defaults_for_timestamp was off. MySQL
-// logs it since 8.0; before, off was the default. MariaDB logs it among the
-// session's flags since it is a session variable (10.8.4); before, off was the
-// default there too.
+// implicitTimestamps reports whether explicit_defaults_for_timestamp was off. MySQL logs the
+// setting since 8.0. MariaDB logs it in the session flags since 10.8.4, when it became a
+// session variable. In earlier versions of both, the default was off.
 func (r *reader) implicitTimestamps(v statusVars) bool {
 	const mariaExplicit = 1 << 24 // OPTION_EXPLICIT_DEF_TIMESTAMP
 	switch {

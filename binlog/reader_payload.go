@@ -20,8 +20,8 @@ import (
 type payloadStream struct {
 	z     *zstd.Decoder
 	in    io.Reader
-	start uint64 // where the payload event starts: the position of its events
-	max   uint64 // largest event that is believed
+	start uint64 // offset of the payload event, also used for the events inside it
+	max   uint64 // maximum accepted event size
 }
 
 // Fields of the payload header, type then length then value, each a packed
@@ -36,9 +36,9 @@ const (
 	compressionNone = 255
 )
 
-// maxInnerEvent is the largest event a server writes (max_allowed_packet's
-// ceiling). maxWindow is the largest window of zstd's levels, that of 22; the
-// decoder's memory is the window that the data ask for.
+// maxInnerEvent is the largest event that a server writes, the upper limit of
+// max_allowed_packet. maxWindow is the window size of zstd level 22, the largest. The decoder
+// allocates only the window size that the data declares.
 const (
 	maxInnerEvent = 1 << 30
 	maxWindow     = 128 << 20
@@ -59,7 +59,7 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 		}
 		p.in = p.z
 	default:
-		return fmt.Errorf("compressed transaction: compression algorithm %d is not known", algorithm)
+		return fmt.Errorf("compressed transaction: unknown compression algorithm %d", algorithm)
 	}
 	r.payload = p
 	return nil
@@ -67,7 +67,7 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 
 func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
 	f := fields.Reader{Data: body}
-	size := uint64(math.MaxUint64) // where it is not told
+	size := uint64(math.MaxUint64) // means that the header has no size field
 	for f.Err == nil {
 		kind := f.Packed()
 		if kind == payloadEnd {
@@ -91,8 +91,8 @@ func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
 	return algorithm, data, nil
 }
 
-// stepPayload handles the next event of the payload. Inner events have neither
-// checksum nor position: they stand where the payload event does.
+// stepPayload handles the next event of the payload. Inner events have no checksum and use the
+// position of the payload event.
 func (r *reader) stepPayload(ctx context.Context) error {
 	p := r.payload
 	raw, err := p.next()
@@ -102,23 +102,23 @@ func (r *reader) stepPayload(ctx context.Context) error {
 		return nil
 	}
 	if err != nil {
-		return r.fail(p.start, err)
+		return r.failAt(p.start, err)
 	}
 	h := &r.header
 	if err := h.parse(raw); err != nil {
-		return r.fail(p.start, err)
+		return r.failAt(p.start, err)
 	}
 	if !h.Type.insidePayload() {
-		return r.fail(p.start, fmt.Errorf("compressed transaction holds an event of type %d", h.Type))
+		return r.failAt(p.start, fmt.Errorf("compressed transaction contains an unexpected event of type %d", h.Type))
 	}
-	if err := r.handle(h, p.start, raw[headerSize:]); err != nil {
-		return r.answer(ctx, err, p.start, raw[headerSize:])
+	if err := r.handleEvent(h, p.start, raw[headerSize:]); err != nil {
+		return r.handleEventError(ctx, err, p.start, raw[headerSize:])
 	}
 	return nil
 }
 
-// insidePayload reports whether a payload may hold such an event. What belongs
-// to a file or a group and not to a transaction stands outside.
+// insidePayload reports whether a payload may contain events of type t. GTID events and
+// file-level events are always outside the payload.
 func (t eventType) insidePayload() bool {
 	return !slices.Contains([]eventType{
 		typeTransactionPayload, typeFormatDescription, typeRotate, typeStop, typeHeartbeat, typeHeartbeatV2,
@@ -129,13 +129,13 @@ func (t eventType) insidePayload() bool {
 func (p *payloadStream) next() ([]byte, error) {
 	var head [headerSize]byte
 	if _, err := io.ReadFull(p.in, head[:]); errors.Is(err, io.EOF) {
-		return nil, io.EOF // the end, between two events
+		return nil, io.EOF // the payload ends at an event boundary
 	} else if err != nil {
 		return nil, errDamagedPayload
 	}
 	size := uint64(binary.LittleEndian.Uint32(head[9:]))
 	if size < headerSize || size > p.max {
-		return nil, fmt.Errorf("compressed transaction holds an event of %d bytes", size)
+		return nil, fmt.Errorf("compressed transaction contains an event with invalid size %d", size)
 	}
 	raw, err := readSized(p.in, head[:], int(size))
 	if err != nil {
@@ -144,9 +144,8 @@ func (p *payloadStream) next() ([]byte, error) {
 	return raw, nil
 }
 
-// errDamagedPayload stands for every error of the decoder, whose texts may
-// quote data.
-var errDamagedPayload = errors.New("compressed transaction cannot be inflated: it is truncated or damaged")
+// errDamagedPayload replaces all decoder errors, because their messages may contain row data.
+var errDamagedPayload = errors.New("cannot decompress transaction: the data is truncated or corrupt")
 
 func (p *payloadStream) close() {
 	if p.z != nil {
@@ -154,8 +153,8 @@ func (p *payloadStream) close() {
 	}
 }
 
-// readSized returns head and what follows it up to size bytes. What is larger
-// than trusted grows as it arrives, so that a false size costs no memory.
+// readSized returns head followed by data from in, size bytes in total. Above 1 MiB the buffer
+// grows as data arrives, so a corrupt size cannot cause a large allocation.
 func readSized(in io.Reader, head []byte, size int) ([]byte, error) {
 	const trusted = 1 << 20
 	raw := make([]byte, min(size, trusted))
@@ -163,7 +162,7 @@ func readSized(in io.Reader, head []byte, size int) ([]byte, error) {
 	for {
 		n, err := io.ReadFull(in, raw[got:])
 		if got += n; err != nil {
-			return nil, fmt.Errorf("event of %d bytes ends after %d: %w", size, got, err)
+			return nil, fmt.Errorf("event of %d bytes is truncated at byte %d: %w", size, got, err)
 		}
 		if got == size {
 			return raw, nil

@@ -9,37 +9,37 @@ import (
 )
 
 var (
-	// ErrUndone says that a group of Config.Undone is committed now.
-	ErrUndone = errors.New("a transaction that was rolled back when it was first read is committed now: start the connector under a new name, with snapshot.mode=initial, which copies the tables anew")
-	// ErrEngine says that rows were rolled back and it is not known whether
-	// their table's storage engine can do that.
-	ErrEngine = errors.New("rows of a transaction that was rolled back are of a table whose storage engine is not known to have transactions or to have none: do not change such tables in transactions that are rolled back")
+	// ErrUndone means that a group listed in Config.Undone ended in COMMIT when it was read
+	// again.
+	ErrUndone = errors.New("a transaction that was rolled back when first read is now committed; start the connector under a new name with snapshot.mode=initial to take a new snapshot")
+	// ErrEngine means that a rolled-back transaction changed a table whose storage engine may
+	// or may not be transactional.
+	ErrEngine = errors.New("cannot determine whether a rollback undid the table's changes, because its storage engine is unknown; do not change such tables in transactions that are rolled back")
 )
 
-// onRollback ends the group of ROLLBACK. Servers log one where they cannot tell
-// that nothing of it stays. The rows of tables without transactions happened,
-// the others did not; where such ones were yielded already, what was yielded
-// must be taken back and the group read again.
+// onRollback handles a group that ends in ROLLBACK. The server logs such a group if some of its
+// changes may persist: those to non-transactional tables. If transactional rows were already
+// yielded, the caller must discard the group's items and read the group again.
 func (r *reader) onRollback() error {
-	if err := r.canEnd(); err != nil {
+	if err := r.checkGroupOpen(); err != nil {
 		return err
 	}
-	if b := r.hold.take(); b != nil {
-		r.decide(b, false)
+	if b := r.xa.detachCurrent(); b != nil {
+		r.resolveBranch(b, false)
 		return nil
 	}
-	return r.rollback(r.txn.ID())
+	return r.rollbackGroup(r.txn.ID())
 }
 
-// rollback ends an open group whose transactional rows did not happen. Where
-// some were yielded, group is what is to be read again.
-func (r *reader) rollback(group string) error {
+// rollbackGroup ends an open group whose transactional rows were rolled back. If any were
+// already yielded, it yields an event.Rollback that names the group to read again.
+func (r *reader) rollbackGroup(group string) error {
 	if r.undoable {
-		r.yield(event.Rollback{Group: group, Position: r.leave()})
+		r.yield(event.Rollback{Group: group, Position: r.endGroupWithPosition()})
 		return nil
 	}
-	for _, item := range r.saved.drain() {
-		keep, err := staysRolledBack(item)
+	for _, item := range r.savepoints.drain() {
+		keep, err := itemOutlivesRollback(item)
 		if err != nil {
 			return err
 		}
@@ -47,44 +47,44 @@ func (r *reader) rollback(group string) error {
 			r.yield(item)
 		}
 	}
-	micros := r.when()
-	r.yield(event.Commit{Position: r.leave(), Micros: micros})
+	micros := r.txnMicros()
+	r.yield(event.Commit{Position: r.endGroupWithPosition(), Micros: micros})
 	return nil
 }
 
-// broken drops a group that broke off: the server died while it wrote it, and
-// rolled it back.
-func (r *reader) broken() error {
-	r.hold.abort()
-	r.pending = nil
+// abortTruncatedGroup drops an incomplete group. The server crashed while writing it and rolled
+// it back.
+func (r *reader) abortTruncatedGroup() error {
+	r.xa.abortCurrent()
+	r.pendingGTID = nil
 	switch {
-	case r.how == readAgain:
-		r.forget()
-	case r.open:
-		return r.rollback("")
+	case r.action == actionReread:
+		r.resetGroup()
+	case r.inTxn:
+		return r.rollbackGroup("")
 	default:
-		r.end()
+		r.endGroup()
 	}
 	return nil
 }
 
-// takesBack reports whether a ROLLBACK may take back rows of the table. The answer for the
-// last engine is kept.
-func (r *reader) takesBack(t *schema.Table) bool {
+// mayRollBack reports whether a ROLLBACK may undo changes to t. It caches the result for the
+// last storage engine.
+func (r *reader) mayRollBack(t *schema.Table) bool {
 	if t.Engine != r.engine.name {
-		stays, _ := outlivesRollback(t) // not where it is not known
-		r.engine = engine{name: t.Engine, stays: stays}
+		persists, _ := outlivesRollback(t) // false for an unknown engine
+		r.engine = engine{name: t.Engine, nonTransactional: persists}
 	}
-	return !r.engine.stays
+	return !r.engine.nonTransactional
 }
 
 // engine is a storage engine; the zero value is the server's default.
 type engine struct {
-	name  string
-	stays bool // rows that were rolled back happened all the same
+	name             string
+	nonTransactional bool // changes persist after a rollback
 }
 
-func staysRolledBack(item event.Item) (bool, error) {
+func itemOutlivesRollback(item event.Item) (bool, error) {
 	rows, ok := item.(*event.Rows)
 	if !ok {
 		return true, nil
@@ -92,8 +92,7 @@ func staysRolledBack(item event.Item) (bool, error) {
 	return outlivesRollback(rows.Table)
 }
 
-// outlivesRollback reports whether rows of the table happened although their
-// transaction was rolled back.
+// outlivesRollback reports whether changes to t persist after their transaction is rolled back.
 func outlivesRollback(t *schema.Table) (bool, error) {
 	transactional, known := t.Transactional()
 	if !known {

@@ -9,15 +9,15 @@ import (
 	"cdcd/schema"
 )
 
-// binding is a table number of the stream, resolved: what its rows mean. It is
-// kept between statements and checked against the raw table map, since servers
-// send the same map again before every statement.
-type binding struct {
+// tableBinding links a binlog table id to a table definition and a decoding plan. The server
+// resends the table map before every statement, so the binding is cached and reused while the
+// raw map is unchanged.
+type tableBinding struct {
 	raw   []byte
 	id    schema.ID
 	table *schema.Table // nil when the table is not captured, or a sequence, or err is set
 	plan  *rowsPlan
-	// period is nil where the table is not system-versioned.
+	// period is nil unless the table is system-versioned.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
 }
@@ -26,9 +26,9 @@ func (r *reader) onTableMap(body []byte) error {
 	postHeader := r.format.postHeaderLen(typeTableMap)
 	if b := r.tables[tableNumber(&fields.Reader{Data: body}, postHeader)]; b != nil && bytes.Equal(b.raw, body) {
 		if b.table != nil {
-			r.adopt(b.id)
+			r.adoptDefinition(b.id)
 		}
-		if b.current(r.cfg.tables) {
+		if b.isCurrent(r.cfg.tables) {
 			return nil
 		}
 	}
@@ -36,12 +36,12 @@ func (r *reader) onTableMap(body []byte) error {
 	if err != nil {
 		return err
 	}
-	b := &binding{raw: retain(body), id: id}
+	b := &tableBinding{raw: retainBytes(body), id: id}
 	if r.cfg.capture(id) {
-		if err := r.bind(b, b.raw); err != nil {
+		if err := r.bindTable(b, b.raw); err != nil {
 			b.table, b.err = nil, fmt.Errorf("table %s: %w", id, err)
 		}
-		if b.err != nil && r.cfg.leaveOut == nil {
+		if b.err != nil && r.cfg.skipRows == nil {
 			return b.err
 		}
 	}
@@ -49,8 +49,8 @@ func (r *reader) onTableMap(body []byte) error {
 	return nil
 }
 
-// maxBindings bounds what a long-lived stream over many tables keeps. A map
-// always precedes its rows, so forgetting costs only a new compilation.
+// maxBindings limits the size of the binding cache. A table map always precedes its rows, so an
+// eviction costs only a recompilation.
 const maxBindings = 4096
 
 // trimBindings empties a full cache. It may be called only between statements: a statement
@@ -61,22 +61,22 @@ func (r *reader) trimBindings() {
 	}
 }
 
-// current reports whether the tracker still has the version that b decodes.
-func (b *binding) current(t Tables) bool {
+// isCurrent reports whether the tracker still has the version that b decodes.
+func (b *tableBinding) isCurrent(t Tables) bool {
 	return b.err == nil && (b.table == nil || t.Table(b.id) == b.table)
 }
 
-func (r *reader) bind(b *binding, body []byte) error {
+func (r *reader) bindTable(b *tableBinding, body []byte) error {
 	m, err := parseTableMap(r.cfg.flavor, body, r.format.postHeaderLen(typeTableMap))
 	if err != nil {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, err)
 	}
-	r.adopt(b.id)
+	r.adoptDefinition(b.id)
 	if b.table, err = r.cfg.tables.Resolve(m); err != nil {
-		return r.unread(b.id, m, err)
+		return r.wrapSchemaError(b.id, m, err)
 	}
 	if b.table.Sequence {
-		b.table = nil // what was drawn from it is no change of a table
+		b.table = nil // sequence updates are not published as row changes
 		return nil
 	}
 	if b.plan, err = compileRows(m, b.table); err != nil {
@@ -103,8 +103,7 @@ func tableMapID(body []byte, postHeaderLen int) (uint64, schema.ID, error) {
 	return number, schema.ID{Database: string(db), Name: string(name)}, nil
 }
 
-// tableNumber reads the number of the table, which had four bytes before
-// MySQL 5.1.4.
+// tableNumber reads the table id: six bytes, or four before MySQL 5.1.4.
 func tableNumber(f *fields.Reader, postHeaderLen int) uint64 {
 	if postHeaderLen == 6 {
 		return f.Uint(4)
@@ -122,11 +121,11 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	if f.Err != nil {
 		return fmt.Errorf("rows event: %w", f.Err)
 	}
-	var held heldRows
+	var held rawRows
 	held.header, held.postHeader, held.start, held.origin, held.body = h, postHeader, start, r.origin, body
 	b := r.tables[number]
 	if flags&endsStatement != 0 {
-		r.origin.tags = nil // a session that logs no statements any more leaves the next one without
+		r.origin.tags = nil // the next statement may be logged without its text, and must not inherit these tags
 		r.trimBindings()
 	}
 	if b == nil {
@@ -137,33 +136,33 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	}
 	switch held.binding = b; {
 	case b.err != nil:
-		return r.leaveOut(r.txn, held, b.err)
+		return r.skipOrFail(r.txn, held, b.err)
 	case b.table == nil:
 		return nil
 	}
-	if !r.open && r.hold.current == nil {
+	if !r.inTxn && r.xa.current == nil {
 		return fmt.Errorf("table %s: rows outside of a transaction", b.id)
 	}
-	if r.hold.current != nil {
-		return r.hold.add(held)
+	if r.xa.current != nil {
+		return r.xa.addRows(held)
 	}
 	if r.undone {
 		if keep, err := outlivesRollback(b.table); err != nil || !keep {
 			return err
 		}
 	}
-	rows, err := held.rows(r.txn, r.rows)
+	rows, err := held.newItem(r.txn, r.rows)
 	if err != nil {
-		return r.leaveOut(r.txn, held, fmt.Errorf("table %s: %w", b.id, err))
+		return r.skipOrFail(r.txn, held, fmt.Errorf("table %s: %w", b.id, err))
 	}
-	r.emit(rows)
+	r.yieldOrBuffer(rows)
 	return nil
 }
 
-// leaveOut asks whether rows that cannot be read are left out; if not, err stops
-// the stream.
-func (r *reader) leaveOut(txn *event.Txn, e heldRows, err error) error {
-	if r.cfg.leaveOut == nil {
+// skipOrFail returns nil if Config.LeaveOut skips the undecodable rows. Otherwise it returns
+// err, which stops the stream.
+func (r *reader) skipOrFail(txn *event.Txn, e rawRows, err error) error {
+	if r.cfg.skipRows == nil {
 		return err
 	}
 	file := r.file
@@ -172,7 +171,7 @@ func (r *reader) leaveOut(txn *event.Txn, e heldRows, err error) error {
 	}
 	rows := &event.Rows{Table: &schema.Table{ID: e.binding.id}, Op: rowsEvents[e.header.Type].op, Size: len(e.body)}
 	setMeta(&rows.Meta, txn, file, e.header, e.start, &origin{})
-	if !r.cfg.leaveOut(rows, err) {
+	if !r.cfg.skipRows(rows, err) {
 		return err
 	}
 	return nil

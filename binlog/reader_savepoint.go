@@ -10,49 +10,47 @@ import (
 	"cdcd/event"
 )
 
-// ErrSavepoint says that rows which a ROLLBACK TO SAVEPOINT took back were
-// already yielded.
-var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint and the server logged what it took back; " +
+// ErrSavepoint means that ROLLBACK TO SAVEPOINT undid rows that were already yielded.
+var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint and the binlog contains the rolled-back rows; " +
 	"make such transactions smaller, or do not mix storage engines or temporary tables in them")
 
-// savepoints holds back the items of a transaction that follow its first
-// savepoint. A server mostly cuts what was rolled back out of its binlog; when
-// the transaction also changed a table without transactions or a temporary one
-// (MariaDB: seen with both), it logs the rows and then ROLLBACK TO. In row
-// format the rows in between are of transactional tables only. In an XA branch
-// all rows are held anyway, and nothing of this is needed.
+// savepoints buffers the items that follow a transaction's first savepoint. The server usually
+// omits rolled-back rows from the binlog. If the transaction also changed a non-transactional
+// or temporary table (both observed on MariaDB), it logs the rows followed by ROLLBACK TO. In
+// row format, those rows belong to transactional tables only. XA branches do not use this
+// buffer, because all their rows are buffered anyway.
 type savepoints struct {
-	marks marks // indexes into held
+	marks savepointList // indexes into held
 	held  []event.Item
-	bytes int // of held
+	bytes int // total size of held
 }
 
-// marks are the savepoints of a transaction: how much of it came before each. A transaction
-// may have one for every row, so no operation visits marks that it does not remove.
-type marks struct {
-	byName map[string]*mark
-	last   *mark // nil if there is none
-	epoch  int   // rises when held items are yielded; earlier marks can no longer be rolled back to
+// savepointList records the buffer position of each savepoint in a transaction. There may be a
+// savepoint for every row, so an operation visits only the entries that it removes.
+type savepointList struct {
+	byName map[string]*savepoint
+	last   *savepoint // nil if the list is empty
+	epoch  int        // incremented when the buffer is flushed, which invalidates earlier savepoints
 }
 
-// mark is an element of a list in the order of the SAVEPOINT statements.
-type mark struct {
-	key        string // in byName
-	name       string // with its case folded; "" if it replaced a name that may be another one
+// savepoint is an element of a savepointList, which is in statement order.
+type savepoint struct {
+	key        string // key in savepointList.byName
+	name       string // case-folded; "" if it replaced a name that differs only in accents
 	at         int64
 	epoch      int
-	prev, next *mark
+	prev, next *savepoint
 }
 
-// maxHeld bounds the bytes held back; a transaction that is larger after a
-// savepoint is yielded, and cannot be rolled back to it any more.
+// maxHeld limits the bytes buffered after a savepoint. Above it the items are yielded, and a
+// rollback to that savepoint fails.
 const maxHeld = 16 << 20
 
-// set marks a savepoint; one of the same name is replaced.
-func (m *marks) set(name string, at int64) {
+// set adds a savepoint, replacing any with the same name.
+func (m *savepointList) set(name string, at int64) {
 	key, name := foldAccents(name), foldName(name)
 	if m.byName == nil {
-		m.byName = map[string]*mark{}
+		m.byName = map[string]*savepoint{}
 	}
 	if old := m.byName[key]; old != nil {
 		m.remove(old)
@@ -60,14 +58,14 @@ func (m *marks) set(name string, at int64) {
 			name = ""
 		}
 	}
-	k := &mark{key: key, name: name, at: at, epoch: m.epoch, prev: m.last}
+	k := &savepoint{key: key, name: name, at: at, epoch: m.epoch, prev: m.last}
 	if m.last != nil {
 		m.last.next = k
 	}
 	m.last, m.byName[key] = k, k
 }
 
-func (m *marks) remove(k *mark) {
+func (m *savepointList) remove(k *savepoint) {
 	delete(m.byName, k.key)
 	if k.prev != nil {
 		k.prev.next = k.next
@@ -96,8 +94,8 @@ func foldAccents(name string) string {
 	}, norm.NFD.String(foldName(name)))
 }
 
-// back returns to a savepoint, which stays, and tells how much came before it.
-func (m *marks) back(name string) (at int64, err error) {
+// rollbackTo removes all savepoints after the named one and returns its buffer position.
+func (m *savepointList) rollbackTo(name string) (at int64, err error) {
 	k := m.byName[foldAccents(name)]
 	if k == nil || k.name != foldName(name) || k.epoch != m.epoch {
 		return 0, ErrSavepoint
@@ -111,38 +109,38 @@ func (m *marks) back(name string) (at int64, err error) {
 // set marks a savepoint.
 func (s *savepoints) set(name string) { s.marks.set(name, int64(len(s.held))) }
 
-// rollback drops what follows the savepoint.
-func (s *savepoints) rollback(name string) error {
-	at, err := s.marks.back(name)
+// rollbackTo drops the items that follow the named savepoint.
+func (s *savepoints) rollbackTo(name string) error {
+	at, err := s.marks.rollbackTo(name)
 	if err != nil {
 		return err
 	}
 	for _, item := range s.held[at:] {
-		s.bytes -= size(item)
+		s.bytes -= itemSize(item)
 	}
 	clear(s.held[at:])
 	s.held = s.held[:at]
 	return nil
 }
 
-// hold keeps an item back, and returns those that need not wait any more.
-func (s *savepoints) hold(i event.Item) []event.Item {
+// bufferItem buffers i. If the buffer then exceeds maxHeld, it removes and returns all items.
+func (s *savepoints) bufferItem(i event.Item) []event.Item {
 	s.held = append(s.held, i)
-	if s.bytes += size(i); s.bytes <= maxHeld {
+	if s.bytes += itemSize(i); s.bytes <= maxHeld {
 		return nil
 	}
 	s.marks.epoch++
 	return s.drain()
 }
 
-// drain returns all that is held.
+// drain removes and returns all buffered items.
 func (s *savepoints) drain() []event.Item {
 	held := s.held
 	s.held, s.bytes = nil, 0
 	return held
 }
 
-func size(i event.Item) int {
+func itemSize(i event.Item) int {
 	if rows, ok := i.(*event.Rows); ok {
 		return rows.Size
 	}
@@ -151,41 +149,41 @@ func size(i event.Item) int {
 
 // onSavepoint handles SAVEPOINT name.
 func (r *reader) onSavepoint(stmt string) {
-	name := lastName(stmt)
+	name := savepointName(stmt)
 	switch {
 	case name == "":
-	case r.hold.current != nil:
-		r.hold.current.marks.set(name, r.hold.current.len())
-	case r.open:
-		r.saved.set(name)
+	case r.xa.current != nil:
+		r.xa.current.marks.set(name, r.xa.current.len())
+	case r.inTxn:
+		r.savepoints.set(name)
 	}
 }
 
 // onRollbackTo handles ROLLBACK TO name.
 func (r *reader) onRollbackTo(stmt string) error {
-	if r.hold.current == nil {
-		return r.saved.rollback(lastName(stmt))
+	if r.xa.current == nil {
+		return r.savepoints.rollbackTo(savepointName(stmt))
 	}
-	at, err := r.hold.current.marks.back(lastName(stmt))
+	at, err := r.xa.current.marks.rollbackTo(savepointName(stmt))
 	if err == nil {
-		r.hold.cut(at)
+		r.xa.truncateCurrent(at)
 	}
 	return err
 }
 
-// lastName is the name that ends SAVEPOINT name and ROLLBACK [WORK] TO
-// [SAVEPOINT] name; servers write it in backquotes.
-func lastName(stmt string) string {
+// savepointName returns the name in SAVEPOINT name or ROLLBACK [WORK] TO [SAVEPOINT] name. The
+// server logs it in backquotes.
+func savepointName(stmt string) string {
 	if _, name, ok := strings.Cut(stmt, "`"); ok {
-		return quoted(name)
+		return unquoteName(name)
 	}
 	words := strings.Fields(stmt)
 	return words[len(words)-1]
 }
 
-// quoted returns the name up to the backquote that ends it, in which others are doubled;
-// "" when there is none.
-func quoted(s string) string {
+// unquoteName returns s up to the closing backquote, with doubled backquotes unescaped. It
+// returns "" if there is no closing backquote.
+func unquoteName(s string) string {
 	for i := 0; i < len(s); i++ {
 		if s[i] != '`' {
 			continue

@@ -59,10 +59,10 @@ func TestReader_ManySavepoints(t *testing.T) {
 }
 
 func TestMarks(t *testing.T) {
-	var m marks
+	var m savepointList
 	f := func(name string, want int64) {
 		t.Helper()
-		if at, err := m.back(name); want < 0 && !errors.Is(err, ErrSavepoint) || want >= 0 && (err != nil || at != want) {
+		if at, err := m.rollbackTo(name); want < 0 && !errors.Is(err, ErrSavepoint) || want >= 0 && (err != nil || at != want) {
 			t.Errorf("back(%q) = %d, %v, want %d", name, at, err, want)
 		}
 	}
@@ -96,13 +96,13 @@ func cpuTime(t testing.TB) time.Duration {
 
 // The server treats é and e as one name. Returning to the first savepoint would drop rows that it keeps.
 func TestMarks_NamesThatDifferByAnAccent(t *testing.T) {
-	var m marks
+	var m savepointList
 	m.set("é", 1)
-	if at, err := m.back("É"); at != 1 || err != nil {
+	if at, err := m.rollbackTo("É"); at != 1 || err != nil {
 		t.Errorf("one name: %d, %v", at, err)
 	}
 	m.set("e", 2)
-	if at, err := m.back("é"); !errors.Is(err, ErrSavepoint) {
+	if at, err := m.rollbackTo("é"); !errors.Is(err, ErrSavepoint) {
 		t.Errorf("two names: %d, %v, want ErrSavepoint", at, err)
 	}
 }

@@ -10,41 +10,40 @@ import (
 	"cdcd/schema"
 )
 
-// ErrStatementUnsure says that a change in statement format may have changed captured
-// tables. It is wrapped with the reason.
+// ErrStatementUnsure means that DML in statement format may have changed captured tables. It is
+// wrapped with the reason.
 var ErrStatementUnsure = errors.New("a change in statement format may have changed captured tables; set binlog_format=ROW in all sessions. " +
-	"If it did not change them, go on after this transaction with cdcd offsets reset; otherwise take a new snapshot")
+	"If it did not change them, skip this transaction with cdcd offsets reset; otherwise take a new snapshot")
 
-// Named is what a server says of a table that a change in statement format names.
+// Named is the result of looking up a table that statement-format DML refers to.
 type Named struct {
-	There bool   // there is such a table or view
-	Doubt string // why its change may have changed other tables; "" when it cannot
+	There bool   // the table or view exists
+	Doubt string // why changing it may affect other tables; "" if it cannot
 }
 
-// catalog is what [Tables] may know besides; *schema.Tracker does. Without it changes in
-// statement format are judged by the tables alone that they name.
+// catalog is an optional extension of [Tables], implemented by *schema.Tracker. Without it,
+// statement-format DML is checked only against the tables that it names.
 type catalog interface {
 	// Stored returns a name as the server stores it.
 	Stored(schema.ID) schema.ID
-	// Holds reports whether one of the tables in a database counts.
-	Holds(database string, counts func(schema.ID) bool) bool
+	// Holds reports whether any table in the database satisfies match.
+	Holds(database string, match func(schema.ID) bool) bool
 }
 
-// onText handles statements that are not about the transaction itself: changes of rows,
-// and DDL.
-func (r *reader) onText(h *header, start uint64, q queryEvent) error {
-	if r.idle {
-		return r.commit()
+// onDMLOrDDL handles all statements except transaction control.
+func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
+	if r.noOpAlter {
+		return r.commitGroup()
 	}
-	d, err := r.statement(q)
+	d, err := r.buildDDL(q)
 	if err != nil {
 		return err
 	}
 	e := schema.EffectsOf(d, r.cfg.flavor.Dialect())
-	r.store(&e)
-	s := session{server: h.ServerID, thread: q.thread, special: h.Flags&flagSession != 0}
+	r.normalizeNames(&e)
+	s := dbSession{server: h.ServerID, thread: q.thread, threadSpecific: h.Flags&flagThreadSpecific != 0}
 	if e.Rows || e.Calls {
-		if err := r.judgeRows(s, q, e); err != nil {
+		if err := r.checkStatementDML(s, q, e); err != nil {
 			return err
 		}
 	}
@@ -55,19 +54,19 @@ func (r *reader) onText(h *header, start uint64, q queryEvent) error {
 		return r.endStatement()
 	}
 	if q.vars.atomic && !e.Truncates && e.Like == (schema.ID{}) {
-		s.special = false
+		s.threadSpecific = false
 	}
-	d.RowsLeftOut = e.Fills && (r.foreign || !r.cfg.capture(e.Tables[0]))
-	about := r.temporary.follow(s, e)
-	if about == aimDoubtful && (!e.Truncates || r.cfg.capture(e.Tables[0])) {
-		d.Doubt = "the session may have a temporary table of that name, made before cdcd began to read"
+	d.RowsLeftOut = e.Fills && (r.excludedSource || !r.cfg.capture(e.Tables[0]))
+	target := r.tempTables.trackStatement(s, e)
+	if target == targetUncertain && (!e.Truncates || r.cfg.capture(e.Tables[0])) {
+		d.Doubt = "the session may have a temporary table of that name, created before cdcd started reading"
 	}
-	r.origin.tags = r.cfg.tagger.tags(q.text, r.session)
-	return r.onDDL(h, start, d, about)
+	r.origin.tags = r.cfg.tagger.extractTags(q.text, r.session)
+	return r.onDDL(h, start, d, target)
 }
 
-// store makes the names in e those that the server stores.
-func (r *reader) store(e *schema.Effects) {
+// normalizeNames converts the table names in e to the form that the server stores.
+func (r *reader) normalizeNames(e *schema.Effects) {
 	c, ok := r.cfg.tables.(catalog)
 	if !ok {
 		return
@@ -80,28 +79,27 @@ func (r *reader) store(e *schema.Effects) {
 	e.Like = c.Stored(e.Like)
 }
 
-// judgeRows judges a change of rows that came as a statement. It passes where no captured
-// table can have changed, and else stops the stream.
-func (r *reader) judgeRows(s session, q queryEvent, e schema.Effects) error {
-	c, knows := r.cfg.tables.(catalog)
-	if r.foreign || knows && !r.changesCaptured(c, q.vars.databases) {
+// checkStatementDML returns an error if statement-format DML may have changed a captured table.
+func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) error {
+	c, hasCatalog := r.cfg.tables.(catalog)
+	if r.excludedSource || hasCatalog && !r.changesCaptured(c, q.vars.databases) {
 		return nil
 	}
 	if e.Rows {
 		for _, id := range e.Tables {
-			if err := r.judgeTable(s, id, knows); err != nil {
+			if err := r.checkDMLTarget(s, id, hasCatalog); err != nil {
 				return err
 			}
 		}
 	}
-	if e.Calls && knows {
-		return fmt.Errorf("a stored function is called: %w", ErrStatementUnsure)
+	if e.Calls && hasCatalog {
+		return fmt.Errorf("the statement calls a stored function: %w", ErrStatementUnsure)
 	}
 	return nil
 }
 
-// changesCaptured reports whether a captured table is in one of the databases that a
-// statement changes. MariaDB does not name them.
+// changesCaptured reports whether any of the databases that a statement changes contains a
+// captured table. It returns true if they are not logged, as on MariaDB.
 func (r *reader) changesCaptured(c catalog, databases []byte) bool {
 	if databases == nil {
 		return true
@@ -111,30 +109,30 @@ func (r *reader) changesCaptured(c catalog, databases []byte) bool {
 	})
 }
 
-// judgeTable judges the change of a table that a statement names: a captured one, or
-// another thing by which such a table may have changed.
-func (r *reader) judgeTable(s session, id schema.ID, knows bool) error {
+// checkDMLTarget returns an error if the table that a statement changes is captured, or if
+// changing it may affect a captured table.
+func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) error {
 	t := r.cfg.tables.Table(id)
 	switch {
-	case r.temporary.has(s, id):
+	case r.tempTables.contains(s, id):
 		return nil
 	case t != nil && r.cfg.capture(t.ID):
-		return fmt.Errorf("table %s: %w", t.ID, r.statementDML(t))
-	case !knows || id.IsSystem():
+		return fmt.Errorf("table %s: %w", t.ID, r.statementDMLError(t))
+	case !hasCatalog || id.IsSystem():
 		return nil
 	case id.Name == "":
-		return fmt.Errorf("which table changes is not understood: %w", ErrStatementUnsure)
+		return fmt.Errorf("cannot determine which table the statement changes: %w", ErrStatementUnsure)
 	}
-	named, asked := r.named[id]
+	named, cached := r.lookups[id]
 	switch {
-	case !asked && r.cfg.named != nil:
-		return &question{id}
-	case !asked:
-		named.Doubt = "nobody tells what else it changes"
-	case !named.There && s.special:
+	case !cached && r.cfg.lookupTable != nil:
+		return &lookupNeededError{id}
+	case !cached:
+		named.Doubt = "its effect on other tables is unknown"
+	case !named.There && s.threadSpecific:
 		return nil // a temporary table
 	case !named.There:
-		named.Doubt = "there is no such table now"
+		named.Doubt = "the table no longer exists"
 	case named.Doubt == "" && t == nil && r.cfg.capture(id):
 		return fmt.Errorf("table %s: %w", id, ErrStatementDML)
 	}
@@ -144,40 +142,42 @@ func (r *reader) judgeTable(s session, id schema.ID, knows bool) error {
 	return fmt.Errorf("table %s: %s: %w", id, named.Doubt, ErrStatementUnsure)
 }
 
-// question is the error of an event that can be handled only when the server has said
-// what a table is.
-type question struct{ table schema.ID }
+// lookupNeededError means that a table must be looked up on the server before the event can be
+// handled.
+type lookupNeededError struct{ table schema.ID }
 
-func (q *question) Error() string { return "the server was not asked what " + q.table.String() + " is" }
-
-// unansweredEvent is an event whose question failed or was canceled. Its body and the reader's
-// header stay valid, because no other event is read until the question is answered.
-type unansweredEvent struct {
-	question *question
-	start    uint64
-	body     []byte
+func (q *lookupNeededError) Error() string {
+	return "table " + q.table.String() + " has not been looked up on the server"
 }
 
-// maxNamed bounds the answers that are kept.
-const maxNamed = 1 << 10
+// deferredEvent is an event whose table lookup failed or was canceled. Its body and the
+// reader's header stay valid, because no other event is read until the lookup succeeds.
+type deferredEvent struct {
+	lookup *lookupNeededError
+	start  uint64
+	body   []byte
+}
 
-// answer takes an error of the event in hand. Where that is a question, it asks the server and
-// handles the event again.
-func (r *reader) answer(ctx context.Context, err error, start uint64, body []byte) error {
-	for ; err != nil; err = r.handle(&r.header, start, body) {
-		q, open := errors.AsType[*question](err)
-		if !open {
-			return r.fail(start, err)
+// maxLookups limits the number of cached table lookups.
+const maxLookups = 1 << 10
+
+// handleEventError handles an error from the current event. For a lookupNeededError it looks up
+// the table and retries the event. Any other error ends the stream.
+func (r *reader) handleEventError(ctx context.Context, err error, start uint64, body []byte) error {
+	for ; err != nil; err = r.handleEvent(&r.header, start, body) {
+		q, ok := errors.AsType[*lookupNeededError](err)
+		if !ok {
+			return r.failAt(start, err)
 		}
-		named, err := r.cfg.named(ctx, q.table)
+		named, err := r.cfg.lookupTable(ctx, q.table)
 		if err != nil {
-			r.unanswered = &unansweredEvent{q, start, body}
-			return r.annotate(start, fmt.Errorf("ask the server what table %s is: %w", q.table, err))
+			r.deferred = &deferredEvent{q, start, body}
+			return r.annotateError(start, fmt.Errorf("look up table %s on the server: %w", q.table, err))
 		}
-		if len(r.named) >= maxNamed {
-			clear(r.named)
+		if len(r.lookups) >= maxLookups {
+			clear(r.lookups)
 		}
-		r.named[q.table] = named
+		r.lookups[q.table] = named
 	}
 	return nil
 }

@@ -229,7 +229,7 @@ func TestMariaGTID(t *testing.T) {
 		body := join(le(8, 9), le(4, 3), rest)
 		var e gtidEvent
 		err := e.parseMaria(body, 7)
-		if err != nil || e.gtid.String() != "3-7-9" || e.undecided != undecided {
+		if err != nil || e.gtid.String() != "3-7-9" || e.noOpAlter != undecided {
 			t.Errorf("%x: %v, %v", rest, e, err)
 		}
 	}

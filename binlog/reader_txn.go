@@ -11,196 +11,195 @@ import (
 	"cdcd/event"
 )
 
-// onGTID opens a group. MySQL's group yields Begin at its BEGIN query, since a
-// DDL has none; MariaDB's GTID event is its own BEGIN.
+// onGTID opens a group. On MySQL, Begin is yielded later, at the BEGIN query, because DDL has
+// none. On MariaDB the GTID event also acts as BEGIN.
 func (r *reader) onGTID(h *header, start uint64, body []byte) error {
-	g := &r.opening
-	r.pending = nil
+	g := &r.lastGTID
+	r.pendingGTID = nil
 	if err := g.parse(h, body); err != nil {
 		return err
 	}
 	if g.gtid != nil && (h.Type == typeMariaGTID) != (r.cfg.flavor == event.MariaDB) {
-		return fmt.Errorf("the binlog is not of %s: GTID %s", r.cfg.flavor, g.gtid)
+		return fmt.Errorf("the binlog was not written by a %s server: GTID %s", r.cfg.flavor, g.gtid)
 	}
-	if r.open || r.hold.current != nil {
-		return fmt.Errorf("a transaction begins inside of another one, which began at %s:%d", r.txn.File, r.txn.Pos)
+	if r.inTxn || r.xa.current != nil {
+		return fmt.Errorf("a transaction begins before the end of the previous one, which began at %s:%d", r.txn.File, r.txn.Pos)
 	}
-	if err := r.judge(start, g.gtid); err != nil || r.how == passedOver {
+	if err := r.chooseGroupAction(start, g.gtid); err != nil || r.action == actionSkip {
 		return err
 	}
-	if r.how == yielded {
-		if err := r.guard.pass(g.gtid); err != nil {
+	if r.action == actionYield {
+		if err := r.guard.checkNew(g.gtid); err != nil {
 			return err
 		}
 	}
-	r.pending, r.idle = g.gtid, g.undecided
-	r.foreign = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.Source())
-	r.txn = r.groups.txn()
+	r.pendingGTID, r.noOpAlter = g.gtid, g.noOpAlter
+	r.excludedSource = g.gtid != nil && r.cfg.sources != nil && !r.cfg.sources(g.gtid.Source())
+	r.txn = r.allocator.newTxn()
 	r.txn.CommitMicros, r.txn.File, r.txn.Pos = g.commitMicros, r.file, start
 	if g.gtid != nil {
-		r.txn.GTID = r.groups.gtids.Text(g.gtid)
+		r.txn.GTID = r.allocator.gtids.Text(g.gtid)
 	}
 	switch {
-	case g.prepares:
-		r.hold.begin(r.txn)
-	case h.Type == typeMariaGTID && !g.standalone && !g.decides: // the rows of a branch have their own Begin
-		return r.begin(start)
+	case g.preparesXA:
+		r.xa.beginBranch(r.txn)
+	case h.Type == typeMariaGTID && !g.standalone && !g.resolvesXA: // an XA branch yields its Begin together with its rows
+		return r.beginTxn(start)
 	}
 	return nil
 }
 
-// judge decides whether the group that begins at start is new.
-func (r *reader) judge(start uint64, id gtid.ID) (err error) {
-	r.how = yielded
-	if r.again == nil {
+// chooseGroupAction sets r.action for the group that begins at start.
+func (r *reader) chooseGroupAction(start uint64, id gtid.ID) (err error) {
+	r.action = actionYield
+	if r.catchUp == nil {
 		read, err := r.wasRead(id)
 		if read {
-			r.how = passedOver
+			r.action = actionSkip
 		}
 		return err
 	}
-	r.how, err = r.again.judge(r.file, start, id)
-	if r.again.done() {
-		r.again = nil
+	r.action, err = r.catchUp.chooseAction(r.file, start, id)
+	if r.catchUp.done() {
+		r.catchUp = nil
 	}
 	return err
 }
 
-func (r *reader) begin(start uint64) error {
-	if r.how == readAgain {
+func (r *reader) beginTxn(start uint64) error {
+	if r.action == actionReread {
 		return errNotPrepared
 	}
-	r.open, r.undone, r.undoable = true, len(r.cfg.undone) > 0 && r.cfg.undone[r.txn.ID()], false
-	b := &r.small.Begin
-	b.Txn, b.Pos, b.Micros = r.txn, start, r.when()
-	r.emit(b)
+	r.inTxn, r.undone, r.undoable = true, len(r.cfg.undone) > 0 && r.cfg.undone[r.txn.ID()], false
+	b := &r.smallTxn.Begin
+	b.Txn, b.Pos, b.Micros = r.txn, start, r.txnMicros()
+	r.yieldOrBuffer(b)
 	return nil
 }
 
 // onBegin handles BEGIN and XA START. Servers without GTID events (MySQL 5.5,
 // and 5.6 with GTIDs off) open the group here.
 func (r *reader) onBegin(start uint64, thread uint32, branch bool) error {
-	if r.open || r.hold.current != nil {
+	if r.inTxn || r.xa.current != nil {
 		return nil
 	}
 	if r.txn == nil {
 		r.txn = &event.Txn{File: r.file, Pos: start}
 	}
-	if branch { // Debezium does not see what its thread is
-		r.hold.begin(r.txn)
+	if branch { // Debezium reports no thread id for XA branches
+		r.xa.beginBranch(r.txn)
 		return nil
 	}
 	if r.cfg.flavor == event.MySQL {
 		r.txn.Thread, r.txn.HasThread = thread, true
 	}
-	return r.begin(start)
+	return r.beginTxn(start)
 }
 
-// when is the time of the transaction, or of the event in hand where the server
-// logs none.
-func (r *reader) when() int64 {
+// txnMicros returns the transaction's commit time, or the current event's time if the server
+// logs no commit time.
+func (r *reader) txnMicros() int64 {
 	if r.txn != nil && r.txn.CommitMicros != 0 {
 		return r.txn.CommitMicros
 	}
 	return r.micros
 }
 
-// commit closes the group and moves the position past it.
-func (r *reader) commit() error {
-	if err := r.canEnd(); err != nil {
+// commitGroup closes the group and moves the position past it.
+func (r *reader) commitGroup() error {
+	if err := r.checkGroupOpen(); err != nil {
 		return err
 	}
-	if r.hold.current != nil {
-		return errors.New("an XA branch ends in COMMIT")
+	if r.xa.current != nil {
+		return errors.New("unexpected COMMIT in an XA branch")
 	}
 	if r.undone {
 		return ErrUndone
 	}
-	r.yieldAll(r.saved.drain())
-	c := &r.small.Commit
-	c.Micros = r.when()
-	r.end()
-	r.locate(&c.Position)
+	r.yieldAll(r.savepoints.drain())
+	c := &r.smallTxn.Commit
+	c.Micros = r.txnMicros()
+	r.endGroup()
+	r.fillPosition(&c.Position)
 	r.yield(c)
 	return nil
 }
 
-var errNoBegin = errors.New("a transaction ends that did not begin")
+var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction")
 
-// canEnd checks that a group is open which COMMIT or ROLLBACK may end.
-func (r *reader) canEnd() error {
+// checkGroupOpen returns an error unless COMMIT or ROLLBACK is valid at this point.
+func (r *reader) checkGroupOpen() error {
 	switch {
 	case r.txn == nil:
 		return errNoBegin
-	case r.how == readAgain:
+	case r.action == actionReread:
 		return errNotPrepared
 	}
 	return nil
 }
 
-// end ends the group.
-func (r *reader) end() {
-	r.executed()
-	r.forget()
-	r.floor = nil
+// endGroup records the group as executed and clears its state.
+func (r *reader) endGroup() {
+	r.recordGTID()
+	r.resetGroup()
+	r.minPosition = nil
 }
 
-// leave ends the group and returns the position after it.
-func (r *reader) leave() (p event.Position) {
-	r.end()
-	r.locate(&p)
+// endGroupWithPosition ends the group and returns the position after it.
+func (r *reader) endGroupWithPosition() (p event.Position) {
+	r.endGroup()
+	r.fillPosition(&p)
 	return p
 }
 
-// forget ends the group without a trace.
-func (r *reader) forget() {
-	r.txn, r.pending, r.saved, r.how = nil, nil, savepoints{}, yielded
+// resetGroup clears the group's state without recording its GTID.
+func (r *reader) resetGroup() {
+	r.txn, r.pendingGTID, r.savepoints, r.action = nil, nil, savepoints{}, actionYield
 	r.origin, r.session = origin{}, sqlcommenter.Session{}
-	r.open, r.undone, r.undoable, r.idle = false, false, false, false
+	r.inTxn, r.undone, r.undoable, r.noOpAlter = false, false, false, false
 	r.trimBindings()
 }
 
-// executed adds the group's GTID to the set. A position without a set stays
-// without one: gtid_mode is not ON, and a set that begins in mid-history would
-// have another server send all of it again.
-func (r *reader) executed() {
-	if r.pending != nil && r.gtids != nil {
-		r.gtids = r.gtids.Add(r.pending)
+// recordGTID adds the group's GTID to the executed set, if the position has one. Otherwise
+// gtid_mode is not ON and no set is created: it would lack the earlier transactions, so another
+// server would resend them.
+func (r *reader) recordGTID() {
+	if r.pendingGTID != nil && r.gtids != nil {
+		r.gtids = r.gtids.Add(r.pendingGTID)
 	}
 }
 
-// onStatement remembers the statement that the next rows come from.
-func (r *reader) onStatement(h *header, body []byte) {
-	if !r.cfg.queries && !r.cfg.tagger.reads() {
+// onRowsQuery records the statement that produced the next rows.
+func (r *reader) onRowsQuery(h *header, body []byte) {
+	if !r.cfg.queries && !r.cfg.tagger.isEnabled() {
 		return
 	}
 	if h.Type == typeRowsQuery && len(body) > 0 {
 		body = body[1:] // a length byte that wraps at 256
 	}
 	text := string(body)
-	r.origin = origin{tags: r.cfg.tagger.tags(text, r.session)}
+	r.origin = origin{tags: r.cfg.tagger.extractTags(text, r.session)}
 	if r.cfg.queries {
 		r.origin.query = text
 	}
 }
 
-// onQuery handles the statements of a QUERY event: the ends of groups, XA, DML
-// in statement format, and DDL.
+// onQuery handles a QUERY event: transaction control, XA, statement-format DML or DDL.
 func (r *reader) onQuery(h *header, start uint64, body []byte) error {
-	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.reads() { // only tags depend on its session
+	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.isEnabled() { // only tags need the session variables
 		return r.onBegin(start, thread, false)
 	}
 	q, err := parseQuery(h.Type, body)
 	if err != nil {
 		return err
 	}
-	r.session = q.vars.session()
-	verb, rest := q.verb()
+	r.session = q.vars.sessionSettings()
+	verb, rest := q.firstKeyword()
 	switch verb {
 	case "BEGIN":
 		return r.onBegin(start, q.thread, false)
 	case "COMMIT":
-		return r.commit()
+		return r.commitGroup()
 	case "ROLLBACK":
 		return r.onRollbackQuery(rest)
 	case "SAVEPOINT":
@@ -209,7 +208,7 @@ func (r *reader) onQuery(h *header, start uint64, body []byte) error {
 	case "XA":
 		return r.onXA(start, q, rest)
 	default:
-		return r.onText(h, start, q)
+		return r.onDMLOrDDL(h, start, q)
 	}
 }
 
@@ -221,15 +220,15 @@ func (r *reader) onRollbackQuery(stmt string) error {
 	return r.onRollback()
 }
 
-// meta is the source metadata of the event that starts at start.
-func (r *reader) meta(h *header, start uint64) (m event.Meta) {
+// eventMeta returns the source metadata of the event at offset start.
+func (r *reader) eventMeta(h *header, start uint64) (m event.Meta) {
 	setMeta(&m, r.txn, r.file, h, start, &r.origin)
 	return m
 }
 
 func setMeta(m *event.Meta, txn *event.Txn, file string, h *header, start uint64, from *origin) {
 	m.Txn, m.ServerID, m.File, m.Pos = txn, h.ServerID, file, start
-	m.Micros, m.Query, m.Tags = int64(h.Timestamp)*1e6, from.query, from.told()
+	m.Micros, m.Query, m.Tags = int64(h.Timestamp)*1e6, from.query, from.eventTags()
 	if txn != nil && txn.CommitMicros != 0 {
 		m.Micros = txn.CommitMicros
 	}

@@ -13,13 +13,13 @@ import (
 	"cdcd/event"
 )
 
-// An XA branch is two groups: XA START, rows, XA END, XA PREPARE; later, perhaps
-// in another file, XA COMMIT or XA ROLLBACK. Its rows are held in between, and
-// positions list the branch. Source: MySQL WL#6860, manual "Restrictions on XA
-// Transactions".
+// An XA branch is logged as two groups. The first contains XA START, the rows, XA END and XA
+// PREPARE. The second, possibly in a later file, contains XA COMMIT or XA ROLLBACK. Between
+// them the rows are buffered, and positions list the branch. Source: MySQL WL#6860, manual
+// "Restrictions on XA Transactions".
 
-// errNotPrepared says that a stream which is read again is not the same.
-var errNotPrepared = fmt.Errorf("a group that prepared an XA branch holds something else now: %w", ErrBranchLost)
+// errNotPrepared means that a group no longer prepares an XA branch when it is read again.
+var errNotPrepared = fmt.Errorf("the transaction that prepared an XA branch has changed since it was first read: %w", ErrBranchLost)
 
 // onXA handles the XA statements.
 func (r *reader) onXA(start uint64, q queryEvent, stmt string) error {
@@ -40,23 +40,23 @@ func (r *reader) onXA(start uint64, q queryEvent, stmt string) error {
 	case "PREPARE":
 		return r.onPrepared(x, false)
 	case "COMMIT", "ROLLBACK":
-		return r.onDecided(x, start, verb == "COMMIT")
+		return r.onResolved(x, start, verb == "COMMIT")
 	default:
-		return fmt.Errorf("XA statement %q is not known", verb)
+		return fmt.Errorf("unknown XA statement %q", verb)
 	}
 }
 
-// onPrepared ends the group of XA PREPARE, without its rows; those of a single
-// phase have happened.
+// onPrepared ends an XA PREPARE group and keeps its rows buffered. For a one-phase commit it
+// yields the rows.
 func (r *reader) onPrepared(x xid, onePhase bool) error {
-	b := r.hold.take()
+	b := r.xa.detachCurrent()
 	switch {
 	case b == nil:
-		return fmt.Errorf("XA branch %s is prepared that did not start", x)
-	case r.how == readAgain:
-		return r.heldAgain(x, b)
+		return fmt.Errorf("XA branch %s was prepared without XA START", x)
+	case r.action == actionReread:
+		return r.restoreBranch(x, b)
 	case onePhase:
-		r.decide(b, true)
+		r.resolveBranch(b, true)
 		return nil
 	}
 	e := event.Branch{XID: string(x)}
@@ -65,67 +65,66 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		if r.cfg.flavor == event.MariaDB && r.gtids != nil {
 			e.Before = r.gtids.String()
 		}
-		r.hold.keep(x, b)
+		r.xa.storePrepared(x, b)
 	}
-	r.prepared = append(without(r.prepared, x), e)
-	r.yield(event.Commit{Position: r.leave()})
+	r.prepared = append(withoutBranch(r.prepared, x), e)
+	r.yield(event.Commit{Position: r.endGroupWithPosition()})
 	return nil
 }
 
-// without returns a copy of the list that lacks the branch.
-func without(prepared []event.Branch, x xid) []event.Branch {
+// withoutBranch returns a copy of prepared without branch x.
+func withoutBranch(prepared []event.Branch, x xid) []event.Branch {
 	return slices.DeleteFunc(slices.Clone(prepared), func(b event.Branch) bool { return b.XID == string(x) })
 }
 
-// heldAgain keeps the rows of a branch that the position lists. On another
-// server its group has another place.
-func (r *reader) heldAgain(x xid, b *branch) error {
-	if err := r.again.found(b.txn, x); err != nil {
+// restoreBranch buffers the reread rows of a branch that the position lists. It updates the
+// branch's file and offset, which differ on another server.
+func (r *reader) restoreBranch(x xid, b *branch) error {
+	if err := r.catchUp.markFound(b.txn, x); err != nil {
 		return err
 	}
-	r.hold.keep(x, b)
+	r.xa.storePrepared(x, b)
 	r.prepared = slices.Clone(r.prepared)
 	for i := range r.prepared {
 		if e := &r.prepared[i]; e.XID == string(x) {
 			e.File, e.Offset = b.txn.File, b.txn.Pos
 		}
 	}
-	r.forget()
+	r.resetGroup()
 	return nil
 }
 
-// onDecided ends the group of XA COMMIT or XA ROLLBACK.
-func (r *reader) onDecided(x xid, start uint64, commit bool) error {
-	if r.how == readAgain {
+// onResolved ends the group of XA COMMIT or XA ROLLBACK.
+func (r *reader) onResolved(x xid, start uint64, commit bool) error {
+	if r.action == actionReread {
 		return errNotPrepared
 	}
-	if b := r.hold.take(); b != nil { // in one phase, or not prepared at all
-		r.decide(b, commit)
+	if b := r.xa.detachCurrent(); b != nil { // a one-phase commit, or a branch that was never prepared
+		r.resolveBranch(b, commit)
 		return nil
 	}
 	if r.txn == nil {
 		r.txn = &event.Txn{File: r.file, Pos: start}
 	}
-	b := r.hold.branches[x]
+	b := r.xa.branches[x]
 	i := slices.IndexFunc(r.prepared, func(e event.Branch) bool { return e.XID == string(x) })
 	switch {
 	case i < 0 && commit:
-		r.unknown(x)
+		r.reportUnknownBranch(x)
 	case i >= 0 && hasRows(r.prepared[i]) && b == nil:
 		return fmt.Errorf("XA branch %s: %w", x, ErrBranchLost)
 	}
-	r.prepared = without(r.prepared, x)
-	delete(r.hold.branches, x)
-	r.decide(b, commit)
+	r.prepared = withoutBranch(r.prepared, x)
+	delete(r.xa.branches, x)
+	r.resolveBranch(b, commit)
 	return nil
 }
 
-// unknown reports a branch that was prepared before the first position of all:
-// later ones list those that are. Its rows are from before the beginning, and
-// its commit from after it.
-func (r *reader) unknown(x xid) {
-	if r.cfg.unknown != nil {
-		r.cfg.unknown(r.txn.ID())
+// reportUnknownBranch reports the commit of a branch that the position does not list. The
+// branch was prepared before the connector's first position, so its rows were never read.
+func (r *reader) reportUnknownBranch(x xid) {
+	if r.cfg.onUnknownBranch != nil {
+		r.cfg.onUnknownBranch(r.txn.ID())
 		return
 	}
 	if r.cfg.logger == nil {
@@ -135,73 +134,73 @@ func (r *reader) unknown(x xid) {
 		zap.String("xid", string(x)), zap.String("file", r.file), zap.Uint64("pos", r.txn.Pos), zap.String("gtid", r.txn.GTID))
 }
 
-// release is a branch on its way out.
-type release struct {
+// resolvedBranch is a committed or rolled-back XA branch whose rows are being yielded.
+type resolvedBranch struct {
 	branch *branch
-	group  string // ID of the group that decides it
+	group  string // ID of the XA COMMIT or XA ROLLBACK group
 	commit bool
-	rows   *records
+	rows   *branchReader
 	last   event.Item
 	begun  bool
 }
 
-// decide ends the group: the branch's rows happened, or only those of tables
-// without transactions did.
-func (r *reader) decide(b *branch, commit bool) {
+// resolveBranch ends the group and schedules the branch's rows to be yielded: all of them after
+// a commit, and only those of non-transactional tables after a rollback.
+func (r *reader) resolveBranch(b *branch, commit bool) {
 	group := ""
 	if r.txn != nil {
 		group = r.txn.ID()
 	}
-	last := event.Commit{Position: r.leave()}
+	last := event.Commit{Position: r.endGroupWithPosition()}
 	if b == nil {
 		r.yield(last)
 		return
 	}
-	r.release = &release{branch: b, group: group, commit: commit, last: last, rows: &records{}}
+	r.resolved = &resolvedBranch{branch: b, group: group, commit: commit, last: last, rows: &branchReader{}}
 	if commit || b.mayOutliveRollback() {
-		r.release.rows = r.hold.records(b)
+		r.resolved.rows = r.xa.openBranch(b)
 	}
 }
 
-// mayOutliveRollback spares reading a branch that was rolled back, of which
-// mostly nothing stays.
+// mayOutliveRollback reports whether any of the branch's changes may persist after a rollback.
+// Usually none do, and the rows need not be read.
 func (b *branch) mayOutliveRollback() bool {
-	return slices.ContainsFunc(b.bindings, func(bound *binding) bool {
-		stays, err := outlivesRollback(bound.table)
-		return stays || err != nil
+	return slices.ContainsFunc(b.bindings, func(bound *tableBinding) bool {
+		persists, err := outlivesRollback(bound.table)
+		return persists || err != nil
 	})
 }
 
-// stepRelease yields the next rows of the branch, with its Begin before the
-// first and the end of the deciding group after the last.
-func (r *reader) stepRelease() error {
-	out := r.release
+// stepResolvedBranch yields the branch's next rows event. It yields Begin before the first
+// event and Commit after the last.
+func (r *reader) stepResolvedBranch() error {
+	out := r.resolved
 	held, err := out.rows.next()
 	switch {
 	case errors.Is(err, io.EOF) && !errors.Is(err, errSpillShort):
-		r.hold.free(out.branch)
-		r.release = nil
+		r.xa.freeBranch(out.branch)
+		r.resolved = nil
 		r.yield(out.last)
 		return nil
 	case err != nil:
-		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%v)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, err) //nolint:errorlint // see spill.fail
+		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%v)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, err) //nolint:errorlint // see spillFile.wrapError
 	}
-	if err := r.releaseRows(held); err != nil {
+	if err := r.yieldBranchRows(held); err != nil {
 		return fmt.Errorf("binlog %s:%d, GTID %s: %w", out.branch.txn.File, held.start, cmp.Or(out.branch.txn.GTID, "none"), err)
 	}
 	return nil
 }
 
-func (r *reader) releaseRows(held heldRows) error {
-	out := r.release
+func (r *reader) yieldBranchRows(held rawRows) error {
+	out := r.resolved
 	if !out.commit {
 		if keep, err := outlivesRollback(held.binding.table); err != nil || !keep {
 			return err
 		}
 	}
-	rows, err := held.rows(out.branch.txn, r.rows)
+	rows, err := held.newItem(out.branch.txn, r.rows)
 	if err != nil {
-		return r.leaveOut(out.branch.txn, held, fmt.Errorf("table %s: %w", held.binding.id, err))
+		return r.skipOrFail(out.branch.txn, held, fmt.Errorf("table %s: %w", held.binding.id, err))
 	}
 	if !out.begun {
 		out.begun = true

@@ -6,20 +6,20 @@ import (
 	"cdcd/event"
 )
 
-// emit yields an item, unless a ROLLBACK TO may still take it back.
-func (r *reader) emit(i event.Item) {
-	if r.saved.marks.last == nil {
+// yieldOrBuffer yields an item, or buffers it if a ROLLBACK TO may still undo it.
+func (r *reader) yieldOrBuffer(i event.Item) {
+	if r.savepoints.marks.last == nil {
 		r.yield(i)
 		return
 	}
-	r.yieldAll(r.saved.hold(i))
+	r.yieldAll(r.savepoints.bufferItem(i))
 }
 
-// yield makes an item ready. The Begin and the Commit of r.small stand there as pointers, which
-// need no allocation.
+// yield queues an item for the caller. The Begin and Commit of r.smallTxn are queued as
+// pointers to avoid allocations.
 func (r *reader) yield(item event.Item) {
 	if rows, ok := item.(*event.Rows); ok && !r.undoable {
-		r.undoable = r.takesBack(rows.Table)
+		r.undoable = r.mayRollBack(rows.Table)
 	}
 	r.ready = append(r.ready, item)
 }
@@ -33,12 +33,12 @@ func (r *reader) yieldAll(items []event.Item) {
 // next returns the next item. It may be called again after ctx has ended.
 func (r *reader) next(ctx context.Context) (event.Item, error) {
 	if len(r.ready) == 0 {
-		if err := r.more(ctx); err != nil {
+		if err := r.readItems(ctx); err != nil {
 			return nil, err
 		}
 	}
-	item := r.ready[r.taken]
-	if r.taken++; r.taken == len(r.ready) {
+	item := r.ready[r.returned]
+	if r.returned++; r.returned == len(r.ready) {
 		r.clearReady()
 	}
 	switch i := item.(type) {
@@ -52,23 +52,24 @@ func (r *reader) next(ctx context.Context) (event.Item, error) {
 
 func (r *reader) clearReady() {
 	clear(r.ready)
-	r.ready, r.taken = r.ready[:0], 0
+	r.ready, r.returned = r.ready[:0], 0
 }
 
-// A transaction is small as long as it has less than this.
+// A transaction is small if its rows events are below both of these limits.
 const (
 	smallRows  = 32
 	smallBytes = 16 << 10
 )
 
-// nextSmall is next, but returns a small transaction of nothing but rows as one item. It reads
-// no further than to the first item of another kind: a DDL has changed the tables by then.
+// nextSmall is like next, but returns a small transaction that contains only rows as a single
+// item. It stops reading ahead at any other item, because DDL has already changed the table
+// definitions by then.
 func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
-	t, bytes := &r.small, 0
+	t, bytes := &r.smallTxn, 0
 	t.Rows = t.Rows[:0]
-	for at := 0; r.taken == 0 && len(t.Rows) < smallRows && bytes < smallBytes; at++ {
+	for at := 0; r.returned == 0 && len(t.Rows) < smallRows && bytes < smallBytes; at++ {
 		if at == len(r.ready) {
-			if err := r.more(ctx); err != nil {
+			if err := r.readItems(ctx); err != nil {
 				return nil, err
 			}
 		}
@@ -81,7 +82,7 @@ func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
 				continue
 			}
 		case *event.Commit:
-			if at > 0 { // nothing is ready after the end of a group
+			if at > 0 { // Commit is always the last queued item
 				r.clearReady()
 				return t, nil
 			}

@@ -87,7 +87,7 @@ func TestReader_SmallGoesOn(t *testing.T) {
 	r := p.open(t)
 	r.stream = &lateStream{Stream: r.stream}
 	item, err := r.nextSmall(t.Context())
-	for errors.Is(err, errLate) {
+	for errors.Is(err, errNoEventYet) {
 		item, err = r.nextSmall(t.Context())
 	}
 	if _, whole := item.(*event.Transaction); !whole {

@@ -9,13 +9,12 @@ import (
 	"cdcd/event"
 )
 
-// Servers of MariaDB have no identity but their server_id, which all nodes of a
-// Galera cluster, and all servers with the default, have in common. What tells
-// whether a file and offset are those of a position is the server's own answer: which
-// GTIDs lie before that place.
+// A MariaDB server is identified only by its server_id, which is the same on all nodes of a
+// Galera cluster and on all servers that use the default. A file and offset are therefore
+// verified by querying the GTIDs that precede them.
 
-// PlaceQuery asks a server of MariaDB which GTIDs lie before the file and offset of a
-// position. The answer is NULL where no event begins there, or there is no such file.
+// PlaceQuery returns a MariaDB query for the GTIDs that precede the file and offset of p. The
+// result is NULL if the file does not exist or no event starts at the offset.
 func PlaceQuery(p event.Position) string {
 	return fmt.Sprintf("SELECT BINLOG_GTID_POS(%s, %d)", quoteFile(p.File), p.Offset)
 }
@@ -25,16 +24,16 @@ func quoteFile(name string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(name) + "'"
 }
 
-// IsPlace tells whether the file and offset of a position of MariaDB are its place,
-// given what the server has answered to [PlaceQuery], and whether that was not NULL.
-func IsPlace(p event.Position, answer string, known bool) (bool, error) {
-	if !known {
+// IsPlace reports whether the file and offset of a MariaDB position match its GTIDs. result is
+// the result of [PlaceQuery], and valid is false if it was NULL.
+func IsPlace(p event.Position, result string, valid bool) (bool, error) {
+	if !valid {
 		return false, nil
 	}
-	there, err := gtid.ParseMariaDBSet(answer)
+	logged, err := gtid.ParseMariaDBSet(result)
 	if err != nil {
 		return false, err
 	}
 	read, err := gtid.ParseMariaDBSet(p.GTIDs.String())
-	return err == nil && slices.Equal(there, read), err
+	return err == nil && slices.Equal(logged, read), err
 }

@@ -69,10 +69,10 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 // binlogResetError reports a reset after which no dump can resume at p.
 func binlogResetError(p event.Position) error {
 	return fmt.Errorf("%w: its binlog was reset or replaced, and new transactions cannot be distinguished from those before %s. %s",
-		ErrPurged, p, resume{}.purged())
+		ErrPurged, p, resumePlan{}.purgeAdvice())
 }
 
-// offsetResult is what the binlog shows about a file and offset.
+// offsetResult is the outcome of verifying a file and offset.
 type offsetResult uint8
 
 const (
@@ -88,7 +88,7 @@ type offsetVerifier struct {
 	at    event.Position
 
 	byGTID bool   // the position has GTIDs and gtid_mode is ON
-	uuid   string // of the server
+	uuid   string // server_uuid
 
 	read       *gtid.MySQLSet // the position's GTIDs
 	executed   *gtid.MySQLSet
@@ -151,9 +151,9 @@ func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
 		return offsetInvalid, nil
 	}
 	first, err := listEvents(ctx, v.query, v.at.File, offset, 1)
-	my, _ := errors.AsType[*mysql.MyError](err)
+	serverErr, _ := errors.AsType[*mysql.MyError](err)
 	switch {
-	case my != nil && my.Code == mysql.ER_ERROR_WHEN_EXECUTING_COMMAND:
+	case serverErr != nil && serverErr.Code == mysql.ER_ERROR_WHEN_EXECUTING_COMMAND:
 		return offsetInvalid, nil
 	case err != nil:
 		return offsetUnknown, err
@@ -186,8 +186,9 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	case v.read.Includes(v.purged), !v.purged.Includes(v.read):
 		return offsetValid, nil
 	}
-	// gtid_purged contains unread transactions, and no file contains a read one. That is a
-	// reload, unless this binlog once logged what was read: then gtid_purged was extended.
+	// gtid_purged contains unread transactions, and no file contains one that was read. The
+	// server was reloaded, unless this binlog once logged the transactions that were read; in
+	// that case gtid_purged was only extended.
 	previous, err := previousGTIDs(ctx, v.query, v.at.File)
 	if err != nil || previous == nil || previous.Empty() || !v.read.Includes(previous) {
 		return offsetUnknown, err
@@ -204,9 +205,9 @@ const (
 	smallPage       = 16 // events per query if the rest of the file exceeds maxListedBytes
 )
 
-// findUnread verifies that the unread transactions of the position's file all lie after an
-// offset, which remaining bytes follow. It stops once it has seen the earliest ones of every
-// source without a gap.
+// findUnread verifies that all unread transactions in the position's file lie after offset.
+// remaining is the number of bytes after offset. It stops once it has seen the earliest unread
+// transactions of every source without a gap.
 func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *gtid.MySQLSet) (offsetResult, error) {
 	page, start, seen := windowEvents, offset, &gtid.MySQLSet{}
 	if remaining > maxListedBytes {
@@ -253,7 +254,7 @@ func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet
 		case v.read.Includes(one) && seen.Empty() && v.hasOwn(one):
 			return offsetInvalid, nil
 		case v.read.Includes(one):
-			return offsetUnknown, nil // The position may have come from a server with another order.
+			return offsetUnknown, nil // The position may come from a server with a different commit order.
 		}
 		seen.Merge(one)
 	}
@@ -301,7 +302,7 @@ func listEvents(ctx context.Context, query queryFunc, file string, offset uint64
 			return nil, fmt.Errorf("parse the result of SHOW BINLOG EVENTS: %w", err)
 		}
 		if end != 0 {
-			offset = extend(offset, uint32(end))
+			offset = extendOffset(offset, uint32(end))
 		}
 		events[i] = listedEvent{kind: row[2].String, info: row[5].String, end: offset}
 	}

@@ -62,7 +62,7 @@ func (r reloadable) readThree(t *testing.T) Config {
 func (r reloadable) expectRows(t *testing.T, cfg Config, byOffset bool, ids ...int) {
 	t.Helper()
 	s := r.open(t, cfg)
-	if got := s.reader.stream.(*dumpStream).plan.ask.File != ""; got != byOffset {
+	if got := s.reader.stream.(*dumpStream).plan.request.File != ""; got != byOffset {
 		t.Errorf("dump by file and offset: %v, want %v", got, byOffset)
 	}
 	var want []string
@@ -78,7 +78,7 @@ func nextError(t *testing.T, s *tail) error {
 	ctx, cancel := context.WithTimeout(t.Context(), liveDeadline)
 	defer cancel()
 	for {
-		s.checked = time.Time{} // Every heartbeat triggers a check.
+		s.checkedAt = time.Time{} // Every heartbeat triggers a check.
 		item, err := s.Next(ctx)
 		if err != nil {
 			return err

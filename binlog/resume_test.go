@@ -67,7 +67,7 @@ func TestResume_OtherOrder(t *testing.T) {
 	}
 	p := of(h)
 	p.start = start
-	r, err := newReader(readerConfig{flavor: event.MariaDB, tables: testTables(t), capture: captured}, &fakeStream{raws: h.raws, err: errLost}, start)
+	r, err := newReader(readerConfig{flavor: event.MariaDB, tables: testTables(t), capture: captured}, &fakeStream{raws: h.raws, err: errConnectionLost}, start)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,12 +136,12 @@ func TestResume_Lost(t *testing.T) {
 func TestResume_Far(t *testing.T) {
 	far := []event.Branch{{XID: xidOf("g"), GTID: "0-7-3", File: testFile, Offset: 5 << 30, Before: "0-7-2"}}
 	maria := event.Position{Flavor: event.MariaDB, File: testFile, Offset: 6 << 30, GTIDs: event.GTIDText("0-7-4"), Prepared: far}
-	plan, err := planResume(maria, newHold(0, ""))
-	if err != nil || plan.ask.File != "" || plan.ask.GTIDs.String() != "0-7-2" {
-		t.Errorf("MariaDB asks for %s, %v", plan.ask, err)
+	plan, err := planResume(maria, newXABuffer(0, ""))
+	if err != nil || plan.request.File != "" || plan.request.GTIDs.String() != "0-7-2" {
+		t.Errorf("MariaDB asks for %s, %v", plan.request, err)
 	}
 	maria.GTIDs, maria.Flavor = nil, event.MySQL
-	if _, err := planResume(maria, newHold(0, "")); err == nil || !strings.Contains(err.Error(), "4 GiB") {
+	if _, err := planResume(maria, newXABuffer(0, "")); err == nil || !strings.Contains(err.Error(), "4 GiB") {
 		t.Errorf("without GTIDs: %v", err)
 	}
 }
@@ -156,7 +156,7 @@ func TestResume_Unknown(t *testing.T) {
 		gtid(4).query("XA COMMIT X'69',X'62',1").gtid(5).query("XA COMMIT X'6a',X'62',1")
 	start := event.Position{File: testFile, Offset: 4, GTIDs: event.GTIDText(""), Prepared: []event.Branch{{XID: xidOf("j")}}}
 	r, err := newReader(readerConfig{flavor: event.MySQL, tables: testTables(t), capture: captured, logger: zap.New(core)},
-		&fakeStream{raws: h.raws, err: errLost}, start)
+		&fakeStream{raws: h.raws, err: errConnectionLost}, start)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,35 +13,37 @@ import (
 	"cdcd/event"
 )
 
-// errElsewhere is an [ErrMoved] for a server whose binlog was reset or replaced.
-var errElsewhere error = elsewhereError{}
+// errPositionMismatch is an [ErrMoved] for a server whose binlog was reset or replaced.
+var errPositionMismatch error = positionMismatchError{}
 
-type elsewhereError struct{}
+type positionMismatchError struct{}
 
-func (elsewhereError) Error() string { return "the server's binlog no longer matches the position" }
+func (positionMismatchError) Error() string {
+	return "the server's binlog no longer matches the position"
+}
 
-func (elsewhereError) Is(target error) bool { return target == ErrMoved }
+func (positionMismatchError) Is(target error) bool { return target == ErrMoved }
 
 // errUnreadable is an [ErrDump] for a binlog file that disappeared during the dump.
 var errUnreadable = fmt.Errorf("%w, which may have been reset", ErrDump)
 
-// prove verifies the position on the connection that is about to request the dump.
-func (r resume) prove(ctx context.Context, c *client.Conn, flavor event.Flavor) error {
-	if r.left != nil {
-		if err := r.left.prove(c); err != nil {
+// verifyPosition verifies the position on the connection that is about to request the dump.
+func (r resumePlan) verifyPosition(ctx context.Context, c *client.Conn, flavor event.Flavor) error {
+	if r.abandoned != nil {
+		if err := r.abandoned.verifyPurged(c); err != nil {
 			return err
 		}
 	}
-	if r.place.IsZero() {
+	if r.verify.IsZero() {
 		return nil
 	}
 	verify := VerifyOffset
 	if flavor == event.MariaDB {
 		verify = verifyMariaDBOffset
 	}
-	valid, err := verify(ctx, queryOn(c), r.place)
+	valid, err := verify(ctx, queryOn(c), r.verify)
 	if err == nil && !valid {
-		return errElsewhere
+		return errPositionMismatch
 	}
 	return err
 }
@@ -89,17 +91,17 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 		v.hasOwn(v.read.Without(v.purged)) {
 		return fmt.Errorf("%w. The dump ended with: %s", binlogResetError(t.last), cause.Error())
 	}
-	return fmt.Errorf("%w (position %s): %w", errElsewhere, t.last, cause)
+	return fmt.Errorf("%w (position %s): %w", errPositionMismatch, t.last, cause)
 }
 
 // checkIdleDump detects a reset that an idle dump does not notice. If the new file has the name
 // of the old one, MySQL sends heartbeats until the new file has grown to the old offset. Only
 // the first file of a binlog can have that name.
 func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error {
-	if t.fromFiles || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checked) < 2*t.cfg.ReadTimeout {
+	if t.fromFiles || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checkedAt) < 2*t.cfg.ReadTimeout {
 		return nil
 	}
-	t.checked = time.Now()
+	t.checkedAt = time.Now()
 	sent := max(t.reader.pos, uint64(uint32(beat.Offset)))
 	// A failed check proves nothing, and is repeated later.
 	var files []listedFile

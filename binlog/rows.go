@@ -12,32 +12,32 @@ import (
 
 var errRowLong = errors.New("the row images do not end where the event ends")
 
-// rowsHeader is a rows event up to its images. It aliases the event.
+// rowsHeader is the decoded header of a rows event. Its slices alias the event.
 type rowsHeader struct {
 	op      event.Op
 	table   uint64
 	columns int
-	before  presence // Update, Delete
-	after   presence // Create, Update
-	partial bool     // the after images may hold JSON differences
-	images  []byte   // inflated
+	before  columnBitmap // set for Update and Delete
+	after   columnBitmap // set for Create and Update
+	partial bool         // the after images may contain JSON diffs
+	images  []byte       // the row images, decompressed
 }
 
-// presence tells which columns a row image holds: those whose bit is set.
-type presence struct {
+// columnBitmap has a bit set for each column that a row image contains.
+type columnBitmap struct {
 	bitmap []byte
 	count  int
 }
 
-// rowsEvent is what the type code of a rows event says.
+// rowsEvent holds the properties that a rows event's type code implies.
 type rowsEvent struct {
 	op         event.Op
 	compressed bool // MariaDB, log_bin_compress
 	partial    bool // MySQL, binlog_row_value_options=PARTIAL_JSON
 }
 
-// rowsEvents are all types of rows event; other types have no op. Source: MySQL
-// binlog_event.h, MariaDB log_event.h.
+// rowsEvents maps type codes to their properties. op is zero for types that are not rows
+// events. Source: MySQL binlog_event.h, MariaDB log_event.h.
 var rowsEvents = [256]rowsEvent{
 	typeWriteRowsV1:       {op: event.Create},
 	typeUpdateRowsV1:      {op: event.Update},
@@ -68,7 +68,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	if postHeaderLen == 10 {
 		f.Skip(int(f.U16()) - 2) // extra data; the length counts itself
 	}
-	h.readPresences(f)
+	h.readColumnBitmaps(f)
 	if f.Err != nil {
 		return fmt.Errorf("rows event: %w", f.Err)
 	}
@@ -79,13 +79,13 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	return err
 }
 
-// lacking reports whether images leave out columns or parts of them.
-func (h *rowsHeader) lacking() bool {
+// isIncomplete reports whether the images omit columns or may contain JSON diffs.
+func (h *rowsHeader) isIncomplete() bool {
 	return h.partial || h.op != event.Create && h.before.count < h.columns || h.op != event.Delete && h.after.count < h.columns
 }
 
-// readPresences reads the number of columns and which of them the images hold.
-func (h *rowsHeader) readPresences(f *fields.Reader) {
+// readColumnBitmaps reads the number of columns and which of them the images hold.
+func (h *rowsHeader) readColumnBitmaps(f *fields.Reader) {
 	n := f.Packed()
 	if n == 0 || n > maxColumns {
 		f.Err = fields.ErrTruncated
@@ -100,7 +100,7 @@ func (h *rowsHeader) readPresences(f *fields.Reader) {
 	}
 }
 
-func (p *presence) read(f *fields.Reader, columns int) {
+func (p *columnBitmap) read(f *fields.Reader, columns int) {
 	bitmap, count := f.Bytes((columns+7)/8), 0
 	for i, b := range bitmap {
 		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set

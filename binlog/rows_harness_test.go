@@ -173,7 +173,7 @@ func drain(rd event.RowReader, before, after []event.Value) (int, error) {
 // newReader returns a reader of an event's images, in place.
 func (p *rowsPlan) newReader(h rowsHeader) (event.RowReader, error) {
 	r := &rowsReader{header: h}
-	return r, p.open(r)
+	return r, p.initReader(r)
 }
 
 func parseHeader(raw []byte) (h header, err error) {

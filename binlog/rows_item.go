@@ -8,60 +8,61 @@ import (
 	"cdcd/event"
 )
 
-// rowsItem is a rows event as it is yielded, less its bytes.
+// rowsItem holds a yielded rows event and its reader. The event's bytes are stored separately.
 type rowsItem struct {
 	rows   event.Rows
 	reader rowsReader
 }
 
-// rows makes the item of a rows event of the transaction, which outlasts the next event.
-func (e *heldRows) rows(txn *event.Txn, memory *rowsMemory) (*event.Rows, error) {
+// newItem converts the rows event to an item of txn. The item stays valid after the next event
+// is read.
+func (e *rawRows) newItem(txn *event.Txn, memory *rowsAllocator) (*event.Rows, error) {
 	b := e.binding
-	item, body := memory.take(e.body)
+	item, body := memory.allocItem(e.body)
 	h := &item.reader.header
 	if err := h.parse(e.header.Type, body, e.postHeader); err != nil {
 		return nil, fmt.Errorf("%w: %w", event.ErrDamaged, err)
 	}
-	if err := b.plan.open(&item.reader); err != nil {
+	if err := b.plan.initReader(&item.reader); err != nil {
 		return nil, err
 	}
 	item.reader.txn = txn
 	r := &item.rows
 	r.Table, r.Period, r.Reader = b.table, b.period, &item.reader
-	r.Op, r.Size, r.Partial = h.op, max(len(body), len(h.images)), h.lacking()
+	r.Op, r.Size, r.Partial = h.op, max(len(body), len(h.images)), h.isIncomplete()
 	setMeta(&r.Meta, txn, txn.File, e.header, e.start, &e.origin)
 	return r, nil
 }
 
-// rowsMemory lays rows events side by side, in blocks. Three goroutines read each of them, one
-// after the other, and a processor fetches ahead only what lies in order. A block is used again
-// when all of its events are recycled; the collector gets any other.
-type rowsMemory struct {
-	block *rowsBlock // that is being filled; nil for none
-	used  int        // of its items
-	spare sync.Pool  // *rowsBlock
+// rowsAllocator stores rows events contiguously in blocks. Three goroutines read each event in
+// turn, and the CPU prefetches only sequential memory. A block is reused once all its events
+// are recycled; otherwise it is garbage collected.
+type rowsAllocator struct {
+	block *rowsBlock // the block being filled, or nil
+	used  int        // number of items allocated from block
+	pool  sync.Pool  // *rowsBlock
 }
 
-// rowsBlock is the memory of some rows events in a row.
+// rowsBlock stores consecutive rows events.
 type rowsBlock struct {
 	items  [blockItems]rowsItem
 	bodies []byte
-	left   atomic.Int32 // items that are neither recycled nor given up
-	spare  *sync.Pool
+	refs   atomic.Int32 // number of items not yet recycled or released
+	pool   *sync.Pool
 }
 
 const (
 	blockItems = 32
-	blockBytes = 16 << 10 // of bodies, or what two of the first one take
+	blockBytes = 16 << 10 // minimum capacity of rowsBlock.bodies
 )
 
-// take returns an empty item, and a body that outlasts the next event.
-func (m *rowsMemory) take(body []byte) (*rowsItem, []byte) {
-	if len(body) > maxLent {
+// allocItem returns an empty item and a body that stays valid after the next event is read.
+func (m *rowsAllocator) allocItem(body []byte) (*rowsItem, []byte) {
+	if len(body) > maxBorrowedEvent {
 		return new(rowsItem), body
 	}
 	if b := m.block; b == nil || m.used == blockItems || len(body) > cap(b.bodies)-len(b.bodies) {
-		m.begin(len(body))
+		m.startBlock(len(body))
 	}
 	b := m.block
 	item, start := &b.items[m.used], len(b.bodies)
@@ -70,24 +71,24 @@ func (m *rowsMemory) take(body []byte) (*rowsItem, []byte) {
 	return item, b.bodies[start:len(b.bodies):len(b.bodies)]
 }
 
-// begin goes on in a block with room for so many bytes. Memory that is much too large is not
-// used again, since queues count the bytes of events.
-func (m *rowsMemory) begin(size int) {
-	m.end()
-	b, ok := m.spare.Get().(*rowsBlock)
+// startBlock switches to a block with room for size bytes. Oversized buffers are not reused,
+// because queue limits count event sizes rather than capacity.
+func (m *rowsAllocator) startBlock(size int) {
+	m.finishBlock()
+	b, ok := m.pool.Get().(*rowsBlock)
 	if !ok {
-		b = &rowsBlock{spare: &m.spare}
+		b = &rowsBlock{pool: &m.pool}
 	}
-	if enough := max(blockBytes, 2*size); cap(b.bodies) < size || cap(b.bodies) > 2*enough {
-		b.bodies = make([]byte, 0, enough)
+	if capacity := max(blockBytes, 2*size); cap(b.bodies) < size || cap(b.bodies) > 2*capacity {
+		b.bodies = make([]byte, 0, capacity)
 	}
 	clear(b.items[:])
-	b.left.Store(blockItems)
+	b.refs.Store(blockItems)
 	m.block, m.used, b.bodies = b, 0, b.bodies[:0]
 }
 
-// end gives up what is left of the block.
-func (m *rowsMemory) end() {
+// finishBlock releases the unused items of the current block.
+func (m *rowsAllocator) finishBlock() {
 	if m.block != nil && m.used < blockItems {
 		m.block.release(blockItems - m.used)
 	}
@@ -95,8 +96,8 @@ func (m *rowsMemory) end() {
 }
 
 func (b *rowsBlock) release(items int) {
-	if b.left.Add(int32(-items)) == 0 {
-		b.spare.Put(b)
+	if b.refs.Add(int32(-items)) == 0 {
+		b.pool.Put(b)
 	}
 }
 

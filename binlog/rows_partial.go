@@ -10,35 +10,33 @@ import (
 	"cdcd/event"
 )
 
-// partialJSON is the one value option there is: some JSON columns of the after
-// image hold differences. Source: MySQL rows_event.h,
-// enum_binlog_row_value_options.
+// partialJSON is the only defined row value option. It means that some JSON columns of the
+// after image contain diffs. Source: MySQL rows_event.h, enum_binlog_row_value_options.
 const partialJSON = 1
 
-var errValueOptions = errors.New("the row has value options that are not known to this version of cdcd")
+var errValueOptions = errors.New("the row has value options that this version of cdcd does not support")
 
-// keepRaw prepares the reading of partial images.
-func (p *rowsPlan) keepRaw() {
+// compileRawDecoders creates the decoders for partial updates, which leave JSON in binary form.
+func (p *rowsPlan) compileRawDecoders() {
 	p.raw = slices.Clone(p.columns)
 	for _, i := range p.json {
 		p.raw[i].KeepBinary()
 	}
 }
 
-// partial decodes the images of a partial update. Between them stand options,
-// and a bit for every JSON column of the table, which is set where the after
-// image has differences. They are applied to the document in the before image;
-// where that lacks the column, so does the after image.
-// Source: MySQL sql/log_event.cc, Rows_log_event::print_verbose_one_row.
-func (r *rowsReader) partial(before, after []event.Value) error {
-	if err := r.image(r.plan.raw, &r.header.before, before); err != nil {
+// decodePartialUpdate decodes the images of a partial update. Between them are the value
+// options and one bit per JSON column, set if the after image contains diffs. The diffs are
+// applied to the document in the before image. If the before image lacks the column, so does
+// the after image. Source: MySQL sql/log_event.cc, Rows_log_event::print_verbose_one_row.
+func (r *rowsReader) decodePartialUpdate(before, after []event.Value) error {
+	if err := r.decodeImage(r.plan.raw, &r.header.before, before); err != nil {
 		return err
 	}
-	differs, err := r.differing()
+	differs, err := r.readDiffBitmap()
 	if err != nil {
 		return err
 	}
-	if err := r.image(r.plan.raw, &r.header.after, after); err != nil {
+	if err := r.decodeImage(r.plan.raw, &r.header.after, after); err != nil {
 		return err
 	}
 	for n, i := range r.plan.json {
@@ -50,8 +48,9 @@ func (r *rowsReader) partial(before, after []event.Value) error {
 	return nil
 }
 
-// differing reads which JSON columns have differences, nil for none.
-func (r *rowsReader) differing() ([]byte, error) {
+// readDiffBitmap reads the bitmap of JSON columns that contain diffs. It returns nil if there
+// is none.
+func (r *rowsReader) readDiffBitmap() ([]byte, error) {
 	f := fields.Reader{Data: r.cursor.Data}
 	options := f.Packed()
 	var bits []byte

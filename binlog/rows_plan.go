@@ -9,22 +9,21 @@ import (
 	"cdcd/schema"
 )
 
-// rowsPlan decodes the row images of one table map with one table version.
-// Any number of goroutines may use readers of it at the same time.
+// rowsPlan decodes the row images for one table map and table version. Readers in different
+// goroutines may share it.
 type rowsPlan struct {
 	columns []column.Decoder
-	hidden  int              // columns after them in the images, which are MariaDB's own
-	raw     []column.Decoder // the same, with JSON documents as they are; nil without JSON
-	json    []int            // the columns of binary JSON
+	hidden  int              // number of MariaDB's hidden columns at the end of each image
+	raw     []column.Decoder // like columns, but JSON stays in binary form
+	json    []int            // indexes of the binary JSON columns
 	scratch sync.Pool        // *column.Workspace, lent to readers
 
-	// mismatch is the template of the error for a value that the definition does not have.
+	// mismatch is the error template for an ENUM or SET value that the table definition lacks.
 	mismatch UnreadError
 }
 
-// compileRows checks that m describes rows of t, and prepares their decoding.
-// It is called once per table map and table version. An error says that the
-// two do not belong together, or that a column cannot be decoded.
+// compileRows builds the plan for decoding rows of t. It is called once per table map and table
+// version. It fails if m does not match t or a column cannot be decoded.
 func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 	hidden := t.Hidden(m)
 	if len(m.Columns)-hidden != len(t.Columns) {
@@ -42,17 +41,17 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 			p.json = append(p.json, i)
 		}
 	}
-	p.keepRaw()
+	p.compileRawDecoders()
 	p.scratch.New = func() any { return new(column.Workspace) }
 	return p, nil
 }
 
-// open makes r, which has the header of an event and nothing else, a reader of its row images.
-// It reads the event's bytes in place.
-func (p *rowsPlan) open(r *rowsReader) error {
+// initReader prepares r to decode its event's row images in place. Only r.header must be set
+// beforehand.
+func (p *rowsPlan) initReader(r *rowsReader) error {
 	h := &r.header
 	if all := len(p.columns) + p.hidden; h.columns != all {
-		return fmt.Errorf("%w: rows event of %d columns for a table map of %d", event.ErrDamaged, h.columns, all)
+		return fmt.Errorf("%w: column count is %d in the rows event but %d in its table map", event.ErrDamaged, h.columns, all)
 	}
 	r.plan, r.cursor.Data = p, h.images
 	if h.op == event.Create {

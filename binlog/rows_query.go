@@ -10,14 +10,14 @@ import (
 	"cdcd/schema"
 )
 
-// origin is what is kept of the statement that rows come from.
+// origin holds the text and tags of the statement that produced a rows event.
 type origin struct {
 	query string   // see [event.Meta]
-	tags  []string // the same
+	tags  []string // see [event.Tags]
 }
 
-// told are the tags as an event has them.
-func (o *origin) told() *event.Tags {
+// eventTags returns the tags for event.Meta, or nil if there are none.
+func (o *origin) eventTags() *event.Tags {
 	if o.tags == nil {
 		return nil
 	}
@@ -25,41 +25,41 @@ func (o *origin) told() *event.Tags {
 	return &tags
 }
 
-// tagger reads the tags of statements. It outlives the readers of a Tailer.
+// tagger extracts sqlcommenter tags from statements. It outlives the readers of a Tailer.
 type tagger struct {
-	names  []string // whose values are wanted; none for no tags
+	names  []string // the tags to extract; empty disables extraction
 	logger *zap.Logger
-	told   bool // that a value was too long
+	warned bool // an oversized value has been logged
 }
 
 func newTagger(names []string, logger *zap.Logger) *tagger {
 	return &tagger{names: names, logger: cmp.Or(logger, zap.NewNop())}
 }
 
-// reads tells whether anybody wants tags.
-func (t *tagger) reads() bool { return len(t.names) > 0 }
+func (t *tagger) isEnabled() bool { return len(t.names) > 0 }
 
-// tags are those of a statement that the session has sent.
-func (t *tagger) tags(text string, s sqlcommenter.Session) []string {
-	if !t.reads() {
+// extractTags returns the values of the configured tags in a statement.
+func (t *tagger) extractTags(text string, s sqlcommenter.Session) []string {
+	if !t.isEnabled() {
 		return nil
 	}
 	values, long := sqlcommenter.Values(text, s, t.names)
-	if long != "" && !t.told {
-		t.told = true
-		t.logger.Warn("the comment of a statement has a value that is too long for a header: it is left out, as others will be without a word",
+	if long != "" && !t.warned {
+		t.warned = true
+		t.logger.Warn("a tag value in a statement's comment is too long for a header and was omitted; further cases will not be logged",
 			zap.String("name", long), zap.Int("limit", sqlcommenter.MaxValue))
 	}
 	return values
 }
 
-// session is what the variables tell of how the server reads statements. It writes the
-// character set after sql_mode, and leaves out neither.
-func (v *statusVars) session() sqlcommenter.Session {
+// sessionSettings returns the settings that affect how the server parses statements. The server
+// always logs sql_mode before the character set, so a known character set implies a known
+// sql_mode.
+func (v *statusVars) sessionSettings() sqlcommenter.Session {
 	charset, known := schema.CollationCharset(uint64(v.clientCharset))
 	return sqlcommenter.Session{Known: known, Mode: v.sqlMode, Charset: charset}
 }
 
-// endsStatement is the flag of a rows event after which another statement begins.
-// Source: MySQL rows_event.h, STMT_END_F.
+// endsStatement is the flag of a statement's last rows event. Source: MySQL rows_event.h,
+// STMT_END_F.
 const endsStatement = 1

@@ -70,7 +70,7 @@ func TestTagger_Long(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
 	tags := newTagger([]string{"id"}, zap.New(core))
 	for range 3 {
-		if got := tags.tags("/*id='"+strings.Repeat("x", sqlcommenter.MaxValue+1)+"'*/", sqlcommenter.Session{}); got != nil {
+		if got := tags.extractTags("/*id='"+strings.Repeat("x", sqlcommenter.MaxValue+1)+"'*/", sqlcommenter.Session{}); got != nil {
 			t.Error("the value passes")
 		}
 	}

@@ -10,13 +10,13 @@ import (
 // rowsReader is the [event.RowReader] of one rows event.
 type rowsReader struct {
 	plan    *rowsPlan
-	txn     *event.Txn // nil if it is not known
+	txn     *event.Txn // nil if unknown
 	header  rowsHeader
-	missing event.Kind // of a column that the image leaves out
+	missing event.Kind // the kind assigned to columns that the image omits
 	cursor  column.Cursor
-	read    int // rows so far
+	read    int // number of rows decoded
 	err     error
-	block   *rowsBlock // that it lies in; nil where that is not to be used again
+	block   *rowsBlock // the block that contains this reader; nil if it must not be reused
 }
 
 // Next decodes one row change. See [event.RowReader].
@@ -24,13 +24,13 @@ func (r *rowsReader) Next(before, after []event.Value) (bool, error) {
 	if r.err != nil {
 		return false, r.err
 	}
-	if r.ended() {
+	if r.atEnd() {
 		r.cursor.Release(&r.plan.scratch)
 		return false, nil
 	}
 	r.cursor.Borrow(&r.plan.scratch)
-	if r.err = r.row(before, after); r.err != nil {
-		r.err = r.classify(fmt.Errorf("row %d of the event: %w", r.read+1, r.err))
+	if r.err = r.decodeRow(before, after); r.err != nil {
+		r.err = r.classifyError(fmt.Errorf("row %d of the event: %w", r.read+1, r.err))
 		r.cursor.Release(&r.plan.scratch)
 		return false, r.err
 	}
@@ -40,41 +40,39 @@ func (r *rowsReader) Next(before, after []event.Value) (bool, error) {
 
 // Again returns a reader of the same event. See [event.RowReader].
 func (r *rowsReader) Again() event.RowReader {
-	r.block = nil // two read its bytes now
-	again := *r
-	return &again
+	r.block = nil // two readers now share the bytes, so the block must not be reused
+	clone := *r
+	return &clone
 }
 
 // EscapeJSON implements [event.Escaper].
 func (r *rowsReader) EscapeJSON() { r.cursor.Escapes = true }
 
-// ended reports whether all images were read. An INSERT of defaults only has
-// an image of no bytes under binlog_row_image=MINIMAL; like a replica, read it
-// as one row.
-func (r *rowsReader) ended() bool {
+// atEnd reports whether all images were read. With binlog_row_image=MINIMAL, an INSERT of only
+// default values has an empty image, which counts as one row, as it does on a replica.
+func (r *rowsReader) atEnd() bool {
 	if len(r.cursor.Data) > 0 {
 		return false
 	}
 	return r.read > 0 || r.header.before.count+r.header.after.count > 0
 }
 
-func (r *rowsReader) row(before, after []event.Value) error {
+func (r *rowsReader) decodeRow(before, after []event.Value) error {
 	left := len(r.cursor.Data)
-	if err := r.images(before, after); err != nil {
+	if err := r.decodeImages(before, after); err != nil {
 		return err
 	}
 	if left > 0 && len(r.cursor.Data) == left {
 		return errRowLong
 	}
 	if r.header.op == event.Update && r.header.after.count < r.header.columns {
-		r.unchanged(before, after)
+		r.fillUnchanged(before, after)
 	}
 	return nil
 }
 
-// unchanged completes the after image of an update, which leaves out what it
-// did not change.
-func (r *rowsReader) unchanged(before, after []event.Value) {
+// fillUnchanged copies the columns that an update's after image omits from its before image.
+func (r *rowsReader) fillUnchanged(before, after []event.Value) {
 	for i := range after {
 		if !bitAt(r.header.after.bitmap, i) {
 			after[i] = before[i]
@@ -82,27 +80,27 @@ func (r *rowsReader) unchanged(before, after []event.Value) {
 	}
 }
 
-// images decodes the images that the operation has.
-func (r *rowsReader) images(before, after []event.Value) error {
+// decodeImages decodes the before image, the after image or both, depending on the operation.
+func (r *rowsReader) decodeImages(before, after []event.Value) error {
 	columns := r.plan.columns
 	if r.header.partial {
-		return r.partial(before, after)
+		return r.decodePartialUpdate(before, after)
 	}
 	if r.header.op != event.Create {
-		if err := r.image(columns, &r.header.before, before); err != nil {
+		if err := r.decodeImage(columns, &r.header.before, before); err != nil {
 			return err
 		}
 	}
 	if r.header.op != event.Delete {
-		return r.image(columns, &r.header.after, after)
+		return r.decodeImage(columns, &r.header.after, after)
 	}
 	return nil
 }
 
-// image decodes one row image into out.
-func (r *rowsReader) image(columns []column.Decoder, p *presence, out []event.Value) error {
+// decodeImage decodes one row image into out.
+func (r *rowsReader) decodeImage(columns []column.Decoder, p *columnBitmap, out []event.Value) error {
 	if len(out) != len(columns) {
-		return fmt.Errorf("%d values to fill for %d columns", len(out), len(columns))
+		return fmt.Errorf("value buffer has length %d, but the column count is %d", len(out), len(columns))
 	}
 	nulls, ok := r.cursor.Take((p.count + 7) / 8)
 	if !ok {
@@ -128,11 +126,11 @@ func (r *rowsReader) image(columns []column.Decoder, p *presence, out []event.Va
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}
 	}
-	return r.passHidden(p, nulls, bit)
+	return r.skipHidden(p, nulls, bit)
 }
 
-// passHidden passes over the hidden columns of an image, whose NULL bits begin at bit.
-func (r *rowsReader) passHidden(p *presence, nulls []byte, bit int) error {
+// skipHidden skips the hidden columns of an image. Their NULL bits start at index bit.
+func (r *rowsReader) skipHidden(p *columnBitmap, nulls []byte, bit int) error {
 	for i := len(r.plan.columns); i < r.header.columns; i++ {
 		if !bitAt(p.bitmap, i) {
 			continue

@@ -7,17 +7,19 @@ import (
 	"cdcd/event"
 )
 
-// Elsewhere returns the GTID set to go on from at another server than the one that
-// set was read from, where only the transactions of some sources matter. Those stay
-// as they are. Of the others the new server need not have what was read, and what it
-// has executed of that is not read twice: a statement among it has changed the tables
-// already. What it has purged of them counts as read; none where purged is empty.
+// Elsewhere returns the GTID set to resume from after a failover, for a connector that captures
+// only some sources. set was read from the old server; executed and purged are the new server's
+// sets.
 //
-// MariaDB's sets have the last transaction of each domain only. There a domain that
-// the new server does not know is left out, if that transaction does not matter.
-func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, matters func(source string) bool) (event.GTIDSet, error) {
+// GTIDs of included sources are kept. GTIDs of excluded sources are kept only if the new server
+// has executed them, so that their DDL is not applied twice. Purged GTIDs of excluded sources
+// are treated as read; pass an empty purged set to prevent that.
+//
+// A MariaDB set holds only the last GTID of each domain. A domain is dropped if that GTID's
+// source is excluded and the new server does not have the domain.
+func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
 	if flavor == event.MariaDB {
-		return elsewhereMaria(set, executed, matters)
+		return mariaSetAfterFailover(set, executed, included)
 	}
 	var sets [3]*gtid.MySQLSet
 	for i, text := range []event.GTIDSet{set, executed, purged} {
@@ -26,14 +28,14 @@ func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, matters
 			return nil, err
 		}
 	}
-	kept, others := sets[0].Divide(matters)
-	_, gone := sets[2].Divide(matters)
+	kept, others := sets[0].Divide(included)
+	_, purgedOthers := sets[2].Divide(included)
 	kept.Merge(others.Without(others.Without(sets[1])))
-	kept.Merge(gone)
+	kept.Merge(purgedOthers)
 	return kept, nil
 }
 
-func elsewhereMaria(set, executed event.GTIDSet, matters func(source string) bool) (event.GTIDSet, error) {
+func mariaSetAfterFailover(set, executed event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
 	read, err := gtid.ParseMariaDBSet(set.String())
 	if err != nil {
 		return nil, err
@@ -43,6 +45,6 @@ func elsewhereMaria(set, executed event.GTIDSet, matters func(source string) boo
 		return nil, err
 	}
 	return slices.DeleteFunc(read, func(g gtid.MariaDB) bool {
-		return !matters(g.Source()) && !slices.ContainsFunc(known, func(k gtid.MariaDB) bool { return k.Domain == g.Domain })
+		return !included(g.Source()) && !slices.ContainsFunc(known, func(k gtid.MariaDB) bool { return k.Domain == g.Domain })
 	}), nil
 }

@@ -29,16 +29,16 @@ type Stream interface {
 	Close() error
 }
 
-// maxLent is the size of the largest event that a [Stream] may write over.
-const maxLent = maxReadBuffer
+// maxBorrowedEvent is the size of the largest event that a [Stream] may overwrite.
+const maxBorrowedEvent = maxReadBuffer
 
-// retain returns a part of an event so that it outlasts the next one.
-func retain(b []byte) []byte {
-	if len(b) > maxLent {
+// retainBytes returns b, a part of an event, copying it if the stream may overwrite it.
+func retainBytes(b []byte) []byte {
+	if len(b) > maxBorrowedEvent {
 		return b
 	}
 	return slices.Clone(b)
 }
 
-// errLate says that an event has not come by the time that the stream was given.
-var errLate = errors.New("the next event has not come")
+// errNoEventYet means that the stream's deadline passed before an event arrived.
+var errNoEventYet = errors.New("timed out waiting for the next event")

@@ -32,7 +32,7 @@ func TestStream_File(t *testing.T) {
 
 // TestStream_Dump uses a server that pauses for a second before every 1,000 bytes.
 func TestStream_Dump(t *testing.T) {
-	testStreamContract(t, errLost, func(t *testing.T, raws [][]byte) Stream {
+	testStreamContract(t, errConnectionLost, func(t *testing.T, raws [][]byte) Stream {
 		t.Helper()
 		near, far := net.Pipe()
 		var server sync.WaitGroup
@@ -46,8 +46,8 @@ func TestStream_Dump(t *testing.T) {
 				}
 			}
 		})
-		conn := &dumpConn{Conn: near, idle: time.Hour}
-		conn.watch(t.Context())
+		conn := &dumpConn{Conn: near, idleTimeout: time.Hour}
+		conn.watchContext(t.Context())
 		return &dumpStream{conn: conn, packets: mysqlpacket.NewReader(conn, 1, dumpOptions(maxReadBuffer))}
 	})
 }
@@ -56,7 +56,7 @@ func TestStream_Dump(t *testing.T) {
 func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 	t.Helper()
 	const damaged, timeout = 13, 300 * time.Millisecond
-	raws := smallTransactions(20).query(strings.Repeat("x", maxLent)).query(strings.Repeat("y", maxLent)).xid().raws
+	raws := smallTransactions(20).query(strings.Repeat("x", maxBorrowedEvent)).query(strings.Repeat("y", maxBorrowedEvent)).xid().raws
 	raws[damaged][headerSize] ^= 1
 
 	f := func(name string, next func(*testing.T, Stream) ([][]byte, error)) {
@@ -72,10 +72,10 @@ func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 						if verified && len(got) == damaged {
 							t.Error("Verified is true for a damaged event")
 						}
-						got = append(got, retain(raw))
+						got = append(got, retainBytes(raw))
 					}
 					// The server never pauses between two events, but a dump does not read past a large one.
-					if n := len(got); n > 0 && n < len(raws) && len(got[n-1]) <= maxLent && !s.Pending() {
+					if n := len(got); n > 0 && n < len(raws) && len(got[n-1]) <= maxBorrowedEvent && !s.Pending() {
 						t.Fatalf("Pending is false after %d of %d events", len(got), len(raws))
 					}
 				}
@@ -94,7 +94,7 @@ func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 	}
 	f("deadline removed", func(t *testing.T, s Stream) ([][]byte, error) {
 		t.Helper()
-		s.SetDeadline(longAgo())
+		s.SetDeadline(expiredDeadline())
 		s.SetDeadline(time.Time{})
 		events, err := s.Next(t.Context())
 		if len(events) == 0 && err == nil {

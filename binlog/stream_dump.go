@@ -16,41 +16,41 @@ import (
 	"cdcd/internal/mysqlpacket"
 )
 
-// The buffer of a dump begins small, for a node may have hundreds that are idle, and grows
-// while the server has more to send than it holds.
+// The read buffer starts small, because a node may have hundreds of idle dumps. It grows while
+// the server keeps filling it.
 const (
 	minReadBuffer = 16 << 10
 	maxReadBuffer = 256 << 10
 )
 
-// dumpStream is a dump connection. go-mysql logs in and runs the statements before the dump.
-// Its events are framed here, by the goroutine that wants them: one that nobody keeps costs
-// no copy, allocation or channel. What is not read waits in the socket, which slows the
-// server down.
+// dumpStream is the [Stream] of a dump connection. go-mysql logs in and runs the setup
+// statements. Events are then framed in the caller's goroutine, so a discarded event costs no
+// copy, allocation or channel operation. Unread data stays in the socket, which applies
+// backpressure to the server.
 type dumpStream struct {
 	conn    *dumpConn
 	client  *client.Conn
 	packets *mysqlpacket.Reader
-	run     eventRun
-	plan    resume
-	err     error // that has ended the dump
+	batch   eventBatch
+	plan    resumePlan
+	err     error // the error that ended the dump
 }
 
-// openDump connects and asks for the dump that the plan says.
-func openDump(ctx context.Context, cfg Config, plan resume) (*dumpStream, error) {
+// openDump connects and requests the dump that plan describes.
+func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, error) {
 	conn, c, err := dialServer(ctx, cfg)
 	if err != nil {
-		return nil, dumpError(err, plan)
+		return nil, classifyDumpError(err, plan)
 	}
 	s := &dumpStream{conn: conn, client: c, plan: plan}
 	if err := requestDump(ctx, c, cfg, plan); err != nil {
-		return nil, errors.Join(dumpError(err, plan), s.Close())
+		return nil, errors.Join(classifyDumpError(err, plan), s.Close())
 	}
 	options := dumpOptions(cfg.QueueBytes)
-	// go-mysql has read nothing ahead: the server was silent until it was asked.
+	// go-mysql has no buffered data, because the server sends nothing before the dump request.
 	s.packets = mysqlpacket.NewReader(s.client.Conn.Conn, s.client.Sequence, options)
 	if cfg.TLS != nil {
-		s.conn.limit = options.MaxBuffer
+		s.conn.readAhead = options.MaxBuffer
 	}
 	return s, nil
 }
@@ -61,16 +61,16 @@ func dumpOptions(queueBytes int64) mysqlpacket.Options {
 	return mysqlpacket.Options{MinBuffer: minReadBuffer, MaxBuffer: int(limit), MaxMessage: maxInnerEvent}
 }
 
-// dialServer connects and logs in. Reads of the connection end with ctx.
+// dialServer connects and logs in. Reads from the connection fail when ctx ends.
 func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error) {
-	network, address := cfg.address()
+	network, address := cfg.dialAddress()
 	dialer := net.Dialer{Timeout: cfg.ConnectTimeout, KeepAlive: 15 * time.Second}
 	socket, err := dialer.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, nil, err
 	}
-	conn := &dumpConn{Conn: socket, idle: cfg.ReadTimeout}
-	conn.watch(ctx)
+	conn := &dumpConn{Conn: socket, idleTimeout: cfg.ReadTimeout}
+	conn.watchContext(ctx)
 	c, err := logIn(ctx, conn, cfg)
 	if err != nil {
 		return nil, nil, errors.Join(err, conn.Close())
@@ -78,8 +78,8 @@ func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error
 	return conn, c, nil
 }
 
-// address is where the server listens. Without a port Host says all: "host:port", or a socket.
-func (c Config) address() (network, address string) {
+// dialAddress returns the server's address. If Port is 0, Host is "host:port" or a socket path.
+func (c Config) dialAddress() (network, address string) {
 	if c.Port == 0 {
 		return mysql.GetNetProto(c.Host), c.Host
 	}
@@ -90,62 +90,62 @@ func logIn(ctx context.Context, conn net.Conn, cfg Config) (*client.Conn, error)
 	if cfg.TLS == nil {
 		conn = EveryWay(conn, cfg.Password)
 	}
-	network, address := cfg.address()
+	network, address := cfg.dialAddress()
 	dialed := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
 	return client.ConnectWithDialer(ctx, network, address, cfg.User, cfg.Password, "", dialed, func(c *client.Conn) error {
-		c.BufferSize = 4 << 10 // it reads a few short answers
+		c.BufferSize = 4 << 10 // go-mysql reads only a few short responses
 		c.SetTLSConfig(cfg.TLS)
 		c.SetAttributes(map[string]string{"_client_role": "binary_log_listener"})
 		return nil
 	})
 }
 
-// minErrorPacket is an error's mark, code and SQL state.
+// minErrorPacket is the size of an error packet's type byte, code and SQL state.
 const minErrorPacket = 9
 
 // Pending reports whether part of the next event has arrived.
 func (s *dumpStream) Pending() bool { return s.packets.Pending() || len(s.conn.unread) > 0 }
 
-func (s *dumpStream) SetDeadline(t time.Time) { s.conn.by = t }
+func (s *dumpStream) SetDeadline(t time.Time) { s.conn.deadline = t }
 
-func (s *dumpStream) Verified() bool { return s.run.intact() }
+func (s *dumpStream) Verified() bool { return s.batch.verifyChecksums() }
 
 // Next returns the buffered events, or waits for one.
 func (s *dumpStream) Next(ctx context.Context) ([][]byte, error) {
 	if s.err != nil {
 		return nil, s.err
 	}
-	r := &s.run
+	r := &s.batch
 	clear(r.events[:max(r.count, 1)]) // An idle dump must not keep a large event or an old buffer.
 	if r.count, r.buf = s.packets.ReadBuffered(r.events[:], mysql.OK_HEADER); r.count == 0 {
-		return s.await(ctx)
+		return s.awaitEvent(ctx)
 	}
 	return r.events[:r.count], nil
 }
 
-// await waits for an event that is not completely buffered. It also handles the server's error
+// awaitEvent waits for an event that is not completely buffered. It also handles the server's error
 // and EOF packets.
-func (s *dumpStream) await(ctx context.Context) ([][]byte, error) {
-	s.conn.watch(ctx)
+func (s *dumpStream) awaitEvent(ctx context.Context) ([][]byte, error) {
+	s.conn.watchContext(ctx)
 	message, err := s.packets.Next()
 	switch {
 	case err == nil && len(message) > 0 && message[0] == mysql.OK_HEADER:
-		return append(s.run.events[:0], message[1:]), nil
+		return append(s.batch.events[:0], message[1:]), nil
 	case errors.Is(err, os.ErrDeadlineExceeded) && ctx.Err() != nil:
 		return nil, ctx.Err()
-	case errors.Is(err, os.ErrDeadlineExceeded) && !s.conn.by.IsZero():
+	case errors.Is(err, os.ErrDeadlineExceeded) && !s.conn.deadline.IsZero():
 		return nil, nil
 	case errors.Is(err, mysqlpacket.ErrTooLarge):
-		s.err = fmt.Errorf("%w: it sends an event of more than %d bytes", ErrDump, maxInnerEvent)
+		s.err = fmt.Errorf("%w: an event exceeds the limit of %d bytes", ErrDump, maxInnerEvent)
 	case err != nil && !errors.Is(err, io.EOF):
-		s.err = fmt.Errorf("%w: %w", errLost, err)
+		s.err = fmt.Errorf("%w: %w", errConnectionLost, err)
 	case len(message) >= minErrorPacket && message[0] == mysql.ERR_HEADER:
-		s.err = dumpError(s.client.HandleErrorPacket(message), s.plan)
+		s.err = classifyDumpError(s.client.HandleErrorPacket(message), s.plan)
 	default:
-		s.err = lost(io.EOF)
+		s.err = classifyClientError(io.EOF)
 	}
 	return nil, s.err
 }
 
-// Close cuts the connection, which the server notices when it next writes.
+// Close closes the socket. The server notices on its next write.
 func (s *dumpStream) Close() error { return s.conn.Close() }

@@ -14,8 +14,7 @@ import (
 	"cdcd/binlog/internal/fields"
 )
 
-// fileStream reads the events of binlog files that lie on disk, one after the
-// other, as the server wrote them.
+// fileStream is a [Stream] that reads a sequence of binlog files from disk.
 type fileStream struct {
 	paths []string
 	file  *os.File
@@ -27,8 +26,8 @@ var errEncrypted = errors.New("the file is encrypted: only its server can read i
 
 var magic = []byte{0xfe, 'b', 'i', 'n'}
 
-// openFiles reads paths; of the first one the format description and then what
-// stands from offset on.
+// openFiles returns a stream of the given files. In the first file it reads the format
+// description and then seeks to offset.
 func openFiles(offset int64, paths ...string) (*fileStream, error) {
 	s := &fileStream{paths: paths}
 	if offset > int64(len(magic)) {
@@ -37,7 +36,7 @@ func openFiles(offset int64, paths ...string) (*fileStream, error) {
 	return s, s.openNext()
 }
 
-// openNext opens the next file; io.EOF when there is none.
+// openNext opens the next file, or returns io.EOF if there is none.
 func (s *fileStream) openNext() error {
 	if len(s.paths) == 0 {
 		return io.EOF
@@ -56,8 +55,8 @@ func (s *fileStream) openNext() error {
 	return nil
 }
 
-// Next announces every file but the first as a server does, since one that the
-// server did not close does not name the file that follows.
+// Next returns the next event. Like a server, it inserts a rotate event between files, because
+// a file that was not closed cleanly does not name its successor.
 func (s *fileStream) Next(ctx context.Context) ([][]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -65,7 +64,7 @@ func (s *fileStream) Next(ctx context.Context) ([][]byte, error) {
 	if s.file == nil {
 		return nil, io.EOF
 	}
-	raw, err := s.event()
+	raw, err := s.readEvent()
 	if err == nil {
 		return append(s.batch[:0], raw), nil
 	}
@@ -78,7 +77,7 @@ func (s *fileStream) Next(ctx context.Context) ([][]byte, error) {
 	if err := s.openNext(); err != nil {
 		return nil, err
 	}
-	return append(s.batch[:0], announce(filepath.Base(s.file.Name()))), nil
+	return append(s.batch[:0], artificialRotate(filepath.Base(s.file.Name()))), nil
 }
 
 func (s *fileStream) Pending() bool { return s.file != nil }
@@ -88,9 +87,9 @@ func (s *fileStream) SetDeadline(time.Time) {}
 
 func (s *fileStream) Verified() bool { return false }
 
-// announce is an artificial rotate event. The zeros stand for its checksum,
-// where there is one, and otherwise end the name.
-func announce(file string) []byte {
+// artificialRotate returns a rotate event for file. The trailing zeros serve as the checksum if
+// checksums are on, and otherwise terminate the name.
+func artificialRotate(file string) []byte {
 	raw := make([]byte, headerSize, headerSize+8+len(file)+4)
 	raw[4] = byte(typeRotate)
 	binary.LittleEndian.PutUint16(raw[17:], flagArtificial)
@@ -100,21 +99,21 @@ func announce(file string) []byte {
 	return raw
 }
 
-// event reads one event; io.EOF at the end of the file.
-func (s *fileStream) event() ([]byte, error) {
+// readEvent reads one event, or returns io.EOF at the end of the file.
+func (s *fileStream) readEvent() ([]byte, error) {
 	var head [headerSize]byte
 	if _, err := io.ReadFull(s.file, head[:]); err == io.EOF {
 		return nil, io.EOF
 	} else if err != nil {
-		return nil, s.damaged(err)
+		return nil, s.wrapReadError(err)
 	}
 	size := binary.LittleEndian.Uint32(head[9:])
 	if size < headerSize || size > maxInnerEvent {
-		return nil, fmt.Errorf("%s holds an event of %d bytes", s.file.Name(), size)
+		return nil, fmt.Errorf("%s contains an event with invalid size %d", s.file.Name(), size)
 	}
 	raw, err := readSized(s.file, head[:], int(size))
 	if err != nil {
-		return nil, s.damaged(err)
+		return nil, s.wrapReadError(err)
 	}
 	if eventType(raw[4]) == typeMariaStartEncryption {
 		return nil, fmt.Errorf("%s: %w", s.file.Name(), errEncrypted)
@@ -126,8 +125,9 @@ func (s *fileStream) event() ([]byte, error) {
 	return raw, err
 }
 
-// damaged hides the ends of file that a reader of connections tries again.
-func (s *fileStream) damaged(err error) error {
+// wrapReadError adds the file name to err. It replaces EOF errors, which would otherwise be
+// retried like a lost connection.
+func (s *fileStream) wrapReadError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = fields.ErrTruncated
 	}

@@ -37,7 +37,7 @@ func (s *fakeStream) Next(ctx context.Context) ([][]byte, error) {
 	if len(s.raws) == 0 {
 		return nil, s.err
 	}
-	if len(s.lent) <= maxLent {
+	if len(s.lent) <= maxBorrowedEvent {
 		clear(s.lent) // as a dump writes over it
 	}
 	s.lent, s.raws = slices.Clone(s.raws[0]), s.raws[1:]
@@ -153,8 +153,8 @@ func (p *replay) open(t testing.TB) *reader {
 		named = func(_ context.Context, id schema.ID) (Named, error) { return p.named(id), nil }
 	}
 	r, err := newReader(readerConfig{
-		named:  named,
-		flavor: p.history.flavor, server: "srv", tables: p.tables, capture: captured, queries: p.queries, tagger: newTagger(p.tags, nil), undone: p.undone, leaveOut: p.leaves, sources: p.sources,
+		lookupTable: named,
+		flavor:      p.history.flavor, server: "srv", tables: p.tables, capture: captured, queries: p.queries, tagger: newTagger(p.tags, nil), undone: p.undone, skipRows: p.leaves, sources: p.sources,
 	}, &fakeStream{raws: p.history.raws, err: p.end}, p.start)
 	if err != nil {
 		t.Fatal(err)

@@ -9,21 +9,21 @@ import (
 	"cdcd/schema"
 )
 
-// maxColumns is what a table may have in either server, and what bounds the
-// memory that a damaged event can ask for.
+// maxColumns is the column limit of MySQL and MariaDB. It also limits allocations for a corrupt
+// event.
 const maxColumns = 4096
 
 var errTableMap = errors.New("table map event is malformed")
 
-// parseTableMap decodes the body of a TABLE_MAP event of the flavor, post-header included.
-// The result shares no memory with body. In it, ENUM, SET and long CHAR
-// columns are unfolded from the STRING type they travel as; Meta is
+// parseTableMap decodes the body of a TABLE_MAP event, including the post-header. The result
+// shares no memory with body. ENUM, SET and long CHAR columns, which are logged as STRING, get
+// their real types. A column's Meta depends on its type:
 //
-//   - DECIMAL: the precision in the high byte, the scale in the low one;
+//   - DECIMAL: the precision in the high byte, the scale in the low byte;
 //   - CHAR and BINARY: the length in bytes;
-//   - ENUM and SET: the bytes of a value;
-//   - BIT: the number of whole bytes in the high byte, of bits left in the low;
-//   - other types: the one or two bytes of the event as a little-endian number.
+//   - ENUM and SET: the size of a value in bytes;
+//   - BIT: the number of whole bytes in the high byte, the remaining bits in the low byte;
+//   - other types: the one or two metadata bytes as a little-endian number.
 //
 // Source: MySQL sql/rpl_utility.cc, table_def::table_def.
 func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema.TableMap, error) {
@@ -34,7 +34,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 	m.ID.Name = prefixedName(f)
 	n := f.Packed()
 	if f.Err == nil && (n == 0 || n > maxColumns) {
-		return nil, fmt.Errorf("table map of %s: %d columns", m.ID, n)
+		return nil, fmt.Errorf("table map of %s: invalid column count %d", m.ID, n)
 	}
 	types := f.Bytes(int(n))
 	meta := &fields.Reader{Data: f.Bytes(f.PackedLen())}
@@ -56,7 +56,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 	return m, nil
 }
 
-// prefixedName reads a name with a length byte before and a zero byte behind.
+// prefixedName reads a length-prefixed, NUL-terminated name.
 func prefixedName(f *fields.Reader) string {
 	s := string(f.Bytes(int(f.U8())))
 	f.Skip(1)
@@ -70,7 +70,7 @@ func bitAt(bitmap []byte, i int) bool { return bitmap[i>>3]>>(i&7)&1 != 0 }
 func wireColumn(t byte, meta *fields.Reader) schema.WireColumn {
 	switch t {
 	case schema.WireString, schema.WireEnum, schema.WireSet:
-		return unfoldString(meta)
+		return parseStringMeta(meta)
 	case schema.WireNewDecimal:
 		precision, scale := meta.U8(), meta.U8()
 		return schema.WireColumn{Type: t, Meta: uint16(precision)<<8 | uint16(scale)}
@@ -84,11 +84,11 @@ func wireColumn(t byte, meta *fields.Reader) schema.WireColumn {
 	}
 }
 
-// unfoldString reads the type and length behind a STRING. A CHAR of more than
-// 255 bytes folds the upper two bits of its length, inverted, into bits 4 and
-// 5 of the type byte, which are set in every string type.
-// Source: MySQL sql/field.cc, Field_string::do_save_field_metadata.
-func unfoldString(meta *fields.Reader) schema.WireColumn {
+// parseStringMeta reads the real type and length of a STRING column. A CHAR longer than 255
+// bytes stores the upper two bits of its length, inverted, in bits 4 and 5 of the type byte,
+// which are set in every string type. Source: MySQL sql/field.cc,
+// Field_string::do_save_field_metadata.
+func parseStringMeta(meta *fields.Reader) schema.WireColumn {
 	folded, length := meta.U8(), uint16(meta.U8())
 	c := schema.WireColumn{Type: folded | 0x30, Meta: uint16(^folded&0x30)<<4 | length}
 	if c.Type != schema.WireString && (folded != c.Type || !isEnumOrSet(c.Type)) {

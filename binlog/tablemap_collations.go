@@ -2,8 +2,8 @@ package binlog
 
 import "cdcd/binlog/internal/fields"
 
-// merge adds the collations of further columns.
-func (m *metadata) merge(collations []uint64) {
+// mergeCollations copies the nonzero collations into m.Collations.
+func (m *metadata) mergeCollations(collations []uint64) {
 	if m.Collations == nil {
 		m.Collations = make([]uint64, len(m.columns))
 	}
@@ -14,10 +14,10 @@ func (m *metadata) merge(collations []uint64) {
 	}
 }
 
-// defaultCollations reads the collation that most covered columns have, then
-// pairs of (number among the covered columns, collation) for the others.
-func (m *metadata) defaultCollations(v *fields.Reader, is func(uint8) bool) []uint64 {
-	idx, out := m.covered(is), make([]uint64, len(m.columns))
+// defaultCollations reads the default collation of the matching columns, followed by an (index,
+// collation) pair for each exception. The index counts only matching columns.
+func (m *metadata) defaultCollations(v *fields.Reader, match func(uint8) bool) []uint64 {
+	idx, out := m.matchingColumns(match), make([]uint64, len(m.columns))
 	common := v.Packed()
 	for _, i := range idx {
 		out[i] = common
@@ -33,9 +33,9 @@ func (m *metadata) defaultCollations(v *fields.Reader, is func(uint8) bool) []ui
 	return out
 }
 
-// columnCollations reads one collation a covered column.
-func (m *metadata) columnCollations(v *fields.Reader, is func(uint8) bool) []uint64 {
-	out := m.spread(v, is)
+// columnCollations reads one collation per matching column.
+func (m *metadata) columnCollations(v *fields.Reader, match func(uint8) bool) []uint64 {
+	out := m.readNumbers(v, match)
 	if len(v.Data) > 0 {
 		v.Err = errMetadata
 	}

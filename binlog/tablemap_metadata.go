@@ -29,19 +29,18 @@ const (
 	metaVectorDimension       = 13
 )
 
-var errMetadata = errors.New("its optional metadata is malformed")
+var errMetadata = errors.New("optional metadata is malformed")
 
 // metadata collects the optional metadata of one table map.
 type metadata struct {
 	schema.Metadata
 	columns     []schema.WireColumn
-	isCharacter func(uint8) bool // the server's own idea of it
+	isCharacter func(uint8) bool // differs between MySQL and MariaDB
 	seen        [metaVectorDimension + 1]bool
 }
 
-// parseMetadata fills m.Meta from the fields after the column definitions.
-// Fields of a newer server that are not known here are passed over: they only
-// describe, and never change what the row images look like.
+// parseMetadata fills m.Meta from the fields after the column definitions. It skips unknown
+// fields from newer servers, because metadata never changes the layout of row images.
 func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 	if len(b) == 0 {
 		return nil
@@ -57,7 +56,7 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 		if f.Err != nil {
 			return errMetadata
 		}
-		if err := md.once(t, v); err != nil {
+		if err := md.readFieldOnce(t, v); err != nil {
 			return err
 		}
 	}
@@ -65,13 +64,13 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 	return nil
 }
 
-// once reads a field that is known; each may come once.
-func (m *metadata) once(t byte, v *fields.Reader) error {
+// readFieldOnce reads a known field and rejects a duplicate.
+func (m *metadata) readFieldOnce(t byte, v *fields.Reader) error {
 	if int(t) >= len(m.seen) {
 		return nil
 	}
 	if !m.seen[t] {
-		m.field(t, v)
+		m.readField(t, v)
 	}
 	if v.Err != nil || m.seen[t] {
 		return fmt.Errorf("%w: field %d", errMetadata, t)
@@ -80,40 +79,40 @@ func (m *metadata) once(t byte, v *fields.Reader) error {
 	return nil
 }
 
-func (m *metadata) field(t byte, v *fields.Reader) {
+func (m *metadata) readField(t byte, v *fields.Reader) {
 	switch t {
 	case metaSignedness:
-		m.Unsigned = m.flags(v, column.IsNumeric)
+		m.Unsigned = m.readFlags(v, column.IsNumeric)
 	case metaDefaultCharset:
-		m.merge(m.defaultCollations(v, m.isCharacter))
+		m.mergeCollations(m.defaultCollations(v, m.isCharacter))
 	case metaColumnCharset:
-		m.merge(m.columnCollations(v, m.isCharacter))
+		m.mergeCollations(m.columnCollations(v, m.isCharacter))
 	case metaEnumSetDefaultCharset:
-		m.merge(m.defaultCollations(v, isEnumOrSet))
+		m.mergeCollations(m.defaultCollations(v, isEnumOrSet))
 	case metaEnumSetColumnCharset:
-		m.merge(m.columnCollations(v, isEnumOrSet))
+		m.mergeCollations(m.columnCollations(v, isEnumOrSet))
 	case metaColumnName:
-		m.names(v)
+		m.readNames(v)
 	case metaSetMembers:
-		m.members(v, schema.WireSet)
+		m.readMembers(v, schema.WireSet)
 	case metaEnumMembers:
-		m.members(v, schema.WireEnum)
+		m.readMembers(v, schema.WireEnum)
 	case metaGeometryType:
-		m.GeometryType = m.spread(v, isGeometry)
+		m.GeometryType = m.readNumbers(v, isGeometry)
 	case metaSimpleKey:
-		m.key(v, false)
+		m.readPrimaryKey(v, false)
 	case metaPrefixKey:
-		m.key(v, true)
+		m.readPrimaryKey(v, true)
 	case metaVisibility:
-		m.visibility(v)
+		m.readVisibility(v)
 	case metaVectorDimension:
-		m.VectorDim = m.spread(v, isVector)
+		m.VectorDim = m.readNumbers(v, isVector)
 	}
 }
 
-// Which columns a per-column field covers. YEAR counts as numeric.
-// Source: MySQL sql/log_event.cc, Table_map_log_event::init_metadata_fields;
-// YEAR and VECTOR as recorded from MySQL 9.7.
+// isCharacter reports whether the character set fields have an entry for columns of type t.
+// YEAR counts as numeric. Source: MySQL sql/log_event.cc,
+// Table_map_log_event::init_metadata_fields; YEAR and VECTOR as recorded from MySQL 9.7.
 
 func isCharacter(t uint8) bool {
 	switch t {
@@ -124,27 +123,27 @@ func isCharacter(t uint8) bool {
 	return false
 }
 
-// isMariaCharacter is isCharacter in MariaDB, where a geometry is a BLOB.
+// isMariaCharacter is isCharacter for MariaDB, which treats a geometry as a BLOB.
 func isMariaCharacter(t uint8) bool { return isCharacter(t) || t == schema.WireGeometry }
 
 func isEnumOrSet(t uint8) bool { return t == schema.WireEnum || t == schema.WireSet }
 func isGeometry(t uint8) bool  { return t == schema.WireGeometry }
 func isVector(t uint8) bool    { return t == schema.WireVector }
 
-// covered returns the indexes of the columns that a field speaks of.
-func (m *metadata) covered(is func(uint8) bool) []int {
+// matchingColumns returns the indexes of the columns whose type satisfies match.
+func (m *metadata) matchingColumns(match func(uint8) bool) []int {
 	var idx []int
 	for i, c := range m.columns {
-		if is(c.Type) {
+		if match(c.Type) {
 			idx = append(idx, i)
 		}
 	}
 	return idx
 }
 
-// flags reads one bit a covered column, the highest of each byte first.
-func (m *metadata) flags(v *fields.Reader, is func(uint8) bool) []bool {
-	idx := m.covered(is)
+// readFlags reads one bit per matching column, most significant bit first.
+func (m *metadata) readFlags(v *fields.Reader, match func(uint8) bool) []bool {
+	idx := m.matchingColumns(match)
 	bits := v.Bytes((len(idx) + 7) / 8)
 	if v.Err != nil {
 		return nil
@@ -156,35 +155,35 @@ func (m *metadata) flags(v *fields.Reader, is func(uint8) bool) []bool {
 	return out
 }
 
-// spread reads one number a covered column.
-func (m *metadata) spread(v *fields.Reader, is func(uint8) bool) []uint64 {
+// readNumbers reads one packed integer per matching column.
+func (m *metadata) readNumbers(v *fields.Reader, match func(uint8) bool) []uint64 {
 	out := make([]uint64, len(m.columns))
-	for _, i := range m.covered(is) {
+	for _, i := range m.matchingColumns(match) {
 		out[i] = v.Packed()
 	}
 	return out
 }
 
-func (m *metadata) visibility(v *fields.Reader) {
-	m.Invisible = m.flags(v, func(uint8) bool { return true })
+func (m *metadata) readVisibility(v *fields.Reader) {
+	m.Invisible = m.readFlags(v, func(uint8) bool { return true })
 	for i := range m.Invisible {
 		m.Invisible[i] = !m.Invisible[i]
 	}
 }
 
-func (m *metadata) names(v *fields.Reader) {
+func (m *metadata) readNames(v *fields.Reader) {
 	m.Names = make([]string, len(m.columns))
 	for i := range m.Names {
 		m.Names[i] = string(v.Bytes(int(v.U8())))
 	}
 }
 
-// members reads the labels of all columns of type t.
-func (m *metadata) members(v *fields.Reader, t uint8) {
+// readMembers reads the labels of all columns of type t.
+func (m *metadata) readMembers(v *fields.Reader, t uint8) {
 	if m.Members == nil {
 		m.Members = make([][]string, len(m.columns))
 	}
-	for _, i := range m.covered(func(c uint8) bool { return c == t }) {
+	for _, i := range m.matchingColumns(func(c uint8) bool { return c == t }) {
 		n := v.PackedLen() // a label has at least its length byte
 		if n < 0 {
 			v.Err = errMetadata
@@ -198,8 +197,8 @@ func (m *metadata) members(v *fields.Reader, t uint8) {
 	}
 }
 
-// key reads the primary key's columns, with prefix lengths or without.
-func (m *metadata) key(v *fields.Reader, prefixes bool) {
+// readPrimaryKey reads the primary key's columns, with prefix lengths or without.
+func (m *metadata) readPrimaryKey(v *fields.Reader, prefixes bool) {
 	for len(v.Data) > 0 {
 		i := v.Packed()
 		if i >= uint64(len(m.columns)) || len(m.Key) == len(m.columns) {

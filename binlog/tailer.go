@@ -15,7 +15,7 @@ import (
 	"cdcd/schema"
 )
 
-// Config says which server to follow, from where, and which tables matter.
+// Config specifies the server, the start position and the captured tables of a Tailer.
 type Config struct {
 	Flavor   event.Flavor
 	Host     string
@@ -24,58 +24,57 @@ type Config struct {
 	Password string
 	ServerID uint32      // our id as a replica; unique among the server's replicas
 	TLS      *tls.Config // nil for plaintext
-	Session  []string    // statements that each connection begins with
+	Session  []string    // statements to run on each new connection
 
 	Start  event.Position
 	Server string // id of the server at Host, written into positions
-	// Instance tells servers of MariaDB apart that share a server_id: "hostname:port", as
-	// the server's variables have them. It is not compared where it is "".
+	// Instance distinguishes MariaDB servers that share a server_id. It is "hostname:port" from
+	// the server's variables, or "" to skip the check.
 	Instance string
 
 	Tables  Tables
 	Capture func(schema.ID) bool // tables whose rows are yielded
-	// Sources tells whose changes are yielded: it is asked with the server uuid in a
-	// transaction's GTID, or with MariaDB's domain and server, as "0-1". Statements that
-	// change tables count from everywhere. Nil is everybody.
+	// Sources reports whether to yield row changes from a source: the server UUID of a MySQL
+	// GTID, or MariaDB's domain and server id, such as "0-1". DDL from all sources is applied.
+	// If Sources is nil, all sources are included.
 	Sources func(source string) bool
 	Queries bool     // fill event.Meta.Query
-	Tags    []string // the names whose values event.Meta.Tags has
+	Tags    []string // names of the tags to extract into event.Meta.Tags
 	Parts   bool     // fill event.DDL.Parts, also for statements that change no table
 
-	// Undone are the groups, by [event.Txn.ID], that [event.Rollback] named: of
-	// these, rows of tables with transactions are left out, and the group ends
-	// with event.Commit. One that ends in COMMIT after all is [ErrUndone].
+	// Undone contains the [event.Txn.ID] of each group that an [event.Rollback] reported. In
+	// these groups, rows of transactional tables are skipped and the last item is event.Commit.
+	// If such a group ends in COMMIT in the binlog, the stream fails with [ErrUndone].
 	Undone map[string]bool
 
-	// LeaveOut is asked what becomes of rows of a captured table that cannot be read:
-	// whether they are left out, or err ends the stream. The rows have no reader,
-	// and of the table only its name. Nil leaves out nothing.
+	// LeaveOut is called for rows of a captured table that cannot be decoded. It returns true
+	// to skip them, or false to end the stream with err. rows has no Reader, and its Table has
+	// only a name. If LeaveOut is nil, nothing is skipped.
 	LeaveOut func(rows *event.Rows, err error) bool
 
-	// Unknown is told which group, by [event.Txn.ID], commits an XA branch that was
-	// prepared before Start: of its rows nothing is known. Nil has it logged. Next calls
-	// it.
+	// Unknown is called from Next with the [event.Txn.ID] of a group that commits an XA branch
+	// prepared before Start. The rows of that branch were never read. If Unknown is nil, a
+	// warning is logged.
 	Unknown func(group string)
 
-	// Named is asked about a table that a change in statement format names and that is not
-	// captured: whether the change can have reached others. Nil stops where the binlog
-	// alone does not tell. Next calls it.
+	// Named is called from Next to look up an uncaptured table that statement-format DML
+	// changes, and reports whether other tables may be affected. If Named is nil, the stream
+	// stops unless the binlog alone rules that out.
 	Named func(context.Context, schema.ID) (Named, error)
 
-	// The rows of XA branches that are not decided yet are kept in memory up to
-	// HoldBytes, default 16 MiB, and beyond that in a file without a name in
-	// SpillDir, default [os.TempDir].
+	// Rows of unresolved XA branches are buffered in memory up to HoldBytes (default 16 MiB).
+	// The rest spills to an unlinked file in SpillDir (default [os.TempDir]).
 	HoldBytes int
 	SpillDir  string
 
 	ConnectTimeout time.Duration // default 10 s
-	Heartbeat      time.Duration // how often an idle server reports; default 5 s
+	Heartbeat      time.Duration // heartbeat interval of an idle server; default 5 s
 	ReadTimeout    time.Duration // silence after which the connection counts as dead; default 15 s
 	Backoff        time.Duration // wait before reconnecting, default 500 ms
-	QueueBytes     int64         // bound of events read ahead; 256 KiB by default and at most
+	QueueBytes     int64         // read-ahead limit; the default and maximum is 256 KiB
 	Logger         *zap.Logger
-	// Health is told why there is no connection, at each attempt, and nil when
-	// there is one again. Next calls it.
+	// Health is called from Next with the error of each lost connection or failed reconnect,
+	// and with nil after a successful reconnect.
 	Health func(error)
 }
 
@@ -94,46 +93,44 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// ErrInterrupted says that the connection broke inside of a transaction whose
-// first rows were already yielded. The caller drops what it holds of it and
-// opens a new Tailer at the last committed position.
-var ErrInterrupted = errors.New("the connection to the server broke inside of a transaction")
+// ErrInterrupted means that the connection was lost after part of a transaction was yielded.
+// The caller must discard that part and open a new Tailer at the last committed position.
+var ErrInterrupted = errors.New("the connection to the server was lost in the middle of a transaction")
 
 // Tailer follows a server's binlog. One goroutine at a time calls Next and Poll.
 type Tailer struct {
-	cfg       Config
-	reader    *reader      // nil when not connected
-	hold      *hold        // the prepared XA branches of last; missing ones are read again
-	temps     *temporaries // as of last
-	tagger    *tagger
-	last      event.Position // the last boundary between transactions
-	left      *leftPlace     // that of last, where the server does not have it; else nil
-	since     time.Time      // when it last connected
-	closed    bool
-	fromFiles bool // opened by OpenFiles
+	cfg         Config
+	reader      *reader     // nil when not connected
+	xa          *xaBuffer   // rows of the XA branches in last.Prepared; missing ones are read again
+	tempTables  *tempTables // the temporary tables that exist at position last
+	tagger      *tagger
+	last        event.Position   // the last boundary between transactions
+	abandoned   *abandonedOffset // the file and offset removed from last by a fallback to GTIDs, or nil
+	connectedAt time.Time
+	closed      bool
+	fromFiles   bool // opened by OpenFiles
 
-	lastFile fileIdentity
-	checked  time.Time // when the binlog was last checked for a reset
+	lastFile  fileIdentity
+	checkedAt time.Time // when the binlog was last checked for a reset
 }
 
-// Open connects and asks for the binlog from cfg.Start on. Errors that no
-// retry can mend (login refused, position purged) are returned as they are;
-// see [Retryable]. If the file and offset of the start do not match its GTIDs, the dump
-// starts by GTIDs.
+// Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
+// login or a purged position, are returned unchanged; see [Retryable]. If the start's file and
+// offset do not match its GTIDs, the dump starts by GTIDs.
 func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	t := newTailer(cfg)
 	err := t.connect(ctx)
-	if errors.Is(err, errElsewhere) {
-		t.leave(nil)
+	if errors.Is(err, errPositionMismatch) {
+		t.fallBackToGTIDs(nil)
 		err = t.connect(ctx)
 	}
 	return t, err
 }
 
-// OpenFiles replays binlog files from disk: the first from cfg.Start.Offset on,
-// the others whole. Next returns io.EOF at the end.
-// A start with prepared XA branches is refused.
+// OpenFiles replays binlog files from disk, starting at cfg.Start.Offset in the first file.
+// Next returns io.EOF after the last file. A start position with prepared XA branches is
+// rejected.
 func OpenFiles(cfg Config, paths ...string) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	if len(cfg.Start.Prepared) > 0 {
@@ -150,46 +147,45 @@ func OpenFiles(cfg Config, paths ...string) (*Tailer, error) {
 }
 
 func newTailer(cfg Config) *Tailer {
-	return &Tailer{cfg: cfg, last: cfg.Start, hold: newHold(cfg.HoldBytes, cfg.SpillDir), temps: newTemporaries(), tagger: newTagger(cfg.Tags, cfg.Logger)}
+	return &Tailer{cfg: cfg, last: cfg.Start, xa: newXABuffer(cfg.HoldBytes, cfg.SpillDir), tempTables: newTempTables(), tagger: newTagger(cfg.Tags, cfg.Logger)}
 }
 
 func (t *Tailer) readerConfig() readerConfig {
 	c := &t.cfg
 	return readerConfig{
 		flavor: c.Flavor, server: c.Server, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, parts: c.Parts,
-		undone: c.Undone, leaveOut: c.LeaveOut, unknown: c.Unknown, hold: t.hold, named: c.Named, temporary: t.temps, tagger: t.tagger, logger: c.Logger,
+		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger,
 	}
 }
 
 func (t *Tailer) connect(ctx context.Context) error {
-	t.hold.retain(t.last.Prepared)
-	plan, err := planResume(t.last, t.hold)
+	t.xa.retainOnly(t.last.Prepared)
+	plan, err := planResume(t.last, t.xa)
 	if err != nil {
 		return err
 	}
-	plan.left = t.left
-	if t.cfg.Flavor == event.MySQL && plan.ask.File == "" && !t.since.IsZero() {
+	plan.abandoned = t.abandoned
+	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && !t.connectedAt.IsZero() {
 		// A replica that is being reloaded accepts a dump by GTIDs before its gtid_purged is
 		// set, and would then never report the transactions that it lacks.
-		plan.place = event.Position{GTIDs: t.last.GTIDs}
+		plan.verify = event.Position{GTIDs: t.last.GTIDs}
 	}
 	s, err := openDump(ctx, t.cfg, plan)
 	if err != nil {
 		return fmt.Errorf("open binlog of %s:%d at %s: %w", t.cfg.Host, t.cfg.Port, t.last, err)
 	}
 	rc := t.readerConfig()
-	rc.proven, rc.lastFile = !plan.place.IsZero(), &t.lastFile
+	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile
 	r, err := newReader(rc, s, t.last)
 	if err != nil {
 		return errors.Join(err, s.Close())
 	}
-	t.reader, t.since, t.checked = r, time.Now(), time.Now()
+	t.reader, t.connectedAt, t.checkedAt = r, time.Now(), time.Now()
 	return nil
 }
 
-// Next returns the next item. It waits for one as long as it takes; a break
-// between two transactions is mended here, out of sight. After any error but
-// ctx's the Tailer can only be closed.
+// Next blocks until the next item is available. It reconnects transparently if the connection
+// is lost between transactions. After any error other than ctx's, only Close may be called.
 func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 	for {
 		if t.reader == nil {
@@ -202,21 +198,22 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 			err = t.checkIdleDump(ctx, beat)
 		}
 		if err == nil {
-			t.note(item)
+			t.recordPosition(item)
 			return item, nil
 		}
-		if err := t.mend(ctx, err); err != nil {
+		if err := t.handleStreamError(ctx, err); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// Poll is Next for an item that is on its way. It returns nil at once where the server has
-// sent all it has, and nil with more where the next item has not come by the deadline. A small
-// transaction is one item, except after [OpenFiles].
+// Poll is like Next, but does not wait for an idle server. It returns a nil item immediately if
+// the server has sent its whole binlog. It returns a nil item with more set if data is pending
+// but does not arrive by the deadline. A small transaction is returned as one item, except
+// after [OpenFiles].
 //
-// A server sends what it has whenever its buffer is full, and when it reaches the end of its
-// binlog. So a dump that pauses within an event or a group is not at that end.
+// The server flushes when its buffer is full and when it reaches the end of its binlog. A pause
+// within an event or a group therefore means that more data is pending.
 func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item, more bool, err error) {
 	if t.reader == nil {
 		return nil, false, nil
@@ -224,7 +221,7 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 	r := t.reader
 	behind := func() bool { return r.txn != nil || len(r.events) > 0 || r.stream.Pending() }
 	if !behind() {
-		deadline = longAgo()
+		deadline = expiredDeadline()
 	}
 	r.stream.SetDeadline(deadline)
 	if t.fromFiles {
@@ -235,26 +232,26 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 	r.stream.SetDeadline(time.Time{})
 	switch {
 	case err == nil:
-		t.note(item)
+		t.recordPosition(item)
 		return item, false, nil
-	case errors.Is(err, errLate):
+	case errors.Is(err, errNoEventYet):
 		return nil, behind(), nil
 	}
-	return nil, false, t.mend(ctx, err)
+	return nil, false, t.handleStreamError(ctx, err)
 }
 
-// mend returns nil where the stream goes on after an error, on another connection.
-func (t *Tailer) mend(ctx context.Context, err error) error {
+// handleStreamError returns nil if the stream can resume on a new connection after err.
+func (t *Tailer) handleStreamError(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil && Retryable(err): // The next call gets the error again.
 		return err
-	case t.otherwise(err):
+	case t.prepareFallback(err):
 		return t.disconnect()
 	case errors.Is(err, errUnreadable):
 		return t.resetError(ctx, err)
 	case !Retryable(err):
 		return err
-	case t.reader.open:
+	case t.reader.inTxn:
 		return fmt.Errorf("%w: %w", ErrInterrupted, err)
 	}
 	t.cfg.Logger.Warn("binlog connection lost, reconnecting", zap.Stringer("position", t.last), zap.Error(err))
@@ -262,40 +259,40 @@ func (t *Tailer) mend(ctx context.Context, err error) error {
 	return t.disconnect()
 }
 
-// note remembers the boundary that an item marks.
-func (t *Tailer) note(item event.Item) {
+// recordPosition updates t.last if item marks a transaction boundary.
+func (t *Tailer) recordPosition(item event.Item) {
 	switch i := item.(type) {
 	case *event.Transaction:
-		t.last, t.left = i.Commit.Position, nil
+		t.last, t.abandoned = i.Commit.Position, nil
 	case event.Commit:
-		t.last, t.left = i.Position, nil
+		t.last, t.abandoned = i.Position, nil
 	case event.Rollback:
-		t.last, t.left = i.Position, nil
+		t.last, t.abandoned = i.Position, nil
 	case event.Heartbeat:
-		if t.last.File != "" { // else what the server skips by GTID would come again by file
+		if t.last.File != "" { // otherwise a later dump by offset would resend transactions skipped by GTID
 			t.last = i.Position
 		}
 	}
 }
 
-// logEvery is how often an outage that lasts is logged.
-const logEvery = 10 * time.Second
+// outageLogInterval is the minimum time between warnings during an outage.
+const outageLogInterval = 10 * time.Second
 
-// reconnect tries until it is connected again, the error is final, or ctx ends.
-// It waits before it tries a server that ended the last dump at once.
+// reconnect retries until it connects, a permanent error occurs or ctx ends. If the last dump
+// ended right after it started, reconnect backs off first.
 func (t *Tailer) reconnect(ctx context.Context) error {
 	if t.closed {
 		return errClosed
 	}
 	began, logged := time.Now(), time.Time{}
-	if retry.Sleep(ctx, t.cfg.Backoff-time.Since(t.since)) != nil {
+	if retry.Sleep(ctx, t.cfg.Backoff-time.Since(t.connectedAt)) != nil {
 		return ctx.Err()
 	}
 	backoff := retry.Backoff{Min: t.cfg.Backoff}
 	return backoff.Do(ctx, func() (bool, error) {
 		err := t.connect(ctx)
 		if err == nil {
-			t.cfg.Logger.Info("binlog connection is back", zap.Duration("after", time.Since(began)))
+			t.cfg.Logger.Info("binlog connection restored", zap.Duration("after", time.Since(began)))
 			t.cfg.Health(nil)
 			return false, nil
 		}
@@ -303,9 +300,9 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 			return false, err
 		}
 		t.cfg.Health(err)
-		if time.Since(logged) > logEvery {
+		if time.Since(logged) > outageLogInterval {
 			logged = time.Now()
-			t.cfg.Logger.Warn("cannot reconnect to the binlog, trying again", zap.Duration("for", time.Since(began)), zap.Error(err))
+			t.cfg.Logger.Warn("cannot reconnect to the binlog, retrying", zap.Duration("for", time.Since(began)), zap.Error(err))
 		}
 		return true, err
 	})
@@ -313,11 +310,10 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 
 var errClosed = errors.New("the tailer is closed")
 
-// Close cuts the connection. It may be called
-// more than once.
+// Close closes the connection. It may be called more than once.
 func (t *Tailer) Close() error {
 	t.closed = true
-	return errors.Join(t.disconnect(), t.hold.close())
+	return errors.Join(t.disconnect(), t.xa.close())
 }
 
 func (t *Tailer) disconnect() error {

@@ -71,7 +71,7 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			near, far := net.Pipe()
-			dump := &dumpStream{conn: &dumpConn{Conn: near, idle: time.Hour, unread: sent}}
+			dump := &dumpStream{conn: &dumpConn{Conn: near, idleTimeout: time.Hour, unread: sent}}
 			dump.packets = mysqlpacket.NewReader(dump.conn, 1, dumpOptions(0))
 			tailer := newTailer(Config{}.withDefaults())
 			tailer.reader = &reader{stream: dump, txn: txn}
@@ -87,7 +87,7 @@ func TestTailer_PollWaitsForWhatHasBegun(t *testing.T) {
 	}
 	f("between groups", nil, nil, false)
 	f("within a packet", packetsOf(make([]byte, 100))[:50], nil, true)
-	f("within a large packet", packetsOf(make([]byte, maxLent+1))[:50], nil, true)
+	f("within a large packet", packetsOf(make([]byte, maxBorrowedEvent+1))[:50], nil, true)
 	f("within a group", nil, &event.Txn{}, true)
 }
 
@@ -102,7 +102,7 @@ func TestTailer_PollOfFilesReturnsSeparateItems(t *testing.T) {
 	defer tailer.Close()
 	commits := 0
 	item, err := tailer.Next(t.Context())
-	for ; item != nil; item, _, err = tailer.Poll(t.Context(), longAgo()) {
+	for ; item != nil; item, _, err = tailer.Poll(t.Context(), expiredDeadline()) {
 		if _, ok := item.(event.Commit); ok {
 			commits++
 		}

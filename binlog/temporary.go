@@ -6,70 +6,70 @@ import (
 	"cdcd/schema"
 )
 
-// temporaries are the temporary tables that sessions have, from the statements that made
-// them: servers log what a session in statement format, or a MIXED one of MariaDB, does
-// to them, and most of it does not say that it is about a temporary table. They outlive
-// the reader, and belong to one Tailer. What was made before it began to read is not
-// known; then the header of a statement tells at least that it may be about one.
-type temporaries struct {
-	tables map[temporary]struct{}
-	whole  bool // none is unknown
+// tempTables tracks each session's temporary tables from the statements that create them. The
+// server logs statements on temporary tables in STATEMENT format, and MariaDB also in MIXED,
+// but most of them look like statements on base tables. Tables created before the Tailer
+// started are unknown; for them, only a header flag shows that a statement may use a temporary
+// table. A tempTables belongs to one Tailer and outlives its readers.
+type tempTables struct {
+	tables   map[tempTableKey]struct{}
+	complete bool // tables lists every existing temporary table
 }
 
-// temporary is the table of a session. Replicas log the server and thread of its origin.
-type temporary struct {
+// tempTableKey identifies a temporary table. Replicas log the original server id and thread id.
+type tempTableKey struct {
 	server, thread uint32
 	id             schema.ID
 }
 
-// maxTemporaries bounds what is remembered.
-const maxTemporaries = 1 << 14
+// maxTempTables limits the number of tracked tables.
+const maxTempTables = 1 << 14
 
-func newTemporaries() *temporaries { return &temporaries{tables: map[temporary]struct{}{}} }
+func newTempTables() *tempTables { return &tempTables{tables: map[tempTableKey]struct{}{}} }
 
-// restarted forgets all: the server has started anew, and its sessions are gone. Where
-// every group from there on is read, all that come are known.
-func (t *temporaries) restarted(whole bool) {
+// onServerRestart clears all tables, because a restart ends every session. complete is true if
+// every group after the restart will be read.
+func (t *tempTables) onServerRestart(complete bool) {
 	clear(t.tables)
-	t.whole = whole
+	t.complete = complete
 }
 
-// session is who ran a statement.
-type session struct {
+// dbSession identifies the database session that ran a statement.
+type dbSession struct {
 	server, thread uint32
-	// special tells that the statement depends on its session: it uses a temporary table,
-	// or the id of the connection.
-	special bool
+	// threadSpecific is true if the statement uses a temporary table or the connection id.
+	threadSpecific bool
 }
 
-func (t *temporaries) has(s session, id schema.ID) bool {
-	_, known := t.tables[temporary{s.server, s.thread, id}]
+func (t *tempTables) contains(s dbSession, id schema.ID) bool {
+	_, known := t.tables[tempTableKey{s.server, s.thread, id}]
 	return known
 }
 
-func (t *temporaries) add(s session, id schema.ID) {
-	if len(t.tables) >= maxTemporaries {
+func (t *tempTables) add(s dbSession, id schema.ID) {
+	if len(t.tables) >= maxTempTables {
 		clear(t.tables)
-		t.whole = false
+		t.complete = false
 	}
-	t.tables[temporary{s.server, s.thread, id}] = struct{}{}
+	t.tables[tempTableKey{s.server, s.thread, id}] = struct{}{}
 }
 
-func (t *temporaries) drop(s session, id schema.ID) {
-	delete(t.tables, temporary{s.server, s.thread, id})
+func (t *tempTables) drop(s dbSession, id schema.ID) {
+	delete(t.tables, tempTableKey{s.server, s.thread, id})
 }
 
-// aim is which table a statement is about.
-type aim uint8
+// targetKind is the kind of table that a statement operates on.
+type targetKind uint8
 
 const (
-	aimBase      aim = iota // one that other sessions see
-	aimTemporary            // one of its session
-	aimDoubtful
+	targetBase      targetKind = iota // a base table
+	targetTemporary                   // a temporary table
+	targetUncertain
 )
 
-// follow notes what a statement does to temporary tables, and tells what it is about.
-func (t *temporaries) follow(s session, e schema.Effects) aim {
+// trackStatement records a statement's effect on temporary tables and returns the kind of its
+// target.
+func (t *tempTables) trackStatement(s dbSession, e schema.Effects) targetKind {
 	switch {
 	case e.Makes || e.Drops:
 		for _, id := range e.Tables {
@@ -79,53 +79,53 @@ func (t *temporaries) follow(s session, e schema.Effects) aim {
 				t.drop(s, id)
 			}
 		}
-		return aimTemporary
+		return targetTemporary
 	case e.Like != (schema.ID{}):
-		if t.aimed(s, e.Like) == aimBase {
-			return aimBase
+		if t.classifyTable(s, e.Like) == targetBase {
+			return targetBase
 		}
-		return aimDoubtful // the table gets the shape of a temporary one
+		return targetUncertain // the definition may be copied from a temporary table
 	case e.Fills || len(e.Tables) == 0:
-		return aimBase
+		return targetBase
 	case e.Renames:
-		return t.rename(s, e)
+		return t.trackRename(s, e)
 	}
-	to := t.aimed(s, e.Tables[0])
-	if to == aimTemporary && len(e.To) > 0 {
-		t.rename(s, e)
+	kind := t.classifyTable(s, e.Tables[0])
+	if kind == targetTemporary && len(e.To) > 0 {
+		t.trackRename(s, e)
 	}
-	return to
+	return kind
 }
 
-// aimed tells what a statement is about that names a table. That of a base table is
-// special, too, where a column's default is the id of the connection.
-func (t *temporaries) aimed(s session, id schema.ID) aim {
+// classifyTable returns the kind of table that id refers to. A statement on a base table is
+// also thread-specific if a column's default is the connection id.
+func (t *tempTables) classifyTable(s dbSession, id schema.ID) targetKind {
 	switch {
-	case !s.special:
-		return aimBase
-	case t.has(s, id):
-		return aimTemporary
-	case t.whole:
-		return aimBase
+	case !s.threadSpecific:
+		return targetBase
+	case t.contains(s, id):
+		return targetTemporary
+	case t.complete:
+		return targetBase
 	}
-	return aimDoubtful
+	return targetUncertain
 }
 
-// rename moves the temporary tables among those that a statement renames. The header of
-// MariaDB's RENAME TABLE tells nothing.
-func (t *temporaries) rename(s session, e schema.Effects) aim {
-	own := slices.ContainsFunc(e.Tables, func(id schema.ID) bool { return t.has(s, id) })
-	if !own {
-		return aimBase
+// trackRename updates the temporary tables that a statement renames. It ignores the
+// thread-specific flag, which is unreliable for MariaDB's RENAME TABLE.
+func (t *tempTables) trackRename(s dbSession, e schema.Effects) targetKind {
+	anyTemporary := slices.ContainsFunc(e.Tables, func(id schema.ID) bool { return t.contains(s, id) })
+	if !anyTemporary {
+		return targetBase
 	}
-	to := aimTemporary
+	kind := targetTemporary
 	for i, id := range e.Tables {
-		if !t.has(s, id) {
-			to = aimDoubtful
+		if !t.contains(s, id) {
+			kind = targetUncertain
 			continue
 		}
 		t.drop(s, id)
 		t.add(s, e.To[i])
 	}
-	return to
+	return kind
 }

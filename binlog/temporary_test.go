@@ -11,7 +11,7 @@ import (
 
 // special appends a QUERY event that depends on its session.
 func (h *history) special(text string, vars ...byte) *history {
-	return h.add(typeQuery, flagSession, queryBody(text, vars...))
+	return h.add(typeQuery, flagThreadSpecific, queryBody(text, vars...))
 }
 
 // restart goes on in the first file of a server that was started anew.
@@ -121,12 +121,12 @@ func TestReader_TemporaryMySQL(t *testing.T) {
 }
 
 func TestTemporaries_Bounded(t *testing.T) {
-	all, s := newTemporaries(), session{special: true}
-	all.restarted(true)
-	for n := range maxTemporaries + 1 {
+	all, s := newTempTables(), dbSession{threadSpecific: true}
+	all.onServerRestart(true)
+	for n := range maxTempTables + 1 {
 		all.add(s, schema.ID{Database: "d", Name: string(rune(0x100000 + n))})
 	}
-	if n := len(all.tables); n != 1 || all.aimed(s, schema.ID{Name: "x"}) != aimDoubtful {
+	if n := len(all.tables); n != 1 || all.classifyTable(s, schema.ID{Name: "x"}) != targetUncertain {
 		t.Errorf("%d are kept, and all others taken for none", n)
 	}
 }

@@ -25,7 +25,7 @@ func toUTF8(collation uint16, text string) (string, error) {
 	}
 	name, ok := schema.CollationCharset(uint64(collation))
 	if !ok {
-		return "", fmt.Errorf("statement in a character set that is not known: collation id %d", collation)
+		return "", fmt.Errorf("statement has an unknown character set: collation id %d", collation)
 	}
 	if name == "binary" {
 		return text, nil

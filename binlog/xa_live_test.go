@@ -89,8 +89,8 @@ func TestLive_XAInterleaved(t *testing.T) {
 		if left, err := os.ReadDir(dir); len(left) != 0 || err != nil {
 			t.Errorf("the spill file has a name: %v, %v", left, err)
 		}
-		if s.hold.spill.file == nil || s.hold.memory != 0 || len(s.hold.spill.extents) != 0 {
-			t.Errorf("held at the end: %+v", s.hold)
+		if s.xa.spill.file == nil || s.xa.memory != 0 || len(s.xa.spill.extents) != 0 {
+			t.Errorf("held at the end: %+v", s.xa)
 		}
 		for i, place := range places[:len(places)-1] {
 			resumed(t, l, dir, place, lines[at[i]:])

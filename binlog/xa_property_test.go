@@ -251,14 +251,14 @@ func contains(set gtid.Set, g string) bool {
 // read returns the items of a server from start on, and the position after each.
 func (w *world) read(s *served, start event.Position, applied []string) (lines []string, at []event.Position) {
 	tables := worldTables(w.t, applied)
-	h := newHold(rapid.SampledFrom([]int{1, 200, 1 << 20}).Draw(w.t, "memory"), "")
+	h := newXABuffer(rapid.SampledFrom([]int{1, 200, 1 << 20}).Draw(w.t, "memory"), "")
 	defer w.closed(h)
 	plan, err := planResume(start, h)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	raws := s.serve(w.t, plan.ask)
-	r, err := newReader(readerConfig{flavor: w.flavor, server: s.name, tables: tables, capture: captured, hold: h},
+	raws := s.serve(w.t, plan.request)
+	r, err := newReader(readerConfig{flavor: w.flavor, server: s.name, tables: tables, capture: captured, xa: h},
 		&fakeStream{raws: raws, err: io.EOF}, start)
 	if err != nil {
 		w.t.Fatal(err)
@@ -369,7 +369,7 @@ func (w *world) again(one []string, at []event.Position, i int, s *served, pos e
 	}
 }
 
-func (w *world) closed(h *hold) {
+func (w *world) closed(h *xaBuffer) {
 	if err := h.close(); err != nil {
 		w.t.Error(err)
 	}
@@ -378,24 +378,24 @@ func (w *world) closed(h *hold) {
 // broken reads over connections that break after a few events each, as a Tailer
 // does: it keeps what it holds.
 func (w *world) broken(pos event.Position, one []string) {
-	h := newHold(rapid.SampledFrom([]int{1, 200, 1 << 20}).Draw(w.t, "memory"), "")
+	h := newXABuffer(rapid.SampledFrom([]int{1, 200, 1 << 20}).Draw(w.t, "memory"), "")
 	defer w.closed(h)
 	tables := worldTables(w.t, nil)
 	var got, group []string
 	for range 1000 {
-		h.retain(pos.Prepared)
+		h.retainOnly(pos.Prepared)
 		plan, err := planResume(pos, h)
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		if len(h.missing(pos.Prepared)) > 0 && plan.again == nil {
+		if len(h.missingBranches(pos.Prepared)) > 0 && plan.catchUp == nil {
 			w.t.Fatalf("at %s nothing is read again", pos)
 		}
-		s := &fakeStream{raws: w.servers[0].serve(w.t, plan.ask), err: io.EOF}
+		s := &fakeStream{raws: w.servers[0].serve(w.t, plan.request), err: io.EOF}
 		if cut := rapid.IntRange(3, 40).Draw(w.t, "events"); cut < len(s.raws) {
-			s.raws, s.err = s.raws[:cut], errLost
+			s.raws, s.err = s.raws[:cut], errConnectionLost
 		}
-		r, err := newReader(readerConfig{flavor: w.flavor, server: "alpha", tables: tables, capture: captured, hold: h}, s, pos)
+		r, err := newReader(readerConfig{flavor: w.flavor, server: "alpha", tables: tables, capture: captured, xa: h}, s, pos)
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -415,11 +415,11 @@ func (w *world) broken(pos event.Position, one []string) {
 				w.t.Fatalf("broken connections: -want +got\n%s", d)
 			}
 			return
-		case !errors.Is(err, errLost):
+		case !errors.Is(err, errConnectionLost):
 			w.t.Fatal(err)
-		case r.open: // a new Tailer begins
+		case r.inTxn: // a new Tailer begins
 			w.closed(h)
-			h, group = newHold(200, ""), nil
+			h, group = newXABuffer(200, ""), nil
 		}
 	}
 }

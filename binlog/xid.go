@@ -14,7 +14,7 @@ import (
 // lower-case hexadecimal digits.
 type xid string
 
-var errXID = errors.New("the xid of an XA statement is not understood")
+var errXID = errors.New("cannot parse the xid of an XA statement")
 
 // newXID prints an xid. XA_PREPARE_LOG_EVENT holds the low 32 bits of the
 // formatID, which is up to 63 bits long in MySQL's statements.
@@ -22,8 +22,8 @@ func newXID(formatID uint64, gtrid, bqual []byte) xid {
 	return xid(fmt.Sprintf("X'%x',X'%x',%d", gtrid, bqual, uint32(formatID)))
 }
 
-// parseXIDText reads the xid that text begins with, as servers write it into
-// their QUERY events whatever form the client used, and returns what follows.
+// parseXIDText parses the xid at the start of text and returns the remaining text. The server
+// always logs an xid in hexadecimal, regardless of the form that the client used.
 func parseXIDText(text string) (x xid, rest string, err error) {
 	gtrid, rest, ok := hexLiteral(text)
 	if !ok {

@@ -2,23 +2,23 @@ package sqlcommenter
 
 import "strings"
 
-// span is where the text of a comment begins and ends in a statement.
+// span is the byte range of a comment's text within a statement.
 type span struct{ from, to int }
 
-// comments returns the comments of a statement, and false where no server can have run it,
-// read in this way: it ends inside of something, its parentheses do not match, or there is a
-// backslash outside of quotes.
-func (r reading) comments(text string) (found []span, whole bool) {
+// findComments returns the comments of a statement. valid is false if the statement is invalid
+// in this mode: it has an unterminated quote or comment, unbalanced parentheses, or a backslash
+// outside quotes.
+func (r scanMode) findComments(text string) (found []span, valid bool) {
 	depth := 0
 	for i := 0; i < len(text); {
 		switch c := text[i]; {
 		case c == '\'':
-			i = r.quoted(text, i, r.escapes)
+			i = r.skipQuoted(text, i, r.escapes)
 		case c == '"':
-			i = r.quoted(text, i, r.escapes && !r.names)
+			i = r.skipQuoted(text, i, r.escapes && !r.ansiQuotes)
 		case c == '`':
-			i = r.quoted(text, i, false)
-		case c == '#', c == '-' && isDashes(text[i:]):
+			i = r.skipQuoted(text, i, false)
+		case c == '#', c == '-' && isDashComment(text[i:]):
 			i = endOfLine(text, i)
 		case c == '/' && strings.HasPrefix(text[i:], "/*"):
 			from := i + 2
@@ -26,10 +26,10 @@ func (r reading) comments(text string) (found []span, whole bool) {
 			switch {
 			case end < 0:
 				i = -1
-			case !isCode(text[from:]):
+			case !isExecutable(text[from:]):
 				found = append(found, span{from, from + end})
 				i = from + end + 2
-			case isPlain(text[from : from+end]):
+			case hasUnambiguousEnd(text[from : from+end]):
 				i = from + end + 2
 			default:
 				return found, true
@@ -40,10 +40,10 @@ func (r reading) comments(text string) (found []span, whole bool) {
 		case c == ')':
 			depth--
 			i++
-		case c == '\\' && !strings.HasPrefix(text[i:], `\N`): // which was NULL once
+		case c == '\\' && !strings.HasPrefix(text[i:], `\N`): // \N is a legacy synonym for NULL
 			i = -1
 		default:
-			i += r.charset.width(text[i:])
+			i += r.charset.charWidth(text[i:])
 		}
 		if i < 0 || depth < 0 {
 			return nil, false
@@ -52,26 +52,26 @@ func (r reading) comments(text string) (found []span, whole bool) {
 	return found, depth == 0
 }
 
-// quoted returns the place after a string or a name whose first quote is at i, -1 where
-// it has no end. A doubled quote ends one and begins another, which comes to the same.
-func (r reading) quoted(text string, i int, escapes bool) int {
+// skipQuoted returns the offset after the string or identifier that opens at i, or -1 if it is
+// unterminated. A doubled quote is treated as two adjacent strings, which has the same result.
+func (r scanMode) skipQuoted(text string, i int, escapes bool) int {
 	quote := text[i]
 	for i++; i < len(text); {
 		switch c := text[i]; {
 		case c == quote:
 			return i + 1
 		case c == '\\' && escapes:
-			i += 2 // the server too takes one byte here, whatever it begins
+			i += 2 // like the server, skip one byte even if it starts a multibyte character
 		default:
-			i += r.charset.width(text[i:])
+			i += r.charset.charWidth(text[i:])
 		}
 	}
 	return -1
 }
 
-// isDashes tells a comment from two minus signs: there is a blank or a control character
-// after it, or nothing.
-func isDashes(s string) bool {
+// isDashComment reports whether s starts with "--" followed by a space, a control character or
+// the end of the text.
+func isDashComment(s string) bool {
 	return strings.HasPrefix(s, "--") && (len(s) == 2 || s[2] <= ' ' || s[2] == 0x7f)
 }
 
@@ -82,14 +82,14 @@ func endOfLine(text string, i int) int {
 	return len(text)
 }
 
-// isCode tells whether the server may run what a comment holds: that of a version, or an
-// optimizer hint.
-func isCode(comment string) bool {
+// isExecutable reports whether a comment is a versioned comment or an optimizer hint.
+func isExecutable(comment string) bool {
 	return strings.HasPrefix(comment, "!") || strings.HasPrefix(comment, "M!") || strings.HasPrefix(comment, "+")
 }
 
-// isPlain tells that a comment ends at the same place whether it is run or not. Which it
-// is depends on the server's version. Where it matters nothing is read after it.
-func isPlain(code string) bool {
+// hasUnambiguousEnd reports whether an executable comment ends at the same offset whether or
+// not the server executes it, which depends on the server version. Scanning stops at an
+// ambiguous comment.
+func hasUnambiguousEnd(code string) bool {
 	return !strings.ContainsAny(code, "'\"`#") && !strings.Contains(code, "--") && !strings.Contains(code, "/*")
 }

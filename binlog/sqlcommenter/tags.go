@@ -8,20 +8,20 @@ import (
 	"unicode/utf8"
 )
 
-// MaxValue is how many bytes a value may have. The longest that a standard asks for is a
-// tracestate, with 512.
+// MaxValue is the maximum size of a tag value in bytes. The longest standard value, tracestate,
+// needs 512.
 const MaxValue = 1024
 
-// Values returns what the comments of a statement say of each name, "" where that is
-// nothing; nil where it is nothing of all. The first comment that has a name counts.
-// A value that is longer than [MaxValue] is left out, and its name returned in long.
-// No value is empty, or has control characters or what is not UTF-8.
+// Values returns the value of each named tag in a statement's comments, with "" for a missing
+// tag. It returns nil if all are missing. The first occurrence of a tag wins. A value longer
+// than [MaxValue] is omitted, and its name is returned in long. Values that are empty, contain
+// control characters or are not valid UTF-8 are ignored.
 func Values(text string, s Session, names []string) (values []string, long string) {
 	if !strings.Contains(text, "/*") {
 		return nil, ""
 	}
-	for _, c := range s.comments(text) {
-		for _, t := range tagsOf(text[c.from:c.to]) {
+	for _, c := range s.findComments(text) {
+		for _, t := range parseTags(text[c.from:c.to]) {
 			i := slices.Index(names, t.name)
 			switch {
 			case i < 0 || !isText(t.value) || len(values) > 0 && values[i] != "":
@@ -44,10 +44,9 @@ func isText(value string) bool {
 
 type tag struct{ name, value string }
 
-// tagsOf reads a comment: name='value', with commas between. One that has anything else in
-// it was written for another reader, and has none.
-// Source: OpenTelemetry's sqlcommenter, Specifications.
-func tagsOf(comment string) (tags []tag) {
+// parseTags parses a comma-separated list of name='value' pairs. It returns nil if the comment
+// contains anything else. Source: OpenTelemetry's sqlcommenter, Specifications.
+func parseTags(comment string) (tags []tag) {
 	for rest := strings.TrimSpace(comment); ; {
 		name, after, ok := strings.Cut(rest, "='")
 		if !ok {
@@ -57,7 +56,7 @@ func tagsOf(comment string) (tags []tag) {
 		if !ok {
 			return nil
 		}
-		tags = append(tags, tag{decode(unescape(strings.TrimSpace(name))), decode(value)})
+		tags = append(tags, tag{percentDecode(unescapeQuotes(strings.TrimSpace(name))), percentDecode(value)})
 		if after = strings.TrimSpace(after); after == "" {
 			return tags
 		}
@@ -67,26 +66,25 @@ func tagsOf(comment string) (tags []tag) {
 	}
 }
 
-// cutValue returns what stands before the next quote, and after it.
+// cutValue splits s at the first unescaped single quote.
 func cutValue(s string) (value, after string, ok bool) {
 	for i := 0; i < len(s); i++ {
 		switch s[i] {
 		case '\\':
 			i++
 		case '\'':
-			return unescape(s[:i]), s[i+1:], true
+			return unescapeQuotes(s[:i]), s[i+1:], true
 		}
 	}
 	return "", "", false
 }
 
-// unescape takes away the backslashes in front of quotes.
-func unescape(s string) string { return strings.ReplaceAll(s, `\'`, `'`) }
+func unescapeQuotes(s string) string { return strings.ReplaceAll(s, `\'`, `'`) }
 
-// decode returns what a text stands for that is percent-encoded, "" where it is not: it
-// would be in the client's character set. Python's libraries double the percent signs, of
-// which the driver takes one away only where the statement has parameters.
-func decode(s string) string {
+// percentDecode decodes s, or returns "" if it is invalid. It rejects non-ASCII bytes, which
+// would be in the client's character set. It accepts doubled percent signs: Python libraries
+// write them, and the driver collapses them only in statements with parameters.
+func percentDecode(s string) string {
 	if strings.IndexFunc(s, func(r rune) bool { return r >= utf8.RuneSelf }) >= 0 {
 		return ""
 	}

@@ -9,30 +9,30 @@ import (
 	"cdcd/schema"
 )
 
-// compileBytes prepares the types that travel as a length and bytes.
+// compileBytes sets up decoding for length-prefixed types.
 func (c *Decoder) compileBytes(def *schema.Column, w schema.WireColumn) error {
 	if c.size = lengthSize(w); c.size < 1 || c.size > 4 {
-		return fmt.Errorf("%w: a length of %d bytes", errColumnType, c.size)
+		return fmt.Errorf("%w: invalid length prefix size %d", errColumnType, c.size)
 	}
-	c.Decode, c.simple = decodeBytes, prefixed
+	c.Decode, c.fastPath = decodeBytes, fastBytes
 	switch {
 	case w.Type == schema.WireJSON:
-		c.Decode, c.simple = decodeJSON, notSimple
+		c.Decode, c.fastPath = decodeJSON, noFastPath
 	case w.Type == schema.WireGeometry:
 		c.kind = event.Geometry
 	case def.Type == schema.TypeVector:
 		c.kind = event.Vector
 	case def.Type == schema.TypeInet4:
-		c.Decode, c.simple = decodeInet4, notSimple
+		c.Decode, c.fastPath = decodeInet4, noFastPath
 	case def.Type == schema.TypeInet6:
-		c.Decode, c.simple = decodeInet6, notSimple
+		c.Decode, c.fastPath = decodeInet6, noFastPath
 	case isBinary(def) || def.Type == schema.TypeUUID:
 		c.kind = event.Binary
 	default:
 		return c.compileText(def, w)
 	}
 	if isCompressed(w) {
-		c.Decode, c.simple = decodeCompressed, notSimple
+		c.Decode, c.fastPath = decodeCompressed, noFastPath
 	}
 	return nil
 }
@@ -50,18 +50,18 @@ func lengthSize(w schema.WireColumn) int {
 	}
 }
 
-// isText reports whether a type holds text or bytes, as its charset says.
+// isText reports whether t is a character or binary string type.
 func isText(t schema.Type) bool {
 	return t >= schema.TypeChar && t <= schema.TypeLongBlob
 }
 
-// isBinary reports whether a text type holds bytes.
+// isBinary reports whether a string column holds binary data.
 func isBinary(def *schema.Column) bool {
 	return def.Charset == "binary" || def.Type >= schema.TypeBinary && def.Type <= schema.TypeLongBlob
 }
 
-// compileText prepares text of def's charset. MariaDB's JSON is text, in utf8mb4
-// unless it was converted.
+// compileText sets up decoding for text in def's character set. MariaDB stores JSON as text, in
+// utf8mb4 unless the column was converted.
 func (c *Decoder) compileText(def *schema.Column, w schema.WireColumn) error {
 	name := def.Charset
 	c.kind = event.String
@@ -74,16 +74,16 @@ func (c *Decoder) compileText(def *schema.Column, w schema.WireColumn) error {
 	}
 	switch {
 	case isCompressed(w):
-		c.Decode, c.simple = decodeCompressed, notSimple
+		c.Decode, c.fastPath = decodeCompressed, noFastPath
 	case c.charset.transcode != nil:
-		c.Decode, c.simple = decodeText, notSimple
+		c.Decode, c.fastPath = decodeText, noFastPath
 	}
 	return nil
 }
 
-// prefixed reads a length of c.size bytes and as many bytes.
-func (c *Decoder) prefixed(r *Cursor) ([]byte, bool) {
-	n, ok := r.little(c.size)
+// readPrefixed reads a value with a length prefix of c.size bytes.
+func (c *Decoder) readPrefixed(r *Cursor) ([]byte, bool) {
+	n, ok := r.readLittleEndian(c.size)
 	if !ok {
 		return nil, false
 	}
@@ -91,7 +91,7 @@ func (c *Decoder) prefixed(r *Cursor) ([]byte, bool) {
 }
 
 func decodeBytes(c *Decoder, r *Cursor, v *event.Value) error {
-	b, ok := c.prefixed(r)
+	b, ok := c.readPrefixed(r)
 	if !ok {
 		return ErrRowShort
 	}
@@ -100,34 +100,35 @@ func decodeBytes(c *Decoder, r *Cursor, v *event.Value) error {
 }
 
 func decodeText(c *Decoder, r *Cursor, v *event.Value) error {
-	b, ok := c.prefixed(r)
+	b, ok := c.readPrefixed(r)
 	if !ok {
 		return ErrRowShort
 	}
-	*v = event.Value{Kind: c.kind, Bytes: c.charset.utf8(r, b)}
+	*v = event.Value{Kind: c.kind, Bytes: c.charset.toUTF8(r, b)}
 	return nil
 }
 
-// decodeJSON reads a binary JSON value and makes text of it, once for both images.
+// decodeJSON converts a binary JSON value to text. A value that is the same in both images is
+// converted only once.
 func decodeJSON(c *Decoder, r *Cursor, v *event.Value) error {
-	b, ok := c.prefixed(r)
+	b, ok := c.readPrefixed(r)
 	if !ok {
 		return ErrRowShort
 	}
 	for i := range r.documents {
-		if d := &r.documents[i]; d.of == c && bytes.Equal(d.binary, b) {
+		if d := &r.documents[i]; d.column == c && bytes.Equal(d.binary, b) {
 			*v = event.Value{Kind: event.JSON, Num: d.form, Bytes: d.text}
 			return nil
 		}
 	}
-	err := r.document(b, v)
+	err := r.formatDocument(b, v)
 	r.documents = append(r.documents, printedDocument{c, b, v.Bytes, v.Num})
 	return err
 }
 
-// document appends the text of binary JSON to the scratch space. A value of no
-// bytes, which old servers write for a missing one, stays empty.
-func (c *Cursor) document(b []byte, v *event.Value) error {
+// formatDocument converts binary JSON to text in the scratch buffer and stores it in v. An
+// empty value, which old servers write for a missing one, stays empty.
+func (c *Cursor) formatDocument(b []byte, v *event.Value) error {
 	*v = event.Value{Kind: event.JSON}
 	if len(b) == 0 {
 		return nil
@@ -141,7 +142,7 @@ func (c *Cursor) document(b []byte, v *event.Value) error {
 	} else {
 		c.scratch, err = appendJSON(c.scratch, b)
 	}
-	v.Bytes = c.kept(start)
+	v.Bytes = c.scratchFrom(start)
 	return err
 }
 
@@ -154,24 +155,24 @@ func (c *Cursor) PrintJSON(before, after *event.Value, differs bool) error {
 	var err error
 	switch {
 	case !differs || after.Kind != event.JSON:
-		err = c.text(after)
+		err = c.formatJSONValue(after)
 	case before.Kind == event.Absent:
 		*after = event.Value{Kind: event.Absent}
 	default:
 		start := len(c.scratch)
 		c.scratch, err = appendPatchedJSON(c.scratch, before.Bytes, after.Bytes)
-		after.Bytes = c.kept(start)
+		after.Bytes = c.scratchFrom(start)
 	}
 	if err != nil {
 		return err
 	}
-	return c.text(before)
+	return c.formatJSONValue(before)
 }
 
-// text does what [decodeJSON] does, where a value has been read already.
-func (c *Cursor) text(v *event.Value) error {
+// formatJSONValue converts v from binary JSON to text. It ignores values of other kinds.
+func (c *Cursor) formatJSONValue(v *event.Value) error {
 	if v.Kind != event.JSON {
 		return nil
 	}
-	return c.document(v.Bytes, v)
+	return c.formatDocument(v.Bytes, v)
 }

@@ -8,19 +8,19 @@ import (
 
 // charset is a character set of the server. It is immutable.
 type charset struct {
-	// transcode appends src to dst in UTF-8, with a question mark for what Unicode
-	// has no character for, as the server. It is nil where the bytes are UTF-8 already; those are
-	// not checked, since the writer of the text has to look at them anyway.
+	// transcode appends src to dst as UTF-8. Like the server, it writes '?' for a character
+	// without a Unicode mapping. It is nil for UTF-8 character sets, which are not validated
+	// here because the encoder scans the text anyway.
 	transcode func(dst, src []byte) []byte
-	// ascii tells that text of bytes below 0x80 is ASCII.
+	// ascii is true if text that has only bytes below 0x80 is ASCII.
 	ascii bool
 }
 
-// charsetNamed returns a character set by the server's name for it. Names that
-// have no entry are those of servers newer than this table.
+// charsetNamed returns the character set with the given MySQL name. It fails for character sets
+// that are newer than the embedded tables.
 //
-// Text becomes what a SELECT gives to a client in utf8mb4: where Java has other
-// characters, the server wins, since a snapshot and the stream must not differ.
+// Text is converted as a SELECT would convert it for a utf8mb4 client, even if Java maps a
+// character differently, so that snapshots and the stream agree.
 func charsetNamed(name string) (*charset, error) {
 	switch name {
 	case "utf8mb4", "utf8mb3", "utf8":
@@ -33,13 +33,13 @@ func charsetNamed(name string) (*charset, error) {
 		return &charset{transcode: appendUTF32}, nil
 	}
 	if t, ok := tableNamed(name); ok {
-		return &charset{transcode: t.transcode, ascii: t.ascii()}, nil
+		return &charset{transcode: t.transcode, ascii: t.isASCIICompatible()}, nil
 	}
 	return nil, fmt.Errorf("character set %q is not supported", name)
 }
 
-// ToUTF8 converts text from a character set of the server. It returns text itself if the
-// character set is UTF-8, and with the error for an unknown one.
+// ToUTF8 converts text from the named character set. If that is UTF-8, it returns text
+// unchanged. If it is unknown, it returns text and an error.
 func ToUTF8(charsetName, text string) (string, error) {
 	c, err := charsetNamed(charsetName)
 	if err != nil || c.transcode == nil {
@@ -48,15 +48,15 @@ func ToUTF8(charsetName, text string) (string, error) {
 	return string(c.transcode(nil, []byte(text))), nil
 }
 
-// utf8 returns b in UTF-8: b itself where that is the same, else text in the
-// scratch space.
-func (c *charset) utf8(r *Cursor, b []byte) []byte {
+// toUTF8 converts b to UTF-8 in the scratch buffer. It returns b itself if no conversion is
+// needed.
+func (c *charset) toUTF8(r *Cursor, b []byte) []byte {
 	if c.transcode == nil || c.ascii && isASCII(b) {
 		return b
 	}
 	start := len(r.scratch)
 	r.scratch = c.transcode(r.scratch, b)
-	return r.kept(start)
+	return r.scratchFrom(start)
 }
 
 func isASCII(b []byte) bool {

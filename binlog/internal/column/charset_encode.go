@@ -6,11 +6,12 @@ import (
 	"cdcd/schema"
 )
 
-// Literals are the character sets of a session, as ids of collations: 0 for one that its
-// statement does not tell. It is a [schema.Encoder].
+// Literals holds a session's character sets as collation ids, or 0 if not logged. It implements
+// [schema.Encoder].
 type Literals struct{ Client, Connection uint16 }
 
-// Encode returns the bytes of a literal, whose text is that of the statement in UTF-8.
+// Encode converts a literal from UTF-8 back to the connection character set, or to the client
+// character set if asSent is true. It reports whether that succeeded.
 func (l Literals) Encode(literal string, asSent bool) ([]byte, bool) {
 	client, _ := schema.CollationCharset(uint64(l.Client))
 	connection, _ := schema.CollationCharset(uint64(l.Connection))
@@ -21,34 +22,34 @@ func (l Literals) Encode(literal string, asSent bool) ([]byte, bool) {
 		return []byte(literal), true
 	}
 	cs, err := charsetNamed(connection)
-	if err != nil { // of a newer server, where ASCII is ASCII
+	if err != nil { // assume that a newer server's character set is ASCII-compatible
 		return []byte(literal), isASCII([]byte(literal))
 	}
 	return cs.encode(literal)
 }
 
-// encode is the way back from UTF-8. It is not certain of a character that has several
-// codes, none, or one of more than two bytes.
+// encode converts text from UTF-8 to c. It returns false if a character has no code, several
+// codes, or a code longer than two bytes.
 func (c *charset) encode(text string) ([]byte, bool) {
 	if c.transcode == nil || c.ascii && isASCII([]byte(text)) {
 		return []byte(text), true
 	}
-	codes := map[rune][]byte{} // nil for several
-	note := func(code ...byte) {
+	codes := map[rune][]byte{} // nil for a character with several codes
+	addCode := func(code ...byte) {
 		character := c.transcode(nil, code)
 		r, size := utf8.DecodeRune(character)
 		if size < len(character) || r == utf8.RuneError || r == '?' && code[0] != '?' {
 			return
 		}
-		if _, again := codes[r]; again {
+		if _, duplicate := codes[r]; duplicate {
 			code = nil
 		}
 		codes[r] = code
 	}
 	for a := range 1 << 8 {
-		note(byte(a))
+		addCode(byte(a))
 		for b := range 1 << 8 {
-			note(byte(a), byte(b))
+			addCode(byte(a), byte(b))
 		}
 	}
 	var out []byte

@@ -7,21 +7,20 @@ import (
 	"unicode/utf8"
 )
 
-// charsetTables are the characters of the sets that are not Unicode, as MySQL has
-// them; MariaDB has the same. internal/tools/charsets writes the file and says what
-// is in it.
+// charsetTables holds the mappings of the non-Unicode character sets, which are the same in
+// MySQL and MariaDB. internal/tools/charsets generates the file and documents its format.
 //
 //go:embed charsets.bin
 var charsetTables string
 
-// charTable converts text of one character set. Its parts are pieces of
-// charsetTables; those that the set does not need are empty.
+// charTable converts one character set to Unicode. Its fields are substrings of charsetTables;
+// unused ones are empty.
 type charTable struct {
-	blocks string // characters, 32 in each
-	single string // characters of one byte
-	double string // blocks of the characters of two bytes, from 0x8000 on
-	triple string // the same, after a byte 0x8F
-	quad   string // characters of four bytes: a count, and the runs
+	blocks string // code points, in blocks of 32
+	single string // code points of one-byte characters
+	double string // block indexes of two-byte characters, starting at 0x8000
+	triple string // block indexes of three-byte characters, which start with 0x8F
+	quad   string // four-byte characters: a count, followed by the ranges
 }
 
 // Sizes in charsetTables, whose unit is a word of two bytes.
@@ -51,10 +50,10 @@ func tableNamed(name string) (t charTable, ok bool) {
 	return charTable{blocks: t.blocks, single: part(single), double: part(double), triple: part(triple), quad: part(quad)}, true
 }
 
-// ascii reports whether the bytes below 0x80 are ASCII.
-func (t *charTable) ascii() bool {
+// isASCIICompatible reports whether the bytes below 0x80 are ASCII.
+func (t *charTable) isASCIICompatible() bool {
 	for b := range utf8.RuneSelf {
-		if word(t.single, b) != rune(b) {
+		if wordAt(t.single, b) != rune(b) {
 			return false
 		}
 	}
@@ -63,9 +62,9 @@ func (t *charTable) ascii() bool {
 
 func (t *charTable) transcode(dst, src []byte) []byte {
 	for len(src) > 0 {
-		r, n := word(t.single, int(src[0])), 1
+		r, n := wordAt(t.single, int(src[0])), 1
 		if r == 0 && src[0] != 0 {
-			if r, n = t.long(src); r == 0 {
+			if r, n = t.decodeMultibyte(src); r == 0 {
 				r = '?'
 			}
 		}
@@ -74,61 +73,61 @@ func (t *charTable) transcode(dst, src []byte) []byte {
 	return dst
 }
 
-// long returns the character of several bytes at the start of src, 0 when there is
-// none, and how many bytes it takes.
-func (t *charTable) long(src []byte) (r rune, n int) {
+// decodeMultibyte returns the multibyte character at the start of src and its length. r is 0 if
+// the sequence has no mapping.
+func (t *charTable) decodeMultibyte(src []byte) (r rune, n int) {
 	switch {
 	case t.double == "" || len(src) < 2 || src[0] < utf8.RuneSelf:
 		return 0, 1
 	case t.quad != "" && src[1] < '@':
-		return t.four(src)
+		return t.decodeFourByte(src)
 	case t.triple != "" && src[0] == 0x8f:
 		if len(src) < 3 {
 			return 0, len(src)
 		}
-		return t.indexed(t.triple, src[1], src[2]), 3
+		return t.lookupPair(t.triple, src[1], src[2]), 3
 	}
-	return t.indexed(t.double, src[0], src[1]), 2
+	return t.lookupPair(t.double, src[0], src[1]), 2
 }
 
-func (t *charTable) indexed(index string, a, b byte) rune {
+func (t *charTable) lookupPair(index string, a, b byte) rune {
 	if a < utf8.RuneSelf {
 		return 0
 	}
 	code := int(a&0x7f)<<8 | int(b)
-	return word(t.blocks, int(word(index, code/32))*32+code%32)
+	return wordAt(t.blocks, int(wordAt(index, code/32))*32+code%32)
 }
 
-// four reads the four bytes of GB18030, which count the characters that have no
-// shorter ones, in the order of Unicode. From 0x90308130 on they are those beyond
-// the basic plane.
-func (t *charTable) four(src []byte) (r rune, n int) {
+// decodeFourByte decodes a four-byte GB18030 sequence. These sequences number, in Unicode
+// order, the characters that have no shorter code. The supplementary planes start at
+// 0x90308130.
+func (t *charTable) decodeFourByte(src []byte) (r rune, n int) {
 	if len(src) < 4 {
 		return 0, len(src)
 	}
 	const beyond = 189000
-	at := ((int(src[0])-0x81)*10+int(src[1])-'0')*1260 + (int(src[2])-0x81)*10 + int(src[3]) - '0'
-	if at >= beyond {
-		if r = rune(at-beyond) + 0x10000; r > utf8.MaxRune {
+	index := ((int(src[0])-0x81)*10+int(src[1])-'0')*1260 + (int(src[2])-0x81)*10 + int(src[3]) - '0'
+	if index >= beyond {
+		if r = rune(index-beyond) + 0x10000; r > utf8.MaxRune {
 			r = 0
 		}
 		return r, 4
 	}
-	low, high := 0, int(word(t.quad, 0)) // the last run that begins at or before at
+	low, high := 0, int(wordAt(t.quad, 0)) // find the last range that starts at or before index
 	for high-low > 1 {
-		if middle := (low + high) / 2; int(word(t.quad, 1+2*middle)) <= at {
+		if middle := (low + high) / 2; int(wordAt(t.quad, 1+2*middle)) <= index {
 			low = middle
 		} else {
 			high = middle
 		}
 	}
-	first, r := int(word(t.quad, 1+2*low)), word(t.quad, 2+2*low)
-	if r == 0 || at < first {
+	first, r := int(wordAt(t.quad, 1+2*low)), wordAt(t.quad, 2+2*low)
+	if r == 0 || index < first {
 		return 0, 4
 	}
-	return r + rune(at-first), 4
+	return r + rune(index-first), 4
 }
 
-func word(table string, i int) rune {
+func wordAt(table string, i int) rune {
 	return rune(table[i*wordSize]) | rune(table[i*wordSize+1])<<8
 }

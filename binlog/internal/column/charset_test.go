@@ -16,7 +16,7 @@ func TestCharset_Text(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := Cursor{Workspace: new(Workspace)}
-		if got := string(c.utf8(&r, []byte(in))); got != want {
+		if got := string(c.toUTF8(&r, []byte(in))); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// appendUTF16 returns the conversion of UTF-16 and of its subset UCS-2.
+// appendUTF16 returns a transcoder for UTF-16 and its subset UCS-2.
 func appendUTF16(order binary.ByteOrder) func(dst, src []byte) []byte {
 	return func(dst, src []byte) []byte {
 		for len(src) >= 2 {
@@ -23,7 +23,7 @@ func appendUTF16(order binary.ByteOrder) func(dst, src []byte) []byte {
 			}
 			dst = utf8.AppendRune(dst, r)
 		}
-		return appendCut(dst, src)
+		return appendTruncated(dst, src)
 	}
 }
 
@@ -32,11 +32,11 @@ func appendUTF32(dst, src []byte) []byte {
 		dst = utf8.AppendRune(dst, rune(binary.BigEndian.Uint32(src)))
 		src = src[4:]
 	}
-	return appendCut(dst, src)
+	return appendTruncated(dst, src)
 }
 
-// appendCut stands for a character that ends too early.
-func appendCut(dst, src []byte) []byte {
+// appendTruncated appends U+FFFD if src still holds an incomplete character.
+func appendTruncated(dst, src []byte) []byte {
 	if len(src) > 0 {
 		dst = utf8.AppendRune(dst, utf8.RuneError)
 	}

@@ -9,40 +9,39 @@ import (
 	"cdcd/schema"
 )
 
-// Decoder is one column of a table: how to decode it, and what the decoding
-// function needs to know. Fields that the function does not use are zero.
+// Decoder holds the decoding function of one column and its parameters. Fields that the
+// function does not use are zero.
 type Decoder struct {
-	Name    string
-	Decode  decodeFunc
-	simple  simple
-	kind    event.Kind // the kind that decodeUint, decodeBytes and decodeText return
-	size    int        // bytes of the value, or of the length before it
-	fsp     int        // fraction digits of temporal types
-	members int        // of ENUM and SET
-	charset *charset
-	decimal decimal.Layout
+	Name     string
+	Decode   decodeFunc
+	fastPath fastPath
+	kind     event.Kind // the kind that decodeUint, decodeBytes and decodeText return
+	size     int        // size in bytes of the value or of its length prefix
+	fsp      int        // fraction digits of temporal types
+	members  int        // number of ENUM or SET labels
+	charset  *charset
+	decimal  decimal.Layout
 }
 
-// simple names the decoding functions that [Cursor.FullImage] does without a call.
-type simple uint8
+// fastPath identifies the decoding functions that [Cursor.FullImage] inlines.
+type fastPath uint8
 
 const (
-	notSimple simple = iota
-	signed           // decodeInt
-	unsigned         // decodeUint
-	prefixed         // decodeBytes
+	noFastPath fastPath = iota
+	fastInt             // decodeInt
+	fastUint            // decodeUint
+	fastBytes           // decodeBytes
 )
 
-// decodeFunc decodes one value that is not NULL from the cursor into v. Errors
-// never name bytes of the value.
+// decodeFunc decodes one non-NULL value from the cursor into v. Errors never contain the value.
 type decodeFunc func(c *Decoder, r *Cursor, v *event.Value) error
 
-var errColumnType = errors.New("the type in the binlog does not fit the definition")
+var errColumnType = errors.New("the column type in the binlog does not match the table definition")
 
-// Compile prepares the decoding of column i.
+// Compile returns the decoder for column i.
 func Compile(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) (Decoder, error) {
 	if !Fits(def.Type, w.Type) {
-		return Decoder{}, fmt.Errorf("%w: type %d for %s", errColumnType, w.Type, def.TypeText)
+		return Decoder{}, fmt.Errorf("%w: binlog type %d, defined as %s", errColumnType, w.Type, def.TypeText)
 	}
 	if meta != nil {
 		if err := checkMetadata(def, w, meta, i); err != nil {
@@ -81,7 +80,7 @@ func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	return nil
 }
 
-// Fits reports whether a column defined as t may travel as type w.
+// Fits reports whether a column of type t may be logged with wire type w.
 func Fits(t schema.Type, w uint8) bool {
 	switch t {
 	case schema.TypeBool, schema.TypeTinyInt:
@@ -116,7 +115,7 @@ func Fits(t schema.Type, w uint8) bool {
 		return w == schema.WireSet
 	case schema.TypeChar, schema.TypeBinary:
 		return w == schema.WireString || w == schema.WireVarString
-	case schema.TypeVarchar, schema.TypeVarbinary: // too long a VARCHAR becomes a TEXT when sql_mode is not strict
+	case schema.TypeVarchar, schema.TypeVarbinary: // without strict sql_mode, an oversized VARCHAR becomes TEXT
 		return w == schema.WireVarchar || w == schema.WireVarString || w == schema.WireVarcharCompressed || isBlob(w)
 	case schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText,
 		schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob:
@@ -143,18 +142,18 @@ func isBlob(w uint8) bool {
 	return false
 }
 
-// checkMetadata compares the definition with what the server says beside the
-// types: a difference means that a DDL statement was missed.
+// checkMetadata compares the column definition with the table map's optional metadata. A
+// mismatch means that a DDL statement was missed.
 func checkMetadata(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) error {
 	if meta.Unsigned != nil && IsNumeric(w.Type) && w.Type != schema.WireYear &&
 		meta.Unsigned[i] != (def.Unsigned || def.Zerofill) {
-		return fmt.Errorf("%w: UNSIGNED in one of them only", errColumnType)
+		return fmt.Errorf("%w: only one of them is UNSIGNED", errColumnType)
 	}
 	if meta.Collations == nil || !isText(def.Type) {
 		return nil
 	}
 	if c := meta.Collations[i]; c != 0 && (c == BinaryCollation) != isBinary(def) {
-		return fmt.Errorf("%w: text in one of them, bytes in the other", errColumnType)
+		return fmt.Errorf("%w: one is text and the other is binary", errColumnType)
 	}
 	return nil
 }

@@ -10,24 +10,24 @@ import (
 )
 
 // ErrRowShort reports a row image that ends inside a value.
-var ErrRowShort = errors.New("the row image is shorter than its table map says")
+var ErrRowShort = errors.New("the row image is shorter than its table map requires")
 
 // Cursor reads values off the row images of an event.
 type Cursor struct {
 	Data       []byte // the unread bytes of the images
-	Escapes    bool   // documents are to be event.Escaped
-	*Workspace        // the plan's, while rows are read
+	Escapes    bool   // produce JSON in event.Escaped form if possible
+	*Workspace        // borrowed from a pool while rows are read
 }
 
 // Workspace holds the converted values of the current row.
 type Workspace struct {
-	scratch   []byte            // text that had to be converted
-	documents []printedDocument // most updates leave them as they are
+	scratch   []byte            // buffer for converted text
+	documents []printedDocument // cached JSON text, because most updates do not change JSON columns
 }
 
 // printedDocument is the binary JSON of a column, and its text.
 type printedDocument struct {
-	of           *Decoder
+	column       *Decoder
 	binary, text []byte
 	form         uint64 // as in event.Value.Num
 }
@@ -42,8 +42,8 @@ func (c *Cursor) Take(n int) ([]byte, bool) {
 	return v, true
 }
 
-// little reads a little-endian number of n <= 8 bytes.
-func (c *Cursor) little(n int) (uint64, bool) {
+// readLittleEndian reads a little-endian number of n <= 8 bytes.
+func (c *Cursor) readLittleEndian(n int) (uint64, bool) {
 	if len(c.Data) >= 8 {
 		v := binary.LittleEndian.Uint64(c.Data) & (1<<(8*uint(n)) - 1)
 		c.Data = c.Data[n:]
@@ -55,8 +55,8 @@ func (c *Cursor) little(n int) (uint64, bool) {
 	return binary.LittleEndian.Uint64(full[:]), ok
 }
 
-// big reads a big-endian number of n <= 8 bytes.
-func (c *Cursor) big(n int) (uint64, bool) {
+// readBigEndian reads a big-endian number of n <= 8 bytes.
+func (c *Cursor) readBigEndian(n int) (uint64, bool) {
 	if len(c.Data) >= 8 {
 		v := binary.BigEndian.Uint64(c.Data) >> (64 - 8*uint(n))
 		c.Data = c.Data[n:]
@@ -68,14 +68,14 @@ func (c *Cursor) big(n int) (uint64, bool) {
 	return binary.BigEndian.Uint64(full[:]), ok
 }
 
-// kept returns what was appended to the scratch space since it had the length
-// start. It stays valid for the row, also when the space moves.
-func (c *Cursor) kept(start int) []byte {
+// scratchFrom returns the scratch buffer from offset start. The result stays valid for the
+// current row, even if the buffer is reallocated.
+func (c *Cursor) scratchFrom(start int) []byte {
 	return c.scratch[start:len(c.scratch):len(c.scratch)]
 }
 
-// FullImage decodes an image that has every column. Integers and text, which most columns are, take
-// no call.
+// FullImage decodes an image that contains every column. Integers and strings, the most common
+// types, are decoded inline.
 func (c *Cursor) FullImage(columns []Decoder, nulls []byte, out []event.Value) error {
 	out = out[:len(columns)]
 	for i := range columns {
@@ -84,15 +84,15 @@ func (c *Cursor) FullImage(columns []Decoder, nulls []byte, out []event.Value) e
 		case nulls[uint(i)/8]>>(uint(i)%8)&1 != 0:
 			*v = event.Value{Kind: event.Null}
 			continue
-		case col.simple == notSimple || len(b) <= 8:
+		case col.fastPath == noFastPath || len(b) <= 8:
 		default:
 			unused := uint(-8*col.size) & 56
 			n := binary.LittleEndian.Uint64(b) << unused
 			switch rest := b[col.size&15:]; {
-			case col.simple == signed:
+			case col.fastPath == fastInt:
 				*v, c.Data = event.Value{Kind: event.Int, Num: uint64(int64(n) >> unused)}, rest
 				continue
-			case col.simple == unsigned:
+			case col.fastPath == fastUint:
 				*v, c.Data = event.Value{Kind: event.Uint, Num: n >> unused}, rest
 				continue
 			case n>>unused <= uint64(len(rest)):
@@ -108,7 +108,7 @@ func (c *Cursor) FullImage(columns []Decoder, nulls []byte, out []event.Value) e
 	return nil
 }
 
-// Borrow starts a row on an empty workspace.
+// Borrow resets the workspace for a new row, taking one from pool if needed.
 func (c *Cursor) Borrow(pool *sync.Pool) {
 	if c.Workspace == nil {
 		c.Workspace = pool.Get().(*Workspace)
@@ -119,7 +119,7 @@ func (c *Cursor) Borrow(pool *sync.Pool) {
 // maxKeptScratch is the largest scratch space that is kept for later events.
 const maxKeptScratch = 1 << 20
 
-// Release gives the workspace back after the last row.
+// Release returns the workspace to pool after the last row.
 func (c *Cursor) Release(pool *sync.Pool) {
 	if w := c.Workspace; w != nil && cap(w.scratch) <= maxKeptScratch {
 		clear(w.documents[:cap(w.documents)])

@@ -11,7 +11,7 @@ import (
 func (c *Decoder) compileDecimal(def *schema.Column, w schema.WireColumn) error {
 	precision, scale := int(w.Meta>>8), int(w.Meta&0xff)
 	if p, s := decimal.Declared(def); p != precision || s != scale {
-		return fmt.Errorf("%w: DECIMAL(%d,%d) for DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
+		return fmt.Errorf("%w: logged as DECIMAL(%d,%d), defined as DECIMAL(%d,%d)", errColumnType, precision, scale, p, s)
 	}
 	if !c.decimal.Set(precision, scale) {
 		return fmt.Errorf("%w: DECIMAL(%d,%d)", errColumnType, precision, scale)

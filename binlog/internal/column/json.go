@@ -25,8 +25,8 @@ const (
 	jsonOpaque      = 0x0f
 )
 
-// maxJSONDepth is how deep arrays and objects nest in a JSON column.
-// Source: MySQL sql-common/json_syntax_check.h, JSON_DOCUMENT_MAX_DEPTH.
+// maxJSONDepth is the maximum nesting depth of a JSON column. Source: MySQL
+// sql-common/json_syntax_check.h, JSON_DOCUMENT_MAX_DEPTH.
 const maxJSONDepth = 100
 
 var errJSON = errors.New("the binary JSON is malformed")
@@ -35,101 +35,100 @@ var errJSON = errors.New("the binary JSON is malformed")
 // in the stream: no white space, keys as stored, numbers in plain notation.
 // Time and output are linear in the size of b, whatever it holds.
 func appendJSON(dst, b []byte) ([]byte, error) {
-	j := jsonText{mark: plainMark}
-	return j.document(dst, b)
+	j := jsonPrinter{mark: plainMark}
+	return j.printDocument(dst, b)
 }
 
-// appendEscapedJSON is appendJSON for a document that is [event.Escaped]. It appends nothing, and
-// returns false, where that cannot be.
+// appendEscapedJSON is like appendJSON, but produces the [event.Escaped] form. If the document
+// cannot be written in that form, it appends nothing and returns false.
 func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
-	j := jsonText{mark: escapedMark}
-	out, err := j.document(dst, b)
-	if j.needsPrinter {
+	j := jsonPrinter{mark: escapedMark}
+	out, err := j.printDocument(dst, b)
+	if j.needsEncoder {
 		return out[:len(dst)], false, err
 	}
 	return out, true, err
 }
 
-func (j *jsonText) document(dst, b []byte) ([]byte, error) {
+func (j *jsonPrinter) printDocument(dst, b []byte) ([]byte, error) {
 	if len(b) == 0 {
 		return dst, errJSON
 	}
 	j.dst, j.unclaimed = dst, len(b)
-	err := j.value(b[0], b[1:])
+	err := j.printValue(b[0], b[1:])
 	return j.dst, err
 }
 
-// jsonText prints one document.
-type jsonText struct {
+// jsonPrinter prints one document.
+type jsonPrinter struct {
 	dst   []byte
 	depth int
 	mark  quoteMark
-	// needsPrinter tells that a string has a character that is left to the printer of records.
-	needsPrinter bool
-	// unclaimed is the bytes of the document that no value has used yet. Since
-	// values do not overlap, a document that goes below zero refers to some
-	// twice, and could unfold into any size.
+	// needsEncoder is set if a string contains a character that the record encoder must escape.
+	needsEncoder bool
+	// unclaimed counts the document's bytes that no value has used yet. Valid values do not
+	// overlap, so a negative count means that the document refers to bytes twice and could
+	// expand without limit.
 	unclaimed int
 }
 
-func (j *jsonText) claim(n int) error {
+func (j *jsonPrinter) claimBytes(n int) error {
 	if j.unclaimed -= n; j.unclaimed < 0 {
 		return errJSON
 	}
 	return nil
 }
 
-// value prints the value of type t at the start of b.
-func (j *jsonText) value(t byte, b []byte) error {
+// printValue prints the value of type t at the start of b.
+func (j *jsonPrinter) printValue(t byte, b []byte) error {
 	switch t {
 	case jsonSmallObject, jsonLargeObject, jsonSmallArray, jsonLargeArray:
-		return j.container(t, b)
+		return j.printContainer(t, b)
 	case jsonLiteral:
-		return j.literal(b)
+		return j.printLiteral(b)
 	case jsonInt16, jsonUint16, jsonInt32, jsonUint32, jsonInt64, jsonUint64, jsonDouble:
-		return j.number(t, b)
+		return j.printNumber(t, b)
 	case jsonString:
-		return j.text(b)
+		return j.printString(b)
 	case jsonOpaque:
-		return j.opaque(b)
+		return j.printOpaque(b)
 	default:
 		return errJSON
 	}
 }
 
-// jsonContainer is an object or array: its number of members and its size,
-// then for objects where each key is, then the type of each value and where it
-// is, then keys and values. Numbers and offsets have width bytes; offsets count
-// from the start of b, which is all of the container.
+// jsonContainer is a binary JSON object or array. Its layout is: member count, size, key
+// entries (objects only), value entries (type and offset), keys and values. Counts and offsets
+// have width bytes. Offsets are relative to b, which is the whole container.
 type jsonContainer struct {
 	b      []byte
 	width  int
 	n      int
-	values int // where the value entries start
+	values int // offset of the value entries
 	object bool
 }
 
-func (j *jsonText) container(t byte, b []byte) error {
+func (j *jsonPrinter) printContainer(t byte, b []byte) error {
 	var c jsonContainer
-	if err := c.open(t, b); err != nil {
+	if err := c.parseHeader(t, b); err != nil {
 		return err
 	}
 	if j.depth++; j.depth > maxJSONDepth {
 		return errJSON
 	}
-	if err := j.claim(c.values + c.n*(1+c.width)); err != nil {
+	if err := j.claimBytes(c.values + c.n*(1+c.width)); err != nil {
 		return err
 	}
-	if err := j.members(&c); err != nil {
+	if err := j.printMembers(&c); err != nil {
 		return err
 	}
 	j.depth--
 	return nil
 }
 
-// open reads the header of a container and checks that it has room for
+// parseHeader reads the header of a container and checks that it has room for
 // its entries.
-func (c *jsonContainer) open(t byte, b []byte) error {
+func (c *jsonContainer) parseHeader(t byte, b []byte) error {
 	c.width, c.object = 2, t == jsonSmallObject || t == jsonLargeObject
 	if t == jsonLargeObject || t == jsonLargeArray {
 		c.width = 4
@@ -138,11 +137,11 @@ func (c *jsonContainer) open(t byte, b []byte) error {
 		return errJSON
 	}
 	c.b = b
-	size := c.offset(c.width)
+	size := c.uintAt(c.width)
 	if size > len(b) {
 		return errJSON
 	}
-	c.b, c.n, c.values = b[:size], c.offset(0), 2*c.width
+	c.b, c.n, c.values = b[:size], c.uintAt(0), 2*c.width
 	if c.object {
 		c.values += c.n * (c.width + 2)
 	}
@@ -152,18 +151,18 @@ func (c *jsonContainer) open(t byte, b []byte) error {
 	return nil
 }
 
-// offset reads the number of c.width bytes at i.
-func (c *jsonContainer) offset(i int) int {
+// uintAt reads the number of c.width bytes at i.
+func (c *jsonContainer) uintAt(i int) int {
 	if c.width == 2 {
 		return int(binary.LittleEndian.Uint16(c.b[i:]))
 	}
 	return int(binary.LittleEndian.Uint32(c.b[i:]))
 }
 
-// members prints a container. Keys, short strings and literals, which most of a document is,
-// take no call but that of quote.
-func (j *jsonText) members(c *jsonContainer) error {
-	separator, shut := brackets(c.object)
+// printMembers prints a container. Keys, short strings and literals make up most of a document,
+// so they are handled inline.
+func (j *jsonPrinter) printMembers(c *jsonContainer) error {
+	separator, closing := bracketPair(c.object)
 	b, dst := c.b, j.dst
 	if c.n == 0 {
 		dst = append(dst, separator)
@@ -174,7 +173,7 @@ func (j *jsonText) members(c *jsonContainer) error {
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
-			dst = append(j.quote(append(dst, separator), b, start, start+n), ':')
+			dst = append(j.appendQuoted(append(dst, separator), b, start, start+n), ':')
 		} else {
 			dst = append(dst, separator)
 		}
@@ -188,47 +187,47 @@ func (j *jsonText) members(c *jsonContainer) error {
 			if j.unclaimed -= n; at+1+n > len(b) || j.unclaimed < 0 {
 				return errJSON
 			}
-			dst = j.quote(dst, b, at+1, at+1+n)
+			dst = j.appendQuoted(dst, b, at+1, at+1+n)
 		case t == jsonLiteral && b[at] <= 2:
 			dst = appendLiteral(dst, b[at])
 		default:
 			j.dst = dst
-			if err := j.value(t, b[at:]); err != nil {
+			if err := j.printValue(t, b[at:]); err != nil {
 				return err
 			}
 			dst = j.dst
 		}
 	}
-	dst = append(dst, shut)
+	dst = append(dst, closing)
 	j.dst = dst
 	return nil
 }
 
-// valueAt returns the type of value i and where it is said to be: it stands in its entry if it
-// fits there.
+// valueAt returns the type and the unchecked offset of value i. A small value is stored in its
+// entry.
 func (c *jsonContainer) valueAt(i int) (t byte, at int) {
 	entry := c.values + i*(1+c.width)
-	if t = c.b[entry]; t-jsonLiteral <= byte(c.width) { // up to numbers of that size
+	if t = c.b[entry]; t-jsonLiteral <= byte(c.width) { // literals and integers that fit in c.width bytes
 		return t, entry + 1
 	}
-	return t, c.offset(entry + 1)
+	return t, c.uintAt(entry + 1)
 }
 
-// keyAt tells where key i is said to be: its entry has an offset, and a length of two bytes.
+// keyAt returns the unchecked offset and length of key i.
 func (c *jsonContainer) keyAt(i int) (start, n int) {
 	entry := 2*c.width + i*(c.width+2)
-	return c.offset(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))
+	return c.uintAt(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))
 }
 
-// brackets are what a container stands in.
-func brackets(object bool) (open, shut byte) {
+// bracketPair returns the delimiters of an object or array.
+func bracketPair(object bool) (open, closing byte) {
 	if object {
 		return '{', '}'
 	}
 	return '[', ']'
 }
 
-func (j *jsonText) literal(b []byte) error {
+func (j *jsonPrinter) printLiteral(b []byte) error {
 	if len(b) == 0 || b[0] > 2 {
 		return errJSON
 	}
@@ -246,8 +245,8 @@ func appendLiteral(dst []byte, literal byte) []byte {
 	return append(dst, "false"...)
 }
 
-// varint reads a length of at most five bytes, seven bits each, lowest first.
-func varint(b []byte) (n int, rest []byte, err error) {
+// readVarint reads a length of at most five bytes, seven bits each, lowest first.
+func readVarint(b []byte) (n int, rest []byte, err error) {
 	for i := 0; i < len(b) && i < 5; i++ {
 		n |= int(b[i]&0x7f) << (7 * i)
 		if b[i]&0x80 == 0 {
@@ -257,22 +256,21 @@ func varint(b []byte) (n int, rest []byte, err error) {
 	return 0, nil, errJSON
 }
 
-// payload takes the bytes of a string or opaque value.
-func (j *jsonText) payload(b []byte) ([]byte, error) {
-	n, rest, err := varint(b)
+// readPayload returns the bytes of a length-prefixed string or opaque value.
+func (j *jsonPrinter) readPayload(b []byte) ([]byte, error) {
+	n, rest, err := readVarint(b)
 	if err != nil || n > len(rest) {
 		return nil, errJSON
 	}
-	return rest[:n], j.claim(n)
+	return rest[:n], j.claimBytes(n)
 }
 
-func (j *jsonText) text(b []byte) error {
-	s, err := j.payload(b)
+func (j *jsonPrinter) printString(b []byte) error {
+	s, err := j.readPayload(b)
 	if err == nil {
-		j.dst = j.quote(j.dst, s, 0, len(s))
+		j.dst = j.appendQuoted(j.dst, s, 0, len(s))
 	}
 	return err
 }
 
-// itoa prints a number.
-func (j *jsonText) itoa(n int64) { j.dst = digits.AppendInt(j.dst, n) }
+func (j *jsonPrinter) printInt(n int64) { j.dst = digits.AppendInt(j.dst, n) }

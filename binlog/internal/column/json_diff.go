@@ -7,32 +7,29 @@ import (
 	"cdcd/binlog/internal/fields"
 )
 
-// Operations of a JSON difference. Source: MySQL sql-common/json_diff.h,
-// enum_json_diff_operation.
+// Operations of a JSON diff. Source: MySQL sql-common/json_diff.h, enum_json_diff_operation.
 const (
-	jsonDiffReplace = 0 // a value that is there
-	jsonDiffInsert  = 1 // a member that is not there, or a cell before another one
+	jsonDiffReplace = 0 // replaces an existing value
+	jsonDiffInsert  = 1 // adds an object member or inserts an array element
 	jsonDiffRemove  = 2
 )
 
 var (
-	errJSONDiff = errors.New("the JSON difference is malformed")
-	// errJSONDiffTarget: the server takes differences that do not fit for an
-	// error as well.
-	errJSONDiffTarget = errors.New("the JSON difference does not fit the document before it")
+	errJSONDiff = errors.New("the JSON diff is malformed")
+	// errJSONDiffTarget means that a diff cannot be applied. The server also treats that as an
+	// error.
+	errJSONDiffTarget = errors.New("the JSON diff does not apply to the document in the before image")
 )
 
-// appendPatchedJSON appends the text of a document after the differences that
-// an update logged, one after the other in diffs. It prints what the whole
-// document would print; see [appendJSON].
-// Source: MySQL sql-common/json_diff.cc, Json_diff_vector::read_binary and
-// apply_json_diffs.
+// appendPatchedJSON applies a sequence of diffs to doc and appends the result as text, in the
+// same format as [appendJSON]. Source: MySQL sql-common/json_diff.cc,
+// Json_diff_vector::read_binary and apply_json_diffs.
 func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 	root, err := newJSONNode(doc)
 	if err != nil {
 		return dst, err
 	}
-	j := jsonText{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
+	j := jsonPrinter{dst: dst, mark: plainMark, unclaimed: len(doc) + len(diffs)}
 	for f := (&fields.Reader{Data: diffs}); len(f.Data) > 0; {
 		d, err := readJSONDiff(f)
 		if err != nil {
@@ -42,19 +39,18 @@ func appendPatchedJSON(dst, doc, diffs []byte) ([]byte, error) {
 			return dst, err
 		}
 	}
-	err = j.node(&root)
+	err = j.printNode(&root)
 	return j.dst, err
 }
 
-// jsonDiff is one difference.
+// jsonDiff is one operation of a partial JSON update.
 type jsonDiff struct {
 	op    byte
 	path  []jsonLeg
-	value jsonNode // not of jsonDiffRemove
+	value jsonNode // unset for jsonDiffRemove
 }
 
-// readJSONDiff reads an operation, a path and a value, the latter two with
-// their lengths before them.
+// readJSONDiff reads an operation, a length-prefixed path and a length-prefixed value.
 func readJSONDiff(f *fields.Reader) (d jsonDiff, err error) {
 	d.op = f.U8()
 	path := string(f.Bytes(f.PackedLen()))
@@ -72,8 +68,7 @@ func readJSONDiff(f *fields.Reader) (d jsonDiff, err error) {
 	return d, err
 }
 
-// apply changes the document.
-func (d *jsonDiff) apply(j *jsonText, root *jsonNode) error {
+func (d *jsonDiff) apply(j *jsonPrinter, root *jsonNode) error {
 	if len(d.path) == 0 {
 		if d.op != jsonDiffReplace {
 			return errJSONDiffTarget
@@ -83,7 +78,7 @@ func (d *jsonDiff) apply(j *jsonText, root *jsonNode) error {
 	}
 	parent := root
 	for i := range d.path[:len(d.path)-1] {
-		at, found, err := parent.step(j, &d.path[i])
+		at, found, err := parent.resolveLeg(j, &d.path[i])
 		if err != nil {
 			return err
 		}
@@ -92,33 +87,34 @@ func (d *jsonDiff) apply(j *jsonText, root *jsonNode) error {
 		}
 		parent = &parent.members[at].value
 	}
-	return d.change(j, parent, &d.path[len(d.path)-1])
+	return d.applyToParent(j, parent, &d.path[len(d.path)-1])
 }
 
-// step opens a container and finds where a leg leads in it.
-func (n *jsonNode) step(j *jsonText, leg *jsonLeg) (at int, found bool, err error) {
+// resolveLeg expands a container and returns the index of the member that leg selects.
+func (n *jsonNode) resolveLeg(j *jsonPrinter, leg *jsonLeg) (at int, found bool, err error) {
 	if leg.cell && !n.isArray() || !leg.cell && !n.isObject() {
 		return 0, false, errJSONDiffTarget
 	}
-	if err := n.expand(j); err != nil {
+	if err := n.expandMembers(j); err != nil {
 		return 0, false, err
 	}
 	if leg.cell {
-		at, found = leg.in(len(n.members))
+		at, found = leg.arrayIndex(len(n.members))
 		return at, found, nil
 	}
-	at, found = n.find(leg.key)
+	at, found = n.searchKey(leg.key)
 	return at, found, nil
 }
 
-// change makes the difference in the container that the last leg is of.
-func (d *jsonDiff) change(j *jsonText, parent *jsonNode, leg *jsonLeg) error {
-	at, found, err := parent.step(j, leg)
+// applyToParent applies the diff to the member of parent that leg, the last leg of the path,
+// selects.
+func (d *jsonDiff) applyToParent(j *jsonPrinter, parent *jsonNode, leg *jsonLeg) error {
+	at, found, err := parent.resolveLeg(j, leg)
 	switch {
 	case err != nil:
 		return err
 	case d.op == jsonDiffInsert && (leg.cell || !found):
-		at = min(max(at, 0), len(parent.members)) // after the last cell is the end
+		at = min(max(at, 0), len(parent.members)) // an index past the end appends
 		parent.members = slices.Insert(parent.members, at, jsonMember{key: leg.key, value: d.value})
 	case d.op == jsonDiffReplace && found:
 		parent.members[at].value = d.value

@@ -9,9 +9,9 @@ import (
 	"cdcd/digits"
 )
 
-// number prints a number of two, four or eight bytes. Those of eight are
-// always outside of their entry and claim their bytes.
-func (j *jsonText) number(t byte, b []byte) error {
+// printNumber prints a number of two, four or eight bytes. Eight-byte numbers are never stored
+// in their entry, so they count against j.unclaimed.
+func (j *jsonPrinter) printNumber(t byte, b []byte) error {
 	size := 8
 	switch t {
 	case jsonInt16, jsonUint16:
@@ -19,7 +19,7 @@ func (j *jsonText) number(t byte, b []byte) error {
 	case jsonInt32, jsonUint32:
 		size = 4
 	default:
-		if err := j.claim(8); err != nil {
+		if err := j.claimBytes(8); err != nil {
 			return err
 		}
 	}
@@ -28,29 +28,28 @@ func (j *jsonText) number(t byte, b []byte) error {
 	}
 	var full [8]byte
 	copy(full[:], b[:size])
-	return j.numeral(t, binary.LittleEndian.Uint64(full[:]))
+	return j.printNumberBits(t, binary.LittleEndian.Uint64(full[:]))
 }
 
-func (j *jsonText) numeral(t byte, n uint64) error {
+func (j *jsonPrinter) printNumberBits(t byte, n uint64) error {
 	switch t {
 	case jsonInt16:
-		j.itoa(int64(int16(n)))
+		j.printInt(int64(int16(n)))
 	case jsonInt32:
-		j.itoa(int64(int32(n)))
+		j.printInt(int64(int32(n)))
 	case jsonInt64:
-		j.itoa(int64(n))
+		j.printInt(int64(n))
 	case jsonDouble:
-		return j.double(math.Float64frombits(n))
+		return j.printDouble(math.Float64frombits(n))
 	default:
 		j.dst = digits.AppendUint(j.dst, n)
 	}
 	return nil
 }
 
-// double prints a number as Java's Double.toString does from 0.001 up to below
-// ten million, and in full where that would use an exponent, to the last digit
-// of the binary fraction, as Java's BigDecimal does.
-func (j *jsonText) double(f float64) error {
+// printDouble prints f like Java's Double.toString for magnitudes in [0.001, 1e7). Outside that
+// range it prints the exact value without an exponent, like Java's BigDecimal.
+func (j *jsonPrinter) printDouble(f float64) error {
 	abs := math.Abs(f)
 	switch {
 	case math.IsNaN(f) || math.IsInf(f, 0):
@@ -65,9 +64,9 @@ func (j *jsonText) double(f float64) error {
 	return nil
 }
 
-// appendFraction prints the shortest decimal of a number below ten million. Most are amounts
-// with two decimals. No other decimal of up to 15 digits reads as the same number, so one that
-// does is the shortest.
+// appendFraction appends the shortest decimal form of a number below 1e7, with a fast path for
+// amounts with two decimal places. At most one decimal of up to 15 digits parses to a given
+// float64, so one that does is the shortest.
 func appendFraction(dst []byte, f float64) []byte {
 	abs := math.Abs(f)
 	cents := uint64(abs*100 + 0.5)

@@ -10,21 +10,21 @@ import (
 	"cdcd/schema"
 )
 
-// opaque prints a value of a column type that JSON does not have. Decimals,
-// dates and times have a notation of their own, all else is base64.
-func (j *jsonText) opaque(b []byte) error {
+// printOpaque prints a value of a MySQL type that JSON lacks. Decimals, dates and times have
+// their own formats; other types are printed in base64.
+func (j *jsonPrinter) printOpaque(b []byte) error {
 	if len(b) == 0 {
 		return errJSON
 	}
-	p, err := j.payload(b[1:])
+	p, err := j.readPayload(b[1:])
 	if err != nil {
 		return err
 	}
 	switch b[0] {
 	case schema.WireDecimal, schema.WireNewDecimal:
-		return j.decimal(p)
+		return j.printDecimal(p)
 	case schema.WireDate, schema.WireTime, schema.WireTime2, schema.WireDatetime, schema.WireDatetime2, schema.WireTimestamp, schema.WireTimestamp2:
-		return j.temporal(b[0], p)
+		return j.printTemporal(b[0], p)
 	default:
 		j.dst = j.mark.append(j.dst)
 		j.dst = base64.StdEncoding.AppendEncode(j.dst, p)
@@ -33,8 +33,8 @@ func (j *jsonText) opaque(b []byte) error {
 	}
 }
 
-// decimal prints a precision, a scale, and the packed decimal.
-func (j *jsonText) decimal(p []byte) error {
+// printDecimal prints a decimal that is stored as precision, scale and packed digits.
+func (j *jsonPrinter) printDecimal(p []byte) error {
 	if len(p) < 2 {
 		return errJSON
 	}
@@ -56,15 +56,14 @@ func (j *jsonText) decimal(p []byte) error {
 	return nil
 }
 
-// temporal prints a date or time in MySQL's packed form: 17 bits of
-// year*13+month, 5 of day, 5 of hour (10 in a time), 6 of minute, 6 of second,
-// 24 of microseconds, all negative in a negative time.
+// printTemporal prints a date or time that is stored in MySQL's packed form: 17 bits of
+// year*13+month, 5 of day, 5 of hour (10 in a time), 6 of minute, 6 of second and 24 of
+// microseconds. A negative time is negated as a whole.
 //
-// The arithmetic is Java's on purpose, 32 bits here and 64 there: a negative
-// time or a year in the far future comes out as Debezium prints it, which is
-// not what it should be.
-// Source: mysql-binlog-connector-java, JsonBinary and JsonStringFormatter.
-func (j *jsonText) temporal(t byte, p []byte) error {
+// The mix of 32-bit and 64-bit arithmetic deliberately follows the Java code, to reproduce
+// Debezium's incorrect output for negative times and far-future years. Source:
+// mysql-binlog-connector-java, JsonBinary and JsonStringFormatter.
+func (j *jsonPrinter) printTemporal(t byte, p []byte) error {
 	if len(p) < 8 {
 		return errJSON
 	}
@@ -73,50 +72,50 @@ func (j *jsonText) temporal(t byte, p []byte) error {
 	j.dst = j.mark.append(j.dst)
 	if t == schema.WireTime || t == schema.WireTime2 {
 		hour := int(int32(n>>12) % (1 << 10))
-		j.clock(max(hour, -hour), int(int32(n>>6)%(1<<6)), int(int32(n)%(1<<6)), micros)
+		j.printTime(max(hour, -hour), int(int32(n>>6)%(1<<6)), int(int32(n)%(1<<6)), micros)
 	} else {
-		j.date(n)
+		j.printDate(n)
 		if t != schema.WireDate {
 			j.dst = append(j.dst, ' ')
-			j.clock(int(int32(n>>12)%(1<<5)), int(int32(n>>6)%(1<<6)), int(n%(1<<6)), micros)
+			j.printTime(int(int32(n>>12)%(1<<5)), int(int32(n>>6)%(1<<6)), int(n%(1<<6)), micros)
 		}
 	}
 	j.dst = j.mark.append(j.dst)
 	return nil
 }
 
-func (j *jsonText) date(n int64) {
+func (j *jsonPrinter) printDate(n int64) {
 	ym := int(int32(n>>22) % (1 << 17))
-	j.padded(ym/13, 4)
+	j.printPadded(ym/13, 4)
 	j.dst = append(j.dst, '-')
-	j.padded(ym%13, 2)
+	j.printPadded(ym%13, 2)
 	j.dst = append(j.dst, '-')
-	j.padded(int(int32(n>>17)%(1<<5)), 2)
+	j.printPadded(int(int32(n>>17)%(1<<5)), 2)
 }
 
-func (j *jsonText) clock(hour, minute, second, micros int) {
-	j.padded(hour, 2)
+func (j *jsonPrinter) printTime(hour, minute, second, micros int) {
+	j.printPadded(hour, 2)
 	j.dst = append(j.dst, ':')
-	j.padded(minute, 2)
+	j.printPadded(minute, 2)
 	j.dst = append(j.dst, ':')
-	j.padded(second, 2)
+	j.printPadded(second, 2)
 	if micros != 0 {
 		j.dst = append(j.dst, '.')
-		j.fraction(micros)
+		j.printFraction(micros)
 	}
 }
 
-// padded prints n with zeros before it up to width digits. A negative number
-// gets the zeros of a small one.
-func (j *jsonText) padded(n, width int) {
+// printPadded prints n zero-padded to width digits. A negative number is padded like a single
+// digit.
+func (j *jsonPrinter) printPadded(n, width int) {
 	for limit := int(decimal.Powers[width-1]); n < limit && limit > 1; limit /= 10 {
 		j.dst = append(j.dst, '0')
 	}
-	j.itoa(int64(n))
+	j.printInt(int64(n))
 }
 
-// fraction prints microseconds without the zeros at the end.
-func (j *jsonText) fraction(micros int) {
+// printFraction prints microseconds without trailing zeros.
+func (j *jsonPrinter) printFraction(micros int) {
 	zeros := 0
 	for limit := 100_000; micros < limit && limit > 1; limit /= 10 {
 		zeros++

@@ -10,8 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// jsonLeg is one step of a path: to the member of an object, or to the cell of
-// an array.
+// jsonLeg is one step of a JSON path. It selects an object member or an array cell.
 type jsonLeg struct {
 	cell    bool
 	key     []byte
@@ -19,12 +18,11 @@ type jsonLeg struct {
 	fromEnd bool // index counts from the last cell
 }
 
-var errJSONPath = errors.New("the path of a JSON difference cannot be read")
+var errJSONPath = errors.New("cannot parse the path of a JSON diff")
 
-// parseJSONPath reads a path as the server writes it into a difference: "$",
-// then legs as .name, ."quoted name", [3], [last] or [last-3]. It names one
-// value: wildcards and ranges are refused.
-// Source: MySQL sql-common/json_path.cc, Json_path::to_string and parse_path.
+// parseJSONPath parses the path of a JSON diff: "$" followed by legs such as .name, ."quoted
+// name", [3], [last] or [last-3]. It rejects wildcards and ranges, because the path must select
+// one value. Source: MySQL sql-common/json_path.cc, Json_path::to_string and parse_path.
 func parseJSONPath(s string) ([]jsonLeg, error) {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(s, jsonBlanks), "$")
 	var legs []jsonLeg
@@ -42,7 +40,7 @@ func parseJSONPath(s string) ([]jsonLeg, error) {
 	return nil, errJSONPath
 }
 
-// jsonBlanks are what may stand between the parts of a path.
+// jsonBlanks is the white space allowed between the parts of a path.
 const jsonBlanks = " \t\n\r"
 
 func parseJSONLeg(s string) (leg jsonLeg, rest string, ok bool) {
@@ -81,8 +79,8 @@ func parseJSONMember(s string) (leg jsonLeg, rest string, ok bool) {
 	return jsonLeg{key: []byte(name)}, s[end:], true
 }
 
-// closingQuote returns the offset after the string that s begins with, -1 when
-// it does not close.
+// closingQuote returns the offset after the quoted string at the start of s, or -1 if it is
+// unterminated.
 func closingQuote(s string) int {
 	for i := 1; i < len(s); i++ {
 		switch s[i] {
@@ -108,7 +106,7 @@ func isIdentifier(s string) bool {
 	return utf8.ValidString(s)
 }
 
-// parseJSONCell reads what is after an opening bracket.
+// parseJSONCell parses an array leg, starting after the opening bracket.
 func parseJSONCell(s string) (leg jsonLeg, rest string, ok bool) {
 	inner, rest, ok := strings.Cut(s, "]")
 	if !ok {
@@ -131,9 +129,9 @@ func parseJSONCell(s string) (leg jsonLeg, rest string, ok bool) {
 	return leg, rest, err == nil
 }
 
-// in returns the cell of an array of n that the leg means, and whether it
-// exists.
-func (l *jsonLeg) in(n int) (int, bool) {
+// arrayIndex returns the index that l selects in an array of length n, and whether it is in
+// range.
+func (l *jsonLeg) arrayIndex(n int) (int, bool) {
 	if !l.fromEnd {
 		return l.index, l.index < n
 	}

@@ -6,13 +6,13 @@ import (
 	"unicode/utf8"
 )
 
-// quote prints b[start:end] as a string. Keys and most values are short and have nothing to
-// escape: they are copied eight bytes at a time, and looked at on the way.
-func (j *jsonText) quote(dst, b []byte, start, end int) []byte {
+// appendQuoted appends b[start:end] as a JSON string. Keys and most values are short and need
+// no escaping, so it copies and checks eight bytes at a time.
+func (j *jsonPrinter) appendQuoted(dst, b []byte, start, end int) []byte {
 	const word = 8
 	n := len(dst)
 	if end < word || cap(dst)-n < end-start+2*word {
-		return j.escape(dst, b[start:end])
+		return j.appendQuotedSlow(dst, b[start:end])
 	}
 	le, out := binary.LittleEndian, dst[:cap(dst)]
 	var all, special uint64
@@ -24,37 +24,38 @@ func (j *jsonText) quote(dst, b []byte, start, end int) []byte {
 		le.PutUint64(out[n:n+word], w)
 		all, special = all|w, special|needsEscape(w)
 	}
-	before := uint(word-(end-at)) * 8 // bits of the last word
+	before := uint(word-(end-at)) * 8 // bits of the last word that precede b[at]
 	w := le.Uint64(b[end-word:end]) >> before
 	if special|needsEscape(w)<<before != 0 {
-		return j.escape(dst, b[start:end])
+		return j.appendQuotedSlow(dst, b[start:end])
 	}
 	le.PutUint64(out[n:n+word], w)
 	n += end - at
 	le.PutUint16(out[n:n+2], j.mark.bytes)
-	if (all|w)&tops != 0 {
+	if (all|w)&highBits != 0 {
 		j.checkRunes(b[start:end])
 	}
 	return out[:n+j.mark.size]
 }
 
-const ones, tops = 0x0101010101010101, 0x8080808080808080
+const ones, highBits = 0x0101010101010101, 0x8080808080808080
 
 // needsEscape sets the top bit of the first byte of w that is a control character, a quote or a
 // backslash, and maybe of bytes after that.
 func needsEscape(w uint64) uint64 {
-	return ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & tops
+	return ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & highBits
 }
 
-// checkRunes notes where a string has what no document has that is [event.Escaped].
-func (j *jsonText) checkRunes(s []byte) {
+// checkRunes sets needsEncoder if s contains invalid UTF-8 or a four-byte character, which the
+// [event.Escaped] form does not allow.
+func (j *jsonPrinter) checkRunes(s []byte) {
 	const startsFour = 0xf0
 	if j.mark == escapedMark && (!utf8.Valid(s) || slices.Max(s) >= startsFour) {
-		j.needsPrinter = true
+		j.needsEncoder = true
 	}
 }
 
-// quoteMark is what a string stands in, little-endian.
+// quoteMark is a string delimiter of one or two bytes, stored little-endian.
 type quoteMark struct {
 	bytes uint16
 	size  int
@@ -62,15 +63,16 @@ type quoteMark struct {
 
 var (
 	plainMark   = quoteMark{'"', 1}
-	escapedMark = quoteMark{'\\' | '"'<<8, 2} // of a document that is [event.Escaped]
+	escapedMark = quoteMark{'\\' | '"'<<8, 2} // used in [event.Escaped] documents
 )
 
 func (m quoteMark) append(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint16(dst, m.bytes)[:len(dst)+m.size]
 }
 
-// escape is quote for any string. Only what must be escaped is.
-func (j *jsonText) escape(dst, s []byte) []byte {
+// appendQuotedSlow is the general case of appendQuoted. It escapes only the characters that
+// JSON requires.
+func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 	dst = j.mark.append(dst)
 	start, all := 0, byte(0)
 	for i, c := range s {
@@ -84,7 +86,8 @@ func (j *jsonText) escape(dst, s []byte) []byte {
 	return j.mark.append(append(dst, s[start:]...))
 }
 
-// appendEscape prints a character that a string cannot hold. Twice has that escaped again.
+// appendEscape appends the escape sequence for c. If twice is true, the sequence is itself
+// escaped.
 func appendEscape(dst []byte, c byte, twice bool) []byte {
 	if dst = append(dst, '\\'); twice {
 		dst = append(dst, '\\')

@@ -185,9 +185,9 @@ func TestQuote_EveryByte(t *testing.T) {
 			text[at] = byte(c)
 			for length := range 18 {
 				for _, mark := range []quoteMark{plainMark, escapedMark} {
-					fast, slow := jsonText{mark: mark}, jsonText{mark: mark}
-					got := fast.quote(make([]byte, 1, 64), append([]byte("\x00\"\\\xff    "), text...), 8, 8+length)
-					if want := slow.escape(make([]byte, 1), text[:length]); !bytes.Equal(got, want) || fast.needsPrinter != slow.needsPrinter {
+					fast, slow := jsonPrinter{mark: mark}, jsonPrinter{mark: mark}
+					got := fast.appendQuoted(make([]byte, 1, 64), append([]byte("\x00\"\\\xff    "), text...), 8, 8+length)
+					if want := slow.appendQuotedSlow(make([]byte, 1), text[:length]); !bytes.Equal(got, want) || fast.needsEncoder != slow.needsEncoder {
 						t.Fatalf("got %q, want %q", got, want)
 					}
 				}

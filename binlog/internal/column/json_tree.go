@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// jsonNode is a value of a document that changes. It stays as it came until
-// something below it changes.
+// jsonNode is a value in a document that is being patched. It stays in binary form until a diff
+// changes one of its descendants.
 type jsonNode struct {
-	t       byte
-	raw     []byte // begins with the value; may be longer
-	open    bool   // members holds what is in it, and raw does not count
-	members []jsonMember
+	t        byte
+	raw      []byte // begins with the value; may be longer
+	expanded bool   // members holds the contents, and raw is unused
+	members  []jsonMember
 }
 
 // jsonMember is an element of an array, or a value of an object under its key.
@@ -21,7 +21,7 @@ type jsonMember struct {
 	value jsonNode
 }
 
-// newJSONNode reads a whole value: its type and its bytes.
+// newJSONNode returns the node for a type byte followed by a value.
 func newJSONNode(b []byte) (jsonNode, error) {
 	if len(b) == 0 {
 		return jsonNode{}, errJSON
@@ -32,24 +32,24 @@ func newJSONNode(b []byte) (jsonNode, error) {
 func (n *jsonNode) isObject() bool { return n.t == jsonSmallObject || n.t == jsonLargeObject }
 func (n *jsonNode) isArray() bool  { return n.t == jsonSmallArray || n.t == jsonLargeArray }
 
-// expand takes a container apart, one level deep, and claims what it used.
-func (n *jsonNode) expand(j *jsonText) error {
-	if n.open {
+// expandMembers parses one level of a container and counts its bytes against j.unclaimed.
+func (n *jsonNode) expandMembers(j *jsonPrinter) error {
+	if n.expanded {
 		return nil
 	}
 	var c jsonContainer
-	err := c.open(n.t, n.raw)
+	err := c.parseHeader(n.t, n.raw)
 	if err != nil {
 		return err
 	}
-	if err := j.claim(c.values + c.n*(1+c.width)); err != nil {
+	if err := j.claimBytes(c.values + c.n*(1+c.width)); err != nil {
 		return err
 	}
 	n.members = make([]jsonMember, c.n)
 	for i := range n.members {
 		m := &n.members[i]
 		if c.object {
-			if m.key, err = j.keyOf(&c, i); err != nil {
+			if m.key, err = j.readKey(&c, i); err != nil {
 				return err
 			}
 		}
@@ -59,14 +59,13 @@ func (n *jsonNode) expand(j *jsonText) error {
 		}
 		m.value.t, m.value.raw = t, c.b[at:]
 	}
-	n.open, n.raw = true, nil
+	n.expanded, n.raw = true, nil
 	return nil
 }
 
-// find returns where key is in an object, or belongs. Objects are sorted by the
-// length of the keys, then by their bytes.
-// Source: MySQL sql-common/json_dom.h, Json_key_comparator.
-func (n *jsonNode) find(key []byte) (int, bool) {
+// searchKey returns the index of key in an object, or the index at which to insert it. Keys are
+// sorted by length, then by bytes. Source: MySQL sql-common/json_dom.h, Json_key_comparator.
+func (n *jsonNode) searchKey(key []byte) (int, bool) {
 	return slices.BinarySearchFunc(n.members, key, func(m jsonMember, key []byte) int {
 		if c := cmp.Compare(len(m.key), len(key)); c != 0 {
 			return c
@@ -75,24 +74,24 @@ func (n *jsonNode) find(key []byte) (int, bool) {
 	})
 }
 
-// keyOf claims key i.
-func (j *jsonText) keyOf(c *jsonContainer, i int) ([]byte, error) {
+// readKey returns key i and counts its bytes against j.unclaimed.
+func (j *jsonPrinter) readKey(c *jsonContainer, i int) ([]byte, error) {
 	start, n := c.keyAt(i)
 	if start+n > len(c.b) {
 		return nil, errJSON
 	}
-	return c.b[start : start+n], j.claim(n)
+	return c.b[start : start+n], j.claimBytes(n)
 }
 
-// node prints a value, changed or not.
-func (j *jsonText) node(n *jsonNode) error {
-	if !n.open {
-		return j.value(n.t, n.raw)
+// printNode prints a node, whether expanded or still in binary form.
+func (j *jsonPrinter) printNode(n *jsonNode) error {
+	if !n.expanded {
+		return j.printValue(n.t, n.raw)
 	}
 	if j.depth++; j.depth > maxJSONDepth {
 		return errJSON
 	}
-	open, shut := brackets(n.isObject())
+	open, closing := bracketPair(n.isObject())
 	j.dst = append(j.dst, open)
 	for i := range n.members {
 		m := &n.members[i]
@@ -100,14 +99,14 @@ func (j *jsonText) node(n *jsonNode) error {
 			j.dst = append(j.dst, ',')
 		}
 		if n.isObject() {
-			j.dst = j.escape(j.dst, m.key)
+			j.dst = j.appendQuotedSlow(j.dst, m.key)
 			j.dst = append(j.dst, ':')
 		}
-		if err := j.node(&m.value); err != nil {
+		if err := j.printNode(&m.value); err != nil {
 			return err
 		}
 	}
-	j.dst = append(j.dst, shut)
+	j.dst = append(j.dst, closing)
 	j.depth--
 	return nil
 }

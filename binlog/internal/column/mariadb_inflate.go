@@ -8,17 +8,16 @@ import (
 	"io"
 )
 
-// MaxInflated bounds what a compressed event or value may inflate to: the
-// largest packet of either server.
+// MaxInflated limits the decompressed size of an event or value. It equals the maximum packet
+// size of MySQL and MariaDB.
 const MaxInflated = 1 << 30
 
 var errInflate = errors.New("a compressed value is malformed")
 
-// inflateColumn returns the value of a column with MariaDB's COMPRESSED
-// attribute. The first byte holds the method in its high half: 0 for none, 8
-// for deflate, then with bit 3 for a stream without zlib's header and the
-// number of bytes of the big-endian length that follows in bits 0 to 2.
-// Source: MariaDB sql/field_comp.cc.
+// inflateColumn decompresses a value of a MariaDB COMPRESSED column. The high four bits of the
+// first byte are the method: 0 for none, 8 for deflate. For deflate, bit 3 means that there is
+// no zlib header, and bits 0 to 2 are the size of the big-endian length that follows. Source:
+// MariaDB sql/field_comp.cc.
 func inflateColumn(b []byte) ([]byte, error) {
 	if len(b) == 0 {
 		return b, nil
@@ -37,12 +36,12 @@ func inflateColumn(b []byte) ([]byte, error) {
 	return inflateTo(b[1+n:], size, head&8 != 0)
 }
 
-// inflateTo inflates b, which must give size bytes.
-func inflateTo(b []byte, size int, bare bool) ([]byte, error) {
+// inflateTo decompresses b, which must produce exactly size bytes.
+func inflateTo(b []byte, size int, rawDeflate bool) ([]byte, error) {
 	if size > MaxInflated || size > len(b)*maxDeflateRatio {
 		return nil, errInflate
 	}
-	z, err := inflater(b, bare)
+	z, err := newInflater(b, rawDeflate)
 	if err != nil {
 		return nil, errInflate
 	}
@@ -56,12 +55,12 @@ func inflateTo(b []byte, size int, bare bool) ([]byte, error) {
 	return out, nil
 }
 
-// maxDeflateRatio is what no deflate stream exceeds, so that a damaged length
-// asks for no more memory than the event may.
+// maxDeflateRatio is the highest compression ratio of deflate. It limits the allocation for a
+// corrupt length.
 const maxDeflateRatio = 1032
 
-func inflater(b []byte, bare bool) (io.Reader, error) {
-	if bare {
+func newInflater(b []byte, rawDeflate bool) (io.Reader, error) {
+	if rawDeflate {
 		return flate.NewReader(bytes.NewReader(b)), nil
 	}
 	return zlib.NewReader(bytes.NewReader(b))

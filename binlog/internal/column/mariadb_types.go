@@ -10,21 +10,19 @@ import (
 	"cdcd/schema"
 )
 
-// MariaDB's UUID, INET4 and INET6 travel as a BINARY of their length, without
-// trailing zero bytes, in the order in which they are printed. Addresses are
-// printed here. A UUID stays the bytes of the event, since how Debezium pads
-// them is a matter of the format.
-// Source: MariaDB sql/sql_type_fixedbin.h; plugin/type_uuid/sql_type_uuid.h,
-// UUID::pack.
+// MariaDB logs UUID, INET4 and INET6 as BINARY values in display order, without trailing zero
+// bytes. Addresses are converted to text here. A UUID keeps its logged bytes, because the
+// output format reproduces Debezium's padding. Source: MariaDB sql/sql_type_fixedbin.h;
+// plugin/type_uuid/sql_type_uuid.h, UUID::pack.
 
-// fixedBytes fills dst with the value and the zero bytes it was cut of.
+// fixedBytes reads a value into dst and restores its trailing zero bytes.
 func (c *Decoder) fixedBytes(r *Cursor, dst []byte) error {
-	b, ok := c.prefixed(r)
+	b, ok := c.readPrefixed(r)
 	if !ok {
 		return ErrRowShort
 	}
 	if len(b) > len(dst) {
-		return fmt.Errorf("%w: a value of %d bytes for one of %d", errColumnType, len(b), len(dst))
+		return fmt.Errorf("%w: the value has %d bytes, but the type allows %d", errColumnType, len(b), len(dst))
 	}
 	clear(dst[copy(dst, b):])
 	return nil
@@ -37,7 +35,7 @@ func decodeInet4(c *Decoder, r *Cursor, v *event.Value) error {
 	}
 	start := len(r.scratch)
 	r.scratch = netip.AddrFrom4(b).AppendTo(r.scratch)
-	*v = event.Value{Kind: event.String, Bytes: r.kept(start)}
+	*v = event.Value{Kind: event.String, Bytes: r.scratchFrom(start)}
 	return nil
 }
 
@@ -48,7 +46,7 @@ func decodeInet6(c *Decoder, r *Cursor, v *event.Value) error {
 	}
 	start := len(r.scratch)
 	r.scratch = appendInet6(r.scratch, b[:])
-	*v = event.Value{Kind: event.String, Bytes: r.kept(start)}
+	*v = event.Value{Kind: event.String, Bytes: r.scratchFrom(start)}
 	return nil
 }
 
@@ -99,10 +97,10 @@ func isCompressed(w schema.WireColumn) bool {
 	return w.Type == schema.WireBlobCompressed || w.Type == schema.WireVarcharCompressed
 }
 
-// decodeCompressed decodes text and bytes of a column with the COMPRESSED
-// attribute. It allocates: an inflater is worth more than the value.
+// decodeCompressed decodes a COMPRESSED text or binary column. It allocates the result, which
+// costs little compared with the decompressor.
 func decodeCompressed(c *Decoder, r *Cursor, v *event.Value) error {
-	b, ok := c.prefixed(r)
+	b, ok := c.readPrefixed(r)
 	if !ok {
 		return ErrRowShort
 	}
@@ -111,7 +109,7 @@ func decodeCompressed(c *Decoder, r *Cursor, v *event.Value) error {
 		return err
 	}
 	if c.charset != nil {
-		b = c.charset.utf8(r, b)
+		b = c.charset.toUTF8(r, b)
 	}
 	*v = event.Value{Kind: c.kind, Bytes: b}
 	return nil

@@ -9,18 +9,18 @@ import (
 )
 
 // ErrMember reports an ENUM or SET value that the definition has no label for.
-var ErrMember = errors.New("the value is none of the members in the definition")
+var ErrMember = errors.New("the ENUM or SET value has no label in the table definition")
 
 func (c *Decoder) compileInt(def *schema.Column, w schema.WireColumn) {
 	c.size = map[uint8]int{schema.WireTiny: 1, schema.WireShort: 2, schema.WireInt24: 3, schema.WireLong: 4, schema.WireLongLong: 8}[w.Type]
-	c.Decode, c.simple = decodeInt, signed
+	c.Decode, c.fastPath = decodeInt, fastInt
 	if def.Unsigned || def.Zerofill {
-		c.Decode, c.simple, c.kind = decodeUint, unsigned, event.Uint
+		c.Decode, c.fastPath, c.kind = decodeUint, fastUint, event.Uint
 	}
 }
 
 func decodeInt(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(c.size)
+	n, ok := r.readLittleEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
@@ -31,7 +31,7 @@ func decodeInt(c *Decoder, r *Cursor, v *event.Value) error {
 
 // decodeUint reads an unsigned integer, or the bits of a FLOAT or DOUBLE.
 func decodeUint(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(c.size)
+	n, ok := r.readLittleEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
@@ -41,7 +41,7 @@ func decodeUint(c *Decoder, r *Cursor, v *event.Value) error {
 
 // decodeYear reads the years since 1900 in one byte; 0 is the year 0000.
 func decodeYear(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(1)
+	n, ok := r.readLittleEndian(1)
 	if !ok {
 		return ErrRowShort
 	}
@@ -57,14 +57,14 @@ func (c *Decoder) compileBit(w schema.WireColumn) error {
 	whole, left := int(w.Meta>>8), int(w.Meta&0xff)
 	c.size = whole + (left+7)/8
 	if c.size < 1 || c.size > 8 || left > 7 {
-		return fmt.Errorf("%w: BIT of %d bytes and %d bits", errColumnType, whole, left)
+		return fmt.Errorf("%w: invalid BIT size (bytes: %d, extra bits: %d)", errColumnType, whole, left)
 	}
 	c.Decode = decodeBit
 	return nil
 }
 
 func decodeBit(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(c.size)
+	n, ok := r.readBigEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
@@ -80,13 +80,13 @@ func (c *Decoder) compileMembers(def *schema.Column, w schema.WireColumn) error 
 		c.Decode, largest = decodeSet, 8
 	}
 	if c.size < 1 || c.size > largest {
-		return fmt.Errorf("%w: a value of %d bytes", errColumnType, c.size)
+		return fmt.Errorf("%w: invalid ENUM or SET value size %d", errColumnType, c.size)
 	}
 	return nil
 }
 
 func decodeEnum(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(c.size)
+	n, ok := r.readLittleEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
@@ -98,7 +98,7 @@ func decodeEnum(c *Decoder, r *Cursor, v *event.Value) error {
 }
 
 func decodeSet(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(c.size)
+	n, ok := r.readLittleEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}

@@ -8,7 +8,7 @@ import (
 	"cdcd/schema"
 )
 
-var errTemporal = errors.New("the value is no date or time")
+var errTemporal = errors.New("invalid date or time value")
 
 const (
 	microsPerSecond = 1_000_000
@@ -33,7 +33,7 @@ func (c *Decoder) compileTemporal(def *schema.Column, w schema.WireColumn) error
 		return c.compileOldTemporal(w)
 	}
 	if int(w.Meta) != c.fsp || c.fsp > 6 {
-		return fmt.Errorf("%w: %d fraction digits for %d", errColumnType, w.Meta, c.fsp)
+		return fmt.Errorf("%w: fractional seconds precision logged as %d, defined as %d", errColumnType, w.Meta, c.fsp)
 	}
 	c.size = (c.fsp + 1) / 2
 	return nil
@@ -42,15 +42,16 @@ func (c *Decoder) compileTemporal(def *schema.Column, w schema.WireColumn) error
 // fractionMicros is the microseconds in one unit of a fraction of n bytes.
 var fractionMicros = [4]uint64{0, 10_000, 100, 1}
 
-// split takes a number apart whose lowest size bytes are a fraction.
-func split(n uint64, size int) (whole, micros uint64) {
+// splitFraction splits n, whose low size bytes are fractional seconds, into its whole part and
+// microseconds.
+func splitFraction(n uint64, size int) (whole, micros uint64) {
 	bits := 8 * uint(size)
 	return n >> bits, n & (1<<bits - 1) * fractionMicros[size]
 }
 
 // decodeDate reads 15 bits of year, 4 of month, 5 of day, little-endian.
 func decodeDate(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(3)
+	n, ok := r.readLittleEndian(3)
 	if !ok {
 		return ErrRowShort
 	}
@@ -62,7 +63,7 @@ func decodeDate(_ *Decoder, r *Cursor, v *event.Value) error {
 // fraction included, is one number in two's complement.
 // Source: MySQL my_time.cc, my_time_packed_from_binary.
 func decodeTime2(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(3 + c.size)
+	n, ok := r.readBigEndian(3 + c.size)
 	if !ok {
 		return ErrRowShort
 	}
@@ -71,18 +72,18 @@ func decodeTime2(c *Decoder, r *Cursor, v *event.Value) error {
 	if negative {
 		n = -n
 	}
-	hms, micros := split(n, c.size)
+	hms, micros := splitFraction(n, c.size)
 	return setTime(v, negative, hms>>12, hms>>6&63, hms&63, micros)
 }
 
 // decodeDatetime2 reads one sign bit, always set, 17 bits of year*13+month, 5
 // of day, 5 of hour, 6 of minute, 6 of second, then the fraction, big-endian.
 func decodeDatetime2(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(5 + c.size)
+	n, ok := r.readBigEndian(5 + c.size)
 	if !ok {
 		return ErrRowShort
 	}
-	s, micros := split(n, c.size)
+	s, micros := splitFraction(n, c.size)
 	s ^= 1 << 39
 	ym := int(s >> 22)
 	return setCivil(v, event.Datetime, event.Civil{
@@ -94,16 +95,16 @@ func decodeDatetime2(c *Decoder, r *Cursor, v *event.Value) error {
 // decodeTimestamp2 reads the seconds since the epoch in 4 bytes, then the
 // fraction, big-endian.
 func decodeTimestamp2(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(4 + c.size)
+	n, ok := r.readBigEndian(4 + c.size)
 	if !ok {
 		return ErrRowShort
 	}
-	seconds, micros := split(n, c.size)
+	seconds, micros := splitFraction(n, c.size)
 	return setTimestamp(v, seconds, micros)
 }
 
-// setCivil stores a date or datetime. Days that a month does not have are kept
-// as the server stores them under sql_mode=ALLOW_INVALID_DATES.
+// setCivil stores a DATE or DATETIME. It keeps dates such as February 31, which the server
+// stores with sql_mode=ALLOW_INVALID_DATES.
 func setCivil(v *event.Value, k event.Kind, t event.Civil) error {
 	if t.Year > 9999 || t.Month > 12 || t.Day > 31 ||
 		t.Hour > 23 || t.Minute > 59 || t.Second > 59 || t.Us >= microsPerSecond {

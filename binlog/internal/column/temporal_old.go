@@ -8,33 +8,33 @@ import (
 	"cdcd/schema"
 )
 
-// The formats of columns that were created before MySQL 5.6, or by MariaDB
-// with mysql56_temporal_format=OFF. Without a fraction both write the same;
-// MariaDB's formats with one have no counterpart in MySQL, and the event does
-// not tell them apart: the column's definition does.
-// Source: MariaDB sql/field.cc, Field_time_hires and its like.
+// This file decodes temporal columns created before MySQL 5.6, or by MariaDB with
+// mysql56_temporal_format=OFF. Both servers use the same formats without fractional seconds.
+// MariaDB's fractional formats use the same type codes, so only the column definition
+// identifies them. Source: MariaDB sql/field.cc, Field_time_hires and related classes.
 
-// compileOldTemporal prepares types 7, 11 and 12.
+// compileOldTemporal sets up decoding for the old TIMESTAMP, TIME and DATETIME types (7, 11 and
+// 12).
 func (c *Decoder) compileOldTemporal(w schema.WireColumn) error {
 	if c.fsp > 6 {
-		return fmt.Errorf("%w: %d fraction digits", errColumnType, c.fsp)
+		return fmt.Errorf("%w: invalid fractional seconds precision %d", errColumnType, c.fsp)
 	}
 	hires := c.fsp > 0
 	switch w.Type {
 	case schema.WireTime:
-		c.Decode = pick(hires, decodeTimeHires, decodeTimeOld)
+		c.Decode = chooseDecoder(hires, decodeTimeHires, decodeTimeOld)
 		c.size = [7]int{3, 4, 4, 5, 5, 5, 6}[c.fsp]
 	case schema.WireDatetime:
-		c.Decode = pick(hires, decodeDatetimeHires, decodeDatetimeOld)
+		c.Decode = chooseDecoder(hires, decodeDatetimeHires, decodeDatetimeOld)
 		c.size = [7]int{8, 6, 6, 7, 7, 7, 8}[c.fsp]
 	default:
-		c.Decode = pick(hires, decodeTimestampHires, decodeTimestampOld)
+		c.Decode = chooseDecoder(hires, decodeTimestampHires, decodeTimestampOld)
 		c.size = [7]int{4, 5, 5, 6, 6, 7, 7}[c.fsp]
 	}
 	return nil
 }
 
-func pick(first bool, a, b decodeFunc) decodeFunc {
+func chooseDecoder(first bool, a, b decodeFunc) decodeFunc {
 	if first {
 		return a
 	}
@@ -43,7 +43,7 @@ func pick(first bool, a, b decodeFunc) decodeFunc {
 
 // decodeTimeOld reads the decimal number hhmmss, signed, little-endian.
 func decodeTimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(3)
+	n, ok := r.readLittleEndian(3)
 	if !ok {
 		return ErrRowShort
 	}
@@ -54,7 +54,7 @@ func decodeTimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
 
 // decodeDatetimeOld reads the decimal number yyyymmddhhmmss, little-endian.
 func decodeDatetimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(8)
+	n, ok := r.readLittleEndian(8)
 	if !ok {
 		return ErrRowShort
 	}
@@ -71,25 +71,25 @@ func decodeDatetimeOld(_ *Decoder, r *Cursor, v *event.Value) error {
 
 // decodeTimestampOld reads the seconds since the epoch, little-endian.
 func decodeTimestampOld(_ *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.little(4)
+	n, ok := r.readLittleEndian(4)
 	if !ok {
 		return ErrRowShort
 	}
 	return setTimestamp(v, n, 0)
 }
 
-// unit returns the microseconds in one unit of the last fraction digit.
-func (c *Decoder) unit() uint64 { return decimal.Powers[6-c.fsp] }
+// microsPerUnit returns the microseconds in one unit of the last fraction digit.
+func (c *Decoder) microsPerUnit() uint64 { return decimal.Powers[6-c.fsp] }
 
 // decodeTimeHires reads the time in units of the last fraction digit, shifted
 // by the largest time, big-endian.
 func decodeTimeHires(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(c.size)
+	n, ok := r.readBigEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
 	const limit = (maxTimeHours*3600 + 59*60 + 59 + 1) * microsPerSecond
-	t := int64(n-limit/c.unit()) * int64(c.unit())
+	t := int64(n-limit/c.microsPerUnit()) * int64(c.microsPerUnit())
 	s, micros := uint64(max(t, -t))/microsPerSecond, uint64(max(t, -t))%microsPerSecond
 	return setTime(v, t < 0, s/3600, s/60%60, s%60, micros)
 }
@@ -97,11 +97,11 @@ func decodeTimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 // decodeDatetimeHires reads year, month, day, hour, minute, second and
 // fraction as digits of a number of bases 13, 32, 24, 60, 60, big-endian.
 func decodeDatetimeHires(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(c.size)
+	n, ok := r.readBigEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
-	perSecond := microsPerSecond / c.unit()
+	perSecond := microsPerSecond / c.microsPerUnit()
 	s, fraction := n/perSecond, n%perSecond
 	if s >= 10000*13*32*86400 {
 		return errTemporal
@@ -109,17 +109,17 @@ func decodeDatetimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	days, clock := int(s/86400), int(s%86400)
 	return setCivil(v, event.Datetime, event.Civil{
 		Year: days / 32 / 13, Month: days / 32 % 13, Day: days % 32,
-		Hour: clock / 3600, Minute: clock / 60 % 60, Second: clock % 60, Us: int(fraction * c.unit()),
+		Hour: clock / 3600, Minute: clock / 60 % 60, Second: clock % 60, Us: int(fraction * c.microsPerUnit()),
 	})
 }
 
 // decodeTimestampHires reads the seconds since the epoch in 4 bytes, then the
 // fraction in units of its last digit, big-endian.
 func decodeTimestampHires(c *Decoder, r *Cursor, v *event.Value) error {
-	n, ok := r.big(c.size)
+	n, ok := r.readBigEndian(c.size)
 	if !ok {
 		return ErrRowShort
 	}
 	bits := 8 * uint(c.size-4)
-	return setTimestamp(v, n>>bits, n&(1<<bits-1)*c.unit())
+	return setTimestamp(v, n>>bits, n&(1<<bits-1)*c.microsPerUnit())
 }

@@ -6,11 +6,11 @@ import (
 	"math/bits"
 )
 
-// ErrTruncated says that an event ends before the fields it must have.
+// ErrTruncated means that an event is too short for its required fields.
 var ErrTruncated = errors.New("event is truncated")
 
-// Reader reads little-endian fields from an event body. Reads past the end
-// give zeros and set Err, so that a decoder checks once, at its end.
+// Reader reads little-endian fields from an event body. Reads past the end return zero and set
+// Err, so a decoder needs only one error check.
 type Reader struct {
 	Data []byte // the unread bytes
 	Err  error
@@ -82,8 +82,8 @@ func (f *Reader) Packed() uint64 {
 // Rest returns the unread bytes.
 func (f *Reader) Rest() []byte { return f.Bytes(len(f.Data)) }
 
-// PackedLen reads a length; one that cannot be is given as -1, which no read
-// satisfies.
+// PackedLen reads a length-encoded size. If the size exceeds the remaining data, it returns -1,
+// which makes [Reader.Bytes] fail.
 func (f *Reader) PackedLen() int {
 	if n := f.Packed(); n <= uint64(len(f.Data)) {
 		return int(n)
@@ -91,8 +91,8 @@ func (f *Reader) PackedLen() int {
 	return -1
 }
 
-// Serial reads a number of mysql::serialization: as many bytes follow the first
-// as its low end has ones.
+// Serial reads a mysql::serialization varint. The number of trailing one bits in the first byte
+// is the number of bytes that follow.
 func (f *Reader) Serial() uint64 {
 	if len(f.Data) == 0 {
 		f.Err = ErrTruncated

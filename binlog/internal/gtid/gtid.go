@@ -9,13 +9,13 @@ import (
 	"cdcd/event"
 )
 
-// ErrMalformed says that a stored or configured GTID set cannot be read.
+// ErrMalformed means that a stored or configured GTID set cannot be parsed.
 var ErrMalformed = errors.New("GTID set is malformed")
 
 // ID is the id of one transaction: *MySQL or MariaDB.
 type ID interface {
 	String() string
-	// Source names who wrote the transaction, as binlog.Config.Sources is asked.
+	// Source identifies the originating server, in the form passed to binlog.Config.Sources.
 	Source() string
 }
 
@@ -26,8 +26,8 @@ type Set interface {
 	Add(g ID) Set
 }
 
-// ParseSet reads what GTIDSet.String wrote, or what the server's
-// gtid_executed or gtid_binlog_pos prints.
+// ParseSet parses the output of GTIDSet.String, or the value of gtid_executed or
+// gtid_binlog_pos.
 func ParseSet(flavor event.Flavor, text string) (Set, error) {
 	if flavor == event.MariaDB {
 		return ParseMariaDBSet(text)
@@ -36,32 +36,32 @@ func ParseSet(flavor event.Flavor, text string) (Set, error) {
 }
 
 // Malformed returns an ErrMalformed that quotes text.
-func Malformed(text, why string) error { return fmt.Errorf("%w: %q %s", ErrMalformed, text, why) }
+func Malformed(text, reason string) error { return fmt.Errorf("%w: %q %s", ErrMalformed, text, reason) }
 
-// allocBatch is the number of sets or strings in one allocation. One allocation for each would
-// cost a small transaction more than its rows.
+// allocBatch is the number of sets or strings allocated together. For small transactions,
+// separate allocations would cost more than processing the rows.
 const allocBatch = 16
 
 // Printer formats a sequence of GTIDs with few allocations. The zero value is ready to use.
 type Printer struct {
 	texts strings.Builder
 
-	last   []byte // the text of the last GTID
-	origin SID    // the origin of the last MySQL GTID
-	number int    // where its number begins; 0 where that is not known
+	last      []byte // the text of the last GTID
+	origin    SID    // the origin of the last MySQL GTID
+	prefixLen int    // length of last without its transaction number; 0 before first use
 }
 
-// Text is id.String().
+// Text returns the same string as id.String.
 func (p *Printer) Text(id ID) string {
 	g, ok := id.(*MySQL)
 	if !ok {
 		return id.String()
 	}
-	if p.number == 0 || g.SID != p.origin {
+	if p.prefixLen == 0 || g.SID != p.origin {
 		p.last, p.origin = g.SID.appendPrefix(p.last[:0]), g.SID
-		p.number = len(p.last)
+		p.prefixLen = len(p.last)
 	}
-	p.last = digits.AppendUint(p.last[:p.number], g.GNO)
+	p.last = digits.AppendUint(p.last[:p.prefixLen], g.GNO)
 	if p.texts.Cap()-p.texts.Len() < len(p.last) {
 		p.texts.Reset()
 		p.texts.Grow(allocBatch * len(p.last))

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// MariaDB is domain-server-sequence.
+// MariaDB is a MariaDB GTID, written as domain-server-sequence.
 type MariaDB struct {
 	Domain, Server uint32
 	Seq            uint64
@@ -30,9 +30,9 @@ type MariaDBSet []MariaDB
 var _ Set = MariaDBSet(nil)
 
 // Add implements [Set].
-func (s MariaDBSet) Add(g ID) Set { return s.put(g.(MariaDB)) }
+func (s MariaDBSet) Add(g ID) Set { return s.withGTID(g.(MariaDB)) }
 
-func (s MariaDBSet) put(g MariaDB) MariaDBSet {
+func (s MariaDBSet) withGTID(g MariaDB) MariaDBSet {
 	i, found := slices.BinarySearchFunc(s, g.Domain, func(e MariaDB, d uint32) int { return cmp.Compare(e.Domain, d) })
 	if found {
 		out := slices.Clone(s)
@@ -61,9 +61,9 @@ func ParseMariaDBSet(text string) (MariaDBSet, error) {
 		}
 		g, ok := ParseMariaDB(part)
 		if !ok {
-			return nil, Malformed(part, "is not domain-server-sequence")
+			return nil, Malformed(part, "is not in the form domain-server-sequence")
 		}
-		s = s.put(g)
+		s = s.withGTID(g)
 	}
 	return s, nil
 }

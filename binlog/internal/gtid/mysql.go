@@ -21,7 +21,7 @@ func (s SID) compare(o SID) int {
 	return cmp.Compare(s.Tag, o.Tag)
 }
 
-// MySQL is uuid:gno or uuid:tag:gno.
+// MySQL is a MySQL GTID, written as uuid:gno or uuid:tag:gno.
 type MySQL struct {
 	SID SID
 	GNO uint64
@@ -32,7 +32,7 @@ func (g *MySQL) String() string {
 	return string(strconv.AppendUint(g.SID.appendPrefix(make([]byte, 0, 64)), g.GNO, 10))
 }
 
-// appendPrefix appends what stands before the number of a GTID.
+// appendPrefix appends "uuid:" or "uuid:tag:".
 func (s SID) appendPrefix(b []byte) []byte {
 	b = append(appendUUID(b, s.UUID), ':')
 	if s.Tag != "" {
@@ -42,10 +42,10 @@ func (s SID) appendPrefix(b []byte) []byte {
 }
 
 // Source returns the server uuid.
-func (g *MySQL) Source() string { return g.SID.source() }
+func (g *MySQL) Source() string { return g.SID.serverUUID() }
 
-// source is the server uuid, whatever the tag is.
-func (s SID) source() string { return string(appendUUID(nil, s.UUID)) }
+// serverUUID returns the UUID without the tag.
+func (s SID) serverUUID() string { return string(appendUUID(nil, s.UUID)) }
 
 func appendUUID(b []byte, u [16]byte) []byte {
 	b = append(hex.AppendEncode(b, u[:4]), '-')
@@ -55,7 +55,7 @@ func appendUUID(b []byte, u [16]byte) []byte {
 	return hex.AppendEncode(b, u[10:])
 }
 
-// interval is first to last, both included.
+// interval is an inclusive range of transaction numbers.
 type interval struct{ first, last uint64 }
 
 // sidIntervals is one origin's transactions: sorted, disjoint, not adjacent.
@@ -64,15 +64,14 @@ type sidIntervals struct {
 	intervals []interval
 }
 
-// MySQLSet is an immutable set of MySQL GTIDs. Transactions of one origin
-// mostly arrive in order, so the last interval of one origin is kept apart:
-// extending it copies three words, not the set. That is done for several
-// transactions in advance.
+// MySQLSet is an immutable set of MySQL GTIDs. Transactions from one origin usually arrive in
+// order, so the end of one "hot" interval is stored separately. Extending it copies three words
+// instead of the whole set, and the sets for the next few transactions are built in advance.
 type MySQLSet struct {
 	sids []sidIntervals // sorted by sid; never changed once shared
-	hot  int            // index into sids whose last interval really ends at end
-	end  uint64         // 0 when there is no hot interval
-	next *MySQLSet      // with end + 1; nil where it was not made yet
+	hot  int            // index in sids of the origin whose last interval is hot
+	end  uint64         // overrides the hot interval's end; 0 if there is no hot interval
+	next *MySQLSet      // the prebuilt set that ends at end+1, or nil
 }
 
 var _ Set = (*MySQLSet)(nil)
@@ -82,7 +81,7 @@ func (s *MySQLSet) Add(g ID) Set {
 	m := g.(*MySQL)
 	switch {
 	case s.end == 0 || s.end+1 != m.GNO || s.sids[s.hot].sid != m.SID:
-		return s.rebase(*m)
+		return s.rebuildWith(*m)
 	case s.next != nil:
 		return s.next
 	}
@@ -95,8 +94,9 @@ func (s *MySQLSet) Add(g ID) Set {
 	return next
 }
 
-// rebase folds the hot interval back, inserts g and makes its interval hot.
-func (s *MySQLSet) rebase(g MySQL) *MySQLSet {
+// rebuildWith returns a copy of s that contains g. The last interval of g's origin becomes the
+// hot one.
+func (s *MySQLSet) rebuildWith(g MySQL) *MySQLSet {
 	sids := slices.Clone(s.sids)
 	if s.end != 0 {
 		iv := slices.Clone(sids[s.hot].intervals)
@@ -192,7 +192,7 @@ func (s *MySQLSet) parseOrigin(part string) error {
 		}
 		v, ok := parseInterval(field)
 		if !ok {
-			return Malformed(part, "holds an interval that is not a number or a range")
+			return Malformed(part, "contains an interval that is not a number or a range")
 		}
 		s.insert(key, v)
 		n++
@@ -216,7 +216,7 @@ func searchSID(sids []sidIntervals, key SID) (i int, found bool) {
 	return slices.BinarySearchFunc(sids, key, func(e sidIntervals, k SID) int { return e.sid.compare(k) })
 }
 
-// Without returns the set less the GTIDs of o.
+// Without returns the GTIDs of s that are not in o.
 func (s *MySQLSet) Without(o *MySQLSet) *MySQLSet {
 	out := &MySQLSet{}
 	for i, e := range s.sids {
@@ -238,7 +238,7 @@ func (s *MySQLSet) Without(o *MySQLSet) *MySQLSet {
 	return out
 }
 
-// cutInterval returns sorted intervals without what lies in n.
+// cutInterval returns the sorted intervals with the range n removed.
 func cutInterval(in []interval, n interval) []interval {
 	var out []interval
 	for _, v := range in {
@@ -281,12 +281,12 @@ func parseUUID(s string, u *[16]byte) bool {
 	return err == nil && copy(u[:], b) == 16 && len(b) == 16
 }
 
-// Divide returns the parts of the set whose sources matter, and do not. Neither is
-// shared.
-func (s *MySQLSet) Divide(matters func(source string) bool) (yes, no *MySQLSet) {
+// Divide partitions the set by whether match accepts each source. The results share no memory
+// with s.
+func (s *MySQLSet) Divide(match func(source string) bool) (yes, no *MySQLSet) {
 	yes, no = &MySQLSet{}, &MySQLSet{}
 	for _, e := range s.Without(yes).sids {
-		if matters(e.sid.source()) {
+		if match(e.sid.serverUUID()) {
 			yes.sids = append(yes.sids, e)
 		} else {
 			no.sids = append(no.sids, e)

@@ -8,7 +8,8 @@ import (
 // Empty reports whether the set contains no GTID.
 func (s *MySQLSet) Empty() bool { return len(s.sids) == 0 }
 
-// Continues reports whether every source of s is in earlier too, with lower numbers only.
+// Continues reports whether earlier contains every source of s, and its numbers for that source
+// all precede those in s.
 func (s *MySQLSet) Continues(earlier *MySQLSet) bool {
 	for _, e := range s.sids {
 		i := slices.IndexFunc(earlier.sids, func(o sidIntervals) bool { return o.sid == e.sid })
@@ -23,10 +24,10 @@ func (s *MySQLSet) Continues(earlier *MySQLSet) bool {
 }
 
 // Includes reports whether the set contains every GTID of o, which must not be a result of Add.
-func (s *MySQLSet) Includes(o *MySQLSet) bool { return len(o.Without(s.plain()).sids) == 0 }
+func (s *MySQLSet) Includes(o *MySQLSet) bool { return len(o.Without(s.flattenHot()).sids) == 0 }
 
-// plain is the set with its hot interval folded back.
-func (s *MySQLSet) plain() *MySQLSet {
+// flattenHot returns an equal set that has no hot interval.
+func (s *MySQLSet) flattenHot() *MySQLSet {
 	if s.end == 0 {
 		return s
 	}
@@ -46,7 +47,7 @@ func (s *MySQLSet) Contains(g *MySQL) bool {
 
 // HasSource reports whether the set contains a GTID of a server.
 func (s *MySQLSet) HasSource(uuid string) bool {
-	return slices.ContainsFunc(s.sids, func(e sidIntervals) bool { return e.sid.source() == uuid })
+	return slices.ContainsFunc(s.sids, func(e sidIntervals) bool { return e.sid.serverUUID() == uuid })
 }
 
 // StartsBefore reports whether the GTIDs of a server start at a lower number in s than in o.
@@ -54,6 +55,6 @@ func (s *MySQLSet) HasSource(uuid string) bool {
 func (s *MySQLSet) StartsBefore(o *MySQLSet, uuid string) bool {
 	return slices.ContainsFunc(o.sids, func(e sidIntervals) bool {
 		i, found := searchSID(s.sids, e.sid)
-		return found && e.sid.source() == uuid && s.sids[i].intervals[0].first < e.intervals[0].first
+		return found && e.sid.serverUUID() == uuid && s.sids[i].intervals[0].first < e.intervals[0].first
 	})
 }

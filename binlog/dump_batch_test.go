@@ -19,8 +19,8 @@ import (
 func dumpOf(t *testing.T, raws [][]byte, pieces func(io.Reader) io.Reader) *dumpStream {
 	t.Helper()
 	near, far := net.Pipe()
-	s := &dumpStream{conn: &dumpConn{Conn: near, by: time.Now()}, packets: mysqlpacket.NewReader(pieces(bytes.NewReader(dumpPackets(raws))), 1, dumpOptions(maxReadBuffer))}
-	s.conn.watch(t.Context())
+	s := &dumpStream{conn: &dumpConn{Conn: near, deadline: time.Now()}, packets: mysqlpacket.NewReader(pieces(bytes.NewReader(dumpPackets(raws))), 1, dumpOptions(maxReadBuffer))}
+	s.conn.watchContext(t.Context())
 	t.Cleanup(func() { _, _ = s.Close(), far.Close() })
 	return s
 }
@@ -100,9 +100,9 @@ func TestDump_FramingErrors(t *testing.T) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
-	f(nil, 1, true, "connection lost: the server has closed it")
+	f(nil, 1, true, "connection lost: closed by the server")
 	f(packetsOf([]byte("a")), 2, true, "connection lost: packet 1 came in place of 2")
-	f(packetsOf(make([]byte, mysqlpacket.MaxPayload)), 1, false, "the server cannot send its binlog: it sends an event of more than 1073741824 bytes")
+	f(packetsOf(make([]byte, mysqlpacket.MaxPayload)), 1, false, "the server cannot send its binlog: an event exceeds the limit of 1073741824 bytes")
 }
 
 // packetsOf writes messages as a server does.

@@ -15,28 +15,28 @@ import (
 )
 
 // stored puts a branch of n rows events of size bytes into the hold.
-func (h *hold) stored(t testing.TB, x xid, n, size int) {
+func (h *xaBuffer) stored(t testing.TB, x xid, n, size int) {
 	t.Helper()
-	h.begin(&event.Txn{})
+	h.beginBranch(&event.Txn{})
 	for i := range n {
-		if err := h.add(heldOf(x, i, size)); err != nil {
+		if err := h.addRows(heldOf(x, i, size)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	h.keep(x, h.take())
+	h.storePrepared(x, h.detachCurrent())
 }
 
-func heldOf(x xid, i, size int) heldRows {
-	return heldRows{
-		header: &header{Type: typeWriteRows, Timestamp: 5, ServerID: 6}, postHeader: 10, start: uint64(i), binding: &binding{},
+func heldOf(x xid, i, size int) rawRows {
+	return rawRows{
+		header: &header{Type: typeWriteRows, Timestamp: 5, ServerID: 6}, postHeader: 10, start: uint64(i), binding: &tableBinding{},
 		origin: origin{query: fmt.Sprintf("%s %d", x, i), tags: []string{"", string(x)}[:i%2*2]}, body: bytes.Repeat([]byte{byte(i)}, size),
 	}
 }
 
 // intact checks that the branch gives back what was put in.
-func (h *hold) intact(t testing.TB, x xid, n, size int) {
+func (h *xaBuffer) intact(t testing.TB, x xid, n, size int) {
 	t.Helper()
-	r := h.records(h.branches[x])
+	r := h.openBranch(h.branches[x])
 	for i := range n {
 		got, err := r.next()
 		want := heldOf(x, i, size)
@@ -54,16 +54,16 @@ func (h *hold) intact(t testing.TB, x xid, n, size int) {
 // came after it, and what is moved is read as it was.
 func TestHold_Compacts(t *testing.T) {
 	dir := t.TempDir()
-	h := newHold(5000, dir)
+	h := newXABuffer(5000, dir)
 	h.stored(t, "small", 3, 100)
 	h.stored(t, "stays", 4, 2000)
 	const large = 24 << 20
 	for i := range 6 {
 		h.stored(t, xid(fmt.Sprint("a", i)), 1, large)
 		h.stored(t, xid(fmt.Sprint("b", i)), 2, 3000)
-		h.drop(xid(fmt.Sprint("a", i)))
+		h.dropBranch(xid(fmt.Sprint("a", i)))
 		if i > 0 {
-			h.drop(xid(fmt.Sprint("b", i-1)))
+			h.dropBranch(xid(fmt.Sprint("b", i-1)))
 		}
 		if size := spillSize(t, h); size > minCompact+2*large {
 			t.Fatalf("the file has %d bytes", size)
@@ -72,12 +72,12 @@ func TestHold_Compacts(t *testing.T) {
 	h.intact(t, "small", 3, 100)
 	h.intact(t, "stays", 4, 2000)
 	h.intact(t, "b5", 2, 3000)
-	h.drop("stays")
-	h.drop("b5")
+	h.dropBranch("stays")
+	h.dropBranch("b5")
 	if size := spillSize(t, h); size != 0 {
 		t.Errorf("nothing is spilled, and the file has %d bytes", size)
 	}
-	if h.drop("small"); h.memory != 0 {
+	if h.dropBranch("small"); h.memory != 0 {
 		t.Errorf("nothing is held, and it takes %d bytes", h.memory)
 	}
 	if err := h.close(); err != nil {
@@ -88,7 +88,7 @@ func TestHold_Compacts(t *testing.T) {
 	}
 }
 
-func spillSize(t testing.TB, h *hold) int64 {
+func spillSize(t testing.TB, h *xaBuffer) int64 {
 	t.Helper()
 	info, err := h.spill.file.Stat()
 	if err != nil {
@@ -107,7 +107,7 @@ func TestHold_Named(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := spill{file: f, named: true}
+	s := spillFile{file: f, removeOnClose: true}
 	if err := s.close(); err != nil {
 		t.Error(err)
 	}
@@ -119,21 +119,21 @@ func TestHold_Named(t *testing.T) {
 // TestHold_NoSpace: the error names the folder, and trying again does not mend
 // it.
 func TestHold_NoSpace(t *testing.T) {
-	f := func(what string, h *hold, folder string) {
+	f := func(what string, h *xaBuffer, folder string) {
 		t.Helper()
-		h.begin(&event.Txn{})
-		err := h.add(heldOf("x", 0, 100))
+		h.beginBranch(&event.Txn{})
+		err := h.addRows(heldOf("x", 0, 100))
 		if !errors.Is(err, ErrSpill) || Retryable(err) || !strings.Contains(err.Error(), folder) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	folder := filepath.Join(t.TempDir(), "gone")
-	f("no folder", newHold(1, folder), folder)
+	f("no folder", newXABuffer(1, folder), folder)
 	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)
 	if err != nil {
 		t.Skipf("the system has no device that is always full: %v", err)
 	}
-	h := newHold(1, folder)
+	h := newXABuffer(1, folder)
 	h.spill.file = full
 	f("full disk", h, folder)
 	if err := h.close(); err != nil {
@@ -143,20 +143,20 @@ func TestHold_NoSpace(t *testing.T) {
 
 // TestHold_Aborts: a group that breaks off leaves nothing.
 func TestHold_Aborts(t *testing.T) {
-	h := newHold(300, t.TempDir())
+	h := newXABuffer(300, t.TempDir())
 	h.stored(t, "a", 2, 100)
 	for range 3 {
-		h.begin(&event.Txn{})
-		if err := h.add(heldOf("x", 0, 500)); err != nil {
+		h.beginBranch(&event.Txn{})
+		if err := h.addRows(heldOf("x", 0, 500)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	h.retain([]event.Branch{{XID: "a"}})
+	h.retainOnly([]event.Branch{{XID: "a"}})
 	if h.current != nil || len(h.spill.extents) != 0 || h.memory == 0 {
 		t.Errorf("held: %+v", h)
 	}
 	h.intact(t, "a", 2, 100)
-	if h.retain(nil); h.memory != 0 || len(h.branches) != 0 {
+	if h.retainOnly(nil); h.memory != 0 || len(h.branches) != 0 {
 		t.Errorf("held: %+v", h)
 	}
 	if err := h.close(); err != nil {

@@ -35,7 +35,7 @@ func TestReader_Pieces(t *testing.T) {
 
 	f := func(what string, h *history) {
 		t.Helper()
-		if _, err := of(h).run(t); !errors.Is(err, errPieces) {
+		if _, err := of(h).run(t); !errors.Is(err, errFragments) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

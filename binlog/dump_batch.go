@@ -1,0 +1,39 @@
+package binlog
+
+import (
+	"hash/crc32"
+
+	"cdcd/internal/mysqlpacket"
+)
+
+// eventPrefixSize is the size of the packet header and OK byte that precede each event in a
+// dump.
+const eventPrefixSize = mysqlpacket.HeaderSize + 1
+
+// eventBatch holds consecutive events in the packet buffer. Their checksums are verified in one
+// pass, because for a small event, starting and finishing a CRC costs three times as much as
+// processing the bytes.
+type eventBatch struct {
+	buf    []byte      // from the first event's prefix to the end of the last event
+	events [128][]byte // slices of buf
+	count  int
+}
+
+// The CRC-32 of any data followed by its own CRC-32 is crcResidue. Appending crcReset then
+// returns the CRC to its initial state. With each event prefix replaced by crcReset, the CRC of
+// a batch equals that of its last event. It detects a corrupt event as reliably as the event's
+// own CRC would.
+const (
+	crcResidue = 0x2144df1c
+	crcReset   = "\x00\x80\xfd\xfb\xab"
+)
+
+// verifyChecksums reports whether the batch is non-empty and all its checksums are correct.
+func (r *eventBatch) verifyChecksums() bool {
+	at := 0
+	for _, raw := range r.events[:r.count] {
+		copy(r.buf[at:][:eventPrefixSize], crcReset)
+		at += eventPrefixSize + len(raw)
+	}
+	return r.count > 0 && crc32.ChecksumIEEE(r.buf[eventPrefixSize:]) == crcResidue
+}

@@ -1,0 +1,73 @@
+package binlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"cdcd/binlog/internal/fields"
+)
+
+// fragmentedEvent reassembles a rows event that the server split into fragments (MariaDB 12.3,
+// binlog_row_event_fragment_threshold).
+type fragmentedEvent struct {
+	count, read uint32
+	size        int
+	raw         []byte // the event, with its own header
+	start       uint64 // offset of the first fragment
+}
+
+var errFragments = errors.New("incomplete or invalid fragmented rows event")
+
+// onFragment handles PARTIAL_ROW_DATA_EVENT. Its fields are the fragment count, the fragment
+// number, flags, the total event size (first fragment only) and the data. Source: MariaDB
+// documentation, "PARTIAL_ROW_DATA_EVENT".
+func (r *reader) onFragment(start uint64, body []byte) error {
+	const sizeFollows = 1
+	f := fields.Reader{Data: body}
+	count, number, flags := f.U32(), f.U32(), f.U8()
+	if number == 1 && r.fragments == nil && flags&sizeFollows != 0 {
+		size := f.U64()
+		if size < headerSize || size > math.MaxUint32 {
+			return fmt.Errorf("%w: declared size is %d", errFragments, size)
+		}
+		r.fragments = &fragmentedEvent{count: count, size: int(size), start: start}
+	}
+	part := f.Rest()
+	p := r.fragments
+	if f.Err != nil || p == nil || count != p.count || number != p.read+1 || number > count || len(part) > p.size-len(p.raw) {
+		return errFragments
+	}
+	p.raw = append(p.raw, part...)
+	if p.read = number; number < count {
+		return nil
+	}
+	r.fragments = nil
+	return r.onReassembled(p)
+}
+
+// onReassembled handles a fully reassembled event. The size in its header may include a
+// checksum, although only the fragments have one.
+func (r *reader) onReassembled(p *fragmentedEvent) error {
+	if len(p.raw) != p.size {
+		return errFragments
+	}
+	if declared := binary.LittleEndian.Uint32(p.raw[9:]); uint64(declared) == uint64(p.size)+4 {
+		binary.LittleEndian.PutUint32(p.raw[9:], uint32(p.size))
+	}
+	h := new(header)
+	if err := h.parse(p.raw); err != nil {
+		return err
+	}
+	if rowsEvents[h.Type].op == 0 {
+		return fmt.Errorf("%w: unexpected event type %d", errFragments, h.Type)
+	}
+	return r.handleEvent(h, p.start, p.raw[headerSize:])
+}
+
+// interruptsFragments reports whether events of type t are invalid between two fragments.
+func (t eventType) interruptsFragments() bool {
+	return !slices.Contains([]eventType{typeMariaPartialRows, typeFormatDescription, typeRotate, typeHeartbeat, typeHeartbeatV2}, t)
+}

@@ -1,0 +1,65 @@
+package binlog
+
+import (
+	"errors"
+	"fmt"
+
+	"cdcd/binlog/internal/column"
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// UnreadError means that schema tracking failed in a transaction: a DDL statement could not be
+// applied, or rows have no matching table definition. It is wrapped with the position.
+type UnreadError struct {
+	Group  string           // the transaction's Txn.ID
+	Before event.Position   // the position at which the transaction begins
+	Table  schema.ID        // the table that the rows belong to
+	Map    *schema.TableMap // the table map of the rows; nil for DDL
+	Err    error
+}
+
+// Error returns the message of the underlying error.
+func (e *UnreadError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the underlying error.
+func (e *UnreadError) Unwrap() error { return e.Err }
+
+// wrapSchemaError wraps a schema tracker error with the position at which a table definition is
+// needed.
+func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) error {
+	e := &UnreadError{Table: id, Map: m, Err: err}
+	if r.txn == nil {
+		return e
+	}
+	e.Group = r.txn.ID()
+	e.Before = event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server, File: r.txn.File, Offset: r.txn.Pos}
+	if r.gtids != nil {
+		e.Before.GTIDs = r.gtids
+	}
+	return e
+}
+
+// classifyError returns an [UnreadError] for an ENUM or SET value that has no label in the
+// table definition: a label was added outside the binlog, which the table map does not show.
+// Any other decoding error is reported as [event.ErrDamaged].
+func (r *rowsReader) classifyError(err error) error {
+	if r.txn == nil || !errors.Is(err, column.ErrMember) {
+		return fmt.Errorf("%w: %w", event.ErrDamaged, err)
+	}
+	e := r.plan.mismatch
+	e.Group, e.Before.File, e.Before.Offset = r.txn.ID(), r.txn.File, r.txn.Pos
+	e.Err = fmt.Errorf("%w: %w", schema.ErrMismatch, err)
+	return &e
+}
+
+// adoptDefinition yields a schema change if a table definition was supplied to take effect at
+// this transaction.
+func (r *reader) adoptDefinition(id schema.ID) {
+	if r.txn == nil {
+		return
+	}
+	if changes := r.cfg.tables.Adopt(r.txn, id); len(changes) > 0 {
+		r.yield(event.DDL{Meta: event.Meta{Txn: r.txn, File: r.txn.File, Pos: r.txn.Pos}, Changes: changes})
+	}
+}

@@ -1,0 +1,144 @@
+package binlog
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+)
+
+// ErrSpill means that the rows of an unresolved XA branch could not be buffered on disk.
+var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the spill directory or use another one")
+
+// spillFile stores the branches that do not fit in memory. The file is created on first use and
+// is readable only by its owner. It is unlinked immediately if the operating system allows
+// that, so it does not outlive the process. After a crash, the branches are reread from the
+// binlog.
+type spillFile struct {
+	dir           string
+	file          *os.File
+	removeOnClose bool // the file could not be unlinked while open
+	extents       []*extent
+}
+
+// extent is a branch's part of the file.
+type extent struct{ start, length int64 }
+
+func (e *extent) end() int64 { return e.start + e.length }
+
+// newExtent adds an empty extent at the end of the file. Only the last extent may grow.
+func (s *spillFile) newExtent() (*extent, error) {
+	if s.file == nil {
+		if err := s.create(); err != nil {
+			return nil, err
+		}
+	}
+	e := &extent{start: s.end()}
+	s.extents = append(s.extents, e)
+	return e, nil
+}
+
+func (s *spillFile) end() int64 {
+	if len(s.extents) == 0 {
+		return 0
+	}
+	return s.extents[len(s.extents)-1].end()
+}
+
+func (s *spillFile) create() error {
+	f, err := os.CreateTemp(s.dir, "cdcd-held-*")
+	if err != nil {
+		return s.wrapError(err)
+	}
+	s.file, s.removeOnClose = f, os.Remove(f.Name()) != nil
+	return nil
+}
+
+// wrapError returns an ErrSpill. It does not wrap err, because some file errors would be
+// mistaken for a lost connection.
+func (s *spillFile) wrapError(err error) error {
+	return fmt.Errorf("directory %s: %w (%v)", cmp.Or(s.dir, os.TempDir()), ErrSpill, err) //nolint:errorlint // see above
+}
+
+func (s *spillFile) append(e *extent, parts ...[]byte) error {
+	for _, p := range parts {
+		if _, err := s.file.WriteAt(p, e.end()); err != nil {
+			return s.wrapError(err)
+		}
+		e.length += int64(len(p))
+	}
+	return nil
+}
+
+// truncateExtent shortens e, which must be the last extent.
+func (s *spillFile) truncateExtent(e *extent, length int64) { e.length = length }
+
+const spillReadAhead = 256 << 10
+
+func (s *spillFile) openExtent(e *extent) io.Reader {
+	return bufio.NewReaderSize(io.NewSectionReader(s.file, e.start, e.length), spillReadAhead)
+}
+
+// minCompact is the minimum number of unused bytes before the file is compacted.
+const minCompact = 64 << 20
+
+// freeExtent removes an extent, and truncates or compacts the file. If that fails, the next
+// call retries.
+func (s *spillFile) freeExtent(e *extent) {
+	if e == nil {
+		return
+	}
+	s.extents = slices.DeleteFunc(s.extents, func(x *extent) bool { return x == e })
+	used := int64(0)
+	for _, x := range s.extents {
+		used += x.length
+	}
+	if s.end() > 2*used+minCompact {
+		_ = s.compact()
+		return
+	}
+	_ = s.file.Truncate(s.end())
+}
+
+// compact copies the extents to a new file. If that fails, the old file stays in use.
+func (s *spillFile) compact() error {
+	packed := spillFile{dir: s.dir}
+	for _, e := range s.extents {
+		if err := packed.copyExtent(s, e); err != nil {
+			return errors.Join(err, packed.close())
+		}
+	}
+	err := s.close()
+	for i, e := range s.extents {
+		*e = *packed.extents[i]
+	}
+	packed.extents = s.extents
+	*s = packed
+	return err
+}
+
+func (s *spillFile) copyExtent(from *spillFile, e *extent) error {
+	to, err := s.newExtent()
+	if err != nil {
+		return err
+	}
+	to.length, err = io.Copy(io.NewOffsetWriter(s.file, to.start), io.NewSectionReader(from.file, e.start, e.length))
+	return err
+}
+
+// close removes the file.
+func (s *spillFile) close() error {
+	f := s.file
+	if f == nil {
+		return nil
+	}
+	s.file = nil
+	err := f.Close()
+	if s.removeOnClose {
+		err = errors.Join(err, os.Remove(f.Name()))
+	}
+	return err
+}
