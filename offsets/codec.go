@@ -12,35 +12,35 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// A frame is how commands and snapshots are stored:
+// Commands and snapshots are stored as frames:
 //
-//	byte 0     version of the format
+//	byte 0     format version
 //	byte 1     kind
 //	bytes 2-5  CRC-32C of bytes 0 and 1 and the body, big-endian
 //	the rest   body, JSON
 //
-// What a new field means must not depend on the reader, so an unknown one is an
-// error: adding one takes a new version. Version 1 had snapshots without the
-// offsets' writers, version 2 knew no nodes and no placements. Version 4 is 3 with a
-// body that is compressed (s2): a copy of thousands of tables names those that are left
-// in each mirrored offset, and the logs of all nodes keep a thousand of them.
+// All nodes must interpret a frame identically, so an unknown field is an error and a new field
+// needs a new version. Version 1 snapshots lacked the session that wrote each offset. Version 2
+// lacked nodes and placements. Version 4 is version 3 with an s2-compressed body: during a
+// snapshot of thousands of tables, each mirrored offset lists the remaining tables, and every
+// node's log retains a thousand offsets.
 //
-// What needs a [Level] above the first has that level plus 3 for its version, and a body
-// that is compressed: a release that does not know the level says so.
+// A frame that needs a [Level] above 1 has version level+3 and a compressed body, so a release
+// that does not support the level reports an unknown version.
 const (
-	frameVersion = 3
-	framePacked  = 4
-	frameLeveled = 3 // plus a level above the first
-	frameNewest  = frameLeveled + byte(Newest)
-	frameHeader  = 6
+	frameVersion    = 3
+	frameCompressed = 4
+	frameLevelBase  = 3 // added to a level above 1 to form the version
+	frameNewest     = frameLevelBase + byte(Newest)
+	frameHeader     = 6
 )
 
 const (
-	packedFrom = 16 << 10 // bytes of a body that is compressed, if that makes it smaller
-	maxBody    = 1 << 30  // bytes of a body that is unpacked
+	compressThreshold = 16 << 10 // minimum body size at which compression is tried
+	maxBody           = 1 << 30  // maximum decompressed body size
 )
 
-// kind tells frames apart. Numbers are never used again.
+// kind is the type of a frame. Values must never be reused.
 type kind byte
 
 const (
@@ -63,36 +63,36 @@ const (
 	kindNoteTopics
 )
 
-func (PutConnector) kind() kind    { return kindPutConnector }
-func (DeleteConnector) kind() kind { return kindDeleteConnector }
-func (Session) kind() kind         { return kindSession }
-func (Mirror) kind() kind          { return kindMirror }
-func (PutTables) kind() kind       { return kindPutTables }
-func (Truncate) kind() kind        { return kindTruncate }
-func (Reset) kind() kind           { return kindReset }
-func (SetTarget) kind() kind       { return kindSetTarget }
-func (Place) kind() kind           { return kindPlace }
-func (SetLive) kind() kind         { return kindSetLive }
-func (Drain) kind() kind           { return kindDrain }
-func (RemoveNode) kind() kind      { return kindRemoveNode }
-func (SetLevel) kind() kind        { return kindSetLevel }
-func (Configure) kind() kind       { return kindConfigure }
-func (Restart) kind() kind         { return kindRestart }
-func (NoteTopics) kind() kind      { return kindNoteTopics }
+func (PutConnector) frameKind() kind    { return kindPutConnector }
+func (DeleteConnector) frameKind() kind { return kindDeleteConnector }
+func (Session) frameKind() kind         { return kindSession }
+func (Mirror) frameKind() kind          { return kindMirror }
+func (PutTables) frameKind() kind       { return kindPutTables }
+func (Truncate) frameKind() kind        { return kindTruncate }
+func (Reset) frameKind() kind           { return kindReset }
+func (SetTarget) frameKind() kind       { return kindSetTarget }
+func (Place) frameKind() kind           { return kindPlace }
+func (SetLive) frameKind() kind         { return kindSetLive }
+func (Drain) frameKind() kind           { return kindDrain }
+func (RemoveNode) frameKind() kind      { return kindRemoveNode }
+func (SetLevel) frameKind() kind        { return kindSetLevel }
+func (Configure) frameKind() kind       { return kindConfigure }
+func (Restart) frameKind() kind         { return kindRestart }
+func (NoteTopics) frameKind() kind      { return kindNoteTopics }
 
 // Encode returns the form of c that is written to a log, or an [ErrInvalid].
 func Encode(c Command) ([]byte, error) {
-	if err := c.check(); err != nil {
+	if err := c.validate(); err != nil {
 		return nil, err
 	}
-	return seal(c.kind(), Needs(c), c)
+	return encodeFrame(c.frameKind(), Needs(c), c)
 }
 
 // Decode is the inverse of [Encode]. An error is an [ErrCorrupt],
 // [ErrUnknownVersion], [ErrUnknownCommand] or [ErrInvalid]; the command must
 // then not be skipped.
 func Decode(frame []byte) (Command, error) {
-	k, body, err := open(frame)
+	k, body, err := decodeFrame(frame)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func Decode(frame []byte) (Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.check(); err != nil {
+	if err := c.validate(); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -145,8 +145,8 @@ func decodeBody(k kind, body []byte) (Command, error) {
 	return nil, fmt.Errorf("%w: kind %d", ErrUnknownCommand, k)
 }
 
-// seal frames what a cluster of the level knows.
-func seal(k kind, l Level, body any) ([]byte, error) {
+// encodeFrame encodes body as a frame that requires level l.
+func encodeFrame(k kind, l Level, body any) ([]byte, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -154,34 +154,34 @@ func seal(k kind, l Level, body any) ([]byte, error) {
 	version := byte(frameVersion)
 	switch {
 	case l > Level1:
-		version, text = frameLeveled+byte(l), s2.Encode(nil, text)
-	case len(text) >= packedFrom && k != kindSnapshot: // which is mostly compressed definitions
+		version, text = frameLevelBase+byte(l), s2.Encode(nil, text)
+	case len(text) >= compressThreshold && k != kindSnapshot: // a snapshot consists mostly of already compressed definitions
 		if packed := s2.Encode(nil, text); len(packed) < len(text)*3/4 {
-			version, text = framePacked, packed
+			version, text = frameCompressed, packed
 		}
 	}
 	frame := make([]byte, frameHeader, frameHeader+len(text))
 	frame[0], frame[1] = version, byte(k)
 	frame = append(frame, text...)
-	binary.BigEndian.PutUint32(frame[2:], checksum(frame))
+	binary.BigEndian.PutUint32(frame[2:], frameChecksum(frame))
 	return frame, nil
 }
 
-func open(frame []byte) (kind, []byte, error) {
+func decodeFrame(frame []byte) (kind, []byte, error) {
 	if len(frame) < frameHeader {
-		return 0, nil, fmt.Errorf("%w: %d bytes", ErrCorrupt, len(frame))
+		return 0, nil, fmt.Errorf("%w: frame length %d is too short", ErrCorrupt, len(frame))
 	}
-	if binary.BigEndian.Uint32(frame[2:]) != checksum(frame) {
+	if binary.BigEndian.Uint32(frame[2:]) != frameChecksum(frame) {
 		return 0, nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)
 	}
 	k, body := kind(frame[1]), frame[frameHeader:]
 	switch version := frame[0]; {
 	case version == 0 || version > frameNewest:
-		return 0, nil, fmt.Errorf("%w: format %d, known are those up to %d", ErrUnknownVersion, version, frameNewest)
-	case version >= framePacked:
+		return 0, nil, fmt.Errorf("%w: format version %d, newest supported is %d", ErrUnknownVersion, version, frameNewest)
+	case version >= frameCompressed:
 		size, err := s2.DecodedLen(body)
 		if err == nil && size > maxBody {
-			err = fmt.Errorf("%d bytes", size)
+			err = fmt.Errorf("decompressed size of %d bytes exceeds the limit", size)
 		}
 		if err == nil {
 			body, err = s2.Decode(nil, body)
@@ -193,7 +193,7 @@ func open(frame []byte) (kind, []byte, error) {
 	return k, body, nil
 }
 
-func checksum(frame []byte) uint32 {
+func frameChecksum(frame []byte) uint32 {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	return crc32.Update(crc32.Checksum(frame[:2], table), table, frame[frameHeader:])
 }
@@ -206,7 +206,7 @@ func unmarshal[T any](body []byte) (T, error) {
 		return v, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return v, fmt.Errorf("%w: more than one value", ErrCorrupt)
+		return v, fmt.Errorf("%w: unexpected data after the JSON value", ErrCorrupt)
 	}
 	return v, nil
 }

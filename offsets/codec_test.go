@@ -167,7 +167,7 @@ func TestEncode_OneReasonOfSeveralIsAlwaysTheSame(t *testing.T) {
 // sealed returns a frame with a right checksum around anything.
 func sealed(version, k byte, body string) []byte {
 	f := append([]byte{version, k, 0, 0, 0, 0}, body...)
-	binary.BigEndian.PutUint32(f[2:], checksum(f))
+	binary.BigEndian.PutUint32(f[2:], frameChecksum(f))
 	return f
 }
 
@@ -187,8 +187,8 @@ func TestDecode_UnknownIsNeverSkipped(t *testing.T) {
 	f(sealed(1, 2, ``), ErrCorrupt)
 	f(sealed(1, 2, `{"connector":""}`), ErrInvalid)
 	f(sealed(1, 5, `{"connector":"c","tables":[{"hash":"00"}]}`), ErrCorrupt)
-	f(sealed(framePacked, 2, `{"connector":"c"}`), ErrCorrupt)
-	f(sealed(framePacked, 2, string(binary.AppendUvarint(nil, maxBody+1))), ErrCorrupt)
+	f(sealed(frameCompressed, 2, `{"connector":"c"}`), ErrCorrupt)
+	f(sealed(frameCompressed, 2, string(binary.AppendUvarint(nil, maxBody+1))), ErrCorrupt)
 	f([]byte{1, 2, 3}, ErrCorrupt)
 	f(nil, ErrCorrupt)
 }
@@ -202,7 +202,7 @@ func TestEncode_ManyTables(t *testing.T) {
 	}
 	want.Entries[0].Offset.Snapshot = p
 	frame := encoded(t, want)
-	if len(frame) > 200<<10 || frame[0] != framePacked {
+	if len(frame) > 200<<10 || frame[0] != frameCompressed {
 		t.Errorf("version %d, %d bytes", frame[0], len(frame))
 	}
 	got, err := Decode(frame)
@@ -280,10 +280,10 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, k byte, body []byte) {
 		c, err := Decode(sealed(frameVersion, k, string(body)))
-		if packed, why := Decode(sealed(framePacked, k, string(s2.Encode(nil, body)))); fmt.Sprint(packed, why) != fmt.Sprint(c, err) {
+		if packed, why := Decode(sealed(frameCompressed, k, string(s2.Encode(nil, body)))); fmt.Sprint(packed, why) != fmt.Sprint(c, err) {
 			t.Fatalf("packed it is %+v, %v, not %+v, %v", packed, why, c, err)
 		}
-		_, _ = Decode(sealed(framePacked, k, string(body)))
+		_, _ = Decode(sealed(frameCompressed, k, string(body)))
 		if err != nil {
 			return
 		}

@@ -11,10 +11,10 @@ import (
 	"cdcd/event"
 )
 
-// Offset is how far a connector has got.
+// Offset is a connector's stored progress.
 type Offset = event.State
 
-// The numbers that commands carry.
+// Counters used in commands.
 type (
 	// Generation counts the placements of a connector.
 	Generation uint64
@@ -33,27 +33,26 @@ func HashOf(content []byte) Hash { return sha256.Sum256(content) }
 // String returns the hash in hexadecimal.
 func (h Hash) String() string { return hex.EncodeToString(h[:]) }
 
-// MarshalText is String.
+// MarshalText encodes the hash in hexadecimal.
 func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 
 // UnmarshalText is the inverse of MarshalText.
 func (h *Hash) UnmarshalText(text []byte) error {
 	if len(text) != hex.EncodedLen(len(h)) {
-		return fmt.Errorf("%w: a hash has %d digits", ErrCorrupt, hex.EncodedLen(len(h)))
+		return fmt.Errorf("%w: a hash must have %d hexadecimal digits", ErrCorrupt, hex.EncodedLen(len(h)))
 	}
 	_, err := hex.Decode(h[:], text)
 	return err
 }
 
-// MaxEntry bounds what one command carries, in bytes of a connector's
-// configuration or the sum of the sizes of its tables: a raft entry must not keep
-// heartbeats waiting.
+// MaxEntry is the maximum size in bytes of the configuration or tables in one command. A larger
+// raft entry would delay heartbeats.
 const MaxEntry = 512 << 10
 
-// tableSize is what a Table has beside its definition, in bytes at most.
+// tableSize is the maximum encoded size of a Table in bytes, excluding its definition.
 const tableSize = 160
 
-// maxName bounds names, in bytes.
+// maxName is the maximum length of a name in bytes.
 const maxName = 1024
 
 // Command is one change of the state. The set of implementations is closed:
@@ -61,31 +60,32 @@ const maxName = 1024
 // Session, Mirror, Reset, PutTables, Truncate, SetLevel, Configure, Restart,
 // NoteTopics.
 type Command interface {
-	kind() kind
-	// check tells whether the command may be written to a log.
-	check() error
+	frameKind() kind
+	// validate returns an error if the command must not be written to the log.
+	validate() error
 }
 
 // PutConnector creates a connector or replaces its configuration.
 type PutConnector struct {
 	Connector string `json:"connector"`
 	Config    []byte `json:"config"`
-	// File is what Config was made of, nil where that is not said. It needs [Level2].
+	// File is the file that Config was loaded from, or nil if not recorded. It requires
+	// [Level2].
 	File *File `json:"file,omitempty"`
 }
 
-// DeleteConnector forgets a connector's configuration. As in Kafka Connect the
-// offset stays, and with it the history that it needs.
+// DeleteConnector deletes a connector's configuration. As in Kafka Connect, the offset is kept,
+// along with the table history that it needs.
 type DeleteConnector struct {
 	Connector string `json:"connector"`
 }
 
-// Target is what an operator wants of a connector.
+// Target is the desired state of a connector.
 type Target string
 
-// The targets. The leader places a connector nowhere that is paused or stopped.
+// Desired states. The leader does not place a paused or stopped connector on any node.
 const (
-	Running Target = "" // of every connector that nobody wanted anything else of
+	Running Target = "" // the default
 	Paused  Target = "paused"
 	Stopped Target = "stopped"
 )
@@ -98,49 +98,48 @@ func (t Target) String() string {
 	return string(t)
 }
 
-// SetTarget says what an operator wants of a connector.
+// SetTarget sets the desired state of a connector.
 type SetTarget struct {
 	Connector string `json:"connector"`
 	Target    Target `json:"target"`
 }
 
-// Place says where connectors are to run, each for itself: see [PartialError].
-// It comes from the leader.
+// Place assigns connectors to nodes. The leader issues it. Each move succeeds or fails
+// independently; see [PartialError].
 type Place struct {
-	Moves []Move `json:"moves"` // at most one of a connector
+	Moves []Move `json:"moves"` // at most one per connector
 }
 
-// Move is one connector of a [Place]. A connector without a configuration can
-// only be moved to no node.
+// Move is the placement of one connector in a [Place]. For a connector without a configuration,
+// Node must be empty.
 type Move struct {
 	Connector string `json:"connector"`
-	// Generation is the next one: 1 more than that of the placement, or of the
-	// session where there was no placement.
+	// Generation must be one higher than that of the current placement, or of the newest
+	// session if the connector was never placed.
 	Generation Generation `json:"generation"`
-	Node       string     `json:"node"` // "" for none
-	// HandOver says that the node before may go on until this one has opened a
-	// session.
+	Node       string     `json:"node"` // "" leaves the connector unassigned
+	// HandOver allows the previous owner to keep running until Node has opened a session.
 	HandOver bool `json:"handOver,omitempty"`
 }
 
-// SetLive notes that nodes are heard, or not any more. It comes from the leader.
+// SetLive records whether nodes are reachable. The leader issues it.
 type SetLive struct {
 	Nodes map[string]bool `json:"nodes"`
 }
 
-// Drain says whether an operator wants a node to have no connectors.
+// Drain marks a node as drained, so that it runs no connectors, or clears that mark.
 type Drain struct {
 	Node    string `json:"node"`
 	Drained bool   `json:"drained"`
 }
 
-// RemoveNode forgets a node.
+// RemoveNode deletes a node from the state.
 type RemoveNode struct {
 	Node string `json:"node"`
 }
 
-// Producer is the Kafka producer of a session: its numbers are for diagnosis,
-// whether there is one tells the mode of delivery.
+// Producer is the Kafka producer of a session. Its ID and epoch are for diagnostics only; its
+// presence shows that the session uses Kafka transactions.
 type Producer struct {
 	ID    int64 `json:"id"`
 	Epoch int16 `json:"epoch"`
@@ -149,12 +148,12 @@ type Producer struct {
 // NoProducer is the producer of a session without Kafka transactions.
 var NoProducer = Producer{ID: -1, Epoch: -1}
 
-// IsZero tells whether there is no producer.
+// IsZero reports whether p is [NoProducer].
 func (p Producer) IsZero() bool { return p == NoProducer }
 
-// Session makes its sender the owner of a connector that is placed on it, in the
-// generation of the placement. While it is placed nowhere any node may, as an
-// operator's does. See [State.Owns].
+// Session makes a node the owner of a connector. The node and generation must match the
+// placement. While the connector is unassigned, any node may open a session, for example for an
+// operator's command. See [State.Owns].
 type Session struct {
 	Connector  string     `json:"connector"`
 	ID         SessionID  `json:"id"`
@@ -163,21 +162,21 @@ type Session struct {
 	Producer   Producer   `json:"producer"`
 }
 
-// Mirror stores how far connectors have got, each for itself: one that is
-// refused does not keep the others from being stored. See [PartialError].
+// Mirror stores the offsets of several connectors. Each entry succeeds or fails independently;
+// see [PartialError].
 type Mirror struct {
-	Entries []Entry `json:"entries"` // at most one of a connector
+	Entries []Entry `json:"entries"` // at most one per connector
 }
 
-// Entry is one connector of a [Mirror].
+// Entry is one connector's offset in a [Mirror].
 type Entry struct {
 	Connector string    `json:"connector"`
 	Session   SessionID `json:"session"`
 	Offset    Offset    `json:"offset"`
 }
 
-// Reset stores an offset in place of the known one, later or not. The zero Offset
-// forgets how far the connector has got.
+// Reset replaces the stored offset, even with an older one. The zero Offset clears the
+// connector's progress.
 type Reset struct {
 	Connector string    `json:"connector"`
 	Session   SessionID `json:"session"`
@@ -195,26 +194,26 @@ type PutTables struct {
 // statement changed both.
 type Table struct {
 	Version TableVersion `json:"version"`
-	// Hash names the content; definitions of the same hash are stored once.
+	// Hash identifies the definition. Definitions with the same hash are stored once.
 	Hash Hash `json:"hash"`
 	// Definition is opaque here. It must not be changed. A command need not carry
 	// one that is stored already; see [ErrUnknownDefinition].
 	Definition []byte `json:"definition,omitempty"`
 }
 
-// Size is what the table counts for in a command, in bytes.
+// Size returns the number of bytes that the table counts towards [MaxEntry].
 func (t Table) Size() int { return tableSize + len(t.Definition) }
 
-// Truncate forgets a connector's table versions after Version.
+// Truncate deletes a connector's table versions after Version.
 type Truncate struct {
 	Connector string       `json:"connector"`
 	Session   SessionID    `json:"session"`
 	Version   TableVersion `json:"version"`
 }
 
-func (c PutConnector) check() error {
+func (c PutConnector) validate() error {
 	if n := len(c.Config); n == 0 || n > MaxEntry {
-		return fmt.Errorf("%w: the configuration of connector %s has %d bytes, not 1 to %d", ErrInvalid, c.Connector, n, MaxEntry)
+		return fmt.Errorf("%w: the configuration of connector %s has %d bytes, must have 1 to %d", ErrInvalid, c.Connector, n, MaxEntry)
 	}
 	if c.File != nil {
 		if err := checkName("file", c.File.Name); err != nil {
@@ -224,24 +223,24 @@ func (c PutConnector) check() error {
 	return checkName("connector", c.Connector)
 }
 
-func (c DeleteConnector) check() error { return checkName("connector", c.Connector) }
+func (c DeleteConnector) validate() error { return checkName("connector", c.Connector) }
 
-func (c SetTarget) check() error {
+func (c SetTarget) validate() error {
 	switch c.Target {
 	case Running, Paused, Stopped:
 		return checkName("connector", c.Connector)
 	}
-	return fmt.Errorf("%w: target %.40q of connector %s", ErrInvalid, c.Target, c.Connector)
+	return fmt.Errorf("%w: unknown target state %.40q for connector %s", ErrInvalid, c.Target, c.Connector)
 }
 
-func (c Place) check() error {
+func (c Place) validate() error {
 	seen := map[string]bool{}
 	for _, m := range c.Moves {
-		if err := checkOnce(seen, m.Connector); err != nil {
+		if err := checkUniqueName(seen, m.Connector); err != nil {
 			return err
 		}
 		if m.Generation == 0 {
-			return fmt.Errorf("%w: generation 0 of connector %s", ErrInvalid, m.Connector)
+			return fmt.Errorf("%w: the generation of connector %s must not be 0", ErrInvalid, m.Connector)
 		}
 		if m.Node == "" {
 			continue
@@ -253,7 +252,7 @@ func (c Place) check() error {
 	return nil
 }
 
-func (c SetLive) check() error {
+func (c SetLive) validate() error {
 	for _, name := range slices.Sorted(maps.Keys(c.Nodes)) {
 		if err := checkName("node", name); err != nil {
 			return err
@@ -262,13 +261,13 @@ func (c SetLive) check() error {
 	return nil
 }
 
-func (c Drain) check() error { return checkName("node", c.Node) }
+func (c Drain) validate() error { return checkName("node", c.Node) }
 
-func (c RemoveNode) check() error { return checkName("node", c.Node) }
+func (c RemoveNode) validate() error { return checkName("node", c.Node) }
 
-func (c Session) check() error {
+func (c Session) validate() error {
 	if c.ID == 0 {
-		return fmt.Errorf("%w: session 0 of connector %s", ErrInvalid, c.Connector)
+		return fmt.Errorf("%w: the session id of connector %s must not be 0", ErrInvalid, c.Connector)
 	}
 	if err := checkName("connector", c.Connector); err != nil {
 		return err
@@ -276,19 +275,19 @@ func (c Session) check() error {
 	return checkName("node", c.Node)
 }
 
-func (c Mirror) check() error {
+func (c Mirror) validate() error {
 	seen := map[string]bool{}
 	for _, e := range c.Entries {
-		if err := checkOnce(seen, e.Connector); err != nil {
+		if err := checkUniqueName(seen, e.Connector); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c Reset) check() error { return checkName("connector", c.Connector) }
+func (c Reset) validate() error { return checkName("connector", c.Connector) }
 
-func (c PutTables) check() error {
+func (c PutTables) validate() error {
 	size := 0
 	for _, t := range c.Tables {
 		if t.Hash == (Hash{}) {
@@ -297,27 +296,26 @@ func (c PutTables) check() error {
 		size += t.Size()
 	}
 	if size > MaxEntry {
-		return fmt.Errorf("%w: %d bytes of tables of connector %s, more than %d", ErrInvalid, size, c.Connector, MaxEntry)
+		return fmt.Errorf("%w: %d bytes of table definitions for connector %s exceed the limit of %d", ErrInvalid, size, c.Connector, MaxEntry)
 	}
 	return checkName("connector", c.Connector)
 }
 
-func (c Truncate) check() error { return checkName("connector", c.Connector) }
+func (c Truncate) validate() error { return checkName("connector", c.Connector) }
 
-// checkOnce checks the name of a connector that must not come twice: what is
-// right for the first time could be wrong for the next, so that the command could
-// not be repeated.
-func checkOnce(seen map[string]bool, name string) error {
+// checkUniqueName validates a connector name and rejects duplicates. A command with two entries
+// for one connector would not be idempotent.
+func checkUniqueName(seen map[string]bool, name string) error {
 	if seen[name] {
-		return fmt.Errorf("%w: connector %s comes twice", ErrInvalid, name)
+		return fmt.Errorf("%w: connector %s is listed twice", ErrInvalid, name)
 	}
 	seen[name] = true
 	return checkName("connector", name)
 }
 
-func checkName(what, name string) error {
+func checkName(noun, name string) error {
 	if name == "" || len(name) > maxName || !utf8.ValidString(name) {
-		return fmt.Errorf("%w: the name of a %s is 1 to %d bytes of UTF-8, not %.40q", ErrInvalid, what, maxName, name)
+		return fmt.Errorf("%w: a %s name must be 1 to %d bytes of UTF-8, got %.40q", ErrInvalid, noun, maxName, name)
 	}
 	return nil
 }

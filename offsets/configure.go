@@ -6,22 +6,22 @@ import (
 	"slices"
 )
 
-// Configure is a [PutConnector] for whoever has looked before, and decides by what was
-// there. It needs [Level2], as do Restart and NoteTopics.
+// Configure is a [PutConnector] that applies only at an expected revision. Like Restart and
+// NoteTopics, it requires [Level2].
 type Configure struct {
 	Connector string `json:"connector"`
 	Config    []byte `json:"config"`
-	// Over is the revision that Config takes the place of, 0 for none. Where the
-	// connector has another one that is an [ErrChanged].
+	// Over is the revision that Config replaces, or 0 for a new connector. If the current
+	// revision differs, the command fails with [ErrChanged].
 	Over uint64 `json:"over,omitempty"`
-	// Target is what is wanted of a connector that is new.
+	// Target is the initial desired state of a new connector.
 	Target Target `json:"target,omitempty"`
-	// Replaces is as in [File]: a file with that configuration is outdated from now on.
+	// Replaces marks files with this configuration hash as outdated, as in [File].
 	Replaces Hash `json:"replaces,omitzero"`
 }
 
-// Restart has a connector that runs begin anew on its node. It does nothing where the
-// revision is another one: the connector has begun anew since.
+// Restart restarts a running connector on its node. It has no effect if the revision has
+// changed, because the connector has then already restarted.
 type Restart struct {
 	Connector string `json:"connector"`
 	Revision  uint64 `json:"revision"`
@@ -31,20 +31,20 @@ type Restart struct {
 type NoteTopics struct {
 	Connector string   `json:"connector"`
 	Topics    []string `json:"topics,omitempty"`
-	// Anew forgets those that were noted before.
+	// Anew clears the previously recorded topics first.
 	Anew bool `json:"anew,omitempty"`
 }
 
-func (c Configure) check() error {
-	if err := (SetTarget{c.Connector, c.Target}).check(); err != nil {
+func (c Configure) validate() error {
+	if err := (SetTarget{c.Connector, c.Target}).validate(); err != nil {
 		return err
 	}
-	return PutConnector{Connector: c.Connector, Config: c.Config}.check()
+	return PutConnector{Connector: c.Connector, Config: c.Config}.validate()
 }
 
-func (c Restart) check() error { return checkName("connector", c.Connector) }
+func (c Restart) validate() error { return checkName("connector", c.Connector) }
 
-func (c NoteTopics) check() error {
+func (c NoteTopics) validate() error {
 	size := 0
 	for _, topic := range c.Topics {
 		if err := checkName("topic", topic); err != nil {
@@ -53,33 +53,33 @@ func (c NoteTopics) check() error {
 		size += len(topic)
 	}
 	if size > MaxEntry {
-		return fmt.Errorf("%w: %d bytes of topics of connector %s, more than %d", ErrInvalid, size, c.Connector, MaxEntry)
+		return fmt.Errorf("%w: %d bytes of topic names for connector %s exceed the limit of %d", ErrInvalid, size, c.Connector, MaxEntry)
 	}
 	return checkName("connector", c.Connector)
 }
 
-func (s *State) configure(c Configure) error {
-	known := s.connector(c.Connector)
+func (s *State) applyConfigure(c Configure) error {
+	known := s.lookupConnector(c.Connector)
 	if bytes.Equal(known.config, c.Config) {
-		return nil // the same command, or one that would change nothing
+		return nil // a retried command or an unchanged configuration
 	}
 	if known.revision != c.Over || (known.config == nil) != (c.Over == 0) {
-		return fmt.Errorf("%w: revision %d of connector %s, known is %d", ErrChanged, c.Over, c.Connector, known.revision)
+		return fmt.Errorf("%w: expected revision %d of connector %s, current revision is %d", ErrChanged, c.Over, c.Connector, known.revision)
 	}
 	fresh := known.config == nil
 	if err := s.putConnector(PutConnector{Connector: c.Connector, Config: c.Config}); err != nil {
 		return err
 	}
-	conn := s.ensure(c.Connector)
-	conn.remember(c.Replaces)
+	conn := s.ensureConnector(c.Connector)
+	conn.recordDigest(c.Replaces)
 	if fresh {
 		conn.target, conn.rested = c.Target, c.Target != Running
 	}
 	return nil
 }
 
-func (s *State) restart(c Restart) error {
-	conn := s.connector(c.Connector)
+func (s *State) applyRestart(c Restart) error {
+	conn := s.lookupConnector(c.Connector)
 	if conn.config == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, c.Connector)
 	}
@@ -89,8 +89,8 @@ func (s *State) restart(c Restart) error {
 	return nil
 }
 
-func (s *State) noteTopics(c NoteTopics) error {
-	conn := s.connector(c.Connector)
+func (s *State) recordTopics(c NoteTopics) error {
+	conn := s.lookupConnector(c.Connector)
 	if conn.config == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, c.Connector)
 	}
@@ -104,18 +104,18 @@ func (s *State) noteTopics(c NoteTopics) error {
 	return nil
 }
 
-// Topics returns the topics that a connector has written to, in order.
-func (s *State) Topics(name string) []string { return s.connector(name).topics }
+// Topics returns the sorted topics that a connector has written to.
+func (s *State) Topics(name string) []string { return s.lookupConnector(name).topics }
 
-// Rested tells whether a connector has not run since it was stopped, or was made so as not
-// to run. Before [Level2] that is not known.
-func (s *State) Rested(name string) bool { return s.connector(name).rested }
+// Rested reports whether a connector has not run since it was stopped, or since it was created
+// paused or stopped. This is not tracked before [Level2].
+func (s *State) Rested(name string) bool { return s.lookupConnector(name).rested }
 
 // LastConfig returns a connector's configuration, or the one that it had when it was deleted.
 // Snapshots do not contain the latter, so the result may be nil on a node that has restored one.
 // Use it only for messages: no command may depend on it.
 func (s *State) LastConfig(name string) []byte {
-	conn := s.connector(name)
+	conn := s.lookupConnector(name)
 	if conn.config != nil {
 		return conn.config
 	}

@@ -1,53 +1,48 @@
-// Package offsets is the pure part of the cluster: how far each connector has
-// got, where it is to run, who may move it, and what its tables looked like.
+// Package offsets is the cluster's replicated state machine. It stores each connector's offset,
+// placement, owner and table history.
 //
-// A [State] changes only through [State.Apply], a function of the state and one
-// [Command] without clock, randomness or I/O, so that every node that applies
-// the same commands in the same order holds the same state. Package cluster
-// puts it behind a raft log.
+// A [State] changes only through [State.Apply], which uses no clock, randomness or I/O. Nodes
+// that apply the same sequence of [Command] values therefore have the same state. Package
+// cluster replicates the commands with raft.
 //
-// # What is to run where
+// # Placement
 //
-// An operator puts a connector's configuration ([PutConnector]), says whether it
-// is to run ([SetTarget]), and may want a node to have none ([Drain]). The leader
-// notes which nodes are heard ([SetLive]) and decides what runs where ([Place]).
-// Nothing of this follows from another here: a connector that is paused, or whose
-// node is silent, stays where it is until the leader places it elsewhere.
+// An operator stores a connector's configuration ([PutConnector]), sets its desired state
+// ([SetTarget]) and drains nodes ([Drain]). The leader records which nodes are reachable
+// ([SetLive]) and assigns connectors to nodes ([Place]). No command triggers another: a
+// connector that is paused, or whose node is unreachable, keeps its placement until the leader
+// changes it.
 //
-// A [Placement] has a generation, which grows by 1 each time, from that of the
-// connector's newest session where it was never placed. A [Move] names the
-// generation that it makes, so that of two decisions on the same knowledge one is
-// refused. A placement names a node, or none, and may name the node before as one
-// that hands over: that one may go on until the first session of the generation,
-// while every other must stop at once. Placements stay when a configuration is
-// deleted, so that no generation is given away twice.
+// Each [Placement] increments the connector's generation. The first one continues from the
+// generation of the newest session. A [Move] specifies the generation that it creates, so only
+// one of two moves based on the same state succeeds. A placement has one node or none. In a
+// hand-over, the previous owner may keep running until the first session of the new generation;
+// otherwise it must stop immediately. A placement is kept when the configuration is deleted, so
+// a generation is never reused.
 //
-// # Who may write
+// # Ownership
 //
-// A connector is moved by one session at a time. A [Session] is numbered by
-// whoever opens it, and its number is larger than every earlier one. It must be
-// of the generation of the placement, neither an earlier one nor a later, and of
-// the node that the placement names. While that is none any node may open one, as
-// an operator's does. While there was no placement yet, as in logs from before
-// there were any, any node may, in the generation of the newest session or a
-// later one. [State.Owns] tells.
+// Only one [Session] at a time may write a connector's state. The node that opens a session
+// chooses its ID, which must exceed all earlier ones. The session's generation and node must
+// match the placement. While the connector is unassigned, any node may open a session, for
+// example for an operator's command. If it was never placed, as in logs that predate
+// placements, any node may open one in the newest session's generation or a later one.
+// [State.Owns] implements these rules.
 //
-// Every command of an owner names its session and is refused once there is a
-// newer one: an owner that was away cannot undo what its successor did. A
-// placement alone refuses nothing of the session before, which may be handing
-// over, but that session cannot be opened again.
+// Each command from an owner carries its session ID and is rejected once a newer session
+// exists, so a stale owner cannot undo its successor's work. A new placement alone does not
+// reject the previous session's commands, because a hand-over may be in progress, but that
+// session cannot be reopened.
 //
-// # Refused and not understood
+// # Rejected and undecodable commands
 //
-// A refused command leaves the state as it was and is a normal outcome: the
-// error says why. A command that [Decode] does not understand is neither
-// applied nor refused. Whoever reads it from a log must stop there, since other
-// nodes may know what it means.
+// A rejected command is a normal outcome: the state is unchanged and the error explains why. A
+// command that [Decode] cannot parse is neither applied nor rejected. The node must stop
+// applying the log at that entry, because other nodes may be able to apply it.
 //
-// # Repeating
+// # Idempotence
 //
-// Every command may be applied again directly after itself, with the same
-// outcome. So a caller that does not know whether its command was applied sends
-// it again. The outcome is then that of the second time: a session or a placement
-// that has been overtaken in between is refused.
+// Applying a command twice in a row has the same result as applying it once, so a caller may
+// retry after an unknown outcome. The retry can still be rejected if a newer session or
+// placement was applied in between.
 package offsets

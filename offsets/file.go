@@ -2,43 +2,43 @@ package offsets
 
 import "slices"
 
-// File is the file of a connector that a configuration was made of. The digests are
-// keyed, so that nobody can try which configuration one is of.
+// File identifies the file that a connector's configuration was loaded from. The digests are
+// keyed, so they cannot be used to guess the configuration.
 type File struct {
 	Name   string `json:"name"`
 	Digest Hash   `json:"digest"`
-	// Replaces is the digest of the configuration before, zero where there was none or
-	// the node could not read it.
+	// Replaces is the digest of the previous configuration. It is zero if there was none or the
+	// node could not read it.
 	Replaces Hash `json:"replaces,omitzero"`
 }
 
-// mostGiven is how many digests are remembered of a connector.
-const mostGiven = 32
+// maxDigests is the number of configuration digests kept per connector.
+const maxDigests = 32
 
-// Outdated tells whether to put a file's configuration would undo a newer change: the
-// connector had the configuration before, and has another one since.
+// Outdated reports whether digest belongs to an earlier configuration of the connector, so that
+// applying the file would undo a newer change.
 func (s *State) Outdated(name string, digest Hash) bool {
-	conn := s.connector(name)
-	return conn.file.Digest != digest && slices.Contains(conn.given, digest)
+	conn := s.lookupConnector(name)
+	return conn.file.Digest != digest && slices.Contains(conn.digests, digest)
 }
 
-// File returns what a connector's configuration was made of, the zero File where that is
-// not known.
-func (s *State) File(name string) File { return s.connector(name).file }
+// File returns the file that a connector's configuration was loaded from, or the zero File if
+// it is unknown.
+func (s *State) File(name string) File { return s.lookupConnector(name).file }
 
-// give notes the file of a new configuration.
-func (c *connector) give(f File) {
+// setFile records the file of a new configuration.
+func (c *connector) setFile(f File) {
 	c.file = f
-	c.remember(f.Replaces)
-	c.remember(f.Digest)
+	c.recordDigest(f.Replaces)
+	c.recordDigest(f.Digest)
 }
 
-// remember notes a configuration that the connector has or had; the zero Hash is none.
-func (c *connector) remember(digest Hash) {
+// recordDigest adds a current or former configuration to c.digests. It ignores the zero Hash.
+func (c *connector) recordDigest(digest Hash) {
 	if digest == (Hash{}) {
 		return
 	}
-	others := slices.DeleteFunc(slices.Clone(c.given), func(h Hash) bool { return h == digest })
-	newest := others[max(0, len(others)+1-mostGiven):]
-	c.given = slices.Concat(newest, []Hash{digest})
+	others := slices.DeleteFunc(slices.Clone(c.digests), func(h Hash) bool { return h == digest })
+	newest := others[max(0, len(others)+1-maxDigests):]
+	c.digests = slices.Concat(newest, []Hash{digest})
 }

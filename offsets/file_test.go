@@ -51,12 +51,12 @@ func TestOutdated(t *testing.T) {
 // TestOutdated_RemembersTheNewest: what is stored does not grow for ever.
 func TestOutdated_RemembersTheNewest(t *testing.T) {
 	var versions []string
-	for i := range mostGiven + 1 {
+	for i := range maxDigests + 1 {
 		versions = append(versions, fmt.Sprint(i))
 	}
 	s := play(t, given(versions...)...)
-	if s.Outdated("c", HashOf([]byte("0"))) || !s.Outdated("c", HashOf([]byte("1"))) || len(s.connectors["c"].given) != mostGiven {
-		t.Errorf("%d are remembered", len(s.connectors["c"].given))
+	if s.Outdated("c", HashOf([]byte("0"))) || !s.Outdated("c", HashOf([]byte("1"))) || len(s.connectors["c"].digests) != maxDigests {
+		t.Errorf("%d are remembered", len(s.connectors["c"].digests))
 	}
 }
 

@@ -2,13 +2,12 @@ package offsets
 
 import "fmt"
 
-// Level numbers what is stored: each release that adds a command, or a field of one, has
-// one more than the release before. The level of a cluster is the highest that all of its
-// nodes know. What needs a higher one is not written, so that until the level is raised
-// every node can go back to the release before.
+// Level is the version of the cluster's storage format. Each release that adds a command or a
+// field increments it. All nodes support the cluster's level. Data that needs a higher level is
+// not written, so any node can be downgraded until the level is raised.
 type Level uint64
 
-// The levels, by the first release that knows each.
+// The levels, with the release that introduced each.
 const (
 	Level1 Level = 1 // 0.1
 	Level2 Level = 2 // 0.2: SetLevel, Configure, Restart, NoteTopics, the file of a PutConnector, the revision of an Offset
@@ -16,23 +15,23 @@ const (
 	Newest       = Level3
 )
 
-// Release is the first release that knows the level.
+// Release returns the first release that supports the level.
 func (l Level) Release() string { return fmt.Sprintf("0.%d", l) }
 
-// SetLevel raises the level of the cluster. It comes from the leader, which has heard
-// from every node that it knows the level.
+// SetLevel raises the cluster's level. The leader issues it after every node has reported
+// support for that level.
 type SetLevel struct {
 	Level Level `json:"level"`
 }
 
-func (c SetLevel) check() error {
+func (c SetLevel) validate() error {
 	if c.Level <= Level1 || c.Level > Newest {
-		return fmt.Errorf("%w: level %d", ErrInvalid, c.Level)
+		return fmt.Errorf("%w: cannot raise the cluster to level %d", ErrInvalid, c.Level)
 	}
 	return nil
 }
 
-// Needs returns the lowest level of a cluster whose nodes all know the command.
+// Needs returns the lowest level that supports the command.
 func Needs(c Command) Level {
 	switch c := c.(type) {
 	case SetLevel:

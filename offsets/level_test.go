@@ -19,7 +19,7 @@ func TestLevel_OnlyRises(t *testing.T) {
 		t.Fatalf("level %d: %v", s.Level(), err)
 	}
 	second, err := s.Snapshot()
-	if err != nil || second[0] != frameLeveled+byte(Level2) {
+	if err != nil || second[0] != frameLevelBase+byte(Level2) {
 		t.Fatalf("format %d: %v", second[0], err)
 	}
 	if s, err = Restore(second); err != nil || s.Level() != Level2 || s.Clone().Level() != Level2 {

@@ -229,7 +229,7 @@ func (m *model) agreesOnTables(s *State, name string, upTo TableVersion) error {
 	for i, t := range want {
 		want[i] = table(t.Version, contentOf(t.Hash)) // it may have come without
 	}
-	slices.SortFunc(want, func(a, b Table) int { return ref{a.Version, a.Hash}.compare(ref{b.Version, b.Hash}) })
+	slices.SortFunc(want, func(a, b Table) int { return tableRef{a.Version, a.Hash}.compare(tableRef{b.Version, b.Hash}) })
 	want = slices.CompactFunc(want, func(a, b Table) bool { return a.Version == b.Version && a.Hash == b.Hash })
 	if d := cmp.Diff(want, s.Tables(name, upTo), cmpopts.EquateEmpty()); d != "" {
 		return fmt.Errorf("tables of %s up to %d: %s", name, upTo, d)

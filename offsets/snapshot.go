@@ -5,41 +5,42 @@ import (
 	"maps"
 )
 
-// image is the stored form of a State.
-type image struct {
-	Index       uint64                    `json:"index"`
-	Placed      uint64                    `json:"placed,omitempty"`
-	Level       Level                     `json:"level,omitempty"` // from Level2 on
-	Nodes       map[string]Node           `json:"nodes,omitempty"`
-	Connectors  map[string]connectorImage `json:"connectors"`
-	Definitions map[Hash][]byte           `json:"definitions"`
+// storedState is the stored form of a State.
+type storedState struct {
+	Index       uint64                     `json:"index"`
+	Placed      uint64                     `json:"placed,omitempty"`
+	Level       Level                      `json:"level,omitempty"` // since Level2
+	Nodes       map[string]Node            `json:"nodes,omitempty"`
+	Connectors  map[string]storedConnector `json:"connectors"`
+	Definitions map[Hash][]byte            `json:"definitions"`
 }
 
-type connectorImage struct {
+type storedConnector struct {
 	Config []byte `json:"config,omitempty"`
-	// Revision is 0 where version 2 or older tells of a Config, while a log of
-	// then gives its index. No program that wrote them put one.
+	// Revision is 0 in snapshots of format version 2 or older, whereas replaying the log would
+	// set it to the command's index. This is harmless, because releases with those formats
+	// never stored a Config.
 	Revision  uint64    `json:"revision,omitempty"`
-	File      File      `json:"file,omitzero"`   // from Level2 on
-	Given     []Hash    `json:"given,omitempty"` // from Level2 on
+	File      File      `json:"file,omitzero"`   // since Level2
+	Given     []Hash    `json:"given,omitempty"` // since Level2
 	Target    Target    `json:"target,omitempty"`
 	Placement Placement `json:"placement,omitzero"`
 	Session   Session   `json:"session"`
 	Offset    Offset    `json:"offset"`
-	// Writer stored Offset. Version 1 had none, and only sessions without Kafka
-	// transactions: any of them will do, where there is an offset.
-	Writer *Session `json:"writer,omitempty"`
-	Topics []string `json:"topics,omitempty"` // from Level2 on
-	Rested bool     `json:"rested,omitempty"` // from Level2 on
-	Tables []ref    `json:"tables,omitempty"`
+	// Writer is the session that stored Offset. Format version 1 lacks it, and Session is used
+	// instead. That is safe because no session used Kafka transactions in that version.
+	Writer *Session   `json:"writer,omitempty"`
+	Topics []string   `json:"topics,omitempty"` // since Level2
+	Rested bool       `json:"rested,omitempty"` // since Level2
+	Tables []tableRef `json:"tables,omitempty"`
 }
 
-// Snapshot returns all of the state as bytes; equal states give equal bytes.
+// Snapshot serializes the whole state. Equal states produce equal bytes.
 func (s *State) Snapshot() ([]byte, error) {
-	img := image{Index: s.index, Placed: s.placed, Level: s.level, Nodes: s.nodes, Connectors: map[string]connectorImage{}, Definitions: map[Hash][]byte{}}
+	img := storedState{Index: s.index, Placed: s.placed, Level: s.level, Nodes: s.nodes, Connectors: map[string]storedConnector{}, Definitions: map[Hash][]byte{}}
 	for name, c := range s.connectors {
-		img.Connectors[name] = connectorImage{
-			Config: c.config, Revision: c.revision, File: c.file, Given: c.given, Target: c.target, Placement: c.placement,
+		img.Connectors[name] = storedConnector{
+			Config: c.config, Revision: c.revision, File: c.file, Given: c.digests, Target: c.target, Placement: c.placement,
 			Session: c.session, Offset: c.offset, Writer: &c.writer, Tables: c.tables,
 			Topics: c.topics, Rested: c.rested,
 		}
@@ -47,27 +48,27 @@ func (s *State) Snapshot() ([]byte, error) {
 	for h, d := range s.definitions {
 		img.Definitions[h] = d.content
 	}
-	return seal(kindSnapshot, s.Level(), img)
+	return encodeFrame(kindSnapshot, s.Level(), img)
 }
 
 // Restore is the inverse of [State.Snapshot]. An error is an [ErrCorrupt] or
 // [ErrUnknownVersion].
 func Restore(snapshot []byte) (*State, error) {
-	k, body, err := open(snapshot)
+	k, body, err := decodeFrame(snapshot)
 	if err != nil {
 		return nil, err
 	}
 	if k != kindSnapshot {
-		return nil, fmt.Errorf("%w: kind %d is no snapshot", ErrCorrupt, k)
+		return nil, fmt.Errorf("%w: frame kind %d is not a snapshot", ErrCorrupt, k)
 	}
-	img, err := unmarshal[image](body)
+	img, err := unmarshal[storedState](body)
 	if err != nil {
 		return nil, err
 	}
-	return img.state()
+	return img.toState()
 }
 
-func (img image) state() (*State, error) {
+func (img storedState) toState() (*State, error) {
 	s := New()
 	s.index, s.placed, s.level = img.Index, img.Placed, img.Level
 	maps.Copy(s.nodes, img.Nodes)
@@ -75,20 +76,20 @@ func (img image) state() (*State, error) {
 		s.definitions[h] = &definition{content: content}
 	}
 	for name, c := range img.Connectors {
-		s.connectors[name] = c.connector()
-		if err := s.count(name, c.Tables); err != nil {
+		s.connectors[name] = c.toConnector()
+		if err := s.addReferences(name, c.Tables); err != nil {
 			return nil, err
 		}
 	}
 	for h, d := range s.definitions {
 		if d.refs == 0 {
-			return nil, fmt.Errorf("%w: nothing refers to definition %s", ErrCorrupt, h)
+			return nil, fmt.Errorf("%w: table definition %s is not referenced by any connector", ErrCorrupt, h)
 		}
 	}
 	return s, nil
 }
 
-func (c connectorImage) connector() *connector {
+func (c storedConnector) toConnector() *connector {
 	if c.Writer == nil {
 		c.Writer = &Session{}
 		if c.Offset.N > 0 {
@@ -96,15 +97,16 @@ func (c connectorImage) connector() *connector {
 		}
 	}
 	return &connector{
-		config: c.Config, revision: c.Revision, file: c.File, given: c.Given, target: c.Target, placement: c.Placement,
+		config: c.Config, revision: c.Revision, file: c.File, digests: c.Given, target: c.Target, placement: c.Placement,
 		session: c.Session, offset: c.Offset, writer: *c.Writer, tables: c.Tables,
 		topics: c.Topics, rested: c.Rested,
 	}
 }
 
-// count counts the refs of one connector.
-func (s *State) count(name string, tables []ref) error {
-	if !ascending(tables) {
+// addReferences validates a connector's table history and increments the reference counts of
+// its definitions.
+func (s *State) addReferences(name string, tables []tableRef) error {
+	if !isAscending(tables) {
 		return fmt.Errorf("%w: the table history of connector %s is out of order", ErrCorrupt, name)
 	}
 	for _, r := range tables {
@@ -117,7 +119,7 @@ func (s *State) count(name string, tables []ref) error {
 	return nil
 }
 
-func ascending(refs []ref) bool {
+func isAscending(refs []tableRef) bool {
 	for i := 1; i < len(refs); i++ {
 		if refs[i-1].compare(refs[i]) >= 0 {
 			return false

@@ -8,9 +8,8 @@ import (
 	"cdcd/event"
 )
 
-// State is what the cluster knows. It may be read by many goroutines while
-// none applies a command. Byte slices that go in or come out must not be
-// changed.
+// State is the replicated state of the cluster. Concurrent reads are safe while no command is
+// being applied. Byte slices passed to it or returned by it must not be modified.
 type State struct {
 	index       uint64
 	placed      uint64 // index of the last command that placed a connector
@@ -20,64 +19,64 @@ type State struct {
 	definitions map[Hash]*definition
 }
 
-// connector is all that is known of one connector.
+// connector is the state of one connector.
 type connector struct {
-	config    []byte // nil when it was deleted or never put
-	revision  uint64 // index of the command that put config, or had the connector begin anew
-	file      File   // that config was made of
-	given     []Hash // digests of the configurations that files had, the newest last; replaced, never changed
+	config    []byte // nil if deleted or never set
+	revision  uint64 // index of the last command that changed config or restarted the connector
+	file      File   // the file that config was loaded from
+	digests   []Hash // digests of recent configurations, newest last; never modified in place
 	target    Target
 	placement Placement
 	session   Session
 	offset    Offset
-	writer    Session  // that stored offset
-	tables    []ref    // ascending, without duplicates
-	topics    []string // likewise; replaced, never changed
-	rested    bool     // see Rested
-	deleted   []byte   // config before the deletion; not in snapshots, see LastConfig
+	writer    Session    // the session that stored offset
+	tables    []tableRef // ascending, without duplicates
+	topics    []string   // sorted, without duplicates; never modified in place
+	rested    bool       // see State.Rested
+	deleted   []byte     // config before the deletion; not in snapshots, see LastConfig
 }
 
-// generation is that of the placement, or of the newest session where there was
-// no placement.
-func (c *connector) generation() Generation {
+// currentGeneration returns the generation of the placement, or of the newest session if the
+// connector was never placed.
+func (c *connector) currentGeneration() Generation {
 	if c.placement.Generation > 0 {
 		return c.placement.Generation
 	}
 	return c.session.Generation
 }
 
-// used tells whether there is more to remember than a configuration.
-func (c *connector) used() bool { return c.session.ID > 0 || c.placement.Generation > 0 }
+// hasHistory reports whether the connector has ever had a session or a placement.
+func (c *connector) hasHistory() bool { return c.session.ID > 0 || c.placement.Generation > 0 }
 
-// Placement is which node a connector is to run on.
+// Placement is the assignment of a connector to a node.
 type Placement struct {
-	// Generation counts the placements; 0 says that there was none yet.
+	// Generation counts the placements. It is 0 if the connector was never placed.
 	Generation Generation `json:"generation"`
-	Node       string     `json:"node,omitempty"` // "" for none
-	// From is the node that hands the connector over, and may run it until the
-	// first session of Generation; "" for none.
+	Node       string     `json:"node,omitempty"` // "" if the connector is unassigned
+	// From is the previous owner in a hand-over, or "". It may run the connector until the
+	// first session of Generation opens.
 	From string `json:"from,omitempty"`
 }
 
-// Node is what the cluster remembers of a node.
+// Node is the stored state of a cluster node.
 type Node struct {
-	// Live is what the last leader thought that saw a change.
+	// Live is the node's reachability, as last recorded by a leader.
 	Live bool `json:"live"`
-	// Drained says that an operator wants no connector on it.
+	// Drained means that the node should run no connectors.
 	Drained bool `json:"drained,omitempty"`
 }
 
-// ref is an entry of a table history.
-type ref struct {
+// tableRef is an entry of a table history.
+type tableRef struct {
 	Version TableVersion `json:"version"`
 	Hash    Hash         `json:"hash"`
 }
 
-func (r ref) compare(o ref) int {
+func (r tableRef) compare(o tableRef) int {
 	return cmp.Or(cmp.Compare(r.Version, o.Version), slices.Compare(r.Hash[:], o.Hash[:]))
 }
 
-// definition is a table definition and the number of refs to it.
+// definition is a reference-counted table definition.
 type definition struct {
 	content []byte
 	refs    int
@@ -95,13 +94,13 @@ func (s *State) Clone() *State {
 		connectors: maps.Clone(s.connectors), nodes: maps.Clone(s.nodes), definitions: maps.Clone(s.definitions),
 	}
 	for name, conn := range c.connectors {
-		own := *conn
-		own.tables = slices.Clone(conn.tables)
-		c.connectors[name] = &own
+		clone := *conn
+		clone.tables = slices.Clone(conn.tables)
+		c.connectors[name] = &clone
 	}
 	for h, d := range c.definitions {
-		own := *d
-		c.definitions[h] = &own
+		clone := *d
+		c.definitions[h] = &clone
 	}
 	return c
 }
@@ -109,71 +108,70 @@ func (s *State) Clone() *State {
 // Index returns the index of the last command that was applied.
 func (s *State) Index() uint64 { return s.index }
 
-// Connectors returns the names of all connectors that something is known of, in
-// order.
+// Connectors returns the sorted names of all connectors that have stored state.
 func (s *State) Connectors() []string { return slices.Sorted(maps.Keys(s.connectors)) }
 
-// Config returns a connector's configuration, nil when it has none.
-func (s *State) Config(name string) []byte { return s.connector(name).config }
+// Config returns a connector's configuration, or nil if it has none.
+func (s *State) Config(name string) []byte { return s.lookupConnector(name).config }
 
-// Revision returns which of a connector's configurations Config is: it grows
-// with every other one and every [Restart], and is 0 while there is none.
-func (s *State) Revision(name string) uint64 { return s.connector(name).revision }
+// Revision returns the revision of a connector's configuration, or 0 if it has none. It
+// increases with every change and every [Restart].
+func (s *State) Revision(name string) uint64 { return s.lookupConnector(name).revision }
 
-// Target returns what an operator wants of a connector.
-func (s *State) Target(name string) Target { return s.connector(name).target }
+// Target returns a connector's desired state.
+func (s *State) Target(name string) Target { return s.lookupConnector(name).target }
 
-// Placement returns where a connector is to run, the zero Placement when it was
-// never placed.
-func (s *State) Placement(name string) Placement { return s.connector(name).placement }
+// Placement returns a connector's placement, or the zero Placement if it was never placed.
+func (s *State) Placement(name string) Placement { return s.lookupConnector(name).placement }
 
-// Placed returns the index of the last command that placed a connector: whoever
-// has applied it knows of every placement.
+// Placed returns the index of the last command that placed a connector. A node that has applied
+// this index has all current placements.
 func (s *State) Placed() uint64 { return s.placed }
 
-// Nodes returns the names of all nodes that something is known of, in order.
+// Nodes returns the sorted names of all nodes that have stored state.
 func (s *State) Nodes() []string { return slices.Sorted(maps.Keys(s.nodes)) }
 
-// Node returns what is known of a node, and whether anything is.
+// Node returns a node's state and reports whether it exists.
 func (s *State) Node(name string) (n Node, known bool) {
 	n, known = s.nodes[name]
 	return n, known
 }
 
-// Generation returns that of a connector's placement, or of its newest session
-// where it was never placed; the next placement has the one after it.
-func (s *State) Generation(name string) Generation { return s.connector(name).generation() }
+// Generation returns the generation of a connector's placement, or of its newest session if it
+// was never placed. The next placement must use this value plus one.
+func (s *State) Generation(name string) Generation {
+	return s.lookupConnector(name).currentGeneration()
+}
 
-// Wanted tells whether a connector is to run: it has a configuration, and nobody
-// paused or stopped it.
+// Wanted reports whether a connector should run: it has a configuration and is neither paused
+// nor stopped.
 func (s *State) Wanted(name string) bool {
-	conn := s.connector(name)
+	conn := s.lookupConnector(name)
 	return conn.config != nil && conn.target == Running
 }
 
-// HandsOver tells whether a node may go on with a connector that was moved off it:
-// the next one has not opened a session yet.
+// HandsOver reports whether node is handing the connector over and may keep running it, because
+// the new owner has not opened a session yet.
 func (s *State) HandsOver(node, name string) bool {
-	conn := s.connector(name)
+	conn := s.lookupConnector(name)
 	return conn.placement.From == node && conn.session.Generation < conn.placement.Generation
 }
 
-// Offset returns how far a connector has got, the zero Offset when nowhere.
-func (s *State) Offset(name string) Offset { return s.connector(name).offset }
+// Offset returns a connector's stored offset, or the zero Offset if it has none.
+func (s *State) Offset(name string) Offset { return s.lookupConnector(name).offset }
 
-// Writer returns the session that stored a connector's offset, the zero Session
-// when there is none. Where it wrote without Kafka transactions nothing newer can
-// be in Kafka.
-func (s *State) Writer(name string) Session { return s.connector(name).writer }
+// Writer returns the session that stored a connector's offset, or the zero Session. If that
+// session did not use Kafka transactions, Kafka cannot hold a newer offset.
+func (s *State) Writer(name string) Session { return s.lookupConnector(name).writer }
 
 // Session returns a connector's newest session, the zero Session when there is
 // none.
-func (s *State) Session(name string) Session { return s.connector(name).session }
+func (s *State) Session(name string) Session { return s.lookupConnector(name).session }
 
 // NewestTable returns the newest version in a connector's table history, 0 when
 // it is empty.
 func (s *State) NewestTable(name string) TableVersion {
-	if tables := s.connector(name).tables; len(tables) > 0 {
+	if tables := s.lookupConnector(name).tables; len(tables) > 0 {
 		return tables[len(tables)-1].Version
 	}
 	return 0
@@ -182,7 +180,7 @@ func (s *State) NewestTable(name string) TableVersion {
 // Tables returns a connector's table history up to a version, in order.
 func (s *State) Tables(name string, upTo TableVersion) []Table {
 	var tables []Table
-	for _, r := range s.connector(name).tables {
+	for _, r := range s.lookupConnector(name).tables {
 		if r.Version > upTo {
 			break
 		}
@@ -191,23 +189,23 @@ func (s *State) Tables(name string, upTo TableVersion) []Table {
 	return tables
 }
 
-// Defines tells whether a definition is stored.
+// Defines reports whether the table definition with hash h is stored.
 func (s *State) Defines(h Hash) bool {
 	_, ok := s.definitions[h]
 	return ok
 }
 
-// connector returns what is known of a connector, to read.
-func (s *State) connector(name string) *connector {
+// lookupConnector returns a connector's state, or an empty value that is not added to s.
+func (s *State) lookupConnector(name string) *connector {
 	if c, ok := s.connectors[name]; ok {
 		return c
 	}
 	return &connector{}
 }
 
-// stored returns o without what only the source that made it can read, as it
-// comes out of a log.
-func stored(o Offset) Offset {
+// normalizeOffset converts the GTID set of o to text, the form that it has after decoding from
+// the log.
+func normalizeOffset(o Offset) Offset {
 	if set := o.Position.GTIDs; set != nil {
 		o.Position.GTIDs = event.GTIDText(set.String())
 	}

@@ -2,13 +2,13 @@ package offsets
 
 import "fmt"
 
-// govern applies what is about who runs what.
-func (s *State) govern(c Command) error {
+// applyPlacementCommand applies the commands that determine which node runs which connector.
+func (s *State) applyPlacementCommand(c Command) error {
 	switch c := c.(type) {
 	case SetTarget:
 		return s.setTarget(c)
 	case Place:
-		return s.place(c)
+		return s.applyPlace(c)
 	case SetLive:
 		for name, live := range c.Nodes {
 			s.setNode(name, func(n *Node) { n.Live = live })
@@ -22,7 +22,7 @@ func (s *State) govern(c Command) error {
 }
 
 func (s *State) setTarget(c SetTarget) error {
-	conn := s.connector(c.Connector)
+	conn := s.lookupConnector(c.Connector)
 	if conn.config == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, c.Connector)
 	}
@@ -33,26 +33,26 @@ func (s *State) setTarget(c SetTarget) error {
 	return nil
 }
 
-func (s *State) place(c Place) error {
+func (s *State) applyPlace(c Place) error {
 	refused := map[string]error{}
 	for _, m := range c.Moves {
-		if err := s.move(m); err != nil {
+		if err := s.applyMove(m); err != nil {
 			refused[m.Connector] = err
 		}
 	}
-	return partial(refused)
+	return newPartialError(refused)
 }
 
-func (s *State) move(m Move) error {
+func (s *State) applyMove(m Move) error {
 	conn, ok := s.connectors[m.Connector]
 	if !ok || m.Node != "" && conn.config == nil {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, m.Connector)
 	}
-	if conn.placement.is(m) {
+	if conn.placement.matchesMove(m) {
 		return nil
 	}
-	if known := conn.generation(); m.Generation != known+1 {
-		return fmt.Errorf("%w: generation %d, the next one is %d", ErrPlacedBefore, m.Generation, known+1)
+	if known := conn.currentGeneration(); m.Generation != known+1 {
+		return fmt.Errorf("%w: got generation %d, expected %d", ErrPlacedBefore, m.Generation, known+1)
 	}
 	next := Placement{Generation: m.Generation, Node: m.Node}
 	if m.HandOver {
@@ -62,9 +62,9 @@ func (s *State) move(m Move) error {
 	return nil
 }
 
-// is tells whether p may have come from m. Where nobody hands over, it does not
-// matter whether somebody could have.
-func (p Placement) is(m Move) bool {
+// matchesMove reports whether applying m could have produced p. If p.From is empty, m.HandOver
+// is ignored, because there may have been no previous owner.
+func (p Placement) matchesMove(m Move) bool {
 	return p.Generation == m.Generation && p.Node == m.Node && (m.HandOver || p.From == "")
 }
 
