@@ -26,7 +26,7 @@ func UnpackCivil(n uint64) Civil {
 
 const (
 	secondsPerDay = 86400
-	// MicrosPerDay is how many microseconds a day has.
+	// MicrosPerDay is the number of microseconds in a day.
 	MicrosPerDay = secondsPerDay * 1e6
 )
 
@@ -43,15 +43,15 @@ func (c Civil) Days() int64 {
 	return era*146097 + yearOfEra*365 + yearOfEra/4 - yearOfEra/100 + dayOfYear - 719468
 }
 
-// dateOf is the inverse of Days. Its divisions are unsigned, which need no correction for a sign.
+// dateOf is the inverse of Days. It uses unsigned divisions, which need no sign correction.
 func dateOf(n int64) (year, month, day int) {
 	n += 719468
 	era := FloorDiv(n, 146097)
-	quarters := 4*uint32(n-era*146097) + 3 // of days
+	quarters := 4*uint32(n-era*146097) + 3 // quarter days
 	century := quarters / 146097
 	quarters = quarters%146097 | 3
 	dayOfYear := quarters % 1461 / 4
-	m := (5*dayOfYear + 2) / 153 // from March
+	m := (5*dayOfYear + 2) / 153 // months since March
 	year, month = int(era)*400+int(100*century+quarters/1461), int(m)+3
 	if month > 12 {
 		year, month = year+1, month-12
@@ -75,8 +75,8 @@ func CivilAt(us int64) (c Civil) {
 	return c
 }
 
-// IsDate tells whether the calendar has the date; MySQL allows zero parts and, with
-// ALLOW_INVALID_DATES, a 31st of every month.
+// IsDate reports whether c is a valid calendar date. MySQL also allows zero parts and, with
+// ALLOW_INVALID_DATES, day 31 in any month.
 func (c Civil) IsDate() bool {
 	return c.Year > 0 && c.Month > 0 && c.Month <= 12 && c.Day > 0 && c.Day <= daysIn(c.Year, c.Month)
 }
@@ -94,7 +94,7 @@ func daysIn(year, month int) int {
 	}
 }
 
-// FloorDiv divides and rounds down, below zero too.
+// FloorDiv returns a/b rounded towards negative infinity, for b > 0.
 func FloorDiv(a, b int64) int64 {
 	q := a / b
 	if a%b < 0 {
@@ -105,34 +105,34 @@ func FloorDiv(a, b int64) int64 {
 
 // AppendDate appends yyyy-mm-dd.
 func (c Civil) AppendDate(dst []byte) []byte {
-	a, b, m, d := two(c.Year/100), two(c.Year%100), two(c.Month), two(c.Day)
+	a, b, m, d := twoDigits(c.Year/100), twoDigits(c.Year%100), twoDigits(c.Month), twoDigits(c.Day)
 	return append(dst, a[0], a[1], b[0], b[1], '-', m[0], m[1], '-', d[0], d[1])
 }
 
 // AppendClock appends hh:mm:ss.
 func (c Civil) AppendClock(dst []byte) []byte {
-	h, m, s := two(c.Hour), two(c.Minute), two(c.Second)
+	h, m, s := twoDigits(c.Hour), twoDigits(c.Minute), twoDigits(c.Second)
 	return append(dst, h[0], h[1], ':', m[0], m[1], ':', s[0], s[1])
 }
 
-// AppendFraction appends the first digits of the microseconds after a point, nothing for
-// none.
+// AppendFraction appends a decimal point and the first count fractional digits. It appends
+// nothing if count is 0.
 func (c Civil) AppendFraction(dst []byte, count int) []byte {
 	if count <= 0 {
 		return dst
 	}
-	x, y, z := two(c.Us/10000), two(c.Us/100), two(c.Us)
+	x, y, z := twoDigits(c.Us/10000), twoDigits(c.Us/100), twoDigits(c.Us)
 	dst = append(dst, '.', x[0], x[1], y[0], y[1], z[0], z[1])
 	return dst[:len(dst)-6+count]
 }
 
-// AppendInstant appends yyyy-mm-ddThh:mm:ss[.f…]Z with so many digits of the microseconds.
+// AppendInstant appends yyyy-mm-ddThh:mm:ss[.f…]Z with count fractional digits.
 func (c Civil) AppendInstant(dst []byte, count int) []byte {
 	dst = c.AppendClock(append(c.AppendDate(dst), 'T'))
 	return append(c.AppendFraction(dst, count), 'Z')
 }
 
-// FractionDigits is how many digits the fraction needs.
+// FractionDigits returns the number of fractional digits, excluding trailing zeros.
 func (c Civil) FractionDigits() int {
 	if c.Us == 0 {
 		return 0
@@ -144,8 +144,8 @@ func (c Civil) FractionDigits() int {
 	return count
 }
 
-// two is n modulo 100 as two digits.
-func two(n int) string {
+// twoDigits formats n modulo 100 as two digits.
+func twoDigits(n int) string {
 	u := uint(n) % 100 * 2
 	return digits[u : u+2]
 }

@@ -8,7 +8,7 @@ type Finding struct {
 	Fix   string // the statement, command or setting that fixes it
 }
 
-// String returns the text and the remedy.
+// String returns the text followed by the fix, if any.
 func (f Finding) String() string {
 	if f.Fix == "" {
 		return f.Text

@@ -7,13 +7,12 @@ import (
 	"cdcd/schema"
 )
 
-// Item is what a source yields, in binlog order. The set of implementations is
-// closed: Begin, *Rows, DDL, Commit, Rollback, Heartbeat, Notification, and from a
-// [Poller] *Transaction.
-type Item interface{ item() }
+// Item is one element of a source's stream. Its only implementations are Begin, *Rows, DDL,
+// Commit, Rollback, Heartbeat, Notification and, from a [Poller], *Transaction.
+type Item interface{ isItem() }
 
-// Txn is what all events of one source transaction share. It is immutable once
-// its Begin was yielded.
+// Txn is the metadata shared by all events of one source transaction. It is immutable once its
+// Begin was yielded.
 type Txn struct {
 	GTID string // "" when the server has GTIDs off
 	// CommitMicros is the original commit time in microseconds since the
@@ -22,12 +21,12 @@ type Txn struct {
 	CommitMicros int64
 	Thread       uint32 // connection id; valid when HasThread
 	HasThread    bool
-	File         string // where the group begins
+	File         string // File and Pos are the start of the transaction in the binlog
 	Pos          uint64
 }
 
-// ID names the transaction in every replay of it: its GTID, or where the group
-// begins as "file:pos" when it has none. Consumers see it.
+// ID returns an identifier that is stable across replays: the GTID, or "file:pos" without one.
+// It is visible to consumers.
 func (t *Txn) ID() string {
 	if t.GTID != "" {
 		return t.GTID
@@ -35,50 +34,49 @@ func (t *Txn) ID() string {
 	return t.File + ":" + strconv.FormatUint(t.Pos, 10)
 }
 
-// Begin opens a source transaction. The rows of an XA branch follow the Begin
-// of the group that prepared it, and come where XA COMMIT stands.
+// Begin opens a source transaction. An XA branch is yielded at the position of its XA COMMIT,
+// with the Txn of the group that prepared it.
 type Begin struct {
 	Txn    *Txn
-	Pos    uint64 // where BEGIN itself stands, after an anonymous GTID event
-	Micros int64  // its time, in microseconds since the epoch
-	Branch bool   // of an XA branch; then of the others only Decided is set
+	Pos    uint64 // offset of the BEGIN event, which may follow an anonymous GTID event
+	Micros int64  // transaction time, in microseconds since the epoch
+	Branch bool   // true for an XA branch; Pos and Micros are then unset
 	// Decided is the [Txn.ID] of the group that committed an XA branch.
 	Decided string
 }
 
-// Group names the group with which the rows happened.
+// Group returns the ID of the binlog event group that committed the rows.
 func (b Begin) Group() string { return cmp.Or(b.Decided, b.Txn.ID()) }
 
-// DDL is a statement that was folded into the tracker, or one that changed no
-// table and is published all the same. It stands alone or, for CREATE TABLE ...
-// SELECT, inside a transaction.
+// DDL is a statement that was applied to the schema tracker, or that is published although it
+// changed no table. It occurs outside transactions, except for CREATE TABLE ... SELECT.
 type DDL struct {
 	Meta     Meta
 	Database string // default database of the session
 	Text     string // may hold literals: never logged
 	Changes  []schema.Change
-	Parts    []schema.Part // what is published of it, where statements are asked for
+	Parts    []schema.Part // the parts to publish; set only if the source was configured to provide them
 }
 
-// Commit closes a source transaction; Position is just after it. It also stands
-// alone, for a group that changed no captured row, and between rows of a copy, whose
-// Position stays where the stream begins.
+// Commit ends a source transaction; Position is just after it. A Commit also occurs without a
+// Begin: for a transaction that changed no captured rows, and between snapshot rows, where
+// Position is the start of the stream.
 type Commit struct {
 	Position Position
-	Micros   int64     // when, in microseconds since the epoch
-	Snapshot *Progress // nil where nothing of a copy has to be known any more
-	Signals  *Signals  // nil where they are as before
+	Micros   int64     // commit time, in microseconds since the epoch
+	Snapshot *Progress // nil if snapshot progress is no longer needed
+	Signals  *Signals  // nil if unchanged
 }
 
-// Transaction stands for the items of a small source transaction. It is valid until its source
-// is asked again; what it points to stays valid.
+// Transaction combines the items of a small source transaction. It is valid until the next read
+// from its source; the Txn and Rows values that it points to stay valid.
 type Transaction struct {
 	Begin  Begin
 	Rows   []*Rows
 	Commit Commit
 }
 
-// Items are those that it stands for.
+// Items returns the transaction as separate items.
 func (t *Transaction) Items() []Item {
 	items := append(make([]Item, 0, len(t.Rows)+2), t.Begin)
 	for _, r := range t.Rows {
@@ -87,60 +85,59 @@ func (t *Transaction) Items() []Item {
 	return append(items, t.Commit)
 }
 
-// Rollback takes back the rows of the open group, of which some may have
-// happened all the same: those of tables without transactions. It comes only
-// after rows, at least one of a table with transactions.
+// Rollback retracts the rows of the open transaction, although changes to non-transactional
+// tables may persist. It occurs only after at least one row of a transactional table was
+// yielded.
 type Rollback struct {
-	// Group is the ID of the group, to be read again with those rows left out.
-	// It is "" where the server died while it wrote the group: then nothing of
-	// it is in the server, and its GTID may come again for another transaction.
+	// Group is the ID of the transaction, which must be read again without the rolled-back
+	// rows. It is "" if the server crashed while logging the transaction; the server has then
+	// discarded it and may reuse its GTID.
 	Group    string
 	Position Position
 }
 
-// Heartbeat says that the server is alive. Position is where reading stands
-// outside of a transaction; it may be committed. File and Offset are how far the
-// server itself is, which is no place to resume from. One that is not idle sends a
-// heartbeat, too: after groups that it leaves out because their GTIDs are known
-// (MySQL sources, sql/rpl_binlog_sender.cc, Binlog_sender::send_events).
+// Heartbeat reports that the server is alive. Position is the reader's position between
+// transactions, and may be committed. File and Offset are the server's own position, which is
+// not safe to resume from. A busy server also sends a heartbeat after it skips transactions by
+// GTID (MySQL sql/rpl_binlog_sender.cc, Binlog_sender::send_events).
 type Heartbeat struct {
 	Position Position
 	File     string
 	Offset   uint64
 }
 
-func (Begin) item()        {}
-func (*Rows) item()        {}
-func (DDL) item()          {}
-func (Commit) item()       {}
-func (*Transaction) item() {}
-func (Rollback) item()     {}
-func (Heartbeat) item()    {}
+func (Begin) isItem()        {}
+func (*Rows) isItem()        {}
+func (DDL) isItem()          {}
+func (Commit) isItem()       {}
+func (*Transaction) isItem() {}
+func (Rollback) isItem()     {}
+func (Heartbeat) isItem()    {}
 
-// TableVersion is a schema version, under a name that sinks may use: they know
-// events, and of tables only how far they have got.
+// TableVersion is an alias that lets sinks use schema versions without importing package
+// schema.
 type TableVersion = schema.Version
 
-// State is what becomes durable together with the records before it.
+// State is the connector state that is committed together with the preceding records.
 type State struct {
 	N        uint64       `json:"n"`      // sequence number of the commit, from 1
-	Position Position     `json:"pos"`    // where to go on reading
+	Position Position     `json:"pos"`    // the position to resume from
 	Schema   TableVersion `json:"schema"` // newest table version used
-	// Split says how much of the transaction after Position is durable too; nil
-	// for nothing of it, which is usual.
+	// Split is the committed part of the transaction after Position. It is usually nil, meaning
+	// none.
 	Split *Split `json:"split,omitempty"`
-	// Snapshot is how far the copy of existing rows has come; nil when the stream
-	// needs to know nothing of it any more.
+	// Snapshot is the snapshot progress, or nil once the stream no longer needs it.
 	Snapshot *Progress `json:"snapshot,omitempty"`
-	// Signals is what signals have asked for; nil where there never was one.
+	// Signals holds the pending signal requests. It is nil if no signal was ever received.
 	Signals *Signals `json:"signals,omitempty"`
-	// Revision is where the count of revisions stands; 0 where none are counted, as in
+	// Revision is the counter for revision headers. It is 0 if revisions are not counted, as in
 	// release 0.1.
 	Revision int64 `json:"revision,omitempty"`
 	// Keys records which keys the connector writes. It is empty in the states of releases 0.1
 	// and 0.2, and until the cluster is finalized. A store must keep it.
 	Keys KeyVersion `json:"keys,omitempty"`
-	// Boundary numbers the place among those that this process has read; it is not stored.
+	// Boundary is the sequence number of Position among those that this process has read. It is
+	// not stored.
 	Boundary uint64 `json:"-"`
 }
 
@@ -154,20 +151,20 @@ const (
 	DebeziumKeys KeyVersion = "debezium"
 )
 
-// Split is a place inside of a source transaction that was too large for one
-// commit. It is immutable.
+// Split is a position inside a source transaction that was too large for one commit. It is
+// immutable.
 type Split struct {
 	Group  string `json:"group"`  // Txn.ID of the transaction
-	Part   int    `json:"part"`   // of its parts, the last that is durable, from 1
-	Events int    `json:"events"` // Rows items that are durable
-	Rows   int64  `json:"rows"`   // rows in them
-	// Counts are the events in those rows, table by table in the order of the
-	// first one; nil where nobody counts them.
+	Part   int    `json:"part"`   // number of the last committed part, starting at 1
+	Events int    `json:"events"` // number of committed Rows items
+	Rows   int64  `json:"rows"`   // number of rows in those items
+	// Counts holds the number of committed change events per table, in order of first
+	// appearance. It is nil if events are not counted.
 	Counts []TableCount `json:"counts,omitempty"`
 }
 
-// TableCount is how many events of a transaction a table had. A row is one event,
-// or two where its key changed.
+// TableCount is the number of change events for one table in a transaction. A row counts as one
+// event, or two if its key changed.
 type TableCount struct {
 	Table  schema.ID `json:"table"`
 	Events int64     `json:"events"`

@@ -1,23 +1,21 @@
 package event
 
-// Notification tells what a connector does besides following changes. Among other
-// items it becomes durable where it stands.
+// Notification reports snapshot progress. It is committed in order with the surrounding items.
 type Notification struct {
-	ID        string // of the signal that asked for it; "" for an id of its own
-	Aggregate string // what it is about: InitialSnapshot or IncrementalSnapshot
-	Type      string // what happened
-	// Data are further facts by name, without connector_name, which is added.
+	ID        string // ID of the triggering signal; "" to generate one
+	Aggregate string // InitialSnapshot or IncrementalSnapshot
+	Type      string // the status, such as Started or Completed
+	// Data holds additional fields. connector_name is added on publication.
 	Data map[string]string
 }
 
-// What notifications are about. A blocking snapshot is an initial one here.
+// Values of [Notification.Aggregate]. Blocking snapshots use InitialSnapshot.
 const (
 	InitialSnapshot     = "Initial Snapshot"
 	IncrementalSnapshot = "Incremental Snapshot"
 )
 
-// What happened: values of [Notification.Type].
-// Source: SnapshotStatus.
+// Values of [Notification.Type]. Source: Debezium's SnapshotStatus.
 const (
 	Started         = "STARTED"
 	Paused          = "PAUSED"
@@ -31,8 +29,9 @@ const (
 	Skipped         = "SKIPPED"
 )
 
-// Names of [Notification.Data]. The keys are row values: no log has them.
-// Source: InitialSnapshotNotificationService, IncrementalSnapshotNotificationService.
+// Field names in [Notification.Data]. LastProcessedKey and MaximumKey hold row values and must
+// not be logged. Source: Debezium's InitialSnapshotNotificationService and
+// IncrementalSnapshotNotificationService.
 const (
 	DataCollections   = "data_collections"
 	CurrentCollection = "current_collection_in_progress"
@@ -45,4 +44,4 @@ const (
 	MaximumKey        = "maximum_key"
 )
 
-func (Notification) item() {}
+func (Notification) isItem() {}

@@ -7,16 +7,16 @@ import (
 	"cdcd/schema"
 )
 
-// Flavor tells the two server families apart.
+// Flavor is the server type: MySQL or MariaDB.
 type Flavor string
 
-// The server families.
+// The supported flavors.
 const (
 	MySQL   Flavor = "mysql"
 	MariaDB Flavor = "mariadb"
 )
 
-// Dialect is how statements are written there.
+// Dialect returns the flavor's SQL dialect.
 func (f Flavor) Dialect() schema.Flavor {
 	if f == MariaDB {
 		return schema.FlavorMariaDB
@@ -34,44 +34,42 @@ type GTIDText string
 // String returns the text.
 func (t GTIDText) String() string { return string(t) }
 
-// Position is where to go on reading: just after a committed transaction. It
-// is opaque to everyone but the source that made it, and may only be stored,
-// printed and handed back.
+// Position is a point to resume from, just after a committed transaction. Only the source that
+// created it may interpret it; other code stores it, prints it and passes it back.
 type Position struct {
 	Flavor Flavor
 	Server string  // server uuid (MySQL) or server id (MariaDB) that wrote File
 	File   string  // binlog file
 	Offset uint64  // byte offset in File, counted in 64 bits
 	GTIDs  GTIDSet // nil when the server has no GTIDs
-	// Prepared are the XA branches that were prepared before this place and
-	// are not decided yet, in the order of their preparation. It is never
-	// changed, so that positions share it.
+	// Prepared lists the XA branches that await commit or rollback at this position, in the
+	// order in which they were prepared. Positions share the slice, so it must not be modified.
 	Prepared []Branch
 }
 
-// Branch is a prepared XA branch, as far as it must be known to read its rows
-// again. File is "" for a branch without captured rows.
+// Branch holds the information needed to reread a prepared XA branch. File is "" if the branch
+// has no captured rows.
 type Branch struct {
 	XID    string `json:"xid"`
-	GTID   string `json:"gtid,omitempty"`   // of the group that prepared it
-	File   string `json:"file,omitempty"`   // where that group begins
-	Offset uint64 `json:"offset,omitempty"` // in File
+	GTID   string `json:"gtid,omitempty"`   // GTID of the XA PREPARE group
+	File   string `json:"file,omitempty"`   // binlog file that contains the group
+	Offset uint64 `json:"offset,omitempty"` // start of the group in File
 	Before string `json:"before,omitempty"` // MariaDB: the GTID position before the group
 }
 
-// IsZero reports whether p names no place at all.
+// IsZero reports whether p has neither a file nor GTIDs.
 func (p Position) IsZero() bool { return p.File == "" && p.GTIDs == nil }
 
-// String prints the position for people: file:offset and the GTID set, as far
-// as it has them, and how many XA branches are prepared.
+// String formats the position for display: file:offset, the GTID set and the number of prepared
+// XA branches, each if present.
 func (p Position) String() string {
 	if n := len(p.Prepared); n > 0 {
-		return fmt.Sprintf("%s and %d prepared XA", p.place(), n)
+		return fmt.Sprintf("%s and %d prepared XA", p.formatCoordinates(), n)
 	}
-	return p.place()
+	return p.formatCoordinates()
 }
 
-func (p Position) place() string {
+func (p Position) formatCoordinates() string {
 	switch {
 	case p.GTIDs == nil:
 		return fmt.Sprintf("%s:%d", p.File, p.Offset)

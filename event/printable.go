@@ -5,29 +5,29 @@ import (
 	"unicode"
 )
 
-// Printable is a text for people that says nothing to their terminal, in one line: a
-// server allows all characters in the names of tables, and errors have these names.
-// Line breaks become blanks, and what is not seen a question mark.
+// Printable returns text as one line that is safe to print to a terminal. Error messages
+// contain table names, which may contain any character. Newlines become spaces, and other
+// unprintable characters become '?'.
 func Printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' {
 			return ' '
 		}
-		return seen(r)
+		return printableRune(r)
 	}, text)
 }
 
-// PrintableLines is Printable for a text of several lines.
+// PrintableLines is like Printable, but keeps newlines and tabs.
 func PrintableLines(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || r == '\t' {
 			return r
 		}
-		return seen(r)
+		return printableRune(r)
 	}, text)
 }
 
-func seen(r rune) rune {
+func printableRune(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r
 	}

@@ -6,43 +6,43 @@ import (
 	"cdcd/schema"
 )
 
-// Progress says how far the copy of the rows that were there before has come, and
-// which transactions of the stream it holds already. It is immutable.
+// Progress records which rows a snapshot has read, and which binlog transactions those rows
+// already reflect. It is immutable.
 type Progress struct {
-	// Views are the moments whose rows were copied, oldest first. The stream begins
-	// at the first one.
+	// Views are the read views that the snapshot used, oldest first. Streaming starts at the
+	// first one.
 	Views []View `json:"views"`
-	// Tables are those whose rows are not all of the first view: not all copied, or
-	// copied in later views too. They stand in the order of copying.
+	// Tables lists, in snapshot order, the tables that were not read entirely in the first
+	// view: those that are unfinished or were also read in later views.
 	Tables []*TableProgress `json:"tables,omitempty"`
-	Rows   int64            `json:"rows"` // copied so far
+	Rows   int64            `json:"rows"` // number of rows read so far
 }
 
-// View is a moment whose rows were read. It holds every transaction before Low, and
-// maybe a few after it; what the copy left out of those the stream brings.
+// View is a read view of a snapshot. It reflects every transaction before Low and possibly a
+// few later ones. The stream delivers the changes that the snapshot missed.
 type View struct {
 	Low Position `json:"low"`
 }
 
-// TableProgress is how far the copy of one table has come.
+// TableProgress is the snapshot progress of one table.
 type TableProgress struct {
 	ID schema.ID `json:"id"`
-	// Parts divide the table by its key, in key order; there is always a last one,
-	// which goes to the end. nil: nothing of the table was read.
+	// Parts divides the table into ascending key ranges, the last of which is unbounded. It is
+	// nil if nothing was read.
 	Parts []Part `json:"parts,omitempty"`
-	Rows  int64  `json:"rows,omitempty"` // copied so far, while some are left
+	Rows  int64  `json:"rows,omitempty"` // rows read so far; set only while the table is unfinished
 }
 
-// Part is the rows of a table after the part before it.
+// Part is a key range of a table. It starts after the previous part.
 type Part struct {
-	To   []string `json:"to,omitempty"` // key of its last row, as SQL literals; nil: to the end
-	View int      `json:"view"`         // in which its rows were read, or Unread
+	To   []string `json:"to,omitempty"` // key of the last row, as SQL literals; nil if unbounded
+	View int      `json:"view"`         // index of the view in which the range was read, or Unread
 }
 
-// Unread is the View of a part that was not copied yet.
+// Unread is the View of a part that the snapshot has not read yet.
 const Unread = -1
 
-// Copied tells that nothing is left to copy.
+// Copied reports whether the snapshot has read all tables.
 func (p *Progress) Copied() bool {
 	for _, t := range p.Tables {
 		if !t.Copied() {
@@ -52,7 +52,7 @@ func (p *Progress) Copied() bool {
 	return true
 }
 
-// Copied tells that nothing of the table is left to copy.
+// Copied reports whether the snapshot has read the whole table.
 func (t *TableProgress) Copied() bool {
 	for _, p := range t.Parts {
 		if p.View == Unread {
@@ -62,30 +62,30 @@ func (t *TableProgress) Copied() bool {
 	return len(t.Parts) > 0
 }
 
-// Begun tells that something of the table was copied.
+// Begun reports whether the snapshot has read any part of the table.
 func (t *TableProgress) Begun() bool { return len(t.Parts) > 1 || t.Copied() }
 
-// WithView is the progress with one more view, in which the rest is to be read; that
-// of some tables, whose rows are all in the stream, needs not be.
+// WithView returns a copy of p with a new view in which to read the remaining rows. Tables in
+// streamed are marked as complete, because the stream delivers all their rows.
 func (p *Progress) WithView(v View, streamed map[schema.ID]bool) *Progress {
 	next := p.Streamed(streamed)
-	next.Views = append(slices.Clone(p.Views[:p.used()]), v)
+	next.Views = append(slices.Clone(p.Views[:p.viewsInUse()]), v)
 	return next
 }
 
-// Streamed is the progress without the rest of some tables, whose rows are all in the
-// stream.
+// Streamed returns a copy of p with the given tables marked as complete, because the stream
+// delivers all their rows.
 func (p *Progress) Streamed(tables map[schema.ID]bool) *Progress {
-	return p.with(tables, (*TableProgress).streamed)
+	return p.updateTables(tables, (*TableProgress).markStreamed)
 }
 
-// Anew is the progress with nothing done of some tables.
+// Anew returns a copy of p with the given tables reset to unread.
 func (p *Progress) Anew(tables map[schema.ID]bool) *Progress {
-	return p.with(tables, func(t *TableProgress) *TableProgress { return &TableProgress{ID: t.ID} })
+	return p.updateTables(tables, func(t *TableProgress) *TableProgress { return &TableProgress{ID: t.ID} })
 }
 
-// with is the progress with that of some tables changed.
-func (p *Progress) with(tables map[schema.ID]bool, change func(*TableProgress) *TableProgress) *Progress {
+// updateTables returns a copy of p with change applied to the given tables.
+func (p *Progress) updateTables(tables map[schema.ID]bool, change func(*TableProgress) *TableProgress) *Progress {
 	next := *p
 	next.Tables = make([]*TableProgress, len(p.Tables))
 	for i, t := range p.Tables {
@@ -96,8 +96,9 @@ func (p *Progress) with(tables map[schema.ID]bool, change func(*TableProgress) *
 	return &next
 }
 
-// streamed is the progress of a table whose rest the stream brings.
-func (t *TableProgress) streamed() *TableProgress {
+// markStreamed returns a copy of t with its unread parts assigned to the first view, which
+// leaves them to the stream.
+func (t *TableProgress) markStreamed() *TableProgress {
 	if len(t.Parts) == 0 {
 		return &TableProgress{ID: t.ID, Parts: []Part{{}}}
 	}
@@ -110,9 +111,9 @@ func (t *TableProgress) streamed() *TableProgress {
 	return &TableProgress{ID: t.ID, Parts: parts}
 }
 
-// used is how many views have to be kept: after the last one of which rows were read,
-// and the first one, none.
-func (p *Progress) used() int {
+// viewsInUse returns the number of views to keep: the first, and all up to the last one in
+// which rows were read.
+func (p *Progress) viewsInUse() int {
 	n := min(1, len(p.Views))
 	for _, t := range p.Tables {
 		for _, part := range t.Parts {
@@ -122,10 +123,9 @@ func (p *Progress) used() int {
 	return n
 }
 
-// WithoutKeys is what can be said of the progress without row values, for who may not
-// keep them. A table of which some rows are left is copied anew, and one that was
-// copied in several views counts as of the first: the stream brings more than it has
-// to, in order.
+// WithoutKeys returns a copy of p for stores that must not contain row values. An unfinished
+// table is reset to unread. A table that was read in several views is assigned to the first, so
+// the stream repeats some of its changes, in order.
 func (p *Progress) WithoutKeys() *Progress {
 	if p == nil {
 		return nil

@@ -6,8 +6,7 @@ import (
 	"cdcd/schema"
 )
 
-// ErrDamaged says that the bytes of an event cannot be what a server wrote of
-// the table.
+// ErrDamaged means that an event does not contain valid rows for its table.
 var ErrDamaged = errors.New("the rows cannot be decoded")
 
 // Op is the kind of a change, as Debezium's op field prints it.
@@ -44,31 +43,29 @@ type Meta struct {
 	Pos      uint64 // offset where the event starts in File
 	Micros   int64  // event time in microseconds since the epoch
 	Query    string // the original statement, when the server logs it
-	Tags     *Tags  // nil where the comments of that statement say nothing
+	Tags     *Tags  // nil if the statement has no tags
 	Snapshot Snapshot
 }
 
-// Tags are what the comments of a statement say, in the order of the names that the source
-// was asked for, "" where there is nothing.
+// Tags holds the sqlcommenter tag values of a statement, in the order of the configured tag
+// names. A missing tag is "".
 type Tags []string
 
-// RowReader decodes the row changes of one event. Before and after have one
-// entry a column of the table; the reader fills what the operation has and
-// leaves the other slice alone. A column that the after image of an update
-// leaves out did not change: it has the value of before, as far as that one is
-// known.
+// RowReader decodes the row changes of one event. The before and after slices have one entry
+// per column. The reader fills only the images that the operation has. A column omitted from an
+// update's after image is unchanged, and gets its value from the before image if that contains
+// it.
 type RowReader interface {
-	// Next decodes one row change; false at the end. An error is final: it
-	// means that the image does not match the table, is an ErrDamaged, and names
-	// no value.
+	// Next decodes one row change, and returns false at the end. An error is permanent and
+	// means that the image does not match the table. It wraps ErrDamaged and contains no row
+	// values.
 	Next(before, after []Value) (bool, error)
-	// Again returns a reader of the same rows. It is called before Next.
+	// Again returns an independent reader of the same rows. It must be called before Next.
 	Again() RowReader
 }
 
-// Rows is the row changes of one binlog rows event on one table version. The
-// bytes stay as they came until Next decodes them; one goroutine at a time may
-// call Next.
+// Rows holds the row changes of one binlog rows event for one table version. They are decoded
+// lazily by Next, which is not safe for concurrent use.
 type Rows struct {
 	Table   *schema.Table
 	Op      Op
@@ -80,29 +77,31 @@ type Rows struct {
 	Reader RowReader
 }
 
-// Recycler is a [RowReader] whose memory, and that of its [Rows], can serve another event.
+// Recycler is a [RowReader] whose memory, including its [Rows], can be reused for another
+// event.
 type Recycler interface {
-	// Recycle says that nobody uses the rows any more, nor values that were read of them.
-	// Readers that Again has returned stay valid.
+	// Recycle releases the memory. The rows and the values read from them must not be used
+	// afterwards. Readers returned by Again stay valid.
 	Recycle()
 }
 
-// Escaper is a [RowReader] that can spare a printer of JSON a second pass over documents.
+// Escaper is a [RowReader] that can return JSON values already escaped, which saves a JSON
+// encoder a second pass.
 type Escaper interface {
-	// EscapeJSON lets values of the kind JSON be [Escaped]. It is called before Next.
+	// EscapeJSON allows the reader to return JSON values in [Escaped] form. It must be called
+	// before Next.
 	EscapeJSON()
 }
 
-// Escaped is the Num of a JSON value whose Bytes can stand between the quotes of a JSON string:
-// each quote and backslash of the text has a backslash in front. It has no character of four
-// bytes, and no invalid one.
+// Escaped is the Num of a JSON value whose Bytes can be embedded directly in a JSON string.
+// Quotes and backslashes are escaped, and the text is valid UTF-8 without four-byte characters.
 const Escaped = 1
 
-// Again returns the same rows for one more goroutine to read. It is called before Next.
+// Again returns a copy of r that another goroutine can read. It must be called before Next.
 func (r *Rows) Again() *Rows {
-	again := *r
-	again.Reader = r.Reader.Again()
-	return &again
+	clone := *r
+	clone.Reader = r.Reader.Again()
+	return &clone
 }
 
 // Next fills before (Update, Delete) and after (Create, Update, Read); both

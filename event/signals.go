@@ -6,63 +6,62 @@ import (
 	"cdcd/schema"
 )
 
-// Signals is what signals have asked for and is not done yet, and how far their
-// channels were read. It is immutable.
+// Signals holds the unfinished signal requests and the read positions of the signal channels.
+// It is immutable.
 type Signals struct {
-	// Offset is the next record of Kafka's topic of signals, 0 for the first one.
+	// Offset is the next offset to read from the Kafka signal topic; 0 means the beginning.
 	Offset int64 `json:"offset,omitempty"`
-	// Taken counts the signals of the channels that remember nothing themselves: those
-	// up to it were acted upon, and what they caused is durable.
+	// Taken counts the processed signals from channels that have no position of their own.
+	// Their effects are committed with this state.
 	Taken uint64 `json:"taken,omitempty"`
-	// Moved are the signals that last moved the connector to another place: one that is
-	// read again after there is not to do so again.
+	// Moved lists the IDs of recent signals that changed the connector's position, so that they
+	// are not applied twice if read again.
 	Moved []string `json:"moved,omitempty"`
-	// Paused tells that incremental snapshots wait to be resumed.
+	// Paused is true while incremental snapshots are paused.
 	Paused bool `json:"paused,omitempty"`
-	// Tables wait to be copied incrementally, those that are being copied first.
+	// Tables is the queue of incremental snapshots, with the tables in progress first.
 	Tables []*Incremental `json:"tables,omitempty"`
-	// Blocking are the copies for which the stream has to stop, in order.
+	// Blocking is the queue of blocking snapshots.
 	Blocking []*Blocking `json:"blocking,omitempty"`
 }
 
-// Incremental is how far one table of an incremental snapshot has come. It is
-// immutable.
+// Incremental is the progress of one table in an incremental snapshot. It is immutable.
 type Incremental struct {
 	ID     schema.ID `json:"id"`
-	Signal string    `json:"signal"` // id of the signal that asked for it
+	Signal string    `json:"signal"` // ID of the signal that requested the snapshot
 	Filter string    `json:"filter,omitempty"`
 	// Surrogate is the column by which rows are ordered before their key, "" for none.
 	Surrogate string `json:"surrogate,omitempty"`
-	// After and Max are keys, as SQL literals, in the order of reading: rows up to
-	// After are copied, and Max is the last one; nil before the table was looked at.
+	// After is the key of the last row read, and Max is the last key to read, both as SQL
+	// literals. They are nil until the table's snapshot starts.
 	After []string `json:"after,omitempty"`
 	Max   []string `json:"max,omitempty"`
-	Rows  int64    `json:"rows,omitempty"` // copied so far
-	// Expected is how many rows there were, by the estimate of the server, when it was
-	// looked at; 0 is not known.
+	Rows  int64    `json:"rows,omitempty"` // number of rows read so far
+	// Expected is the server's estimate of the row count when the table's snapshot started, or
+	// 0 if unknown.
 	Expected int64 `json:"expected,omitempty"`
 }
 
-// Blocking is a copy for which the stream stops. It is immutable.
+// Blocking is a blocking snapshot, during which streaming stops. It is immutable.
 type Blocking struct {
-	Signal string          `json:"signal"` // id of the signal that asked for it
+	Signal string          `json:"signal"` // ID of the signal that requested the snapshot
 	Tables []BlockingTable `json:"tables"`
-	// Progress is nil before the first rows are durable. Rows are of the moment at which
-	// the stream stands: the one view in it stands for all.
+	// Progress is nil until the first rows are committed. It has a single view, because all
+	// rows are attributed to the position at which the stream stopped.
 	Progress *Progress `json:"progress,omitempty"`
-	// GTID and Thread are of the last transaction before the copy, which its rows name;
-	// "" and 0 where that is not known.
+	// GTID and Thread identify the last transaction before the snapshot, and appear in the
+	// metadata of its rows. They are zero if unknown.
 	GTID   string `json:"gtid,omitempty"`
 	Thread uint32 `json:"thread,omitempty"`
 }
 
-// BlockingTable is one table to copy.
+// BlockingTable is one table of a blocking snapshot.
 type BlockingTable struct {
 	ID     schema.ID `json:"id"`
-	Select string    `json:"select,omitempty"` // a whole statement; "" for all rows
+	Select string    `json:"select,omitempty"` // a complete SELECT statement; "" to read all rows
 }
 
-// Asked is the copy for which the stream has to stop, nil for none.
+// Asked returns the next blocking snapshot, or nil if there is none.
 func (s *Signals) Asked() *Blocking {
 	if s == nil || len(s.Blocking) == 0 {
 		return nil
@@ -70,7 +69,8 @@ func (s *Signals) Asked() *Blocking {
 	return s.Blocking[0]
 }
 
-// WithAsked has b in place of what [Signals.Asked] returned, and nothing for nil.
+// WithAsked returns a copy of s in which b replaces the snapshot that [Signals.Asked] returns.
+// If b is nil, that snapshot is removed.
 func (s *Signals) WithAsked(b *Blocking) *Signals {
 	next := *s
 	next.Blocking = nil
@@ -81,9 +81,9 @@ func (s *Signals) WithAsked(b *Blocking) *Signals {
 	return &next
 }
 
-// WithoutKeys is what can be said of the signals without row values, for who may not
-// keep them. A table is copied anew; one of which only some rows were asked for is not
-// there any more, as what they are is not known.
+// WithoutKeys returns a copy of s for stores that must not contain row values. Unfinished
+// tables restart from the beginning. Tables with a filter are dropped, because the filter
+// cannot be stored.
 func (s *Signals) WithoutKeys() *Signals {
 	if s == nil {
 		return nil
@@ -96,15 +96,16 @@ func (s *Signals) WithoutKeys() *Signals {
 		}
 	}
 	for _, b := range s.Blocking {
-		if plain := b.plain(); len(plain.Tables) > 0 {
-			next.Blocking = append(next.Blocking, plain)
+		if stripped := b.withoutKeys(); len(stripped.Tables) > 0 {
+			next.Blocking = append(next.Blocking, stripped)
 		}
 	}
 	return &next
 }
 
-// plain is the part of a copy whose tables are copied whole.
-func (b *Blocking) plain() *Blocking {
+// withoutKeys returns a copy of b without row keys and without the tables that have a custom
+// SELECT.
+func (b *Blocking) withoutKeys() *Blocking {
 	next := *b
 	next.Tables = nil
 	var filtered []schema.ID
