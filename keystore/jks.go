@@ -11,21 +11,21 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
 
-// jks is Java's own type of store.
+// jks is a Java key store.
 type jks struct {
-	store keystore.KeyStore
-	key   string // the password of the keys
+	store       keystore.KeyStore
+	keyPassword string
 }
 
-// newJKS reads a store. Its password proves that nobody has changed it; without one it is
-// read unproven, as Java does.
+// newJKS parses a store and verifies its integrity with the password. Like Java, it skips that
+// check if the password is empty.
 func newJKS(data []byte, password, keyPassword string) (jks, error) {
 	j := jks{keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases()), cmp.Or(keyPassword, password)}
 	err := j.store.Load(bytes.NewReader(data), []byte(password))
 	switch {
 	case err == nil:
 		return j, nil
-	case err.Error() != "got invalid digest": // the library has no name for it
+	case err.Error() != "got invalid digest": // the library exports no sentinel for this error
 		return j, fmt.Errorf("is a damaged Java key store: %w", err)
 	case password != "":
 		return j, errPassword
@@ -33,8 +33,9 @@ func newJKS(data []byte, password, keyPassword string) (jks, error) {
 	return j, nil
 }
 
-// trusted returns what Java trusts: the certificates on their own, and those of keys.
-func (j jks) trusted() (certs []*x509.Certificate, err error) {
+// trustedCerts returns the certificates that Java would trust: the trusted certificate entries
+// and the leaf certificate of each private key.
+func (j jks) trustedCerts() (certs []*x509.Certificate, err error) {
 	for _, alias := range j.store.Aliases() {
 		var raw keystore.Certificate
 		if entry, err := j.store.GetTrustedCertificateEntry(alias); err == nil {
@@ -51,15 +52,15 @@ func (j jks) trusted() (certs []*x509.Certificate, err error) {
 	return certs, nil
 }
 
-func (j jks) identity() (tls.Certificate, error) {
+func (j jks) keyPair() (tls.Certificate, error) {
 	aliases := j.store.Aliases()
 	i := slices.IndexFunc(aliases, j.store.IsPrivateKeyEntry)
 	if i < 0 {
 		return tls.Certificate{}, errNoKey
 	}
-	entry, err := j.store.GetPrivateKeyEntry(aliases[i], []byte(j.key))
+	entry, err := j.store.GetPrivateKeyEntry(aliases[i], []byte(j.keyPassword))
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("has a key that does not open: its password is wrong; set the one of the key, which may differ from the store's: %w", err)
+		return tls.Certificate{}, fmt.Errorf("has a private key that cannot be decrypted: the key password is wrong (it may differ from the store password): %w", err)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 	if err != nil {
@@ -73,5 +74,5 @@ func (j jks) identity() (tls.Certificate, error) {
 		}
 		certs = append(certs, cert)
 	}
-	return chain(key, certs)
+	return buildChain(key, certs)
 }

@@ -10,53 +10,54 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
-// pkcs is a store in PKCS #12.
+// pkcs is a PKCS #12 store.
 type pkcs struct {
 	data     []byte
 	password string
 }
 
-// trusted returns the certificates that Java trusts: those marked so. Of a store that has a
-// key, too, it returns all.
-func (p pkcs) trusted() ([]*x509.Certificate, error) {
+// trustedCerts returns the certificates that are marked as trusted for Java. If the store
+// contains a private key, it returns all certificates.
+func (p pkcs) trustedCerts() ([]*x509.Certificate, error) {
 	certs, err := pkcs12.DecodeTrustStore(p.data, p.password)
 	if err == nil {
 		return certs, nil
 	}
-	if refused := p.refused(err); refused != nil {
-		return nil, refused
+	if passwordErr := p.asPasswordError(err); passwordErr != nil {
+		return nil, passwordErr
 	}
 	if _, first, others, err := pkcs12.DecodeChain(p.data, p.password); err == nil {
 		return append(others, first), nil
 	}
-	return nil, fmt.Errorf("has certificates that Java would not trust (%w): put them into a store by keytool -importcert, or give them in a PEM file", err)
+	return nil, fmt.Errorf("has certificates that are not marked as trusted for Java (%w); import them with keytool -importcert, or use a PEM file", err)
 }
 
-func (p pkcs) identity() (tls.Certificate, error) {
+func (p pkcs) keyPair() (tls.Certificate, error) {
 	key, first, others, err := pkcs12.DecodeChain(p.data, p.password)
 	if err != nil {
-		if refused := p.refused(err); refused != nil {
-			return tls.Certificate{}, refused
+		if passwordErr := p.asPasswordError(err); passwordErr != nil {
+			return tls.Certificate{}, passwordErr
 		}
 		if _, err := pkcs12.DecodeTrustStore(p.data, p.password); err == nil {
 			return tls.Certificate{}, errNoKey
 		}
-		return tls.Certificate{}, fmt.Errorf("does not have one key and its certificate: %w", err)
+		return tls.Certificate{}, fmt.Errorf("does not contain exactly one private key with its certificate: %w", err)
 	}
-	return chain(key, append([]*x509.Certificate{first}, others...))
+	return buildChain(key, append([]*x509.Certificate{first}, others...))
 }
 
-// refused is the error of a password that does not fit, nil where it is another one.
-func (p pkcs) refused(err error) error {
+// asPasswordError returns a password error if err indicates a wrong password, and nil
+// otherwise.
+func (p pkcs) asPasswordError(err error) error {
 	if errors.Is(err, pkcs12.ErrIncorrectPassword) || errors.Is(err, pkcs12.ErrDecryption) {
-		return wrong(p.password)
+		return passwordError(p.password)
 	}
 	return nil
 }
 
-// chain puts the certificates of a key in order: its own, and each behind the one that it
-// has signed. A store may have them in any order, and others besides.
-func chain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
+// buildChain returns key with its certificate chain: the leaf, followed by each issuer. certs
+// may be in any order and may include unrelated certificates.
+func buildChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	pair := tls.Certificate{PrivateKey: key}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
@@ -64,24 +65,24 @@ func chain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	}
 	public, ok := signer.Public().(interface{ Equal(x crypto.PublicKey) bool })
 	if !ok {
-		return pair, errors.New("has a key of a type that is not known")
+		return pair, errors.New("has a private key of an unsupported type")
 	}
-	next := find(certs, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
+	next := findCert(certs, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
 	if next == nil {
-		return pair, errors.New("has a key, and no certificate of it")
+		return pair, errors.New("has a private key but no matching certificate")
 	}
 	pair.Leaf = next
 	for next != nil && len(pair.Certificate) < len(certs) {
 		last := next
 		pair.Certificate = append(pair.Certificate, last.Raw)
-		next = find(certs, func(c *x509.Certificate) bool { return !c.Equal(last) && last.CheckSignatureFrom(c) == nil })
+		next = findCert(certs, func(c *x509.Certificate) bool { return !c.Equal(last) && last.CheckSignatureFrom(c) == nil })
 	}
 	return pair, nil
 }
 
-func find(certs []*x509.Certificate, is func(*x509.Certificate) bool) *x509.Certificate {
+func findCert(certs []*x509.Certificate, match func(*x509.Certificate) bool) *x509.Certificate {
 	for _, cert := range certs {
-		if is(cert) {
+		if match(cert) {
 			return cert
 		}
 	}

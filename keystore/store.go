@@ -11,33 +11,33 @@ import (
 	"cdcd/textfile"
 )
 
-// Store says where certificates and keys are: a PEM file, a PKCS #12 store or a JKS, which
-// the file itself tells. It prints as its path.
+// Store refers to a PEM file, a PKCS #12 store or a JKS. The format is detected from the file's
+// contents. Printing a Store shows only its path.
 type Store struct {
 	Path string
-	// Password opens a PKCS #12 store, and a JKS, whose certificates can be read without
-	// one. PEM files have none.
+	// Password is the password of a PKCS #12 store or a JKS. It is optional for reading JKS
+	// certificates, and unused for PEM files.
 	Password string
-	// KeyPassword opens the key in a JKS; "" is for Password.
+	// KeyPassword decrypts the private key in a JKS. It defaults to Password.
 	KeyPassword string
 }
 
 // Format prints the path for every verb and flag.
 func (s Store) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.Path) }
 
-// Trusted returns the certificates of the store, to trust who shows one that they have
-// signed. The file is read now. No error has a password in it.
+// Trusted reads the file and returns its certificates as a pool of trusted CAs. Errors never
+// contain a password.
 func (s Store) Trusted() (*x509.CertPool, error) {
 	r, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	certs, err := r.trusted()
+	certs, err := r.trustedCerts()
 	if err != nil {
 		return nil, fmt.Errorf("%s %w", s.Path, err)
 	}
 	if len(certs) == 0 {
-		return nil, fmt.Errorf("%s holds no certificate: want those that sign the other side's, as keytool -importcert puts them into a store", s.Path)
+		return nil, fmt.Errorf("%s holds no certificate; add the CA certificate of the peer, for example with keytool -importcert", s.Path)
 	}
 	pool := x509.NewCertPool()
 	for _, cert := range certs {
@@ -46,22 +46,22 @@ func (s Store) Trusted() (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// Identity returns the key of the store with its certificates, to show to others. The file
-// is read now. No error has a password in it.
+// Identity reads the file and returns its private key and certificate chain. Errors never
+// contain a password.
 func (s Store) Identity() (tls.Certificate, error) {
 	r, err := s.open()
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	pair, err := r.identity()
+	pair, err := r.keyPair()
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("%s %w", s.Path, err)
 	}
 	return pair, nil
 }
 
-// Renewed returns a callback of [tls.Config] that reads the identity for each connection,
-// so that a renewed file counts from the next one on.
+// Renewed returns a GetClientCertificate callback for [tls.Config]. It rereads the file for
+// each connection, so a renewed certificate takes effect on the next one.
 func (s Store) Renewed() func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	return func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		pair, err := s.Identity()
@@ -69,21 +69,21 @@ func (s Store) Renewed() func(*tls.CertificateRequestInfo) (*tls.Certificate, er
 	}
 }
 
-// reader reads what one type of file holds. Its errors go on after the file's name.
+// reader reads one store format. Its error messages are worded to follow the file name.
 type reader interface {
-	trusted() ([]*x509.Certificate, error)
-	identity() (tls.Certificate, error)
+	trustedCerts() ([]*x509.Certificate, error)
+	keyPair() (tls.Certificate, error)
 }
 
-// What is wrong with stores of any type.
+// Errors common to all store formats.
 var (
-	errPassword   = errors.New("does not open: its password is wrong; check the property of the password that belongs to this file")
-	errNoPassword = errors.New("does not open without a password: set the property of the password that belongs to this file")
-	errNoKey      = errors.New("has no private key: want the store of cdcd's own certificate and its key, not that of the certificates to trust")
+	errPassword   = errors.New("cannot be opened: its password is wrong; check the password property for this store")
+	errNoPassword = errors.New("cannot be opened without a password; set the password property for this store")
+	errNoKey      = errors.New("has no private key; use the key store with cdcd's own certificate and key, not the trust store")
 )
 
-// wrong is the error of a password that does not open a store.
-func wrong(password string) error {
+// passwordError returns the error for a wrong or missing store password.
+func passwordError(password string) error {
 	if password == "" {
 		return errNoPassword
 	}
@@ -99,19 +99,19 @@ func (s Store) open() (reader, error) {
 	case len(b) == 0:
 		return nil, fmt.Errorf("%s is empty", s.Path)
 	case bytes.HasPrefix(b, []byte("\xce\xce\xce\xce")):
-		return nil, fmt.Errorf("%[1]s is a JCEKS store, which is not read; make a PKCS #12 store of it: keytool -importkeystore -srckeystore %[1]s -srcstoretype JCEKS -destkeystore %[1]s.p12 -deststoretype PKCS12", s.Path)
+		return nil, fmt.Errorf("%[1]s is a JCEKS store, which is not supported; convert it to PKCS #12: keytool -importkeystore -srckeystore %[1]s -srcstoretype JCEKS -destkeystore %[1]s.p12 -deststoretype PKCS12", s.Path)
 	case bytes.HasPrefix(b, []byte("\xfe\xed\xfe\xed")):
 		r, err := newJKS(b, s.Password, s.KeyPassword)
 		if err != nil {
 			return nil, fmt.Errorf("%s %w", s.Path, err)
 		}
 		return r, nil
-	case b[0] == 0x30: // a SEQUENCE, which no text in PEM begins with
+	case b[0] == 0x30: // an ASN.1 SEQUENCE, so this is not a PEM file
 		return pkcs{b, s.Password}, nil
 	}
 	text := textfile.Decode(b)
 	if !bytes.Contains(text, []byte("-----BEGIN ")) {
-		return nil, fmt.Errorf("%s holds no certificate: it is neither a PEM file nor a store in PKCS #12 or JKS", s.Path)
+		return nil, fmt.Errorf("%s holds no certificate: it is not a PEM, PKCS #12 or JKS file", s.Path)
 	}
 	return pemFile(text), nil
 }

@@ -203,7 +203,7 @@ func TestStore_OpenSSL(t *testing.T) {
 func TestStore_Order(t *testing.T) {
 	ca := issue(t, "ca", nil)
 	own, other := issue(t, "db.example", ca), issue(t, "other", ca)
-	made, err := chain(own.key, []*x509.Certificate{ca.cert, other.cert, own.cert})
+	made, err := buildChain(own.key, []*x509.Certificate{ca.cert, other.cert, own.cert})
 	if err != nil || len(made.Certificate) != 2 || !bytes.Equal(made.Certificate[0], own.cert.Raw) || !bytes.Equal(made.Certificate[1], ca.cert.Raw) {
 		t.Errorf("%d certificates, %v", len(made.Certificate), err)
 	}
@@ -234,7 +234,7 @@ func TestStore_Refuses(t *testing.T) {
 		refuses("without a password", Store{Path: trust}, read)
 		refuses("its password is wrong", Store{Path: jks, Password: "wr0ng"}, read)
 		refuses("is empty", Store{Path: f.write(t, "empty", nil, nil)}, read)
-		refuses("neither a PEM file nor", Store{Path: f.write(t, "text", []byte("s3cret"), nil)}, read)
+		refuses("not a PEM, PKCS #12 or JKS file", Store{Path: f.write(t, "text", []byte("s3cret"), nil)}, read)
 		refuses("keytool -importkeystore", Store{Path: f.write(t, "jceks", []byte("\xce\xce\xce\xce"), nil)}, read)
 		refuses("is a damaged Java key store", Store{Path: f.write(t, "cut.jks", []byte("\xfe\xed\xfe\xed\x00\x00"), nil)}, read)
 		refuses("no such file", Store{Path: filepath.Join(f.dir, "none")}, read)
@@ -244,7 +244,7 @@ func TestStore_Refuses(t *testing.T) {
 	refuses("has no private key", Store{Path: trust, Password: "s3cret"}, identity)
 	refuses("has no private key", Store{Path: f.jks(t, "trust.jks", ca, nil), Password: "s3cret"}, identity)
 	refuses("has no private key", Store{Path: public}, identity)
-	refuses("has a key that does not open", Store{Path: jks, Password: "s3cret"}, identity)
+	refuses("has a private key that cannot be decrypted", Store{Path: jks, Password: "s3cret"}, identity)
 	refuses("openssl pkcs12 -export", Store{Path: locked}, identity)
 }
 
