@@ -1,8 +1,8 @@
-// Package digits prints integers in decimal. A record has some twenty of them, and strconv
-// prints each into a buffer of its own, two digits at a time. Here eight digits are made in
-// one register and stored where they belong.
+// Package digits formats integers in decimal. A record contains about twenty integers, and
+// strconv formats each in a temporary buffer, two digits at a time. This package computes eight
+// digits in one register and writes them directly to the destination.
 //
-// Those that append may write to all of a slice's capacity.
+// The Append functions may overwrite any of the slice's spare capacity.
 package digits
 
 import (
@@ -19,16 +19,16 @@ func AppendInt(dst []byte, n int64) []byte {
 	return AppendUint(dst, uint64(n))
 }
 
-// room is the three words that the largest number takes.
-const room = 24
+// maxWrite is the space needed for the largest number: three 8-byte words.
+const maxWrite = 24
 
 // AppendUint is strconv.AppendUint(dst, n, 10).
 func AppendUint(dst []byte, n uint64) []byte {
 	at := len(dst)
-	if cap(dst)-at < room {
+	if cap(dst)-at < maxWrite {
 		return strconv.AppendUint(dst, n, 10)
 	}
-	out := (*[room]byte)(dst[at : at+room])
+	out := (*[maxWrite]byte)(dst[at : at+maxWrite])
 	if n < 10 {
 		out[0] = '0' + byte(n)
 		return dst[:at+1]
@@ -40,16 +40,16 @@ func AppendUint(dst []byte, n uint64) []byte {
 	case n >= 1e8:
 		first = n / 1e8
 	}
-	w := spread(first)
+	w := spreadDigits(first)
 	leading := uint(bits.TrailingZeros64(w)) & 56
 	binary.LittleEndian.PutUint64(out[:], (w|zeros)>>leading)
 	size := 8 - leading/8
 	if n >= 1e16 {
-		binary.LittleEndian.PutUint64(out[size:], spread(n/1e8%1e8)|zeros)
+		binary.LittleEndian.PutUint64(out[size:], spreadDigits(n/1e8%1e8)|zeros)
 		size += 8
 	}
 	if n >= 1e8 {
-		binary.LittleEndian.PutUint64(out[size:], spread(n%1e8)|zeros)
+		binary.LittleEndian.PutUint64(out[size:], spreadDigits(n%1e8)|zeros)
 		size += 8
 	}
 	return dst[:at+int(size)]
@@ -61,20 +61,20 @@ func Replace(text []byte, old, n int64) bool {
 	if old < 1e8 || n < 0 || uint64(n)/1e8 != uint64(old)/1e8 {
 		return false
 	}
-	binary.LittleEndian.PutUint64(text[len(text)-8:], spread(uint64(n)%1e8)|zeros)
+	binary.LittleEndian.PutUint64(text[len(text)-8:], spreadDigits(uint64(n)%1e8)|zeros)
 	return true
 }
 
 const zeros = 0x3030_3030_3030_3030
 
-// spread gives each digit of a number below 1e8 a byte, the first one the lowest. It divides
-// the number into two parts, these into four, and these into eight. A multiplication and a
-// shift divide all parts at once, and are exact for numbers of their size.
-func spread(n uint64) uint64 {
-	high := n * 109951163 >> 40 // by 10,000
+// spreadDigits returns the eight digits of n < 1e8, one per byte, with the most significant
+// digit in the lowest byte. It splits n into two parts, then four, then eight. Each step
+// divides all parts with one multiplication and shift, which is exact at these sizes.
+func spreadDigits(n uint64) uint64 {
+	high := n * 109951163 >> 40 // divide by 10,000
 	w := high | (n-high*1e4)<<32
-	high = w * 10486 >> 20 & 0x0000007f_0000007f // by 100
+	high = w * 10486 >> 20 & 0x0000007f_0000007f // divide by 100
 	w = high | (w-high*100)<<16
-	high = w * 103 >> 10 & 0x000f_000f_000f_000f // by 10
+	high = w * 103 >> 10 & 0x000f_000f_000f_000f // divide by 10
 	return high | (w-high*10)<<8
 }

@@ -50,7 +50,7 @@ func FuzzAppend(f *testing.F) {
 
 func same(t *testing.T, n uint64) {
 	t.Helper()
-	for _, spare := range []int{0, room - 1, room, 2 * room} {
+	for _, spare := range []int{0, maxWrite - 1, maxWrite, 2 * maxWrite} {
 		dst := append(make([]byte, 0, 1+spare), 'x')
 		if got, want := string(AppendUint(dst, n)), "x"+strconv.FormatUint(n, 10); got != want {
 			t.Fatalf("AppendUint = %s, want %s", got, want)

@@ -1,3 +1,3 @@
-// Package retry waits and tries again, until a context ends. Callers decide which errors
-// are worth another attempt.
+// Package retry provides cancelable sleeps and retries with backoff. Callers decide which
+// errors to retry.
 package retry

@@ -41,8 +41,8 @@ func (b *Backoff) Delay(failures int) time.Duration {
 	return low + rand.N(high-low+1) //nolint:gosec // jitter is not a secret
 }
 
-// Do calls attempt until it wants no further one, and returns that call's error. If ctx ends
-// during a delay, Do returns ctx.Err().
+// Do calls attempt until it returns false, and returns that call's error. If ctx ends during a
+// delay, Do returns ctx.Err().
 func (b *Backoff) Do(ctx context.Context, attempt func() (again bool, err error)) error {
 	for {
 		if again, err := attempt(); !again {

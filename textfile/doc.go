@@ -1,4 +1,4 @@
-// Package textfile reads text that people have written: configurations, definitions of
-// tables, certificates, passwords. Editors and shells save it with a byte-order mark or in
-// UTF-16; it comes out in UTF-8. The package also enforces the limits of files and of YAML.
+// Package textfile reads user-supplied text files, such as configurations, table definitions,
+// certificates and passwords. It converts UTF-16 to UTF-8 and removes byte-order marks, both of
+// which some editors and shells write. It also limits file size and YAML complexity.
 package textfile

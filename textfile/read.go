@@ -32,8 +32,8 @@ func Read(path string) ([]byte, error) {
 	return Decode(text), err
 }
 
-// ReadReferenced returns the bytes of a file that a configuration refers to, without decoding
-// them. The file may have 4 MiB. A pipe or a device must reach its end within five seconds.
+// ReadReferenced returns the undecoded contents of a file that a configuration refers to. The
+// size limit is 4 MiB. A pipe or device must reach EOF within five seconds.
 func ReadReferenced(path string) ([]byte, error) { return readWithin(path, pipeTimeout) }
 
 func readWithin(path string, timeout time.Duration) ([]byte, error) {
@@ -47,7 +47,7 @@ func readWithin(path string, timeout time.Duration) ([]byte, error) {
 		return nil, err
 	}
 	deadline := time.Now().Add(timeout)
-	_ = f.SetReadDeadline(deadline) // regular files support none, and need none
+	_ = f.SetReadDeadline(deadline) // fails for regular files, which need no deadline
 	r := &pipeReader{file: f, deadline: deadline, needsWriter: info.Mode()&fs.ModeNamedPipe != 0}
 	data, err := readAll(r, path, maxReferencedBytes)
 	if errors.Is(err, os.ErrDeadlineExceeded) {

@@ -9,12 +9,12 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// ErrEncoding means that a text is neither UTF-8 nor UTF-16.
+// ErrEncoding means that a file is neither UTF-8 nor UTF-16.
 var ErrEncoding = errors.New("not in UTF-8: save the file in UTF-8")
 
-// Decode returns a text in UTF-8 without its byte-order mark. UTF-16 is known by its mark,
-// or by a zero byte in the first character, which no other text has. What is in another
-// encoding is returned as it is.
+// Decode returns text as UTF-8 without a byte-order mark. It detects UTF-16 by its byte-order
+// mark or by a zero byte in the first character. Text in any other encoding is returned
+// unchanged.
 func Decode(text []byte) []byte {
 	if rest, marked := bytes.CutPrefix(text, []byte("\xef\xbb\xbf")); marked {
 		return rest

@@ -8,8 +8,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// PlainYAML is an error of the YAML library without the lines around what is wrong, which may
-// hold a password. It names blanks that only look like ordinary ones.
+// PlainYAML returns a YAML error without its source excerpt, which may contain a password. It
+// reports non-breaking spaces and tab indentation explicitly, because they look like spaces.
 func PlainYAML(text []byte, err error) error {
 	if err == nil {
 		return nil
@@ -20,9 +20,9 @@ func PlainYAML(text []byte, err error) error {
 		at := syntax.Token.Position.Line
 		switch line := lines[min(max(at, 1), len(lines))-1]; {
 		case strings.Contains(line, "\u00a0"):
-			return fmt.Errorf("line %d has a non-breaking space (U+00A0): write an ordinary one", at)
+			return fmt.Errorf("line %d has a non-breaking space (U+00A0): replace it with a regular space", at)
 		case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
-			return fmt.Errorf("line %d is indented with a tab: YAML wants blanks", at)
+			return fmt.Errorf("line %d is indented with a tab: YAML requires spaces", at)
 		}
 	}
 	return errors.New(yaml.FormatError(err, false, false))

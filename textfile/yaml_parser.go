@@ -11,14 +11,15 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// Limits of a YAML file. docs/reference/limits.md lists them. The library has none. It keeps the whole
-// path of each node, and takes quadratic time for the keys of a mapping and for empty values.
+// Limits for a YAML file, listed in docs/reference/limits.md. The YAML library has no limits of
+// its own. It stores the full path of each node, and takes quadratic time in the number of
+// mapping keys and empty values.
 const (
 	maxYAMLBytes      = 4 << 20
 	maxYAMLIndicators = 250_000
 	maxYAMLDepth      = 100
-	maxYAMLKeys       = 10_000 // in one block mapping; large mappings share the limit
-	maxYAMLEmpty      = 5000   // in one document
+	maxYAMLKeys       = 10_000 // per block mapping; large mappings share the limit
+	maxYAMLEmpty      = 5000   // per document
 	maxYAMLPathBytes  = 32 << 20
 	maxAliasNodes     = 500_000
 	maxAliasBytes     = 16 << 20
@@ -125,11 +126,11 @@ type yamlStructure struct {
 	node      *token.Token // the first token of the current scalar or key, such as its anchor
 	keyLength int
 	keyPairs  int // pairs of keys within block mappings
-	// entries counts the places for a value, and values those that have one.
+	// entries counts the collection entries, and values counts the non-empty ones.
 	entries, values int
 }
 
-func (s *yamlStructure) add(t *token.Token) {
+func (s *yamlStructure) addToken(t *token.Token) {
 	depth := len(s.stack)
 	switch t.Type {
 	case token.CommentType:
@@ -184,7 +185,7 @@ func (s *yamlStructure) addKey(colon *token.Token) {
 func (p *YAMLParser) checkStructure(tokens token.Tokens) error {
 	s := yamlStructure{stack: yamlStack{{}}, keyPairs: p.keyPairs}
 	for _, t := range tokens {
-		s.add(t)
+		s.addToken(t)
 		p.keyPairs = s.keyPairs
 		switch p.pathBytes += s.stack.top().path; {
 		case len(s.stack)-1 > maxYAMLDepth:
