@@ -8,15 +8,15 @@ import (
 	"cdcd/offsets"
 )
 
-// Assignment is a connector that this node is to run.
+// Assignment is a connector that this node should run.
 type Assignment struct {
 	Connector  string
 	Generation offsets.Generation
-	Config     []byte // as it was put
-	Revision   uint64 // another one with every other Config
-	// HandingOver says that the connector was moved, and that the next node has
-	// not opened its session yet. If it runs here it goes on; otherwise it is not
-	// started.
+	Config     []byte // the configuration as stored
+	Revision   uint64 // changes whenever Config changes
+	// HandingOver means that the connector was moved and the new owner has not opened its
+	// session yet. If the connector is running on this node, it keeps running; otherwise it is
+	// not started.
 	HandingOver bool
 }
 
@@ -24,48 +24,47 @@ func (a Assignment) equal(b Assignment) bool {
 	return a.Connector == b.Connector && a.Generation == b.Generation && a.Revision == b.Revision && a.HandingOver == b.HandingOver
 }
 
-// Runner runs connectors on this node. But for Deliver its methods return at once, and
-// are called by one goroutine each.
+// Runner runs connectors on this node. Assign and Reports must not block, and each is called
+// from a single goroutine.
 type Runner interface {
-	// Assign replaces what is to run. granted is false when the cluster does not
-	// renew this node's right to run anything: what runs then stops without a
-	// last write.
+	// Assign replaces the set of connectors to run. granted is false if this node's grant, its
+	// permission to run connectors, has expired. Running connectors must then stop without a
+	// final write.
 	Assign(all []Assignment, granted bool)
-	// Reports says how the connectors are that run here, by name.
+	// Reports returns the status of this node's connectors, keyed by name.
 	Reports() map[string]Report
-	// Deliver gives a message to a connector that runs here, and returns when that
-	// has done what it has to: see [Node.Deliver] for the errors. It may be called
-	// concurrently.
+	// Deliver passes a message to a connector on this node and waits until the connector has
+	// processed it. See [Node.Deliver] for the errors. It may be called concurrently.
 	Deliver(ctx context.Context, connector string, message []byte) error
 }
 
-// handOverTime bounds how long a connector goes on where it was, in case the next
-// node never opens a session.
-const handOverTime = 3 * time.Second
+// handOverTimeout limits how long a moved connector keeps running on its old node if the new
+// owner never opens a session.
+const handOverTimeout = 3 * time.Second
 
-// assigner tells the runner what this node is to run.
+// assigner notifies the runner when this node's assignments change.
 type assigner struct {
-	node   *Node
-	lasts  []Assignment
-	lasted bool // granted
-	since  map[string]handoverStart
+	node            *Node
+	lastAssignments []Assignment
+	lastGranted     bool
+	handovers       map[string]handoverStart
 }
 
-// handoverStart is when the handing over to a generation was seen first.
+// handoverStart records when this node first saw the hand-over to a generation.
 type handoverStart struct {
 	generation offsets.Generation
 	at         time.Time
 }
 
-// run follows the state and the grant until ctx ends.
+// run watches the cluster state and the grant until ctx is done.
 func (a *assigner) run(ctx context.Context) {
 	n := a.node
 	for {
 		applied, granted := n.fsm.changed.wait(), n.heartbeater.grant.changed.wait()
-		left := n.heartbeater.grant.left()
-		a.tell(left > 0)
+		left := n.heartbeater.grant.timeLeft()
+		a.updateRunner(left > 0)
 		if left <= 0 {
-			left = time.Hour // until there is one
+			left = time.Hour // no grant, so no expiry to wake up for
 		}
 		select {
 		case <-time.After(min(left, n.cfg.Timing.Beat)):
@@ -77,52 +76,53 @@ func (a *assigner) run(ctx context.Context) {
 	}
 }
 
-// tell tells the runner, if there is news.
-func (a *assigner) tell(granted bool) {
-	var now []Assignment
+// updateRunner calls Assign if the assignments or the grant have changed.
+func (a *assigner) updateRunner(granted bool) {
+	var current []Assignment
 	if granted {
-		now = a.assigned(time.Now())
+		current = a.currentAssignments(time.Now())
 	}
-	if granted == a.lasted && slices.EqualFunc(now, a.lasts, Assignment.equal) {
+	if granted == a.lastGranted && slices.EqualFunc(current, a.lastAssignments, Assignment.equal) {
 		return
 	}
-	a.lasts, a.lasted = now, granted
-	(*a.node.runner.Load()).Assign(now, granted)
+	a.lastAssignments, a.lastGranted = current, granted
+	(*a.node.runner.Load()).Assign(current, granted)
 }
 
-// assigned is what this node is to run while it has a grant, in order of names.
-func (a *assigner) assigned(now time.Time) []Assignment {
+// currentAssignments returns the connectors that this node should run while it has a grant,
+// sorted by name.
+func (a *assigner) currentAssignments(now time.Time) []Assignment {
 	var out []Assignment
 	a.node.Read(func(s *offsets.State) {
 		for _, name := range s.Connectors() {
-			if one, ok := a.one(s, name, now); ok {
-				out = append(out, one)
+			if assignment, ok := a.assignmentFor(s, name, now); ok {
+				out = append(out, assignment)
 			}
 		}
 	})
 	return out
 }
 
-func (a *assigner) one(s *offsets.State, name string, now time.Time) (Assignment, bool) {
+func (a *assigner) assignmentFor(s *offsets.State, name string, now time.Time) (Assignment, bool) {
 	p, self := s.Placement(name), a.node.cfg.NodeID
-	one := Assignment{Connector: name, Generation: p.Generation, Config: s.Config(name), Revision: s.Revision(name)}
+	assignment := Assignment{Connector: name, Generation: p.Generation, Config: s.Config(name), Revision: s.Revision(name)}
 	switch {
 	case !s.Wanted(name):
-		return one, false
+		return assignment, false
 	case p.Node == self:
-		return one, true
+		return assignment, true
 	case !s.HandsOver(self, name):
-		return one, false
+		return assignment, false
 	}
-	if a.since[name].generation != p.Generation {
-		a.since[name] = handoverStart{p.Generation, now}
+	if a.handovers[name].generation != p.Generation {
+		a.handovers[name] = handoverStart{p.Generation, now}
 	}
-	one.Generation, one.HandingOver = p.Generation-1, true
-	return one, now.Sub(a.since[name].at) < handOverTime
+	assignment.Generation, assignment.HandingOver = p.Generation-1, true
+	return assignment, now.Sub(a.handovers[name].at) < handOverTimeout
 }
 
-// Awaited returns the connectors that this node is to run, and those that are to
-// run and placed nowhere yet, as far as it knows.
+// Awaited returns the connectors that should be running and are either placed on this node or
+// not placed yet, according to the local state.
 func (n *Node) Awaited() (names []string) {
 	n.Read(func(s *offsets.State) {
 		for _, name := range s.Connectors() {
@@ -134,8 +134,8 @@ func (n *Node) Awaited() (names []string) {
 	return names
 }
 
-// Leave hands the connectors of this node over, before its process ends. It
-// returns when others run them, or when nobody can.
+// Leave hands over this node's connectors before the process exits. It returns when other nodes
+// run them, or when no other node can.
 func (n *Node) Leave(ctx context.Context) error {
 	if n.runner.Load() == nil {
 		return nil
@@ -150,16 +150,16 @@ func (n *Node) Leave(ctx context.Context) error {
 		case <-applied:
 		case <-time.After(n.cfg.Timing.Beat):
 		case <-n.failing:
-			return n.failed()
+			return n.fatalError()
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
 }
 
-// mayHandOver tells whether another node could still take something over from
-// this one.
-func (n *Node) mayHandOver() (yes bool) {
+// mayHandOver reports whether this node still has a connector that another node could take
+// over.
+func (n *Node) mayHandOver() (possible bool) {
 	self := n.cfg.NodeID
 	n.Read(func(s *offsets.State) {
 		others := slices.ContainsFunc(s.Nodes(), func(id string) bool {
@@ -168,8 +168,8 @@ func (n *Node) mayHandOver() (yes bool) {
 		})
 		for _, name := range s.Connectors() {
 			ours := s.Placement(name).Node == self || s.HandsOver(self, name)
-			yes = yes || others && ours && s.Wanted(name)
+			possible = possible || others && ours && s.Wanted(name)
 		}
 	})
-	return yes
+	return possible
 }

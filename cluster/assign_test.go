@@ -29,10 +29,10 @@ func TestAssigner_HandsOver(t *testing.T) {
 	apply(offsets.Session{Connector: "c", Generation: 1, Node: "n1", ID: 1, Producer: offsets.NoProducer})
 
 	now := time.Now()
-	a := &assigner{node: &Node{cfg: Config{NodeID: "n1"}}, since: map[string]handoverStart{}}
+	a := &assigner{node: &Node{cfg: Config{NodeID: "n1"}}, handovers: map[string]handoverStart{}}
 	f := func(when string, at time.Time, runs, handing bool, g offsets.Generation) {
 		t.Helper()
-		one, ok := a.one(s, "c", at)
+		one, ok := a.assignmentFor(s, "c", at)
 		if ok != runs || ok && (one.HandingOver != handing || one.Generation != g) {
 			t.Errorf("%s: %t, %+v", when, ok, one)
 		}
@@ -40,7 +40,7 @@ func TestAssigner_HandsOver(t *testing.T) {
 	f("its own", now, true, false, 1)
 	place(2, "n2")
 	f("moved", now, true, true, 1)
-	f("moved for long", now.Add(handOverTime), false, false, 0)
+	f("moved for long", now.Add(handOverTimeout), false, false, 0)
 	apply(offsets.Session{Connector: "c", Generation: 2, Node: "n2", ID: 2, Producer: offsets.NoProducer})
 	f("taken over", now, false, false, 0)
 }

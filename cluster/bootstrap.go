@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// isFresh tells whether nothing is stored: neither a log nor a snapshot.
+// isFresh reports whether the node has neither log entries nor a snapshot.
 func isFresh(s store, snapshots raft.SnapshotStore) (bool, error) {
 	last, err := s.LastIndex()
 	if err != nil {
@@ -22,48 +22,48 @@ func isFresh(s store, snapshots raft.SnapshotStore) (bool, error) {
 	return last == 0 && len(list) == 0, nil
 }
 
-// bootstrap gives an empty store its first membership.
+// bootstrap writes the initial membership to an empty store.
 func bootstrap(cfg *raft.Config, s store, snapshots raft.SnapshotStore, t raft.Transport, voters raft.Configuration) error {
 	err := raft.BootstrapCluster(cfg, s, s, snapshots, t, voters)
 	if errors.Is(err, raft.ErrCantBootstrap) {
-		// Raft writes the term and then the first entry; the process ended in
-		// between. Nobody can have voted yet: that takes a membership.
+		// Raft writes the term and then the first entry, and the process exited between the two
+		// writes. No vote can have been cast, because voting requires a membership.
 		return s.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(voters)})
 	}
 	return err
 }
 
-// forgetTerm makes a store empty again that holds a term and no vote: the process
-// ended while it bootstrapped, between raft's first write and its second.
-func forgetTerm(s store) error {
-	voted, err := number(s, keyVote)
+// resetTerm clears the term of a store that has a term but no vote. That state remains if the
+// process exits between raft's two bootstrap writes.
+func resetTerm(s store) error {
+	voted, err := readUint64(s, keyVote)
 	if err != nil || voted > 0 {
 		return err
 	}
-	term, err := number(s, keyTerm)
+	term, err := readUint64(s, keyTerm)
 	if err != nil || term == 0 {
 		return err
 	}
 	return s.SetUint64([]byte(keyTerm), 0)
 }
 
-// compareMembers warns when the configured peers are not the members that are
-// stored: only the first start takes them from the configuration.
+// compareMembers warns if the configured peers differ from the stored membership. The
+// configuration sets the membership only on the first start.
 func (n *Node) compareMembers() error {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
 		return err
 	}
-	stored, configured := ids(f.Configuration()), ids(n.cfg.voters(""))
+	stored, configured := memberIDs(f.Configuration()), memberIDs(n.cfg.initialVoters(""))
 	if !slices.Equal(stored, configured) {
-		n.logger.Warn("the configured peers are not the members of the cluster, which stay as they are",
+		n.logger.Warn("the configured peers differ from the cluster's members; the membership is unchanged",
 			zap.Strings("configured", configured), zap.Strings("members", stored))
 	}
 	return nil
 }
 
-// ids returns the node ids of a membership, in order.
-func ids(c raft.Configuration) []string {
+// memberIDs returns the sorted node ids of a membership.
+func memberIDs(c raft.Configuration) []string {
 	var all []string
 	for _, s := range c.Servers {
 		all = append(all, string(s.ID))

@@ -2,15 +2,14 @@ package cluster
 
 import "sync"
 
-// broadcast tells everybody who waits that something changed. The zero value is
-// ready to use.
+// broadcast notifies all waiting goroutines of a change. The zero value is ready to use.
 type broadcast struct {
 	mu sync.Mutex // guards ch
 	ch chan struct{}
 }
 
-// wait returns a channel that is closed by the next notify. It is asked for before
-// what may change is looked at, so that no change is missed.
+// wait returns a channel that the next notify closes. Call it before reading the watched state,
+// so that no change is missed.
 func (s *broadcast) wait() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,16 +6,16 @@ import (
 	"cdcd/offsets"
 )
 
-// wireError is an error on its way to another node.
+// wireError is the JSON form of an error that is sent to another node.
 type wireError struct {
 	Code    string               `json:"code,omitempty"`
 	Text    string               `json:"text"`
-	Refused map[string]wireError `json:"refused,omitempty"` // of an offsets.PartialError
+	Refused map[string]wireError `json:"refused,omitempty"` // set for an offsets.PartialError
 }
 
-// codes are the errors that the caller tells apart, by what they are called on
-// the wire.
-func codes() map[string]error {
+// errorCodes maps wire codes to the sentinel errors that callers test for. Nodes of different
+// releases exchange the codes, so they must not change.
+func errorCodes() map[string]error {
 	return map[string]error{
 		"stale session": offsets.ErrStaleSession, "stale generation": offsets.ErrStaleGeneration,
 		"not placed": offsets.ErrNotPlaced, "placed before": offsets.ErrPlacedBefore,
@@ -30,8 +30,8 @@ func codes() map[string]error {
 	}
 }
 
-// problemOf is err to be sent.
-func problemOf(err error) *wireError {
+// encodeError converts err to its wire form. It returns nil if err is nil.
+func encodeError(err error) *wireError {
 	if err == nil {
 		return nil
 	}
@@ -39,11 +39,11 @@ func problemOf(err error) *wireError {
 	if partial, ok := errors.AsType[*offsets.PartialError](err); ok {
 		p.Refused = map[string]wireError{}
 		for name, err := range partial.Refused {
-			p.Refused[name] = *problemOf(err)
+			p.Refused[name] = *encodeError(err)
 		}
 		return p
 	}
-	for code, known := range codes() {
+	for code, known := range errorCodes() {
 		if errors.Is(err, known) {
 			p.Code = code
 		}
@@ -51,26 +51,26 @@ func problemOf(err error) *wireError {
 	return p
 }
 
-// err is the error that was sent.
-func (p *wireError) err() error {
+// decode reconstructs the error that was sent.
+func (p *wireError) decode() error {
 	if p == nil {
 		return nil
 	}
 	if p.Refused != nil {
 		partial := &offsets.PartialError{Refused: map[string]error{}}
 		for name, one := range p.Refused {
-			partial.Refused[name] = one.err()
+			partial.Refused[name] = one.decode()
 		}
 		return partial
 	}
-	return &remoteError{text: p.Text, is: codes()[p.Code]}
+	return &remoteError{text: p.Text, sentinel: errorCodes()[p.Code]}
 }
 
-// remoteError is an error of another node, whose text has it all.
+// remoteError is an error from another node. Its text is the complete message.
 type remoteError struct {
-	text string
-	is   error // nil for one without a code
+	text     string
+	sentinel error // nil if the error had no code
 }
 
 func (e *remoteError) Error() string { return e.text }
-func (e *remoteError) Unwrap() error { return e.is }
+func (e *remoteError) Unwrap() error { return e.sentinel }

@@ -159,7 +159,7 @@ func drains(t *testing.T, c *Client, m *team) {
 func asked(t *testing.T, answers ...error) (nodes []string, err error) {
 	t.Helper()
 	c := &Client{cfg: Config{NodeID: "n2", Peers: map[string]string{"n1": "", "n2": "", "n3": ""}}.withDefaults()}
-	_, err = through(soon(t), c, func(_ context.Context, node string) (nothing, error) {
+	_, err = callAnyNode(soon(t), c, func(_ context.Context, node string) (nothing, error) {
 		nodes = append(nodes, node)
 		if len(nodes) > len(answers) {
 			return nothing{}, nil

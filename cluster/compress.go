@@ -8,17 +8,17 @@ import (
 	"cdcd/offsets"
 )
 
-// maxDefinition bounds a table definition before it is compressed.
+// maxDefinition limits the uncompressed size of a table definition, in bytes.
 const maxDefinition = 16 << 20
 
-// compressor compresses table definitions. Its methods may be called concurrently; a
-// node has one, since an encoder takes megabytes.
+// compressor compresses table definitions. It is safe for concurrent use. A node has only one,
+// because an encoder uses megabytes of memory.
 type compressor struct {
 	enc *zstd.Encoder
 	dec *zstd.Decoder
 }
 
-func newPacker() (*compressor, error) {
+func newCompressor() (*compressor, error) {
 	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20),
 		zstd.WithLowerEncoderMem(true), zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
 	if err != nil {
@@ -31,9 +31,9 @@ func newPacker() (*compressor, error) {
 	return &compressor{enc: enc, dec: dec}, nil
 }
 
-// pack returns what the cluster keeps of a table. It leaves the definition out
-// where one of the same hash is stored.
-func (p *compressor) pack(t Table, stored func(offsets.Hash) bool) (offsets.Table, error) {
+// compressTable returns the stored form of t. It omits the definition if one with the same hash
+// is already stored.
+func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (offsets.Table, error) {
 	if len(t.Definition) > maxDefinition {
 		return offsets.Table{}, fmt.Errorf("%w: the definition of table version %d has %d bytes, more than %d",
 			offsets.ErrInvalid, t.Version, len(t.Definition), maxDefinition)
@@ -45,26 +45,26 @@ func (p *compressor) pack(t Table, stored func(offsets.Hash) bool) (offsets.Tabl
 	return packed, nil
 }
 
-// Kept is a table version as the cluster keeps it.
+// Kept is a stored table version with a compressed definition.
 type Kept struct {
-	table  offsets.Table
-	packer *compressor
+	table      offsets.Table
+	compressor *compressor
 }
 
-// Version is the number of the version.
+// Version returns the version number.
 func (k Kept) Version() offsets.TableVersion { return k.table.Version }
 
-// Hash names the definition: equal ones have equal hashes.
+// Hash returns the hash of the definition. Equal definitions have equal hashes.
 func (k Kept) Hash() offsets.Hash { return k.table.Hash }
 
-// Definition returns what was put, or an [offsets.ErrCorrupt].
+// Definition returns the decompressed definition, or [offsets.ErrCorrupt].
 func (k Kept) Definition() ([]byte, error) {
-	content, err := k.packer.dec.DecodeAll(k.table.Definition, nil)
+	content, err := k.compressor.dec.DecodeAll(k.table.Definition, nil)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the definition of table version %d: %w", offsets.ErrCorrupt, k.table.Version, err)
+		return nil, fmt.Errorf("%w: decompress the definition of table version %d: %w", offsets.ErrCorrupt, k.table.Version, err)
 	}
 	if offsets.HashOf(content) != k.table.Hash {
-		return nil, fmt.Errorf("%w: the definition of table version %d is not the one that was stored", offsets.ErrCorrupt, k.table.Version)
+		return nil, fmt.Errorf("%w: the definition of table version %d does not match its stored hash", offsets.ErrCorrupt, k.table.Version)
 	}
 	return content, nil
 }

@@ -22,55 +22,53 @@ type TLS = wire.TLS
 
 // Config describes a node.
 type Config struct {
-	NodeID  string // stays the same for the life of DataDir
-	DataDir string // made if missing
-	Listen  string // host:port for the other nodes
-	// Peers is the address of every voter by node id, this node among them.
-	// Empty means a cluster of this node alone.
+	NodeID  string // must not change for a given DataDir
+	DataDir string // created if missing
+	Listen  string // the host:port that other nodes connect to
+	// Peers maps the id of every voter, including this node, to its address. It is empty for a
+	// single-node cluster.
 	Peers map[string]string
-	Name  string // of the cluster
-	// Version is what the program calls itself.
+	Name  string // the cluster name
+	// Version is the cdcd version that this node reports.
 	Version string
-	Timing  Timing // LAN where it is zero
-	// TLS is required where an address is not one of this machine, unless Insecure
-	// allows nodes to talk in the clear.
+	Timing  Timing // zero fields default to the values of LAN
+	// TLS is required for non-loopback addresses, unless Insecure allows plaintext connections.
 	TLS      TLS
 	Insecure bool
 
 	// MirrorInterval is how often mirrored offsets are written; 1 s if zero.
 	MirrorInterval time.Duration
-	// OnFatal is called once, on a goroutine of its own, when the node cannot go
-	// on and the process must end. It must not call Close; it may cause someone
-	// else to do so.
+	// OnFatal is called once, in its own goroutine, when the node has failed and the process
+	// must exit. It must not call Close, but it may signal another goroutine to do so.
 	OnFatal func(error)
 	// SourceReports returns the state of the database servers that this node monitors, by
 	// connector. It must not block. It may be nil.
 	SourceReports func() map[string]*SourceReport
 
-	Logger     *zap.Logger           // nil for none
-	Registerer prometheus.Registerer // nil for none
+	Logger     *zap.Logger           // may be nil
+	Registerer prometheus.Registerer // may be nil
 }
 
-// release is what the node says of its program.
-func (c Config) release() Release { return Release{Version: c.Version, Level: offsets.Newest} }
+// localRelease returns the release that this node reports to the others.
+func (c Config) localRelease() Release { return Release{Version: c.Version, Level: offsets.Newest} }
 
-// Timing is how fast a lost node is noticed. Starvation of CPU looks like a lost
-// node, so shorter is not better. What is zero is taken from LAN.
+// Timing controls how quickly a node failure is detected. Shorter is not always better, because
+// CPU starvation looks like a failure. Zero fields default to the values of [LAN].
 type Timing struct {
-	// Of raft, whose leader it is that is lost.
-	Heartbeat time.Duration // without a word from the leader before an election
-	Election  time.Duration // an election may take
-	Lease     time.Duration // a leader leads on without its followers
+	// Raft timeouts, which detect the failure of the leader.
+	Heartbeat time.Duration // time without leader contact before an election starts
+	Election  time.Duration // the election timeout
+	Lease     time.Duration // time without follower contact before the leader steps down
 
-	// Of the nodes, which tell the leader that they live.
-	Beat    time.Duration // between two such calls
-	Call    time.Duration // one may take: a black hole must look like silence
-	Grant   time.Duration // a node may run its connectors, from sending an answered one
-	Silence time.Duration // without one, before the leader moves a node's connectors
-	Stable  time.Duration // a node that was lost is heard again for before it is given any
+	// Node heartbeats, from which the leader detects the failure of other nodes.
+	Beat    time.Duration // the heartbeat interval
+	Call    time.Duration // the call timeout, so that dropped packets count as a missed heartbeat
+	Grant   time.Duration // how long a node may run connectors after sending an acknowledged heartbeat
+	Silence time.Duration // time without a heartbeat before the leader moves a node's connectors
+	Stable  time.Duration // how long a recovered node must stay live before it is assigned connectors
 }
 
-// LAN is for nodes that are close to each other.
+// LAN returns the timing for nodes on a low-latency network.
 func LAN() Timing {
 	return Timing{
 		Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond,
@@ -79,7 +77,7 @@ func LAN() Timing {
 	}
 }
 
-// WAN is for nodes in several regions, or on machines that are short of CPU.
+// WAN returns the timing for nodes in several regions, or on machines that are short of CPU.
 func WAN() Timing {
 	return Timing{
 		Heartbeat: time.Second, Election: time.Second, Lease: 500 * time.Millisecond,
@@ -88,7 +86,7 @@ func WAN() Timing {
 	}
 }
 
-// withDefaults fills in what is zero.
+// withDefaults replaces zero fields with the values of LAN.
 func (t Timing) withDefaults() Timing {
 	lan := LAN()
 	for to, from := range map[*time.Duration]time.Duration{
@@ -100,17 +98,17 @@ func (t Timing) withDefaults() Timing {
 	return t
 }
 
-func (t Timing) check() error {
+func (t Timing) validate() error {
 	if t.Lease > t.Heartbeat || t.Heartbeat > t.Election {
-		return fmt.Errorf("the timing must hold lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
+		return fmt.Errorf("the timing must satisfy lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
 	}
 	if t.Beat >= t.Grant || t.Grant >= t.Silence {
-		return fmt.Errorf("the timing must hold beat %s < grant %s < silence %s", t.Beat, t.Grant, t.Silence)
+		return fmt.Errorf("the timing must satisfy beat %s < grant %s < silence %s", t.Beat, t.Grant, t.Silence)
 	}
 	return nil
 }
 
-// withDefaults fills in what may be left out.
+// withDefaults sets the optional fields that are unset.
 func (c Config) withDefaults() Config {
 	c.Timing = c.Timing.withDefaults()
 	c.Version = cmp.Or(c.Version, offsets.Newest.Release())
@@ -119,7 +117,7 @@ func (c Config) withDefaults() Config {
 		c.Logger = zap.NewNop()
 	}
 	if c.OnFatal == nil {
-		c.OnFatal = func(err error) { c.Logger.Error("the node cannot go on", zap.Error(err)) }
+		c.OnFatal = func(err error) { c.Logger.Error("the node has failed and must exit", zap.Error(err)) }
 	}
 	if c.Registerer == nil {
 		c.Registerer = prometheus.NewRegistry()
@@ -127,40 +125,40 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// check lists everything that is wrong.
-func (c Config) check() error {
+// validate returns all configuration errors, joined.
+func (c Config) validate() error {
 	var errs []error
-	for _, f := range [][2]string{{"node id", c.NodeID}, {"data folder", c.DataDir}, {"listen address", c.Listen}, {"cluster name", c.Name}} {
+	for _, f := range [][2]string{{"node id", c.NodeID}, {"data directory", c.DataDir}, {"listen address", c.Listen}, {"cluster name", c.Name}} {
 		if f[1] == "" {
 			errs = append(errs, fmt.Errorf("the %s is empty", f[0]))
 		}
 	}
 	if _, ok := c.Peers[c.NodeID]; len(c.Peers) > 0 && !ok {
-		errs = append(errs, fmt.Errorf("the peers do not name this node, %q", c.NodeID))
+		errs = append(errs, fmt.Errorf("the peers do not include this node, %q", c.NodeID))
 	}
-	return errors.Join(append(errs, c.Timing.check())...)
+	return errors.Join(append(errs, c.Timing.validate())...)
 }
 
-// raft is the configuration of the library. The state is small, so snapshots
-// are taken early and little log is kept.
-func (c Config) raft(notify chan<- bool) *raft.Config {
+// raftConfig returns the configuration for hashicorp/raft. The state is small, so snapshots are
+// frequent and few log entries are retained.
+func (c Config) raftConfig(notify chan<- bool) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.NodeID)
 	r.HeartbeatTimeout = c.Timing.Heartbeat
 	r.ElectionTimeout = c.Timing.Election
 	r.LeaderLeaseTimeout = c.Timing.Lease
-	r.CommitTimeout = 10 * time.Millisecond // what a follower may not know yet of what was committed
+	r.CommitTimeout = 10 * time.Millisecond // how long a follower may be unaware of a commit
 	r.TrailingLogs = 1024
 	r.SnapshotThreshold = 4096
 	r.NotifyCh = notify
 	r.NoLegacyTelemetry = true
-	r.Logger = newHCLog(sampled(c.Logger.Named("raft")))
+	r.Logger = newHCLog(sampledLogger(c.Logger.Named("raft")))
 	return r
 }
 
-// voters is the first membership of the cluster. It must be the same on every
-// node that bootstraps.
-func (c Config) voters(self raft.ServerAddress) raft.Configuration {
+// initialVoters returns the initial membership. It must be the same on every node that
+// bootstraps.
+func (c Config) initialVoters(self raft.ServerAddress) raft.Configuration {
 	if len(c.Peers) == 0 {
 		return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(c.NodeID), Address: self}}}
 	}

@@ -9,12 +9,12 @@ import (
 	"cdcd/offsets"
 )
 
-// configure has the leader apply a conditional change of a connector's configuration, at
-// any level of the cluster.
-func (n *Node) configure(ctx context.Context, c offsets.Configure, frame []byte) error {
+// applyConfigure sends a conditional change of a connector's configuration to the leader. It
+// works at every cluster level.
+func (n *Node) applyConfigure(ctx context.Context, c offsets.Configure, frame []byte) error {
 	uncertain := false // an earlier attempt may have been applied
 	err := retryCall(ctx, func() error {
-		_, err := askOnce(ctx, n, "apply", (*Node).serveApply, frame)
+		_, err := callLeaderOnce(ctx, n, "apply", (*Node).serveApply, frame)
 		uncertain = uncertain || errors.Is(err, ErrOutcomeUnknown)
 		return err
 	})
@@ -39,36 +39,36 @@ func (n *Node) configure(ctx context.Context, c offsets.Configure, frame []byte)
 // state machine cannot do that alone: it accepts an equal configuration as a repeated
 // command, and before level 2 it has no conditional command.
 func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
-	n.configuring.Lock()
-	defer n.configuring.Unlock()
+	n.configMu.Lock()
+	defer n.configMu.Unlock()
 	if err := n.barrier(ctx); err != nil {
 		return err
 	}
 	if err := n.checkRevision(c); err != nil {
 		return err
 	}
-	if n.level() >= offsets.Level2 {
-		return n.decide(ctx, c)
+	if n.clusterLevel() >= offsets.Level2 {
+		return n.commitCommand(ctx, c)
 	}
-	put, err := unconditional(c)
+	put, err := unconditionalCommand(c)
 	if err != nil {
 		return err
 	}
-	return n.decide(ctx, put)
+	return n.commitCommand(ctx, put)
 }
 
 // configureThroughOldLeader replaces serveConfigure if the leader runs an older release and
 // the cluster is at level 1. It serializes only the changes that this node receives.
 func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configure) error {
-	n.forwarding.Lock()
-	defer n.forwarding.Unlock()
+	n.oldLeaderMu.Lock()
+	defer n.oldLeaderMu.Unlock()
 	if err := n.Sync(ctx); err != nil {
 		return err
 	}
 	if err := n.checkRevision(c); err != nil {
 		return err
 	}
-	put, err := unconditional(c)
+	put, err := unconditionalCommand(c)
 	if err != nil {
 		return err
 	}
@@ -85,8 +85,8 @@ func (n *Node) checkRevision(c offsets.Configure) (err error) {
 	return err
 }
 
-// unconditional returns the level 1 command that stores the configuration of c.
-func unconditional(c offsets.Configure) (offsets.PutConnector, error) {
+// unconditionalCommand returns the level 1 command that stores the configuration of c.
+func unconditionalCommand(c offsets.Configure) (offsets.PutConnector, error) {
 	if c.Target != offsets.Running {
 		return offsets.PutConnector{}, fmt.Errorf("initial_state: %w", levelError(offsets.Level2))
 	}

@@ -14,7 +14,7 @@ func levelOneCluster(t *testing.T) []*Node {
 	t.Helper()
 	nodes := started(t, three(t))
 	for _, n := range nodes {
-		eventually(t, "the cluster is founded", func() bool { return n.level() == offsets.Newest })
+		eventually(t, "the cluster is founded", func() bool { return n.clusterLevel() == offsets.Newest })
 		n.fsm.mu.Lock()
 		index := n.fsm.state.Index()
 		n.fsm.state = offsets.New()

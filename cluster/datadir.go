@@ -16,31 +16,32 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// format is the version of the data folder's layout.
-const format = 1
+// dataDirFormat is the version of the data directory's layout.
+const dataDirFormat = 1
 
-// lockTimeout is how long a start waits for another process to let go of the
-// data folder.
+// lockTimeout is how long a starting node waits for another process to unlock the data
+// directory.
 const lockTimeout = time.Second
 
-// identity is node.json: whose data folder it is.
+// identity is the content of node.json. It names the node and cluster that own the data
+// directory.
 type identity struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
-	// LeftOut are the nodes that a recovery left out: see Recovery.
+	// LeftOut lists the nodes that a Recovery excluded from the cluster.
 	LeftOut []string `json:"leftOut,omitempty"`
 }
 
 func identityOf(cfg Config) identity {
-	return identity{Format: format, Cluster: cfg.Name, Node: cfg.NodeID}
+	return identity{Format: dataDirFormat, Cluster: cfg.Name, Node: cfg.NodeID}
 }
 
-// openFolder makes the data folder if need be, checks whose it is, and opens and
-// locks the store in it.
-func openFolder(cfg Config) (*raftboltdb.BoltStore, error) {
+// openDataDir creates the data directory if necessary, checks that it belongs to this node, and
+// opens and locks the raft store in it.
+func openDataDir(cfg Config) (*raftboltdb.BoltStore, error) {
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the data folder %s: %w", cfg.DataDir, err)
+		return nil, fmt.Errorf("create the data directory %s: %w", cfg.DataDir, err)
 	}
 	own := identityOf(cfg)
 	known, err := own.verify(cfg.DataDir)
@@ -57,39 +58,39 @@ func openFolder(cfg Config) (*raftboltdb.BoltStore, error) {
 	return bolt, nil
 }
 
-// verify compares i with node.json; false when there is none.
+// verify compares i with node.json. It returns false if the file does not exist.
 func (i identity) verify(dir string) (bool, error) {
-	is, known, err := readIdentity(dir)
+	stored, known, err := readIdentity(dir)
 	switch {
 	case err != nil || !known:
 		return false, err
-	case is.Format > i.Format:
-		return false, fmt.Errorf("%w: %s has format %d, known is %d", ErrNewerFormat, dir, is.Format, i.Format)
-	case is.Cluster != i.Cluster:
-		return false, fmt.Errorf("%w: %s is of cluster %q, not %q", ErrForeign, dir, is.Cluster, i.Cluster)
-	case is.Node != i.Node:
-		return false, fmt.Errorf("%w: %s is of node %q, not %q", ErrForeign, dir, is.Node, i.Node)
+	case stored.Format > i.Format:
+		return false, fmt.Errorf("%w: %s has format %d, but this version supports up to %d", ErrNewerFormat, dir, stored.Format, i.Format)
+	case stored.Cluster != i.Cluster:
+		return false, fmt.Errorf("%w: %s belongs to cluster %q, not %q", ErrForeign, dir, stored.Cluster, i.Cluster)
+	case stored.Node != i.Node:
+		return false, fmt.Errorf("%w: %s belongs to node %q, not %q", ErrForeign, dir, stored.Node, i.Node)
 	}
 	return true, nil
 }
 
-// readIdentity reads node.json; false when there is none.
-func readIdentity(dir string) (is identity, known bool, err error) {
+// readIdentity reads node.json. It returns false if the file does not exist.
+func readIdentity(dir string) (stored identity, known bool, err error) {
 	path := filepath.Join(dir, "node.json")
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return is, false, nil
+		return stored, false, nil
 	}
 	if err != nil {
-		return is, false, err
+		return stored, false, err
 	}
-	if err := json.Unmarshal(text, &is); err != nil {
-		return is, false, fmt.Errorf("%s is damaged: %w", path, err)
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return stored, false, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
-	return is, true, nil
+	return stored, true, nil
 }
 
-// write makes node.json, whole or not at all.
+// write replaces node.json atomically.
 func (i identity) write(dir string) error {
 	text, err := json.Marshal(i)
 	if err != nil {
@@ -101,11 +102,11 @@ func (i identity) write(dir string) error {
 	return nil
 }
 
-// WriteFile writes a file beside those of the cluster in a data folder, whole or not
-// at all, and for nobody else to read. Where there is no space it is an ErrDiskFull.
+// WriteFile atomically writes a file with mode 0600 to a data directory. It returns ErrDiskFull
+// if there is no space.
 func WriteFile(dir, name string, text []byte) error {
 	err := writeFile(dir, name, text)
-	if isFull(err) {
+	if isDiskFull(err) {
 		return fmt.Errorf("%w: %w", ErrDiskFull, err)
 	}
 	return err
@@ -119,7 +120,7 @@ func writeFile(dir, name string, text []byte) error {
 	if err := os.Rename(path+".new", path); err != nil {
 		return err
 	}
-	return syncFolder(dir)
+	return syncDir(dir)
 }
 
 func writeSynced(path string, text []byte) error {
@@ -131,7 +132,7 @@ func writeSynced(path string, text []byte) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-func syncFolder(dir string) error {
+func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
@@ -139,21 +140,21 @@ func syncFolder(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// openSnapshots opens raft's snapshots. Raft makes its files readable for everybody: so
-// the folder is not, also where it was made before.
+// openSnapshots opens raft's snapshot store. Raft creates world-readable files, so the
+// directory is made private, even if it already exists.
 func openSnapshots(dir string, l hclog.Logger) (*raft.FileSnapshotStore, error) {
 	path := filepath.Join(dir, "snapshots")
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, err
 	}
 	if err := os.Chmod(path, 0o700); err != nil {
-		l.Warn("others on this machine may be able to read the snapshots", "folder", path, "error", err)
+		l.Warn("other users on this machine may be able to read the raft snapshots", "folder", path, "error", err)
 	}
 	return raft.NewFileSnapshotStoreWithLogger(dir, 2, l)
 }
 
-// openBolt opens raft.db. The list of free pages is not written with every
-// entry: it is found again at the next start.
+// openBolt opens raft.db. The freelist is rebuilt at startup instead of being written with
+// every entry.
 func openBolt(dir string) (*raftboltdb.BoltStore, error) {
 	opts := *bbolt.DefaultOptions
 	opts.Timeout = lockTimeout

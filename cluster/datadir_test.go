@@ -50,7 +50,7 @@ func TestOpen_ForeignFolderRefused(t *testing.T) {
 
 func TestOpen_NewerFormatRefused(t *testing.T) {
 	cfg := single(t)
-	identity{Format: format + 1, Cluster: cfg.Name, Node: cfg.NodeID}.mustWrite(t, cfg.DataDir)
+	identity{Format: dataDirFormat + 1, Cluster: cfg.Name, Node: cfg.NodeID}.mustWrite(t, cfg.DataDir)
 	refusesToOpen(t, cfg, ErrNewerFormat)
 	if _, err := os.Stat(filepath.Join(cfg.DataDir, "raft.db")); err == nil {
 		t.Fatal("the folder was touched")
@@ -91,7 +91,7 @@ func TestOpen_FolderCannotBeMade(t *testing.T) {
 
 func TestOpen_ConfigurationRefused(t *testing.T) {
 	_, err := Open(t.Context(), Config{Peers: map[string]string{"n2": freePorts(t, 1)[0]}, Timing: Timing{Lease: 1 << 40}})
-	for _, want := range []string{"node id", "data folder", "listen address", "cluster name", "do not name this node", "lease"} {
+	for _, want := range []string{"node id", "data directory", "listen address", "cluster name", "do not include this node", "lease"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not mention %q", err, want)
 		}
@@ -112,7 +112,7 @@ func TestOpen_BeyondLoopbackRefused(t *testing.T) {
 // between the two writes of a bootstrap.
 func TestOpen_KilledWhileBootstrapping(t *testing.T) {
 	cfg := single(t)
-	bolt, err := openFolder(cfg)
+	bolt, err := openDataDir(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

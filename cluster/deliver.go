@@ -9,40 +9,39 @@ import (
 	"cdcd/offsets"
 )
 
-// What becomes of a message to a connector that is not taken.
+// Errors from delivering a message to a connector.
 var (
-	// ErrNotStreaming says that the connector does not run, or not as far as to take
-	// messages.
-	ErrNotStreaming = errors.New("the connector does not stream")
-	// ErrBusy says that the connector did not take the message in time. Nothing was
-	// done.
-	ErrBusy = errors.New("the connector is busy and did not take it")
-	// ErrUseless says that the connector took the message, and can do nothing with all or
-	// a part of it.
-	ErrUseless = errors.New("the connector can do nothing with it")
+	// ErrNotStreaming means that the connector is not running, or is not ready to accept
+	// messages yet.
+	ErrNotStreaming = errors.New("the connector is not streaming")
+	// ErrBusy means that the connector did not accept the message in time. The message had no
+	// effect.
+	ErrBusy = errors.New("the connector is busy and did not accept the signal")
+	// ErrUseless means that the connector accepted the message but cannot act on some or all of
+	// it.
+	ErrUseless = errors.New("the connector cannot act on the signal")
 )
 
-// deliverTime is how long a connector may take over a message: less than those wait
-// who ask, so that they hear of it.
-const deliverTime = 8 * time.Second
+// deliverTimeout limits how long a connector may take to process a message. It is shorter than
+// the callers' timeouts, so that they receive the result.
+const deliverTimeout = 8 * time.Second
 
-// delivery is a message on its way to a connector. What it says is between whoever
-// sends it and the connector; it may hold what nobody else is to see, and is neither
-// in the raft log nor in any other.
+// delivery is a message addressed to a connector. The content is opaque to this package and may
+// be confidential, so it is never logged or written to the raft log.
 type delivery struct {
 	Connector string `json:"connector"`
 	Message   []byte `json:"message"`
 }
 
-// Deliver gives a message to a connector, on whatever node it runs, and returns when
-// that has done what it has to. It is an offsets.ErrUnknownConnector, an ErrNotStreaming
-// or an ErrBusy when nothing was done, what the connector has against the message, and
-// an [ErrOutcomeUnknown] when nobody knows. It does not send twice.
+// Deliver sends a message to a connector on any node and waits until the connector has
+// processed it. It never retries. After offsets.ErrUnknownConnector, ErrNotStreaming or
+// ErrBusy, the message had no effect. After [ErrOutcomeUnknown], it may have been processed. If
+// the connector rejects the message, Deliver returns the connector's error.
 func (n *Node) Deliver(ctx context.Context, connector string, message []byte) error {
 	v, err := n.LeaderView(ctx)
 	if err != nil {
 		// Nothing was sent, so the error must not be an ErrOutcomeUnknown.
-		return &remoteError{text: "the signal was not sent: cannot reach the cluster's leader: " + err.Error(), is: ErrBusy}
+		return &remoteError{text: "the signal was not sent: cannot reach the cluster's leader: " + err.Error(), sentinel: ErrBusy}
 	}
 	c, known := v.Connectors[connector]
 	d := delivery{connector, message}
@@ -50,7 +49,7 @@ func (n *Node) Deliver(ctx context.Context, connector string, message []byte) er
 	case !known:
 		return fmt.Errorf("%w: %s", offsets.ErrUnknownConnector, connector)
 	case c.Node == "":
-		return fmt.Errorf("%w: %s is placed on no node", ErrNotStreaming, connector)
+		return fmt.Errorf("%w: %s is not placed on any node", ErrNotStreaming, connector)
 	case c.Node == n.cfg.NodeID:
 		_, err = n.serveDeliver(ctx, d)
 	default:
@@ -59,23 +58,23 @@ func (n *Node) Deliver(ctx context.Context, connector string, message []byte) er
 	return err
 }
 
-// serveDeliver answers as the node that runs the connector.
+// serveDeliver passes a message to a connector that runs on this node.
 func (n *Node) serveDeliver(ctx context.Context, d delivery) (nothing, error) {
 	r := n.runner.Load()
 	if r == nil {
 		return nothing{}, fmt.Errorf("%w: node %s has just started", ErrNotStreaming, n.cfg.NodeID)
 	}
-	ctx, cancel := context.WithTimeout(ctx, deliverTime)
+	ctx, cancel := context.WithTimeout(ctx, deliverTimeout)
 	defer cancel()
 	return nothing{}, (*r).Deliver(ctx, d.Connector, d.Message)
 }
 
-// serveSend passes a client's message on, from any node.
+// serveSend forwards a client's message to the connector's node.
 func (n *Node) serveSend(ctx context.Context, d delivery) (nothing, error) {
 	return nothing{}, n.Deliver(ctx, d.Connector, d.Message)
 }
 
-// Deliver is [Node.Deliver], through the first node that knows the leader.
+// Deliver calls [Node.Deliver] on the first node that can reach the leader.
 func (c *Client) Deliver(ctx context.Context, connector string, message []byte) error {
 	v, err := c.LeaderView(ctx)
 	if err != nil {
@@ -85,14 +84,15 @@ func (c *Client) Deliver(ctx context.Context, connector string, message []byte) 
 	return err
 }
 
-// Listener is a [Runner] that hears what one node tells all.
+// Listener is implemented by a [Runner] that receives broadcasts from [Node.Tell].
 type Listener interface {
-	// Hear returns at once. It may be called concurrently.
+	// Hear handles a broadcast message. It must not block, and may be called concurrently.
 	Hear(message []byte)
 }
 
-// Tell gives all other nodes a message that are heard. Nobody keeps it for later: it is for
-// what ends with the process. The error names those that did not take it.
+// Tell broadcasts a message to all other live nodes. The message is not stored, so it is
+// suitable only for state that need not survive a restart. The error names the nodes that did
+// not accept it.
 func (n *Node) Tell(ctx context.Context, message []byte) error {
 	v, err := n.LeaderView(ctx)
 	if err != nil {
@@ -110,7 +110,7 @@ func (n *Node) Tell(ctx context.Context, message []byte) error {
 
 func (n *Node) serveHear(_ context.Context, message []byte) (nothing, error) {
 	if r := n.runner.Load(); r != nil {
-		if listener, hears := (*r).(Listener); hears {
+		if listener, ok := (*r).(Listener); ok {
 			listener.Hear(message)
 		}
 	}

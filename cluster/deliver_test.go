@@ -18,7 +18,7 @@ func TestDeliver_ThroughAnyNode(t *testing.T) {
 	r := m.runners[owner]
 	r.took = nil
 	var want []string
-	index := owner.fsm.index()
+	index := owner.fsm.appliedIndex()
 	for _, door := range m.nodes {
 		for what, deliver := range map[string]func(context.Context, string, []byte) error{"node": door.Deliver, "client": dialled(t, door).Deliver} {
 			message := fmt.Sprintf("%s %s", what, door.cfg.NodeID)
@@ -44,7 +44,7 @@ func TestDeliver_ThroughAnyNode(t *testing.T) {
 	if slices.Sort(want); !slices.Equal(slices.Sorted(slices.Values(r.took)), want) {
 		t.Errorf("it took %q, want %q", r.took, want)
 	}
-	if now := owner.fsm.index(); now >= index+uint64(len(want)) { // some are the cluster's own
+	if now := owner.fsm.appliedIndex(); now >= index+uint64(len(want)) { // some are the cluster's own
 		t.Errorf("commands were committed: %d, before %d", now, index)
 	}
 }

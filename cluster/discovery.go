@@ -18,55 +18,54 @@ import (
 	"cdcd/retry"
 )
 
-// A node with an empty data folder is either one of a cluster that starts for the
-// first time, or one that has lost what it knew: votes that it gave, and entries
-// that it acknowledged. The second must not vote as if it were the first. So it
-// asks every other node before raft gets to talk to anybody:
+// A node with an empty data directory either belongs to a new cluster or has lost its votes and
+// acknowledged entries. In the second case it must not vote as if it were new. It therefore
+// queries every other node before it allows any raft traffic:
 //
-//	all are new, and name the same nodes    the cluster begins with all of them
-//	one knows a cluster that has begun      its leader decides, see below
-//	some do not answer, and none of those   it waits
+//   - If all nodes are new and list the same peers, they bootstrap the cluster.
+//   - If any node belongs to an existing cluster, that cluster's leader decides.
+//   - Otherwise it waits for the nodes that have not responded.
 //
-// The first start so needs every node of cluster.peers; no later one does.
+// Only the first start therefore needs every node in cluster.peers.
 //
-// What others know of the membership may be old, and this node may be a voter
-// since. So the leader alone says what the node is, and what it says is committed:
+// A follower's membership may be stale, and this node may have become a voter since. So only
+// the leader reports the node's role, from the committed membership:
 //
-//	a voter       it has lost its data folder: the leader takes its vote, sends it
-//	              the log, and lets it vote again when it has caught up
-//	no voter      it gets the log
-//	no member     it waits until it is made one
+//   - A voter has lost its data directory. The leader demotes it, sends it the log, and
+//     promotes it when it has caught up.
+//   - A non-voter receives the log.
+//   - A non-member waits until it is added to the cluster.
 //
-// Then raft may talk. The node gives no vote before it has applied what was committed
-// when the leader answered: see voteGuard. From then on it is a node like any other.
+// Raft traffic is then allowed. The node does not vote until it has applied all entries that
+// were committed when the leader responded; see voteGuard.
 
-// hello is what a node says of itself to another one, before anything else.
+// hello is a node's description of itself, which other nodes request during discovery.
 type hello struct {
 	Node  string   `json:"node"`
-	Peers []string `json:"peers"` // configured, in order
-	Begun bool     `json:"begun"` // its cluster has had a leader
+	Peers []string `json:"peers"` // the configured node ids, sorted
+	Begun bool     `json:"begun"` // the node's cluster has elected a leader before
 	Release
 }
 
-// serveHello answers as the node that was asked, leader or not.
+// serveHello describes this node, whether or not it is the leader.
 func (n *Node) serveHello(context.Context, nothing) (hello, error) {
-	return hello{Node: n.cfg.NodeID, Peers: n.peers(), Begun: n.raft.LastIndex() > 1, Release: n.cfg.release()}, nil
+	return hello{Node: n.cfg.NodeID, Peers: n.peerIDs(), Begun: n.raft.LastIndex() > 1, Release: n.cfg.localRelease()}, nil
 }
 
-// peers are the configured nodes.
-func (n *Node) peers() []string { return slices.Sorted(maps.Keys(n.cfg.Peers)) }
+// peerIDs returns the sorted ids of the configured nodes.
+func (n *Node) peerIDs() []string { return slices.Sorted(maps.Keys(n.cfg.Peers)) }
 
-// gate keeps raft from talking to anybody until it is opened.
+// gate blocks all raft connections until it is opened.
 type gate struct {
 	raft.StreamLayer
 
 	opened chan struct{}
-	open   sync.Once
+	once   sync.Once
 }
 
 func newGate(s raft.StreamLayer) *gate { return &gate{StreamLayer: s, opened: make(chan struct{})} }
 
-func (g *gate) lift() { g.open.Do(func() { close(g.opened) }) }
+func (g *gate) allowTraffic() { g.once.Do(func() { close(g.opened) }) }
 
 func (g *gate) isOpen() bool {
 	select {
@@ -77,11 +76,11 @@ func (g *gate) isOpen() bool {
 	}
 }
 
-// errClosedGate is why raft reaches nobody yet.
+// errClosedGate is returned when raft dials before the gate is open.
 var errClosedGate = errors.New("this node has not found its cluster yet")
 
-// Accept waits for the gate, and for a connection. Connections of before are
-// closed when raft gives up on them.
+// Accept returns the next connection that arrives while the gate is open. It closes connections
+// that arrive earlier.
 func (g *gate) Accept() (net.Conn, error) {
 	c, err := g.StreamLayer.Accept()
 	for err == nil && !g.isOpen() {
@@ -91,7 +90,7 @@ func (g *gate) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// Dial connects to another node, through an open gate.
+// Dial connects to another node. It fails if the gate is closed.
 func (g *gate) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	if !g.isOpen() {
 		return nil, errClosedGate
@@ -99,91 +98,95 @@ func (g *gate) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn
 	return g.StreamLayer.Dial(address, timeout)
 }
 
-// discovery finds the cluster of a node with an empty data folder.
+// discovery finds the cluster of a node with an empty data directory.
 type discovery struct {
-	node     *Node
-	twin     gracePeriod
-	outsider bool // the leader said that the node is no member
+	node        *Node
+	duplicateID gracePeriod
+	notMember   bool // the leader reported that this node is not a member
 }
 
-// run opens the gate, and then the vote guard. Until then the node is not ready.
+// run opens the gate and then the vote guard. The node is not ready until both are open.
 func (s *discovery) run(ctx context.Context) {
-	n, said := s.node, ""
+	n, logged := s.node, ""
 	for {
-		why, err := s.step(ctx)
+		reason, err := s.step(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return
-		case err == nil && why == "":
-			n.gate.lift()
-			n.waitsFor.Store(nil)
+		case err == nil && reason == "":
+			n.gate.allowTraffic()
+			n.waitReason.Store(nil)
 			return
-		case errors.Is(err, ErrTwin) && s.twin.lasts(5*n.cfg.Timing.Silence):
-			why = err.Error() // the process before may just have ended
+		case errors.Is(err, ErrTwin) && s.duplicateID.isWithin(5*n.cfg.Timing.Silence):
+			reason = err.Error() // the previous process may have just exited
 		case err != nil && !isRetryable(err):
 			n.fail(err)
 			return
 		case err != nil:
-			why = err.Error()
+			reason = err.Error()
 		}
-		if why != said {
-			n.logger.Info("looking for the cluster", zap.String("state", why))
-			said = why
+		if reason != logged {
+			n.logger.Info("looking for the cluster", zap.String("state", reason))
+			logged = reason
 		}
-		n.waitsFor.Store(&why)
+		n.waitReason.Store(&reason)
 		if retry.Sleep(ctx, n.cfg.Timing.Beat) != nil {
 			return
 		}
 	}
 }
 
-// step returns what the node waits for, "" when it is one like any other.
-func (s *discovery) step(ctx context.Context) (why string, err error) {
+// step makes one discovery attempt. It returns the reason to keep waiting, or "" if discovery
+// is complete.
+func (s *discovery) step(ctx context.Context) (reason string, err error) {
 	if s.node.gate.isOpen() {
 		return s.catchUp()
 	}
-	return s.greet(ctx)
+	return s.bootstrapOrRejoin(ctx)
 }
 
-// greet asks the others once.
-func (s *discovery) greet(ctx context.Context) (why string, err error) {
+// bootstrapOrRejoin queries the other nodes once. It rejoins an existing cluster, or bootstraps
+// one if all nodes are new.
+func (s *discovery) bootstrapOrRejoin(ctx context.Context) (reason string, err error) {
 	n := s.node
-	greetings, silent := n.greetAll(ctx)
-	var begun []string
-	for _, h := range greetings {
+	replies, unreachable := n.queryPeers(ctx)
+	var bootstrapped []string
+	for _, h := range replies {
 		if h.Begun {
-			begun = append(begun, h.Node)
+			bootstrapped = append(bootstrapped, h.Node)
 		}
 	}
-	if len(begun) > 0 {
-		return s.rejoin(ctx, begun)
+	if len(bootstrapped) > 0 {
+		return s.rejoinCluster(ctx, bootstrapped)
 	}
-	for _, h := range greetings {
-		if !slices.Equal(h.Peers, n.peers()) {
-			return "", fmt.Errorf("%w: %s has %s, and %s has %s", ErrPeers, n.cfg.NodeID, strings.Join(n.peers(), ", "), h.Node, strings.Join(h.Peers, ", "))
+	for _, h := range replies {
+		if !slices.Equal(h.Peers, n.peerIDs()) {
+			return "", fmt.Errorf("%w: %s lists %s, but %s lists %s", ErrPeers, n.cfg.NodeID, strings.Join(n.peerIDs(), ", "), h.Node, strings.Join(h.Peers, ", "))
 		}
 	}
-	if len(silent) > 0 {
-		return "the cluster starts for the first time when all of its nodes run; waiting for " + strings.Join(silent, ", "), nil
+	if len(unreachable) > 0 {
+		return "the first start of a cluster requires all of its nodes; waiting for " + strings.Join(unreachable, ", "), nil
 	}
-	founders := offsets.Newest
-	for _, h := range greetings {
-		founders = min(founders, max(h.Level, offsets.Level1))
+	level := offsets.Newest
+	for _, h := range replies {
+		level = min(level, max(h.Level, offsets.Level1))
 	}
-	n.founders.Store(uint64(founders))
-	if err := n.votes.open(); err != nil {
+	n.initialLevel.Store(uint64(level))
+	if err := n.votes.allowVotes(); err != nil {
 		return "", err
 	}
-	return "", n.await(ctx, func() raft.Future { return n.raft.BootstrapCluster(n.cfg.voters(raft.ServerAddress(n.cfg.Listen))) })
+	return "", n.awaitFuture(ctx, func() raft.Future {
+		return n.raft.BootstrapCluster(n.cfg.initialVoters(raft.ServerAddress(n.cfg.Listen)))
+	})
 }
 
-// greetAll asks all other configured nodes at once.
-func (n *Node) greetAll(ctx context.Context) (greetings []hello, silent []string) {
+// queryPeers requests a hello from all other configured nodes concurrently.
+func (n *Node) queryPeers(ctx context.Context) (replies []hello, unreachable []string) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timing.Call)
 	defer cancel()
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	for _, peer := range n.peers() {
+	for _, peer := range n.peerIDs() {
 		if peer == n.cfg.NodeID {
 			continue
 		}
@@ -192,53 +195,54 @@ func (n *Node) greetAll(ctx context.Context) (greetings []hello, silent []string
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				silent = append(silent, fmt.Sprintf("%s (%v)", peer, err))
+				unreachable = append(unreachable, fmt.Sprintf("%s (%v)", peer, err))
 				return
 			}
-			greetings = append(greetings, h)
+			replies = append(replies, h)
 		})
 	}
 	wg.Wait()
-	slices.Sort(silent)
-	return greetings, silent
+	slices.Sort(unreachable)
+	return replies, unreachable
 }
 
-// rejoin has the leader of a cluster that has begun say what this node is in it.
-// One of the nodes that are asked knows where the leader is.
-func (s *discovery) rejoin(ctx context.Context, begun []string) (why string, err error) {
+// rejoinCluster asks the leader of an existing cluster for this node's role. It tries the given
+// nodes in turn, which forward the request to the leader.
+func (s *discovery) rejoinCluster(ctx context.Context, bootstrapped []string) (reason string, err error) {
 	n := s.node
-	var is rejoinReply
-	for _, node := range begun {
-		is, err = n.back(ctx, node)
+	var reply rejoinReply
+	for _, node := range bootstrapped {
+		reply, err = n.requestRejoin(ctx, node)
 		if err == nil || !isRetryable(err) {
 			break
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("this node's data folder is empty, and the cluster does not take it back yet: %w", err)
+		return "", fmt.Errorf("this node's data directory is empty, and the node cannot rejoin the cluster yet: %w", err)
 	}
-	if err := n.votes.until(is.From); err != nil {
+	if err := n.votes.blockUntil(reply.From); err != nil {
 		return "", err
 	}
-	s.outsider = !is.Member
-	n.gate.lift()
+	s.notMember = !reply.Member
+	n.gate.allowTraffic()
 	return s.catchUp()
 }
 
-// catchUp waits for the log, and opens the vote guard when there is enough of it.
-func (s *discovery) catchUp() (why string, err error) {
+// catchUp opens the vote guard if enough of the log has been applied. Otherwise it returns the
+// reason to keep waiting.
+func (s *discovery) catchUp() (reason string, err error) {
 	n := s.node
 	switch {
 	case n.raft.AppliedIndex() >= n.votes.from.Load():
-		return "", n.votes.open()
-	case s.outsider && n.raft.LastIndex() == 0:
-		return fmt.Sprintf("node %s is no member of the cluster; make it one with: cdcd cluster join --node %s --address <host:port>", n.cfg.NodeID, n.cfg.NodeID), nil
+		return "", n.votes.allowVotes()
+	case s.notMember && n.raft.LastIndex() == 0:
+		return fmt.Sprintf("node %s is not a member of the cluster; add it with: cdcd cluster join --node %s --address <host:port>", n.cfg.NodeID, n.cfg.NodeID), nil
 	}
-	return "this node's data folder was empty; it is getting the log anew", nil
+	return "this node's data directory was empty; the node is catching up with the raft log", nil
 }
 
-func (n *Node) back(ctx context.Context, through string) (rejoinReply, error) {
+func (n *Node) requestRejoin(ctx context.Context, via string) (rejoinReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	return call[member, rejoinReply](ctx, n.calls, through, "back", member{Node: n.cfg.NodeID, Boot: n.heartbeater.boot})
+	return call[member, rejoinReply](ctx, n.calls, via, "back", member{Node: n.cfg.NodeID, Boot: n.heartbeater.boot})
 }

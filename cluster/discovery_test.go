@@ -36,7 +36,7 @@ func poses(t *testing.T, cfg Config, view map[string]any, answer func() (rejoinR
 	if err != nil {
 		t.Fatal(err)
 	}
-	view["node"], view["peers"], view["begun"] = cfg.NodeID, (&Node{cfg: cfg}).peers(), true
+	view["node"], view["peers"], view["begun"] = cfg.NodeID, (&Node{cfg: cfg}).peerIDs(), true
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /hello", func(w http.ResponseWriter, _ *http.Request) {
 		i.greeted.Add(1)
@@ -47,10 +47,10 @@ func poses(t *testing.T, cfg Config, view map[string]any, answer func() (rejoinR
 		var r response[rejoinReply]
 		var err error
 		r.Out, err = i.answer()
-		r.Problem = problemOf(err)
+		r.Problem = encodeError(err)
 		_ = json.NewEncoder(w).Encode(r)
 	})
-	calls := newCalls(i.wire, mux, zap.NewNop())
+	calls := newRPCEndpoint(i.wire, mux, zap.NewNop())
 	i.transport = newTransport(wire.NewRaftStream(i.wire), time.Second, newHCLog(zap.NewNop()))
 	done := make(chan struct{})
 	go func() { defer close(done); _ = calls.server.Serve(i.wire.Listener(wire.ForCalls)) }()
@@ -85,8 +85,8 @@ func TestDiscovery_OnlyTheLeaderIsBelieved(t *testing.T) {
 			behind := poses(t, cfgs[1], c.view(self.NodeID), func() (rejoinReply, error) { return rejoinReply{}, c.answer })
 			n := started(t, []Config{self})[0]
 			eventually(t, "it goes on asking", func() bool { return behind.greeted.Load() > 3 })
-			if n.gate.isOpen() || n.Ready() == nil || n.failed() != nil {
-				t.Fatalf("the gate is open, or it ended: %v, %v", n.Ready(), n.failed())
+			if n.gate.isOpen() || n.Ready() == nil || n.fatalError() != nil {
+				t.Fatalf("the gate is open, or it ended: %v, %v", n.Ready(), n.fatalError())
 			}
 		})
 	}
@@ -142,7 +142,7 @@ func TestDiscovery_NoVoteBeforeTheLog(t *testing.T) {
 	closed(t, n)
 
 	n = started(t, []Config{self})[0]
-	eventually(t, "it says what it waits for", func() bool { return n.waitsFor.Load() != nil })
+	eventually(t, "it says what it waits for", func() bool { return n.waitReason.Load() != nil })
 	if leader.votes(t, other, self.NodeID, 3) {
 		t.Fatal("it voted after a restart, without the log")
 	}
@@ -150,7 +150,7 @@ func TestDiscovery_NoVoteBeforeTheLog(t *testing.T) {
 		t.Fatalf("it asked %d times", asked)
 	}
 	leader.sends(t, other, self.NodeID, 3, 6, 9)
-	eventually(t, "it is a node like any other", func() bool { return n.waitsFor.Load() == nil })
+	eventually(t, "it is a node like any other", func() bool { return n.waitReason.Load() == nil })
 	eventually(t, "it votes", func() bool { return leader.votes(t, other, self.NodeID, 4) })
 	closed(t, n)
 
@@ -171,11 +171,11 @@ func TestDiscovery_NewNodeBecomesAVoter(t *testing.T) {
 	n := started(t, []Config{cfg})[0]
 	n.Run(t.Context(), &recorder{node: n})
 	eventually(t, "it waits to be made a member", func() bool { return n.gate.isOpen() && n.Ready() != nil })
-	if _, err := ask(soon(t), known, "join", (*Node).serveJoin, member{Node: "n4", Address: cfg.Listen}); err != nil {
+	if _, err := callLeader(soon(t), known, "join", (*Node).serveJoin, member{Node: "n4", Address: cfg.Listen}); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "it votes", func() bool {
-		s, err := known.find("n4")
+		s, err := known.findMember("n4")
 		return err == nil && s.Suffrage == raft.Voter && n.Ready() == nil && !n.votes.closed.Load()
 	})
 }
@@ -192,10 +192,10 @@ func TestReturn_WaitsForTheMajority(t *testing.T) {
 		closed(t, n)
 	}
 	forgot := others[0].cfg.NodeID
-	leader.liveness.begin(time.Now().Add(-time.Hour)) // nobody lives
+	leader.liveness.startTerm(time.Now().Add(-time.Hour)) // nobody lives
 	demoted := leader.raft.DemoteVoter(raft.ServerID(forgot), 0, 0)
 	eventually(t, "it is not committed", func() bool {
-		s, err := leader.find(forgot)
+		s, err := leader.findMember(forgot)
 		return err == nil && s.Suffrage != raft.Voter
 	})
 	got, err := leader.serveReturn(soon(t), member{Node: forgot})
@@ -214,7 +214,7 @@ func TestReturn_WhatTheLeaderSays(t *testing.T) {
 	if _, err := ask(member{Node: "n2"}); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("a leader that is new: %v", err)
 	}
-	n.liveness.begin(time.Now().Add(-time.Hour))
+	n.liveness.startTerm(time.Now().Add(-time.Hour))
 	got, err := ask(member{Node: "n2"})
 	if err != nil || got.Member || got.From == 0 {
 		t.Fatalf("one that is no member: %+v, %v", got, err)
@@ -226,7 +226,7 @@ func TestReturn_WhatTheLeaderSays(t *testing.T) {
 	if got, err = ask(member{Node: "n2"}); err != nil || !got.Member || got.From <= before {
 		t.Fatalf("a member without a vote: %+v, %v", got, err)
 	}
-	if err := n.liveness.hear(heartbeat{Node: "n2", Boot: "a"}, time.Now()); err != nil {
+	if err := n.liveness.recordHeartbeat(heartbeat{Node: "n2", Boot: "a"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err = ask(member{Node: "n2", Boot: "b"}); !errors.Is(err, ErrTwin) {
@@ -235,7 +235,7 @@ func TestReturn_WhatTheLeaderSays(t *testing.T) {
 	if got, err = ask(member{Node: "n2", Boot: "a"}); err != nil || !got.Member {
 		t.Fatalf("the same process: %+v, %v", got, err)
 	}
-	n.lead.change()
+	n.lead.nextTerm()
 	if _, err = ask(member{Node: "n2", Boot: "a"}); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("a leader that is not ready: %v", err)
 	}
@@ -246,8 +246,8 @@ func TestGate_ClosedKeepsRaftFromDialing(t *testing.T) {
 	if _, err := g.Dial("n2", time.Second); !errors.Is(err, errClosedGate) {
 		t.Fatal(err)
 	}
-	g.lift()
-	g.lift()
+	g.allowTraffic()
+	g.allowTraffic()
 	if !g.isOpen() {
 		t.Fatal("it is closed")
 	}
@@ -257,7 +257,7 @@ func TestGate_ClosedKeepsRaftFromDialing(t *testing.T) {
 // before its second. It had no part in anything.
 func TestDiscovery_FirstStartCutShort(t *testing.T) {
 	cfgs := three(t)
-	bolt, err := openFolder(cfgs[0].withDefaults())
+	bolt, err := openDataDir(cfgs[0].withDefaults())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,21 +8,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// store is where raft keeps its log and its votes.
+// store holds raft's log and votes.
 type store interface {
 	raft.LogStore
 	raft.StableStore
 }
 
-// diskGuard stands between raft and its store. The first write that fails or hangs
-// is reported and is the last: raft alone would go on, as a leader that cannot
-// write but still sends heartbeats.
+// diskGuard wraps raft's store. It reports the first write that fails or hangs, and rejects all
+// later writes. Without it, a leader that cannot write would keep sending heartbeats and stay
+// leader.
 type diskGuard struct {
 	store
 	dir   string
-	limit time.Duration // of one write
+	limit time.Duration // the timeout for one write
 	fail  func(error)
-	// running is set when raft's own goroutines run.
+	// running is set once raft's goroutines have started.
 	running atomic.Bool
 	broken  atomic.Pointer[error]
 }
@@ -47,8 +47,8 @@ func (g *diskGuard) Set(key, value []byte) error {
 	return g.write("store a vote", func() error { return g.store.Set(key, value) })
 }
 
-// SetUint64 stores a term. Raft panics when that fails, so when it does this
-// ends the goroutine instead, and leaves the rest to whoever was told.
+// SetUint64 stores a term. Raft panics if that fails, so on failure SetUint64 exits the
+// goroutine instead and leaves the shutdown to the fail callback.
 func (g *diskGuard) SetUint64(key []byte, value uint64) error {
 	err := g.write("store a term", func() error { return g.store.SetUint64(key, value) })
 	if err != nil && g.running.Load() {
@@ -57,20 +57,20 @@ func (g *diskGuard) SetUint64(key []byte, value uint64) error {
 	return err
 }
 
-func (g *diskGuard) write(what string, f func() error) error {
+func (g *diskGuard) write(op string, f func() error) error {
 	if err := g.broken.Load(); err != nil {
 		return *err
 	}
-	defer watchdog(g.limit, func(err error) { _ = g.spoil(what, err) })()
+	defer watchdog(g.limit, func(err error) { _ = g.markBroken(op, err) })()
 	if err := f(); err != nil {
-		return g.spoil(what, err)
+		return g.markBroken(op, err)
 	}
 	return nil
 }
 
-// spoil makes err the answer to every later write.
-func (g *diskGuard) spoil(what string, err error) error {
-	err = storageError(g.dir, what, err)
+// markBroken reports err and makes all later writes return it.
+func (g *diskGuard) markBroken(op string, err error) error {
+	err = storageError(g.dir, op, err)
 	g.broken.CompareAndSwap(nil, &err)
 	g.fail(err)
 	return err

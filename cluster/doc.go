@@ -1,83 +1,81 @@
-// Package cluster keeps the cluster's state, package offsets, behind a raft
-// log, and decides which node runs what. Only it and its wire import
+// Package cluster replicates the cluster state (package offsets) through a raft log and decides
+// which node runs each connector. Only this package and its wire subpackage import
 // hashicorp/raft.
 //
-// A [Node] is one member; a cluster of one needs no peers. A [Runner] is what it
-// has run its connectors. A [Store] is what one connector sees of the cluster. A
-// [Client] is what a command line sees. docs/guides/cluster.md is the page for whoever
-// operates all this, and says why two owners cannot both write.
+// A [Node] is one member; a single node needs no peers. A [Runner] runs a node's connectors. A
+// [Store] is a connector's interface to the cluster, and a [Client] is the command line's.
+// docs/guides/cluster.md is the operator's guide, and explains why two owners cannot both
+// write.
 //
 // # Layers
 //
 // From the bottom up, file by file:
 //
-//	the port      internal/wire     one TCP port for raft and calls
-//	calls         calls.go          nodes ask each other: JSON over HTTP over the port
-//	              calls_error.go    errors on their way to another node
-//	the disk      datadir.go        whose data folder it is
-//	              disk_guard.go     a write that fails or hangs is the last
-//	              watchdog.go       limits that do not count a pause of the process
-//	the state     fsm.go            the log applied to offsets.State; snapshots
-//	              compress.go       table definitions, compressed
-//	raft          config.go         what a node is told, and the timings
-//	              open.go           everything put together
-//	              bootstrap.go      the first membership
-//	              discovery.go      an empty folder: new, or forgetful?
-//	              vote_guard.go     no vote before the log is there again
-//	              node.go           waiting for raft, failing, closing
-//	              futures.go        the goroutines that wait for raft
-//	              level.go          which release all members have reached
-//	              transport.go      calls between raft peers
-//	              leadership.go     when a leader is ready to lead
-//	              hclog.go          raft's own messages
-//	questions     forward.go        have the leader answer, through elections
-//	who lives     heartbeat.go      every node: heartbeats, grants
-//	              liveness.go       the leader: silence
-//	what runs     plan.go           where connectors go: a pure function
-//	where         stall.go          which connectors do not get on where they are
-//	              unresolved.go     which nodes lack what a connector refers to
-//	              placer.go         the leader: plan, and write it to the log
-//	              assign.go         every node: what the log and the grant say to run
-//	for others    offset_store.go   a connector's sessions and offset, wherever it is asked for
-//	              store.go          the same on its node, and its tables
-//	              mirror.go         the offsets of all, in one command a second
-//	              configure.go      conditional changes of a configuration
-//	              old_leader.go     errors and views from a leader of an older release
-//	              member.go         join, return, remove, transfer, drain
-//	              removed.go        a node learns that it was removed
-//	              deliver.go        signals, to the node that runs a connector
-//	              client.go         the same from a command line
-//	              recover.go        another membership, when the majority is lost
-//	              status.go         what there is to see; metrics.go to count
-//	              errors.go, broadcast.go
+//	network     internal/wire    one TCP port for raft and calls
+//	calls       calls.go         JSON over HTTP between nodes
+//	            calls_error.go   error encoding
+//	disk        datadir.go       identity and locking of the data directory
+//	            disk_guard.go    stopping after a write fails or hangs
+//	            watchdog.go      timeouts that ignore process pauses
+//	state       fsm.go           applying the log to offsets.State; snapshots
+//	            compress.go      compression of table definitions
+//	raft        config.go        node configuration and timing
+//	            open.go          startup
+//	            bootstrap.go     the initial membership
+//	            discovery.go     starting with an empty data directory
+//	            vote_guard.go    blocking votes until a lost log is restored
+//	            node.go          waiting for raft, failure and shutdown
+//	            futures.go       the goroutines that wait for raft
+//	            level.go         the cluster level and upgrades
+//	            transport.go     calls between raft peers
+//	            leadership.go    readiness of a new leader
+//	            hclog.go         raft's log messages
+//	requests    forward.go       calls to the leader, retried during elections
+//	liveness    heartbeat.go     heartbeats and grants, on every node
+//	            liveness.go      failure detection, on the leader
+//	placement   plan.go          the placement algorithm, a pure function
+//	            stall.go         connectors that keep failing on a node
+//	            unresolved.go    nodes that lack a referenced file or variable
+//	            placer.go        committing placements, on the leader
+//	            assign.go        deriving assignments, on every node
+//	API         offset_store.go  a connector's sessions and offset, local or remote
+//	            store.go         the store of a connector on this node
+//	            mirror.go        batching offsets into one command per second
+//	            configure.go     conditional changes of a configuration
+//	            old_leader.go    errors and views from a leader of an older release
+//	            member.go        join, rejoin, remove, transfer, drain
+//	            removed.go       detecting that this node was removed
+//	            deliver.go       routing signals to a connector's node
+//	            client.go        the command line's client
+//	            recover.go       replacing the membership after losing the majority
+//	            status.go        node status and cluster views
+//	            metrics.go, errors.go, broadcast.go
 //
-// Who runs what depends on time in three places: heartbeat.go counts a grant from when
-// a heartbeat was sent, liveness.go a silence from when it came, and assign.go how
-// long a connector that was handed over goes on. All of it is monotonic. Who may
-// write does not depend on it: [Node.Confirm] asks a majority, and Kafka refuses
-// whoever was followed.
+// Placement depends on the monotonic clock in three places: heartbeat.go measures a grant from
+// when a heartbeat was sent, liveness.go measures silence from when it arrived, and assign.go
+// limits a hand-over. Permission to write does not depend on a clock: [Node.Confirm] consults a
+// majority, and Kafka fences previous owners.
 //
-// # What is on disk
+// # Data directory
 //
-// The data folder holds node.json (the format version, the node's id and the
-// cluster's name, checked at every start, and who was left out by a recovery),
-// raft.db (log and votes) and snapshots.
+// The data directory holds node.json, raft.db (the log and votes) and snapshots. node.json
+// contains the format version, node id and cluster name, which are checked at every start, and
+// the nodes that a recovery excluded.
 //
-//	killed                              what the next start finds
-//	before node.json is renamed         an empty folder: it starts over
-//	between node.json and bootstrapping an empty log: alone it bootstraps, else it looks for its cluster
-//	while bootstrapping                 term 1 and no log: alone it completes the log, else as above
-//	while a command is appended         the command, or not; whoever sent it was not told
-//	after Apply returned                the command
-//	while a snapshot is written         the snapshot before, and the log since
-//	while it rejoins (discovery.go)     an empty log: it asks again. A part of it: it waits for the
-//	                                    rest, and votes for nobody before (vote_guard.go)
+//	crash                              state at the next start
+//	before node.json is renamed        an empty directory; the node starts over
+//	between node.json and bootstrap    an empty log; a single node bootstraps, others run discovery
+//	during bootstrap                   term 1 and no log; a single node completes the log, others run discovery
+//	while a command is appended        the command may be present; it was not acknowledged
+//	after Apply returned               the command is present
+//	while a snapshot is written        the previous snapshot and the log after it
+//	while rejoining (discovery.go)     with an empty log, the node repeats discovery; with a partial
+//	                                   log, it waits for the rest before voting (vote_guard.go)
 //
-// # When the disk fails
+// # Disk failures
 //
-// A write that fails, or takes longer than 5 s, is final: nothing is written
-// after it, and OnFatal is told, so that the process ends and peers take over. A
-// node that cannot write but still sends heartbeats would keep the cluster from
-// electing another leader. The same holds for a command in the log that this
-// program does not know: it is not skipped, since newer nodes have applied it.
+// A write that fails or takes longer than 5 s is fatal. Nothing is written after it, and
+// OnFatal is called so that the process exits and its peers take over. A node that cannot write
+// but still sends heartbeats would prevent the election of another leader. An unknown command
+// in the log is also fatal: it cannot be skipped, because newer nodes have applied it.
 package cluster

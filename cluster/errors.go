@@ -11,45 +11,43 @@ import (
 	"cdcd/cluster/internal/wire"
 )
 
-// What can be wrong with a data folder.
+// Data directory errors.
 var (
-	// ErrLocked says that another process has the data folder open.
-	ErrLocked = errors.New("the data folder is in use by another process")
-	// ErrForeign says that the data folder is another node's or another
-	// cluster's.
-	ErrForeign = errors.New("the data folder belongs to another node or cluster")
-	// ErrNewerFormat says that a newer program wrote the data folder.
-	ErrNewerFormat = errors.New("the data folder was written by a newer version of cdcd")
-	// ErrDiskFull says that there is no space left in the data folder.
-	ErrDiskFull = errors.New("no space left in the data folder; free some and start again")
-	// ErrStorage says that the raft log could not be written or read. It is
-	// final: the node does nothing any more.
-	ErrStorage = errors.New("the raft log failed")
+	// ErrLocked means that another process has the data directory open.
+	ErrLocked = errors.New("the data directory is in use by another process")
+	// ErrForeign means that the data directory belongs to another node or cluster.
+	ErrForeign = errors.New("the data directory belongs to another node or cluster")
+	// ErrNewerFormat means that a newer version of cdcd wrote the data directory.
+	ErrNewerFormat = errors.New("the data directory was written by a newer version of cdcd")
+	// ErrDiskFull means that there is no space left in the data directory.
+	ErrDiskFull = errors.New("no space left in the data directory; free some space and restart the node")
+	// ErrStorage means that the raft log could not be written or read. It is fatal to the node.
+	ErrStorage = errors.New("raft log storage failed")
 )
 
-// How a call on a node fails, beside with the refusals of package offsets.
+// Errors from calls to a node, in addition to those of package offsets.
 var (
-	// ErrNotLeader says that nothing was done: only the leader could have.
+	// ErrNotLeader means that the call requires the leader and had no effect.
 	ErrNotLeader = errors.New("this node is not the leader")
-	// ErrOutcomeUnknown says that the command was, or will be, or never will be
-	// applied. It may be sent again.
-	ErrOutcomeUnknown = errors.New("the outcome is not known")
-	// ErrClosed says that the node was closed.
+	// ErrOutcomeUnknown means that the command may have been applied, or may still be. It is
+	// safe to resend it.
+	ErrOutcomeUnknown = errors.New("the outcome of the request is unknown")
+	// ErrClosed means that the node was closed.
 	ErrClosed = errors.New("the node is closed")
-	// ErrTwin says that two processes have the id of one node.
+	// ErrTwin means that two processes use the same node id.
 	ErrTwin = errors.New("two nodes have the same id")
-	// ErrPeers says that nodes that start a cluster together name other nodes.
-	ErrPeers = errors.New("cluster.peers must name the same nodes on each of them")
-	// ErrQuorum says that the cluster could not decide anything afterwards.
+	// ErrPeers means that the nodes of a new cluster have different peer lists.
+	ErrPeers = errors.New("cluster.peers must list the same nodes on every node")
+	// ErrQuorum means that the change would leave the cluster without a majority.
 	ErrQuorum = errors.New("the cluster would lose its majority")
-	// ErrOldRelease says that not every node runs the release that is needed.
+	// ErrOldRelease means that not every node runs the required release.
 	ErrOldRelease = errors.New("the cluster cannot be finalized yet")
-	// ErrUnknownNode says that there is no such member.
+	// ErrUnknownNode means that the node is not a member of the cluster.
 	ErrUnknownNode = errors.New("there is no such node in the cluster")
 )
 
-// translate turns raft's errors into this package's.
-func translate(err error) error {
+// translateRaftError converts a raft error to one of this package's errors.
+func translateRaftError(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -63,17 +61,16 @@ func translate(err error) error {
 	return err
 }
 
-// storageError says in what folder the raft log failed and why. Libraries in
-// between print errors instead of wrapping them, so a full disk is also known
-// by its text.
-func storageError(dir, what string, err error) error {
-	if isFull(err) {
-		return fmt.Errorf("%w: %s: %w (%s: %w)", ErrStorage, dir, ErrDiskFull, what, err)
+// storageError wraps err in ErrStorage, adding the directory and the operation. It also detects
+// a full disk by the error text, because some libraries format errors instead of wrapping them.
+func storageError(dir, op string, err error) error {
+	if isDiskFull(err) {
+		return fmt.Errorf("%w: %s: %w (%s: %w)", ErrStorage, dir, ErrDiskFull, op, err)
 	}
-	return fmt.Errorf("%w: %s: %s: %w", ErrStorage, dir, what, err)
+	return fmt.Errorf("%w: %s: %s: %w", ErrStorage, dir, op, err)
 }
 
-func isFull(err error) bool {
+func isDiskFull(err error) bool {
 	for _, full := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT} {
 		if errors.Is(err, full) || err != nil && strings.Contains(err.Error(), full.Error()) {
 			return true

@@ -246,7 +246,7 @@ func TestDiscovery_LostFolderIsTakenBack(t *testing.T) {
 				voters++
 			}
 		}
-		return voters == 3 && back.Ready() == nil && back.fsm.index() >= 1 && back.gate.isOpen()
+		return voters == 3 && back.Ready() == nil && back.fsm.appliedIndex() >= 1 && back.gate.isOpen()
 	})
 }
 
@@ -292,7 +292,7 @@ func TestReturn_TheLeaderKnows(t *testing.T) {
 		is, err := others[1].serveBack(soon(t), member{Node: id, Boot: "another"})
 		return err == nil && is.Member
 	})
-	if s, err := leader.find(id); err != nil || s.Suffrage != raft.Nonvoter {
+	if s, err := leader.findMember(id); err != nil || s.Suffrage != raft.Nonvoter {
 		t.Errorf("it is %v, %v", s, err)
 	}
 }

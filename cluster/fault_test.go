@@ -60,7 +60,7 @@ func breakable(t *testing.T, cfg Config) (*Node, *faulty, <-chan error) {
 	t.Helper()
 	f, fatal := &faulty{}, make(chan error, 9)
 	cfg.OnFatal = func(err error) { fatal <- err }
-	n, err := open(t.Context(), cfg, limits{write: 300 * time.Millisecond, shutdown: 200 * time.Millisecond}, func(s store) store {
+	n, err := open(t.Context(), cfg, diskTimeouts{write: 300 * time.Millisecond, shutdown: 200 * time.Millisecond}, func(s store) store {
 		f.store = s
 		return f
 	})

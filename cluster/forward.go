@@ -13,11 +13,11 @@ import (
 	"cdcd/retry"
 )
 
-// ask has the leader answer, be it this node or another. It waits through
-// elections, for as long as ctx allows: what is asked may be asked again.
-func ask[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
+// callLeader runs a call on the leader, which may be this node. It retries during elections
+// until ctx is done, so the call must be idempotent.
+func callLeader[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
 	err = retryCall(ctx, func() (err error) {
-		out, err = askOnce(ctx, n, name, serve, in)
+		out, err = callLeaderOnce(ctx, n, name, serve, in)
 		return err
 	})
 	return out, err
@@ -36,29 +36,30 @@ func retryCall(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// askOnce does not wait for a leader. A call under way ends when there is another
-// one.
-func askOnce[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
-	if err := n.failed(); err != nil {
+// callLeaderOnce is callLeader without retries. A remote call is cancelled if the leader
+// changes.
+func callLeaderOnce[In, Out any](ctx context.Context, n *Node, name string, serve func(*Node, context.Context, In) (Out, error), in In) (out Out, err error) {
+	if err := n.fatalError(); err != nil {
 		return out, fmt.Errorf("%w: %w: %w", ErrOutcomeUnknown, errNodeFailed, err)
 	}
 	changed := n.leaderChanged.wait()
-	leader := n.leader()
+	leader := n.leaderID()
 	switch leader {
 	case "":
-		return out, n.notLeader()
+		return out, n.noLeaderError()
 	case n.cfg.NodeID:
 		return serve(n, ctx, in)
 	}
-	ctx, cancel := n.until(ctx, changed)
+	ctx, cancel := n.withCancelOn(ctx, changed)
 	defer cancel()
 	ctx, stop := context.WithTimeout(ctx, 4*n.cfg.Timing.Call)
 	defer stop()
 	return call[In, Out](ctx, n.calls, leader, name, in)
 }
 
-// until returns a context that ends when a channel is closed, too, or the node.
-func (n *Node) until(ctx context.Context, changed <-chan struct{}) (context.Context, context.CancelFunc) {
+// withCancelOn returns a context that is also cancelled when changed is closed, or when the
+// node closes or fails.
+func (n *Node) withCancelOn(ctx context.Context, changed <-chan struct{}) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
@@ -73,33 +74,33 @@ func (n *Node) until(ctx context.Context, changed <-chan struct{}) (context.Cont
 	return ctx, func() { cancel(); watcher.Wait() }
 }
 
-// leader is the id of the leader, "" while there is none.
-func (n *Node) leader() string {
+// leaderID returns the id of the leader, or "" if there is none.
+func (n *Node) leaderID() string {
 	_, id := n.raft.LeaderWithID()
 	return string(id)
 }
 
-// notLeader says why nobody can be asked.
-func (n *Node) notLeader() error {
+// noLeaderError returns the error for a call made while no leader is known.
+func (n *Node) noLeaderError() error {
 	if n.raft.State() == raft.Shutdown {
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, ErrClosed)
 	}
-	return fmt.Errorf("%w, and there is none", ErrNotLeader)
+	return fmt.Errorf("%w, and no leader is known", ErrNotLeader)
 }
 
-// Apply has a command committed and applied by the leader, and returns the
-// refusal if it was refused. It waits through elections. After an
-// [ErrOutcomeUnknown], which the end of ctx is one of, the command may be sent
-// again. This node may apply it later than Apply returns.
+// Apply sends a command to the leader, which commits and applies it or returns the reason for
+// rejecting it. Apply retries during elections. After [ErrOutcomeUnknown], which is also
+// returned when ctx is done, it is safe to resend the command. The local state may not reflect
+// the command yet when Apply returns.
 func (n *Node) Apply(ctx context.Context, c offsets.Command) error {
 	frame, err := offsets.Encode(c)
 	if err != nil {
 		return err
 	}
 	if change, ok := c.(offsets.Configure); ok {
-		err = n.configure(ctx, change, frame)
+		err = n.applyConfigure(ctx, change, frame)
 	} else {
-		_, err = ask(ctx, n, "apply", (*Node).serveApply, frame)
+		_, err = callLeader(ctx, n, "apply", (*Node).serveApply, frame)
 	}
 	if err != nil {
 		return fmt.Errorf("apply %T: %w", c, explainOldLeader(c, err))
@@ -107,36 +108,36 @@ func (n *Node) Apply(ctx context.Context, c offsets.Command) error {
 	return nil
 }
 
-// claim asks for a connector in a generation.
-type claim struct {
+// confirmRequest asks whether a node owns a connector in the given generation.
+type confirmRequest struct {
 	Connector  string             `json:"connector"`
 	Generation offsets.Generation `json:"generation"`
 	Node       string             `json:"node"`
 }
 
-// Confirm returns nil if the connector is placed on this node by a generation, as
-// the leader has it at a moment of the call. It never answers from a clock.
+// Confirm returns nil if, at some point during the call, the leader has the connector placed on
+// this node with generation g. It does not rely on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
-	if _, err := ask(ctx, n, "confirm", (*Node).serveConfirm, claim{connector, g, n.cfg.NodeID}); err != nil {
+	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
 		return fmt.Errorf("confirm generation %d of connector %s: %w", g, connector, err)
 	}
 	return nil
 }
 
-// Sync makes Read show everything that was committed before the call.
+// Sync waits until Read reflects all commands that were committed before the call.
 func (n *Node) Sync(ctx context.Context) error {
-	index, err := ask(ctx, n, "index", (*Node).serveIndex, nothing{})
+	index, err := callLeader(ctx, n, "index", (*Node).serveIndex, nothing{})
 	if err != nil {
 		return err
 	}
-	return n.reached(ctx, index)
+	return n.waitForIndex(ctx, index)
 }
 
-// reached waits until this node has applied a command.
-func (n *Node) reached(ctx context.Context, index uint64) error {
+// waitForIndex waits until this node has applied the command at index.
+func (n *Node) waitForIndex(ctx context.Context, index uint64) error {
 	for {
 		changed := n.fsm.changed.wait()
-		if n.fsm.index() >= index {
+		if n.fsm.appliedIndex() >= index {
 			return nil
 		}
 		select {
@@ -144,7 +145,7 @@ func (n *Node) reached(ctx context.Context, index uint64) error {
 		case <-n.closing:
 			return ErrClosed
 		case <-n.failing:
-			return n.failed()
+			return n.fatalError()
 		case <-ctx.Done():
 			return fmt.Errorf("wait for entry %d of the raft log: %w", index, context.Cause(ctx))
 		}
@@ -153,27 +154,27 @@ func (n *Node) reached(ctx context.Context, index uint64) error {
 
 type nothing struct{}
 
-// serveApply, serveConfirm, serveIndex, serveLoad and serveTables answer as the leader.
+// serveApply runs on the leader, as do serveConfirm, serveIndex, serveLoad and serveTables.
 
 func (n *Node) serveApply(ctx context.Context, frame []byte) (nothing, error) {
 	c, err := offsets.Decode(frame)
 	if err != nil {
-		return nothing{}, err // not into the log, which would halt on it
+		return nothing{}, err // an undecodable log entry would halt every node
 	}
 	switch c := c.(type) {
 	case offsets.Configure:
 		return nothing{}, n.serveConfigure(ctx, c)
 	case offsets.PutConnector, offsets.DeleteConnector:
-		n.configuring.Lock()
-		defer n.configuring.Unlock()
+		n.configMu.Lock()
+		defer n.configMu.Unlock()
 	}
-	if err := n.allowed(c); err != nil {
+	if err := n.checkLevel(c); err != nil {
 		return nothing{}, err
 	}
-	return nothing{}, n.propose(ctx, frame)
+	return nothing{}, n.commitFrame(ctx, frame)
 }
 
-func (n *Node) serveConfirm(ctx context.Context, c claim) (nothing, error) {
+func (n *Node) serveConfirm(ctx context.Context, c confirmRequest) (nothing, error) {
 	err := n.barrier(ctx)
 	if err == nil {
 		n.Read(func(s *offsets.State) { err = s.Owns(c.Node, c.Connector, c.Generation) })
@@ -185,7 +186,7 @@ func (n *Node) serveIndex(ctx context.Context, _ nothing) (uint64, error) {
 	if err := n.barrier(ctx); err != nil {
 		return 0, err
 	}
-	return n.fsm.index(), nil
+	return n.fsm.appliedIndex(), nil
 }
 
 func (n *Node) serveLoad(ctx context.Context, connector string) (Stored, error) {
@@ -202,7 +203,7 @@ func (n *Node) serveLoad(ctx context.Context, connector string) (Stored, error) 
 	return o, nil
 }
 
-func (n *Node) serveTables(ctx context.Context, q tablesAfter) (page tablesPage, err error) {
+func (n *Node) serveTables(ctx context.Context, q tablesRequest) (page tablesPage, err error) {
 	if err := n.barrier(ctx); err != nil {
 		return page, err
 	}
@@ -222,27 +223,27 @@ func (n *Node) serveTables(ctx context.Context, q tablesAfter) (page tablesPage,
 	return page, nil
 }
 
-// decide has a command of the leader's own committed and applied.
-func (n *Node) decide(ctx context.Context, c offsets.Command) error {
+// commitCommand encodes, commits and applies a command. This node must be the leader.
+func (n *Node) commitCommand(ctx context.Context, c offsets.Command) error {
 	frame, err := offsets.Encode(c)
 	if err != nil {
 		return err
 	}
-	return n.propose(ctx, frame)
+	return n.commitFrame(ctx, frame)
 }
 
-// propose commits a command as the leader.
-func (n *Node) propose(ctx context.Context, frame []byte) error {
+// commitFrame commits and applies an encoded command. This node must be the leader.
+func (n *Node) commitFrame(ctx context.Context, frame []byte) error {
 	began := time.Now()
 	var f raft.ApplyFuture
-	err := n.await(ctx, func() raft.Future {
+	err := n.awaitFuture(ctx, func() raft.Future {
 		f = n.raft.Apply(frame, 0)
 		return f
 	})
 	if err != nil {
 		return err
 	}
-	n.metrics.committed(began)
+	n.metrics.observeCommit(began)
 	refusal, _ := f.Response().(error)
 	return refusal
 }

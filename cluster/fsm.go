@@ -10,23 +10,23 @@ import (
 	"cdcd/offsets"
 )
 
-// fsm applies the log to the state. Raft calls it from one goroutine, except
-// that a snapshot is persisted beside.
+// fsm applies the raft log to the state. Raft calls it from one goroutine, but persists
+// snapshots concurrently.
 type fsm struct {
 	fail    func(error)
-	changed broadcast // a command was applied, or a snapshot restored
+	changed broadcast // notified after a command is applied or a snapshot is restored
 
-	mu     sync.RWMutex // guards what follows
+	mu     sync.RWMutex // guards the fields below
 	state  *offsets.State
-	halted error // why nothing is applied any more
+	halted error // if set, no more commands are applied
 }
 
 var _ raft.FSM = (*fsm)(nil)
 
 func newFSM(fail func(error)) *fsm { return &fsm{fail: fail, state: offsets.New()} }
 
-// Apply returns the error of the command. One that is not understood halts: what
-// comes after it would be applied to another state than on other nodes.
+// Apply applies a command and returns its error. An undecodable command halts the state
+// machine, because skipping it would make this node's state diverge from the others.
 func (f *fsm) Apply(l *raft.Log) any {
 	defer f.changed.notify()
 	f.mu.Lock()
@@ -72,14 +72,14 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-func (f *fsm) read(look func(*offsets.State)) {
+func (f *fsm) read(fn func(*offsets.State)) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	look(f.state)
+	fn(f.state)
 }
 
-// index is that of the last command that was applied.
-func (f *fsm) index() (index uint64) {
+// appliedIndex returns the index of the last applied command.
+func (f *fsm) appliedIndex() (index uint64) {
 	f.read(func(s *offsets.State) { index = s.Index() })
 	return index
 }
@@ -92,10 +92,10 @@ func readState(r io.Reader) (*offsets.State, error) {
 	return offsets.Restore(b)
 }
 
-// snapshot is a copy of the state on its way to the disk.
+// snapshot is a copy of the state for raft to persist.
 type snapshot struct{ state *offsets.State }
 
-// Persist writes the copy.
+// Persist writes the snapshot to sink.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	b, err := s.state.Snapshot()
 	if err == nil {
@@ -108,5 +108,5 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	return sink.Close()
 }
 
-// Release has nothing to give back.
+// Release does nothing, because a snapshot holds no resources.
 func (snapshot) Release() {}

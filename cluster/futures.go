@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// futures owns the goroutines that wait for raft, whose futures take no context. A caller
-// that gives up leaves its goroutine here. The zero value is ready to use.
+// futures tracks the goroutines that wait for raft futures, which cannot be cancelled. Such a
+// goroutine outlives a caller that stops waiting. The zero value is ready to use.
 type futures struct {
 	pending atomic.Int64
 	idle    broadcast
@@ -25,8 +25,8 @@ func (fs *futures) start(f func() error) <-chan error {
 	return done
 }
 
-// futuresGrace bounds the wait for futures after raft has shut down: raft never answers some
-// of those that were queued then.
+// futuresGrace limits the wait for futures after raft has shut down, because raft never
+// completes some futures that were queued at shutdown.
 const futuresGrace = 100 * time.Millisecond
 
 // wait returns when all goroutines have ended, or after futuresGrace.
@@ -41,14 +41,14 @@ func (fs *futures) wait() {
 	}
 }
 
-// within waits for f no longer than a [watchdog] of d.
-func (fs *futures) within(d time.Duration, f func() error) error {
-	late := make(chan error, 1)
-	defer watchdog(d, func(err error) { late <- err })()
+// runWithTimeout runs f and waits until it returns or a [watchdog] of duration d expires.
+func (fs *futures) runWithTimeout(d time.Duration, f func() error) error {
+	expired := make(chan error, 1)
+	defer watchdog(d, func(err error) { expired <- err })()
 	select {
 	case err := <-fs.start(f):
 		return err
-	case err := <-late:
+	case err := <-expired:
 		return err
 	}
 }

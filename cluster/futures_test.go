@@ -11,7 +11,7 @@ func TestFutures_WaitsForAbandonedCalls(t *testing.T) {
 		var fs futures
 		f := func(late, want time.Duration) {
 			t.Helper()
-			if fs.within(time.Second, func() error { time.Sleep(time.Second + late); return nil }) == nil {
+			if fs.runWithTimeout(time.Second, func() error { time.Sleep(time.Second + late); return nil }) == nil {
 				t.Error("a late call is in time")
 			}
 			began := time.Now()

@@ -10,22 +10,22 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// newHCLog returns a logger for raft that writes to l alone.
+// newHCLog returns a logger for raft that writes only to l.
 func newHCLog(l *zap.Logger) hclog.Logger {
 	h := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Off})
 	h.RegisterSink(zapSink{l.WithOptions(zap.WithCaller(false))})
 	return h
 }
 
-// sampled lets each text through a few times in ten seconds: raft says several
-// times a second that a node which was lost still is.
-func sampled(l *zap.Logger) *zap.Logger {
+// sampledLogger logs each message at most three times in ten seconds. Raft reports an
+// unreachable node several times per second.
+func sampledLogger(l *zap.Logger) *zap.Logger {
 	return l.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(c, 10*time.Second, 3, 0)
 	}))
 }
 
-// zapSink passes hclog's messages on.
+// zapSink forwards hclog messages to zap.
 type zapSink struct{ log *zap.Logger }
 
 var _ hclog.SinkAdapter = zapSink{}
@@ -38,13 +38,13 @@ func (s zapSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	}
 	var fields []zap.Field
 	for i := 0; i+1 < len(args); i += 2 {
-		fields = append(fields, zap.Any(fmt.Sprint(args[i]), plain(args[i+1])))
+		fields = append(fields, zap.Any(fmt.Sprint(args[i]), formatLogValue(args[i+1])))
 	}
 	entry.Write(fields...)
 }
 
-// plain prints what only hclog can print.
-func plain(v any) any {
+// formatLogValue renders an hclog.Format as a string and returns other values unchanged.
+func formatLogValue(v any) any {
 	if f, ok := v.(hclog.Format); ok && len(f) > 0 {
 		return fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
 	}

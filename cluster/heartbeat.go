@@ -11,53 +11,54 @@ import (
 	"cdcd/offsets"
 )
 
-// heartbeat is what a node tells the leader, all the time.
+// heartbeat is the status that each node periodically sends to the leader.
 type heartbeat struct {
 	Node string `json:"node"`
-	// Boot is another one each time the node's process starts.
+	// Boot identifies the node's process. It changes on every start.
 	Boot string `json:"boot"`
-	// Leaving says that others are to have this node's connectors: its process ends, or
-	// cannot run them.
+	// Leaving asks the leader to move this node's connectors, because the node is shutting down
+	// or cannot run them.
 	Leaving bool `json:"leaving,omitempty"`
-	// Mute says that the node votes for nobody yet: see voteGuard.
+	// Mute means that the node cannot vote yet; see voteGuard.
 	Mute bool `json:"mute,omitempty"`
 	// Applied is the index of the last raft entry that the node has applied.
 	Applied uint64 `json:"applied"`
-	// Reports are about the connectors that run there; nil for no news, which is
-	// not the same as none.
+	// Reports describes the node's connectors. A nil map means no update; an empty map means no
+	// connectors.
 	Reports map[string]Report `json:"reports"`
 	// Sources accompanies Reports. Earlier releases omit and ignore it.
 	Sources map[string]*SourceReport `json:"sources,omitempty"`
 	Release
 }
 
-// heartbeatReply is the leader's answer.
+// heartbeatReply is the leader's response to a heartbeat.
 type heartbeatReply struct {
-	// Placed is the index of the last command that placed a connector: only who
-	// has applied it knows what is his.
+	// Placed is the index of the last placement command. A node must apply this index before it
+	// trusts its assignments.
 	Placed uint64 `json:"placed"`
 }
 
-// Report is what a node says about a connector that it runs. It holds no secret
-// and no row value.
+// Report is the status of a connector, as reported by its node. It contains no secrets or row
+// values.
 type Report struct {
 	Generation offsets.Generation `json:"generation"`
-	// Revision is that of its configuration, 0 from a release that does not say it.
+	// Revision is the revision of the running configuration, or 0 if the node's release does
+	// not report it.
 	Revision   uint64  `json:"revision,omitempty"`
 	Phase      string  `json:"phase"`
 	Error      string  `json:"error,omitempty"`
 	N          uint64  `json:"n"`
 	Position   string  `json:"position,omitempty"`
-	LagSeconds float64 `json:"lagSeconds"` // behind the source, -1 when not known
-	// CommitLagSeconds is the age of the oldest change that was read and is not committed
-	// in Kafka, 0 while there is none.
+	LagSeconds float64 `json:"lagSeconds"` // the lag behind the source, or -1 if unknown
+	// CommitLagSeconds is the age of the oldest change that has been read but not committed to
+	// Kafka, or 0 if there is none.
 	CommitLagSeconds float64 `json:"commitLagSeconds"`
-	Load             float64 `json:"load"` // bytes a second that it reads
+	Load             float64 `json:"load"` // bytes read per second
 	// Unresolved means that the connector failed because this node lacks a file or a variable
 	// that its configuration refers to. The leader then tries the other nodes.
 	Unresolved bool `json:"unresolved,omitempty"`
 
-	age time.Duration // for how long the leader has had it
+	age time.Duration // the time since the leader received the report
 }
 
 // SourceReport describes the database server of a connector. It comes from the connector's node,
@@ -72,7 +73,7 @@ type SourceReport struct {
 	Warnings          []string `json:"warnings,omitempty"`
 }
 
-// grant is until when this node may run what is placed on it.
+// grant is this node's time-limited permission to run the connectors placed on it.
 type grant struct {
 	changed broadcast
 
@@ -80,50 +81,50 @@ type grant struct {
 	until time.Time
 }
 
-// renew makes the grant last until a time; it never gets shorter.
-func (g *grant) renew(until time.Time) {
+// extendTo extends the grant to the given time. It never shortens the grant.
+func (g *grant) extendTo(until time.Time) {
 	g.mu.Lock()
-	was := g.until
-	if until.After(was) {
+	previous := g.until
+	if until.After(previous) {
 		g.until = until
 	}
 	g.mu.Unlock()
-	if time.Now().After(was) {
+	if time.Now().After(previous) {
 		g.changed.notify()
 	}
 }
 
-// left is how long the grant lasts, not more than 0 when it has ended.
-func (g *grant) left() time.Duration {
+// timeLeft returns the time until the grant expires. It is zero or negative after expiry.
+func (g *grant) timeLeft() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return time.Until(g.until)
 }
 
-// reportBeats is how many heartbeats go without reports for one that has them.
+// reportBeats is the interval between connector reports, in heartbeats.
 const reportBeats = 10
 
-// heartbeater keeps telling the leader that this node lives.
+// heartbeater sends this node's heartbeats to the leader.
 type heartbeater struct {
 	node    *Node
 	boot    string
 	grant   grant
 	leaving broadcast
 
-	twin gracePeriod // of another process of this id that the leader hears; run's own
+	duplicateID gracePeriod // runs while another process has this node's id; used only by run
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	leave    bool
 	cordoned bool
 }
 
-// run beats until ctx ends, at once when there is another leader.
+// run sends heartbeats until ctx is done. It sends one immediately when the leader changes.
 func (h *heartbeater) run(ctx context.Context) {
 	for n := 0; ; n++ {
 		changed, leaving := h.node.leaderChanged.wait(), h.leaving.wait()
 		wait := h.node.cfg.Timing.Beat
-		if errors.Is(h.beat(ctx, n%reportBeats == 0), ErrNotLeader) {
-			wait = retryPause // an election; the next leader is to hear of this node at once
+		if errors.Is(h.sendHeartbeat(ctx, n%reportBeats == 0), ErrNotLeader) {
+			wait = retryPause // retry quickly during an election, to reach the new leader early
 		}
 		select {
 		case <-time.After(wait):
@@ -135,13 +136,13 @@ func (h *heartbeater) run(ctx context.Context) {
 	}
 }
 
-// beat sends one heartbeat. The grant counts from before it was sent: the leader
-// counts the silence from when it came.
-func (h *heartbeater) beat(ctx context.Context, report bool) error {
+// sendHeartbeat sends one heartbeat. The grant is measured from before the send, so that it
+// starts no later than the leader's timeout, which is measured from the arrival.
+func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 	n := h.node
 	msg := heartbeat{
 		Node: n.cfg.NodeID, Boot: h.boot, Leaving: h.isLeaving(), Mute: n.votes.closed.Load(), Applied: n.raft.AppliedIndex(),
-		Release: n.cfg.release(),
+		Release: n.cfg.localRelease(),
 	}
 	if report {
 		msg.Reports = (*n.runner.Load()).Reports()
@@ -152,34 +153,35 @@ func (h *heartbeater) beat(ctx context.Context, report bool) error {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timing.Call)
 	defer cancel()
 	sent := time.Now()
-	p, err := askOnce(ctx, n, "beat", (*Node).serveBeat, msg)
-	h.watchTwin(err)
-	if err == nil && n.fsm.index() >= p.Placed {
-		h.grant.renew(sent.Add(n.cfg.Timing.Grant))
+	p, err := callLeaderOnce(ctx, n, "beat", (*Node).serveBeat, msg)
+	h.checkDuplicateID(err)
+	if err == nil && n.fsm.appliedIndex() >= p.Placed {
+		h.grant.extendTo(sent.Add(n.cfg.Timing.Grant))
 	}
 	return err
 }
 
-// watchTwin ends the process when another one of the same id goes on living.
-func (h *heartbeater) watchTwin(err error) {
+// checkDuplicateID fails the node if another process with the same node id stays alive beyond a
+// grace period.
+func (h *heartbeater) checkDuplicateID(err error) {
 	if !errors.Is(err, ErrTwin) {
-		h.twin = gracePeriod{}
+		h.duplicateID = gracePeriod{}
 		return
 	}
-	if h.twin.since.IsZero() {
-		h.node.logger.Warn("the leader hears another process of this node's id; waiting for it to end", zap.Error(err))
+	if h.duplicateID.since.IsZero() {
+		h.node.logger.Warn("another process is sending heartbeats with this node's id; waiting for it to exit", zap.Error(err))
 	}
-	if !h.twin.lasts(5 * h.node.cfg.Timing.Silence) {
+	if !h.duplicateID.isWithin(5 * h.node.cfg.Timing.Silence) {
 		h.node.fail(err)
 	}
 }
 
-// gracePeriod is since when something is endured: another process of this node's id,
-// which may be about to end. The zero value says that nothing is.
+// gracePeriod tracks how long a temporary condition, such as a duplicate node id, has been
+// tolerated. The zero value has not started.
 type gracePeriod struct{ since time.Time }
 
-// lasts begins, if need be, and tells whether the limit is not reached.
-func (e *gracePeriod) lasts(limit time.Duration) bool {
+// isWithin starts the period if necessary and reports whether less than limit has elapsed.
+func (e *gracePeriod) isWithin(limit time.Duration) bool {
 	if e.since.IsZero() {
 		e.since = time.Now()
 	}
@@ -192,8 +194,8 @@ func (h *heartbeater) isLeaving() bool {
 	return h.leave || h.cordoned
 }
 
-// StandAside keeps connectors off this node for as long as it is on, as a node that stops
-// does, and moves those that it has: it cannot run them, and others can.
+// StandAside, while on is true, asks the leader to move this node's connectors and place no new
+// ones on it, as during shutdown. Use it if this node cannot run connectors but others can.
 func (n *Node) StandAside(on bool) {
 	n.heartbeater.mu.Lock()
 	changed := n.heartbeater.cordoned != on
@@ -204,7 +206,7 @@ func (n *Node) StandAside(on bool) {
 	}
 }
 
-// announceLeaving makes every heartbeat from now on say that this node is leaving.
+// announceLeaving sets Leaving in all future heartbeats.
 func (h *heartbeater) announceLeaving() {
 	h.mu.Lock()
 	h.leave = true

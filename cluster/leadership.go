@@ -12,19 +12,19 @@ import (
 	"cdcd/retry"
 )
 
-// establishTimeout bounds what a new leader does before it is ready.
+// establishTimeout limits each step that a new leader takes before it is ready.
 const establishTimeout = 5 * time.Second
 
-// leadership is what this node knows about leading.
+// leadership tracks whether this node is ready to act as the leader.
 type leadership struct {
-	mu          sync.Mutex // guards what follows
-	term        int        // counts the changes
+	mu          sync.Mutex // guards the fields below
+	term        int        // a local count of leadership changes, not the raft term
 	established bool
-	awake       time.Time // when this process was last seen to run
+	lastTick    time.Time // when this process was last known to be running
 }
 
-// change starts a new term of this node, leading or not.
-func (l *leadership) change() int {
+// nextTerm starts a new local term after this node gains or loses leadership.
+func (l *leadership) nextTerm() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.term++
@@ -32,30 +32,30 @@ func (l *leadership) change() int {
 	return l.term
 }
 
-// establish makes the node ready to lead, unless its term has passed.
-func (l *leadership) establish(term int) {
+// markEstablished marks the leader as ready, unless term is over.
+func (l *leadership) markEstablished(term int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.term == term { // else a later one may be established already
+	if l.term == term { // otherwise a later term may already be established
 		l.established = true
 	}
 }
 
-func (l *leadership) current(term int) bool {
+func (l *leadership) isCurrent(term int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.term == term
 }
 
-func (l *leadership) ready() bool {
+func (l *leadership) isEstablished() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.established
 }
 
-// restart starts a new term of a node that leads already; false for one that does
-// not.
-func (l *leadership) restart() (term int, ok bool) {
+// restartTerm starts a new local term if this node is an established leader. Otherwise it
+// returns false.
+func (l *leadership) restartTerm() (term int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.established {
@@ -66,39 +66,41 @@ func (l *leadership) restart() (term int, ok bool) {
 	return l.term, true
 }
 
-// tick notes that this process runs, and returns how long it may have stood still.
+// tick records that the process is running and returns the time since the previous tick.
 func (l *leadership) tick(now time.Time) (gap time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.awake.IsZero() {
-		gap = now.Sub(l.awake)
+	if !l.lastTick.IsZero() {
+		gap = now.Sub(l.lastTick)
 	}
-	l.awake = now
+	l.lastTick = now
 	return gap
 }
 
-// mayDecide tells whether this node is ready to lead, and was seen to run since.
-func (l *leadership) mayDecide(since time.Time) bool {
+// isActiveSince reports whether this node is an established leader and has ticked after the
+// given time.
+func (l *leadership) isActiveSince(since time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.established && l.awake.After(since)
+	return l.established && l.lastTick.After(since)
 }
 
-// decides tells whether this node may say who lives and what runs where: it leads,
-// and has not just stood still for so long that others may have elected another.
-func (n *Node) decides() bool {
-	return n.lead.mayDecide(time.Now().Add(-n.cfg.Timing.Heartbeat))
+// isActiveLeader reports whether this node may make liveness and placement decisions. It must
+// be the leader, and must not have just been paused long enough for another leader to be
+// elected.
+func (n *Node) isActiveLeader() bool {
+	return n.lead.isActiveSince(time.Now().Add(-n.cfg.Timing.Heartbeat))
 }
 
-// watchPauses has a leader begin again whose process stood still: it may have been
-// followed meanwhile, and what the others sent waits to be read.
+// watchPauses re-establishes leadership after the process was paused. Another leader may have
+// been elected during the pause, and messages from other nodes are still unread.
 func (n *Node) watchPauses(ctx context.Context) {
 	for {
 		gap := n.lead.tick(time.Now())
 		if gap > n.cfg.Timing.Heartbeat {
-			if term, ok := n.lead.restart(); ok {
-				n.logger.Warn("this process stood still; making sure that it still leads", zap.Duration("for", gap))
-				n.tasks.Go(func() { n.establish(ctx, term) })
+			if term, ok := n.lead.restartTerm(); ok {
+				n.logger.Warn("this process was paused; verifying that it is still the leader", zap.Duration("for", gap))
+				n.tasks.Go(func() { n.establishLeadership(ctx, term) })
 			}
 		}
 		if retry.Sleep(ctx, n.cfg.Timing.Beat/2) != nil {
@@ -107,7 +109,7 @@ func (n *Node) watchPauses(ctx context.Context) {
 	}
 }
 
-// watchLeader tells when another node leads.
+// watchLeader notifies leaderChanged whenever the leader changes.
 func (n *Node) watchLeader(ctx context.Context, seen <-chan raft.Observation) {
 	for {
 		select {
@@ -119,49 +121,49 @@ func (n *Node) watchLeader(ctx context.Context, seen <-chan raft.Observation) {
 	}
 }
 
-// watchLeadership follows raft's notifications. Raft waits for the receiver, so
-// it does nothing that could block.
+// watchLeadership handles raft's leadership notifications. It must not block, because raft
+// waits for the receiver.
 func (n *Node) watchLeadership(ctx context.Context, notify <-chan bool) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case leader := <-notify:
-			term := n.lead.change()
+			term := n.lead.nextTerm()
 			n.logger.Info("leadership changed", zap.Bool("leader", leader))
 			if leader {
-				n.tasks.Go(func() { n.establish(ctx, term) })
+				n.tasks.Go(func() { n.establishLeadership(ctx, term) })
 			}
 		}
 	}
 }
 
-// establish waits until all that earlier leaders committed is applied. A leader
-// that does not come that far hands over, and if it cannot do that, ends: it
-// would lead without ever doing anything.
-func (n *Node) establish(ctx context.Context, term int) {
-	err := inTime(ctx, n.barrier)
+// establishLeadership waits until all entries committed by earlier leaders are applied. If that
+// fails, it transfers leadership. If the transfer also fails, it fails the node, which would
+// otherwise stay leader without making progress.
+func (n *Node) establishLeadership(ctx context.Context, term int) {
+	err := runEstablishStep(ctx, n.barrier)
 	if err == nil {
-		err = inTime(ctx, n.found)
+		err = runEstablishStep(ctx, n.setInitialLevel)
 	}
 	if err == nil {
-		n.liveness.begin(time.Now())
-		n.lead.establish(term)
-		n.leaderChanged.notify() // who asked too early asks again
+		n.liveness.startTerm(time.Now())
+		n.lead.markEstablished(term)
+		n.leaderChanged.notify() // wakes callers that tried before the leader was ready
 		return
 	}
-	if ctx.Err() != nil || n.failed() != nil || !n.lead.current(term) {
-		return // there is nothing to lead any more
+	if ctx.Err() != nil || n.fatalError() != nil || !n.lead.isCurrent(term) {
+		return // the node is stopping or the term is over
 	}
-	n.logger.Warn("leading failed, handing over", zap.Error(err))
-	err = n.await(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
-	if err != nil && n.lead.current(term) && n.raft.State() == raft.Leader {
-		n.fail(fmt.Errorf("a leader that cannot lead could not hand over: %w", err))
+	n.logger.Warn("cannot establish leadership; transferring it to another node", zap.Error(err))
+	err = n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
+	if err != nil && n.lead.isCurrent(term) && n.raft.State() == raft.Leader {
+		n.fail(fmt.Errorf("the leader could neither become ready nor transfer leadership: %w", err))
 	}
 }
 
-// inTime runs one step of a new leader under a [watchdog].
-func inTime(ctx context.Context, step func(context.Context) error) error {
+// runEstablishStep runs one step of establishLeadership under a [watchdog].
+func runEstablishStep(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer watchdog(establishTimeout, cancel)()

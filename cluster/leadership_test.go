@@ -19,7 +19,7 @@ func TestLeadership_StoodStill(t *testing.T) {
 	eventually(t, "it gives a grant", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
 	leader.lead.mu.Lock()
 	woke := time.Now() // under the lock, because watchPauses may react as soon as it is released
-	leader.lead.awake = woke.Add(-time.Hour)
+	leader.lead.lastTick = woke.Add(-time.Hour)
 	leader.lead.mu.Unlock()
 	if _, err := leader.serveBeat(soon(t), beat); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("just awake: %v", err)
@@ -27,14 +27,14 @@ func TestLeadership_StoodStill(t *testing.T) {
 	eventually(t, "it leads again", func() bool { _, err := leader.serveBeat(soon(t), beat); return err == nil })
 	leader.liveness.mu.Lock()
 	defer leader.liveness.mu.Unlock()
-	if began := leader.liveness.office; began.Before(woke) || time.Until(began) > 0 {
+	if began := leader.liveness.leaderSince; began.Before(woke) || time.Until(began) > 0 {
 		t.Errorf("its term began %s after it woke", began.Sub(woke))
 	}
 }
 
 func TestServeBeat_MembersOnly(t *testing.T) {
 	leader, _ := split(t, started(t, three(t)))
-	eventually(t, "it is ready", func() bool { return leader.decides() })
+	eventually(t, "it is ready", func() bool { return leader.isActiveLeader() })
 	if _, err := leader.serveBeat(soon(t), heartbeat{Node: "n9", Boot: "b"}); !errors.Is(err, ErrUnknownNode) {
 		t.Errorf("a stranger: %v", err)
 	}
@@ -46,7 +46,7 @@ func TestRemove_FinishesWhatWasBegun(t *testing.T) {
 	nodes := started(t, three(t))
 	leader, others := split(t, nodes)
 	gone := others[0].cfg.NodeID
-	eventually(t, "it is ready", func() bool { return leader.decides() })
+	eventually(t, "it is ready", func() bool { return leader.isActiveLeader() })
 	if err := leader.Apply(soon(t), offsets.SetLive{Nodes: map[string]bool{gone: true}}); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestRemove_FinishesWhatWasBegun(t *testing.T) {
 	if err := dialled(t, others[1]).Remove(soon(t), gone); err != nil {
 		t.Fatal(err)
 	}
-	if leader.remembers(gone) {
+	if leader.hasStoredNode(gone) {
 		t.Error("it is still remembered")
 	}
 	eventually(t, "it says so itself", func() bool { return errors.Is(others[0].Ready(), errRemoved) })
@@ -69,7 +69,7 @@ func TestRemove_FinishesWhatWasBegun(t *testing.T) {
 // remembers, and would take half a removal for a whole one.
 func TestRemove_OnlyByALeaderThatIsReady(t *testing.T) {
 	n := opened(t, single(t))
-	n.lead.change()
+	n.lead.nextTerm()
 	if _, err := n.serveRemove(soon(t), member{Node: "n9"}); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("remove: %v", err)
 	}

@@ -13,101 +13,103 @@ import (
 	"cdcd/retry"
 )
 
-// serveFinalize raises the level of the cluster to the highest that this release knows,
-// as the leader. Every member must have said that it knows it: from then on none can go
-// back to an earlier release.
+// serveFinalize raises the cluster level to the highest that this release supports. It runs on
+// the leader. Every member must have reported support for that level, because no node can be
+// downgraded afterwards.
 func (n *Node) serveFinalize(ctx context.Context, _ member) (nothing, error) {
-	if !n.lead.ready() {
+	if !n.lead.isEstablished() {
 		return nothing{}, ErrNotLeader
 	}
-	n.governing.Lock()
-	defer n.governing.Unlock()
-	if n.level() >= offsets.Newest {
+	n.membershipMu.Lock()
+	defer n.membershipMu.Unlock()
+	if n.clusterLevel() >= offsets.Newest {
 		return nothing{}, nil
 	}
-	lacking, err := n.lacking()
-	// A node that was upgraded just now is still known by what it said before.
-	for end := time.Now().Add(n.cfg.Timing.Silence); len(lacking) > 0 && time.Now().Before(end) && retry.Sleep(ctx, retryPause) == nil; {
-		lacking, err = n.lacking()
+	blockers, err := n.finalizeBlockers()
+	// A node that was just upgraded may not have reported its new release yet.
+	for end := time.Now().Add(n.cfg.Timing.Silence); len(blockers) > 0 && time.Now().Before(end) && retry.Sleep(ctx, retryPause) == nil; {
+		blockers, err = n.finalizeBlockers()
 	}
 	if err != nil {
 		return nothing{}, err
 	}
-	if len(lacking) > 0 {
-		return nothing{}, oldReleaseError(lacking...)
+	if len(blockers) > 0 {
+		return nothing{}, oldReleaseError(blockers...)
 	}
-	return nothing{}, n.raise(ctx, offsets.Newest)
+	return nothing{}, n.raiseLevel(ctx, offsets.Newest)
 }
 
 func oldReleaseError(reasons ...string) error {
-	return fmt.Errorf("%w: all nodes must run release %s or a later one, and %s", ErrOldRelease, offsets.Newest.Release(), strings.Join(reasons, ", "))
+	return fmt.Errorf("%w: all nodes must run release %s or later, but %s", ErrOldRelease, offsets.Newest.Release(), strings.Join(reasons, ", "))
 }
 
-// lacking says which members keep the cluster from the newest level, and why.
-func (n *Node) lacking() (lacking []string, err error) {
-	members, err := n.members()
+// finalizeBlockers returns one reason for each member that prevents raising the cluster to the
+// newest level.
+func (n *Node) finalizeBlockers() (blockers []string, err error) {
+	members, err := n.raftMembers()
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	said := n.liveness.releases(now)
+	releases := n.liveness.liveReleases(now)
 	for _, m := range members {
-		switch boot, err := n.liveness.alive(string(m.ID), now); {
+		switch boot, err := n.liveness.liveBootID(string(m.ID), now); {
 		case err != nil:
 			return nil, err
 		case boot == "":
-			lacking = append(lacking, fmt.Sprintf("node %s is not heard", m.ID))
-		case said[string(m.ID)].Level < offsets.Newest:
-			lacking = append(lacking, fmt.Sprintf("node %s runs release %s", m.ID, said[string(m.ID)]))
+			blockers = append(blockers, fmt.Sprintf("node %s is unreachable", m.ID))
+		case releases[string(m.ID)].Level < offsets.Newest:
+			blockers = append(blockers, fmt.Sprintf("node %s runs release %s", m.ID, releases[string(m.ID)]))
 		}
 	}
-	return lacking, nil
+	return blockers, nil
 }
 
-func (n *Node) raise(ctx context.Context, l offsets.Level) error {
-	n.logger.Info("the cluster is finalized: no node can go back to an earlier release", zap.String("release", l.Release()))
-	return n.decide(ctx, offsets.SetLevel{Level: l})
+func (n *Node) raiseLevel(ctx context.Context, l offsets.Level) error {
+	n.logger.Info("the cluster is finalized: nodes can no longer be downgraded", zap.String("release", l.Release()))
+	return n.commitCommand(ctx, offsets.SetLevel{Level: l})
 }
 
-// level is that of the cluster, as far as this node knows.
-func (n *Node) level() (l offsets.Level) {
+// clusterLevel returns the cluster level according to the local state.
+func (n *Node) clusterLevel() (l offsets.Level) {
 	n.Read(func(s *offsets.State) { l = s.Level() })
 	return l
 }
 
-// allowed refuses a command that some node may not know.
-func (n *Node) allowed(c offsets.Command) error {
-	if need := offsets.Needs(c); need > n.level() {
+// checkLevel rejects a command that requires a higher cluster level, because some nodes may not
+// support it.
+func (n *Node) checkLevel(c offsets.Command) error {
+	if need := offsets.Needs(c); need > n.clusterLevel() {
 		return levelError(need)
 	}
 	return nil
 }
 
 func levelError(need offsets.Level) error {
-	return fmt.Errorf("%w: it takes release %s on all nodes, and then: cdcd cluster finalize", offsets.ErrLevel, need.Release())
+	return fmt.Errorf("%w: upgrade all nodes to release %s, then run: cdcd cluster finalize", offsets.ErrLevel, need.Release())
 }
 
-// found gives a cluster that begins the level that all of its nodes know: there is no
-// earlier release that one could go back to.
-func (n *Node) found(ctx context.Context) error {
-	begins := false
-	n.Read(func(s *offsets.State) { begins = s.Index() == 0 })
-	l := offsets.Level(n.founders.Load())
-	if !begins || l <= offsets.Level1 {
+// setInitialLevel raises a new cluster to the highest level that all its nodes support. A new
+// cluster has no earlier release to roll back to.
+func (n *Node) setInitialLevel(ctx context.Context) error {
+	isNew := false
+	n.Read(func(s *offsets.State) { isNew = s.Index() == 0 })
+	l := offsets.Level(n.initialLevel.Load())
+	if !isNew || l <= offsets.Level1 {
 		return nil
 	}
-	return n.raise(ctx, l)
+	return n.raiseLevel(ctx, l)
 }
 
-// Release is what a node says of its program.
+// Release describes the cdcd release that a node runs.
 type Release struct {
-	// Version is what the program calls itself, "" for one of release 0.1.
+	// Version is the cdcd version, or "" for release 0.1.
 	Version string `json:"version,omitempty"`
-	// Level is the highest that it knows, 0 for one of release 0.1.
+	// Level is the highest cluster level that the node supports, or 0 for release 0.1.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
-// String is the version.
+// String returns the version.
 func (r Release) String() string {
 	if r.Version == "" {
 		return offsets.Level1.Release()
@@ -115,31 +117,33 @@ func (r Release) String() string {
 	return r.Version
 }
 
-// releases returns what the live nodes say of their programs.
-func (l *liveness) releases(now time.Time) map[string]Release {
+// liveReleases returns the release of each live node.
+func (l *liveness) liveReleases(now time.Time) map[string]Release {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := map[string]Release{}
 	for id, n := range l.nodes {
-		if now.Sub(n.heard) < l.timing.Silence {
+		if now.Sub(n.lastHeartbeat) < l.timing.Silence {
 			all[id] = n.release
 		}
 	}
 	return all
 }
 
-// versionSkew notices, as the leader, that nodes of two releases run together for long: the
-// new one's features wait, and what two releases do together is tried for an upgrade.
+// versionSkew lets the leader detect that nodes have run different releases for a long time.
+// New features stay disabled in that state, and mixed releases are tested only for upgrades.
 type versionSkew struct {
-	mixed gracePeriod
-	told  time.Time
+	mixed       gracePeriod
+	lastWarning time.Time
 }
 
-// mixedFor is how long an upgrade may take, and how often it is mentioned then.
-const mixedFor = 24 * time.Hour
+// skewWarningInterval is the delay before the first warning about mixed releases, and between
+// later ones.
+const skewWarningInterval = 24 * time.Hour
 
-// look is called all the time.
-func (m *versionSkew) look(logger *zap.Logger, all map[string]Release, now time.Time) {
+// warnIfMixed logs the warning about mixed releases if it is due. The placer calls it on every
+// pass.
+func (m *versionSkew) warnIfMixed(logger *zap.Logger, all map[string]Release, now time.Time) {
 	var versions []string
 	for _, r := range all {
 		versions = append(versions, r.String())
@@ -150,10 +154,10 @@ func (m *versionSkew) look(logger *zap.Logger, all map[string]Release, now time.
 		*m = versionSkew{}
 		return
 	}
-	if m.mixed.lasts(mixedFor) || now.Sub(m.told) < mixedFor {
+	if m.mixed.isWithin(skewWarningInterval) || now.Sub(m.lastWarning) < skewWarningInterval {
 		return
 	}
-	m.told = now
-	logger.Warn("nodes of several releases run together for more than a day: upgrade the others, then run cdcd cluster finalize",
+	m.lastWarning = now
+	logger.Warn("nodes have been running different releases for more than a day: upgrade the remaining nodes, then run cdcd cluster finalize",
 		zap.Strings("releases", versions))
 }

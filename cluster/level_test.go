@@ -14,11 +14,11 @@ import (
 // TestLevel_NewCluster: one that begins has no earlier release to go back to, so it needs
 // no finalize.
 func TestLevel_NewCluster(t *testing.T) {
-	if l := opened(t, single(t)).level(); l != offsets.Newest {
+	if l := opened(t, single(t)).clusterLevel(); l != offsets.Newest {
 		t.Errorf("a node alone begins with level %d", l)
 	}
 	for _, n := range started(t, three(t)) {
-		eventually(t, "all begin with the newest level", func() bool { return n.level() == offsets.Newest })
+		eventually(t, "all begin with the newest level", func() bool { return n.clusterLevel() == offsets.Newest })
 	}
 }
 
@@ -27,8 +27,8 @@ func TestLevel_NewCluster(t *testing.T) {
 func TestLevel_Finalize(t *testing.T) {
 	cfg := unpacked(t, "format2.tar.gz")
 	n := opened(t, cfg)
-	if err := n.Apply(soon(t), offsets.SetLevel{Level: offsets.Newest}); n.level() != offsets.Level1 || !errors.Is(err, offsets.ErrLevel) {
-		t.Fatalf("level %d, and raising it past the leader's question: %v", n.level(), err)
+	if err := n.Apply(soon(t), offsets.SetLevel{Level: offsets.Newest}); n.clusterLevel() != offsets.Level1 || !errors.Is(err, offsets.ErrLevel) {
+		t.Fatalf("level %d, and raising it past the leader's question: %v", n.clusterLevel(), err)
 	}
 	client, err := Dial(t.Context(), Config{NodeID: "n1", Name: "test", Peers: map[string]string{"n1": n.wire.Addr().String()}})
 	if err != nil {
@@ -49,7 +49,7 @@ func TestLevel_Finalize(t *testing.T) {
 		}
 	}
 	closed(t, n)
-	if l := opened(t, cfg).level(); l != offsets.Newest {
+	if l := opened(t, cfg).clusterLevel(); l != offsets.Newest {
 		t.Errorf("level %d after a restart", l)
 	}
 }
@@ -58,10 +58,10 @@ func TestLevel_Finalize(t *testing.T) {
 func TestLevel_OldNode(t *testing.T) {
 	n := opened(t, single(t))
 	now := time.Now()
-	if err := n.liveness.hear(heartbeat{Node: "n1", Boot: "b"}, now); err != nil {
+	if err := n.liveness.recordHeartbeat(heartbeat{Node: "n1", Boot: "b"}, now); err != nil {
 		t.Fatal(err)
 	}
-	r, live := n.liveness.releases(now)["n1"]
+	r, live := n.liveness.liveReleases(now)["n1"]
 	if !live || r.Level != 0 || r.String() != "0.1" {
 		t.Errorf("%+v, live %t", r, live)
 	}
@@ -79,14 +79,14 @@ func TestMixture(t *testing.T) {
 	two := map[string]Release{"n1": {Version: "0.2.0"}, "n2": {}}
 	now := time.Now()
 	m := versionSkew{}
-	m.look(zap.New(core), two, now)
-	m.mixed.since = now.Add(-mixedFor)
-	m.look(zap.New(core), two, now)
-	m.look(zap.New(core), two, now.Add(time.Hour))
+	m.warnIfMixed(zap.New(core), two, now)
+	m.mixed.since = now.Add(-skewWarningInterval)
+	m.warnIfMixed(zap.New(core), two, now)
+	m.warnIfMixed(zap.New(core), two, now.Add(time.Hour))
 	if logged.Len() != 1 {
 		t.Errorf("%d warnings in the first hours after a day", logged.Len())
 	}
-	m.look(zap.New(core), map[string]Release{"n1": {}, "n2": {}}, now)
+	m.warnIfMixed(zap.New(core), map[string]Release{"n1": {}, "n2": {}}, now)
 	if m != (versionSkew{}) {
 		t.Error("one release alone is taken for several")
 	}

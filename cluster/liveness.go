@@ -9,26 +9,26 @@ import (
 	"cdcd/offsets"
 )
 
-// liveness is what a leader knows of who lives. It begins anew with each term of
-// office, and counts in monotonic time.
+// liveness is the leader's record of node heartbeats. It is reset for each leadership term and
+// uses the monotonic clock.
 type liveness struct {
-	timing Timing
-	heard  broadcast // something that placement depends on was heard
+	timing  Timing
+	changed broadcast // notified when a heartbeat may affect placement
 
-	mu     sync.Mutex // guards what follows
-	office time.Time  // since when this node leads
-	nodes  map[string]*nodeLiveness
+	mu          sync.Mutex // guards the fields below
+	leaderSince time.Time
+	nodes       map[string]*nodeLiveness
 }
 
-// nodeLiveness is what is known of one node.
+// nodeLiveness is the state of one node, as of its last heartbeat.
 type nodeLiveness struct {
-	boot    string
-	heard   time.Time // last
-	since   time.Time // without a silence
-	leaving bool
-	mute    bool
-	applied uint64
-	release Release
+	boot          string
+	lastHeartbeat time.Time
+	liveSince     time.Time // the start of the current unbroken series of heartbeats
+	leaving       bool
+	cannotVote    bool
+	applied       uint64
+	release       Release
 
 	reports  map[string]Report
 	sources  map[string]*SourceReport
@@ -37,92 +37,92 @@ type nodeLiveness struct {
 
 func newLiveness(t Timing) *liveness { return &liveness{timing: t, nodes: map[string]*nodeLiveness{}} }
 
-// begin starts a term of office.
-func (l *liveness) begin(now time.Time) {
+// startTerm resets the record when this node becomes the leader.
+func (l *liveness) startTerm(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.office = now
+	l.leaderSince = now
 	clear(l.nodes)
 }
 
-// hear notes a heartbeat. One of another process of the same id is an ErrTwin, as
-// long as the one before has not been silent, or said that it leaves.
-func (l *liveness) hear(h heartbeat, now time.Time) error {
+// recordHeartbeat records a heartbeat. It returns ErrTwin if another process with the same node
+// id is still live and has not announced that it is leaving.
+func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n, known := l.nodes[h.Node]
 	switch {
-	case known && n.boot != h.Boot && !n.leaving && now.Sub(n.heard) < l.timing.Silence:
-		return fmt.Errorf("%w: node %s was heard %s ago from a process that is another one; node.id must be different on each node", ErrTwin, h.Node, now.Sub(n.heard).Round(time.Millisecond))
+	case known && n.boot != h.Boot && !n.leaving && now.Sub(n.lastHeartbeat) < l.timing.Silence:
+		return fmt.Errorf("%w: another process sent a heartbeat as node %s %s ago; node.id must be different on each node", ErrTwin, h.Node, now.Sub(n.lastHeartbeat).Round(time.Millisecond))
 	case !known, n.boot != h.Boot:
-		n = &nodeLiveness{boot: h.Boot, since: now}
+		n = &nodeLiveness{boot: h.Boot, liveSince: now}
 		l.nodes[h.Node] = n
-		defer l.heard.notify()
-	case now.Sub(n.heard) >= l.timing.Silence:
-		n.since = now
-		defer l.heard.notify()
+		defer l.changed.notify()
+	case now.Sub(n.lastHeartbeat) >= l.timing.Silence:
+		n.liveSince = now
+		defer l.changed.notify()
 	case n.leaving != h.Leaving:
-		defer l.heard.notify()
+		defer l.changed.notify()
 	}
-	n.heard, n.leaving, n.mute, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
+	n.lastHeartbeat, n.leaving, n.cannotVote, n.applied, n.release = now, h.Leaving, h.Mute, h.Applied, h.Release
 	if h.Reports != nil {
 		n.reports, n.sources, n.reported = h.Reports, h.Sources, now
 	}
 	return nil
 }
 
-// see returns what there is to know of a node for placement. was is what the
-// cluster remembers of it, known whether it remembers anything: a node that was
-// not lost is not distrusted for a change of leaders.
-func (l *liveness) see(id string, was offsets.Node, known bool, now time.Time) nodeView {
+// viewOf returns a node's state for placement. stored is the node's entry in the replicated
+// state, and known reports whether that entry exists. A node that is stored as live stays
+// stable across a leader change.
+func (l *liveness) viewOf(id string, stored offsets.Node, known bool, now time.Time) nodeView {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n := l.nodes[id]
 	if n == nil {
-		return nodeView{live: now.Sub(l.office) < l.timing.Grant, leaving: was.Drained}
+		return nodeView{live: now.Sub(l.leaderSince) < l.timing.Grant, leaving: stored.Drained}
 	}
 	return nodeView{
-		live:    now.Sub(n.heard) < l.timing.Silence,
-		stable:  !known || was.Live || now.Sub(n.since) >= l.timing.Stable,
-		leaving: n.leaving || was.Drained,
+		live:    now.Sub(n.lastHeartbeat) < l.timing.Silence,
+		stable:  !known || stored.Live || now.Sub(n.liveSince) >= l.timing.Stable,
+		leaving: n.leaving || stored.Drained,
 	}
 }
 
-// applied returns how far a live node is with the log, and how long it has been
-// heard; 0 and 0 for one that is silent, or would not vote.
-func (l *liveness) applied(id string, now time.Time) (index uint64, heard time.Duration) {
+// logProgress returns a node's applied index and how long it has been live. Both are 0 if the
+// node is not live or cannot vote yet.
+func (l *liveness) logProgress(id string, now time.Time) (index uint64, liveFor time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n := l.nodes[id]
-	if n == nil || n.mute || now.Sub(n.heard) >= l.timing.Silence {
+	if n == nil || n.cannotVote || now.Sub(n.lastHeartbeat) >= l.timing.Silence {
 		return 0, 0
 	}
-	return n.applied, now.Sub(n.since)
+	return n.applied, now.Sub(n.liveSince)
 }
 
-// alive returns which process of a node was heard within the silence, "" for none.
-// While a new leader cannot know, it is an ErrNotLeader.
-func (l *liveness) alive(id string, now time.Time) (boot string, err error) {
+// liveBootID returns the boot id of a node's live process, or "" if there is none. It returns
+// ErrNotLeader if the leader is too new to know.
+func (l *liveness) liveBootID(id string, now time.Time) (boot string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	n := l.nodes[id]
 	switch {
-	case n != nil && now.Sub(n.heard) < l.timing.Silence:
+	case n != nil && now.Sub(n.lastHeartbeat) < l.timing.Silence:
 		return n.boot, nil
-	case now.Sub(l.office) < l.timing.Silence:
-		return "", fmt.Errorf("%w: the leader is new, and does not know yet whether node %s lives", ErrNotLeader, id)
+	case now.Sub(l.leaderSince) < l.timing.Silence:
+		return "", fmt.Errorf("%w: the new leader does not know yet whether node %s is live", ErrNotLeader, id)
 	}
 	return "", nil
 }
 
-// reports returns what live nodes said of their connectors: of two nodes, the one
-// with the later generation counts.
-func (l *liveness) reports(now time.Time) map[string]Report {
+// connectorReports returns the connector reports from live nodes. If two nodes report the same
+// connector, the later generation wins.
+func (l *liveness) connectorReports(now time.Time) map[string]Report {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := map[string]Report{}
 	for _, n := range l.nodes {
-		if now.Sub(n.heard) >= l.timing.Silence {
+		if now.Sub(n.lastHeartbeat) >= l.timing.Silence {
 			continue
 		}
 		for name, r := range n.reports {
@@ -135,45 +135,46 @@ func (l *liveness) reports(now time.Time) map[string]Report {
 	return all
 }
 
-// source returns a node's report on a connector's server, or nil if the node is silent.
-func (l *liveness) source(id, connector string, now time.Time) *SourceReport {
+// sourceReport returns a node's report on a connector's database server, or nil if the node is
+// not live.
+func (l *liveness) sourceReport(id, connector string, now time.Time) *SourceReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n := l.nodes[id]; n != nil && now.Sub(n.heard) < l.timing.Silence {
+	if n := l.nodes[id]; n != nil && now.Sub(n.lastHeartbeat) < l.timing.Silence {
 		return n.sources[connector]
 	}
 	return nil
 }
 
-// oldest is the age of the oldest report that a live node has sent last. A connector may have
-// begun there since.
-func (l *liveness) oldest(now time.Time) (age time.Duration) {
+// oldestReportAge returns the longest time since any live node last sent its reports. A
+// connector may have started on that node in the meantime.
+func (l *liveness) oldestReportAge(now time.Time) (age time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, n := range l.nodes {
-		if now.Sub(n.heard) < l.timing.Silence {
+		if now.Sub(n.lastHeartbeat) < l.timing.Silence {
 			age = max(age, now.Sub(n.reported))
 		}
 	}
 	return age
 }
 
-// serveBeat answers as the leader of a member.
+// serveBeat handles a member's heartbeat on the leader.
 //
-// The grant that the answer renews must have ended when another leader places the
-// node's connectors elsewhere, which it does a grant after its election. So it must
-// be given before that election. It is: no majority votes before it has missed a
-// raft heartbeat, and a leader gives up when its lease ends, which is not longer.
-// Only one that stood still, and does not know yet that it was followed, could give
-// one later, so it gives none before it has found out.
+// The response renews the node's grant, which must expire before another leader moves the
+// node's connectors. A new leader waits one grant period after its election, so the grant must
+// be issued before that election. This holds because a majority votes only after a raft
+// heartbeat timeout, and the old leader's lease is no longer than that timeout. Only a paused
+// leader that is unaware of its replacement could issue a grant later, so after a pause a
+// leader issues none until it has verified its leadership.
 func (n *Node) serveBeat(_ context.Context, h heartbeat) (heartbeatReply, error) {
-	if !n.decides() {
+	if !n.isActiveLeader() {
 		return heartbeatReply{}, ErrNotLeader
 	}
-	if _, err := n.find(h.Node); err != nil {
+	if _, err := n.findMember(h.Node); err != nil {
 		return heartbeatReply{}, err
 	}
-	if err := n.liveness.hear(h, time.Now()); err != nil {
+	if err := n.liveness.recordHeartbeat(h, time.Now()); err != nil {
 		return heartbeatReply{}, err
 	}
 	var p heartbeatReply

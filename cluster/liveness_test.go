@@ -25,7 +25,7 @@ const (
 func newOffice(t *testing.T) *office {
 	t.Helper()
 	o := &office{T: t, liveness: newLiveness(Timing{Grant: testGrant, Silence: testSilence, Stable: testStable}), began: time.Now()}
-	o.begin(o.began)
+	o.startTerm(o.began)
 	return o
 }
 
@@ -34,7 +34,7 @@ func (o *office) at(since time.Duration) time.Time { return o.began.Add(since) }
 // beats has a process of node n heard.
 func (o *office) beats(boot string, since time.Duration) {
 	o.Helper()
-	if err := o.hear(heartbeat{Node: "n", Boot: boot}, o.at(since)); err != nil {
+	if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: boot}, o.at(since)); err != nil {
 		o.Fatalf("after %s: %v", since, err)
 	}
 }
@@ -42,7 +42,7 @@ func (o *office) beats(boot string, since time.Duration) {
 // sees checks what is known of node n.
 func (o *office) sees(was offsets.Node, known bool, since time.Duration, want nodeView) {
 	o.Helper()
-	if got := o.see("n", was, known, o.at(since)); got != want {
+	if got := o.viewOf("n", was, known, o.at(since)); got != want {
 		o.Fatalf("after %s: %+v, want %+v", since, got, want)
 	}
 }
@@ -104,11 +104,11 @@ func TestLiveness_LostNodeIsHeardAnew(t *testing.T) {
 func TestLiveness_Twin(t *testing.T) {
 	o := newOffice(t)
 	o.beats("a", 0)
-	if err := o.hear(heartbeat{Node: "n", Boot: "b"}, o.at(testSilence-1)); !errors.Is(err, ErrTwin) {
+	if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: "b"}, o.at(testSilence-1)); !errors.Is(err, ErrTwin) {
 		t.Fatalf("while the first one lives: %v", err)
 	}
 	o.beats("b", testSilence)
-	if err := o.hear(heartbeat{Node: "n", Boot: "a"}, o.at(testSilence+1)); !errors.Is(err, ErrTwin) {
+	if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: "a"}, o.at(testSilence+1)); !errors.Is(err, ErrTwin) {
 		t.Fatalf("the first one, after the second: %v", err)
 	}
 }
@@ -116,7 +116,7 @@ func TestLiveness_Twin(t *testing.T) {
 // A node that is restarted need not wait for the silence of the process before.
 func TestLiveness_WhoLeftIsNoTwin(t *testing.T) {
 	o := newOffice(t)
-	if err := o.hear(heartbeat{Node: "n", Boot: "a", Leaving: true}, o.at(0)); err != nil {
+	if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: "a", Leaving: true}, o.at(0)); err != nil {
 		t.Fatal(err)
 	}
 	o.sees(wasLive, true, 1, nodeView{live: true, stable: true, leaving: true})
@@ -134,11 +134,11 @@ func TestLiveness_DrainedIsLeaving(t *testing.T) {
 
 func TestLiveness_TermsForget(t *testing.T) {
 	o := newOffice(t)
-	if err := o.hear(heartbeat{Node: "n", Boot: "a", Reports: map[string]Report{"c": {}}}, o.at(0)); err != nil {
+	if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: "a", Reports: map[string]Report{"c": {}}}, o.at(0)); err != nil {
 		t.Fatal(err)
 	}
-	o.begin(o.at(1))
-	if got := o.reports(o.at(2)); len(got) > 0 {
+	o.startTerm(o.at(1))
+	if got := o.connectorReports(o.at(2)); len(got) > 0 {
 		t.Fatalf("reports are %v", got)
 	}
 	o.beats("b", 3)
@@ -148,7 +148,7 @@ func TestLiveness_Alive(t *testing.T) {
 	o := newOffice(t)
 	alive := func(since time.Duration, want string, wantErr error) {
 		t.Helper()
-		if got, err := o.alive("n", o.at(since)); got != want || !errors.Is(err, wantErr) {
+		if got, err := o.liveBootID("n", o.at(since)); got != want || !errors.Is(err, wantErr) {
 			t.Fatalf("after %s: %q, %v; want %q, %v", since, got, err, want, wantErr)
 		}
 	}
@@ -163,13 +163,13 @@ func TestLiveness_Applied(t *testing.T) {
 	o := newOffice(t)
 	applied := func(since time.Duration, wantIndex uint64, wantHeard time.Duration) {
 		t.Helper()
-		if index, heard := o.applied("n", o.at(since)); index != wantIndex || heard != wantHeard {
+		if index, heard := o.logProgress("n", o.at(since)); index != wantIndex || heard != wantHeard {
 			t.Fatalf("after %s: %d, %s; want %d, %s", since, index, heard, wantIndex, wantHeard)
 		}
 	}
 	says := func(mute bool, since time.Duration, index uint64) {
 		t.Helper()
-		if err := o.hear(heartbeat{Node: "n", Boot: "a", Mute: mute, Applied: index}, o.at(since)); err != nil {
+		if err := o.recordHeartbeat(heartbeat{Node: "n", Boot: "a", Mute: mute, Applied: index}, o.at(since)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -188,13 +188,13 @@ func TestLiveness_Reports(t *testing.T) {
 	o := newOffice(t)
 	says := func(node string, since time.Duration, reports map[string]Report) {
 		t.Helper()
-		if err := o.hear(heartbeat{Node: node, Boot: "a", Reports: reports}, o.at(since)); err != nil {
+		if err := o.recordHeartbeat(heartbeat{Node: node, Boot: "a", Reports: reports}, o.at(since)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	generation := func(since time.Duration, want offsets.Generation) {
 		t.Helper()
-		if got := o.reports(o.at(since))["c"].Generation; got != want {
+		if got := o.connectorReports(o.at(since))["c"].Generation; got != want {
 			t.Fatalf("after %s: generation %d, want %d", since, got, want)
 		}
 	}
@@ -214,15 +214,15 @@ func TestLiveness_OldestReport(t *testing.T) {
 	o := newOffice(t)
 	f := func(node string, reports map[string]Report, want time.Duration) {
 		t.Helper()
-		if err := o.hear(heartbeat{Node: node, Boot: "a", Reports: reports}, o.at(3*time.Second)); err != nil {
+		if err := o.recordHeartbeat(heartbeat{Node: node, Boot: "a", Reports: reports}, o.at(3*time.Second)); err != nil {
 			t.Fatal(err)
 		}
-		if got := o.oldest(o.at(4 * time.Second)); got != want {
+		if got := o.oldestReportAge(o.at(4 * time.Second)); got != want {
 			t.Errorf("with %s: %s, want %s", node, got, want)
 		}
 	}
 	f("n1", map[string]Report{}, time.Second)
-	if err := o.hear(heartbeat{Node: "n2", Boot: "a", Reports: map[string]Report{}}, o.at(2*time.Second)); err != nil {
+	if err := o.recordHeartbeat(heartbeat{Node: "n2", Boot: "a", Reports: map[string]Report{}}, o.at(2*time.Second)); err != nil {
 		t.Fatal(err)
 	}
 	f("n1", nil, 2*time.Second) // n2 has not spoken since
@@ -234,9 +234,9 @@ func TestLiveness_TellsWhatPlacingDependsOn(t *testing.T) {
 	o := newOffice(t)
 	tells := func(h heartbeat, since time.Duration, want bool) {
 		t.Helper()
-		changed := o.heard.wait()
+		changed := o.changed.wait()
 		h.Node = "n"
-		if err := o.hear(h, o.at(since)); err != nil {
+		if err := o.recordHeartbeat(h, o.at(since)); err != nil {
 			t.Fatal(err)
 		}
 		select {

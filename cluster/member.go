@@ -13,34 +13,33 @@ import (
 	"cdcd/offsets"
 )
 
-// memberTimeout bounds a change of the membership.
+// memberTimeout limits the duration of a membership change.
 const memberTimeout = 10 * time.Second
 
-// caughtUp is how many entries of the log a node may be behind that is made a
-// voter.
-const caughtUp = 64
+// maxPromotionLag is how many log entries a node may be behind and still be promoted to voter.
+const maxPromotionLag = 64
 
-// member names a node and where it is.
+// member holds the arguments of a membership operation.
 type member struct {
 	Node    string `json:"node"`
 	Address string `json:"address,omitempty"`
-	Boot    string `json:"boot,omitempty"` // of whoever asks for itself
-	From    string `json:"from,omitempty"` // the leader that is to be another one
+	Boot    string `json:"boot,omitempty"` // the boot id of a node that asks to rejoin
+	From    string `json:"from,omitempty"` // the leader when a transfer was requested
 	On      bool   `json:"on,omitempty"`
 }
 
-// members is the membership as it is applied here.
-func (n *Node) members() ([]raft.Server, error) {
+// raftMembers returns this node's copy of the raft membership.
+func (n *Node) raftMembers() ([]raft.Server, error) {
 	f := n.raft.GetConfiguration()
 	if err := f.Error(); err != nil {
-		return nil, translate(err)
+		return nil, translateRaftError(err)
 	}
 	return f.Configuration().Servers, nil
 }
 
-// find returns a member.
-func (n *Node) find(id string) (raft.Server, error) {
-	all, err := n.members()
+// findMember returns the member with the given id, or ErrUnknownNode.
+func (n *Node) findMember(id string) (raft.Server, error) {
+	all, err := n.raftMembers()
 	if err != nil {
 		return raft.Server{}, err
 	}
@@ -51,64 +50,63 @@ func (n *Node) find(id string) (raft.Server, error) {
 	return all[i], nil
 }
 
-// serveJoin changes the address of a node that is a member already, not whether it
-// votes.
+// serveJoin adds a node as a non-voter. For an existing member, it changes only the address.
 func (n *Node) serveJoin(ctx context.Context, m member) (nothing, error) {
 	add := n.raft.AddNonvoter
-	switch s, err := n.find(m.Node); {
+	switch s, err := n.findMember(m.Node); {
 	case err == nil && string(s.Address) == m.Address:
-		return nothing{}, nil // a repetition
+		return nothing{}, nil // a repeated request
 	case err == nil && s.Suffrage == raft.Voter:
 		add = n.raft.AddVoter
 	case err != nil && !errors.Is(err, ErrUnknownNode):
 		return nothing{}, err
 	}
-	n.logger.Info("a node joins", zap.String("node", m.Node), zap.String("address", m.Address))
-	return nothing{}, n.await(ctx, func() raft.Future {
+	n.logger.Info("adding a node to the cluster", zap.String("node", m.Node), zap.String("address", m.Address))
+	return nothing{}, n.awaitFuture(ctx, func() raft.Future {
 		return add(raft.ServerID(m.Node), raft.ServerAddress(m.Address), 0, memberTimeout)
 	})
 }
 
 func (n *Node) serveRemove(ctx context.Context, m member) (nothing, error) {
-	if !n.lead.ready() {
-		return nothing{}, ErrNotLeader // and the state may not be as far as the membership
+	if !n.lead.isEstablished() {
+		return nothing{}, ErrNotLeader // the state may still lag behind the membership
 	}
-	n.governing.Lock()
-	defer n.governing.Unlock()
-	s, err := n.find(m.Node)
-	if errors.Is(err, ErrUnknownNode) && n.remembers(m.Node) { // a removal that was not finished
-		return nothing{}, n.decide(ctx, offsets.RemoveNode{Node: m.Node})
+	n.membershipMu.Lock()
+	defer n.membershipMu.Unlock()
+	s, err := n.findMember(m.Node)
+	if errors.Is(err, ErrUnknownNode) && n.hasStoredNode(m.Node) { // complete an interrupted removal
+		return nothing{}, n.commitCommand(ctx, offsets.RemoveNode{Node: m.Node})
 	}
 	if err != nil {
 		return nothing{}, err
 	}
 	if m.Node == n.cfg.NodeID {
-		return nothing{}, fmt.Errorf("%w: node %s leads; run cdcd cluster transfer first", ErrQuorum, m.Node)
+		return nothing{}, fmt.Errorf("%w: node %s is the leader; run cdcd cluster transfer first", ErrQuorum, m.Node)
 	}
-	if err := n.canLose(s); err != nil {
+	if err := n.checkQuorumWithout(s); err != nil {
 		return nothing{}, err
 	}
-	n.logger.Info("a node is removed", zap.String("node", m.Node))
-	err = n.await(ctx, func() raft.Future { return n.raft.RemoveServer(s.ID, 0, memberTimeout) })
+	n.logger.Info("removing a node from the cluster", zap.String("node", m.Node))
+	err = n.awaitFuture(ctx, func() raft.Future { return n.raft.RemoveServer(s.ID, 0, memberTimeout) })
 	if err != nil {
 		return nothing{}, err
 	}
-	return nothing{}, n.decide(ctx, offsets.RemoveNode{Node: m.Node})
+	return nothing{}, n.commitCommand(ctx, offsets.RemoveNode{Node: m.Node})
 }
 
-// remembers tells whether the state knows a node.
-func (n *Node) remembers(node string) (known bool) {
+// hasStoredNode reports whether the replicated state has an entry for a node.
+func (n *Node) hasStoredNode(node string) (known bool) {
 	n.Read(func(s *offsets.State) { _, known = s.Node(node) })
 	return known
 }
 
-// canLose tells whether the other voters are enough. A leader that is new may not
-// have heard of them yet: then it is an ErrNotLeader, and who asks asks again.
-func (n *Node) canLose(s raft.Server) error {
+// checkQuorumWithout returns an error unless a majority of the voters other than s is live. If
+// the leader is too new to know, the error is ErrNotLeader, so that the caller retries.
+func (n *Node) checkQuorumWithout(s raft.Server) error {
 	if s.Suffrage != raft.Voter {
 		return nil
 	}
-	all, err := n.members()
+	all, err := n.raftMembers()
 	if err != nil {
 		return err
 	}
@@ -119,10 +117,10 @@ func (n *Node) canLose(s raft.Server) error {
 			continue
 		}
 		voters++
-		switch lives, err := n.lives(string(other.ID)); {
+		switch isLive, err := n.isLive(string(other.ID)); {
 		case err != nil:
 			unknown = err
-		case lives:
+		case isLive:
 			live++
 		}
 	}
@@ -132,148 +130,148 @@ func (n *Node) canLose(s raft.Server) error {
 	case unknown != nil:
 		return unknown
 	}
-	return fmt.Errorf("%w: without node %s there are %d voters, of which %d live", ErrQuorum, s.ID, voters, live)
+	return fmt.Errorf("%w: without node %s there are too few live voters (voters: %d, live: %d)", ErrQuorum, s.ID, voters, live)
 }
 
-// lives tells, as the leader, whether a node does.
-func (n *Node) lives(id string) (bool, error) {
+// isLive reports whether a node is live. This node must be the leader.
+func (n *Node) isLive(id string) (bool, error) {
 	if id == n.cfg.NodeID {
 		return true, nil
 	}
-	boot, err := n.liveness.alive(id, time.Now())
+	boot, err := n.liveness.liveBootID(id, time.Now())
 	return boot != "", err
 }
 
-// serveTransfer is done when the node that is wanted leads, or where none is named
-// another one than when the order was given: who lost the answer asks the next
-// leader, which is not to give the leadership away again.
+// serveTransfer transfers leadership. It does nothing if the target is already the leader or,
+// without a target, if the leader has changed since the request was made. A caller that lost
+// the response retries on the new leader, which must not transfer leadership again.
 func (n *Node) serveTransfer(ctx context.Context, m member) (nothing, error) {
-	if err := n.await(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
+	if err := n.awaitFuture(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
 		return nothing{}, err
 	}
 	switch {
 	case m.Node == n.cfg.NodeID, m.Node == "" && m.From != n.cfg.NodeID:
 		return nothing{}, nil
 	case m.Node == "":
-		return nothing{}, n.await(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
+		return nothing{}, n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
 	}
-	s, err := n.find(m.Node)
+	s, err := n.findMember(m.Node)
 	if err != nil {
 		return nothing{}, err
 	}
 	if s.Suffrage != raft.Voter {
-		return nothing{}, fmt.Errorf("%w: node %s does not vote yet", ErrQuorum, m.Node)
+		return nothing{}, fmt.Errorf("%w: node %s is not a voter yet", ErrQuorum, m.Node)
 	}
-	return nothing{}, n.await(ctx, func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
+	return nothing{}, n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
 }
 
 func (n *Node) serveDrain(ctx context.Context, m member) (nothing, error) {
-	if _, err := n.find(m.Node); err != nil {
+	if _, err := n.findMember(m.Node); err != nil {
 		return nothing{}, err
 	}
-	return nothing{}, n.decide(ctx, offsets.Drain{Node: m.Node, Drained: m.On})
+	return nothing{}, n.commitCommand(ctx, offsets.Drain{Node: m.Node, Drained: m.On})
 }
 
-// rejoinReply is what a node with an empty data folder is in the cluster; in no case a
-// voter.
+// rejoinReply is the leader's response to a node with an empty data directory. At that point
+// the node is never a voter.
 type rejoinReply struct {
 	Member bool `json:"member"`
-	// From is an entry that was committed when the node had no vote: once it has
-	// that, it knows again all that it had acknowledged before.
+	// From is the index of an entry that was committed while the node was not a voter. Once the
+	// node has that entry, it has recovered everything that it previously acknowledged.
 	From uint64 `json:"from"`
 }
 
-// serveBack passes the question of a node with an empty data folder on to the
-// leader, from any node.
+// serveBack forwards the rejoin request of a node with an empty data directory to the leader.
 func (n *Node) serveBack(ctx context.Context, m member) (rejoinReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*n.cfg.Timing.Silence) // a new leader knows by then who lives
+	ctx, cancel := context.WithTimeout(ctx, 2*n.cfg.Timing.Silence) // long enough for a new leader to learn which nodes are live
 	defer cancel()
-	return ask(ctx, n, "return", (*Node).serveReturn, m)
+	return callLeader(ctx, n, "return", (*Node).serveReturn, m)
 }
 
-// serveReturn takes a member back that lost its data folder. It must not vote on
-// what it forgot, so it becomes a member without a vote first. What is answered is
-// committed: no majority of before can count the node's vote.
+// serveReturn readmits a member that lost its data directory. The member must not vote with an
+// incomplete log, so it is demoted first. The demotion is committed before the response, so no
+// earlier majority can count the node's vote.
 func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
-	if !n.lead.ready() {
+	if !n.lead.isEstablished() {
 		return rejoinReply{}, ErrNotLeader
 	}
-	boot, err := n.liveness.alive(m.Node, time.Now())
+	boot, err := n.liveness.liveBootID(m.Node, time.Now())
 	if err != nil {
 		return rejoinReply{}, err
 	}
 	if boot != "" && boot != m.Boot {
-		return rejoinReply{}, fmt.Errorf("%w: node %s lives, and another process with an empty data folder has its id", ErrTwin, m.Node)
+		return rejoinReply{}, fmt.Errorf("%w: node %s is live, and another process with an empty data directory is using its id", ErrTwin, m.Node)
 	}
-	s, err := n.settled(ctx, m.Node)
+	s, err := n.committedMember(ctx, m.Node)
 	switch {
 	case errors.Is(err, ErrUnknownNode):
 		return rejoinReply{From: n.raft.CommitIndex()}, nil
 	case err != nil:
 		return rejoinReply{}, err
 	case s.Suffrage == raft.Voter:
-		n.logger.Warn("a node lost its data folder and gets the log anew", zap.String("node", m.Node))
-		err = n.await(ctx, func() raft.Future { return n.raft.DemoteVoter(s.ID, 0, memberTimeout) })
+		n.logger.Warn("a node lost its data directory; resending the raft log", zap.String("node", m.Node))
+		err = n.awaitFuture(ctx, func() raft.Future { return n.raft.DemoteVoter(s.ID, 0, memberTimeout) })
 	}
 	return rejoinReply{Member: true, From: n.raft.CommitIndex()}, err
 }
 
-// settled returns a member as it is committed. What raft tells of the membership may
-// be an entry that a majority does not have, and never will. One that is followed in
-// the same term by an entry that was committed is committed, too.
-func (n *Node) settled(ctx context.Context, id string) (raft.Server, error) {
+// committedMember returns a member from the committed membership. The membership that raft
+// reports may come from an entry that never commits. It is known to be committed once a later
+// entry of the same term commits.
+func (n *Node) committedMember(ctx context.Context, id string) (raft.Server, error) {
 	term := n.raft.CurrentTerm()
-	s, unknown := n.find(id)
+	s, findErr := n.findMember(id)
 	if err := n.barrier(ctx); err != nil {
 		return s, err
 	}
 	if n.raft.CurrentTerm() != term {
-		return s, fmt.Errorf("%w: there was an election meanwhile", ErrNotLeader)
+		return s, fmt.Errorf("%w: an election took place during the request", ErrNotLeader)
 	}
-	return s, unknown
+	return s, findErr
 }
 
-// promote lets members vote that have caught up and been heard for a while, one at
-// a time.
-func (n *Node) promote(ctx context.Context, members []raft.Server, now time.Time) {
+// promoteCaughtUp promotes at most one non-voter that has caught up and has been live for
+// Timing.Silence.
+func (n *Node) promoteCaughtUp(ctx context.Context, members []raft.Server, now time.Time) {
 	for _, s := range members {
-		index, heard := n.liveness.applied(string(s.ID), now)
-		if s.Suffrage == raft.Voter || heard < n.cfg.Timing.Silence || index+caughtUp < n.raft.LastIndex() {
+		index, liveFor := n.liveness.logProgress(string(s.ID), now)
+		if s.Suffrage == raft.Voter || liveFor < n.cfg.Timing.Silence || index+maxPromotionLag < n.raft.LastIndex() {
 			continue
 		}
-		n.logger.Info("a node has caught up and votes from now on", zap.String("node", string(s.ID)))
-		if err := n.enfranchise(ctx, s); err != nil {
-			n.logger.Warn("a node could not be made a voter", zap.String("node", string(s.ID)), zap.Error(err))
+		n.logger.Info("a node has caught up; promoting it to voter", zap.String("node", string(s.ID)))
+		if err := n.addVoter(ctx, s); err != nil {
+			n.logger.Warn("cannot promote a node to voter", zap.String("node", string(s.ID)), zap.Error(err))
 		}
 		return
 	}
 }
 
-func (n *Node) enfranchise(ctx context.Context, s raft.Server) error {
+func (n *Node) addVoter(ctx context.Context, s raft.Server) error {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	return n.await(ctx, func() raft.Future { return n.raft.AddVoter(s.ID, s.Address, 0, memberTimeout) })
+	return n.awaitFuture(ctx, func() raft.Future { return n.raft.AddVoter(s.ID, s.Address, 0, memberTimeout) })
 }
 
-// address is where a node is: as configured here, or else as the cluster knows it.
-func (n *Node) address(node string) (string, error) {
+// nodeAddress returns a node's address from the local configuration or, failing that, from the
+// membership.
+func (n *Node) nodeAddress(node string) (string, error) {
 	if addr, ok := n.cfg.Peers[node]; ok {
 		return addr, nil
 	}
 	if n.raft != nil {
-		if s, err := n.find(node); err == nil {
+		if s, err := n.findMember(node); err == nil {
 			return string(s.Address), nil
 		}
 	}
 	return "", fmt.Errorf("%w: %s", ErrUnknownNode, node)
 }
 
-// byID has raft name nodes by their ids, which wire finds the addresses of.
-type byID struct{}
+// idAddressProvider makes raft dial nodes by id. Package wire resolves the id to an address.
+type idAddressProvider struct{}
 
-var _ raft.ServerAddressProvider = byID{}
+var _ raft.ServerAddressProvider = idAddressProvider{}
 
 // ServerAddr returns the id.
-func (byID) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
+func (idAddressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return raft.ServerAddress(id), nil
 }

@@ -12,22 +12,22 @@ import (
 // that they are lost.
 func TestCanLose_NewLeaderDoesNotKnow(t *testing.T) {
 	leader, others := split(t, started(t, three(t))) // without heartbeats: they do not run connectors
-	gone, err := leader.find(others[0].cfg.NodeID)
+	gone, err := leader.findMember(others[0].cfg.NodeID)
 	if err != nil {
 		t.Fatal(err)
 	}
-	leader.liveness.begin(time.Now())
-	if err := leader.canLose(gone); !errors.Is(err, ErrNotLeader) {
+	leader.liveness.startTerm(time.Now())
+	if err := leader.checkQuorumWithout(gone); !errors.Is(err, ErrNotLeader) {
 		t.Fatalf("a new leader: %v", err)
 	}
-	leader.liveness.begin(time.Now().Add(-leader.cfg.Timing.Silence))
-	if err := leader.canLose(gone); !errors.Is(err, ErrQuorum) {
+	leader.liveness.startTerm(time.Now().Add(-leader.cfg.Timing.Silence))
+	if err := leader.checkQuorumWithout(gone); !errors.Is(err, ErrQuorum) {
 		t.Fatalf("a leader that heard nobody: %v", err)
 	}
-	if err := leader.liveness.hear(heartbeat{Node: others[1].cfg.NodeID, Boot: "b"}, time.Now()); err != nil {
+	if err := leader.liveness.recordHeartbeat(heartbeat{Node: others[1].cfg.NodeID, Boot: "b"}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if err := leader.canLose(gone); err != nil {
+	if err := leader.checkQuorumWithout(gone); err != nil {
 		t.Fatalf("a leader that heard the other one: %v", err)
 	}
 }
@@ -46,7 +46,7 @@ func TestTransfer_RepeatedAtTheNextLeader(t *testing.T) {
 	if _, err := leader.serveTransfer(soon(t), member{From: leader.cfg.NodeID}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "another node leads", func() bool { return leader.leader() != "" && leader.leader() != leader.cfg.NodeID })
+	eventually(t, "another node leads", func() bool { return leader.leaderID() != "" && leader.leaderID() != leader.cfg.NodeID })
 }
 
 // TestTransfer_OnlyALeaderKnows: a node that is taken for the leader must not say
@@ -67,7 +67,7 @@ func TestJoin_ChangesTheAddressOfAVoter(t *testing.T) {
 		if _, err := leader.serveJoin(soon(t), member{Node: moved, Address: closed}); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := leader.find(moved); err != nil || string(s.Address) != closed || s.Suffrage != raft.Voter {
+		if s, err := leader.findMember(moved); err != nil || string(s.Address) != closed || s.Suffrage != raft.Voter {
 			t.Fatalf("it is %+v, %v", s, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"cdcd/offsets"
 )
 
-// metrics is what a node counts.
+// metrics holds a node's Prometheus collectors.
 type metrics struct {
 	registerer prometheus.Registerer
 	collectors []prometheus.Collector
@@ -28,8 +28,8 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 	gauge := func(name, help string, f func() float64) {
 		m.collectors = append(m.collectors, prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts(name, help)), f))
 	}
-	gauge("leader", "1 while this node leads the cluster.", func() float64 { return boolean(n.raft.State() == raft.Leader) })
-	gauge("term", "Election term; it grows with every election.", func() float64 { return float64(n.raft.CurrentTerm()) })
+	gauge("leader", "1 if this node is the cluster leader, otherwise 0.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) })
+	gauge("term", "Current raft term; it increases with every election.", func() float64 { return float64(n.raft.CurrentTerm()) })
 	gauge("applied_index", "Index of the last command applied on this node.", func() float64 {
 		var index uint64
 		n.Read(func(s *offsets.State) { index = s.Index() })
@@ -37,15 +37,15 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 	})
 	if n.cfg.TLS != (TLS{}) {
 		m.collectors = append(m.collectors, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Namespace: "cdcd", Name: "certificate_valid_until_seconds", Help: "When the certificate for the other nodes, or its CA's, runs out, in seconds since 1970.",
+			Namespace: "cdcd", Name: "certificate_valid_until_seconds", Help: "Expiry time of the node certificate or its CA certificate, whichever is earlier, in Unix seconds.",
 		}, func() float64 { return float64(n.wire.ValidUntil().Unix()) }))
 	}
 	m.commit = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Namespace: "cdcd", Subsystem: "raft", Name: "commit_seconds", Help: "Time from sending a command to its being applied here.",
+		Namespace: "cdcd", Subsystem: "raft", Name: "commit_seconds", Help: "Time from proposing a raft command until it is applied on this node.",
 		Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14),
 	})
-	m.mirrors = prometheus.NewCounter(prometheus.CounterOpts(opts("mirrors_total", "Commands that stored how far connectors have got.")))
-	m.mirrorFailures = prometheus.NewCounter(prometheus.CounterOpts(opts("mirror_failures_total", "Those that failed; they are repeated unless refused.")))
+	m.mirrors = prometheus.NewCounter(prometheus.CounterOpts(opts("mirrors_total", "Raft commands sent to store connector offsets.")))
+	m.mirrorFailures = prometheus.NewCounter(prometheus.CounterOpts(opts("mirror_failures_total", "Raft commands that failed to store connector offsets; they are retried unless rejected.")))
 	m.collectors = append(m.collectors, m.commit, m.mirrors, m.mirrorFailures)
 	return m, m.register()
 }
@@ -61,17 +61,17 @@ func (m *metrics) register() error {
 	return nil
 }
 
-// committed notes how long a command took.
-func (m *metrics) committed(began time.Time) { m.commit.Observe(time.Since(began).Seconds()) }
+// observeCommit records the latency of a command.
+func (m *metrics) observeCommit(began time.Time) { m.commit.Observe(time.Since(began).Seconds()) }
 
-// unregister lets another node use the registry.
+// unregister removes the collectors, so that another node can use the registry.
 func (m *metrics) unregister() {
 	for _, c := range m.collectors {
 		m.registerer.Unregister(c)
 	}
 }
 
-func boolean(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}

@@ -15,52 +15,52 @@ import (
 	"cdcd/retry"
 )
 
-// lastFlush bounds the last writing when the node is closed.
-const lastFlush = time.Second
+// finalFlushTimeout limits the last write of offsets when the node closes.
+const finalFlushTimeout = time.Second
 
-// retryPause is how long a Flush waits for an election before it asks again.
+// retryPause is the delay before a call is retried during an election.
 const retryPause = 20 * time.Millisecond
 
-// mirrors writes how far the connectors of this node have got: one command for
-// all of them, at most once an interval, the newest offset of each.
-type mirrors struct {
+// offsetMirror writes the offsets of this node's connectors to the raft log. It batches the
+// newest offset of each connector into at most one command per interval.
+type offsetMirror struct {
 	apply    func(context.Context, offsets.Command) error
 	interval time.Duration
 	logger   *zap.Logger
 	metrics  *metrics
 
-	wake    chan struct{} // something is pending
-	sending chan struct{} // held while a command is under way
+	wake    chan struct{} // signals that an offset is pending
+	sending chan struct{} // a semaphore, held while a command is in flight
 	stop    context.CancelFunc
 	done    chan struct{}
 
-	mu      sync.Mutex // guards what follows
-	pending map[string]offsets.Entry
-	refused map[owner]error
+	mu       sync.Mutex // guards the fields below
+	pending  map[string]offsets.Entry
+	rejected map[sessionKey]error
 }
 
-// owner is one session of one connector.
-type owner struct {
+// sessionKey identifies one session of a connector.
+type sessionKey struct {
 	connector string
 	session   offsets.SessionID
 }
 
-func newMirrors(apply func(context.Context, offsets.Command) error, interval time.Duration, l *zap.Logger, m *metrics) *mirrors {
-	return &mirrors{
+func newOffsetMirror(apply func(context.Context, offsets.Command) error, interval time.Duration, l *zap.Logger, m *metrics) *offsetMirror {
+	return &offsetMirror{
 		apply: apply, interval: interval, logger: l, metrics: m,
 		wake: make(chan struct{}, 1), sending: make(chan struct{}, 1), done: make(chan struct{}),
-		pending: map[string]offsets.Entry{}, refused: map[owner]error{},
+		pending: map[string]offsets.Entry{}, rejected: map[sessionKey]error{},
 	}
 }
 
-// put takes an entry, in place of an older one that was not sent yet.
-func (m *mirrors) put(e offsets.Entry) {
+// put queues an entry, replacing an older unsent entry of the same connector.
+func (m *offsetMirror) put(e offsets.Entry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.putLocked(e)
 }
 
-func (m *mirrors) putLocked(e offsets.Entry) {
+func (m *offsetMirror) putLocked(e offsets.Entry) {
 	if old, ok := m.pending[e.Connector]; ok && old.Session > e.Session {
 		return
 	}
@@ -71,14 +71,14 @@ func (m *mirrors) putLocked(e offsets.Entry) {
 	}
 }
 
-// flush waits until all that was put before the call is written, and returns
-// what became of o's.
-func (m *mirrors) flush(ctx context.Context, o owner) error {
+// flush waits until all entries queued before the call are written. It returns an error if an
+// entry of session o was rejected.
+func (m *offsetMirror) flush(ctx context.Context, o sessionKey) error {
 	for {
-		err := m.send(ctx)
+		err := m.sendPending(ctx)
 		switch {
 		case err == nil:
-			return m.refusal(o)
+			return m.rejectionFor(o)
 		case !isRetryable(err):
 			return err
 		case retry.Sleep(ctx, retryPause) != nil:
@@ -87,37 +87,37 @@ func (m *mirrors) flush(ctx context.Context, o owner) error {
 	}
 }
 
-func (m *mirrors) refusal(o owner) error {
+func (m *offsetMirror) rejectionFor(o sessionKey) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.refused[o]
+	return m.rejected[o]
 }
 
-// start runs the sending until close.
-func (m *mirrors) start(ctx context.Context) {
+// start starts the goroutine that sends offsets until close is called.
+func (m *offsetMirror) start(ctx context.Context) {
 	ctx, m.stop = context.WithCancel(ctx)
 	go func() {
 		defer close(m.done)
 		m.run(ctx)
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastFlush)
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 		defer cancel()
-		m.report(m.send(last))
+		m.logFailure(m.sendPending(last))
 	}()
 }
 
-// close sends what is pending, once, and ends the sending.
-func (m *mirrors) close() {
+// close makes one attempt to send the pending offsets and stops the goroutine.
+func (m *offsetMirror) close() {
 	m.stop()
 	<-m.done
 }
 
-func (m *mirrors) run(ctx context.Context) {
+func (m *offsetMirror) run(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-m.wake:
-			m.report(m.send(ctx))
+			m.logFailure(m.sendPending(ctx))
 		}
 		if retry.Sleep(ctx, m.interval) != nil {
 			return
@@ -125,22 +125,22 @@ func (m *mirrors) run(ctx context.Context) {
 	}
 }
 
-func (m *mirrors) report(err error) {
+func (m *offsetMirror) logFailure(err error) {
 	if err != nil {
-		m.logger.Warn("storing offsets failed, it will be tried again", zap.Error(err))
+		m.logger.Warn("cannot store offsets in the raft log; retrying", zap.Error(err))
 	}
 }
 
-// send writes what is pending. One at a time does, so that when it returns also
-// what another send had taken is written. Refusals are no error here.
-func (m *mirrors) send(ctx context.Context) error {
+// sendPending writes the pending offsets. Calls are serialized, so offsets taken by a
+// concurrent call are also written when it returns. Rejections are recorded, not returned.
+func (m *offsetMirror) sendPending(ctx context.Context) error {
 	select {
 	case m.sending <- struct{}{}:
 		defer func() { <-m.sending }()
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, context.Cause(ctx))
 	}
-	c := m.take()
+	c := m.takePending()
 	if len(c.Entries) == 0 {
 		return nil
 	}
@@ -152,15 +152,16 @@ func (m *mirrors) send(ctx context.Context) error {
 	m.metrics.mirrorFailures.Inc()
 	var refused *offsets.PartialError
 	if !errors.As(err, &refused) {
-		m.putBack(c)
+		m.requeueEntries(c)
 		return err
 	}
-	m.refuse(c, refused)
+	m.recordRejections(c, refused)
 	return nil
 }
 
-// take returns what is pending as one command, in order of names.
-func (m *mirrors) take() offsets.Mirror {
+// takePending removes the pending entries and returns them as one command, sorted by connector
+// name.
+func (m *offsetMirror) takePending() offsets.Mirror {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var c offsets.Mirror
@@ -171,9 +172,8 @@ func (m *mirrors) take() offsets.Mirror {
 	return c
 }
 
-// putBack makes what was not written pending again, unless there is something
-// newer.
-func (m *mirrors) putBack(c offsets.Mirror) {
+// requeueEntries queues the entries of a failed command again, unless newer ones are pending.
+func (m *offsetMirror) requeueEntries(c offsets.Mirror) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, e := range c.Entries {
@@ -183,14 +183,14 @@ func (m *mirrors) putBack(c offsets.Mirror) {
 	}
 }
 
-// refuse keeps for the owners' next call why theirs was not written.
-func (m *mirrors) refuse(c offsets.Mirror, refused *offsets.PartialError) {
+// recordRejections saves the error of each rejected entry for its session's next flush.
+func (m *offsetMirror) recordRejections(c offsets.Mirror, refused *offsets.PartialError) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, e := range c.Entries {
 		if err, ok := refused.Refused[e.Connector]; ok {
-			m.refused[owner{e.Connector, e.Session}] = err
-			m.logger.Error("an offset was refused", zap.String("connector", e.Connector), zap.Error(err))
+			m.rejected[sessionKey{e.Connector, e.Session}] = err
+			m.logger.Error("the cluster rejected an offset", zap.String("connector", e.Connector), zap.Error(err))
 		}
 	}
 }

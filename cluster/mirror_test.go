@@ -57,10 +57,10 @@ func (r *raftlike) ns(connector string) (ns []uint64) {
 }
 
 // mirroring runs mirrors with an interval of a second, under fake time.
-func mirroring(t *testing.T, r *raftlike) *mirrors {
+func mirroring(t *testing.T, r *raftlike) *offsetMirror {
 	t.Helper()
 	m := &metrics{mirrors: prometheus.NewCounter(prometheus.CounterOpts{}), mirrorFailures: prometheus.NewCounter(prometheus.CounterOpts{})}
-	ms := newMirrors(r.apply, time.Second, zap.NewNop(), m)
+	ms := newOffsetMirror(r.apply, time.Second, zap.NewNop(), m)
 	ms.start(t.Context())
 	return ms
 }
@@ -107,7 +107,7 @@ func TestMirror_NeverWaits(t *testing.T) {
 		if d := time.Since(began); d != 0 {
 			t.Fatalf("it took %s", d)
 		}
-		if err := m.flush(t.Context(), owner{"a", 1}); err != nil {
+		if err := m.flush(t.Context(), sessionKey{"a", 1}); err != nil {
 			t.Fatal(err)
 		}
 		if got := r.ns("a"); got[len(got)-1] != 100 {
@@ -122,7 +122,7 @@ func TestMirror_FlushGoesThroughAnElection(t *testing.T) {
 		r := &raftlike{fail: []error{ErrNotLeader, ErrOutcomeUnknown, ErrNotLeader}}
 		m := mirroring(t, r)
 		m.put(entry("a", 1, 5))
-		if err := m.flush(t.Context(), owner{"a", 1}); err != nil {
+		if err := m.flush(t.Context(), sessionKey{"a", 1}); err != nil {
 			t.Fatal(err)
 		}
 		if got := r.ns("a"); !slices.Equal(got, []uint64{5}) {
@@ -154,12 +154,12 @@ func TestMirror_FlushReportsWhatCannotBeRepeated(t *testing.T) {
 		m := mirroring(t, r)
 		m.put(entry("a", 1, 5))
 		synctest.Wait() // the first failure is nobody's
-		if err := m.flush(t.Context(), owner{"a", 1}); !errors.Is(err, ErrStorage) {
+		if err := m.flush(t.Context(), sessionKey{"a", 1}); !errors.Is(err, ErrStorage) {
 			t.Fatalf("flush: %v", err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := m.flush(ctx, owner{"a", 1}); !errors.Is(err, context.DeadlineExceeded) {
+		if err := m.flush(ctx, sessionKey{"a", 1}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("flush: %v", err)
 		}
 		m.close()
@@ -173,17 +173,17 @@ func TestMirror_RefusalIsOfOneSession(t *testing.T) {
 		m.put(entry("a", 1, 5))
 		m.put(entry("b", 1, 5))
 		synctest.Wait()
-		if err := m.flush(t.Context(), owner{"a", 1}); !errors.Is(err, offsets.ErrStaleSession) {
+		if err := m.flush(t.Context(), sessionKey{"a", 1}); !errors.Is(err, offsets.ErrStaleSession) {
 			t.Fatalf("flush of the owner that was: %v", err)
 		}
-		for _, o := range []owner{{"b", 1}, {"a", 2}} {
+		for _, o := range []sessionKey{{"b", 1}, {"a", 2}} {
 			if err := m.flush(t.Context(), o); err != nil {
 				t.Fatalf("flush of %v: %v", o, err)
 			}
 		}
 		m.put(entry("a", 2, 9))
 		m.put(entry("a", 1, 10)) // too late to replace its successor's
-		if err := m.flush(t.Context(), owner{"a", 2}); err != nil || !slices.Equal(r.ns("a"), []uint64{9}) {
+		if err := m.flush(t.Context(), sessionKey{"a", 2}); err != nil || !slices.Equal(r.ns("a"), []uint64{9}) {
 			t.Fatalf("sent %v, %v", r.ns("a"), err)
 		}
 		m.close()

@@ -18,58 +18,58 @@ import (
 
 // Node is one member of the cluster. Its methods may be called concurrently.
 type Node struct {
-	cfg    Config
-	limits limits
-	logger *zap.Logger
+	cfg      Config
+	timeouts diskTimeouts
+	logger   *zap.Logger
 
-	raft        *raft.Raft
-	futures     futures
-	fsm         *fsm
-	wire        *wire.Wire
-	calls       *calls
-	gate        *gate
-	transport   transport
-	votes       *voteGuard
-	bolt        closer
-	packer      *compressor
-	metrics     *metrics
-	mirrors     *mirrors
-	lead        leadership
-	liveness    *liveness  // of the others, while this node leads
-	governing   sync.Mutex // held by a leader that decides about nodes: who lives, and who is none any more
-	configuring sync.Mutex // held by a leader while it changes or deletes a configuration
-	forwarding  sync.Mutex // held while a conditional change is sent to a leader of an older release
-	heartbeater *heartbeater
-	runner      atomic.Pointer[Runner] // nil until Run
-	leftOut     []string               // of the cluster, when it was recovered on this node
-	up          atomic.Bool            // raft has read its log
+	raft         *raft.Raft
+	futures      futures
+	fsm          *fsm
+	wire         *wire.Wire
+	calls        *rpcEndpoint
+	gate         *gate
+	transport    transport
+	votes        *voteGuard
+	bolt         closer
+	compressor   *compressor
+	metrics      *metrics
+	mirrors      *offsetMirror
+	lead         leadership
+	liveness     *liveness  // used only while this node is the leader
+	membershipMu sync.Mutex // serializes the leader's liveness updates, node removals and finalization
+	configMu     sync.Mutex // held by a leader while it changes or deletes a configuration
+	oldLeaderMu  sync.Mutex // held while a conditional change is sent to a leader of an older release
+	heartbeater  *heartbeater
+	runner       atomic.Pointer[Runner] // nil until Run
+	excluded     []string               // the nodes that a recovery on this node excluded
+	raftStarted  atomic.Bool            // set once raft has read its log
 
 	leaderChanged broadcast
-	waitsFor      atomic.Pointer[string] // why the cluster was not found yet
-	founders      atomic.Uint64          // the level that all nodes know of a cluster that begins
-	removed       atomic.Bool            // the others say that this node is no member any more
+	waitReason    atomic.Pointer[string] // the reason why discovery has not finished
+	initialLevel  atomic.Uint64          // the highest level that all nodes of a new cluster support
+	removed       atomic.Bool            // other nodes report that this node is no longer a member
 
-	failure atomic.Pointer[error] // why the node cannot go on
-	failing chan struct{}         // closed when there is a failure
+	failure atomic.Pointer[error] // the first fatal error
+	failing chan struct{}         // closed when failure is set
 	closing chan struct{}         // closed when raft is shut down
 
-	stop  context.CancelFunc
-	tasks sync.WaitGroup
-	close sync.Once
-	ended error // what Close returned
+	stop      context.CancelFunc
+	tasks     sync.WaitGroup
+	closeOnce sync.Once
+	closeErr  error
 }
 
 type closer interface{ Close() error }
 
-// Read shows the state of this node, which may lag behind the leader's. The
-// function must not keep the state, nor wait for anything.
-func (n *Node) Read(look func(*offsets.State)) { n.fsm.read(look) }
+// Read calls fn with this node's state, which may lag behind the leader's. fn must not retain
+// the state or block.
+func (n *Node) Read(fn func(*offsets.State)) { n.fsm.read(fn) }
 
-// WaitLeader waits until this node leads and is ready to, or follows a leader.
+// WaitLeader waits until this node is an established leader or follows a leader.
 func (n *Node) WaitLeader(ctx context.Context) error {
 	for {
 		err := n.Ready()
-		if err == nil || n.failed() != nil || errors.Is(err, ErrClosed) {
+		if err == nil || n.fatalError() != nil || errors.Is(err, ErrClosed) {
 			return err
 		}
 		if retry.Sleep(ctx, 10*time.Millisecond) != nil {
@@ -78,26 +78,27 @@ func (n *Node) WaitLeader(ctx context.Context) error {
 	}
 }
 
-// barrier makes Read show everything that was committed before the call. It
-// commits an entry, so a majority agrees, after the call began, that this node
-// leads; raft's VerifyLeader would ask the same majority without the entry.
+// barrier waits until Read reflects all commands that were committed before the call. It
+// commits an entry, so a majority confirms this node's leadership after the call began. Raft's
+// VerifyLeader would consult the same majority without an entry.
 func (n *Node) barrier(ctx context.Context) error {
-	return n.await(ctx, func() raft.Future { return n.raft.Barrier(0) })
+	return n.awaitFuture(ctx, func() raft.Future { return n.raft.Barrier(0) })
 }
 
-// await waits for raft, which knows no contexts and waits for a disk that hangs.
-// Nor does it answer everything that is asked while it shuts down.
-func (n *Node) await(ctx context.Context, start func() raft.Future) error {
+// awaitFuture waits for a raft future until ctx is done or the node fails or closes. Raft
+// itself ignores contexts, blocks on a hung disk, and leaves some futures incomplete at
+// shutdown.
+func (n *Node) awaitFuture(ctx context.Context, start func() raft.Future) error {
 	done := n.futures.start(func() error { return start().Error() })
 	select {
 	case err := <-done:
-		if err == nil || n.failed() == nil {
-			return translate(err)
+		if err == nil || n.fatalError() == nil {
+			return translateRaftError(err)
 		}
-		// Of the disk's error raft keeps the text only.
-		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.failed())
+		// Raft keeps only the text of a disk error, so wrap the original.
+		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
 	case <-n.failing:
-		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.failed())
+		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
 	case <-n.closing:
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, ErrClosed)
 	case <-ctx.Done():
@@ -105,76 +106,76 @@ func (n *Node) await(ctx context.Context, start func() raft.Future) error {
 	}
 }
 
-// fail reports what the node cannot go on from. The first report counts.
+// fail records a fatal error. Only the first one is kept.
 func (n *Node) fail(err error) {
 	if n.failure.CompareAndSwap(nil, &err) {
 		close(n.failing)
 	}
 }
 
-// failed returns what was reported.
-func (n *Node) failed() error {
+// fatalError returns the error recorded by fail, or nil.
+func (n *Node) fatalError() error {
 	if err := n.failure.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// watchFailure passes the report on. It may come from a goroutine of raft, where
-// OnFatal must not wait for raft to end.
+// watchFailure calls OnFatal after a failure. fail cannot do that itself: it may run in a raft
+// goroutine, which must not wait for raft to shut down.
 func (n *Node) watchFailure(ctx context.Context) {
 	select {
 	case <-n.failing:
-		n.cfg.OnFatal(n.failed())
+		n.cfg.OnFatal(n.fatalError())
 	case <-ctx.Done():
 	}
 }
 
-// Close writes what is mirrored, hands the leadership over and ends the node. It
-// may be called more than once.
+// Close flushes the mirrored offsets, transfers leadership and stops the node. It may be called
+// more than once.
 func (n *Node) Close() error {
-	n.close.Do(func() { n.ended = n.end() })
-	return n.ended
+	n.closeOnce.Do(func() { n.closeErr = n.stopAll() })
+	return n.closeErr
 }
 
-func (n *Node) end() error {
-	n.mirrors.close() // needs raft
-	n.handOver()
+func (n *Node) stopAll() error {
+	n.mirrors.close() // must precede the raft shutdown
+	n.transferLeadership()
 	close(n.closing)
 	n.stop()
-	err := n.shutdown()
+	err := n.shutdownRaft()
 	n.calls.close()
 	n.tasks.Wait()
 	n.futures.wait()
 	err = errors.Join(err, n.wire.Close())
 	n.metrics.unregister()
 	if err != nil {
-		return err // closing the store would wait for the write that hangs
+		return err // closing the store would block on the hung write
 	}
 	return n.bolt.Close()
 }
 
-// handOver makes another node the leader at once, where there is one.
-func (n *Node) handOver() {
-	if others, err := n.members(); n.raft.State() != raft.Leader || err != nil || len(others) < 2 || n.failed() != nil {
+// transferLeadership makes another node the leader, if this node is the leader and has peers.
+func (n *Node) transferLeadership() {
+	if others, err := n.raftMembers(); n.raft.State() != raft.Leader || err != nil || len(others) < 2 || n.fatalError() != nil {
 		return
 	}
-	err := n.futures.within(n.limits.shutdown, func() error { return n.raft.LeadershipTransfer().Error() })
+	err := n.futures.runWithTimeout(n.timeouts.shutdown, func() error { return n.raft.LeadershipTransfer().Error() })
 	if err != nil {
-		n.logger.Warn("handing over the leadership failed", zap.Error(err))
+		n.logger.Warn("leadership transfer failed", zap.Error(err))
 	}
 }
 
-// shutdown ends raft, which never does while the disk hangs. Raft waits for the
-// calls that it makes, and those to a node that ends, too, are answered by nobody.
-func (n *Node) shutdown() error {
-	err := n.futures.within(n.limits.shutdown, func() error {
+// shutdownRaft stops raft, with a timeout in case the disk hangs. It closes raft's connections
+// because raft waits for its outgoing calls, and a peer that is also stopping never responds.
+func (n *Node) shutdownRaft() error {
+	err := n.futures.runWithTimeout(n.timeouts.shutdown, func() error {
 		end := n.raft.Shutdown()
 		n.wire.End(wire.ForRaft)
 		return end.Error()
 	})
 	if err != nil {
-		return errors.Join(fmt.Errorf("%w: end raft: %w", ErrStorage, err), n.transport.Close())
+		return errors.Join(fmt.Errorf("%w: shut down raft: %w", ErrStorage, err), n.transport.Close())
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func explainOldLeader(c offsets.Command, err error) error {
 
 // addReleases completes the view of a 0.1 leader, which reports no releases, by asking each
 // live member.
-func addReleases(ctx context.Context, v *View, c *calls, timeout time.Duration) {
+func addReleases(ctx context.Context, v *View, c *rpcEndpoint, timeout time.Duration) {
 	if v.Level != 0 {
 		return
 	}

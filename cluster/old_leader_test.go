@@ -26,7 +26,7 @@ func TestOldLeader_Finalize(t *testing.T) {
 }
 
 func TestOldLeader_UnknownCommand(t *testing.T) {
-	fromLeader := problemOf(offsets.ErrUnknownVersion).err()
+	fromLeader := encodeError(offsets.ErrUnknownVersion).decode()
 	if err := explainOldLeader(offsets.NoteTopics{}, fromLeader); !errors.Is(err, offsets.ErrLevel) || !strings.Contains(err.Error(), "release 0.2") {
 		t.Error(err)
 	}

@@ -16,46 +16,48 @@ import (
 	"cdcd/offsets"
 )
 
-// limits are how long the disk may take.
-type limits struct {
-	write    time.Duration // for one write to the raft log
-	shutdown time.Duration // until raft has ended in Close
+// diskTimeouts holds the timeouts that detect a hung disk.
+type diskTimeouts struct {
+	write    time.Duration // limits one write to the raft log
+	shutdown time.Duration // limits the raft shutdown in Close
 }
 
-// patience is what a disk gets that works.
-func patience() limits { return limits{write: 5 * time.Second, shutdown: 5 * time.Second} }
+// defaultDiskTimeouts returns timeouts that a healthy disk does not exceed.
+func defaultDiskTimeouts() diskTimeouts {
+	return diskTimeouts{write: 5 * time.Second, shutdown: 5 * time.Second}
+}
 
-// Open starts a node on its data folder. A node alone bootstraps its cluster if
-// the folder is empty; one of several looks for its cluster, which Open does not
-// wait for, no more than for an election: see [Node.WaitLeader]. The node lives
-// until Close, whatever becomes of ctx. It runs no connectors before Run.
+// Open starts a node on its data directory. If the directory is empty, a single node bootstraps
+// a cluster, and a node with peers starts discovery. Open waits neither for discovery nor for
+// an election; see [Node.WaitLeader]. The node runs until Close, even if ctx is cancelled. It
+// runs no connectors until Run is called.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
-	return open(ctx, cfg, patience(), func(s store) store { return s })
+	return open(ctx, cfg, defaultDiskTimeouts(), func(s store) store { return s })
 }
 
-// open is Open with something between raft and its store.
-func open(ctx context.Context, cfg Config, l limits, wrap func(store) store) (*Node, error) {
+// open implements Open. Tests use wrap to inject faults into raft's store.
+func open(ctx context.Context, cfg Config, l diskTimeouts, wrap func(store) store) (*Node, error) {
 	cfg = cfg.withDefaults()
-	if err := cfg.check(); err != nil {
-		return nil, fmt.Errorf("configuration of node %q: %w", cfg.NodeID, err)
+	if err := cfg.validate(); err != nil {
+		return nil, fmt.Errorf("invalid configuration of node %q: %w", cfg.NodeID, err)
 	}
-	packer, err := newPacker()
+	comp, err := newCompressor()
 	if err != nil {
 		return nil, err
 	}
-	bolt, err := openFolder(cfg)
+	bolt, err := openDataDir(cfg)
 	if err != nil {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, limits: l, logger: cfg.Logger, bolt: bolt, packer: packer, liveness: newLiveness(cfg.Timing),
+		cfg: cfg, timeouts: l, logger: cfg.Logger, bolt: bolt, compressor: comp, liveness: newLiveness(cfg.Timing),
 		failing: make(chan struct{}), closing: make(chan struct{}),
 	}
-	is, _, err := readIdentity(cfg.DataDir)
+	stored, _, err := readIdentity(cfg.DataDir)
 	if err != nil {
 		return nil, errors.Join(err, bolt.Close())
 	}
-	n.leftOut = is.LeftOut
+	n.excluded = stored.LeftOut
 	n.heartbeater = &heartbeater{node: n, boot: uuid.NewString()}
 	g := &diskGuard{store: wrap(bolt), dir: cfg.DataDir, limit: l.write, fail: n.fail}
 	notify := make(chan bool, 16)
@@ -63,66 +65,66 @@ func open(ctx context.Context, cfg Config, l limits, wrap func(store) store) (*N
 		return nil, errors.Join(err, bolt.Close())
 	}
 	if n.metrics, err = newMetrics(cfg.Registerer, n); err != nil {
-		return nil, errors.Join(fmt.Errorf("register the metrics of raft: %w", err), n.shutdown(), n.wire.Close(), bolt.Close())
+		return nil, errors.Join(fmt.Errorf("register raft metrics: %w", err), n.shutdownRaft(), n.wire.Close(), bolt.Close())
 	}
 	n.start(ctx, notify)
 	return n, nil
 }
 
-// openRaft opens the network and starts raft on what is stored.
+// openRaft opens the cluster port and starts raft from the stored state.
 func (n *Node) openRaft(ctx context.Context, g *diskGuard, notify chan<- bool) (err error) {
-	cfg := n.cfg.raft(notify)
+	cfg := n.cfg.raftConfig(notify)
 	n.wire, err = wire.Open(ctx, wire.Config{
 		Listen: n.cfg.Listen, Cluster: n.cfg.Name, Node: n.cfg.NodeID, TLS: n.cfg.TLS, Insecure: n.cfg.Insecure,
-		Address: n.address, LeftOut: n.isLeftOut, Logger: n.cfg.Logger,
+		Address: n.nodeAddress, LeftOut: n.isExcluded, Logger: n.cfg.Logger,
 	})
 	if err != nil {
 		return err
 	}
 	n.gate = newGate(evictionTransport{wire.NewRaftStream(n.wire), n.fail})
 	n.transport = newTransport(n.gate, n.cfg.Timing.Call, cfg.Logger)
-	n.calls = newCalls(n.wire, n.handler(), n.logger)
+	n.calls = newRPCEndpoint(n.wire, n.newHandler(), n.logger)
 	n.fsm = newFSM(n.fail)
 	if err := n.startRaft(cfg, g); err != nil {
 		return errors.Join(err, n.transport.Close(), n.wire.Close())
 	}
 	g.running.Store(true)
-	n.up.Store(true)
+	n.raftStarted.Store(true)
 	return nil
 }
 
-// handler knows all calls.
-func (n *Node) handler() http.Handler {
+// newHandler returns the HTTP handler for all calls between nodes.
+func (n *Node) newHandler() http.Handler {
 	mux := http.NewServeMux()
-	handle(mux, n, "hello", (*Node).serveHello)
-	handle(mux, n, "beat", (*Node).serveBeat)
-	handle(mux, n, "apply", (*Node).serveApply)
-	handle(mux, n, "confirm", (*Node).serveConfirm)
-	handle(mux, n, "index", (*Node).serveIndex)
-	handle(mux, n, "load", (*Node).serveLoad)
-	handle(mux, n, "stored", (*Node).serveStored)
-	handle(mux, n, "tables", (*Node).serveTables)
-	handle(mux, n, "history", (*Node).serveHistory)
-	handle(mux, n, "join", (*Node).serveJoin)
-	handle(mux, n, "back", (*Node).serveBack)
-	handle(mux, n, "return", (*Node).serveReturn)
-	handle(mux, n, "remove", (*Node).serveRemove)
-	handle(mux, n, "transfer", (*Node).serveTransfer)
-	handle(mux, n, "drain", (*Node).serveDrain)
-	handle(mux, n, "finalize", (*Node).serveFinalize)
-	handle(mux, n, "view", (*Node).serveView)
-	handle(mux, n, "order", (*Node).serveOrder)
-	handle(mux, n, "command", (*Node).serveCommand)
-	handle(mux, n, "look", (*Node).serveLook)
-	handle(mux, n, "send", (*Node).serveSend)
-	handle(mux, n, "deliver", (*Node).serveDeliver)
-	handle(mux, n, "hear", (*Node).serveHear)
+	handleCall(mux, n, "hello", (*Node).serveHello)
+	handleCall(mux, n, "beat", (*Node).serveBeat)
+	handleCall(mux, n, "apply", (*Node).serveApply)
+	handleCall(mux, n, "confirm", (*Node).serveConfirm)
+	handleCall(mux, n, "index", (*Node).serveIndex)
+	handleCall(mux, n, "load", (*Node).serveLoad)
+	handleCall(mux, n, "stored", (*Node).serveStored)
+	handleCall(mux, n, "tables", (*Node).serveTables)
+	handleCall(mux, n, "history", (*Node).serveHistory)
+	handleCall(mux, n, "join", (*Node).serveJoin)
+	handleCall(mux, n, "back", (*Node).serveBack)
+	handleCall(mux, n, "return", (*Node).serveReturn)
+	handleCall(mux, n, "remove", (*Node).serveRemove)
+	handleCall(mux, n, "transfer", (*Node).serveTransfer)
+	handleCall(mux, n, "drain", (*Node).serveDrain)
+	handleCall(mux, n, "finalize", (*Node).serveFinalize)
+	handleCall(mux, n, "view", (*Node).serveView)
+	handleCall(mux, n, "order", (*Node).serveOrder)
+	handleCall(mux, n, "command", (*Node).serveCommand)
+	handleCall(mux, n, "look", (*Node).serveLook)
+	handleCall(mux, n, "send", (*Node).serveSend)
+	handleCall(mux, n, "deliver", (*Node).serveDeliver)
+	handleCall(mux, n, "hear", (*Node).serveHear)
 	return mux
 }
 
-// startRaft restores the state. Raft panics on a log with a hole and on one that
-// cannot be written; that is an error here. A snapshot that cannot be read is one
-// too, even where raft finds an older one.
+// startRaft restores the state and starts raft. Raft panics if the log has a gap or cannot be
+// written; startRaft returns an error instead. An unreadable snapshot is also an error, even if
+// raft finds an older one.
 func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -133,21 +135,21 @@ func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	if err != nil {
 		return storageError(n.cfg.DataDir, "open the snapshots", err)
 	}
-	fresh, err := n.prepare(cfg, g, snapshots)
+	fresh, err := n.prepareLog(cfg, g, snapshots)
 	if err != nil {
 		return storageError(n.cfg.DataDir, "prepare the log", err)
 	}
 	if !fresh {
-		n.gate.lift()
+		n.gate.allowTraffic()
 	}
 	logs, err := raft.NewLogCache(512, g)
 	if err != nil {
 		return err
 	}
 	if n.raft, err = raft.NewRaft(cfg, n.fsm, logs, n.votes, snapshots, n.transport); err != nil {
-		return errors.Join(n.failed(), storageError(n.cfg.DataDir, "start raft", err))
+		return errors.Join(n.fatalError(), storageError(n.cfg.DataDir, "start raft", err))
 	}
-	err = n.failed()
+	err = n.fatalError()
 	if !fresh {
 		err = errors.Join(err, n.compareMembers())
 	}
@@ -157,27 +159,27 @@ func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	return nil
 }
 
-// prepare makes a log that raft can start on, and tells whether it is empty. That of
-// a node alone never is.
-func (n *Node) prepare(cfg *raft.Config, g *diskGuard, snapshots raft.SnapshotStore) (fresh bool, err error) {
+// prepareLog prepares the log for raft to start, and reports whether it is empty. A single
+// node's log is bootstrapped here, so it is never empty.
+func (n *Node) prepareLog(cfg *raft.Config, g *diskGuard, snapshots raft.SnapshotStore) (fresh bool, err error) {
 	if fresh, err = isFresh(g, snapshots); err != nil {
 		return false, err
 	}
-	if n.votes, err = openBallot(g, fresh); err != nil || !fresh {
+	if n.votes, err = newVoteGuard(g, fresh); err != nil || !fresh {
 		return false, err
 	}
 	if len(n.cfg.Peers) < 2 {
-		n.founders.Store(uint64(offsets.Newest))
-		err = bootstrap(cfg, g, snapshots, n.transport, n.cfg.voters(n.transport.LocalAddr()))
-		return false, errors.Join(err, n.votes.open())
+		n.initialLevel.Store(uint64(offsets.Newest))
+		err = bootstrap(cfg, g, snapshots, n.transport, n.cfg.initialVoters(n.transport.LocalAddr()))
+		return false, errors.Join(err, n.votes.allowVotes())
 	}
-	return true, forgetTerm(g)
+	return true, resetTerm(g)
 }
 
-// start runs what goes on beside raft.
+// start starts the node's background goroutines.
 func (n *Node) start(ctx context.Context, notify <-chan bool) {
 	ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
-	n.mirrors = newMirrors(n.Apply, n.cfg.MirrorInterval, n.logger, n.metrics)
+	n.mirrors = newOffsetMirror(n.Apply, n.cfg.MirrorInterval, n.logger, n.metrics)
 	n.mirrors.start(ctx)
 	seen := make(chan raft.Observation, 16)
 	n.raft.RegisterObserver(raft.NewObserver(seen, false, func(o *raft.Observation) bool {
@@ -192,17 +194,17 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 	if n.cfg.TLS != (TLS{}) {
 		n.tasks.Go(func() { n.wire.WatchExpiry(ctx) })
 	}
-	n.tasks.Go(n.leadAlone)
+	n.tasks.Go(n.electSingleVoter)
 	n.tasks.Go(func() { n.watchFailure(ctx) })
 	if n.votes.closed.Load() {
 		n.tasks.Go(func() { (&discovery{node: n}).run(ctx) })
 	}
 }
 
-// leadAlone has a node that is the only voter elect itself at once. Raft would wait for
-// one or two heartbeat timeouts first, in which nobody else can be heard. If it fails,
-// raft does so all the same.
-func (n *Node) leadAlone() {
+// electSingleVoter starts an election immediately if this node is the only voter. Raft would
+// first wait one or two heartbeat timeouts for a leader that cannot exist. If this fails,
+// raft's normal election still takes place.
+func (n *Node) electSingleVoter() {
 	configuration := n.raft.GetConfiguration()
 	if configuration.Error() != nil {
 		return
@@ -215,13 +217,13 @@ func (n *Node) leadAlone() {
 	var answer raft.TimeoutNowResponse
 	err := n.transport.TimeoutNow(voters[0].ID, n.transport.LocalAddr(), &raft.TimeoutNowRequest{RPCHeader: self}, &answer)
 	if err != nil {
-		n.logger.Info("a node alone waits for an election", zap.Error(err))
+		n.logger.Info("cannot start an immediate election on a single node; waiting for the election timeout", zap.Error(err))
 	}
-	n.transport.CloseStreams() // nobody else is there to call
+	n.transport.CloseStreams() // the connection to itself is no longer needed
 }
 
-// Run has the cluster place connectors on this node, and the runner run them,
-// until Close, whatever becomes of ctx. It is called once.
+// Run makes this node available for placement and runs its connectors with r until Close, even
+// if ctx is cancelled. Call it only once.
 func (n *Node) Run(ctx context.Context, r Runner) {
 	n.runner.Store(&r)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -229,6 +231,6 @@ func (n *Node) Run(ctx context.Context, r Runner) {
 	n.tasks.Go(func() { n.heartbeater.run(ctx) })
 	n.tasks.Go(func() { newPlacer(n).run(ctx) })
 	n.tasks.Go(func() {
-		(&assigner{node: n, since: map[string]handoverStart{}}).run(ctx)
+		(&assigner{node: n, handovers: map[string]handoverStart{}}).run(ctx)
 	})
 }

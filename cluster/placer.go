@@ -11,12 +11,12 @@ import (
 	"cdcd/offsets"
 )
 
-// placer decides, while this node leads, where connectors run.
+// placer assigns connectors to nodes while this node is the leader.
 type placer struct {
-	node    *Node
-	moved   time.Time   // when connectors were placed last
-	stalls  stalls      // reset with each term
-	mixture versionSkew // likewise
+	node   *Node
+	moved  time.Time   // the time of the last placement
+	stalls stalls      // reset with each term
+	skew   versionSkew // reset with each term
 
 	unresolved unresolvedNodes // reset with each term
 }
@@ -25,66 +25,67 @@ func newPlacer(n *Node) *placer {
 	return &placer{node: n, stalls: stalls{}, unresolved: unresolvedNodes{}}
 }
 
-// run looks at every change, and every half heartbeat, until ctx ends.
+// run reconciles placements after every change and every half heartbeat interval, until ctx is
+// done.
 func (p *placer) run(ctx context.Context) {
 	n := p.node
 	tick := time.NewTicker(n.cfg.Timing.Beat / 2)
 	defer tick.Stop()
 	for {
-		applied, heard := n.fsm.changed.wait(), n.liveness.heard.wait()
-		if n.decides() {
-			p.look(ctx)
+		applied, livenessChanged := n.fsm.changed.wait(), n.liveness.changed.wait()
+		if n.isActiveLeader() {
+			p.reconcile(ctx)
 		} else {
-			p.stalls, p.mixture, p.unresolved = stalls{}, versionSkew{}, unresolvedNodes{}
+			p.stalls, p.skew, p.unresolved = stalls{}, versionSkew{}, unresolvedNodes{}
 		}
 		select {
 		case <-tick.C:
 		case <-applied:
-		case <-heard:
+		case <-livenessChanged:
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// look notes who lives, and places what is to be placed.
-func (p *placer) look(ctx context.Context) {
+// reconcile commits liveness changes and any necessary placements.
+func (p *placer) reconcile(ctx context.Context) {
 	now := time.Now()
-	p.node.governing.Lock() // or a node that is removed meanwhile would be remembered again
-	defer p.node.governing.Unlock()
-	members, err := p.node.members()
+	p.node.membershipMu.Lock() // prevents storing a node again that is being removed
+	defer p.node.membershipMu.Unlock()
+	members, err := p.node.raftMembers()
 	if err != nil {
 		return
 	}
-	v, changes := p.see(members, now)
+	v, changes := p.buildView(members, now)
 	if len(changes.Nodes) > 0 {
 		p.commit(ctx, changes)
 	}
-	if moves := p.moves(v); len(moves) > 0 {
+	if moves := p.planMoves(v); len(moves) > 0 {
 		p.moved = now
 		p.commit(ctx, offsets.Place{Moves: moves})
 	}
-	p.mixture.look(p.node.logger, p.node.liveness.releases(now), now)
-	p.node.promote(ctx, members, now)
+	p.skew.warnIfMixed(p.node.logger, p.node.liveness.liveReleases(now), now)
+	p.node.promoteCaughtUp(ctx, members, now)
 }
 
-// see returns what to plan from, and who is to be remembered as live or lost.
-func (p *placer) see(members []raft.Server, now time.Time) (view, offsets.SetLive) {
+// buildView returns the planner's input and the liveness changes to commit.
+func (p *placer) buildView(members []raft.Server, now time.Time) (view, offsets.SetLive) {
 	v := view{nodes: map[string]nodeView{}, connectors: map[string]connectorView{}, settled: now.Sub(p.moved) >= p.node.cfg.Timing.Stable}
 	changes := offsets.SetLive{Nodes: map[string]bool{}}
-	reports, boots := p.node.liveness.reports(now), p.node.liveness.boots()
+	reports, boots := p.node.liveness.connectorReports(now), p.node.liveness.bootIDs()
 	p.node.Read(func(s *offsets.State) {
 		for _, m := range members {
 			id := string(m.ID)
-			was, known := s.Node(id)
-			seen := p.node.liveness.see(id, was, known, now)
+			stored, known := s.Node(id)
+			seen := p.node.liveness.viewOf(id, stored, known, now)
 			v.nodes[id] = seen
-			if live := seen.live && seen.stable; live != was.Live && (live || !seen.live) {
+			if live := seen.live && seen.stable; live != stored.Live && (live || !seen.live) {
 				changes.Nodes[id] = live
 			}
 		}
 		for _, name := range s.Connectors() {
-			stalled := p.avoid(name, s.Placement(name), reports[name], now)
+			stalled := p.stalledNodes(name, s.Placement(name), reports[name], now)
 			v.connectors[name] = connectorView{
 				wanted: s.Wanted(name),
 				node:   s.Placement(name).Node,
@@ -97,17 +98,17 @@ func (p *placer) see(members []raft.Server, now time.Time) (view, offsets.SetLiv
 	return v, changes
 }
 
-// avoid returns the nodes where a connector is not to be placed, as what its node
-// says of it tells.
-func (p *placer) avoid(name string, at offsets.Placement, r Report, now time.Time) map[string]bool {
+// stalledNodes records a connector's report and returns the nodes on which the connector has
+// stalled.
+func (p *placer) stalledNodes(name string, at offsets.Placement, r Report, now time.Time) map[string]bool {
 	if r.Generation != at.Generation {
-		return p.stalls.avoided(name)
+		return p.stalls.nodesToAvoid(name)
 	}
-	return p.stalls.observe(name, at.Node, r.healthy(), now, p.node.cfg.Timing.Stable)
+	return p.stalls.observe(name, at.Node, r.isHealthy(), now, p.node.cfg.Timing.Stable)
 }
 
-// moves are the steps of the plan with their generations.
-func (p *placer) moves(v view) []offsets.Move {
+// planMoves runs the planner and assigns a new generation to each move.
+func (p *placer) planMoves(v view) []offsets.Move {
 	var moves []offsets.Move
 	steps := plan(v)
 	if len(steps) == 0 {
@@ -127,12 +128,12 @@ func (p *placer) moves(v view) []offsets.Move {
 	return moves
 }
 
-// commit has a decision applied before the next one is made. It is made again
-// from what is known then, so that a failure needs no care.
+// commit waits until a decision is applied. A failure needs no handling, because the next pass
+// decides again from the current state.
 func (p *placer) commit(ctx context.Context, c offsets.Command) {
 	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()
-	if err := p.node.decide(ctx, c); err != nil && !errors.Is(err, ErrNotLeader) {
-		p.node.logger.Warn("a decision of the leader was not applied", zap.Error(err))
+	if err := p.node.commitCommand(ctx, c); err != nil && !errors.Is(err, ErrNotLeader) {
+		p.node.logger.Warn("the leader could not commit a placement or liveness change", zap.Error(err))
 	}
 }

@@ -24,7 +24,7 @@ func newBoard(t *testing.T, commands ...offsets.Command) *board {
 	timing := Timing{Grant: testGrant, Silence: testSilence, Stable: testStable}
 	n := &Node{cfg: Config{Timing: timing}, logger: zap.NewNop(), fsm: newFSM(func(err error) { t.Error(err) }), liveness: newLiveness(timing)}
 	b := &board{placer: newPlacer(n), began: time.Now()}
-	n.liveness.begin(b.began)
+	n.liveness.startTerm(b.began)
 	for _, c := range commands {
 		b.apply(t, c)
 	}
@@ -43,7 +43,7 @@ func (b *board) apply(t *testing.T, c offsets.Command) {
 func (b *board) beats(t *testing.T, since time.Duration, nodes ...string) {
 	t.Helper()
 	for _, id := range nodes {
-		if err := b.node.liveness.hear(heartbeat{Node: id, Boot: "a"}, b.began.Add(since)); err != nil {
+		if err := b.node.liveness.recordHeartbeat(heartbeat{Node: id, Boot: "a"}, b.began.Add(since)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,7 +51,7 @@ func (b *board) beats(t *testing.T, since time.Duration, nodes ...string) {
 
 // looks returns what the placer sees.
 func (b *board) looks(since time.Duration) (view, map[string]bool) {
-	v, changes := b.see([]raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, b.began.Add(since))
+	v, changes := b.buildView([]raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}, b.began.Add(since))
 	return v, changes.Nodes
 }
 
@@ -92,7 +92,7 @@ func TestPlacer_LostNodesConnectorsMove(t *testing.T) {
 	moves := func(since time.Duration, want ...offsets.Move) {
 		t.Helper()
 		v, _ := b.looks(since)
-		if got := b.moves(v); !slices.Equal(got, want) {
+		if got := b.planMoves(v); !slices.Equal(got, want) {
 			t.Fatalf("after %s: %+v, want %+v", since, got, want)
 		}
 	}
@@ -122,8 +122,8 @@ func TestPlacer_AvoidsByReportsOfThisGeneration(t *testing.T) {
 	for g, want := range map[offsets.Generation]bool{1: false, 2: true} {
 		b := newBoard(t)
 		at, bad := offsets.Placement{Generation: 2, Node: "n1"}, Report{Generation: g, Phase: "running", Error: "no route"}
-		b.avoid("c", at, bad, b.began)
-		if got := b.avoid("c", at, bad, b.began.Add(testStable))["n1"]; got != want {
+		b.stalledNodes("c", at, bad, b.began)
+		if got := b.stalledNodes("c", at, bad, b.began.Add(testStable))["n1"]; got != want {
 			t.Errorf("generation %d: avoids it: %v", g, got)
 		}
 	}

@@ -338,7 +338,7 @@ func TestPlan_BalanceIsOneHandOver(t *testing.T) {
 		}
 		for _, m := range moves {
 			from, to := v.nodes[v.connectors[m.connector].node], v.nodes[m.node]
-			if !m.handOver || to != nodeViews[""] || !from.keeps() {
+			if !m.handOver || to != nodeViews[""] || !from.keepsConnectors() {
 				t.Fatalf("%q, from %+v to %+v", said(moves), from, to)
 			}
 		}
@@ -352,7 +352,7 @@ func TestPlan_ComesToAnEnd(t *testing.T) {
 		v, _ = settle(t, v, 2*len(v.connectors)+2)
 		takers := mayTake(v)
 		for name, c := range v.connectors {
-			if n := v.nodes[c.node]; c.wanted && len(takers) > 0 && !n.keeps() {
+			if n := v.nodes[c.node]; c.wanted && len(takers) > 0 && !n.keepsConnectors() {
 				t.Fatalf("connector %s is on %q", name, c.node)
 			}
 		}
@@ -456,7 +456,7 @@ func TestPlan_NoiseMovesNothingBack(t *testing.T) {
 		for range 200 {
 			moves := plan(measured(t, v))
 			next := after(v, moves)
-			if len(moves) > 0 && uneven(next) > uneven(v)-2*clearGain {
+			if len(moves) > 0 && uneven(next) > uneven(v)-2*minGain {
 				t.Fatalf("%q takes the nodes from %.3f to %.3f", said(moves), uneven(v), uneven(next))
 			}
 			made, v = made+len(moves), next

@@ -10,24 +10,23 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Recovery is the way back from a lost majority: a data folder, which no node runs
-// on, is given another membership. What had reached this folder counts as decided
-// from then on, and what had not is gone, even if a majority knew it.
+// Recovery restores a cluster that has lost its majority, by replacing the membership in the
+// data directory of a stopped node. All entries in that directory then count as committed. All
+// other entries are lost, even if a majority had stored them.
 //
-// The nodes that are left out must not come back with their old folders: two of
-// three would be a majority of the cluster as they know it. Their ids are kept in
-// node.json, so that a node of the recovered cluster does not talk raft with them
-// before they are made members again, and they end as soon as they call it. While
-// they reach no node that was recovered nothing stops them.
+// Excluded nodes must not restart with their old data directories, because two of three would
+// form a majority of the old membership. Their ids are stored in node.json. A recovered node
+// rejects their raft connections until they are added again, and they exit when they are
+// rejected. Nothing stops them if they cannot reach a recovered node.
 //
-//	killed                               what the next start finds
-//	before the snapshot is written       the members of before
-//	after it, before the log is deleted  those of after: the snapshot is as new as the log
+// After a crash before the snapshot is written, the old membership applies. After a later crash
+// the new one applies, even if the log has not been deleted yet, because the snapshot is as
+// recent as the log.
 type Recovery struct {
 	Node        string
-	Index, Term uint64 // of the newest entry: of several folders the one with the greatest term, then index, is the newest
+	Index, Term uint64 // the last entry; compare data directories by Term, then Index, to find the newest
 	Before      []Member
-	After       []Member // all of them voters
+	After       []Member // the new members, all voters
 
 	cfg       Config
 	bolt      closer
@@ -35,42 +34,41 @@ type Recovery struct {
 	snapshots raft.SnapshotStore
 }
 
-// OpenRecovery locks a data folder and says what Commit would do: keep the given
-// nodes as the only members, this one among them, or this one alone where there are
-// none. It changes nothing. The error may be ErrLocked, ErrForeign or
-// ErrUnknownNode.
+// OpenRecovery locks a data directory and describes the change that Commit would make, without
+// making it. The nodes in keep, which must include this node, become the only members. If keep
+// is empty, only this node remains. The error may be ErrLocked, ErrForeign or ErrUnknownNode.
 func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 	cfg = cfg.withDefaults()
-	if err := cfg.check(); err != nil {
-		return nil, fmt.Errorf("configuration of node %q: %w", cfg.NodeID, err)
+	if err := cfg.validate(); err != nil {
+		return nil, fmt.Errorf("invalid configuration of node %q: %w", cfg.NodeID, err)
 	}
 	known, err := identityOf(cfg).verify(cfg.DataDir)
 	if err != nil {
 		return nil, err
 	}
 	if !known {
-		return nil, fmt.Errorf("there is nothing to recover in %s: no node ran there", cfg.DataDir)
+		return nil, fmt.Errorf("there is nothing to recover in %s: no node has used this directory", cfg.DataDir)
 	}
 	bolt, err := openBolt(cfg.DataDir)
 	if err != nil {
 		return nil, err
 	}
 	r := &Recovery{Node: cfg.NodeID, cfg: cfg, bolt: bolt, store: bolt}
-	if err := r.look(keep); err != nil {
+	if err := r.planMembership(keep); err != nil {
 		return nil, errors.Join(err, bolt.Close())
 	}
 	return r, nil
 }
 
-// Close unlocks the folder.
+// Close unlocks the data directory.
 func (r *Recovery) Close() error { return r.bolt.Close() }
 
-func (r *Recovery) look(keep []string) error {
+func (r *Recovery) planMembership(keep []string) error {
 	var err error
-	if r.snapshots, err = openSnapshots(r.cfg.DataDir, r.cfg.raft(nil).Logger); err != nil {
+	if r.snapshots, err = openSnapshots(r.cfg.DataDir, r.cfg.raftConfig(nil).Logger); err != nil {
 		return storageError(r.cfg.DataDir, "open the snapshots", err)
 	}
-	members, err := r.read()
+	members, err := r.readMembership()
 	if err != nil {
 		return storageError(r.cfg.DataDir, "read the log", err)
 	}
@@ -84,12 +82,12 @@ func (r *Recovery) look(keep []string) error {
 			r.After = append(r.After, m)
 		}
 	}
-	return r.check(keep)
+	return r.checkKeptNodes(keep)
 }
 
-// read finds the newest entry and the membership, in the snapshot and the log after
-// it.
-func (r *Recovery) read() (members []raft.Server, err error) {
+// readMembership finds the last entry and the membership in the newest snapshot and the log
+// after it.
+func (r *Recovery) readMembership() (members []raft.Server, err error) {
 	list, err := r.snapshots.List()
 	if err != nil {
 		return nil, err
@@ -114,33 +112,33 @@ func (r *Recovery) read() (members []raft.Server, err error) {
 	return members, nil
 }
 
-func (r *Recovery) check(keep []string) error {
+func (r *Recovery) checkKeptNodes(keep []string) error {
 	if !slices.Contains(keep, r.cfg.NodeID) {
-		return fmt.Errorf("this node, %s, must be one of those that are kept", r.cfg.NodeID)
+		return fmt.Errorf("the nodes to keep must include this node, %s", r.cfg.NodeID)
 	}
 	for _, id := range keep {
 		if !slices.ContainsFunc(r.Before, func(m Member) bool { return m.ID == id }) {
-			return fmt.Errorf("%w, as this folder knows it: %s", ErrUnknownNode, id)
+			return fmt.Errorf("%w, according to this data directory: %s", ErrUnknownNode, id)
 		}
 	}
 	return nil
 }
 
-// Commit makes the change. If it fails it may be repeated.
+// Commit writes the new membership. It is safe to retry after a failure.
 func (r *Recovery) Commit() error {
-	if err := r.outlaw(); err != nil {
+	if err := r.recordExcluded(); err != nil {
 		return err
 	}
 	var after raft.Configuration
 	for _, m := range r.After {
 		after.Servers = append(after.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
 	}
-	var unread error
-	state := newFSM(func(err error) { unread = errors.Join(unread, err) })
-	_, nobody := raft.NewInmemTransport("") // raft wants one for a form of addresses that is not used any more
-	err := raft.RecoverCluster(r.cfg.raft(nil), state, r.store, r.store, r.snapshots, nobody, after)
-	if err = errors.Join(unread, err); err == nil {
-		err = r.store.SetUint64([]byte(keyVotesFrom), 0) // there is no more of the log to wait for
+	var readErr error
+	state := newFSM(func(err error) { readErr = errors.Join(readErr, err) })
+	_, unusedTransport := raft.NewInmemTransport("") // raft needs a transport only to encode a legacy address format
+	err := raft.RecoverCluster(r.cfg.raftConfig(nil), state, r.store, r.store, r.snapshots, unusedTransport, after)
+	if err = errors.Join(readErr, err); err == nil {
+		err = r.store.SetUint64([]byte(keyVotesFrom), 0) // the vote guard has no more entries to wait for
 	}
 	if err != nil {
 		return storageError(r.cfg.DataDir, "recover", err)
@@ -148,8 +146,9 @@ func (r *Recovery) Commit() error {
 	return nil
 }
 
-// outlaw notes who is left out. Who is still a member is not affected by it.
-func (r *Recovery) outlaw() error {
+// recordExcluded adds the excluded nodes to node.json. The list has no effect on a node while
+// it is still a member.
+func (r *Recovery) recordExcluded() error {
 	own, _, err := readIdentity(r.cfg.DataDir)
 	if err != nil {
 		return err
@@ -165,24 +164,24 @@ func (r *Recovery) outlaw() error {
 	return own.write(r.cfg.DataDir)
 }
 
-// isLeftOut tells whether a node was left out of the cluster when it was recovered,
-// and is no member since. The error says that it is not known yet.
-func (n *Node) isLeftOut(id string) (bool, error) {
-	if !slices.Contains(n.leftOut, id) {
+// isExcluded reports whether a recovery excluded a node that has not been added again since. It
+// returns an error if that is not known yet.
+func (n *Node) isExcluded(id string) (bool, error) {
+	if !slices.Contains(n.excluded, id) {
 		return false, nil
 	}
-	if !n.up.Load() {
+	if !n.raftStarted.Load() {
 		return false, errors.New("this node has not read its log yet")
 	}
-	_, err := n.find(id)
+	_, err := n.findMember(id)
 	if errors.Is(err, ErrUnknownNode) {
 		return true, nil
 	}
 	return false, err
 }
 
-// evictionTransport is how raft calls others, and ends the node when one says that it was
-// left out.
+// evictionTransport wraps raft's stream layer. It fails this node if a peer reports that a
+// recovery excluded it.
 type evictionTransport struct {
 	raft.StreamLayer
 

@@ -90,7 +90,7 @@ func TestRecover_LostMajority(t *testing.T) {
 			t.Fatal(err)
 		}
 		eventually(t, "it votes and has the offset", func() bool {
-			s, err := alone.find(cfg.NodeID)
+			s, err := alone.findMember(cfg.NodeID)
 			return err == nil && s.Suffrage == 0 && cmp.Equal(stored(n), offset(3))
 		})
 	}

@@ -8,24 +8,25 @@ import (
 	"cdcd/retry"
 )
 
-// errRemoved is why a node is not ready that the others have removed.
-var errRemoved = errors.New("this node was removed from the cluster: stop it and delete its data folder")
+// errRemoved is returned by Ready after this node was removed from the cluster.
+var errRemoved = errors.New("this node was removed from the cluster: stop it and delete its data directory")
 
-// watchRemoval asks the other nodes, while this one has no leader, whether it is a member
-// still. Raft cannot tell a node that was removed from one that is cut off.
+// watchRemoval asks the peers whether this node is still a member whenever it has no leader.
+// Raft cannot distinguish a removal from a network partition.
 func (n *Node) watchRemoval(ctx context.Context) {
 	for retry.Sleep(ctx, n.cfg.Timing.Silence) == nil {
-		n.removed.Store(n.leader() == "" && n.isRemoved(ctx))
+		n.removed.Store(n.leaderID() == "" && n.isRemoved(ctx))
 	}
 }
 
-// isRemoved believes only who has just heard it from a leader.
+// isRemoved reports whether this node is missing from a peer's view. It trusts only a view that
+// came from the leader.
 func (n *Node) isRemoved(ctx context.Context) bool {
-	for _, peer := range n.peers() {
+	for _, peer := range n.peerIDs() {
 		if peer == n.cfg.NodeID {
 			continue
 		}
-		v, err := bounded(ctx, 2*n.cfg.Timing.Call, peer, func(ctx context.Context, peer string) (View, error) {
+		v, err := callWithTimeout(ctx, 2*n.cfg.Timing.Call, peer, func(ctx context.Context, peer string) (View, error) {
 			return call[nothing, View](ctx, n.calls, peer, "look", nothing{})
 		})
 		if err == nil && !v.Stale {

@@ -49,7 +49,7 @@ func slowNode(t *testing.T, limit time.Duration, rate int) (*raft.Raft, raft.Ser
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := Config{NodeID: l.Addr().String(), Timing: LAN(), Logger: zap.NewNop()}.raft(nil)
+	cfg := Config{NodeID: l.Addr().String(), Timing: LAN(), Logger: zap.NewNop()}.raftConfig(nil)
 	cfg.Logger = hclog.NewNullLogger()
 	trans := newTransport(slowLink{l, rate}, limit, cfg.Logger)
 	fsm, store := counting{make(chan struct{}, 1000)}, raft.NewInmemStore()

@@ -2,56 +2,56 @@ package cluster
 
 import "time"
 
-// stalls is what a leader has heard of connectors that do not get on where they
-// run: a node may be cut off from a connector's server, or from Kafka, and from
-// nothing else. It is for one goroutine.
+// stalls is the leader's record of connectors that make no progress on their node. An otherwise
+// healthy node may be unable to reach a connector's database server or Kafka. It is not safe
+// for concurrent use.
 type stalls map[string]*stall
 
-// stall is the record of one connector.
+// stall tracks the health of one connector.
 type stall struct {
-	node    string          // where it runs
-	since   time.Time       // it gets on there, or does not
-	healthy bool            // which of both
-	tried   map[string]bool // nodes where it did not get on for long
+	node    string    // the connector's current node
+	since   time.Time // when node or healthy last changed
+	healthy bool
+	tried   map[string]bool // the nodes on which the connector has stalled
 }
 
-// observe takes in what a node says of a connector that is placed on it. Where the
-// connector has not got on for patience it is tried elsewhere, once on each node:
-// when it gets on nowhere it is not the nodes' fault. All is forgotten when it has
-// got on for as long. It returns the nodes to avoid.
-func (o stalls) observe(connector, node string, healthy bool, now time.Time, patience time.Duration) map[string]bool {
-	one, known := o[connector]
+// observe records a connector's health on its node and returns the nodes to avoid. A connector
+// that stays unhealthy for timeout is tried once on each other node; if it fails on all of
+// them, the nodes are not the cause. The record is cleared after the connector has been healthy
+// for timeout.
+func (o stalls) observe(connector, node string, healthy bool, now time.Time, timeout time.Duration) map[string]bool {
+	s, known := o[connector]
 	switch {
 	case !known && healthy:
 		return nil
 	case !known:
-		one = &stall{node: node, since: now, tried: map[string]bool{}}
-		o[connector] = one
-	case one.node != node, one.healthy != healthy:
-		one.node, one.healthy, one.since = node, healthy, now
+		s = &stall{node: node, since: now, tried: map[string]bool{}}
+		o[connector] = s
+	case s.node != node, s.healthy != healthy:
+		s.node, s.healthy, s.since = node, healthy, now
 	}
-	if now.Sub(one.since) < patience {
-		return one.tried
+	if now.Sub(s.since) < timeout {
+		return s.tried
 	}
 	if healthy {
 		delete(o, connector)
 		return nil
 	}
-	one.tried[node] = true
-	return one.tried
+	s.tried[node] = true
+	return s.tried
 }
 
-// avoided returns the nodes to avoid while there is no news.
-func (o stalls) avoided(connector string) map[string]bool {
-	if one, known := o[connector]; known {
-		return one.tried
+// nodesToAvoid returns the nodes on which a connector has stalled, without recording a report.
+func (o stalls) nodesToAvoid(connector string) map[string]bool {
+	if s, known := o[connector]; known {
+		return s.tried
 	}
 	return nil
 }
 
-// healthy tells whether a connector needs no other node. One that failed for good
-// does not: it would fail elsewhere, too.
-func (r Report) healthy() bool { return r.Error == "" || r.Phase == phaseFailed }
+// isHealthy reports whether the connector should stay on its node. That includes a permanently
+// failed connector, which would fail on any node.
+func (r Report) isHealthy() bool { return r.Error == "" || r.Phase == phaseFailed }
 
-// phaseFailed is the phase of a connector that has ended by itself.
+// phaseFailed is the phase of a connector that stopped with a permanent error.
 const phaseFailed = "failed"

@@ -40,7 +40,7 @@ func TestReport_GetsOn(t *testing.T) {
 		{Phase: "starting", Error: "no route"}:   false,
 		{Phase: phaseFailed, Error: "a bad DDL"}: true,
 	} {
-		if r.healthy() != want {
+		if r.isHealthy() != want {
 			t.Errorf("%+v: %v", r, !want)
 		}
 	}

@@ -12,21 +12,21 @@ import (
 	"cdcd/offsets"
 )
 
-// errNoLeader is why a node is not ready.
+// errNoLeader is returned by Ready while no leader is known.
 var errNoLeader = errors.New("the cluster has no leader")
 
-// Ready returns nil while the node leads and is ready to, or follows a leader,
-// and otherwise why not.
+// Ready returns nil if this node is an established leader or follows a leader. Otherwise it
+// returns the reason why the node is not ready.
 func (n *Node) Ready() error {
-	if err := n.failed(); err != nil {
+	if err := n.fatalError(); err != nil {
 		return err
 	}
-	if why := n.waitsFor.Load(); why != nil {
-		return errors.New(*why)
+	if reason := n.waitReason.Load(); reason != nil {
+		return errors.New(*reason)
 	}
 	switch n.raft.State() {
 	case raft.Leader:
-		if !n.lead.ready() {
+		if !n.lead.isEstablished() {
 			return errors.New("the new leader is not ready yet")
 		}
 		return nil
@@ -44,24 +44,24 @@ func (n *Node) Ready() error {
 	return errNoLeader
 }
 
-// Status is what a node says about itself.
+// Status is the local status of a node.
 type Status struct {
 	Node    string  `json:"node"`
-	State   string  `json:"state"` // of raft: Leader, Follower, Candidate, Shutdown
+	State   string  `json:"state"` // the raft state: Leader, Follower, Candidate or Shutdown
 	Leader  string  `json:"leader,omitempty"`
 	Term    uint64  `json:"term"`
-	Index   uint64  `json:"index"`          // of the last command applied here
-	Granted float64 `json:"grantedSeconds"` // for which it may still run connectors
+	Index   uint64  `json:"index"`          // the index of the last applied command
+	Granted float64 `json:"grantedSeconds"` // seconds until the grant to run connectors expires
 	Failure string  `json:"failure,omitempty"`
 }
 
-// Status returns the present status.
+// Status returns the node's current status.
 func (n *Node) Status() Status {
 	st := Status{
-		Node: n.cfg.NodeID, State: n.raft.State().String(), Leader: n.leader(), Term: n.raft.CurrentTerm(),
-		Index: n.fsm.index(), Granted: max(0, n.heartbeater.grant.left().Seconds()),
+		Node: n.cfg.NodeID, State: n.raft.State().String(), Leader: n.leaderID(), Term: n.raft.CurrentTerm(),
+		Index: n.fsm.appliedIndex(), Granted: max(0, n.heartbeater.grant.timeLeft().Seconds()),
 	}
-	if err := n.failed(); err != nil {
+	if err := n.fatalError(); err != nil {
 		st.Failure = err.Error()
 	}
 	return st
@@ -70,15 +70,15 @@ func (n *Node) Status() Status {
 // View is the whole cluster, as its leader sees it.
 type View struct {
 	Name   string `json:"name"`
-	Node   string `json:"node"` // that answered whoever asked
+	Node   string `json:"node"` // the node that served the request
 	Leader string `json:"leader,omitempty"`
 	Term   uint64 `json:"term"`
-	// Stale says that the leader could not be asked: it is what this node knows,
-	// and Reason why.
+	// Stale means that the leader was unreachable and the view comes from the node's local
+	// state. Reason holds the error.
 	Stale  bool   `json:"stale"`
 	Reason string `json:"reason,omitempty"`
-	// Level is that of the cluster, and Release the first release that knows it: every
-	// node can go back as far.
+	// Level is the cluster level. Release is the first release that supports it, and so the
+	// oldest that a node can be downgraded to.
 	Level      offsets.Level            `json:"level"`
 	Release    string                   `json:"release"`
 	Members    []Member                 `json:"members"`
@@ -103,33 +103,32 @@ type Member struct {
 	Voter   bool   `json:"voter"`
 	Live    bool   `json:"live"`
 	Drained bool   `json:"drained"`
-	// Release is what the node runs, "" where the leader has not heard it.
+	// Release is the node's cdcd version, or "" if the leader has no recent heartbeat from it.
 	Release string `json:"release,omitempty"`
-	// Level is the highest that the node knows.
+	// Level is the highest cluster level that the node supports.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
-// ConnectorView is a connector: what is wanted of it, where it is, and what the
-// node there says.
+// ConnectorView holds a connector's target state, placement and reported status.
 type ConnectorView struct {
 	Target     string             `json:"target"`
 	Node       string             `json:"node,omitempty"`
 	Generation offsets.Generation `json:"generation"`
 	Session    offsets.SessionID  `json:"session"`
-	// Revision is another one with each other configuration, and each time the connector
-	// was told to begin anew.
+	// Revision changes with every configuration change and every requested restart.
 	Revision uint64 `json:"revision,omitempty"`
-	// Rested is as in [offsets.State.Rested].
+	// Rested is the result of [offsets.State.Rested].
 	Rested bool `json:"rested,omitempty"`
-	// N and Position are the last ones reported, or those in raft.
+	// N and Position are the commit number and position from the last report or the raft log,
+	// whichever is newer.
 	N        uint64 `json:"n"`
 	Position string `json:"position,omitempty"`
-	// Phase is that of the node's report; "ending" while a node still reports an
-	// earlier generation or configuration, and "" while none reports any.
+	// Phase is the reported phase. It is "ending" while a node still reports an earlier
+	// generation or configuration, and "" if no node reports the connector.
 	Phase string `json:"phase"`
 	Error string `json:"error,omitempty"`
-	// ReportAge is for how many seconds the leader has had the node's report. Where none
-	// speaks of the connector, it is that of the oldest report of a live node.
+	// ReportAge is the number of seconds since the leader received the report. If no node
+	// reports the connector, it is the age of the oldest report from a live node.
 	ReportAge float64 `json:"reportAge,omitempty"`
 	// LagSeconds, CommitLagSeconds and Load are as in Report.
 	LagSeconds       float64 `json:"lagSeconds"`
@@ -139,26 +138,26 @@ type ConnectorView struct {
 	Source *SourceReport `json:"source,omitempty"`
 }
 
-// PhaseEnding is the phase of a connector that was moved, changed or stopped, and still
-// runs as it did.
+// PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
+// previous instance is still running.
 const PhaseEnding = "ending"
 
-// LeaderView returns the cluster as its leader sees it. It waits through elections,
-// for as long as ctx allows.
+// LeaderView returns the leader's view of the cluster. It retries during elections until ctx is
+// done.
 func (n *Node) LeaderView(ctx context.Context) (View, error) {
-	v, err := ask(ctx, n, "view", (*Node).serveView, nothing{})
+	v, err := callLeader(ctx, n, "view", (*Node).serveView, nothing{})
 	v.Node = n.cfg.NodeID
 	return v, err
 }
 
-// View asks the leader, and where that does not answer looks at what this node
-// knows.
+// View returns the leader's view of the cluster, or this node's stale view if the leader does
+// not respond.
 func (n *Node) View(ctx context.Context) View {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timing.Call)
 	defer cancel()
-	v, err := askOnce(ctx, n, "view", (*Node).serveView, nothing{})
+	v, err := callLeaderOnce(ctx, n, "view", (*Node).serveView, nothing{})
 	if err != nil {
-		v = n.view(nil, time.Now())
+		v = n.localView(nil, time.Now())
 		v.Stale, v.Reason = true, err.Error()
 	}
 	addReleases(ctx, &v, n.calls, n.cfg.Timing.Call)
@@ -166,45 +165,45 @@ func (n *Node) View(ctx context.Context) View {
 	return v
 }
 
-// serveView answers as the leader, which leads at a moment of the call.
+// serveView verifies that this node is the leader and returns its view.
 func (n *Node) serveView(ctx context.Context, _ nothing) (View, error) {
-	if err := n.await(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
+	if err := n.awaitFuture(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
 		return View{}, err
 	}
-	if !n.lead.ready() {
+	if !n.lead.isEstablished() {
 		return View{}, fmt.Errorf("%w yet", ErrNotLeader)
 	}
-	return n.view(n.liveness, time.Now()), nil
+	return n.localView(n.liveness, time.Now()), nil
 }
 
-// view is what this node knows; l is nil where it does not lead.
-func (n *Node) view(l *liveness, now time.Time) View {
-	v := View{Name: n.cfg.Name, Leader: n.leader(), Term: n.raft.CurrentTerm(), Members: []Member{}, Connectors: map[string]ConnectorView{}}
-	members, _ := n.members() // none while it shuts down
+// localView builds a view from this node's state. l is nil if this node is not the leader.
+func (n *Node) localView(l *liveness, now time.Time) View {
+	v := View{Name: n.cfg.Name, Leader: n.leaderID(), Term: n.raft.CurrentTerm(), Members: []Member{}, Connectors: map[string]ConnectorView{}}
+	members, _ := n.raftMembers() // empty during shutdown
 	var reports map[string]Report
 	var releases map[string]Release
 	var oldest time.Duration
 	if l != nil {
-		reports, releases, oldest = l.reports(now), l.releases(now), l.oldest(now)
+		reports, releases, oldest = l.connectorReports(now), l.liveReleases(now), l.oldestReportAge(now)
 	}
 	n.Read(func(s *offsets.State) {
 		v.Level, v.Release = s.Level(), s.Level().Release()
 		for _, m := range members {
-			is := memberView(m, s, l, now)
-			if r, heard := releases[is.ID]; heard {
-				is.Release, is.Level = r.String(), max(r.Level, offsets.Level1)
+			info := memberView(m, s, l, now)
+			if r, ok := releases[info.ID]; ok {
+				info.Release, info.Level = r.String(), max(r.Level, offsets.Level1)
 			}
-			v.Members = append(v.Members, is)
+			v.Members = append(v.Members, info)
 		}
 		for _, name := range s.Connectors() {
 			if s.Config(name) != nil {
-				r, heard := reports[name]
-				if !heard {
+				r, ok := reports[name]
+				if !ok {
 					r.age = oldest
 				}
-				c := connectorOf(s, name, r)
+				c := buildConnectorView(s, name, r)
 				if l != nil {
-					c.Source = l.source(cmp.Or(c.Node, n.cfg.NodeID), name, now)
+					c.Source = l.sourceReport(cmp.Or(c.Node, n.cfg.NodeID), name, now)
 				}
 				v.Connectors[name] = c
 			}
@@ -214,15 +213,15 @@ func (n *Node) view(l *liveness, now time.Time) View {
 }
 
 func memberView(m raft.Server, s *offsets.State, l *liveness, now time.Time) Member {
-	was, known := s.Node(string(m.ID))
-	is := Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Live: was.Live, Drained: was.Drained}
+	stored, known := s.Node(string(m.ID))
+	info := Member{ID: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Live: stored.Live, Drained: stored.Drained}
 	if l != nil {
-		is.Live = l.see(string(m.ID), was, known, now).live
+		info.Live = l.viewOf(string(m.ID), stored, known, now).live
 	}
-	return is
+	return info
 }
 
-func connectorOf(s *offsets.State, name string, r Report) ConnectorView {
+func buildConnectorView(s *offsets.State, name string, r Report) ConnectorView {
 	p, offset := s.Placement(name), s.Offset(name)
 	c := ConnectorView{
 		Target: s.Target(name).String(), Node: p.Node, Generation: p.Generation, Session: s.Session(name).ID, Revision: s.Revision(name), Rested: s.Rested(name),

@@ -10,52 +10,49 @@ import (
 	"cdcd/offsets"
 )
 
-// Table is one version of one table of a connector, in a form that is the
-// caller's own. Equal definitions are stored once.
+// Table is one version of a connector's table. The definition is opaque to this package. Equal
+// definitions are stored once.
 type Table struct {
 	Version    offsets.TableVersion
 	Definition []byte
 }
 
-// Store is what one connector keeps in the cluster: how far it has got, and what
-// its tables looked like. Nothing can be written before Session. Its methods may
-// be called concurrently.
+// Store holds a connector's offset and table versions in the cluster. Session must be called
+// before any write. It is safe for concurrent use.
 type Store struct {
 	offsetStore
 	node       *Node
 	generation offsets.Generation
 }
 
-// Store returns the store of a connector that is placed on this node by the
-// given generation.
+// Store returns the store of a connector that is placed on this node with generation g.
 func (n *Node) Store(connector string, g offsets.Generation) *Store {
-	return &Store{offsetStore: offsetStore{ledger: n, packer: n.packer, connector: connector}, node: n, generation: g}
+	return &Store{offsetStore: offsetStore{backend: n, compressor: n.compressor, connector: connector}, node: n, generation: g}
 }
 
-// Confirm returns nil while the connector is this store's to write: see
+// Confirm returns nil if this store's node and generation still own the connector. See
 // [Node.Confirm].
 func (s *Store) Confirm(ctx context.Context) error {
 	return s.node.Confirm(ctx, s.connector, s.generation)
 }
 
-// Session makes the store the owner of its connector and returns the number of
-// the session, which is larger than every earlier one and than above. From then
-// on whatever an earlier session sends is refused. It is called again after a
-// takeover, by the same store or another one.
+// Session makes the store the owner of its connector and returns the session id, which is
+// greater than all earlier ids and than above. Writes from earlier sessions are then rejected.
+// It is called again after each takeover, on the same store or another one.
 func (s *Store) Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error) {
-	return s.open(ctx, above, func(Stored) offsets.Session {
+	return s.openSession(ctx, above, func(Stored) offsets.Session {
 		return offsets.Session{Generation: s.generation, Node: s.node.cfg.NodeID, Producer: p}
 	})
 }
 
-// Cluster is the name of the cluster.
+// Cluster returns the name of the cluster.
 func (s *Store) Cluster() string { return s.node.cfg.Name }
 
-// Level is that of the cluster, as far as this node has heard.
-func (s *Store) Level() offsets.Level { return s.node.level() }
+// Level returns the cluster level according to the local state.
+func (s *Store) Level() offsets.Level { return s.node.clusterLevel() }
 
-// Mirror stores an offset soon; it does not wait. A later one may take its
-// place before it is written. Flush tells whether it was refused.
+// Mirror queues an offset for writing and returns immediately. A later offset may replace it
+// before it is written. Flush reports whether it was rejected.
 func (s *Store) Mirror(o offsets.Offset) {
 	level := s.Level() // Kafka's state may come from a cluster at a higher level
 	if level < offsets.Level2 {
@@ -64,52 +61,51 @@ func (s *Store) Mirror(o offsets.Offset) {
 	if level < offsets.Level3 {
 		o.Keys = ""
 	}
-	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.owner().session, Offset: o})
+	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.currentSession().session, Offset: o})
 }
 
-// Flush waits until the last mirrored offset is durable, through elections if
-// need be. It returns the refusal when one was refused since the session was
-// opened: then another session owns the connector.
+// Flush waits until the last mirrored offset is durable, retrying during elections. It returns
+// an error if any offset of this session was rejected, which means that another session owns
+// the connector.
 func (s *Store) Flush(ctx context.Context) error {
-	return s.node.mirrors.flush(ctx, s.owner())
+	return s.node.mirrors.flush(ctx, s.currentSession())
 }
 
-// PutTables adds table versions; when it returns they are durable. They are
-// added in version order, and a version below the newest can only be repeated.
+// PutTables durably adds table versions, in version order. A version below the newest is
+// accepted only if it repeats a stored one.
 func (s *Store) PutTables(ctx context.Context, tables []Table) error {
 	tables = slices.SortedStableFunc(slices.Values(tables), func(a, b Table) int { return cmp.Compare(a.Version, b.Version) })
-	err := s.packTables(ctx, tables, s.defined)
-	if errors.Is(err, offsets.ErrUnknownDefinition) { // forgotten since with another connector's history
-		err = s.packTables(ctx, tables, notStored)
+	err := s.storeTables(ctx, tables, s.hasDefinition)
+	if errors.Is(err, offsets.ErrUnknownDefinition) { // the definition was just deleted with another connector's history
+		err = s.storeTables(ctx, tables, notStored)
 	}
 	return err
 }
 
-// defined tells whether the cluster has a definition.
-func (s *Store) defined(h offsets.Hash) (ok bool) {
+// hasDefinition reports whether the cluster stores a definition with hash h.
+func (s *Store) hasDefinition(h offsets.Hash) (ok bool) {
 	s.node.Read(func(st *offsets.State) { ok = st.Defines(h) })
 	return ok
 }
 
-// Tables returns the table versions up to a version, in order, and forgets later
-// ones.
+// Tables returns the table versions up to upTo, in order, and deletes later ones.
 func (s *Store) Tables(ctx context.Context, upTo offsets.TableVersion) ([]Kept, error) {
 	if err := s.node.Sync(ctx); err != nil {
 		return nil, fmt.Errorf("load the tables of connector %s: %w", s.connector, err)
 	}
-	if err := s.truncate(ctx, upTo); err != nil {
+	if err := s.truncateTables(ctx, upTo); err != nil {
 		return nil, err
 	}
 	var tables []Kept
 	s.node.Read(func(st *offsets.State) {
 		for _, t := range st.Tables(s.connector, upTo) {
-			tables = append(tables, Kept{t, s.node.packer})
+			tables = append(tables, Kept{t, s.node.compressor})
 		}
 	})
 	return tables, nil
 }
 
-func (s *Store) truncate(ctx context.Context, v offsets.TableVersion) error {
+func (s *Store) truncateTables(ctx context.Context, v offsets.TableVersion) error {
 	var newest offsets.TableVersion
 	s.node.Read(func(st *offsets.State) { newest = st.NewestTable(s.connector) })
 	if newest <= v {

@@ -197,19 +197,19 @@ func TestStore_DefinitionsAreSentOnce(t *testing.T) {
 	if got := tablesOf(t, b, 2); !reflect.DeepEqual(got, same) {
 		t.Errorf("%d tables", len(got))
 	}
-	if err := b.packTables(soon(t), []Table{{3, []byte("forgotten")}}, func(offsets.Hash) bool { return true }); !errors.Is(err, offsets.ErrUnknownDefinition) {
+	if err := b.storeTables(soon(t), []Table{{3, []byte("forgotten")}}, func(offsets.Hash) bool { return true }); !errors.Is(err, offsets.ErrUnknownDefinition) {
 		t.Errorf("a definition that is not stored: %v", err)
 	}
 }
 
 func TestUnpack_NoticesOtherContent(t *testing.T) {
-	p, err := newPacker()
+	p, err := newCompressor()
 	if err != nil {
 		t.Fatal(err)
 	}
 	never := func(offsets.Hash) bool { return false }
-	a, err1 := p.pack(Table{1, bytes.Repeat([]byte("a"), 1000)}, never)
-	b, err2 := p.pack(Table{1, bytes.Repeat([]byte("b"), 1000)}, never)
+	a, err1 := p.compressTable(Table{1, bytes.Repeat([]byte("a"), 1000)}, never)
+	b, err2 := p.compressTable(Table{1, bytes.Repeat([]byte("b"), 1000)}, never)
 	if err := errors.Join(err1, err2); err != nil || len(a.Definition) > 100 {
 		t.Fatalf("%d bytes, %v", len(a.Definition), err)
 	}
@@ -228,7 +228,7 @@ func BenchmarkApply(b *testing.B) {
 	s := owned(b, n)
 	b.ReportAllocs()
 	for i := range b.N {
-		c := offsets.Mirror{Entries: []offsets.Entry{{Connector: "c", Session: s.owner().session, Offset: offset(uint64(i))}}}
+		c := offsets.Mirror{Entries: []offsets.Entry{{Connector: "c", Session: s.currentSession().session, Offset: offset(uint64(i))}}}
 		if err := n.Apply(b.Context(), c); err != nil {
 			b.Fatal(err)
 		}

@@ -66,11 +66,11 @@ func TestTransport_VotesAfterARestart(t *testing.T) {
 func TestFresh(t *testing.T) {
 	calls := 0
 	fails := func(err error) func() error { return func() error { calls++; return err } }
-	if err := fresh(fails(io.EOF)); !errors.Is(err, io.EOF) || calls != maxPool+1 {
+	if err := retryIfClosed(fails(io.EOF)); !errors.Is(err, io.EOF) || calls != maxPool+1 {
 		t.Errorf("%d calls: %v", calls, err)
 	}
 	calls = 0
-	if err := fresh(fails(errClosedGate)); !errors.Is(err, errClosedGate) || calls != 1 {
+	if err := retryIfClosed(fails(errClosedGate)); !errors.Is(err, errClosedGate) || calls != 1 {
 		t.Errorf("%d calls: %v", calls, err)
 	}
 }

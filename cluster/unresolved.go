@@ -41,8 +41,8 @@ func (u unresolvedNodes) observe(s *offsets.State, connector string, r Report, b
 	return all
 }
 
-// boots returns the process that was last heard from each node.
-func (l *liveness) boots() map[string]string {
+// bootIDs returns the boot id from each node's last heartbeat.
+func (l *liveness) bootIDs() map[string]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := make(map[string]string, len(l.nodes))

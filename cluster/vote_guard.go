@@ -8,46 +8,44 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// A node that forgot what it acknowledged must not vote before it has all of it
-// again, not even when it is known to have had no vote since. Raft votes for
-// whoever has the longer log, and asks nobody whether he is a member. So a node
-// that was cut off since before it forgot, and whose membership is of then, would
-// get its vote and count it, and lead against the others:
+// A node that lost acknowledged entries must not vote until it has recovered them, even if it
+// has been demoted since. Raft votes for any candidate with a longer log, without checking the
+// membership. A node that was partitioned before the data loss, and still has the old
+// membership, could count that vote and become a second leader:
 //
-//	n1, n2, n3 vote    n1 leads, n2 is cut off
-//	n4 votes, too      stored by n1, n3, n4
-//	n3 forgets         and is made a member without a vote, stored by n1 and n4
-//	n2 comes back      and is elected by itself and n3: the majority of three
+//	n1, n2, n3 are voters   n1 is the leader, n2 is partitioned
+//	n4 becomes a voter      stored by n1, n3 and n4
+//	n3 loses its data       its demotion is stored by n1 and n4
+//	n2 reconnects           it is elected by itself and n3, a majority of three
 //
-// What n3 votes on when it has what was committed when it had no vote is a log that
-// n2 cannot have.
+// Once n3 has the entries that were committed while it was a non-voter, its log is ahead of any
+// log that n2 can have, so it rejects n2.
 
-// voteGuard stands between raft and where it stores its votes. Raft gives none that it
-// could not store, itself included.
+// voteGuard wraps raft's stable store and refuses to store votes while it is closed. Raft casts
+// no vote that it cannot store, not even for itself.
 type voteGuard struct {
 	raft.StableStore
 
 	closed atomic.Bool
-	from   atomic.Uint64 // which entry must be applied before it is opened; 0 while not known
+	from   atomic.Uint64 // the index that must be applied before the guard opens; 0 if unknown
 }
 
-// What raft stores: its term, and before it gives a vote that of the vote.
+// The keys under which raft stores its current term and, before it votes, the term of the vote.
 const (
 	keyTerm = "CurrentTerm"
 	keyVote = "LastVoteTerm"
 )
 
-// keyVotesFrom is where from is stored, so that a node that is started again before
-// it has the whole log does not take itself for one that forgot nothing.
+// keyVotesFrom persists voteGuard.from, so that the guard stays closed if the node restarts
+// before it has caught up.
 const keyVotesFrom = "cdcdVotesFrom"
 
-var errNoVote = errors.New("this node lost its data folder, and votes when it has got the log anew")
+var errNoVote = errors.New("this node lost its data directory and cannot vote until it has caught up with the raft log")
 
-// openBallot returns the vote guard of what is stored. A fresh store is one that forgot
-// everything.
-func openBallot(s raft.StableStore, fresh bool) (*voteGuard, error) {
+// newVoteGuard restores the vote guard from s. A fresh store is assumed to have lost its data.
+func newVoteGuard(s raft.StableStore, fresh bool) (*voteGuard, error) {
 	b := &voteGuard{StableStore: s}
-	from, err := number(s, keyVotesFrom)
+	from, err := readUint64(s, keyVotesFrom)
 	if err != nil {
 		return nil, err
 	}
@@ -56,8 +54,8 @@ func openBallot(s raft.StableStore, fresh bool) (*voteGuard, error) {
 	return b, nil
 }
 
-// number is what is stored, 0 where nothing is.
-func number(s raft.StableStore, key string) (uint64, error) {
+// readUint64 returns the value stored under key, or 0 if there is none.
+func readUint64(s raft.StableStore, key string) (uint64, error) {
 	n, err := s.GetUint64([]byte(key))
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return 0, nil
@@ -65,7 +63,8 @@ func number(s raft.StableStore, key string) (uint64, error) {
 	return n, err
 }
 
-// SetUint64 stores a term, or that of a vote.
+// SetUint64 stores the current term or the term of a vote. It rejects a vote while the guard is
+// closed.
 func (b *voteGuard) SetUint64(key []byte, value uint64) error {
 	if b.closed.Load() && string(key) == keyVote {
 		return errNoVote
@@ -73,14 +72,14 @@ func (b *voteGuard) SetUint64(key []byte, value uint64) error {
 	return b.StableStore.SetUint64(key, value)
 }
 
-// until keeps the vote guard closed until an entry is applied, through restarts.
-func (b *voteGuard) until(index uint64) error {
+// blockUntil keeps the guard closed, across restarts, until the entry at index is applied.
+func (b *voteGuard) blockUntil(index uint64) error {
 	b.from.Store(index)
 	return b.StableStore.SetUint64([]byte(keyVotesFrom), index)
 }
 
-// open lets raft vote from now on.
-func (b *voteGuard) open() error {
+// allowVotes lets raft vote from now on.
+func (b *voteGuard) allowVotes() error {
 	if b.from.Swap(0) > 0 {
 		if err := b.StableStore.SetUint64([]byte(keyVotesFrom), 0); err != nil {
 			return err

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// watchdogTicks is in how many steps a watchdog counts its limit.
+// watchdogTicks is the number of ticks into which a watchdog divides its timeout.
 const watchdogTicks = 10
 
-// watchdog tells expired when the process has run for limit, unless stop is called before.
+// watchdog calls expired after the process has run for limit, unless stop is called first.
 //
-// It is for limits that end the node. A timer would also count the time in which the process
-// stood still, by SIGSTOP or with its virtual machine, and fire before the work could go on. A
-// ticker drops the ticks of that time: a pause of any length counts as one.
+// Use it for timeouts that are fatal to the node. A timer would also count time during which
+// the process was paused, by SIGSTOP or with its virtual machine, and would fire before the
+// work could resume. A ticker drops missed ticks, so a pause of any length counts as one tick.
 func watchdog(limit time.Duration, expired func(error)) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
@@ -25,7 +25,7 @@ func watchdog(limit time.Duration, expired func(error)) (stop func()) {
 				return
 			}
 		}
-		expired(fmt.Errorf("not done within %s", limit))
+		expired(fmt.Errorf("timed out after %s", limit))
 	}()
 	return func() { close(stopped) }
 }

@@ -19,7 +19,7 @@ func TestWatchdog(t *testing.T) {
 		stop := watchdog(time.Second, func(error) { t.Error("one that was stopped expired") })
 		time.Sleep(time.Second - 1)
 		stop()
-		if err := <-late; err.Error() != "not done within 1s" || time.Since(began) != time.Second {
+		if err := <-late; err.Error() != "timed out after 1s" || time.Since(began) != time.Second {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 		time.Sleep(time.Hour)
@@ -51,7 +51,7 @@ func (p pausing) StoreLogs(logs []*raft.Log) error {
 // TestWatchdog_PauseEndsNoNode has a new leader stand still, within a write, for longer than
 // the write and its getting ready may take.
 func TestWatchdog_PauseEndsNoNode(t *testing.T) {
-	l := patience()
+	l := defaultDiskTimeouts()
 	pause := sync.OnceValue(func() error { return standStill(max(l.write, establishTimeout) + 100*time.Millisecond) })
 	n, err := open(t.Context(), single(t), l, func(s store) store { return pausing{s, pause} })
 	if err != nil {
@@ -69,7 +69,7 @@ func TestWatchdog_PauseEndsNoNode(t *testing.T) {
 func TestWatchdog_PauseFailsNoShutdown(t *testing.T) {
 	const limit = 2 * time.Second
 	var fs futures
-	if err := fs.within(limit, func() error { return standStill(limit + 100*time.Millisecond) }); err != nil {
+	if err := fs.runWithTimeout(limit, func() error { return standStill(limit + 100*time.Millisecond) }); err != nil {
 		t.Fatal(err)
 	}
 }

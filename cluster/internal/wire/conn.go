@@ -12,32 +12,31 @@ import (
 	"syscall"
 )
 
-// wireConn is a connection that its wire knows.
+// wireConn is a connection that a Wire tracks.
 type wireConn struct {
-	net.Conn // what is said through: raw, or TLS over it
+	net.Conn // either raw or a TLS connection over raw
 	raw      net.Conn
 	wire     *Wire
-	purpose  Purpose // guarded by the wire
+	purpose  Purpose // guarded by wire.mu
 }
 
-// Close ends the connection. It may be called more than once. TLS is not told:
-// that may wait for the other side, and who talks here knows where a message
-// ends.
+// Close closes the connection. It may be called more than once. It sends no TLS close_notify,
+// which could block on the peer and is unnecessary because both protocols frame their messages.
 func (c *wireConn) Close() error {
-	c.wire.forget(c)
+	c.wire.untrackConn(c)
 	if err := c.raw.Close(); !errors.Is(err, net.ErrClosed) {
 		return err
 	}
 	return nil
 }
 
-// secure has both sides show their certificates, and returns the other's. In
-// the clear it does nothing. The conn of the handshake is for the side given.
-func (c *wireConn) secure(ctx context.Context, side func(net.Conn, *tls.Config) *tls.Conn, usage x509.ExtKeyUsage, check func(*x509.Certificate) error) (*x509.Certificate, error) {
+// handshakeTLS performs a mutual TLS handshake and returns the peer's certificate. side is
+// tls.Client or tls.Server. It does nothing if TLS is disabled.
+func (c *wireConn) handshakeTLS(ctx context.Context, side func(net.Conn, *tls.Config) *tls.Conn, usage x509.ExtKeyUsage, check func(*x509.Certificate) error) (*x509.Certificate, error) {
 	if c.wire.credentials == nil {
 		return nil, nil
 	}
-	conn := side(c.raw, c.wire.credentials.now().config(usage, check))
+	conn := side(c.raw, c.wire.credentials.currentKeys().tlsConfig(usage, check))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
@@ -45,41 +44,43 @@ func (c *wireConn) secure(ctx context.Context, side func(net.Conn, *tls.Config) 
 	return conn.ConnectionState().PeerCertificates[0], nil
 }
 
-// introduce says who dials, and hears whether that is welcome.
-func (c *wireConn) introduce(ctx context.Context, p preamble, address string) error {
+// sendPreamble performs the client handshake, sends the preamble and returns an error if the
+// peer rejects it.
+func (c *wireConn) sendPreamble(ctx context.Context, p preamble, address string) error {
 	text, err := p.encode()
 	if err != nil {
 		return err
 	}
 	check := func(cert *x509.Certificate) error { return checkNode(cert, p.to, address) }
-	if _, err := c.secure(ctx, tls.Client, x509.ExtKeyUsageServerAuth, check); err != nil {
-		return c.unanswered(err, address)
+	if _, err := c.handshakeTLS(ctx, tls.Client, x509.ExtKeyUsageServerAuth, check); err != nil {
+		return c.explainNoReply(err, address)
 	}
-	_, _ = c.Write(text) // if that fails, what can be read says why
+	_, _ = c.Write(text) // if the write fails, the read below returns the cause
 	r, err := readReply(c)
 	if err != nil {
-		return c.unanswered(err, address)
+		return c.explainNoReply(err, address)
 	}
-	return r.refusal(p, address)
+	return r.asError(p, address)
 }
 
-// unanswered explains why there was no answer. In TLS 1.3 the dialler is through
-// with its handshake before the acceptor judges its certificate.
-func (c *wireConn) unanswered(err error, address string) error {
+// explainNoReply adds the likely cause to a failed handshake or read. In TLS 1.3 the client
+// completes its handshake before the server verifies the client certificate, so a rejection may
+// appear as a read error.
+func (c *wireConn) explainNoReply(err error, address string) error {
 	var remote *net.OpError
 	var garbage tls.RecordHeaderError
 	switch {
 	case errors.As(err, &remote) && remote.Op == "remote error" && strings.Contains(err.Error(), "certificate"):
-		return fmt.Errorf("%w by %s, whose log says why, the one in %s: %w", ErrCertificate, address, c.wire.cfg.TLS.Cert, err)
+		return fmt.Errorf("%w by %s (certificate file %s; see that node's log for the reason): %w", ErrCertificate, address, c.wire.cfg.TLS.Cert, err)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.As(err, &garbage):
-		return fmt.Errorf("no answer from %s: %w: %s", address, err, tlsHint)
+		return fmt.Errorf("no response from %s: %w: %s", address, err, tlsHint)
 	}
-	return fmt.Errorf("no answer from %s: %w", address, err)
+	return fmt.Errorf("no response from %s: %w", address, err)
 }
 
-// linger waits until the other side closes, no longer than the preamble may
-// take: to close what has bytes unread would throw away what it is to be told.
-func (c *wireConn) linger() {
+// drainInput discards input until the peer closes the connection or the preamble deadline
+// passes. Closing a socket with unread input could discard the reply to the peer.
+func (c *wireConn) drainInput() {
 	if tcp, ok := c.raw.(*net.TCPConn); ok {
 		_ = tcp.CloseWrite()
 	}

@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	lookForExpiry = time.Minute // between two looks at the files
-	warnedDays    = 30          // before a certificate runs out, each day
+	expiryCheckInterval = time.Minute
+	expiryWarningDays   = 30 // daily warnings start this many days before expiry
 )
 
-// runsOut is when a certificate is accepted no more: the first one on the way to the CA
-// has run out, on all ways.
-func runsOut(ways [][]*x509.Certificate) (until time.Time) {
-	for _, way := range ways {
-		first := way[0].NotAfter
-		for _, cert := range way {
+// chainsExpiry returns when the last valid chain expires. A chain expires as soon as any of its
+// certificates does.
+func chainsExpiry(chains [][]*x509.Certificate) (until time.Time) {
+	for _, chain := range chains {
+		first := chain[0].NotAfter
+		for _, cert := range chain {
 			if cert.NotAfter.Before(first) {
 				first = cert.NotAfter
 			}
@@ -34,33 +34,35 @@ func runsOut(ways [][]*x509.Certificate) (until time.Time) {
 	return until
 }
 
-// expiry warns before a certificate runs out. Connections that stand are not asked for
-// it again: without a word the nodes would lose each other when they break.
-type expiry struct {
-	said int // days that were left at the last warning
+// expiryWarner schedules warnings before a certificate expires. Established connections are not
+// verified again, so an expiry would otherwise go unnoticed until the nodes fail to reconnect.
+type expiryWarner struct {
+	lastDays int // the days remaining at the previous check
 }
 
-// look returns the days that are left, if they are to be said now: once each.
-func (e *expiry) look(until, now time.Time) (days int, due bool) {
+// daysLeft returns the days until expiry and whether a warning is due. At most one is due per
+// day.
+func (e *expiryWarner) daysLeft(until, now time.Time) (days int, due bool) {
 	days = int(math.Floor(until.Sub(now).Hours() / 24))
-	due = days < warnedDays && days != e.said
-	e.said = days
+	due = days < expiryWarningDays && days != e.lastDays
+	e.lastDays = days
 	return days, due
 }
 
-// WatchExpiry looks at the files of the certificates until ctx ends. The wire must use TLS.
+// WatchExpiry logs an approaching or past certificate expiry until ctx is done. The wire must
+// use TLS.
 func (w *Wire) WatchExpiry(ctx context.Context) {
 	c := w.credentials
-	e := expiry{said: warnedDays}
+	e := expiryWarner{lastDays: expiryWarningDays}
 	for {
-		until := c.now().until
-		switch days, due := e.look(until, time.Now()); {
+		until := c.currentKeys().until
+		switch days, due := e.daysLeft(until, time.Now()); {
 		case due && days < 0:
-			c.logger.Error("the certificate has run out: other nodes accept no new connection of this one", zap.String("cert", c.files.Cert), zap.Time("valid_until", until))
+			c.logger.Error("the node certificate has expired: other nodes reject new connections from this node", zap.String("cert", c.files.Cert), zap.Time("valid_until", until))
 		case due:
-			c.logger.Warn("the certificate runs out soon", zap.String("cert", c.files.Cert), zap.Time("valid_until", until), zap.Int("days", days))
+			c.logger.Warn("the node certificate expires soon", zap.String("cert", c.files.Cert), zap.Time("valid_until", until), zap.Int("days", days))
 		}
-		if retry.Sleep(ctx, lookForExpiry) != nil {
+		if retry.Sleep(ctx, expiryCheckInterval) != nil {
 			return
 		}
 	}
@@ -71,14 +73,13 @@ func (w *Wire) ValidUntil() time.Time {
 	if w.credentials == nil {
 		return time.Time{}
 	}
-	return w.credentials.now().until
+	return w.credentials.currentKeys().until
 }
 
-// CheckCertificate returns why other nodes accept no new connection of this one, where its
-// certificate, or its CA's, has run out.
+// CheckCertificate returns an error if the certificate of this node or of its CA has expired.
 func (w *Wire) CheckCertificate() error {
 	if until := w.ValidUntil(); !until.IsZero() && time.Now().After(until) {
-		return fmt.Errorf("the certificate %s ran out at %s: other nodes accept no new connection of this one", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the certificate %s expired at %s: other nodes reject new connections from this node", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

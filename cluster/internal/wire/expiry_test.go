@@ -12,10 +12,10 @@ import (
 // TestExpiry_IsSaidOnceADay: from thirty days before the end on, and after it.
 func TestExpiry_IsSaidOnceADay(t *testing.T) {
 	const day = 24 * time.Hour
-	e, end := expiry{said: warnedDays}, time.Unix(0, 0).Add(1000*day)
+	e, end := expiryWarner{lastDays: expiryWarningDays}, time.Unix(0, 0).Add(1000*day)
 	f := func(left time.Duration, days int, due bool) {
 		t.Helper()
-		if gotDays, gotDue := e.look(end, end.Add(-left)); gotDays != days || gotDue != due {
+		if gotDays, gotDue := e.daysLeft(end, end.Add(-left)); gotDays != days || gotDue != due {
 			t.Errorf("%s before the end: %d, %t", left, gotDays, gotDue)
 		}
 	}
@@ -41,7 +41,7 @@ func TestExpiry_OfTheNearest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if left := time.Until(c.now().until); left > want || left < want-30*time.Second {
+		if left := time.Until(c.currentKeys().until); left > want || left < want-30*time.Second {
 			t.Errorf("a certificate for %s is good for %s", life, left)
 		}
 	}
@@ -52,13 +52,13 @@ func TestCheckCertificate(t *testing.T) {
 	if err := w.CheckCertificate(); err != nil {
 		t.Errorf("in the clear: %v", err)
 	}
-	keys := &keys{until: time.Now().Add(time.Hour)}
-	w.credentials = &credentials{looked: time.Now(), every: time.Hour, current: keys}
+	keys := &keyMaterial{until: time.Now().Add(time.Hour)}
+	w.credentials = &credentials{lastCheck: time.Now(), interval: time.Hour, current: keys}
 	if err := w.CheckCertificate(); err != nil {
 		t.Error(err)
 	}
 	keys.until = time.Now().Add(-time.Hour)
-	if err := w.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "the certificate n1.pem ran out at ") {
+	if err := w.CheckCertificate(); err == nil || !strings.Contains(err.Error(), "the certificate n1.pem expired at ") {
 		t.Error(err)
 	}
 }

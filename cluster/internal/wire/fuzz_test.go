@@ -41,10 +41,10 @@ func FuzzReadPreamble(f *testing.F) {
 }
 
 func FuzzReadReply(f *testing.F) {
-	for a := range answer(6) {
+	for a := range replyStatus(6) {
 		f.Add(append(reply{a, "test", "n1"}.encode(), "what follows"...))
 	}
-	f.Add([]byte{byte(otherNode), 4, 't'})
+	f.Add([]byte{byte(wrongNode), 4, 't'})
 	f.Fuzz(func(t *testing.T, text []byte) {
 		r := bytes.NewReader(text)
 		got, err := readReply(r)
@@ -58,9 +58,9 @@ func FuzzReadReply(f *testing.F) {
 		if again := got.encode(); !bytes.Equal(again, read) {
 			t.Fatalf("%v is %q, and was %q", got, again, read)
 		}
-		refusal := got.refusal(preamble{ForRaft, "test", "n1", "n2"}, "127.0.0.1:1")
-		if (refusal == nil) != (got.answer == welcome) || errors.Is(refusal, ErrOtherNode) != (got.answer == otherNode) {
-			t.Fatalf("answer %v means %v", got.answer, refusal)
+		refusal := got.asError(preamble{ForRaft, "test", "n1", "n2"}, "127.0.0.1:1")
+		if (refusal == nil) != (got.status == statusOK) || errors.Is(refusal, ErrOtherNode) != (got.status == wrongNode) {
+			t.Fatalf("answer %v means %v", got.status, refusal)
 		}
 	})
 }

@@ -15,7 +15,7 @@ type wireListener struct {
 	address net.Addr
 	queue   chan net.Conn
 
-	mu     sync.Mutex // guards closed, and the queue from being sent to after it is closed
+	mu     sync.Mutex // guards closed and prevents sends on the closed queue
 	closed bool
 }
 
@@ -25,7 +25,7 @@ func newWireListener(address net.Addr) *wireListener {
 	return &wireListener{address: address, queue: make(chan net.Conn, maxQueue)}
 }
 
-// Accept waits for a connection. The error is net.ErrClosed.
+// Accept waits for a connection. The only possible error is net.ErrClosed.
 func (l *wireListener) Accept() (net.Conn, error) {
 	if c, ok := <-l.queue; ok {
 		return c, nil
@@ -33,10 +33,10 @@ func (l *wireListener) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-// Addr is where the wire listens.
+// Addr returns the wire's listen address.
 func (l *wireListener) Addr() net.Addr { return l.address }
 
-// Close closes the connections that wait, and refuses others from now on.
+// Close closes the queued connections and rejects new ones.
 func (l *wireListener) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,16 +51,16 @@ func (l *wireListener) Close() error {
 	return nil
 }
 
-// full tells whether a connection would be refused now.
-func (l *wireListener) full() bool {
+// isFull reports whether tryEnqueue would currently reject a connection.
+func (l *wireListener) isFull() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.closed || len(l.queue) == cap(l.queue)
 }
 
-// offer puts a connection in the queue. It does not wait; false means that it
-// was refused.
-func (l *wireListener) offer(c net.Conn) bool {
+// tryEnqueue queues a connection without blocking. It returns false if the queue is full or
+// closed.
+func (l *wireListener) tryEnqueue(c net.Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -74,8 +74,8 @@ func (l *wireListener) offer(c net.Conn) bool {
 	}
 }
 
-// RaftStream is how raft reaches the other nodes through the wire. Nodes are
-// dialled by id, not by address.
+// RaftStream implements raft's stream layer over a Wire. Nodes are dialled by id, not by
+// address.
 type RaftStream struct {
 	net.Listener
 	wire *Wire
@@ -88,13 +88,13 @@ func NewRaftStream(w *Wire) RaftStream { return RaftStream{w.Listener(ForRaft), 
 
 // Dial connects to the node whose id is given as its address.
 func (s RaftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.wire.life, cmp.Or(timeout, dialLimit))
+	ctx, cancel := context.WithTimeout(s.wire.ctx, cmp.Or(timeout, dialTimeout))
 	defer cancel()
 	return s.wire.Dial(ctx, string(id), ForRaft)
 }
 
-// Close ends raft's connections, which raft's transport does not. Other
-// purposes go on.
+// Close closes the listener and raft's connections, which raft's transport leaves open.
+// Connections for other purposes are unaffected.
 func (s RaftStream) Close() error {
 	err := s.Listener.Close()
 	s.wire.End(ForRaft)

@@ -8,32 +8,31 @@ import (
 	"unicode/utf8"
 )
 
-// A connection begins with the dialler's words (4 bytes "cdcd", 1 byte version,
-// 1 byte purpose, then cluster, from and to, each after 1 byte of length) and the
-// acceptor's answer (1 byte, which another cluster or node follows by its own two
-// names, written the same way).
+// A connection starts with the client's preamble: the 4 bytes "cdcd", a version byte, a purpose
+// byte, and the cluster name, source node and target node, each prefixed by a length byte. The
+// server replies with a status byte. For wrongCluster and wrongNode, it appends its own cluster
+// name and node id in the same encoding.
 const (
 	preambleMagic   = "cdcd"
 	preambleVersion = 1
-	maxName         = 255 // bytes of a cluster's or node's name
+	maxName         = 255 // the maximum length of a cluster name or node id, in bytes
 )
 
-// How a preamble can be bad. What is unknown, and nothing else, is answered.
+// Preamble errors. The server sends a reply only for errUnsupported.
 var (
-	errGarbage = errors.New("what came is no preamble of cdcd")
-	errUnknown = errors.New("the version or the purpose is not known")
+	errBadPreamble = errors.New("the received data is not a cdcd connection preamble")
+	errUnsupported = errors.New("unsupported protocol version or connection purpose")
 )
 
-// preamble is what the dialler of a connection says of itself and of whom it
-// wants.
+// preamble identifies the client of a connection and the node that it expects to reach.
 type preamble struct {
 	purpose Purpose
-	cluster string // that both belong to
-	from    string // id of the node that dials
-	to      string // id of the node that is wanted
+	cluster string // the cluster of both nodes
+	from    string // the id of the dialling node
+	to      string // the id of the target node
 }
 
-// encode is the preamble in bytes.
+// encode returns the preamble in wire format.
 func (p preamble) encode() ([]byte, error) {
 	b := append([]byte(preambleMagic), preambleVersion, byte(p.purpose))
 	for _, name := range []string{p.cluster, p.from, p.to} {
@@ -45,8 +44,8 @@ func (p preamble) encode() ([]byte, error) {
 	return b, nil
 }
 
-// readPreamble reads a preamble, and nothing of what follows it. An error is
-// errGarbage, errUnknown or the reader's.
+// readPreamble reads a preamble without reading past its end. The error is errBadPreamble,
+// errUnsupported or an error from r.
 func readPreamble(r io.Reader) (preamble, error) {
 	var head [len(preambleMagic) + 2]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -54,11 +53,11 @@ func readPreamble(r io.Reader) (preamble, error) {
 	}
 	rest, ok := bytes.CutPrefix(head[:], []byte(preambleMagic))
 	if !ok {
-		return preamble{}, errGarbage
+		return preamble{}, errBadPreamble
 	}
 	p := preamble{purpose: Purpose(rest[1])}
-	if rest[0] != preambleVersion || !p.purpose.known() {
-		return preamble{}, fmt.Errorf("%w: version %d, purpose %d", errUnknown, rest[0], rest[1])
+	if rest[0] != preambleVersion || !p.purpose.isValid() {
+		return preamble{}, fmt.Errorf("%w: version %d, purpose %d", errUnsupported, rest[0], rest[1])
 	}
 	for _, name := range []*string{&p.cluster, &p.from, &p.to} {
 		var err error
@@ -69,67 +68,67 @@ func readPreamble(r io.Reader) (preamble, error) {
 	return p, nil
 }
 
-// answer is the acceptor's verdict on a preamble.
-type answer byte
+// replyStatus is the server's response code for a preamble.
+type replyStatus byte
 
-// The answers, whose numbers are part of the protocol.
+// The status values are part of the protocol.
 const (
-	welcome answer = iota
-	otherCluster
-	otherNode
-	notKnown
-	otherCertificate
-	leftOut
-	unjudged // is not sent
+	statusOK replyStatus = iota
+	wrongCluster
+	wrongNode
+	unsupportedProtocol
+	wrongCertificate
+	excludedNode
+	undecided // never sent
 )
 
-// String says why a connection is refused.
-func (a answer) String() string {
+// String describes the status for the log.
+func (a replyStatus) String() string {
 	switch a {
-	case welcome:
+	case statusOK:
 		return "welcome"
-	case otherCluster:
-		return "it is for another cluster"
-	case otherNode:
-		return "it is for another node"
-	case notKnown:
-		return errUnknown.Error()
-	case otherCertificate:
-		return "the certificate is another node's"
-	case leftOut:
-		return "the cluster was recovered without it"
-	case unjudged:
-		return "not known"
+	case wrongCluster:
+		return "it is addressed to another cluster"
+	case wrongNode:
+		return "it is addressed to another node"
+	case unsupportedProtocol:
+		return errUnsupported.Error()
+	case wrongCertificate:
+		return "the certificate belongs to another node"
+	case excludedNode:
+		return "a cluster recovery excluded the peer"
+	case undecided:
+		return "not decided"
 	}
-	return fmt.Sprintf("answer %d", byte(a))
+	return fmt.Sprintf("status %d", byte(a))
 }
 
-// named tells whether the acceptor's names follow.
-func (a answer) named() bool { return a == otherCluster || a == otherNode }
+// includesNames reports whether the server's cluster name and node id follow the status.
+func (a replyStatus) includesNames() bool { return a == wrongCluster || a == wrongNode }
 
-// reply is an answer and who gives it.
+// reply is the server's response to a preamble.
 type reply struct {
-	answer        answer
-	cluster, node string // of the acceptor, where the answer is named
+	status        replyStatus
+	cluster, node string // the server's names; sent only if status.includesNames
 }
 
-// encode is the reply in bytes. The names are known to be short enough.
+// encode returns the reply in wire format. The name lengths have already been validated.
 func (r reply) encode() []byte {
-	b := []byte{byte(r.answer)}
-	if r.answer.named() {
+	b := []byte{byte(r.status)}
+	if r.status.includesNames() {
 		b = appendName(appendName(b, r.cluster), r.node)
 	}
 	return b
 }
 
-// readReply reads a reply, and nothing of what follows it.
+// readReply reads a reply without reading past its end.
 func readReply(r io.Reader) (reply, error) {
 	var head [1]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return reply{}, err
 	}
-	a := reply{answer: answer(head[0])}
-	if !a.answer.named() {
+	a := reply{status: replyStatus(head[0])}
+	if !a.status.includesNames() {
 		return a, nil
 	}
 	var err error
@@ -140,32 +139,32 @@ func readReply(r io.Reader) (reply, error) {
 	return a, err
 }
 
-// refusal is what the reply means to the dialler who sent p to address; nil if
-// it is welcome.
-func (r reply) refusal(p preamble, address string) error {
-	switch r.answer {
-	case welcome:
+// asError returns the error for a client that sent p to address, or nil if the connection was
+// accepted.
+func (r reply) asError(p preamble, address string) error {
+	switch r.status {
+	case statusOK:
 		return nil
-	case otherCluster, otherNode:
-		why := ErrOtherNode
-		if r.answer == otherCluster {
-			why = ErrOtherCluster
+	case wrongCluster, wrongNode:
+		cause := ErrOtherNode
+		if r.status == wrongCluster {
+			cause = ErrOtherCluster
 		}
-		return fmt.Errorf("%w: %s is node %s of cluster %s, not %s of cluster %s", why, address, r.node, r.cluster, p.to, p.cluster)
-	case notKnown:
-		return fmt.Errorf("%s does not know version %d of the protocol or the purpose %s", address, preambleVersion, p.purpose)
-	case otherCertificate:
-		return fmt.Errorf("%w: %s says that this node's is not for node %s", ErrCertificate, address, p.from)
-	case leftOut:
-		return fmt.Errorf("%w: %s says so to node %s", ErrLeftOut, address, p.from)
-	case unjudged:
+		return fmt.Errorf("%w: %s is node %s of cluster %s, not %s of cluster %s", cause, address, r.node, r.cluster, p.to, p.cluster)
+	case unsupportedProtocol:
+		return fmt.Errorf("%s does not support protocol version %d or the connection purpose %s", address, preambleVersion, p.purpose)
+	case wrongCertificate:
+		return fmt.Errorf("%w: %s reports that this node's certificate is not valid for node %s", ErrCertificate, address, p.from)
+	case excludedNode:
+		return fmt.Errorf("%w: %s rejected node %s", ErrLeftOut, address, p.from)
+	case undecided:
 	}
-	return fmt.Errorf("%s gave the unknown answer %d: %s", address, byte(r.answer), tlsHint)
+	return fmt.Errorf("%s replied with unknown status %d: %s", address, byte(r.status), tlsHint)
 }
 
 func checkName(name string) error {
 	if len(name) > maxName || !utf8.ValidString(name) {
-		return fmt.Errorf("the name %q is longer than %d bytes or no UTF-8", name, maxName)
+		return fmt.Errorf("the name %q is longer than %d bytes or is not valid UTF-8", name, maxName)
 	}
 	return nil
 }
@@ -184,7 +183,7 @@ func readName(r io.Reader) (string, error) {
 		return "", err
 	}
 	if !utf8.Valid(name) {
-		return "", errGarbage
+		return "", errBadPreamble
 	}
 	return string(name), nil
 }

@@ -17,47 +17,46 @@ import (
 	"cdcd/textfile"
 )
 
-// TLS says where the certificates of a node are: PEM files, which are read
-// again when they change. The zero value is to talk in the clear.
+// TLS holds the paths of a node's PEM files, which are reloaded when they change. The zero
+// value disables TLS.
 type TLS struct {
-	CA   string // who signs the nodes' certificates; nobody else that the system trusts is asked
-	Cert string // of this node, for server and client: a SAN is its id, or the host of its address
-	Key  string // of Cert
+	CA   string // the CA that signs node certificates; the system roots are not used
+	Cert string // this node's server and client certificate; a SAN must be its id or host
+	Key  string // the private key for Cert
 }
 
-// look is how often, at most, the files are looked at.
-const look = time.Second
+// reloadInterval is the minimum time between checks for changed files.
+const reloadInterval = time.Second
 
-// stamp tells one version of a file from another. It is zero for a file that
-// is not there.
-type stamp struct{ modified, size int64 }
+// fileStamp identifies a version of a file. It is zero if the file does not exist.
+type fileStamp struct{ modified, size int64 }
 
-// stamps are the versions of the three files.
-func (t TLS) stamps() (s [3]stamp) {
+// statFiles returns the stamps of the CA, certificate and key files.
+func (t TLS) statFiles() (s [3]fileStamp) {
 	for i, path := range []string{t.CA, t.Cert, t.Key} {
 		if info, err := os.Stat(path); err == nil {
-			s[i] = stamp{info.ModTime().UnixNano(), info.Size()}
+			s[i] = fileStamp{info.ModTime().UnixNano(), info.Size()}
 		}
 	}
 	return s
 }
 
-// read loads the three files. The error names the file that is bad, and never
-// holds what is in it.
-func (t TLS) read() (*keys, error) {
+// readFiles loads the three files. An error names the invalid file but never includes its
+// content.
+func (t TLS) readFiles() (*keyMaterial, error) {
 	var pem [3][]byte
 	for i, path := range []string{t.CA, t.Cert, t.Key} {
 		if path == "" {
-			return nil, errors.New("the files of the CA, of the certificate and of the key must all be named")
+			return nil, errors.New("the CA, certificate and key files must all be set")
 		}
 		var err error
 		if pem[i], err = textfile.Read(path); err != nil {
 			return nil, err
 		}
 	}
-	k := &keys{files: t, roots: x509.NewCertPool()}
+	k := &keyMaterial{files: t, roots: x509.NewCertPool()}
 	if !k.roots.AppendCertsFromPEM(pem[0]) {
-		return nil, fmt.Errorf("%s holds no certificate", t.CA)
+		return nil, fmt.Errorf("%s contains no certificate", t.CA)
 	}
 	var err error
 	if k.pair, err = tls.X509KeyPair(pem[1], pem[2]); err != nil {
@@ -66,16 +65,16 @@ func (t TLS) read() (*keys, error) {
 	return k, nil
 }
 
-// keys are the contents of the files. They do not change.
-type keys struct {
+// keyMaterial is the parsed content of the TLS files. It is immutable.
+type keyMaterial struct {
 	files TLS
 	roots *x509.CertPool
 	pair  tls.Certificate
-	until time.Time // other nodes accept the pair
+	until time.Time // when the certificate chain expires
 }
 
-// own returns the chain of this node's certificate.
-func (k *keys) own() ([]*x509.Certificate, error) {
+// ownChain returns the chain of this node's certificate.
+func (k *keyMaterial) ownChain() ([]*x509.Certificate, error) {
 	chain := []*x509.Certificate{k.pair.Leaf}
 	for _, der := range k.pair.Certificate[1:] {
 		cert, err := x509.ParseCertificate(der)
@@ -87,36 +86,36 @@ func (k *keys) own() ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// verify says whether the first certificate of a chain is signed by the CA,
-// valid now and meant for the usage.
-func (k *keys) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
-	_, err := k.verified(chain, usage)
+// verify checks that the first certificate of a chain is signed by the CA, currently valid and
+// allowed for usage.
+func (k *keyMaterial) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
+	_, err := k.verifiedChains(chain, usage)
 	return err
 }
 
-// verified returns the ways from the first certificate of a chain to the CA.
-func (k *keys) verified(chain []*x509.Certificate, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+// verifiedChains returns the valid chains from the first certificate to the CA.
+func (k *keyMaterial) verifiedChains(chain []*x509.Certificate, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
 	if len(chain) == 0 {
-		return nil, errors.New("there is no certificate")
+		return nil, errors.New("no certificate was presented")
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
-		between.AddCert(cert)
+		intermediates.AddCert(cert)
 	}
-	ways, err := chain[0].Verify(x509.VerifyOptions{Roots: k.roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{usage}})
+	chains, err := chain[0].Verify(x509.VerifyOptions{Roots: k.roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}})
 	if err != nil {
-		return nil, fmt.Errorf("the certificate of %s, signed by %q, against the CA in %s: %w", names(chain[0]), chain[0].Issuer, k.files.CA, err)
+		return nil, fmt.Errorf("verify the certificate of %s, signed by %q, against the CA in %s: %w", formatSANs(chain[0]), chain[0].Issuer, k.files.CA, err)
 	}
-	return ways, nil
+	return chains, nil
 }
 
-// config is for one handshake, as either side. The other side's certificate
-// must be signed by the CA for the usage, and please the check.
+// tlsConfig returns the configuration for one client or server handshake. The peer's
+// certificate must be signed by the CA for usage, and must pass check.
 //
-// The standard library would verify the chain as well, but against one name. A
-// node's certificate is good for its id or for its host, so the verification
-// that is switched off is done here, for server and client alike.
-func (k *keys) config(usage x509.ExtKeyUsage, check func(*x509.Certificate) error) *tls.Config {
+// The standard verification accepts only one name, but a node's certificate may contain either
+// its id or its host. So the standard verification is disabled, and VerifyConnection replaces
+// it on both sides.
+func (k *keyMaterial) tlsConfig(usage x509.ExtKeyUsage, check func(*x509.Certificate) error) *tls.Config {
 	return &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		Certificates:       []tls.Certificate{k.pair},
@@ -128,41 +127,39 @@ func (k *keys) config(usage x509.ExtKeyUsage, check func(*x509.Certificate) erro
 			}
 			return check(s.PeerCertificates[0])
 		},
-		// A resumed session would outlive the files that it was opened with.
+		// A resumed session would stay valid after the certificate files are replaced.
 		SessionTicketsDisabled: true,
 	}
 }
 
-// names are what a certificate is for, in words.
-func names(cert *x509.Certificate) string {
+// formatSANs lists a certificate's subject alternative names for error messages.
+func formatSANs(cert *x509.Certificate) string {
 	all := slices.Clone(cert.DNSNames)
 	for _, ip := range cert.IPAddresses {
 		all = append(all, ip.String())
 	}
 	if len(all) == 0 {
-		return "nobody (it has no SAN)"
+		return "an unnamed subject (no SAN)"
 	}
 	return strings.Join(all, ", ")
 }
 
-// checkNode says whether a certificate is for the node at an address, which is
-// "" if it is not known.
+// checkNode returns an error unless cert is valid for the node. address is "" if it is unknown.
 func checkNode(cert *x509.Certificate, node, address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		host = "" // the id decides
+		host = "" // match by id only
 	}
-	if isFor(cert, node, host) {
+	if matchesNode(cert, node, host) {
 		return nil
 	}
-	return fmt.Errorf("%w: it is for %s, and not for node %s or its host %q", ErrCertificate, names(cert), node, host)
+	return fmt.Errorf("%w: it is valid for %s, not for node %s or its host %q", ErrCertificate, formatSANs(cert), node, host)
 }
 
-// isFor tells whether a certificate is a node's: a DNS SAN is its id, or a SAN
-// is the host of its address ("" for not known). Names are compared as a whole,
-// without wildcards: what is good for all hosts of a domain tells no node from
-// another. Neither does a host that nodes share.
-func isFor(cert *x509.Certificate, node, host string) bool {
+// matchesNode reports whether a DNS SAN of cert equals the node id, or any SAN equals host (""
+// if unknown). Wildcards are not matched, because they cannot distinguish nodes. A host that
+// several nodes share cannot distinguish them either.
+func matchesNode(cert *x509.Certificate, node, host string) bool {
 	if slices.Contains(cert.DNSNames, node) {
 		return true
 	}
@@ -172,49 +169,49 @@ func isFor(cert *x509.Certificate, node, host string) bool {
 	return host != "" && slices.ContainsFunc(cert.DNSNames, func(name string) bool { return strings.EqualFold(name, host) })
 }
 
-// credentials are the keys of a node as its files hold them. The methods may be
-// called concurrently.
+// credentials caches a node's key material and reloads it when the files change. It is safe for
+// concurrent use.
 type credentials struct {
-	files  TLS
-	check  func(*x509.Certificate) error // whether it is this node's
-	logger *zap.Logger
-	every  time.Duration // see look
+	files    TLS
+	check    func(*x509.Certificate) error // verifies that a certificate belongs to this node
+	logger   *zap.Logger
+	interval time.Duration // defaults to reloadInterval
 
-	mu      sync.Mutex // guards what follows
-	looked  time.Time
-	stamps  [3]stamp
-	broken  bool  // what the stamps are of
-	current *keys // the last that were good
+	mu        sync.Mutex // guards the fields below
+	lastCheck time.Time
+	stamps    [3]fileStamp
+	broken    bool         // the last reload failed
+	current   *keyMaterial // the last valid key material
 }
 
-// openCredentials reads the files. The error, an ErrCertificate, says which of
-// them is bad and why.
+// openCredentials loads the files. An error wraps ErrCertificate and names the invalid file and
+// the cause.
 func openCredentials(files TLS, check func(*x509.Certificate) error, l *zap.Logger) (*credentials, error) {
-	c := &credentials{files: files, check: check, logger: l, every: look, looked: time.Now(), stamps: files.stamps()}
+	c := &credentials{files: files, check: check, logger: l, interval: reloadInterval, lastCheck: time.Now(), stamps: files.statFiles()}
 	var err error
-	if c.current, err = c.read(); err != nil {
+	if c.current, err = c.loadAndVerify(); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// read reads the files and checks that others will accept this node with them.
-func (c *credentials) read() (*keys, error) {
-	k, err := c.files.read()
+// loadAndVerify reads the files and checks that other nodes will accept the certificate.
+func (c *credentials) loadAndVerify() (*keyMaterial, error) {
+	k, err := c.files.readFiles()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCertificate, err)
 	}
-	chain, err := k.own()
+	chain, err := k.ownChain()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCertificate, err)
 	}
-	ways, err := k.verified(chain, x509.ExtKeyUsageServerAuth)
+	chains, err := k.verifiedChains(chain, x509.ExtKeyUsageServerAuth)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s as a server's: %w", ErrCertificate, c.files.Cert, err)
+		return nil, fmt.Errorf("%w: %s is not valid as a server certificate: %w", ErrCertificate, c.files.Cert, err)
 	}
-	k.until = runsOut(ways)
+	k.until = chainsExpiry(chains)
 	if err := k.verify(chain, x509.ExtKeyUsageClientAuth); err != nil {
-		return nil, fmt.Errorf("%w: %s as a client's: %w", ErrCertificate, c.files.Cert, err)
+		return nil, fmt.Errorf("%w: %s is not valid as a client certificate: %w", ErrCertificate, c.files.Cert, err)
 	}
 	if err := c.check(k.pair.Leaf); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.files.Cert, err)
@@ -222,17 +219,17 @@ func (c *credentials) read() (*keys, error) {
 	return k, nil
 }
 
-// now returns the keys to use. Files that changed are read again; while they
-// are bad, the keys before stay in use.
-func (c *credentials) now() *keys {
+// currentKeys returns the key material, reloading changed files first. While the files are
+// invalid, it returns the previous material.
+func (c *credentials) currentKeys() *keyMaterial {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.looked) < c.every {
+	if time.Since(c.lastCheck) < c.interval {
 		return c.current
 	}
-	c.looked = time.Now()
-	// The stamps are from before the reading: what is written meanwhile has others.
-	stamps := c.files.stamps()
+	c.lastCheck = time.Now()
+	// Stat the files before reading them, so that a concurrent write triggers another reload.
+	stamps := c.files.statFiles()
 	if changed := stamps != c.stamps; changed || c.broken {
 		c.stamps = stamps
 		c.reloadLocked(changed)
@@ -240,17 +237,18 @@ func (c *credentials) now() *keys {
 	return c.current
 }
 
-// reloadLocked reads the files again. They may be bad because the three are not
-// written at once, or because they are not valid yet: only news is logged.
-func (c *credentials) reloadLocked(news bool) {
-	k, err := c.read()
+// reloadLocked reloads the files. That may fail temporarily, because the three files are not
+// replaced atomically or the certificate is not valid yet. A failure is logged only if the
+// files have changed.
+func (c *credentials) reloadLocked(changed bool) {
+	k, err := c.loadAndVerify()
 	if err == nil {
 		c.current, c.broken = k, false
-		c.logger.Info("the certificates were read again", zap.String("cert", c.files.Cert), zap.Time("valid_until", k.until))
+		c.logger.Info("reloaded the certificates", zap.String("cert", c.files.Cert), zap.Time("valid_until", k.until))
 		return
 	}
 	c.broken = true
-	if news {
-		c.logger.Warn("the new certificates are bad, the old ones stay in use", zap.Error(err))
+	if changed {
+		c.logger.Warn("the new certificates are invalid; still using the previous ones", zap.Error(err))
 	}
 }

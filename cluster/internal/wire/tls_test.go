@@ -170,13 +170,13 @@ func rewrite(t testing.TB, path string, text []byte) {
 func lookAlways(w *Wire) {
 	w.credentials.mu.Lock()
 	defer w.credentials.mu.Unlock()
-	w.credentials.every = 0
+	w.credentials.interval = 0
 }
 
 // force has a wire use files that it would refuse.
 func force(t testing.TB, w *Wire, files TLS) {
 	t.Helper()
-	k, err := files.read()
+	k, err := files.readFiles()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func shown(t testing.TB, c net.Conn) *big.Int {
 // serial is the number of the certificate in the files.
 func serial(t testing.TB, files TLS) *big.Int {
 	t.Helper()
-	k, err := files.read()
+	k, err := files.readFiles()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,14 +230,14 @@ func TestWire_OwnCertificateIsChecked(t *testing.T) {
 	refusesFile("expired", ca.issue(t, "n1", expired), "expired")
 	refusesFile("not yet valid", ca.issue(t, "n1", early), "not yet valid")
 	refusesFile("other CA", TLS{good.CA, foreign.Cert, foreign.Key}, "unknown authority")
-	refusesFile("other node", ca.issue(t, "n2"), "it is for n2, and not for node n1 or its host \"127.0.0.1\"")
-	refusesFile("server only", ca.issue(t, "n1", serverOnly), "as a client's")
-	refusesFile("client only", ca.issue(t, "n1", clientOnly), "as a server's")
+	refusesFile("other node", ca.issue(t, "n2"), "it is valid for n2, not for node n1 or its host \"127.0.0.1\"")
+	refusesFile("server only", ca.issue(t, "n1", serverOnly), "is not valid as a client certificate")
+	refusesFile("client only", ca.issue(t, "n1", clientOnly), "is not valid as a server certificate")
 	refusesFile("other key", TLS{good.CA, good.Cert, foreign.Key}, "does not match")
 	refuses("no file", TLS{good.CA, good.Cert, good.Key + ".not"}, good.Key+".not")
-	refuses("no CA", TLS{text, good.Cert, good.Key}, text, "holds no certificate")
+	refuses("no CA", TLS{text, good.Cert, good.Key}, text, "contains no certificate")
 	refuses("no PEM", TLS{good.CA, text, good.Key}, text)
-	refuses("two of three", TLS{CA: good.CA, Cert: good.Cert}, "must all be named")
+	refuses("two of three", TLS{CA: good.CA, Cert: good.Cert}, "must all be set")
 	refuses("the key for the certificate", TLS{good.CA, good.Key, good.Key}, good.Key)
 }
 
@@ -249,7 +249,7 @@ func TestWire_KeyIsNotInErrors(t *testing.T) {
 	}
 	lines := strings.Split(string(key), "\n")
 	rewrite(t, good.Key, bytes.Replace(key, []byte(lines[1][:8]), []byte("AAAAAAAA"), 1))
-	_, err = good.read()
+	_, err = good.readFiles()
 	if err == nil || strings.Contains(err.Error(), lines[2]) || strings.Contains(err.Error(), lines[1][8:]) {
 		t.Fatalf("the error is %v", err)
 	}
@@ -293,7 +293,7 @@ func TestWire_CertificateOfAnotherNodeRefused(t *testing.T) {
 	n1 := wired(t, &b, wireOf(&b, "n1", ca.issue(t, "n1")))
 	n2 := wired(t, &b, wireOf(&b, "n2", ca.issue(t, "n2")))
 	b.nodes.Store("n3", n2.Addr().String())
-	refused(t, n1, "n3", ErrCertificate, "it is for n2, and not for node n3")
+	refused(t, n1, "n3", ErrCertificate, "it is valid for n2, not for node n3")
 
 	// What n4 says of itself is not what n2 knows of it.
 	elsewhere := wireOf(&b, "n4", ca.issue(t, "n4", forTheHost))
@@ -308,9 +308,9 @@ func TestWire_CertificateOfAnotherNodeRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n4.Close()
-	refused(t, n4, "n2", ErrCertificate, "not for node n4")
+	refused(t, n4, "n2", ErrCertificate, "not valid for node n4")
 	force(t, n1, ca.issue(t, "n2"))
-	refused(t, n1, "n2", ErrCertificate, n2.Addr().String(), "not for node n1")
+	refused(t, n1, "n2", ErrCertificate, n2.Addr().String(), "not valid for node n1")
 }
 
 func TestWire_CertificateOfAnotherCARefused(t *testing.T) {
@@ -323,7 +323,7 @@ func TestWire_CertificateOfAnotherCARefused(t *testing.T) {
 	foreign := other.issue(t, "n1")
 	n1 := wired(t, &b, wireOf(&b, "n1", foreign))
 	force(t, n1, TLS{ca.file, foreign.Cert, foreign.Key}) // accepts n2, but is not accepted
-	refused(t, n1, "n2", ErrCertificate, "whose log says why", foreign.Cert)
+	refused(t, n1, "n2", ErrCertificate, "see that node's log for the reason", foreign.Cert)
 	eventually(t, "the refusal is logged", func() bool { return logs.Len() > 0 })
 	if why := fmt.Sprint(logs.All()[0].ContextMap()["error"]); !strings.Contains(why, "the certificate of n1") || !strings.Contains(why, "unknown authority") {
 		t.Errorf("logged is %q", why)
@@ -390,7 +390,7 @@ func TestWire_FilesAreNotLookedAtEachTime(t *testing.T) {
 	files := map[string]TLS{"n1": ca.issue(t, "n1"), "n2": ca.issue(t, "n2")}
 	n1, n2 := twoWires(t, files)
 	n2.credentials.mu.Lock()
-	n2.credentials.every = time.Hour
+	n2.credentials.interval = time.Hour
 	n2.credentials.mu.Unlock()
 	before := serial(t, files["n2"])
 	newer := ca.issue(t, "n2")
@@ -459,7 +459,7 @@ func TestWire_WhoseCertificate(t *testing.T) {
 	cert := &x509.Certificate{DNSNames: []string{"n1", "*.example.org", "Host.example.org"}, IPAddresses: []net.IP{net.ParseIP("10.0.0.1"), net.ParseIP("::1")}}
 	is := func(want bool, node, host string) {
 		t.Helper()
-		if got := isFor(cert, node, host); got != want {
+		if got := matchesNode(cert, node, host); got != want {
 			t.Errorf("isFor(%q, %q) = %v", node, host, got)
 		}
 	}
@@ -475,7 +475,7 @@ func TestWire_WhoseCertificate(t *testing.T) {
 	is(false, "n2", "10.0.0.2")
 	is(false, "n2", "other.example.org")
 	is(false, "10.0.0.1", "")
-	if got := names(&x509.Certificate{}); !strings.Contains(got, "no SAN") {
+	if got := formatSANs(&x509.Certificate{}); !strings.Contains(got, "no SAN") {
 		t.Errorf("names() = %q", got)
 	}
 }
@@ -483,13 +483,13 @@ func TestWire_WhoseCertificate(t *testing.T) {
 // TestWire_RefusalsDiffer: a frequent reason hides no other one in the log.
 func TestWire_RefusalsDiffer(t *testing.T) {
 	ca, foreign := newAuthority(t), newAuthority(t)
-	ours, err := ca.issue(t, "n1").read()
+	ours, err := ca.issue(t, "n1").readFiles()
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := func(files TLS, want string) {
 		t.Helper()
-		theirs, err := files.read()
+		theirs, err := files.readFiles()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -498,7 +498,7 @@ func TestWire_RefusalsDiffer(t *testing.T) {
 			t.Errorf("%v: %s", err, got)
 		}
 	}
-	f(ca.issue(t, "n2", expired), ": a certificate is not valid now")
-	f(foreign.issue(t, "n2"), ": a certificate of another CA")
+	f(ca.issue(t, "n2", expired), ": a certificate has expired or is not valid yet")
+	f(foreign.issue(t, "n2"), ": a certificate is signed by an unknown CA")
 	f(ca.issue(t, "n2", serverOnly), "")
 }

@@ -17,44 +17,42 @@ import (
 	"cdcd/retry"
 )
 
-// Why two nodes do not talk to each other.
+// Errors that prevent a connection between two nodes.
 var (
-	// ErrInsecure says that nodes would talk in the clear beyond this machine.
-	ErrInsecure = errors.New("nodes would talk in the clear beyond this machine")
-	// ErrLeftOut says that the cluster was recovered without this node: see
-	// cluster.Recovery.
-	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data folder")
-	// ErrOtherCluster says that what answers at a node's address belongs to
-	// another cluster.
-	ErrOtherCluster = errors.New("the address is another cluster's")
-	// ErrOtherNode says that what answers at a node's address is another node.
-	ErrOtherNode = errors.New("the address is another node's")
-	// ErrCertificate says that a certificate is not the node's, not signed by the
-	// CA, not valid now, or cannot be read.
+	// ErrInsecure means that a non-loopback address would be used without TLS.
+	ErrInsecure = errors.New("cluster connections without TLS are allowed only on loopback addresses")
+	// ErrLeftOut means that the cluster was recovered without this node; see cluster.Recovery.
+	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data directory")
+	// ErrOtherCluster means that the node at the dialled address belongs to another cluster.
+	ErrOtherCluster = errors.New("the address belongs to another cluster")
+	// ErrOtherNode means that the node at the dialled address has a different id.
+	ErrOtherNode = errors.New("the address belongs to another node")
+	// ErrCertificate means that a certificate is unreadable, belongs to another node, is not
+	// signed by the CA, or is outside its validity period.
 	ErrCertificate = errors.New("the certificate is not accepted")
 )
 
 const (
-	preambleLimit = 2 * time.Second        // for what comes before a connection can be used
-	maxPreambles  = 256                    // at once
-	maxQueue      = 64                     // connections that wait to be accepted
-	dialLimit     = 10 * time.Second       // for a dial whose context has no deadline
-	acceptPause   = 100 * time.Millisecond // when the process has no file left for a connection
+	preambleTimeout = 2 * time.Second        // covers the TLS handshake and the preamble
+	maxPreambles    = 256                    // the limit on concurrent handshakes
+	maxQueue        = 64                     // the limit on connections waiting for Accept
+	dialTimeout     = 10 * time.Second       // applies even if the context has no deadline
+	acceptPause     = 100 * time.Millisecond // the delay after Accept fails, such as for lack of file descriptors
 
-	tlsHint     = "does only one of the two have cluster.tls?"
-	clearRemedy = "set cluster.tls, or cluster.insecure if the network is trusted"
+	tlsHint       = "check that cluster.tls is set on both nodes or on neither"
+	plaintextHint = "set cluster.tls, or cluster.insecure if the network is trusted"
 )
 
 // Purpose identifies the protocol that a connection carries.
 type Purpose byte
 
-// The purposes, whose letters are part of the protocol.
+// The purpose values are part of the protocol.
 const (
 	ForRaft  Purpose = 'R'
 	ForCalls Purpose = 'C'
 )
 
-// String names the purpose.
+// String returns the name of the purpose.
 func (p Purpose) String() string {
 	switch p {
 	case ForRaft:
@@ -65,58 +63,57 @@ func (p Purpose) String() string {
 	return fmt.Sprintf("purpose %d", byte(p))
 }
 
-func (p Purpose) known() bool { return p == ForRaft || p == ForCalls }
+func (p Purpose) isValid() bool { return p == ForRaft || p == ForCalls }
 
 // Config describes the port of a node.
 type Config struct {
-	Listen   string // host:port; "" for one that only dials
+	Listen   string // host:port, or "" for a wire that only dials
 	Cluster  string // name of the cluster
 	Node     string // id of this node
-	TLS      TLS    // zero: in the clear
-	Insecure bool   // in the clear beyond this machine, too
-	// Address is the host:port of a node, asked at each dial so that a node may
-	// move, and where its certificate does not have its id. It must not wait. The
-	// address of this node may be unknown.
+	TLS      TLS    // the zero value disables TLS
+	Insecure bool   // allows non-loopback connections without TLS
+	// Address returns the host:port of a node. It is called for each dial, so addresses may
+	// change, and to verify a certificate that does not contain the node id. It must not block.
+	// It may return an error for this node.
 	Address func(node string) (string, error)
-	// LeftOut tells whether a node must not talk raft with this one. After an error
-	// it is refused without a reason, and may ask again.
+	// LeftOut reports whether raft connections from a node must be rejected. If it returns an
+	// error, the connection is closed without a reply, and the node may retry.
 	LeftOut func(node string) (bool, error)
 	Logger  *zap.Logger
 }
 
-// Wire is the one port of a node: connections from and to other nodes, each for
-// one purpose, whose other end is known to be the node that it says it is (in
-// the clear: believed). The methods may be called concurrently.
+// Wire manages a node's cluster port and its connections to and from other nodes. Each
+// connection has one purpose. With TLS the peer's node id is verified; without TLS it is
+// trusted. A Wire is safe for concurrent use.
 type Wire struct {
 	cfg         Config
-	credentials *credentials              // nil: in the clear
-	tcp         net.Listener              // nil where it only dials
-	listeners   map[Purpose]*wireListener // does not change
-	refusals    *zap.Logger               // writes each message once a second
-	preambles   chan struct{}             // holds one for each connection in the preamble
+	credentials *credentials              // nil without TLS
+	tcp         net.Listener              // nil if the wire only dials
+	listeners   map[Purpose]*wireListener // read-only after Open
+	refusals    *zap.Logger               // logs each message at most once per second
+	preambles   chan struct{}             // a semaphore that limits concurrent handshakes
 
-	life  context.Context //nolint:containedctx // ended by Close; raft dials without a context
+	ctx   context.Context //nolint:containedctx // cancelled by Close; raft dials without a context
 	stop  context.CancelCauseFunc
 	tasks sync.WaitGroup
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	conns map[*wireConn]struct{}
-	ended map[Purpose]bool // has no connections any more
+	ended map[Purpose]bool // the purposes for which End was called
 }
 
-// Open listens for other nodes, unless the wire only dials. It refuses, with
-// ErrInsecure, to do so in the clear beyond this machine, and, with ErrCertificate,
-// with files that no other node would accept. The wire lives until Close, whatever
-// becomes of ctx.
+// Open returns a wire, which listens for other nodes if cfg.Listen is set. It returns
+// ErrInsecure for a non-loopback address without TLS, and ErrCertificate for a certificate that
+// other nodes would reject. The wire stays open until Close, even if ctx is cancelled.
 func Open(ctx context.Context, cfg Config) (*Wire, error) {
 	w := &Wire{cfg: cfg, preambles: make(chan struct{}, maxPreambles), conns: map[*wireConn]struct{}{}, ended: map[Purpose]bool{}}
 	w.refusals = cfg.Logger.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(c, time.Second, 1, 0)
 	}))
-	if err := w.identify(); err != nil {
+	if err := w.loadIdentity(); err != nil {
 		return nil, fmt.Errorf("node %s of cluster %s: %w", cfg.Node, cfg.Cluster, err)
 	}
-	w.life, w.stop = context.WithCancelCause(context.WithoutCancel(ctx))
+	w.ctx, w.stop = context.WithCancelCause(context.WithoutCancel(ctx))
 	if cfg.Listen == "" {
 		return w, nil
 	}
@@ -128,13 +125,13 @@ func Open(ctx context.Context, cfg Config) (*Wire, error) {
 	return w, nil
 }
 
-// identify checks who this node is to the others, and reads its certificate.
-func (w *Wire) identify() error {
+// loadIdentity validates the cluster name and node id, and loads the node's certificate.
+func (w *Wire) loadIdentity() error {
 	err := errors.Join(checkName(w.cfg.Cluster), checkName(w.cfg.Node))
 	if err != nil || w.cfg.TLS == (TLS{}) {
 		return err
 	}
-	own := func(cert *x509.Certificate) error { return checkNode(cert, w.cfg.Node, w.address(w.cfg.Node)) }
+	own := func(cert *x509.Certificate) error { return checkNode(cert, w.cfg.Node, w.nodeAddress(w.cfg.Node)) }
 	w.credentials, err = openCredentials(w.cfg.TLS, own, w.cfg.Logger)
 	return err
 }
@@ -144,15 +141,15 @@ func (w *Wire) listen(ctx context.Context) (err error) {
 	if w.tcp, err = lc.Listen(ctx, "tcp", w.cfg.Listen); err != nil {
 		return err
 	}
-	if err := w.checkClear(w.tcp.Addr().String()); err != nil {
+	if err := w.checkPlaintext(w.tcp.Addr().String()); err != nil {
 		w.tcp.Close()
 		return err
 	}
 	return nil
 }
 
-// checkClear refuses an address, whose host is an IP, beyond this machine.
-func (w *Wire) checkClear(address string) error {
+// checkPlaintext rejects a non-loopback ip:port address unless TLS or Insecure is set.
+func (w *Wire) checkPlaintext(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return err
@@ -160,11 +157,11 @@ func (w *Wire) checkClear(address string) error {
 	if w.credentials != nil || w.cfg.Insecure || net.ParseIP(host).IsLoopback() {
 		return nil
 	}
-	return fmt.Errorf("%w, not %s: %s", ErrInsecure, address, clearRemedy)
+	return fmt.Errorf("%w, not %s: %s", ErrInsecure, address, plaintextHint)
 }
 
-// address is where a node is, "" if that is not known.
-func (w *Wire) address(node string) string {
+// nodeAddress returns the address of a node, or "" if it is unknown.
+func (w *Wire) nodeAddress(node string) string {
 	address, err := w.cfg.Address(node)
 	if err != nil {
 		return ""
@@ -172,7 +169,7 @@ func (w *Wire) address(node string) string {
 	return address
 }
 
-// Addr is where the wire listens, or nil if it only dials.
+// Addr returns the listen address, or nil if the wire only dials.
 func (w *Wire) Addr() net.Addr {
 	if w.tcp == nil {
 		return nil
@@ -180,13 +177,13 @@ func (w *Wire) Addr() net.Addr {
 	return w.tcp.Addr()
 }
 
-// Listener returns the listener for a purpose, the same for every
-// call. To close it ends neither other purposes nor connections that were
-// accepted. A connection that nobody accepts waits; too many are refused.
+// Listener returns the single listener for a purpose. Closing it affects neither other purposes
+// nor accepted connections. Connections are queued until they are accepted, and rejected if the
+// queue is full.
 func (w *Wire) Listener(p Purpose) net.Listener { return w.listeners[p] }
 
-// Close ends the listeners and every connection, and waits for what goes on in
-// the wire. It may be called more than once.
+// Close closes the listeners and all connections, and waits for the wire's goroutines. It may
+// be called more than once.
 func (w *Wire) Close() error {
 	w.stop(net.ErrClosed)
 	var err error
@@ -196,7 +193,7 @@ func (w *Wire) Close() error {
 	for _, l := range w.listeners {
 		_ = l.Close()
 	}
-	for _, p := range []Purpose{ForRaft, ForCalls, 0} { // 0: those in the preamble
+	for _, p := range []Purpose{ForRaft, ForCalls, 0} { // 0 marks connections that are still in the handshake
 		w.End(p)
 	}
 	w.tasks.Wait()
@@ -206,7 +203,7 @@ func (w *Wire) Close() error {
 	return err
 }
 
-// End ends the connections for a purpose, accepted or dialled, for good.
+// End closes all incoming and outgoing connections for a purpose, and rejects future ones.
 func (w *Wire) End(p Purpose) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -219,18 +216,18 @@ func (w *Wire) End(p Purpose) {
 	}
 }
 
-// track makes a connection one of the wire's. The purpose of those in the
-// preamble is 0.
-func (w *Wire) track(raw net.Conn, p Purpose) (*wireConn, error) {
+// trackConn registers a connection with the wire. p is 0 if the preamble has not been read yet.
+func (w *Wire) trackConn(raw net.Conn, p Purpose) (*wireConn, error) {
 	c := &wireConn{Conn: raw, raw: raw, wire: w}
-	if err := w.assign(c, p); err != nil {
+	if err := w.setPurpose(c, p); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// assign gives a connection its purpose; it is closed if that has ended.
-func (w *Wire) assign(c *wireConn, p Purpose) error {
+// setPurpose sets a connection's purpose, or closes the connection if End was called for that
+// purpose.
+func (w *Wire) setPurpose(c *wireConn, p Purpose) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ended[p] {
@@ -243,30 +240,32 @@ func (w *Wire) assign(c *wireConn, p Purpose) error {
 	return nil
 }
 
-func (w *Wire) forget(c *wireConn) {
+func (w *Wire) untrackConn(c *wireConn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.conns, c)
 }
 
-// acceptAll accepts connections until the wire is closed. It waits for none.
+// acceptAll accepts connections until the wire is closed. It does not wait for their
+// handshakes.
 func (w *Wire) acceptAll() {
-	for w.life.Err() == nil {
+	for w.ctx.Err() == nil {
 		raw, err := w.tcp.Accept()
 		if err == nil {
-			w.admit(raw)
+			w.startHandshake(raw)
 			continue
 		}
-		if w.life.Err() == nil {
-			w.refusals.Warn("accepting connections of other nodes failed", zap.Error(err))
-			_ = retry.Sleep(w.life, acceptPause)
+		if w.ctx.Err() == nil {
+			w.refusals.Warn("cannot accept connections from other nodes", zap.Error(err))
+			_ = retry.Sleep(w.ctx, acceptPause)
 		}
 	}
 }
 
-// admit begins the preamble of a connection, unless there are too many.
-func (w *Wire) admit(raw net.Conn) {
-	c, err := w.track(raw, 0)
+// startHandshake handles a new connection in a goroutine, or rejects it if too many handshakes
+// are in progress.
+func (w *Wire) startHandshake(raw net.Conn) {
+	c, err := w.trackConn(raw, 0)
 	if err != nil {
 		return
 	}
@@ -274,110 +273,110 @@ func (w *Wire) admit(raw net.Conn) {
 	case w.preambles <- struct{}{}:
 		w.tasks.Go(func() {
 			defer func() { <-w.preambles }()
-			w.receive(c)
+			w.dispatchConn(c)
 		})
 	default:
-		w.logRefusal(c, "too many have not said what they are for", nil)
+		w.logRefusal(c, "too many handshakes are in progress", nil)
 		_ = c.Close()
 	}
 }
 
-// receive hands a connection to who accepts its purpose, or closes it.
-func (w *Wire) receive(c *wireConn) {
-	_ = c.raw.SetDeadline(time.Now().Add(preambleLimit))
-	p, ok := w.hear(c)
+// dispatchConn passes a connection to the listener for its purpose, or closes it.
+func (w *Wire) dispatchConn(c *wireConn) {
+	_ = c.raw.SetDeadline(time.Now().Add(preambleTimeout))
+	p, ok := w.acceptPreamble(c)
 	if !ok {
-		c.linger()
+		c.drainInput()
 		_ = c.Close()
 		return
 	}
 	_ = c.raw.SetDeadline(time.Time{})
-	if w.assign(c, p) == nil && !w.listeners[p].offer(c) {
+	if w.setPurpose(c, p) == nil && !w.listeners[p].tryEnqueue(c) {
 		_ = c.Close()
 	}
 }
 
-// hear has the handshake, hears the preamble and answers it. False means that
-// the connection is refused, and that it was logged.
-func (w *Wire) hear(c *wireConn) (Purpose, bool) {
-	cert, err := c.secure(w.life, tls.Server, x509.ExtKeyUsageClientAuth, func(*x509.Certificate) error { return nil })
+// acceptPreamble performs the server handshake, reads the preamble and replies. If it rejects
+// the connection, it logs the reason and returns false.
+func (w *Wire) acceptPreamble(c *wireConn) (Purpose, bool) {
+	cert, err := c.handshakeTLS(w.ctx, tls.Server, x509.ExtKeyUsageClientAuth, func(*x509.Certificate) error { return nil })
 	if err != nil {
 		return w.logRefusal(c, handshakeFailure(err), err)
 	}
 	p, err := readPreamble(c)
-	if err != nil && !errors.Is(err, errUnknown) {
-		return w.logRefusal(c, "it did not say what it is for", err)
+	if err != nil && !errors.Is(err, errUnsupported) {
+		return w.logRefusal(c, "the peer sent no valid preamble", err)
 	}
-	verdict := notKnown
+	status := unsupportedProtocol
 	if err == nil {
-		verdict, err = w.judge(p, cert)
+		status, err = w.checkPreamble(p, cert)
 	}
-	if verdict == unjudged {
-		return w.logRefusal(c, "it has to ask again", err, zap.String("from", p.from))
+	if status == undecided {
+		return w.logRefusal(c, "this node cannot check the peer's membership yet", err, zap.String("from", p.from))
 	}
-	if verdict == welcome && w.listeners[p.purpose].full() {
-		return w.logRefusal(c, "nobody accepts it", nil, zap.Stringer("purpose", p.purpose))
+	if status == statusOK && w.listeners[p.purpose].isFull() {
+		return w.logRefusal(c, "the accept queue is full or closed", nil, zap.Stringer("purpose", p.purpose))
 	}
-	_, sent := c.Write(reply{verdict, w.cfg.Cluster, w.cfg.Node}.encode())
-	if verdict != welcome {
-		return w.logRefusal(c, verdict.String(), err, zap.String("cluster", p.cluster), zap.String("from", p.from), zap.String("to", p.to))
+	_, writeErr := c.Write(reply{status, w.cfg.Cluster, w.cfg.Node}.encode())
+	if status != statusOK {
+		return w.logRefusal(c, status.String(), err, zap.String("cluster", p.cluster), zap.String("from", p.from), zap.String("to", p.to))
 	}
-	return p.purpose, sent == nil
+	return p.purpose, writeErr == nil
 }
 
-// handshakeFailure is the reason of a refusal. There are few, whatever a stranger's
-// certificate says.
+// handshakeFailure returns the reason to log for a failed TLS handshake. It is one of a few
+// fixed strings, regardless of the content of the peer's certificate.
 func handshakeFailure(err error) string {
 	const failed = "the TLS handshake failed"
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		return failed + ": a certificate is not valid now"
+		return failed + ": a certificate has expired or is not valid yet"
 	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
-		return failed + ": a certificate of another CA"
+		return failed + ": a certificate is signed by an unknown CA"
 	}
 	return failed
 }
 
-// judge compares what the dialler says with what is so. Who belongs elsewhere is
-// told so first: its node ids are not ours.
-func (w *Wire) judge(p preamble, cert *x509.Certificate) (answer, error) {
+// checkPreamble verifies the client's preamble and certificate. It checks the cluster name
+// first, because another cluster's node ids are meaningless here.
+func (w *Wire) checkPreamble(p preamble, cert *x509.Certificate) (replyStatus, error) {
 	switch {
 	case p.cluster != w.cfg.Cluster:
-		return otherCluster, nil
+		return wrongCluster, nil
 	case p.to != w.cfg.Node:
-		return otherNode, nil
+		return wrongNode, nil
 	case cert != nil:
-		if err := checkNode(cert, p.from, w.address(p.from)); err != nil {
-			return otherCertificate, err
+		if err := checkNode(cert, p.from, w.nodeAddress(p.from)); err != nil {
+			return wrongCertificate, err
 		}
 	}
 	if p.purpose != ForRaft {
-		return welcome, nil
+		return statusOK, nil
 	}
 	switch out, err := w.cfg.LeftOut(p.from); {
 	case err != nil:
-		return unjudged, err
+		return undecided, err
 	case out:
-		return leftOut, nil
+		return excludedNode, nil
 	}
-	return welcome, nil
+	return statusOK, nil
 }
 
-// logRefusal logs why a connection is refused. There is one message for each
-// reason, so that a frequent one does not hide the others. It returns what hear
-// then does.
+// logRefusal logs why a connection was refused. Each reason is a separate message, so that
+// sampling a frequent one does not hide the others. It returns the failure result of
+// acceptPreamble.
 func (w *Wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.Field) (Purpose, bool) {
-	if w.life.Err() == nil {
+	if w.ctx.Err() == nil {
 		w.refusals.Warn("refused a connection: "+reason, append(fields, zap.Stringer("remote", c.RemoteAddr()), zap.Error(err))...)
 	}
 	return 0, false
 }
 
-// Dial connects to a node for a purpose. It ends with ctx, whatever the other
-// side does, and after 10 s. The error may be ErrInsecure, ErrCertificate,
-// ErrOtherNode, ErrOtherCluster, or net.ErrClosed after Close.
+// Dial connects to a node for a purpose. It gives up when ctx is done or after 10 s, even if
+// the peer hangs. The error may be ErrInsecure, ErrCertificate, ErrOtherNode, ErrOtherCluster,
+// or net.ErrClosed after Close.
 func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, error) {
-	ctx, cancel := w.during(ctx)
+	ctx, cancel := w.newDialContext(ctx)
 	defer cancel()
 	c, err := w.connect(ctx, node, p)
 	switch {
@@ -389,12 +388,12 @@ func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, erro
 	return c, nil
 }
 
-// during returns a context for one dial, which the wire ends, too.
-func (w *Wire) during(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithTimeout(ctx, dialLimit)
+// newDialContext returns a context for one dial that is also cancelled when the wire closes.
+func (w *Wire) newDialContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	ctx, end := context.WithCancelCause(ctx)
-	forget := context.AfterFunc(w.life, func() { end(net.ErrClosed) })
-	return ctx, func() { forget(); end(nil); cancel() }
+	stop := context.AfterFunc(w.ctx, func() { end(net.ErrClosed) })
+	return ctx, func() { stop(); end(nil); cancel() }
 }
 
 func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, error) {
@@ -402,20 +401,20 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	if err != nil {
 		return nil, err
 	}
-	// The address is checked when its name is resolved, before a word is sent.
-	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkClear(resolved) }}
+	// Check the address after name resolution and before any data is sent.
+	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkPlaintext(resolved) }}
 	raw, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	c, err := w.track(raw, p)
+	c, err := w.trackConn(raw, p)
 	if err != nil {
 		return nil, err
 	}
 	interrupt := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
-	err = c.introduce(ctx, preamble{p, w.cfg.Cluster, w.cfg.Node, node}, address)
+	err = c.sendPreamble(ctx, preamble{p, w.cfg.Cluster, w.cfg.Node, node}, address)
 	if !interrupt() && err == nil {
-		err = context.Cause(ctx) // the deadline stays: the connection is of no use
+		err = context.Cause(ctx) // the expired deadline makes the connection unusable
 	}
 	if err != nil {
 		_ = c.Close()

@@ -211,7 +211,7 @@ func TestWire_LongNamesRefused(t *testing.T) {
 func TestWire_UnknownVersionAnswered(t *testing.T) {
 	_, n2 := twoWires(t, nil)
 	for _, text := range []string{"cdcd\x02R and what only version 2 knows", "cdcd\x01X\x04test"} {
-		if got := ends(t, rawConn(t, n2, text)); len(got) != 1 || answer(got[0]) != notKnown {
+		if got := ends(t, rawConn(t, n2, text)); len(got) != 1 || replyStatus(got[0]) != unsupportedProtocol {
 			t.Errorf("%q is answered %q", text, got)
 		}
 	}
@@ -339,7 +339,7 @@ func TestWire_FewWaitToBeAccepted(t *testing.T) {
 		}
 		waiting = append(waiting, c)
 	}
-	eventually(t, "the last is in the queue", n2.listeners[ForCalls].full)
+	eventually(t, "the last is in the queue", n2.listeners[ForCalls].isFull)
 	if _, err := n1.Dial(soon(t), "n2", ForCalls); !errors.Is(err, io.EOF) {
 		t.Errorf("dial: %v", err)
 	}
@@ -400,7 +400,7 @@ func TestWire_RefusalsDoNotFloodTheLog(t *testing.T) {
 	for range dials {
 		refused(t, w, "n2", ErrOtherCluster)
 	}
-	b.nodes.Store("n3", w.address("n2"))
+	b.nodes.Store("n3", w.nodeAddress("n2"))
 	w.cfg.Cluster = "test"
 	refused(t, w, "n3", ErrOtherNode)
 	eventually(t, "both reasons are logged", func() bool {
