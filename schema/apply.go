@@ -9,23 +9,23 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// ErrDDL says that a statement is not understood. [Tracker.Follow] goes on behind
-// it where that is safe.
+// ErrDDL means that a statement cannot be parsed or is unsupported. [Tracker.Follow] continues
+// after such a statement if that is safe. The text is stored in Table.Unread, so it is kept
+// stable.
 var ErrDDL = errors.New("the statement is not understood")
 
-// ErrRows says that rows changed and the binlog does not say which.
-var ErrRows = errors.New("rows were changed by a statement that is logged as text; set binlog_format=ROW")
+// ErrRows means that a statement changed rows but the binlog has no row events for it.
+var ErrRows = errors.New("rows were changed by a statement that was logged in statement format; set binlog_format=ROW")
 
-// Apply folds one statement and returns what it did to each table, in order. A
-// statement that is known to change no table gives no Change; one that is not
-// understood is an error that names the table and the kind of statement, never
-// anything else of its text, and leaves the Tracker as it was.
+// Apply applies one statement and returns its effect on each table, in order. A statement that
+// changes no table returns no Change. An unsupported statement leaves the Tracker unchanged and
+// returns an error that names the table and the kind of statement but does not quote the rest
+// of it.
 //
-// A table that is not known stays so: DDL on it gives no Change, and Resolve
-// refuses its rows.
+// An unknown table stays unknown: DDL on it returns no Change, and Resolve rejects its rows.
 func (t *Tracker) Apply(d DDL) ([]Change, error) {
-	k, tokens := read(d, t.flavor)
-	if k == noShape {
+	k, tokens := scanStatement(d, t.flavor)
+	if k == noTableChange {
 		return nil, nil
 	}
 	if k == changesRows {
@@ -34,9 +34,9 @@ func (t *Tracker) Apply(d DDL) ([]Change, error) {
 	if k == unknownKind {
 		return nil, fmt.Errorf("%w: it begins with %q", ErrDDL, firstWords(tokens))
 	}
-	changes, err := t.fold(d, k, tokens)
+	changes, err := t.applyTokens(d, k, tokens)
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w", k, subject(tokens, d.Database), err)
+		return nil, fmt.Errorf("%s %s: %w", k, subjectName(tokens, d.Database), err)
 	}
 	return changes, nil
 }
@@ -52,28 +52,28 @@ func firstWords(tokens []token) string {
 	return strings.Join(out, " ")
 }
 
-// subject is subjectOf for errors.
-func subject(tokens []token, database string) string {
+// subjectName formats the result of subjectOf for error messages.
+func subjectName(tokens []token, database string) string {
 	if id := subjectOf(tokens, database); !id.IsDatabase() {
 		return id.String()
 	}
 	return database
 }
 
-// subjectOf returns the first name behind the object of a statement, or only the
-// database where there is none.
+// subjectOf returns the first name after a statement's object keyword, such as TABLE. If there
+// is none, it returns only the database.
 func subjectOf(tokens []token, database string) ID {
 	i := 0
-	for i < len(tokens) && !tokens[i].any("TABLE", "TABLES", "ON", "DATABASE", "SCHEMA", "TRUNCATE") && !isSequence(tokens, i) {
+	for i < len(tokens) && !tokens[i].isAny("TABLE", "TABLES", "ON", "DATABASE", "SCHEMA", "TRUNCATE") && !isSequence(tokens, i) {
 		i++
 	}
-	for i++; i < len(tokens) && tokens[i].any("TABLE", "TABLES", "ON", "DATABASE", "SCHEMA", "TRUNCATE", "IF", "NOT", "EXISTS"); i++ {
+	for i++; i < len(tokens) && tokens[i].isAny("TABLE", "TABLES", "ON", "DATABASE", "SCHEMA", "TRUNCATE", "IF", "NOT", "EXISTS"); i++ {
 	}
 	return tableID(tokens[min(i, len(tokens)):], database)
 }
 
-// tableID reads the name of a table at the start of tokens, whose database is the one
-// given where it names none. Without a name it is that database.
+// tableID parses the table name at the start of tokens. An unqualified name belongs to
+// database. If there is no name, it returns the ID of database.
 func tableID(tokens []token, database string) ID {
 	if id, n := nameAt(tokens, database); n > 0 {
 		return id
@@ -81,15 +81,15 @@ func tableID(tokens []token, database string) ID {
 	return ID{Database: database}
 }
 
-// isSequence tells the word SEQUENCE where it is the object of a statement, and no
-// name.
+// isSequence reports whether tokens[i] is the keyword in CREATE or DROP SEQUENCE, as opposed to
+// an identifier.
 func isSequence(tokens []token, i int) bool {
-	return i > 0 && tokens[i].is("SEQUENCE") && tokens[i-1].any("CREATE", "REPLACE", "DROP")
+	return i > 0 && tokens[i].is("SEQUENCE") && tokens[i-1].isAny("CREATE", "REPLACE", "DROP")
 }
 
-// fold rewrites, parses and folds a statement of a kind that changes tables.
-func (t *Tracker) fold(d DDL, k kind, tokens []token) ([]Change, error) {
-	r, err := rewrite(k, tokens, d.SQLMode, t.flavor)
+// applyTokens rewrites, parses and applies a statement that changes tables.
+func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change, error) {
+	r, err := rewriteStatement(k, tokens, d.SQLMode, t.flavor)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDDL, err)
 	}
@@ -98,14 +98,14 @@ func (t *Tracker) fold(d DDL, k kind, tokens []token) ([]Change, error) {
 		return nil, err
 	}
 	f := &applier{tracker: t, ddl: d, src: r, tables: map[ID]*Table{}}
-	if err := f.statement(node); err != nil {
+	if err := f.applyStatement(node); err != nil {
 		return nil, err
 	}
 	return f.commit(), nil
 }
 
-// parse parses rewritten text. The parser's own words are left out of errors,
-// since they quote the statement; and it must not take the process down.
+// parse parses a rewritten statement and recovers from parser panics. It omits the parser's
+// error messages, because they quote the statement.
 func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
 	defer func() {
 		if recover() != nil {
@@ -114,13 +114,13 @@ func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
 	}()
 	node, err = t.parser.ParseOneStmt(text, "utf8mb4", "")
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", ErrDDL, near(text, err))
+		return nil, fmt.Errorf("%w%s", ErrDDL, errorLocation(text, err))
 	}
 	return node, nil
 }
 
-// near tells which keyword a parser error is at, where it is at one.
-func near(text string, err error) string {
+// errorLocation returns " near WORD" for a parser error at an unquoted word, and "" otherwise.
+func errorLocation(text string, err error) string {
 	var line, column int
 	if _, scanErr := fmt.Sscanf(err.Error(), "line %d column %d", &line, &column); scanErr != nil || line != 1 {
 		return ""
@@ -138,17 +138,17 @@ func near(text string, err error) string {
 	return ""
 }
 
-// applier folds one statement. It works on a copy, which commit puts in place.
+// applier applies one statement to copies of the tables. commit then stores the copies in the
+// tracker.
 type applier struct {
 	tracker *Tracker
 	ddl     DDL
 	src     *rewritten
-	tables  map[ID]*Table // changed ones; nil is gone
+	tables  map[ID]*Table // the changed tables; a nil value marks a removed table
 	changes []Change
 }
 
-// statement folds a parsed statement.
-func (f *applier) statement(node ast.StmtNode) error {
+func (f *applier) applyStatement(node ast.StmtNode) error {
 	switch s := node.(type) {
 	case *ast.CreateTableStmt:
 		return f.createTable(s)
@@ -161,14 +161,14 @@ func (f *applier) statement(node ast.StmtNode) error {
 		f.renameTables(s)
 		return nil
 	case *ast.TruncateTableStmt:
-		f.truncate(f.id(s.Table))
+		f.truncateTable(f.resolveName(s.Table))
 		return nil
 	case *ast.CreateSequenceStmt:
 		f.createSequence(s)
 		return nil
 	case *ast.DropSequenceStmt:
 		for _, n := range s.Sequences {
-			f.drop(f.id(n))
+			f.dropEntry(f.resolveName(n))
 		}
 		return nil
 	case *ast.CreateIndexStmt:
@@ -186,37 +186,38 @@ func (f *applier) statement(node ast.StmtNode) error {
 	return ErrDDL
 }
 
-// id returns the ID that a name in the statement stands for.
-func (f *applier) id(n *ast.TableName) ID { return f.meant(ID{Database: n.Schema.O, Name: n.Name.O}) }
+// resolveName returns the ID of a table name in the statement.
+func (f *applier) resolveName(n *ast.TableName) ID {
+	return f.qualifyID(ID{Database: n.Schema.O, Name: n.Name.O})
+}
 
-// meant returns the ID of a name that may lack its database.
-func (f *applier) meant(id ID) ID {
+// qualifyID adds the session's database to an unqualified ID and normalizes its case.
+func (f *applier) qualifyID(id ID) ID {
 	if id.Database == "" {
 		id.Database = f.ddl.Database
 	}
-	return f.tracker.stored(id)
+	return f.tracker.normalizeID(id)
 }
 
-// table returns the present version of a table, nil when it is not known, or a
-// sequence.
-func (f *applier) table(id ID) *Table {
-	if tb := f.entry(id); tb != nil && !tb.Sequence {
+// lookupTable returns the current version of a table, or nil if id is unknown or a sequence.
+func (f *applier) lookupTable(id ID) *Table {
+	if tb := f.lookupEntry(id); tb != nil && !tb.Sequence {
 		return tb
 	}
 	return nil
 }
 
-// entry is table for what may be a sequence, too.
-func (f *applier) entry(id ID) *Table {
+// lookupEntry is like lookupTable but also returns sequences.
+func (f *applier) lookupEntry(id ID) *Table {
 	if tb, changed := f.tables[id]; changed {
 		return tb
 	}
 	return f.tracker.tables[id]
 }
 
-// put makes tb the present version, if its table is tracked.
-func (f *applier) put(kind ChangeKind, tb *Table, previous ID) {
-	if !tb.ID.IsDatabase() && !f.tracker.tracks(tb.ID) {
+// putVersion makes tb the current version, if its table is tracked.
+func (f *applier) putVersion(kind ChangeKind, tb *Table, previous ID) {
+	if !tb.ID.IsDatabase() && !f.tracker.isTracked(tb.ID) {
 		f.tables[tb.ID] = nil
 		return
 	}
@@ -227,12 +228,12 @@ func (f *applier) put(kind ChangeKind, tb *Table, previous ID) {
 	f.changes = append(f.changes, Change{Kind: kind, ID: tb.ID, Previous: previous, Table: tb})
 }
 
-// drop forgets a table or sequence.
-func (f *applier) drop(id ID) {
-	before := f.entry(id)
+// dropEntry removes a table or sequence.
+func (f *applier) dropEntry(id ID) {
+	before := f.lookupEntry(id)
 	f.tables[id] = nil
 	switch {
-	case !f.tracker.tracks(id):
+	case !f.tracker.isTracked(id):
 	case before != nil && before.Sequence:
 		f.changes = append(f.changes, Change{Kind: SequenceChanged, ID: id, Table: &Table{ID: id, Dropped: true}})
 	default:
@@ -240,7 +241,7 @@ func (f *applier) drop(id ID) {
 	}
 }
 
-// commit puts the result in place and numbers the versions.
+// commit numbers the new versions and stores them in the tracker.
 func (f *applier) commit() []Change {
 	t := f.tracker
 	for i := range f.changes {
@@ -258,11 +259,11 @@ func (f *applier) commit() []Change {
 		if tb == nil {
 			delete(t.tables, id)
 		}
-		delete(t.unread, id)
+		delete(t.unknown, id)
 	}
 	for _, c := range f.changes {
 		if c.Kind == Lost {
-			t.unread[c.ID] = c.Table.Unread
+			t.unknown[c.ID] = c.Table.Unread
 		}
 	}
 	return f.changes

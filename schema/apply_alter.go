@@ -9,25 +9,25 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// alteration collects what an ALTER TABLE asks for. The server applies all at
-// once, so that names mean the columns as they were, and two columns may swap
-// their names. Source: MySQL sql/sql_table.cc, prepare_fields_and_keys.
+// alteration collects the clauses of an ALTER TABLE statement. The server applies them all at
+// once, so column names refer to the old definition and two columns may swap names. Source:
+// MySQL sql/sql_table.cc, prepare_fields_and_keys.
 type alteration struct {
 	f      *applier
 	before *Table
 	after  *Table
-	table  encoding // default of the new version
+	table  encoding // the default encoding of the new version
 
-	definitions []definition
-	dropped     map[string]bool    // lower case
-	renamed     map[string]string  // by lower-case old name
-	altered     map[string]*Column // of ALTER COLUMN, by lower-case name
-	keys        []Index            // declared by column attributes
+	definitions []columnDefinition
+	dropped     map[string]bool    // the dropped columns, keyed by lower-case name
+	renamed     map[string]string  // new column names, keyed by lower-case old name
+	altered     map[string]*Column // the results of ALTER COLUMN, keyed by lower-case name
+	keys        []Index            // keys declared by column attributes
 	target      ID
 }
 
-// definition is a column of ADD, CHANGE or MODIFY.
-type definition struct {
+// columnDefinition is the column in an ADD, CHANGE or MODIFY clause.
+type columnDefinition struct {
 	old    string // lower-case name of the column it replaces, "" for ADD
 	column Column
 	first  bool
@@ -35,11 +35,11 @@ type definition struct {
 }
 
 func (f *applier) alterTable(s *ast.AlterTableStmt) error {
-	id := f.id(s.Table)
-	if before := f.entry(id); before != nil && before.Sequence {
+	id := f.resolveName(s.Table)
+	if before := f.lookupEntry(id); before != nil && before.Sequence {
 		return f.alterSequence(id, s)
 	}
-	before := f.table(id)
+	before := f.lookupTable(id)
 	if before == nil {
 		f.convertPartition(id)
 		return nil
@@ -48,11 +48,11 @@ func (f *applier) alterTable(s *ast.AlterTableStmt) error {
 		f: f, before: before, after: before.clone(), target: id,
 		dropped: map[string]bool{}, renamed: map[string]string{}, altered: map[string]*Column{},
 	}
-	if err := a.encodings(); err != nil {
+	if err := a.applyEncodings(); err != nil {
 		return err
 	}
 	for _, spec := range s.Specs {
-		if err := a.spec(spec); err != nil {
+		if err := a.recordSpec(spec); err != nil {
 			return err
 		}
 	}
@@ -61,89 +61,90 @@ func (f *applier) alterTable(s *ast.AlterTableStmt) error {
 	}
 	switch {
 	case f.src.sequence:
-		f.drop(id)
+		f.dropEntry(id)
 		f.makeSequence(a.target)
 	case a.target != id:
-		f.rename(id, a.target, a.after)
+		f.renameEntry(id, a.target, a.after)
 	default:
-		f.put(Altered, a.after, ID{})
+		f.putVersion(Altered, a.after, ID{})
 	}
 	f.convertPartition(id)
 	return nil
 }
 
-// convertPartition follows a partition that became a table, which looks like the one
-// that it was of, and a table that became a partition.
+// convertPartition applies CONVERT PARTITION, which creates a table with the definition of the
+// partitioned table, and CONVERT TABLE, which removes the converted table.
 func (f *applier) convertPartition(id ID) {
-	if !f.src.made.IsDatabase() {
-		f.createLike(f.meant(f.src.made), f.entry(id))
+	if !f.src.toTable.IsDatabase() {
+		f.createLike(f.qualifyID(f.src.toTable), f.lookupEntry(id))
 	}
-	if !f.src.taken.IsDatabase() {
-		f.drop(f.meant(f.src.taken))
+	if !f.src.fromTable.IsDatabase() {
+		f.dropEntry(f.qualifyID(f.src.fromTable))
 	}
 }
 
-// encodings finds the default of the new version, and converts the columns that
-// were there before.
-func (a *alteration) encodings() error {
-	database := a.f.namedDefault(a.f.databaseEncoding(a.before.ID.Database))
+// applyEncodings determines the new default encoding and applies CONVERT TO CHARACTER SET to
+// the existing columns.
+func (a *alteration) applyEncodings() error {
+	database := a.f.explicitDefault(a.f.databaseEncoding(a.before.ID.Database))
 	e, err := a.f.src.charset.resolve(encoding{a.before.Charset, a.before.Collation}, database)
 	options := e
 	if err == nil && a.f.src.convert != nil {
 		if e, err = a.f.src.convert.resolve(e, a.f.convertDefault(database)); err == nil {
 			for i := range a.after.Columns {
-				a.f.convert(&a.after.Columns[i], e)
+				a.f.convertColumn(&a.after.Columns[i], e)
 			}
 		}
 	}
 	a.table, a.after.Charset, a.after.Collation = e, e.charset, e.collation
-	if a.f.tracker.flavor == FlavorMariaDB && a.f.src.charset != (charsetClause{}) { // beside CONVERT
+	if a.f.tracker.flavor == FlavorMariaDB && a.f.src.charset != (charsetClause{}) { // the table option overrides CONVERT
 		a.after.Charset, a.after.Collation = options.charset, options.collation
 	}
 	return err
 }
 
-// spec notes one change.
-func (a *alteration) spec(s *ast.AlterTableSpec) error {
+// recordSpec records one ALTER TABLE clause.
+func (a *alteration) recordSpec(s *ast.AlterTableSpec) error {
 	switch s.Tp {
 	case ast.AlterTableAddColumns:
 		return a.addColumns(s)
 	case ast.AlterTableModifyColumn:
-		return a.define(s, s.NewColumns[0].Name)
+		return a.redefineColumn(s, s.NewColumns[0].Name)
 	case ast.AlterTableChangeColumn:
-		return a.define(s, s.OldColumnName)
+		return a.redefineColumn(s, s.OldColumnName)
 	case ast.AlterTableDropColumn:
 		return a.dropColumn(s)
 	case ast.AlterTableRenameColumn:
-		if a.lacks(s.OldColumnName) {
+		if a.isMissingOptional(s.OldColumnName) {
 			return nil
 		}
-		a.renamed[lower(s.OldColumnName)] = s.NewColumnName.Name.O
-		return a.known(s.OldColumnName)
+		a.renamed[lowerName(s.OldColumnName)] = s.NewColumnName.Name.O
+		return a.checkColumn(s.OldColumnName)
 	case ast.AlterTableAlterColumn:
 		return a.alterColumn(s.NewColumns[0])
 	case ast.AlterTableRenameTable:
-		a.target = a.f.id(s.NewTable)
+		a.target = a.f.resolveName(s.NewTable)
 		return nil
 	default:
-		return a.keySpec(s)
+		return a.applyKeySpec(s)
 	}
 }
 
-// keySpec notes a change of keys, or of nothing that counts.
-func (a *alteration) keySpec(s *ast.AlterTableSpec) error {
+// applyKeySpec handles a clause that changes keys or table options, or that has no effect on
+// the definition.
+func (a *alteration) applyKeySpec(s *ast.AlterTableSpec) error {
 	switch s.Tp {
 	case ast.AlterTableDropPrimaryKey:
 		return a.after.dropIndex(primary, s.IfExists)
 	case ast.AlterTableDropIndex:
 		return a.after.dropIndex(s.Name, s.IfExists)
-	case ast.AlterTableDropCheck: // DROP CONSTRAINT, of any kind
+	case ast.AlterTableDropCheck: // DROP CONSTRAINT, for any type of constraint
 		a.after.dropUnique(s.Constraint.Name)
 	case ast.AlterTableRenameIndex:
 		return a.renameIndex(s.FromKey.O, s.ToKey.O)
 	case ast.AlterTableOption:
 		for _, o := range s.Options {
-			a.after.option(o)
+			a.after.applyOption(o)
 		}
 	default:
 		if !changesNothing(s.Tp) {
@@ -153,7 +154,7 @@ func (a *alteration) keySpec(s *ast.AlterTableSpec) error {
 	return nil
 }
 
-// changesNothing lists the changes that leave columns and keys as they are.
+// changesNothing reports whether a clause leaves columns and keys unchanged.
 func changesNothing(tp ast.AlterTableType) bool {
 	switch tp {
 	case ast.AlterTableDropForeignKey, ast.AlterTableLock, ast.AlterTableAlgorithm, ast.AlterTableForce,
@@ -173,34 +174,34 @@ func (a *alteration) addColumns(s *ast.AlterTableSpec) error {
 		if s.IfNotExists && a.before.Column(def.Name.Name.O) >= 0 {
 			continue
 		}
-		if err := a.definition("", def, s.Position); err != nil {
+		if err := a.addDefinition("", def, s.Position); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// define notes a CHANGE or MODIFY of the column old.
-func (a *alteration) define(s *ast.AlterTableSpec, old *ast.ColumnName) error {
-	if err := a.known(old); err != nil {
+// redefineColumn records a CHANGE or MODIFY of the column old.
+func (a *alteration) redefineColumn(s *ast.AlterTableSpec, old *ast.ColumnName) error {
+	if err := a.checkColumn(old); err != nil {
 		if s.IfExists {
 			return nil
 		}
 		return err
 	}
-	return a.definition(lower(old), s.NewColumns[0], s.Position)
+	return a.addDefinition(lowerName(old), s.NewColumns[0], s.Position)
 }
 
-func (a *alteration) definition(old string, def *ast.ColumnDef, at *ast.ColumnPosition) error {
-	c, keys, err := a.f.column(def, a.table)
+func (a *alteration) addDefinition(old string, def *ast.ColumnDef, at *ast.ColumnPosition) error {
+	c, keys, err := a.f.buildColumn(def, a.table)
 	if i := a.before.Column(old); i >= 0 && !c.Commented() {
-		before := a.before.Columns[i] // whose comment Debezium keeps, and the server does not
+		before := a.before.Columns[i] // Debezium keeps the old comment, although the server does not
 		c.Comment, c.EmptyComment = before.Comment, before.EmptyComment
 	}
 	if a.f.src.convert != nil {
-		a.f.convert(&c, a.table) // whatever the definition says
+		a.f.convertColumn(&c, a.table) // CONVERT overrides the column's own character set
 	}
-	d := definition{old: old, column: c}
+	d := columnDefinition{old: old, column: c}
 	switch {
 	case at == nil:
 	case at.Tp == ast.ColumnPositionFirst:
@@ -214,28 +215,28 @@ func (a *alteration) definition(old string, def *ast.ColumnDef, at *ast.ColumnPo
 }
 
 func (a *alteration) dropColumn(s *ast.AlterTableSpec) error {
-	if err := a.known(s.OldColumnName); err != nil {
+	if err := a.checkColumn(s.OldColumnName); err != nil {
 		if s.IfExists {
 			return nil
 		}
 		return err
 	}
-	a.dropped[lower(s.OldColumnName)] = true
+	a.dropped[lowerName(s.OldColumnName)] = true
 	return nil
 }
 
-// alterColumn notes ALTER COLUMN SET DEFAULT, DROP DEFAULT or SET VISIBLE.
+// alterColumn records ALTER COLUMN SET DEFAULT, DROP DEFAULT or SET VISIBLE.
 func (a *alteration) alterColumn(def *ast.ColumnDef) error {
-	if a.lacks(def.Name) {
+	if a.isMissingOptional(def.Name) {
 		return nil
 	}
-	if err := a.known(def.Name); err != nil {
+	if err := a.checkColumn(def.Name); err != nil {
 		return err
 	}
-	c := a.altered[lower(def.Name)]
+	c := a.altered[lowerName(def.Name)]
 	if c == nil {
 		c = new(a.after.Columns[a.before.Column(def.Name.Name.O)])
-		a.altered[lower(def.Name)] = c
+		a.altered[lowerName(def.Name)] = c
 	}
 	if len(def.Options) == 0 {
 		c.Default = Default{}
@@ -253,22 +254,21 @@ func (a *alteration) alterColumn(def *ast.ColumnDef) error {
 	return nil
 }
 
-// known checks that the table has a column.
-func (a *alteration) known(name *ast.ColumnName) error {
+// checkColumn returns an error if the table has no such column.
+func (a *alteration) checkColumn(name *ast.ColumnName) error {
 	if a.before.Column(name.Name.O) < 0 {
 		return fmt.Errorf("column %s is not known", name.Name.O)
 	}
 	return nil
 }
 
-// lacks reports whether the table has no column that the statement names behind IF
-// EXISTS.
-func (a *alteration) lacks(name *ast.ColumnName) bool {
+// isMissingOptional reports whether a column that is named with IF EXISTS does not exist.
+func (a *alteration) isMissingOptional(name *ast.ColumnName) bool {
 	return a.before.Column(name.Name.O) < 0 && a.f.src.isOptional(name.Name.O)
 }
 
 func (a *alteration) renameIndex(from, to string) error {
-	i := a.after.index(from)
+	i := a.after.findIndex(from)
 	if i < 0 && a.f.src.isOptional(from) {
 		return nil
 	}
@@ -279,58 +279,58 @@ func (a *alteration) renameIndex(from, to string) error {
 	return nil
 }
 
-func lower(n *ast.ColumnName) string { return strings.ToLower(n.Name.O) }
+func lowerName(n *ast.ColumnName) string { return strings.ToLower(n.Name.O) }
 
 // apply builds the new version.
 func (a *alteration) apply() error {
-	places := a.kept()
+	slots := a.retainedColumns()
 	for _, d := range a.definitions {
 		var err error
-		if places, err = d.place(places); err != nil {
+		if slots, err = d.insertInto(slots); err != nil {
 			return err
 		}
 	}
-	a.keepInFront(places)
+	a.keepRowIDFirst(slots)
 	a.after.dropPeriods(a.f.src.droppedPeriods)
-	a.reindex(places)
+	a.updateIndexes(slots)
 	a.after.Columns = nil
-	for i := range places {
-		a.after.Columns = append(a.after.Columns, places[i].column)
+	for i := range slots {
+		a.after.Columns = append(a.after.Columns, slots[i].column)
 	}
 	a.after.Columns = append(a.after.Columns, a.rowTimes()...)
 	a.after.Indexes = append(a.after.Indexes, a.keys...)
-	if err := a.after.declare(a.f.src, a.before); err != nil {
+	if err := a.after.addDeclaredIndexes(a.f.src, a.before); err != nil {
 		return err
 	}
-	a.f.endKeys(a.after)
-	if name, ok := a.duplicate(); ok {
+	a.f.appendRowEndToKeys(a.after)
+	if name, ok := a.findDuplicate(); ok {
 		return fmt.Errorf("column %s is known already", name)
 	}
-	return a.after.finish()
+	return a.after.finishIndexes()
 }
 
-// place is a column of the new version.
-type place struct {
+// columnSlot is a column of the new version, with its previous name.
+type columnSlot struct {
 	column Column
-	old    string // lower-case name that it had, of those that CHANGE, MODIFY or RENAME name
+	old    string // the old name in lower case; set only by CHANGE, MODIFY and RENAME
 }
 
-// kept returns the columns that were there before, changed. Those that move are
-// in their old places still, where others may be put behind them.
-func (a *alteration) kept() []place {
-	var out []place
+// retainedColumns returns the existing columns with their changes applied. Columns that will
+// move are still in their old positions, where an AFTER clause may refer to them.
+func (a *alteration) retainedColumns() []columnSlot {
+	var out []columnSlot
 	for i, c := range a.after.Columns {
 		name := strings.ToLower(a.before.Columns[i].Name)
 		if c.Implicit {
 			continue
 		}
 		if a.dropped[name] {
-			if c, ok := a.undeclared(i); ok {
-				out = append(out, place{column: c})
+			if c, ok := a.implicitReplacement(i); ok {
+				out = append(out, columnSlot{column: c})
 			}
 			continue
 		}
-		d := slices.IndexFunc(a.definitions, func(d definition) bool { return d.old == name })
+		d := slices.IndexFunc(a.definitions, func(d columnDefinition) bool { return d.old == name })
 		old := ""
 		switch {
 		case d >= 0:
@@ -341,54 +341,54 @@ func (a *alteration) kept() []place {
 		if to, ok := a.renamed[name]; ok {
 			c.Name, old = to, name
 		}
-		out = append(out, place{c, old})
+		out = append(out, columnSlot{c, old})
 	}
 	return out
 }
 
-// place puts a column that is new or moves into its place.
-func (d *definition) place(places []place) ([]place, error) {
-	p := place{d.column, d.old}
+// insertInto inserts a new or moved column at its position.
+func (d *columnDefinition) insertInto(slots []columnSlot) ([]columnSlot, error) {
+	p := columnSlot{d.column, d.old}
 	if d.first || d.after != "" {
-		places = slices.DeleteFunc(places, func(p place) bool { return d.old != "" && p.old == d.old })
+		slots = slices.DeleteFunc(slots, func(p columnSlot) bool { return d.old != "" && p.old == d.old })
 	}
 	switch {
 	case d.first:
-		return slices.Insert(places, 0, p), nil
+		return slices.Insert(slots, 0, p), nil
 	case d.after != "":
-		i := slices.IndexFunc(places, func(p place) bool { return equalFold(p.column.Name, d.after) })
+		i := slices.IndexFunc(slots, func(p columnSlot) bool { return equalFold(p.column.Name, d.after) })
 		if i < 0 {
 			return nil, fmt.Errorf("column %s is not known", d.after)
 		}
-		return slices.Insert(places, i+1, p), nil
+		return slices.Insert(slots, i+1, p), nil
 	case d.old == "":
-		return append(places, p), nil
+		return append(slots, p), nil
 	}
-	return places, nil
+	return slots, nil
 }
 
-// keepInFront moves the primary key that MySQL generates by itself back to where
-// it stays, whatever is added FIRST. Source: MySQL sql/sql_gipk.cc.
-func (a *alteration) keepInFront(places []place) {
+// keepRowIDFirst moves MySQL's generated invisible primary key back to the first position,
+// where it stays even if a column is added FIRST. Source: MySQL sql/sql_gipk.cc.
+func (a *alteration) keepRowIDFirst(slots []columnSlot) {
 	generated := func(c *Column) bool { return equalFold(c.Name, "my_row_id") && c.Invisible && c.AutoIncrement }
 	if a.f.tracker.flavor == FlavorMariaDB || len(a.before.Columns) == 0 || !generated(&a.before.Columns[0]) {
 		return
 	}
-	if i := slices.IndexFunc(places, func(p place) bool { return generated(&p.column) }); i > 0 {
-		p := places[i]
-		copy(places[1:], places[:i])
-		places[0] = p
+	if i := slices.IndexFunc(slots, func(p columnSlot) bool { return generated(&p.column) }); i > 0 {
+		p := slots[i]
+		copy(slots[1:], slots[:i])
+		slots[0] = p
 	}
 }
 
-// reindex makes the indexes that were there before follow their columns. An
-// index all of whose columns are gone is gone.
-func (a *alteration) reindex(places []place) {
+// updateIndexes updates the existing indexes for renamed and dropped columns. It drops an index
+// that has no columns left.
+func (a *alteration) updateIndexes(slots []columnSlot) {
 	for i := range a.after.Indexes {
 		ix := &a.after.Indexes[i]
 		names := ix.Columns[:0]
 		for _, name := range ix.Columns {
-			if to, ok := follow(places, name); ok {
+			if to, ok := mapKeyPart(slots, name); ok {
 				names = append(names, to)
 			}
 		}
@@ -397,13 +397,13 @@ func (a *alteration) reindex(places []place) {
 	a.after.Indexes = slices.DeleteFunc(a.after.Indexes, func(ix Index) bool { return len(ix.Columns) == 0 && !ix.Expression })
 }
 
-// follow returns the name of the column that a key part goes on with: the first
-// one that had its name, or has it without a word of another. So a part stays on
-// its name where DROP and ADD put another column there. Source: MySQL
+// mapKeyPart returns the new column name for a key part. It selects the first column whose old
+// name matches or, if it has no old name, whose current name matches. A key part therefore
+// survives if its column is dropped and added again in one statement. Source: MySQL
 // sql/sql_table.cc, prepare_fields_and_keys.
-func follow(places []place, name string) (string, bool) {
-	for i := range places {
-		p := &places[i]
+func mapKeyPart(slots []columnSlot, name string) (string, bool) {
+	for i := range slots {
+		p := &slots[i]
 		if equalFold(cmp.Or(p.old, p.column.Name), name) {
 			return p.column.Name, true
 		}
@@ -411,8 +411,8 @@ func follow(places []place, name string) (string, bool) {
 	return "", false
 }
 
-// duplicate returns a name that two columns have.
-func (a *alteration) duplicate() (string, bool) {
+// findDuplicate returns a column name that occurs twice, if there is one.
+func (a *alteration) findDuplicate() (string, bool) {
 	seen := map[string]bool{}
 	for _, c := range a.after.Columns {
 		name := strings.ToLower(c.Name)

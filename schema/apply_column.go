@@ -6,10 +6,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// column folds a column definition of a table with the default encoding given,
-// and returns the keys that its attributes declare.
-func (f *applier) column(def *ast.ColumnDef, table encoding) (Column, []Index, error) {
-	n, err := f.definition(def)
+// buildColumn converts a column definition, given the table's default encoding. It also returns
+// the keys that the column's attributes declare.
+func (f *applier) buildColumn(def *ast.ColumnDef, table encoding) (Column, []Index, error) {
+	n, err := f.findNote(def)
 	if err != nil {
 		return Column{}, nil, err
 	}
@@ -18,7 +18,7 @@ func (f *applier) column(def *ast.ColumnDef, table encoding) (Column, []Index, e
 	c.Nullable = !n.serial && !n.rowTime && (c.Type != TypeTimestamp || !f.ddl.ImplicitTimestamps || n.nullWritten)
 	var keys []Index
 	for _, o := range def.Options {
-		key, err := c.option(o)
+		key, err := c.applyOption(o)
 		if err != nil {
 			return c, nil, err
 		}
@@ -27,17 +27,17 @@ func (f *applier) column(def *ast.ColumnDef, table encoding) (Column, []Index, e
 		}
 	}
 	if c.Generated && !n.rowTime && f.tracker.flavor == FlavorMariaDB {
-		c.Nullable = true // it has no others
+		c.Nullable = true // MariaDB's generated columns are always nullable
 	}
-	if err := c.encode(&n.charset, table); err != nil {
+	if err := c.resolveEncoding(&n.charset, table); err != nil {
 		return c, nil, fmt.Errorf("column %s: %w", c.Name, err)
 	}
 	c.Default = f.defaultOf(&c, n)
 	return c, keys, nil
 }
 
-// definition returns the note of a column definition.
-func (f *applier) definition(def *ast.ColumnDef) (*note, error) {
+// findNote returns the columnNote that the rewriter extracted from a column definition.
+func (f *applier) findNote(def *ast.ColumnDef) (*columnNote, error) {
 	for _, o := range def.Options {
 		if n, ok := f.noteOf(o.Tp == ast.ColumnOptionComment, o.Expr); ok {
 			return n, nil
@@ -46,24 +46,25 @@ func (f *applier) definition(def *ast.ColumnDef) (*note, error) {
 	return nil, fmt.Errorf("%w: column %s", ErrDDL, def.Name.Name.O)
 }
 
-// noteOf returns the note that a literal names.
-func (f *applier) noteOf(is bool, e ast.ExprNode) (*note, bool) {
-	if !is {
+// noteOf returns the columnNote that the literal e refers to. It returns false if applies is
+// false.
+func (f *applier) noteOf(applies bool, e ast.ExprNode) (*columnNote, bool) {
+	if !applies {
 		return nil, false
 	}
-	return f.src.noted(literal(e))
+	return f.src.lookupNote(stringLiteral(e))
 }
 
-// literal returns the value of a character literal, "" for anything else.
-func literal(e ast.ExprNode) string {
+// stringLiteral returns the value of a string literal, or "" for any other expression.
+func stringLiteral(e ast.ExprNode) string {
 	if v, ok := e.(ast.ValueExpr); ok {
 		return v.GetString()
 	}
 	return ""
 }
 
-// option applies an attribute and returns the key that it declares.
-func (c *Column) option(o *ast.ColumnOption) (*Index, error) {
+// applyOption applies a column attribute and returns the key that it declares, if any.
+func (c *Column) applyOption(o *ast.ColumnOption) (*Index, error) {
 	switch o.Tp {
 	case ast.ColumnOptionPrimaryKey:
 		return &Index{Name: primary, Unique: true, Columns: []string{c.Name}}, nil
@@ -77,7 +78,7 @@ func (c *Column) option(o *ast.ColumnOption) (*Index, error) {
 		c.AutoIncrement, c.Nullable = true, false
 	case ast.ColumnOptionGenerated:
 		c.Generated = true
-	case ast.ColumnOptionComment: // names the note
+	case ast.ColumnOptionComment: // contains only the reference to the columnNote
 	case ast.ColumnOptionReference:
 		return &Index{Columns: []string{c.Name}, Foreign: true}, nil
 	case ast.ColumnOptionCheck, ast.ColumnOptionColumnFormat, ast.ColumnOptionStorage,
@@ -88,8 +89,9 @@ func (c *Column) option(o *ast.ColumnOption) (*Index, error) {
 	return nil, nil
 }
 
-// encode resolves the character set.
-func (c *Column) encode(written *charsetClause, table encoding) error {
+// resolveEncoding sets the character set and collation from the column's clause or the table's
+// default.
+func (c *Column) resolveEncoding(written *charsetClause, table encoding) error {
 	if !c.Type.isCharacter() {
 		return nil
 	}
@@ -100,9 +102,9 @@ func (c *Column) encode(written *charsetClause, table encoding) error {
 	return err
 }
 
-// convert does to a column what CONVERT TO CHARACTER SET does. MariaDB's JSON is a
-// text like others to it.
-func (f *applier) convert(c *Column, e encoding) {
+// convertColumn applies CONVERT TO CHARACTER SET to a column. MariaDB converts JSON like any
+// other text type.
+func (f *applier) convertColumn(c *Column, e encoding) {
 	switch {
 	case f.tracker.flavor != FlavorMariaDB || c.Type != TypeJSON:
 		c.setEncoding(e)
@@ -113,13 +115,13 @@ func (f *applier) convert(c *Column, e encoding) {
 	}
 }
 
-// setEncoding gives a column with a character set another one.
+// setEncoding sets the encoding of a character column. It ignores other types.
 func (c *Column) setEncoding(e encoding) {
 	if !c.Type.isCharacter() {
 		return
 	}
 	if e.charset == "binary" {
-		c.Type = c.Type.binary()
+		c.Type = c.Type.binaryType()
 	}
 	c.Charset, c.Collation = "", ""
 	if c.Type.isCharacter() {

@@ -9,51 +9,51 @@ import (
 )
 
 func (f *applier) createSequence(s *ast.CreateSequenceStmt) {
-	id := f.id(s.Name)
+	id := f.resolveName(s.Name)
 	switch {
 	case f.ddl.Failed && f.src.replace:
-		f.drop(id)
-	case f.ddl.Failed, s.IfNotExists && f.entry(id) != nil:
+		f.dropEntry(id)
+	case f.ddl.Failed, s.IfNotExists && f.lookupEntry(id) != nil:
 	default:
 		f.makeSequence(id)
 	}
 }
 
-// makeSequence makes a name a sequence's, whatever had it before.
+// makeSequence records id as a sequence, replacing any table of that name.
 func (f *applier) makeSequence(id ID) {
-	if f.table(id) != nil {
-		f.drop(id)
+	if f.lookupTable(id) != nil {
+		f.dropEntry(id)
 	}
-	f.put(SequenceChanged, &Table{ID: id, Sequence: true}, ID{})
+	f.putVersion(SequenceChanged, &Table{ID: id, Sequence: true}, ID{})
 }
 
-// alterSequence follows an ALTER TABLE of a sequence to its new name. One that
-// becomes a table is not known: what columns it has the version does not say.
+// alterSequence applies an ALTER TABLE that renames a sequence. Converting a sequence to a
+// table is unsupported, because a sequence's columns are not tracked.
 func (f *applier) alterSequence(id ID, s *ast.AlterTableStmt) error {
-	if f.src.plain {
+	if f.src.notSequence {
 		return fmt.Errorf("%w: a sequence becomes a table", ErrDDL)
 	}
 	for _, spec := range s.Specs {
 		if spec.Tp == ast.AlterTableRenameTable {
-			f.rename(id, f.id(spec.NewTable), f.entry(id).clone())
+			f.renameEntry(id, f.resolveName(spec.NewTable), f.lookupEntry(id).clone())
 		}
 	}
 	return nil
 }
 
-// sequenceColumns are the columns of every sequence's rows.
+// sequenceColumns lists the columns that every MariaDB sequence has.
 var sequenceColumns = []string{
 	"next_not_cached_value", "minimum_value", "maximum_value", "start_value", "increment",
 	"cache_size", "cycle_option", "cycle_count",
 }
 
-// checkSequence compares rows with those of a sequence.
+// checkSequence checks that a TABLE_MAP event has the columns of a sequence.
 func checkSequence(m *TableMap) error {
 	switch {
 	case len(m.Columns) != len(sequenceColumns):
-		return fmt.Errorf("%d columns, and a sequence has %d", len(m.Columns), len(sequenceColumns))
+		return fmt.Errorf("the column count is %d in the binlog, but a sequence has %d columns", len(m.Columns), len(sequenceColumns))
 	case m.IsFull() && !slices.Equal(m.Meta.Names, sequenceColumns):
-		return errors.New("the columns are not those of a sequence")
+		return errors.New("the column names in the binlog do not match those of a sequence")
 	}
 	return nil
 }

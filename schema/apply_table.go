@@ -8,77 +8,77 @@ import (
 )
 
 func (f *applier) createTable(s *ast.CreateTableStmt) error {
-	id := f.id(s.Table)
+	id := f.resolveName(s.Table)
 	if f.ddl.Failed {
 		if f.src.replace && s.TemporaryKeyword == ast.TemporaryNone {
-			f.drop(id)
+			f.dropEntry(id)
 		}
 		return nil
 	}
 	switch {
-	case s.TemporaryKeyword != ast.TemporaryNone, s.IfNotExists && f.entry(id) != nil:
+	case s.TemporaryKeyword != ast.TemporaryNone, s.IfNotExists && f.lookupEntry(id) != nil:
 		return nil
 	case s.Select != nil:
 		return fmt.Errorf("%w: CREATE TABLE ... SELECT outside of row format", ErrDDL)
 	case s.ReferTable != nil:
-		f.createLike(id, f.entry(f.id(s.ReferTable)))
+		f.createLike(id, f.lookupEntry(f.resolveName(s.ReferTable)))
 		return nil
 	case f.src.sequence:
 		f.makeSequence(id)
 		return nil
 	}
-	tb, err := f.define(id, s)
+	tb, err := f.buildTable(id, s)
 	if err != nil {
 		return err
 	}
-	f.put(Created, tb, ID{})
+	f.putVersion(Created, tb, ID{})
 	return nil
 }
 
-// createLike copies a table. A copy of an unknown one is unknown.
+// createLike applies CREATE TABLE ... LIKE. If the source table is unknown, so is the new one.
 func (f *applier) createLike(id ID, source *Table) {
 	if source == nil {
 		f.tables[id] = nil
 		return
 	}
 	tb := source.clone()
-	tb.ID, tb.Comment = id, "" // Debezium copies no comment
-	f.put(Created, tb, ID{})
+	tb.ID, tb.Comment = id, "" // Debezium does not copy the table comment
+	f.putVersion(Created, tb, ID{})
 }
 
-// define builds a table from its columns and constraints.
-func (f *applier) define(id ID, s *ast.CreateTableStmt) (*Table, error) {
+// buildTable builds a table from its columns and constraints.
+func (f *applier) buildTable(id ID, s *ast.CreateTableStmt) (*Table, error) {
 	database := f.databaseEncoding(id.Database)
-	e, err := f.src.charset.resolve(database, f.namedDefault(database))
+	e, err := f.src.charset.resolve(database, f.explicitDefault(database))
 	if err != nil {
 		return nil, err
 	}
 	tb := &Table{ID: id, Charset: e.charset, Collation: e.collation, Engine: f.tracker.engine}
 	tb.Columns = make([]Column, 0, len(s.Cols))
 	for _, def := range s.Cols {
-		c, keys, err := f.column(def, e)
+		c, keys, err := f.buildColumn(def, e)
 		if err != nil {
 			return nil, err
 		}
 		tb.Columns = append(tb.Columns, c)
 		tb.Indexes = append(tb.Indexes, keys...)
 	}
-	if err := tb.declare(f.src, nil); err != nil {
+	if err := tb.addDeclaredIndexes(f.src, nil); err != nil {
 		return nil, err
 	}
 	for _, o := range s.Options {
-		tb.option(o)
+		tb.applyOption(o)
 	}
 	if f.src.versioned && !f.src.period {
 		tb.Columns = append(tb.Columns, rowTimes()...)
 	}
-	f.endKeys(tb)
+	f.appendRowEndToKeys(tb)
 	tb.Share()
-	return tb, tb.finish()
+	return tb, tb.finishIndexes()
 }
 
-// option applies a table option.
-func (t *Table) option(o *ast.TableOption) {
+// applyOption applies a table option.
+func (t *Table) applyOption(o *ast.TableOption) {
 	switch o.Tp {
 	case ast.TableOptionComment:
 		t.Comment = o.StrValue
@@ -87,7 +87,7 @@ func (t *Table) option(o *ast.TableOption) {
 	}
 }
 
-// clone returns a deep enough copy: everything that folding changes.
+// clone copies the table and every slice that applying DDL modifies.
 func (t *Table) clone() *Table {
 	c := *t
 	c.Columns = slices.Clone(t.Columns)
@@ -104,39 +104,39 @@ func (f *applier) dropTables(s *ast.DropTableStmt) {
 		return
 	}
 	for _, n := range s.Tables {
-		f.drop(f.id(n))
+		f.dropEntry(f.resolveName(n))
 	}
 }
 
 func (f *applier) renameTables(s *ast.RenameTableStmt) {
 	for _, r := range s.TableToTables {
-		from, to := f.id(r.OldTable), f.id(r.NewTable)
-		switch tb := f.entry(from); {
+		from, to := f.resolveName(r.OldTable), f.resolveName(r.NewTable)
+		switch tb := f.lookupEntry(from); {
 		case tb != nil:
-			f.rename(from, to, tb.clone())
-		case f.src.ifExists && f.entry(to) != nil: // which is there still: there was none to rename
+			f.renameEntry(from, to, tb.clone())
+		case f.src.ifExists && f.lookupEntry(to) != nil: // the target still exists, so IF EXISTS skipped this rename
 		default:
 			f.tables[to] = nil
 		}
 	}
 }
 
-// rename moves a table to a new name, from where it may leave what is tracked.
-func (f *applier) rename(from, to ID, tb *Table) {
-	if !f.tracker.tracks(to) {
-		f.drop(from)
+// renameEntry renames a table or sequence. It drops it if the new name is not tracked.
+func (f *applier) renameEntry(from, to ID, tb *Table) {
+	if !f.tracker.isTracked(to) {
+		f.dropEntry(from)
 		return
 	}
 	if tb.Sequence {
-		f.drop(from)
+		f.dropEntry(from)
 	}
 	f.tables[from] = nil
 	tb.ID = to
-	f.put(Renamed, tb, from)
+	f.putVersion(Renamed, tb, from)
 }
 
-func (f *applier) truncate(id ID) {
-	if tb := f.table(id); tb != nil {
+func (f *applier) truncateTable(id ID) {
+	if tb := f.lookupTable(id); tb != nil {
 		f.changes = append(f.changes, Change{Kind: Truncated, ID: id, Table: tb})
 	}
 }

@@ -1,6 +1,6 @@
 package schema
 
-// ChangeKind is what a statement did to one table.
+// ChangeKind identifies the effect of a statement on one table.
 type ChangeKind uint8
 
 // The kinds of change.
@@ -8,18 +8,17 @@ const (
 	Created ChangeKind = iota + 1
 	Altered
 	Dropped
-	Renamed // Previous holds the old name; Table the new version
+	Renamed // Previous is the old name and Table is the new version
 	Truncated
-	// DatabaseChanged tells that a database's default charset changed, or that
-	// the database came or went. ID.Name is empty. It matters only to what is
-	// stored: the default is needed again after a restart.
+	// DatabaseChanged means that a database was created or dropped, or that its default charset
+	// changed. ID.Name is empty. The change only needs to be stored, so that the default is
+	// available after a restart.
 	DatabaseChanged
-	// Lost tells that the table is there and what it looks like is not known: a
-	// statement that may have changed it was not understood. Table is the version
-	// that says so.
+	// Lost means that the table's definition is now unknown, because an unsupported statement
+	// may have changed it. Table is a marker version that records this.
 	Lost
-	// SequenceChanged tells that a sequence came or went, which is no table. Table
-	// is the version that says so. It matters only to what is stored.
+	// SequenceChanged means that a sequence was created or dropped. Table is a marker version
+	// that records this. The change only needs to be stored.
 	SequenceChanged
 )
 
@@ -27,14 +26,13 @@ const (
 type Change struct {
 	Kind     ChangeKind
 	ID       ID
-	Previous ID     // Renamed only
+	Previous ID     // the old name; set only for Renamed
 	Table    *Table // nil for Dropped
 	Version  Version
 }
 
-// Stored returns the versions that must be kept so that [Tracker.Restore] comes
-// to the state after the change: the new one, and where a table is gone under
-// its old name, one that says so.
+// Stored returns the versions that [Tracker.Restore] needs to reproduce the change: the new
+// version, and a Dropped marker if the old name no longer exists.
 func (c Change) Stored() []*Table {
 	switch c.Kind {
 	case Truncated:
@@ -48,7 +46,7 @@ func (c Change) Stored() []*Table {
 	return []*Table{c.Table}
 }
 
-// DDL is a statement as the binlog carries it.
+// DDL is a statement from the binlog, with its session context.
 type DDL struct {
 	Database  string // default database of the session
 	Statement string
@@ -56,23 +54,22 @@ type DDL struct {
 	// ServerCharset is the name of the collation_server or charset_server id in
 	// the query event, "" when it carries none.
 	ServerCharset string
-	// Literals encodes what a binary column gets from a text literal; nil for UTF-8.
+	// Literals encodes string defaults of binary columns. If it is nil, UTF-8 is used.
 	Literals Encoder
-	// ImplicitTimestamps tells that explicit_defaults_for_timestamp was off: a
-	// TIMESTAMP column is NOT NULL unless NULL is written. SHOW CREATE TABLE is
-	// explicit whatever the setting.
+	// ImplicitTimestamps means that explicit_defaults_for_timestamp was off, so a TIMESTAMP
+	// column is NOT NULL unless it is declared NULL. SHOW CREATE TABLE is explicit regardless
+	// of the setting.
 	ImplicitTimestamps bool
-	// Failed tells that the server logged the statement with an error. It does so
-	// where a part of it happened: of MariaDB's CREATE OR REPLACE TABLE, that the
-	// old table is gone.
+	// Failed means that the server logged the statement with an error, which it does if the
+	// statement partly took effect. A failed CREATE OR REPLACE TABLE on MariaDB has dropped the
+	// old table.
 	Failed bool
-	// Doubt says why the table that the statement names may be a temporary one of its
-	// session; "" for no doubt.
+	// Doubt is the reason why the named table may be a temporary table, or "" if it is not one.
 	Doubt string
-	// RowsLeftOut tells that the rows which CREATE TABLE ... SELECT puts into its table
-	// are not wanted.
+	// RowsLeftOut means that the caller does not need the rows that CREATE TABLE ... SELECT
+	// inserts.
 	RowsLeftOut bool
-	// Group names the transaction of the statement in every replay; "" for a
-	// statement that no binlog holds.
+	// Group identifies the statement's transaction and is stable across replays. It is "" if
+	// the statement is not from a binlog.
 	Group string
 }

@@ -10,16 +10,16 @@ import (
 // returns the number of its tokens, 0 when there is none.
 func (c *charsetClause) read(tokens []token) int {
 	n := 0
-	if words(tokens, "DEFAULT") {
+	if startsWith(tokens, "DEFAULT") {
 		n = 1
 	}
 	field := &c.charset
 	switch rest := tokens[n:]; {
-	case words(rest, "CHARACTER", "SET"), words(rest, "CHAR", "SET"):
+	case startsWith(rest, "CHARACTER", "SET"), startsWith(rest, "CHAR", "SET"):
 		n += 2
-	case words(rest, "CHARSET"):
+	case startsWith(rest, "CHARSET"):
 		n++
-	case words(rest, "COLLATE"):
+	case startsWith(rest, "COLLATE"):
 		n++
 		field = &c.collation
 	default:
@@ -41,8 +41,8 @@ var charsets = strings.Fields(`armscii8 ascii big5 binary cp1250 cp1251 cp1256 c
 	dec8 eucjpms euckr filename gb18030 gb2312 gbk geostd8 greek hebrew hp8 keybcs2 koi8r koi8u latin1 latin2
 	latin5 latin7 macce macroman sjis swe7 tis620 ucs2 ujis utf16 utf16le utf32 utf8mb3 utf8mb4`)
 
-// charsetName returns the name that the server prints for a character set, or
-// an error for one that it does not have.
+// charsetName returns the server's canonical name of a character set, or an error if the
+// character set is unknown.
 func charsetName(s string) (string, error) {
 	if s == "utf8" {
 		s = "utf8mb3"
@@ -53,8 +53,8 @@ func charsetName(s string) (string, error) {
 	return s, nil
 }
 
-// charsetOf returns the character set of a collation. MariaDB's uca1400
-// collations may be named without one, which then is fallback.
+// charsetOf returns the character set of a collation. It returns fallback for MariaDB's uca1400
+// collations if their name omits the character set.
 func charsetOf(collation, fallback string) (string, error) {
 	if strings.HasPrefix(collation, "uca1400_") {
 		return fallback, nil
@@ -67,8 +67,8 @@ func charsetOf(collation, fallback string) (string, error) {
 // the server's default for the character set.
 type encoding struct{ charset, collation string }
 
-// resolve returns what the clause says where base is the inherited encoding,
-// and parent what DEFAULT stands for.
+// resolve returns the encoding that the clause selects. base is the inherited encoding, and
+// parent is the value of CHARACTER SET DEFAULT.
 func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 	e := base
 	var err error
@@ -82,17 +82,17 @@ func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 			return e, err
 		}
 	}
-	return c.collate(e)
+	return c.applyCollation(e)
 }
 
-// collate applies the clause's collation to e.
-func (c *charsetClause) collate(e encoding) (encoding, error) {
+// applyCollation applies the clause's collation to e.
+func (c *charsetClause) applyCollation(e encoding) (encoding, error) {
 	switch {
 	case c.collation == "" || c.collation == "default":
 		return e, nil
 	case c.collation == "bin" && e.charset == "binary":
 		return encoding{"binary", "binary"}, nil
-	case c.collation == "bin" && strings.Contains(e.collation, "_nopad_"): // MariaDB
+	case c.collation == "bin" && strings.Contains(e.collation, "_nopad_"): // only MariaDB has _nopad_ collations
 		return encoding{e.charset, e.charset + "_nopad_bin"}, nil
 	case c.collation == "bin":
 		return encoding{e.charset, e.charset + "_bin"}, nil
@@ -104,7 +104,7 @@ func (c *charsetClause) collate(e encoding) (encoding, error) {
 	return encoding{charset, canonicalCollation(c.collation, charset)}, err
 }
 
-// canonicalCollation returns the name that new servers print.
+// canonicalCollation returns a collation's name as recent servers print it.
 func canonicalCollation(name, charset string) string {
 	if rest, ok := strings.CutPrefix(name, "utf8_"); ok {
 		return "utf8mb3_" + rest

@@ -17,7 +17,7 @@ var lowCollations = strings.Fields(`
 	cp852 swe7 utf8mb3 big5 euckr gb2312 gbk sjis tis620 ucs2
 	ujis geostd8 geostd8 latin1 cp932 cp932 eucjpms eucjpms cp1250`)
 
-// highCollations are those of the collations above.
+// highCollations maps ranges of collation ids above 99 to character sets.
 var highCollations = []struct {
 	first, last uint64
 	charset     string
@@ -31,13 +31,13 @@ var highCollations = []struct {
 	{224, 247, "utf8mb4"},
 	{248, 250, "gb18030"},
 	{255, 323, "utf8mb4"}, // MySQL 8
-	// MariaDB's own: 32 ids a character set, of which few are in use.
+	// MariaDB-specific collations: 32 ids per character set, mostly unused.
 	{576, 607, "utf8mb3"},
 	{608, 639, "utf8mb4"},
 	{640, 671, "ucs2"},
 	{672, 703, "utf16"},
 	{736, 767, "utf32"},
-	// MariaDB's UCA 14.0.0: 256 ids a character set.
+	// MariaDB's UCA 14.0.0 collations: 256 ids per character set.
 	{2048, 2303, "utf8mb3"},
 	{2304, 2559, "utf8mb4"},
 	{2560, 2815, "ucs2"},
@@ -45,7 +45,7 @@ var highCollations = []struct {
 	{3072, 3327, "utf32"},
 }
 
-// nopad is what MariaDB adds to the id of a collation for its NO PAD variant.
+// nopad is the offset from a MariaDB collation id to the id of its NO PAD variant.
 const nopad = 1024
 
 // CollationCharset returns the name of the character set of a collation.
@@ -64,7 +64,7 @@ func CollationCharset(id uint64) (string, bool) {
 	return "", false
 }
 
-// charsetWidth returns how many bytes a character can take.
+// charsetWidth returns the maximum number of bytes per character.
 func charsetWidth(charset string) int {
 	switch charset {
 	case "utf8mb4", "utf16", "utf16le", "utf32", "gb18030":

@@ -2,10 +2,9 @@ package schema
 
 import "strings"
 
-// Type is the column type, after synonyms are resolved but before anything is
-// lost that changes an event: what Debezium prints for BOOL in a streamed
-// CREATE TABLE differs from what it prints for TINYINT(1), and for REAL from
-// DOUBLE, so both stay apart.
+// Type is a column type with synonyms resolved, except for those that affect events. For a
+// streamed CREATE TABLE, Debezium distinguishes BOOL from TINYINT(1) and REAL from DOUBLE, so
+// these are separate types.
 type Type uint8
 
 // The column types of MySQL 5.6-9.x and MariaDB 10.11-11.4.
@@ -56,7 +55,7 @@ const (
 	TypeInet6 // MariaDB
 )
 
-// DefaultKind tells what a column's DEFAULT clause says.
+// DefaultKind classifies a column's DEFAULT clause.
 type DefaultKind uint8
 
 // The kinds of DEFAULT clause.
@@ -71,12 +70,11 @@ const (
 // Default is a column's DEFAULT clause.
 type Default struct {
 	Kind DefaultKind `json:"kind,omitempty"`
-	// Text is the literal as the DDL wrote it, without the outer quotes and
-	// without a charset introducer. What stands inside the quotes is kept as
-	// written, since Debezium prints it so (doubled quotes, backslashes).
-	// Numbers and bit or hex literals keep their own notation.
+	// Text is the literal as written in the DDL, without the outer quotes or a charset
+	// introducer. Doubled quotes and backslashes are not unescaped, because Debezium prints
+	// them as written. Numbers and bit or hex literals keep their notation.
 	Text string `json:"text,omitempty"`
-	// Quoted tells that the literal stood in quotes.
+	// Quoted means that the literal was in quotes.
 	Quoted bool `json:"quoted,omitempty"`
 }
 
@@ -94,11 +92,11 @@ type Column struct {
 	// number of fraction digits for TIME, DATETIME and TIMESTAMP; -1 when the
 	// DDL gives none.
 	Scale int `json:"scale"`
-	// Charset and Collation are set for character types, ENUM and SET, resolved
-	// through column, table, database and server defaults, and for a JSON of
-	// MariaDB that was converted. Names are the server's, lower case; utf8 is
-	// utf8mb3. Collation is empty where the DDL names only the charset: then it is
-	// the server's default for that.
+	// Charset and Collation are set for character types, ENUM and SET, and for a MariaDB JSON
+	// column after CONVERT TO CHARACTER SET. They are resolved through the column, table,
+	// database and server defaults. Names are in lower case, and utf8 is stored as utf8mb3.
+	// Collation is empty if the DDL names only the charset, which selects its default
+	// collation.
 	Charset   string `json:"charset,omitempty"`
 	Collation string `json:"collation,omitempty"`
 	// Members holds the labels of ENUM and SET in definition order, in UTF-8,
@@ -114,7 +112,8 @@ type Column struct {
 	// system-versioned table: they are in the rows, but were never declared.
 	Implicit bool   `json:"implicit,omitempty"`
 	Comment  string `json:"comment,omitempty"`
-	// EmptyComment tells that COMMENT '' was written, which Debezium tells from none.
+	// EmptyComment means that the DDL has an empty COMMENT, which Debezium distinguishes from
+	// no comment.
 	EmptyComment bool `json:"empty_comment,omitempty"`
 	// SRID is the spatial reference system of a spatial column, 0 when none.
 	SRID uint32 `json:"srid,omitempty"`
@@ -125,5 +124,5 @@ type Column struct {
 
 func equalFold(a, b string) bool { return strings.EqualFold(a, b) }
 
-// Commented tells whether the column has a comment, which may be empty.
+// Commented reports whether the column has a comment, even an empty one.
 func (c *Column) Commented() bool { return c.Comment != "" || c.EmptyComment }

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// typeNames maps the first word of a type to what it means. Source: MySQL
-// sql/sql_yacc.yy, rule "type"; MariaDB's the same.
+// typeNames maps the first word of a type name to its Type. Source: sql/sql_yacc.yy, rule
+// "type", in MySQL and MariaDB.
 var typeNames = map[string]Type{
 	"BOOL": TypeBool, "BOOLEAN": TypeBool,
 	"TINYINT": TypeTinyInt, "INT1": TypeTinyInt,
@@ -36,8 +36,7 @@ var typeNames = map[string]Type{
 	"VECTOR":  TypeVector, "UUID": TypeUUID, "INET4": TypeInet4, "INET6": TypeInet6,
 }
 
-// typeSuffixes are words that may follow the first word of a type, and what
-// the type then is.
+// typeSuffixes lists the multi-word type names and their types.
 var typeSuffixes = []struct {
 	first  []string
 	suffix []string
@@ -65,10 +64,10 @@ var (
 	errMembers = errors.New("its labels are not understood")
 )
 
-// readType reads the type at the start of tokens into c, with what stands in
-// parentheses behind it, and returns how many tokens it has.
+// readType parses the type at the start of tokens, including its parenthesized arguments, into
+// c. It returns the number of tokens consumed.
 func (r *rewriter) readType(c *Column, tokens []token) (int, error) {
-	first, before := r.plainType(tokens)
+	first, before := r.standardType(tokens)
 	if first == "" {
 		return 0, errNoType
 	}
@@ -78,7 +77,7 @@ func (r *rewriter) readType(c *Column, tokens []token) (int, error) {
 		return 0, errNoType
 	}
 	n := 1 + c.readSuffix(first, tokens[1:])
-	size := parens(tokens[n:])
+	size := parenLen(tokens[n:])
 	if size == 0 {
 		return before + n, nil
 	}
@@ -89,10 +88,10 @@ func (r *rewriter) readType(c *Column, tokens []token) (int, error) {
 	return before + n + size, c.readSize(inside)
 }
 
-// readSuffix reads further words of a type and returns their number.
+// readSuffix parses the remaining words of a multi-word type name and returns their count.
 func (c *Column) readSuffix(first string, tokens []token) int {
 	for _, s := range typeSuffixes {
-		if slices.Contains(s.first, first) && words(tokens, s.suffix...) {
+		if slices.Contains(s.first, first) && startsWith(tokens, s.suffix...) {
 			c.Type = s.typ
 			c.TypeText += " " + strings.Join(s.suffix, " ")
 			return len(s.suffix)
@@ -101,8 +100,8 @@ func (c *Column) readSuffix(first string, tokens []token) int {
 	return 0
 }
 
-// readSize reads the numbers of "(10)" or "(10,2)". Fraction digits of temporal
-// types are a scale.
+// readSize parses the numbers in "(10)" or "(10,2)". The fractional precision of a temporal
+// type is stored in Scale.
 func (c *Column) readSize(inside []token) error {
 	numbers := make([]int, 0, 2)
 	for i, t := range inside {
@@ -134,7 +133,7 @@ func (c *Column) readMembers(inside []token, mode uint64) error {
 		switch {
 		case i%2 == 1 && t.is(","):
 		case i%2 == 0 && t.kind == tokenString:
-			c.Members = append(c.Members, t.value(mode))
+			c.Members = append(c.Members, t.stringValue(mode))
 		default:
 			return errMembers
 		}
@@ -142,7 +141,7 @@ func (c *Column) readMembers(inside []token, mode uint64) error {
 	return nil
 }
 
-// isCharacter tells types that have a character set.
+// isCharacter reports whether the type has a character set.
 func (t Type) isCharacter() bool {
 	switch t {
 	case TypeChar, TypeVarchar, TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeEnum, TypeSet:
@@ -152,8 +151,8 @@ func (t Type) isCharacter() bool {
 	}
 }
 
-// binary returns the type that t is in CHARACTER SET binary.
-func (t Type) binary() Type {
+// binaryType returns the type that t becomes with CHARACTER SET binary.
+func (t Type) binaryType() Type {
 	switch t {
 	case TypeChar:
 		return TypeBinary

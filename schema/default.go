@@ -2,38 +2,38 @@ package schema
 
 import "strings"
 
-// read reads what follows DEFAULT and returns the number of its tokens.
+// read parses the value after DEFAULT and returns the number of tokens consumed.
 func (d *Default) read(tokens []token) int {
 	*d = Default{Kind: DefaultExpression}
 	switch {
 	case len(tokens) == 0:
 		return 0
 	case tokens[0].is("("):
-		return parens(tokens)
-	case words(tokens, "NULL"):
+		return parenLen(tokens)
+	case startsWith(tokens, "NULL"):
 		d.Kind = DefaultNull
 		return 1
 	case nowLen(tokens) > 0:
 		d.Kind = DefaultNow
 		return nowLen(tokens)
 	}
-	if n := d.literal(tokens); n > 0 {
+	if n := d.readLiteral(tokens); n > 0 {
 		d.Kind = DefaultLiteral
 		return n
 	}
 	return expressionLen(tokens)
 }
 
-// literal reads a literal, with a character set introducer, a sign or a type
-// before it, and returns the number of its tokens, 0 when there is none.
-func (d *Default) literal(tokens []token) int {
+// readLiteral parses a literal with an optional character set introducer, sign or type prefix.
+// It returns the number of tokens consumed, or 0 if there is no literal.
+func (d *Default) readLiteral(tokens []token) int {
 	n, sign := 0, ""
 	switch {
-	case tokens[0].any("DATE", "TIME", "TIMESTAMP"), tokens[0].kind == tokenWord && strings.HasPrefix(tokens[0].text, "_"):
+	case tokens[0].isAny("DATE", "TIME", "TIMESTAMP"), tokens[0].kind == tokenWord && strings.HasPrefix(tokens[0].text, "_"):
 		n = 1
-	case tokens[0].any("-", "+"):
+	case tokens[0].isAny("-", "+"):
 		n, sign = 1, strings.TrimPrefix(tokens[0].text, "+")
-	case tokens[0].any("TRUE", "FALSE"):
+	case tokens[0].isAny("TRUE", "FALSE"):
 		d.Text = tokens[0].text
 		return 1
 	}
@@ -54,22 +54,22 @@ func (d *Default) literal(tokens []token) int {
 	return n
 }
 
-// nowLen returns how many tokens CURRENT_TIMESTAMP or a synonym has, 0 when
-// tokens begin with something else.
+// nowLen returns the number of tokens in a leading CURRENT_TIMESTAMP or a synonym, or 0 if
+// there is none.
 func nowLen(tokens []token) int {
-	if len(tokens) == 0 || !tokens[0].any("CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP") {
+	if len(tokens) == 0 || !tokens[0].isAny("CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP") {
 		return 0
 	}
-	return 1 + parens(tokens[1:])
+	return 1 + parenLen(tokens[1:])
 }
 
-// expressionLen returns how many tokens a default has that MariaDB takes
-// without parentheses around it: a function call or NEXT VALUE FOR.
+// expressionLen returns the number of tokens in a function call or NEXT VALUE FOR, which
+// MariaDB accepts as a default without parentheses.
 func expressionLen(tokens []token) int {
 	n := 0
-	if words(tokens, "NEXT", "VALUE", "FOR") {
+	if startsWith(tokens, "NEXT", "VALUE", "FOR") {
 		n = 3
 	}
 	n += nameLen(tokens[n:])
-	return n + parens(tokens[n:])
+	return n + parenLen(tokens[n:])
 }

@@ -6,26 +6,26 @@ import (
 	"unicode/utf8"
 )
 
-// Encoder knows the character sets of the session that ran a statement.
+// Encoder encodes literals in the character sets of the session that ran a statement.
 type Encoder interface {
-	// Encode returns the bytes that a literal has in the character set of the connection,
-	// or of the client with asSent; false where that is not certain.
+	// Encode returns a literal's bytes in the connection character set, or in the client
+	// character set if asSent is true. It returns false if the bytes cannot be determined.
 	Encode(literal string, asSent bool) ([]byte, bool)
 }
 
-// defaultOf returns the default of a column. To a binary one a literal means the bytes
-// that it has in the session: where they are not the text of the statement in UTF-8, they
-// are kept as a hexadecimal literal.
-func (f *applier) defaultOf(c *Column, n *note) Default {
+// defaultOf returns the default of a column. For a binary column, a string literal denotes its
+// bytes in the session's character set. If those differ from the UTF-8 text, they are stored as
+// a hexadecimal literal.
+func (f *applier) defaultOf(c *Column, n *columnNote) Default {
 	d := n.column.Default
 	if !c.Type.isBinary() || d.Kind != DefaultLiteral || !d.Quoted {
 		return d
 	}
 	tokens, text := n.literal, ""
-	introduced := tokens[0].kind == tokenWord // _latin1 'a' is the bytes that the client sent
+	introduced := tokens[0].kind == tokenWord // _latin1 'a' denotes the bytes that the client sent
 	for _, t := range tokens {
 		if t.kind == tokenString {
-			text += t.value(f.ddl.SQLMode)
+			text += t.stringValue(f.ddl.SQLMode)
 		}
 	}
 	stored, certain := []byte(text), true

@@ -1,53 +1,50 @@
-// Package schema holds what each captured table looked like at each point of
-// the binlog.
+// Package schema tracks the definition of each captured table at each binlog position.
 //
-// A [Table] is one immutable version of one table. A [Tracker] folds DDL into
-// new versions and checks every version against the TABLE_MAP event of the
-// rows that are decoded with it. Nothing here talks to Kafka or reads the
-// binlog, and this is the only package that imports the DDL parser.
+// A [Table] is one immutable version of one table. A [Tracker] applies DDL to create new
+// versions, and checks each version against the TABLE_MAP event of the rows that are decoded
+// with it. The package does not access Kafka or read the binlog. No other package imports the
+// DDL parser.
 //
-// # How a statement is folded
+// # Applying a statement
 //
-// It is cut into tokens (token.go) and classified by its first words
-// (statement.go): most statements of a binlog change no table and end here.
-// The others are rewritten to what the parser knows by the rules in rewrite.go,
-// parsed, and folded (the apply_ files) into copies of the tables, which
-// replace the present ones only when all went well. What none of these steps
-// understands is an error: a version that is guessed would misread rows.
+// A statement is tokenized (token.go) and classified by its first words (statement.go). Most
+// binlog statements change no table and need no further work. The others are rewritten into
+// syntax that the parser supports (rewrite.go), parsed, and applied to copies of the tables
+// (the apply files). The copies replace the current versions only on success. Unsupported
+// syntax is an error, because a guessed definition would decode rows incorrectly.
 //
-// Two things are kept as the statement wrote them, since they show in events:
-// the name of a type (BOOL is not TINYINT(1) to Debezium) and a default.
+// Type names and defaults are kept as written, because they appear in events. For example,
+// Debezium distinguishes BOOL from TINYINT(1).
 //
-// MariaDB's periods of application time are among the indexes of a version, under names
-// that no index can have ([Index.IsPeriod]): their columns are NOT NULL for as long as
-// they are there, and a key WITHOUT OVERLAPS has them.
+// MariaDB's application-time periods are stored as indexes with reserved names
+// ([Index.IsPeriod]). Their columns are NOT NULL while the period exists, and are part of any
+// key that is declared WITHOUT OVERLAPS.
 //
-// Unlike the server, a column that is defined anew without a comment keeps the
-// one that it had, because Debezium does.
+// A column that is redefined without a comment keeps its previous comment. This matches
+// Debezium, not the server.
 //
-// # What is not known
+// # Limitations
 //
-// A table of which no definition was read stays unknown whatever DDL runs on
-// it, and its rows are refused. [Tracker.Apply] refuses a statement that it cannot
-// fold; [Tracker.Follow], which binlogs are followed with, makes the tables unknown
-// that it names (follow.go). What such a
-// table looks like is found out by others, and given for the transaction in which it
-// is needed first (given.go).
+// A table whose definition was never read stays unknown regardless of later DDL, and its rows
+// are rejected. [Tracker.Apply] rejects an unsupported statement. [Tracker.Follow], which is
+// used for the binlog, instead marks the tables that the statement names as unknown
+// (follow.go). The caller then obtains the definition and supplies it for the first transaction
+// that needs it (supplied.go).
 //
-// A unique key of MariaDB on a whole TEXT or BLOB, or on more bytes than the
-// storage engine takes, has a hidden column in the rows, DB_ROW_HASH_1. There is
-// none in the versions, and which keys have one is not known to the last detail:
-// after the columns of a table the rows may have as many hidden ones as it has keys
-// that could need one ([Table.Hidden]). Without full metadata a BIGINT UNSIGNED that
-// was added there with sql_log_bin=0 is taken for one.
+// In MariaDB, a unique key on a whole TEXT or BLOB column, or one that exceeds the storage
+// engine's key length, adds a hidden column such as DB_ROW_HASH_1 to the rows. Table versions
+// omit these columns, and it is not known exactly which keys have one. Rows may therefore end
+// with up to one hidden column per key that could need one ([Table.Hidden]). Without full
+// metadata, a trailing BIGINT UNSIGNED column that was added with sql_log_bin=0 is mistaken for
+// a hidden column.
 //
-// Labels of an ENUM or SET that CONVERT TO CHARACTER SET goes over stay as they
-// were written. The servers take their bytes for text of the new character set:
-// other labels, where they are not ASCII or one of the sets is UTF-16 or UTF-32.
+// CONVERT TO CHARACTER SET leaves the tracked ENUM and SET labels unchanged. The servers
+// reinterpret the labels' bytes in the new character set, which changes them if they are not
+// ASCII or if either character set is UTF-16 or UTF-32.
 //
-// Some statements are of the server's own making: CREATE TABLE ... SELECT, LIKE of
-// a temporary table, and those that sql_generate_invisible_primary_key adds to.
-// MySQL prints them as the session's sql_mode says, without a character set where
-// that is ANSI, and in UTF-8 whatever character_set_client is; its replicas
-// misread them, too. Rows that do not fit then are refused.
+// The server generates the logged text of some statements: CREATE TABLE ... SELECT, CREATE
+// TABLE ... LIKE of a temporary table, and those that sql_generate_invisible_primary_key
+// extends. MySQL prints them according to the session's sql_mode, omitting the character set in
+// ANSI mode, and in UTF-8 regardless of character_set_client. Its own replicas also misread
+// them. Rows that do not match the resulting definition are rejected.
 package schema

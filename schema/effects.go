@@ -2,59 +2,59 @@ package schema
 
 import "slices"
 
-// Effects is what the text of a statement tells of it that matters where tables can
-// be temporary ones of its session, and where the binlog has a change of rows as
-// nothing but this text.
+// Effects describes which tables a statement affects, based only on its text. It is used to
+// track temporary tables and to analyze row changes that are logged in statement format.
 type Effects struct {
-	// Rows tells that it changes rows. Fills tells the same of a table that it makes:
-	// CREATE TABLE ... SELECT.
+	// Rows means that the statement changes rows. Fills means that it is a CREATE TABLE ...
+	// SELECT, which inserts rows into the new table.
 	Rows, Fills bool
-	// Tables are those whose rows it changes, with Rows at least these, or which it alters.
-	// Of CREATE TABLE there is one only where it fills it, of DROP TABLE none.
+	// Tables lists the tables that the statement alters or whose rows it changes. If Rows is
+	// set, other tables may change too. For non-temporary tables, it is empty for DROP TABLE,
+	// and for CREATE TABLE unless Fills is set.
 	Tables []ID
-	// To are the new names of Tables, where it renames them.
+	// To holds the new names of Tables, if the statement renames them.
 	To []ID
-	// Like is the table whose shape the one gets that it makes; zero for none.
+	// Like is the source table of CREATE TABLE ... LIKE, or zero.
 	Like ID
-	// Makes and Drops tell that Tables are temporary, which it says only then.
+	// Makes and Drops mean that the statement creates or drops Tables as temporary tables.
+	// Other statements do not reveal whether a table is temporary.
 	Makes, Drops bool
-	Renames      bool // it is RENAME TABLE
+	Renames      bool // the statement is RENAME TABLE
 	Truncates    bool
-	// Calls tells that it may call functions that somebody has stored: these may change
-	// any table.
+	// Calls means that the statement may call stored functions, which can change any table.
 	Calls bool
 }
 
-// EffectsOf reads a statement.
+// EffectsOf analyzes a statement and returns its effects.
 func EffectsOf(d DDL, flavor Flavor) Effects {
-	head, first := opening(d, flavor)
+	head, first := leadingTokens(d, flavor)
 	k, temporary := classify(first), isTemporary(first)
-	if (k == noShape || k == unknownKind) && !temporary {
+	if (k == noTableChange || k == unknownKind) && !temporary {
 		return Effects{}
 	}
 	if k != changesRows && !temporary {
-		return effects(k, head.tokens(), d.Database)
+		return ddlEffects(k, head.allTokens(), d.Database)
 	}
-	tokens, whole := head.sparse()
+	tokens, complete := head.sparseTokens()
 	e := Effects{}
 	if temporary {
 		e = temporaryEffects(tokens, d.Database)
 	} else {
 		e = rowEffects(tokens, d.Database)
 	}
-	e.Calls = e.Calls || !whole
+	e.Calls = e.Calls || !complete
 	return e
 }
 
-func effects(k kind, tokens []token, database string) Effects {
+func ddlEffects(k statementKind, tokens []token, database string) Effects {
 	switch k {
 	case renameTable:
 		e := Effects{Renames: true}
 		e.Tables, e.To = renamedTables(tokens, database)
 		return e
 	case createTable:
-		query := filledBy(tokens)
-		e := Effects{Fills: len(query) > 0, Calls: calls(query)}
+		query := sourceQuery(tokens)
+		e := Effects{Fills: len(query) > 0, Calls: mayCallStoredFunction(query)}
 		if e.Fills {
 			e.Tables = []ID{subjectOf(tokens, database)}
 		}
@@ -64,30 +64,30 @@ func effects(k kind, tokens []token, database string) Effects {
 		return e
 	case alterTable:
 		e := Effects{Tables: []ID{subjectOf(tokens, database)}}
-		if to, ok := newName(tokens, database); ok {
+		if to, ok := renameTarget(tokens, database); ok {
 			e.To = []ID{to}
 		}
 		return e
 	case truncateTable, createIndex, dropIndex:
 		return Effects{Tables: []ID{subjectOf(tokens, database)}, Truncates: k == truncateTable}
-	case unknownKind, noShape, changesRows, dropTable, createDatabase, alterDatabase, dropDatabase, createSequence, dropSequence:
+	case unknownKind, noTableChange, changesRows, dropTable, createDatabase, alterDatabase, dropDatabase, createSequence, dropSequence:
 	}
-	return Effects{} // servers log DROP of a temporary table with that word
+	return Effects{} // servers always log the drop of a temporary table with TEMPORARY
 }
 
-// isTemporary tells CREATE and DROP of a temporary table or sequence.
+// isTemporary reports whether the statement creates or drops a temporary table or sequence.
 func isTemporary(tokens []token) bool {
-	if len(tokens) == 0 || !tokens[0].any("CREATE", "DROP") {
+	if len(tokens) == 0 || !tokens[0].isAny("CREATE", "DROP") {
 		return false
 	}
-	i := slices.IndexFunc(tokens, func(t token) bool { return t.any("TEMPORARY", "TABLE", "TABLES", "(") })
+	i := slices.IndexFunc(tokens, func(t token) bool { return t.isAny("TEMPORARY", "TABLE", "TABLES", "(") })
 	return i > 0 && tokens[i].is("TEMPORARY")
 }
 
 func temporaryEffects(tokens []token, database string) Effects {
 	e := Effects{Makes: tokens[0].is("CREATE"), Drops: tokens[0].is("DROP")}
-	i := slices.IndexFunc(tokens, func(t token) bool { return t.any("TABLE", "TABLES", "SEQUENCE") })
-	for i++; i < len(tokens) && tokens[i].any("IF", "NOT", "EXISTS"); i++ {
+	i := slices.IndexFunc(tokens, func(t token) bool { return t.isAny("TABLE", "TABLES", "SEQUENCE") })
+	for i++; i < len(tokens) && tokens[i].isAny("IF", "NOT", "EXISTS"); i++ {
 	}
 	for i < len(tokens) {
 		id, n := nameAt(tokens[i:], database)
@@ -100,12 +100,12 @@ func temporaryEffects(tokens []token, database string) Effects {
 		}
 		i++
 	}
-	e.Calls = e.Makes && calls(filledBy(tokens))
+	e.Calls = e.Makes && mayCallStoredFunction(sourceQuery(tokens))
 	return e
 }
 
-// nameAt reads the table's name that tokens begin with, and tells how many it has; 0
-// when there is none.
+// nameAt parses the table name at the start of tokens. It also returns the number of tokens
+// consumed, which is 0 if there is no name.
 func nameAt(tokens []token, database string) (ID, int) {
 	switch n := nameLen(tokens); n {
 	case 0:
@@ -117,14 +117,14 @@ func nameAt(tokens []token, database string) (ID, int) {
 	}
 }
 
-// renamedTables reads the pairs of RENAME TABLE.
+// renamedTables returns the old and new names in a RENAME TABLE statement.
 func renamedTables(tokens []token, database string) (from, to []ID) {
 	for i, t := range tokens {
 		if !t.is("TO") || i == 0 || tokens[i-1].is(".") {
 			continue
 		}
 		start := i
-		for start > 0 && !tokens[start-1].any(",", "TABLE", "TABLES", "EXISTS") {
+		for start > 0 && !tokens[start-1].isAny(",", "TABLE", "TABLES", "EXISTS") {
 			start--
 		}
 		old, n := nameAt(tokens[start:], database)
@@ -136,16 +136,16 @@ func renamedTables(tokens []token, database string) (from, to []ID) {
 	return from, to
 }
 
-// newName reads what ALTER TABLE ... RENAME calls the table.
-func newName(tokens []token, database string) (ID, bool) {
+// renameTarget returns the new table name in ALTER TABLE ... RENAME.
+func renameTarget(tokens []token, database string) (ID, bool) {
 	depth := 0
 	for i, t := range tokens {
-		depth += nesting(t)
-		if depth > 0 || !t.is("RENAME") || i+1 == len(tokens) || tokens[i+1].any("COLUMN", "INDEX", "KEY") {
+		depth += depthDelta(t)
+		if depth > 0 || !t.is("RENAME") || i+1 == len(tokens) || tokens[i+1].isAny("COLUMN", "INDEX", "KEY") {
 			continue
 		}
 		i++
-		if tokens[i].any("TO", "AS", "=") {
+		if tokens[i].isAny("TO", "AS", "=") {
 			i++
 		}
 		if id, n := nameAt(tokens[min(i, len(tokens)):], database); n > 0 {
@@ -155,7 +155,7 @@ func newName(tokens []token, database string) (ID, bool) {
 	return ID{}, false
 }
 
-func nesting(t token) int {
+func depthDelta(t token) int {
 	switch {
 	case t.is("("):
 		return 1
@@ -165,15 +165,15 @@ func nesting(t token) int {
 	return 0
 }
 
-// filledBy returns the SELECT, TABLE or VALUES ROW that CREATE TABLE takes rows from, with
-// what follows.
-func filledBy(tokens []token) []token {
+// sourceQuery returns the tokens starting at the SELECT, TABLE or VALUES ROW that populates a
+// CREATE TABLE, or nil if there is none.
+func sourceQuery(tokens []token) []token {
 	tables := 0
 	for i, word := range tokens {
 		if word.is("TABLE") {
 			tables++
 		}
-		if tables > 1 || word.is("SELECT") || words(tokens[i:], "VALUES", "ROW") {
+		if tables > 1 || word.is("SELECT") || startsWith(tokens[i:], "VALUES", "ROW") {
 			return tokens[i:]
 		}
 	}

@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// maxSparse bounds what is kept of a statement that may have a million rows.
+// maxSparse limits the tokens kept from a DML statement, which may contain a million rows.
 const maxSparse = 1 << 14
 
-// sparse returns the tokens of a statement that changes rows, without literals and what
-// stood between them: VALUES (1, 'a'), (2, f()) becomes VALUES (), (f()). It tells
-// whether these are all.
-func (l *lexer) sparse() (tokens []token, whole bool) {
+// sparseTokens tokenizes a DML statement, omitting literals and their separators: VALUES (1,
+// 'a'), (2, f()) becomes VALUES (), (f()). complete is false if the result was truncated at
+// maxSparse.
+func (l *lexer) sparseTokens() (tokens []token, complete bool) {
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		last := len(tokens) - 1
 		switch {
-		case t.kind == tokenString, t.kind == tokenNumber, t.any("NULL", "DEFAULT"), t.kind == tokenOp && !t.any("(", ")", ",", ".", "=", "{", ";"):
+		case t.kind == tokenString, t.kind == tokenNumber, t.isAny("NULL", "DEFAULT"), t.kind == tokenOp && !t.isAny("(", ")", ",", ".", "=", "{", ";"):
 			continue
-		case t.is(",") && last >= 0 && tokens[last].any(",", "("):
+		case t.is(",") && last >= 0 && tokens[last].isAny(",", "("):
 			continue
 		case t.is(")") && last > 0 && tokens[last].is("(") && !tokens[last-1].isName():
 			tokens = tokens[:last]
@@ -30,69 +30,70 @@ func (l *lexer) sparse() (tokens []token, whole bool) {
 	return tokens, true
 }
 
-// rowEffects reads a statement that changes rows. Tables has also those that a change
-// of several tables joins, and one without a name where there is no telling.
+// rowEffects analyzes a DML statement. For a multi-table statement, Tables includes all joined
+// tables. It contains an empty ID if a table cannot be determined.
 func rowEffects(tokens []token, database string) Effects {
 	e := Effects{Rows: true}
-	common := map[string]bool{}   // names of WITH
-	if words(tokens, "ANALYZE") { // and perhaps FORMAT=JSON
+	cteNames := map[string]bool{}      // the names of common table expressions
+	if startsWith(tokens, "ANALYZE") { // may be followed by FORMAT=JSON
 		tokens = tokens[max(slices.IndexFunc(tokens, func(t token) bool { return verbs[strings.ToUpper(t.text)] == changesRows }), 0):]
 	}
 	for len(tokens) > 0 && tokens[0].is("(") {
 		tokens = tokens[1:]
 	}
-	if words(tokens, "WITH") {
-		tokens = afterWith(tokens, common, &e)
+	if startsWith(tokens, "WITH") {
+		tokens = afterWith(tokens, cteNames, &e)
 	}
-	if len(tokens) == 0 || tokens[0].any("SELECT", "DO", "CALL", "WITH") {
-		e.Calls = true // servers log them for what a function changes
+	if len(tokens) == 0 || tokens[0].isAny("SELECT", "DO", "CALL", "WITH") {
+		e.Calls = true // servers log these statements because a stored function changed rows
 		return e
 	}
 	verb, rest := tokens[0], tokens[1:]
-	for len(rest) > 0 && rest[0].any("LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE") {
+	for len(rest) > 0 && rest[0].isAny("LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE") {
 		rest = rest[1:]
 	}
 	switch {
-	case verb.any("INSERT", "REPLACE"):
-		if words(rest, "INTO") {
+	case verb.isAny("INSERT", "REPLACE"):
+		if startsWith(rest, "INTO") {
 			rest = rest[1:]
 		}
 		id, n := nameAt(rest, database)
 		e.Tables, rest = []ID{id}, rest[n:]
-		if words(rest, "(") && !words(rest[1:], "SELECT") { // the columns
+		if startsWith(rest, "(") && !startsWith(rest[1:], "SELECT") { // the column list
 			rest = rest[1:]
 		}
 	case verb.is("LOAD"):
 		i := slices.IndexFunc(rest, func(t token) bool { return t.is("TABLE") })
 		id, n := nameAt(rest[i+1:], database)
 		e.Tables, rest = []ID{id}, rest[i+1+n:]
-		if words(rest, "(") {
+		if startsWith(rest, "(") {
 			rest = rest[1:]
 		}
 	case verb.is("DELETE"):
-		e.Tables = references(deletedFrom(rest), database, common)
+		e.Tables = tableReferences(deletedFrom(rest), database, cteNames)
 	default:
-		e.Tables = references(rest, database, common)
+		e.Tables = tableReferences(rest, database, cteNames)
 	}
 	if len(e.Tables) == 0 {
 		e.Tables = []ID{{}}
 	}
-	e.Calls = e.Calls || calls(rest)
+	e.Calls = e.Calls || mayCallStoredFunction(rest)
 	return e
 }
 
-// afterWith returns what follows the tables that WITH names.
+// afterWith returns the tokens after a WITH clause, and adds the names that the clause defines
+// to names.
 func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 	name := ""
 	for i := 1; i < len(tokens); i++ {
 		switch t := tokens[i]; {
-		case t.is("("): // the names of columns, or a query
-			end := min(i+closing(tokens[i:]), len(tokens))
-			e.Calls = e.Calls || tokens[i-1].is("AS") && calls(tokens[i:end])
+		case t.is("("): // a column list or a subquery
+			end := min(i+closingParen(tokens[i:]), len(tokens))
+			e.Calls = e.Calls || tokens[i-1].is("AS") && mayCallStoredFunction(tokens[i:end])
 			i = end
 		case t.is("AS"):
 			names[strings.ToLower(name)] = true
-		case t.any("UPDATE", "DELETE", "INSERT", "REPLACE", "SELECT"):
+		case t.isAny("UPDATE", "DELETE", "INSERT", "REPLACE", "SELECT"):
 			return tokens[i:]
 		case t.isName():
 			name = t.text
@@ -101,8 +102,8 @@ func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 	return nil
 }
 
-// deletedFrom returns the tables of a DELETE with what follows: behind FROM, or behind
-// USING, where that is no condition of a join.
+// deletedFrom returns the tokens starting at a DELETE's table references. These follow FROM, or
+// USING if it does not introduce a join condition.
 func deletedFrom(tokens []token) []token {
 	i := slices.IndexFunc(tokens, func(t token) bool { return t.is("FROM") })
 	from := tokens[i+1:]
@@ -110,7 +111,7 @@ func deletedFrom(tokens []token) []token {
 		return from
 	}
 	for j, t := range from {
-		if t.any("WHERE", "JOIN", "ORDER", "LIMIT", "RETURNING") {
+		if t.isAny("WHERE", "JOIN", "ORDER", "LIMIT", "RETURNING") {
 			break
 		}
 		if t.is("USING") {
@@ -120,23 +121,23 @@ func deletedFrom(tokens []token) []token {
 	return from
 }
 
-// references reads the tables that UPDATE and DELETE name, up to the word that ends
-// them. One that is not understood gives a table without a name.
-func references(tokens []token, database string, common map[string]bool) (tables []ID) {
+// tableReferences parses the table references of an UPDATE or DELETE. It returns an empty ID
+// for a reference that it cannot parse.
+func tableReferences(tokens []token, database string, cteNames map[string]bool) (tables []ID) {
 	expected := true
 	for i := 0; i < len(tokens); i++ {
 		t := tokens[i]
 		switch {
-		case t.any("SET", "WHERE", "ORDER", "LIMIT", "RETURNING", ";"):
+		case t.isAny("SET", "WHERE", "ORDER", "LIMIT", "RETURNING", ";"):
 			return tables
-		case t.any(",", "JOIN", "STRAIGHT_JOIN"):
+		case t.isAny(",", "JOIN", "STRAIGHT_JOIN"):
 			expected = true
-		case t.is("(") && (!expected || i+1 < len(tokens) && tokens[i+1].any("SELECT", "WITH", "VALUES", "TABLE")):
-			i += closing(tokens[i:]) // a condition, a list of names, or rows of a query
+		case t.is("(") && (!expected || i+1 < len(tokens) && tokens[i+1].isAny("SELECT", "WITH", "VALUES", "TABLE")):
+			i += closingParen(tokens[i:]) // skip a condition, a name list or a subquery
 			expected = false
-		case expected && !t.any("(", ")", "LATERAL"):
+		case expected && !t.isAny("(", ")", "LATERAL"):
 			id, n := nameAt(tokens[i:], database)
-			if n != 1 || !common[strings.ToLower(id.Name)] {
+			if n != 1 || !cteNames[strings.ToLower(id.Name)] {
 				tables = append(tables, id)
 			}
 			i += max(n, 1) - 1
@@ -146,38 +147,39 @@ func references(tokens []token, database string, common map[string]bool) (tables
 	return tables
 }
 
-// closing returns where the parenthesis ends that tokens begin with.
-func closing(tokens []token) int {
+// closingParen returns the index of the parenthesis that closes tokens[0].
+func closingParen(tokens []token) int {
 	depth := 0
 	for i, t := range tokens {
-		if depth += nesting(t); depth == 0 {
+		if depth += depthDelta(t); depth == 0 {
 			return i
 		}
 	}
 	return len(tokens)
 }
 
-// calls reports whether there may be a call of a stored function: a name before a
-// parenthesis that is none of the server's own words.
-func calls(tokens []token) bool {
+// mayCallStoredFunction reports whether tokens contain a name that is followed by a parenthesis
+// and is not a built-in.
+func mayCallStoredFunction(tokens []token) bool {
 	for i := 1; i < len(tokens); i++ {
 		if !tokens[i].is("(") || !tokens[i-1].isName() {
 			continue
 		}
-		if tokens[i-1].kind == tokenName || i > 1 && tokens[i-2].is(".") || !isOwn(tokens[i-1].text) {
+		if tokens[i-1].kind == tokenName || i > 1 && tokens[i-2].is(".") || !isBuiltin(tokens[i-1].text) {
 			return true
 		}
 	}
 	return false
 }
 
-// isOwn tells words of SQL and functions that belong to the server and change no table.
-func isOwn(word string) bool {
-	_, found := slices.BinarySearch(ownWords, strings.ToUpper(word))
+// isBuiltin reports whether word is an SQL keyword or a built-in function that changes no
+// table.
+func isBuiltin(word string) bool {
+	_, found := slices.BinarySearch(builtinWords, strings.ToUpper(word))
 	return found
 }
 
-var ownWords = slices.Sorted(strings.FieldsSeq(`
+var builtinWords = slices.Sorted(strings.FieldsSeq(`
 	ALL AND ANY AS BETWEEN BY CASE CHECK DISTINCT DIV DUPLICATE ELSE END ESCAPE EXCEPT EXISTS FOR FROM HAVING IN INDEX
 	INTERSECT INTERVAL INTO IS JOIN KEY LIKE LIMIT MINUS MOD NOT OFFSET ON OR ORDER OVER PARTITION REGEXP RETURNING RLIKE ROW
 	SELECT SET SOME SOUNDS STRAIGHT_JOIN TABLE THEN UNION UPDATE USING VALUE VALUES WHEN WHERE WITH XOR

@@ -2,10 +2,10 @@ package schema
 
 import "strings"
 
-// engines are the storage engines whose part in a ROLLBACK is known, by
-// lower-case name.
+// engines lists the storage engines whose ROLLBACK behaviour is known, keyed by lower-case
+// name.
 var engines = map[string]struct {
-	name          string // as the server prints it, "" for InnoDB
+	name          string // the name that the server prints, or "" for InnoDB
 	transactional bool
 }{
 	"innodb":     {"", true},
@@ -25,7 +25,7 @@ var engines = map[string]struct {
 	"archive":    {"ARCHIVE", false},
 }
 
-// engineName returns the form that [Table.Engine] has for a name as written.
+// engineName normalizes an engine name for [Table.Engine].
 func engineName(written string) string {
 	if e, ok := engines[strings.ToLower(written)]; ok {
 		return e.name
@@ -33,8 +33,8 @@ func engineName(written string) string {
 	return written
 }
 
-// Transactional reports whether a ROLLBACK takes changes of the table back;
-// known is false for an engine of which that is not known.
+// Transactional reports whether a ROLLBACK undoes changes to the table. known is false for an
+// unrecognized storage engine.
 func (t *Table) Transactional() (transactional, known bool) {
 	if t.Engine == "" {
 		return true, true

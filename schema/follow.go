@@ -7,79 +7,79 @@ import (
 	"slices"
 )
 
-// Follow is Apply for what a server has logged, where an error would come again at
-// every restart. A statement that cannot be folded makes the tables unknown that
-// it may have changed, which are those that it names: they are [Lost], until rows
-// show what they look like. Of a statement that could change others, or rows, what
-// Give was told of its transaction counts instead; without that it is Apply's
-// error, and nothing is changed.
+// Follow is like Apply, but for binlog statements, whose errors would recur after every
+// restart. If a statement cannot be applied, Follow uses the definitions that Give supplied for
+// its transaction. Without any, it marks the tables that the statement names as [Lost] until
+// their definitions are determined for their next rows. If the statement could also change
+// other tables or rows, Follow returns Apply's error and changes nothing.
 func (t *Tracker) Follow(d DDL) ([]Change, error) {
-	k, tokens := read(d, t.flavor)
-	changes, err := []Change(nil), t.doubt(d, k, tokens)
+	k, tokens := scanStatement(d, t.flavor)
+	changes, err := []Change(nil), t.checkTemporary(d, k, tokens)
 	if err == nil {
 		changes, err = t.Apply(d)
 	}
 	if err == nil || errors.Is(err, ErrRows) {
 		return changes, err
 	}
-	filled := k == createTable && len(filledBy(tokens)) > 0
+	filled := k == createTable && len(sourceQuery(tokens)) > 0
 	if filled && !d.RowsLeftOut {
 		return nil, fmt.Errorf("%w: %w", ErrRows, err)
 	}
-	if changes = t.adopt(func(g *Table) bool { return g.From == d.Group }); len(changes) > 0 {
+	if changes = t.applySupplied(func(g *Table) bool { return g.From == d.Group }); len(changes) > 0 {
 		return changes, nil
 	}
-	subject := t.stored(subjectOf(tokens, d.Database))
+	subject := t.normalizeID(subjectOf(tokens, d.Database))
 	switch {
 	case !k.changesNamedTables() || subject.IsDatabase():
 		return nil, err
 	case filled:
-		return t.lose(d, err, slices.Values([]ID{subject})), nil
+		return t.markUnknown(d, err, slices.Values([]ID{subject})), nil
 	case d.Doubt != "" && k != createTable && t.Table(subject) == nil:
-		return nil, nil // there is no such table but the temporary one
+		return nil, nil // the name can refer only to a temporary table
 	case d.Doubt != "":
-		return t.lose(d, err, slices.Values([]ID{subject})), nil
+		return t.markUnknown(d, err, slices.Values([]ID{subject})), nil
 	}
-	return t.lose(d, err, func(yield func(ID) bool) {
-		for id := range named(tokens, d.Database) {
-			if id = t.stored(id); (id == subject || t.Table(id) != nil) && !yield(id) {
+	return t.markUnknown(d, err, func(yield func(ID) bool) {
+		for id := range candidateTables(tokens, d.Database) {
+			if id = t.normalizeID(id); (id == subject || t.Table(id) != nil) && !yield(id) {
 				return
 			}
 		}
 	}), nil
 }
 
-// doubt returns why it is not certain which table a statement is about: the caller has
-// a doubt, or a table gets the name of one that is there, which only a temporary one can.
-func (t *Tracker) doubt(d DDL, k kind, tokens []token) error {
+// checkTemporary returns an error if the statement may refer to a temporary table. That is the
+// case if d.Doubt is set, or if a table is renamed to an existing table's name, which only a
+// temporary table can be.
+func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 	if d.Doubt != "" {
-		return fmt.Errorf("%s %s: %s", k, subject(tokens, d.Database), d.Doubt)
+		return fmt.Errorf("%s %s: %s", k, subjectName(tokens, d.Database), d.Doubt)
 	}
 	if k != renameTable || t.flavor == FlavorMySQL {
 		return nil
 	}
-	gone := map[ID]bool{}
+	renamed := map[ID]bool{}
 	from, to := renamedTables(tokens, d.Database)
-	optional := words(tokens[2:], "IF", "EXISTS")
+	optional := startsWith(tokens[2:], "IF", "EXISTS")
 	for i := range from {
 		if optional && t.Table(from[i]) == nil {
-			continue // there may be none to rename
+			continue // the source table may not exist
 		}
-		id := t.stored(to[i])
-		if t.Table(id) != nil && !gone[id] {
-			return fmt.Errorf("%s %s: table %s is there already", k, subject(tokens, d.Database), id)
+		id := t.normalizeID(to[i])
+		if t.Table(id) != nil && !renamed[id] {
+			return fmt.Errorf("%s %s: table %s is there already", k, subjectName(tokens, d.Database), id)
 		}
-		gone[t.stored(from[i])] = true
+		renamed[t.normalizeID(from[i])] = true
 	}
 	return nil
 }
 
-// lose makes tables unknown.
-func (t *Tracker) lose(d DDL, cause error, ids iter.Seq[ID]) []Change {
+// markUnknown discards the definitions of tables and records the cause.
+func (t *Tracker) markUnknown(d DDL, cause error, ids iter.Seq[ID]) []Change {
 	reason := fmt.Sprintf("%v (transaction %s)", cause, d.Group)
 	f := &applier{tracker: t, tables: map[ID]*Table{}}
 	for id := range ids {
-		if _, again := f.tables[id]; again || !t.tracks(id) {
+		if _, seen := f.tables[id]; seen || !t.isTracked(id) {
 			continue
 		}
 		f.tables[id] = nil
@@ -88,20 +88,20 @@ func (t *Tracker) lose(d DDL, cause error, ids iter.Seq[ID]) []Change {
 	return f.commit()
 }
 
-// changesNamedTables tells the statements that change what tables look like, of
-// those tables only that they name, and no rows.
-func (k kind) changesNamedTables() bool {
+// changesNamedTables reports whether statements of this kind change only the definitions of the
+// tables that they name, and no rows.
+func (k statementKind) changesNamedTables() bool {
 	switch k {
 	case createTable, alterTable, dropTable, renameTable, createIndex, dropIndex, createSequence, dropSequence:
 		return true
-	case unknownKind, noShape, changesRows, truncateTable, createDatabase, alterDatabase, dropDatabase:
+	case unknownKind, noTableChange, changesRows, truncateTable, createDatabase, alterDatabase, dropDatabase:
 	}
 	return false
 }
 
-// named yields every table that a statement could mean: each name by itself, and
-// with the one before it where there is a dot between.
-func named(tokens []token, database string) iter.Seq[ID] {
+// candidateTables yields every identifier in a statement as a possible table name. An
+// identifier after a dot is qualified with the one before the dot.
+func candidateTables(tokens []token, database string) iter.Seq[ID] {
 	return func(yield func(ID) bool) {
 		for i, t := range tokens {
 			if !t.isName() {
@@ -118,31 +118,31 @@ func named(tokens []token, database string) iter.Seq[ID] {
 	}
 }
 
-// Touches reports whether a statement may change what a table looks like, or the
-// defaults of its database: it cannot where it does not name it. One that is not
-// known may.
+// Touches reports whether a statement may change a table's definition or its database's
+// defaults. A recognized statement can do so only if it names the table or database. Touches
+// returns true for an unrecognized statement.
 func Touches(d DDL, flavor Flavor, id ID) bool {
-	k, tokens := read(d, flavor)
+	k, tokens := scanStatement(d, flavor)
 	switch k {
-	case noShape, changesRows, truncateTable:
+	case noTableChange, changesRows, truncateTable:
 		return false
 	case unknownKind:
 		return true
 	case createDatabase, alterDatabase, dropDatabase:
-		return equalFold(d.Database, id.Database) || names(tokens, id.Database)
+		return equalFold(d.Database, id.Database) || containsName(tokens, id.Database)
 	case createTable, alterTable, dropTable, renameTable, createIndex, dropIndex, createSequence, dropSequence:
 	}
-	return names(tokens, id.Name)
+	return containsName(tokens, id.Name)
 }
 
-// names reports whether a name is among tokens.
-func names(tokens []token, name string) bool {
+// containsName reports whether a name is among tokens.
+func containsName(tokens []token, name string) bool {
 	return slices.ContainsFunc(tokens, func(t token) bool { return t.isName() && equalFold(t.text, name) })
 }
 
-// Describe says what a statement is and which table it begins with, and nothing
-// else of it.
+// Describe returns the kind of a statement and its first table, without any other part of its
+// text.
 func Describe(d DDL, flavor Flavor) string {
-	k, tokens := read(d, flavor)
-	return k.String() + " " + subject(tokens, d.Database)
+	k, tokens := scanStatement(d, flavor)
+	return k.String() + " " + subjectName(tokens, d.Database)
 }

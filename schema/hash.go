@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 )
 
-// Hash identifies what a version says.
+// Hash identifies the content of a table version.
 type Hash [sha256.Size]byte
 
-// Hash returns the hash of all that the version says but its number. It is the
-// same in every process, as long as Table's JSON form is.
+// Hash returns the hash of all fields except Version. It is stable as long as Table's JSON
+// encoding is.
 func (t *Table) Hash() (Hash, error) {
 	b, err := json.Marshal(t)
 	return sha256.Sum256(b), err

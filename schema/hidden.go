@@ -2,17 +2,16 @@ package schema
 
 import "strings"
 
-// hiddenName is what the names of MariaDB's hidden columns begin with.
-const hiddenName = "DB_ROW_HASH_"
+// hiddenPrefix is the name prefix of MariaDB's hidden hash columns.
+const hiddenPrefix = "DB_ROW_HASH_"
 
-// Hidden returns how many columns stand behind those of the table in rows that look as
-// m says and are MariaDB's own: the hash of a unique key on a whole TEXT or BLOB, or
-// on more bytes than the storage engine takes. They are eight bytes each, and in no
-// definition. Where what stands there is something else it is 0.
-// Source: MariaDB sql/sql_table.cc, add_hash_field.
+// Hidden returns the number of MariaDB hash columns that follow the table's columns in m.
+// MariaDB adds one for each unique key on a whole TEXT or BLOB, or that exceeds the storage
+// engine's key length. They are eight bytes each and appear in no definition. Hidden returns 0
+// if the extra columns are not hash columns. Source: MariaDB sql/sql_table.cc, add_hash_field.
 func (t *Table) Hidden(m *TableMap) int {
 	n := len(m.Columns) - len(t.Columns)
-	if n <= 0 || n > t.mayHide() {
+	if n <= 0 || n > t.maxHiddenColumns() {
 		return 0
 	}
 	for i := len(t.Columns); i < len(m.Columns); i++ {
@@ -23,14 +22,15 @@ func (t *Table) Hidden(m *TableMap) int {
 	return n
 }
 
-// isHidden compares column i with the optional metadata.
+// isHidden reports whether the optional metadata of column i is consistent with a hidden hash
+// column.
 func isHidden(m *Metadata, i int) bool {
-	return (m.Unsigned == nil || at(m.Unsigned, i)) && (m.Names == nil || strings.HasPrefix(at(m.Names, i), hiddenName))
+	return (m.Unsigned == nil || elementAt(m.Unsigned, i)) && (m.Names == nil || strings.HasPrefix(elementAt(m.Names, i), hiddenPrefix))
 }
 
-// mayHide returns how many unique keys could have a hidden column. Which of them do
+// maxHiddenColumns returns how many unique keys could have a hidden column. Whether they do
 // also depends on the storage engine, the row format and the lengths of key parts.
-func (t *Table) mayHide() int {
+func (t *Table) maxHiddenColumns() int {
 	n := 0
 	for i := range t.Indexes {
 		if ix := &t.Indexes[i]; ix.Unique && ix.Name != primary && (ix.Hash || t.isLong(ix)) {
@@ -40,17 +40,17 @@ func (t *Table) mayHide() int {
 	return n
 }
 
-// isLong reports whether some storage engine could find an index too long.
+// isLong reports whether an index could exceed some storage engine's key length limit.
 func (t *Table) isLong(ix *Index) bool {
-	const short = 767 // InnoDB's limit in the row formats that have the lowest
+	const minKeyLimit = 767 // InnoDB's lowest key length limit in any row format
 	size := 0
 	for _, name := range ix.Columns {
 		switch c := &t.Columns[t.Column(name)]; {
 		case c.Type == TypeVarchar, c.Type == TypeVarbinary, c.Type == TypeChar, c.Type == TypeBinary:
-			size += c.bytes()
-		case c.fits(WireColumn{Type: WireBlob}):
+			size += c.maxBytes()
+		case c.matchesWire(WireColumn{Type: WireBlob}):
 			return true
 		}
 	}
-	return size > short
+	return size > minKeyLimit
 }

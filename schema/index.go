@@ -11,22 +11,22 @@ import (
 // primary is the name of the primary key.
 const primary = "PRIMARY"
 
-// declare adds the periods and indexes of a statement. A foreign key has an index, too.
-// What stands behind IF NOT EXISTS is looked for in the table as it was before, which is
-// nil for a new one, and in what the statement declared so far.
-func (t *Table) declare(src *rewritten, before *Table) error {
+// addDeclaredIndexes adds a statement's periods and indexes, including the implicit indexes of
+// foreign keys. It skips an IF NOT EXISTS index that is declared earlier in the statement or
+// exists in before, which is nil for a new table.
+func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	for _, p := range src.periods {
-		if t.index(p.Name) < 0 {
+		if t.findIndex(p.Name) < 0 {
 			t.Indexes = append(t.Indexes, p)
 		}
 	}
 	for i := range src.keys {
 		k := &src.keys[i]
-		if k.ifNotExists && (before != nil && before.index(k.wanted()) >= 0 || slices.ContainsFunc(src.keys[:i], k.isAlike)) {
+		if k.ifNotExists && (before != nil && before.findIndex(k.effectiveName()) >= 0 || slices.ContainsFunc(src.keys[:i], k.isDuplicateOf)) {
 			continue
 		}
 		if k.period != "" {
-			p := t.index(periodMark + k.period)
+			p := t.findIndex(periodPrefix + k.period)
 			if p < 0 {
 				return fmt.Errorf("period %s is not known", k.period)
 			}
@@ -37,13 +37,13 @@ func (t *Table) declare(src *rewritten, before *Table) error {
 	return nil
 }
 
-// index returns where the named index stands, or -1.
-func (t *Table) index(name string) int {
+// findIndex returns the position of the named index in Indexes, or -1.
+func (t *Table) findIndex(name string) int {
 	return slices.IndexFunc(t.Indexes, func(ix Index) bool { return name != "" && equalFold(ix.Name, name) })
 }
 
-// finish names the indexes, checks that their columns exist, and finds the key.
-func (t *Table) finish() error {
+// finishIndexes names unnamed indexes, checks that their columns exist, and sets Key.
+func (t *Table) finishIndexes() error {
 	t.Indexes = slices.DeleteFunc(slices.Clone(t.Indexes), t.isCovered)
 	for i := range t.Indexes {
 		ix := &t.Indexes[i]
@@ -55,18 +55,18 @@ func (t *Table) finish() error {
 			ix.Columns[j] = t.Columns[c].Name
 		}
 		if ix.Name == "" {
-			ix.Name = t.freeName(ix)
+			ix.Name = t.defaultIndexName(ix)
 		}
 		if ix.Name == primary || ix.IsPeriod() {
-			t.notNull(ix)
+			t.setNotNull(ix)
 		}
 	}
 	t.setKey()
 	return nil
 }
 
-// isCovered reports whether ix is a foreign key's own index that another one
-// does the work of: the server drops it then.
+// isCovered reports whether ix is a foreign key's implicit index that another index makes
+// redundant. The server drops such an index.
 func (t *Table) isCovered(ix Index) bool {
 	return ix.Foreign && slices.ContainsFunc(t.Indexes, func(other Index) bool {
 		return !other.Foreign && !other.Expression && !other.IsPeriod() && len(other.Columns) >= len(ix.Columns) &&
@@ -74,22 +74,22 @@ func (t *Table) isCovered(ix Index) bool {
 	})
 }
 
-// freeName returns the name that the server gives to an index without one: its
-// first column's, with a number when that is taken.
-func (t *Table) freeName(ix *Index) string {
+// defaultIndexName returns the name that the server assigns to an unnamed index: the name of
+// its first column, with a numeric suffix if that name is taken.
+func (t *Table) defaultIndexName(ix *Index) string {
 	base := "functional_index"
 	if len(ix.Columns) > 0 && !ix.Expression {
 		base = ix.Columns[0]
 	}
 	name := base
-	for n := 2; t.index(name) >= 0 || strings.EqualFold(name, primary); n++ {
+	for n := 2; t.findIndex(name) >= 0 || strings.EqualFold(name, primary); n++ {
 		name = fmt.Sprintf("%s_%d", base, n)
 	}
 	return name
 }
 
-// notNull makes the columns of the primary key, or of a period, NOT NULL.
-func (t *Table) notNull(ix *Index) {
+// setNotNull makes the columns of the primary key, or of a period, NOT NULL.
+func (t *Table) setNotNull(ix *Index) {
 	for _, name := range ix.Columns {
 		c := &t.Columns[t.Column(name)]
 		c.Nullable = false
@@ -99,8 +99,8 @@ func (t *Table) notNull(ix *Index) {
 	}
 }
 
-// setKey finds the primary key, or the first unique index that can stand for
-// it.
+// setKey sets Key to the primary key or, if there is none, to the first unique index on NOT
+// NULL columns.
 func (t *Table) setKey() {
 	t.Key, t.PrimaryKey = nil, false
 	for i := range t.Indexes {
@@ -109,14 +109,14 @@ func (t *Table) setKey() {
 			t.Key, t.PrimaryKey = t.columnsOf(ix), true
 			return
 		}
-		if t.Key == nil && t.identifies(ix) {
+		if t.Key == nil && t.identifiesRows(ix) {
 			t.Key = t.columnsOf(ix)
 		}
 	}
 }
 
-// identifies reports whether an index is unique for every row.
-func (t *Table) identifies(ix *Index) bool {
+// identifiesRows reports whether ix is a unique index that consists only of NOT NULL columns.
+func (t *Table) identifiesRows(ix *Index) bool {
 	return ix.Unique && !ix.Expression && len(ix.Columns) > 0 &&
 		!slices.ContainsFunc(ix.Columns, func(name string) bool { return t.Columns[t.Column(name)].Nullable })
 }
@@ -130,7 +130,7 @@ func (t *Table) columnsOf(ix *Index) []int {
 }
 
 func (f *applier) createIndex(s *ast.CreateIndexStmt) error {
-	tb := f.table(f.id(s.Table))
+	tb := f.lookupTable(f.resolveName(s.Table))
 	if tb == nil {
 		return nil
 	}
@@ -139,16 +139,16 @@ func (f *applier) createIndex(s *ast.CreateIndexStmt) error {
 	if f.src.replace {
 		tb.Indexes = slices.DeleteFunc(tb.Indexes, func(ix Index) bool { return equalFold(ix.Name, f.src.keys[0].Name) })
 	}
-	if err := tb.declare(f.src, before); err != nil {
+	if err := tb.addDeclaredIndexes(f.src, before); err != nil {
 		return err
 	}
-	f.endKeys(tb)
-	f.put(Altered, tb, ID{})
-	return tb.finish()
+	f.appendRowEndToKeys(tb)
+	f.putVersion(Altered, tb, ID{})
+	return tb.finishIndexes()
 }
 
 func (f *applier) dropIndex(s *ast.DropIndexStmt) error {
-	tb := f.table(f.id(s.Table))
+	tb := f.lookupTable(f.resolveName(s.Table))
 	if tb == nil {
 		return nil
 	}
@@ -156,13 +156,13 @@ func (f *applier) dropIndex(s *ast.DropIndexStmt) error {
 	if err := tb.dropIndex(s.IndexName, s.IfExists); err != nil {
 		return err
 	}
-	f.put(Altered, tb, ID{})
-	return tb.finish()
+	f.putVersion(Altered, tb, ID{})
+	return tb.finishIndexes()
 }
 
 // dropIndex removes the named index.
 func (t *Table) dropIndex(name string, ifExists bool) error {
-	i := t.index(name)
+	i := t.findIndex(name)
 	if i < 0 {
 		if ifExists {
 			return nil
@@ -173,10 +173,10 @@ func (t *Table) dropIndex(name string, ifExists bool) error {
 	return nil
 }
 
-// dropUnique removes the unique index with the name of a constraint, if there is
-// one; other constraints are not known here.
+// dropUnique removes the unique index of the named constraint, if there is one. Other
+// constraints are not tracked.
 func (t *Table) dropUnique(name string) {
-	if i := t.index(name); i >= 0 && t.Indexes[i].Unique {
+	if i := t.findIndex(name); i >= 0 && t.Indexes[i].Unique {
 		t.Indexes = slices.Delete(t.Indexes, i, i+1)
 	}
 }

@@ -2,8 +2,8 @@ package schema
 
 import "strings"
 
-// value returns what a character literal stands for.
-func (t token) value(mode uint64) string {
+// stringValue returns the unescaped value of a string literal.
+func (t token) stringValue(mode uint64) string {
 	if !strings.ContainsRune(t.text, rune(t.quote)) && !strings.Contains(t.text, `\`) {
 		return t.text
 	}
@@ -13,19 +13,19 @@ func (t token) value(mode uint64) string {
 		switch {
 		case c == '\\' && i+1 < len(t.text) && mode&modeNoBackslashEscapes == 0:
 			i++
-			b.WriteString(escape(t.text[i]))
+			b.WriteString(decodeEscape(t.text[i]))
 			continue
 		case c == t.quote:
-			i++ // doubled
+			i++ // skip the second character of a doubled quote
 		}
 		b.WriteByte(c)
 	}
 	return b.String()
 }
 
-// escape returns what a backslash and c stand for. Source: MySQL reference
-// manual, String Literals.
-func escape(c byte) string {
+// decodeEscape returns the value of a backslash followed by c. Source: MySQL reference manual,
+// String Literals.
+func decodeEscape(c byte) string {
 	switch c {
 	case '0':
 		return "\x00"
@@ -45,10 +45,10 @@ func escape(c byte) string {
 	return string(c)
 }
 
-// QuoteText writes s as a character literal, as the server and the parser take it.
+// QuoteText returns s as a string literal that both the server and the parser accept.
 func QuoteText(s string) string {
 	return "'" + strings.ReplaceAll(strings.ReplaceAll(s, `\`, `\\`), `'`, `''`) + "'"
 }
 
-// QuoteName puts a name into backquotes, as the server and the parser take it.
+// QuoteName returns s as a backquoted identifier.
 func QuoteName(s string) string { return "`" + strings.ReplaceAll(s, "`", "``") + "`" }

@@ -30,45 +30,44 @@ const (
 		" WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY TABLE_SCHEMA, TABLE_NAME"
 )
 
-// Load reads the defaults of the server and of every database, and the
-// definition of every table and sequence that t tracks, into t. A table of which it is not
-// understood stays unknown. What it reads belongs to no position; to tie it to one is
-// the caller's part. It asks q from one goroutine at a time, and for many definitions
-// at once; it has ended when it returns.
+// Load reads the server and database defaults, and the definition of every tracked table and
+// sequence, into t. A table whose definition cannot be parsed stays unknown. The caller must
+// associate the result with a binlog position. Load sends its queries in batches, never uses q
+// concurrently, and stops using q before it returns.
 func Load(ctx context.Context, q Querier, t *Tracker) error {
 	if err := loadDefaults(ctx, q, t); err != nil {
 		return err
 	}
-	tables, err := query(ctx, q, 2, tablesQuery)
+	tables, err := queryRows(ctx, q, 2, tablesQuery)
 	if err != nil {
 		return fmt.Errorf("list tables: %w", err)
 	}
 	var ids []ID
 	for _, row := range tables {
-		if id := (ID{Database: row[0], Name: row[1]}); t.tracks(id) {
+		if id := (ID{Database: row[0], Name: row[1]}); t.isTracked(id) {
 			ids = append(ids, id)
 		}
 	}
 	return loadTables(ctx, q, t, ids)
 }
 
-// loadTables asks for definitions some at a time, which spares waiting for each, and
-// while those that came before are folded: with thousands of tables every one of the
-// three takes seconds.
+// loadTables fetches definitions in batches to save round trips, and parses each batch while
+// the next is fetched. With thousands of tables, the round trips, the queries and the parsing
+// each take seconds.
 func loadTables(ctx context.Context, q Querier, t *Tracker, ids []ID) error {
-	const some, ahead = 128, 2
-	texts := make(chan []string, ahead)
+	const batchSize, prefetch = 128, 2
+	texts := make(chan []string, prefetch)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
 		defer panics.Recover(ctx, &err)
 		defer close(texts)
-		for batch := range slices.Chunk(ids, some) {
-			answer, err := askTables(ctx, q, batch)
+		for batch := range slices.Chunk(ids, batchSize) {
+			definitions, err := fetchDefinitions(ctx, q, batch)
 			if err != nil {
 				return err
 			}
 			select {
-			case texts <- answer:
+			case texts <- definitions:
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
@@ -77,14 +76,14 @@ func loadTables(ctx context.Context, q Querier, t *Tracker, ids []ID) error {
 	})
 	g.Go(func() (err error) {
 		defer panics.Recover(ctx, &err)
-		for batch := range slices.Chunk(ids, some) {
-			answer, more := <-texts
+		for batch := range slices.Chunk(ids, batchSize) {
+			definitions, more := <-texts
 			if !more {
-				return nil // the other one says why
+				return nil // the fetching goroutine returns the error
 			}
 			for i, id := range batch {
-				if err := t.define(id, answer[i]); errors.Is(err, ErrDDL) {
-					t.unread[t.stored(id)] = err.Error()
+				if err := t.applyDefinition(id, definitions[i]); errors.Is(err, ErrDDL) {
+					t.unknown[t.normalizeID(id)] = err.Error()
 				} else if err != nil {
 					return err
 				}
@@ -95,8 +94,8 @@ func loadTables(ctx context.Context, q Querier, t *Tracker, ids []ID) error {
 	return g.Wait()
 }
 
-// Reload is Load into a tracker that has a history: numbers go on behind it, and
-// what the server has no more is dropped. It returns the versions that are new.
+// Reload is like Load, but continues an existing history. Version numbers resume after the
+// history, and tables that no longer exist are dropped. It returns the new versions.
 func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Table, error) {
 	newest := Version(0)
 	for _, tb := range history {
@@ -105,8 +104,8 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 	if err := t.Restore(history, newest); err != nil {
 		return nil, err
 	}
-	t.given = nil // of transactions before what is read now
-	clear(t.unread)
+	t.supplied = nil // these apply to transactions before the reload
+	clear(t.unknown)
 	if err := Load(ctx, q, t); err != nil {
 		return nil, err
 	}
@@ -119,32 +118,31 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 		}
 		fresh = append(fresh, tb)
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(t.unread), ID.compare) {
+	for _, id := range slices.SortedFunc(maps.Keys(t.unknown), ID.compare) {
 		t.version++
-		fresh = append(fresh, &Table{ID: id, Dropped: true, Unread: t.unread[id], Version: t.version})
+		fresh = append(fresh, &Table{ID: id, Dropped: true, Unread: t.unknown[id], Version: t.version})
 	}
 	return fresh, nil
 }
 
-// ShowCreate is how the statements begin that ask for definitions.
+// ShowCreate is the prefix of the statements that fetch table definitions.
 const ShowCreate = "SHOW CREATE TABLE "
 
-// ShowCreateTable is the statement that asks for a table's definition.
+// ShowCreateTable returns the statement that fetches a table's definition.
 func ShowCreateTable(id ID) string { return ShowCreate + Backquoted(id) }
 
-// LoadTable reads the definition of one table into t. One that is not understood is
-// an ErrDDL.
+// LoadTable reads the definition of one table into t. It returns ErrDDL if the definition
+// cannot be parsed.
 func LoadTable(ctx context.Context, q Querier, t *Tracker, id ID) error {
-	texts, err := askTables(ctx, q, []ID{id})
+	texts, err := fetchDefinitions(ctx, q, []ID{id})
 	if err == nil {
-		err = t.define(id, texts[0])
+		err = t.applyDefinition(id, texts[0])
 	}
 	return err
 }
 
-// define folds what the server says of a table. One that is not understood is an
-// ErrDDL.
-func (t *Tracker) define(id ID, text string) error {
+// applyDefinition applies the output of SHOW CREATE TABLE. Every error wraps ErrDDL.
+func (t *Tracker) applyDefinition(id ID, text string) error {
 	_, err := t.Apply(DDL{Database: id.Database, Statement: text})
 	if err != nil && !errors.Is(err, ErrDDL) {
 		err = fmt.Errorf("%w: %w", ErrDDL, err)
@@ -152,18 +150,18 @@ func (t *Tracker) define(id ID, text string) error {
 	return err
 }
 
-// askTables asks for the definitions of tables.
-func askTables(ctx context.Context, q Querier, ids []ID) ([]string, error) {
+// fetchDefinitions runs SHOW CREATE TABLE for each table.
+func fetchDefinitions(ctx context.Context, q Querier, ids []ID) ([]string, error) {
 	statements, texts := make([]string, len(ids)), make([]string, len(ids))
 	for i, id := range ids {
 		statements[i] = ShowCreateTable(id)
 	}
-	rows, err := query(ctx, q, 2, statements...)
+	rows, err := queryRows(ctx, q, 2, statements...)
 	if err == nil && len(rows) != len(ids) {
-		err = errAnswer
+		err = errUnexpectedResult
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the definition of %s%s: %w", ids[0], others(len(ids)-1), err)
+		return nil, fmt.Errorf("read the definition of %s%s: %w", ids[0], batchSuffix(len(ids)-1), err)
 	}
 	for i, row := range rows {
 		texts[i] = row[1]
@@ -171,25 +169,25 @@ func askTables(ctx context.Context, q Querier, ids []ID) ([]string, error) {
 	return texts, nil
 }
 
-// others says that more tables were asked for.
-func others(n int) string {
+// batchSuffix returns the part of an error message that mentions the n other tables in a batch.
+func batchSuffix(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" or of one of the %d after it", n)
+	return fmt.Sprintf(" or of a later table in the same batch (%d more)", n)
 }
 
 // loadDefaults reads the defaults of the server and the databases.
 func loadDefaults(ctx context.Context, q Querier, t *Tracker) error {
-	server, err := query(ctx, q, 3, serverQuery)
+	server, err := queryRows(ctx, q, 3, serverQuery)
 	if err != nil {
 		return fmt.Errorf("read the server's character set: %w", err)
 	}
 	if len(server) != 1 {
-		return fmt.Errorf("read the server's character set: %w", errAnswer)
+		return fmt.Errorf("read the server's character set: %w", errUnexpectedResult)
 	}
 	t.lowerCase = t.lowerCase || server[0][2] == "1"
-	databases, err := query(ctx, q, 3, databasesQuery)
+	databases, err := queryRows(ctx, q, 3, databasesQuery)
 	if err != nil {
 		return fmt.Errorf("list databases: %w", err)
 	}
@@ -201,7 +199,8 @@ func loadDefaults(ctx context.Context, q Querier, t *Tracker) error {
 	return nil
 }
 
-// loadDefault sets a default under the names that statements are read with.
+// loadDefault sets a database's default encoding, with the names normalized as they are for
+// DDL.
 func (t *Tracker) loadDefault(database, charset, collation string) error {
 	e, err := (&charsetClause{charset, collation}).resolve(encoding{}, encoding{})
 	if err != nil {
@@ -213,10 +212,10 @@ func (t *Tracker) loadDefault(database, charset, collation string) error {
 	return nil
 }
 
-var errAnswer = errors.New("the server's answer has another form")
+var errUnexpectedResult = errors.New("the server returned an unexpected number of rows or columns")
 
-// query returns rows of n columns.
-func query(ctx context.Context, q Querier, n int, statements ...string) ([][]string, error) {
+// queryRows runs statements and returns their rows, which must have at least n columns.
+func queryRows(ctx context.Context, q Querier, n int, statements ...string) ([][]string, error) {
 	rows, err := q.Ask(ctx, statements...)
 	if err != nil {
 		return nil, err
@@ -224,7 +223,7 @@ func query(ctx context.Context, q Querier, n int, statements ...string) ([][]str
 	out := make([][]string, len(rows))
 	for i, row := range rows {
 		if len(row) < n {
-			return nil, errAnswer
+			return nil, errUnexpectedResult
 		}
 		for _, v := range row {
 			out[i] = append(out[i], v.String)

@@ -83,7 +83,7 @@ func TestLoad_Ends(t *testing.T) {
 	first := schema.ShowCreateTable(schema.ID{Database: "d", Name: mysqltest.MixedName(0)})
 	m.answers[first] = nil
 	tr := schema.New()
-	if err := schema.Load(t.Context(), m, tr); err == nil || !strings.Contains(err.Error(), "another form") {
+	if err := schema.Load(t.Context(), m, tr); err == nil || !strings.Contains(err.Error(), "unexpected number of rows or columns") {
 		t.Errorf("a definition that is missing: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -104,13 +104,13 @@ func TestLoad_Failures(t *testing.T) {
 		}
 	}
 	f(func(s scripted) { delete(s, "SELECT @@") }, "read the server's character set: not scripted")
-	f(func(s scripted) { s["SELECT @@"] = nil }, "another form")
+	f(func(s scripted) { s["SELECT @@"] = nil }, "unexpected number of rows or columns")
 	f(func(s scripted) { s["SELECT @@"] = [][]string{{"klingon", "", "0"}} }, "not known")
 	f(func(s scripted) { delete(s, "SELECT SCHEMA_NAME") }, "list databases: not scripted")
 	f(func(s scripted) { delete(s, "SELECT TABLE_SCHEMA") }, "list tables: not scripted")
-	f(func(s scripted) { s["SELECT TABLE_SCHEMA"] = [][]string{{"d"}} }, "another form")
+	f(func(s scripted) { s["SELECT TABLE_SCHEMA"] = [][]string{{"d"}} }, "unexpected number of rows or columns")
 	f(func(s scripted) { delete(s, "SHOW CREATE TABLE `d`.`a``b`") }, "read the definition of d.a`b: not scripted")
-	f(func(s scripted) { s["SHOW CREATE TABLE `d`.`a``b`"] = nil }, "another form")
+	f(func(s scripted) { s["SHOW CREATE TABLE `d`.`a``b`"] = nil }, "unexpected number of rows or columns")
 }
 
 // A table of which the definition is not understood does not keep the others from

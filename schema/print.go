@@ -5,19 +5,18 @@ import (
 	"strings"
 )
 
-// SQL returns a CREATE TABLE statement that says what the version says: Define reads
-// it back. Expressions are not kept and print as 1, what a foreign key refers to
-// as nothing.
+// SQL returns the version as a CREATE TABLE statement that Define can parse. Expressions are
+// not tracked and are printed as 1. Foreign key references are omitted.
 func (t *Table) SQL() string {
 	if t.Sequence {
 		return "CREATE SEQUENCE " + Backquoted(t.ID)
 	}
 	var lines []string
 	for i := range t.Columns {
-		lines = append(lines, "  "+t.Columns[i].sql())
+		lines = append(lines, "  "+t.Columns[i].definitionSQL())
 	}
 	for i := range t.Indexes {
-		lines = append(lines, "  "+t.Indexes[i].sql())
+		lines = append(lines, "  "+t.Indexes[i].definitionSQL())
 	}
 	return "CREATE TABLE " + Backquoted(t.ID) + " (\n" + strings.Join(lines, ",\n") + "\n)" + t.optionsSQL()
 }
@@ -37,10 +36,10 @@ func (t *Table) optionsSQL() string {
 	return text
 }
 
-func (c *Column) sql() string {
+func (c *Column) definitionSQL() string {
 	parts := []string{QuoteName(c.Name), c.typeSQL()}
-	add := func(is bool, text string) {
-		if is {
+	add := func(cond bool, text string) {
+		if cond {
 			parts = append(parts, text)
 		}
 	}
@@ -52,8 +51,8 @@ func (c *Column) sql() string {
 	add(c.Generated, "GENERATED ALWAYS AS (1) VIRTUAL")
 	add(c.Nullable, "NULL")
 	add(!c.Nullable, "NOT NULL")
-	add(c.Default.Kind != DefaultNone, "DEFAULT "+c.Default.sql(c.Scale))
-	add(c.OnUpdate, "ON UPDATE CURRENT_TIMESTAMP"+fraction(c.Scale))
+	add(c.Default.Kind != DefaultNone, "DEFAULT "+c.Default.valueSQL(c.Scale))
+	add(c.OnUpdate, "ON UPDATE CURRENT_TIMESTAMP"+fractionSQL(c.Scale))
 	add(c.AutoIncrement, "AUTO_INCREMENT")
 	add(c.Invisible, "INVISIBLE")
 	add(c.SRID != 0, fmt.Sprintf("SRID %d", c.SRID))
@@ -66,8 +65,8 @@ func firstWord(s string) string {
 	return word
 }
 
-// typeSQL is the type with what stands in parentheses behind it. SERIAL would make
-// an index once more.
+// typeSQL returns the type with its parenthesized arguments. SERIAL is printed as BIGINT,
+// because it would declare a duplicate index.
 func (c *Column) typeSQL() string {
 	switch {
 	case c.TypeText == "SERIAL":
@@ -83,23 +82,23 @@ func (c *Column) typeSQL() string {
 	case c.Length >= 0:
 		return fmt.Sprintf("%s(%d)", c.TypeText, c.Length)
 	}
-	return c.TypeText + fraction(c.Scale)
+	return c.TypeText + fractionSQL(c.Scale)
 }
 
-// fraction is the number of fraction digits as a type and a function have it.
-func fraction(digits int) string {
+// fractionSQL formats a fractional-second precision as "(n)", or "" if it is unset.
+func fractionSQL(digits int) string {
 	if digits < 0 {
 		return ""
 	}
 	return fmt.Sprintf("(%d)", digits)
 }
 
-func (d *Default) sql(scale int) string {
+func (d *Default) valueSQL(scale int) string {
 	switch d.Kind {
 	case DefaultNull:
 		return "NULL"
 	case DefaultNow:
-		return "CURRENT_TIMESTAMP" + fraction(scale)
+		return "CURRENT_TIMESTAMP" + fractionSQL(scale)
 	case DefaultLiteral:
 		if d.Quoted {
 			return quoteWritten(d.Text)
@@ -110,7 +109,7 @@ func (d *Default) sql(scale int) string {
 	return "(1)"
 }
 
-// quoteWritten puts quotes around what is kept as it stood between quotes.
+// quoteWritten quotes a string that still contains its original escape sequences.
 func quoteWritten(s string) string {
 	if strings.Contains(strings.NewReplacer("''", "", `\\`, "", `\'`, "").Replace(s), "'") {
 		return `"` + s + `"`
@@ -118,11 +117,11 @@ func quoteWritten(s string) string {
 	return "'" + s + "'"
 }
 
-func (ix *Index) sql() string {
+func (ix *Index) definitionSQL() string {
 	kind := "KEY " + QuoteName(ix.Name)
 	switch {
 	case ix.IsPeriod():
-		kind = "PERIOD FOR " + QuoteName(strings.TrimPrefix(ix.Name, periodMark))
+		kind = "PERIOD FOR " + QuoteName(strings.TrimPrefix(ix.Name, periodPrefix))
 	case ix.Name == primary:
 		kind = "PRIMARY KEY"
 	case ix.Unique:

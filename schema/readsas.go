@@ -5,75 +5,76 @@ import (
 	"strings"
 )
 
-// ReadsAs tells whether rows of both versions are read alike: they have the same
-// columns and key. One may be folded from statements and the other be as the server
-// prints it, which differ in how they write a type, and in sizes that are left out.
+// ReadsAs reports whether two versions decode rows identically: they have the same columns and
+// key. It ignores type synonyms and omitted default sizes, which differ between DDL and the
+// output of SHOW CREATE TABLE.
 func (t *Table) ReadsAs(o *Table) bool {
 	return slices.EqualFunc(t.Columns, o.Columns, func(a, b Column) bool { return a.readsAs(&b) }) && slices.Equal(t.rowKey(), o.rowKey())
 }
 
 func (c *Column) readsAs(o *Column) bool {
-	return c.Name == o.Name && c.Unsigned == o.Unsigned && c.stored() == o.stored() &&
+	return c.Name == o.Name && c.Unsigned == o.Unsigned && c.storageType() == o.storageType() &&
 		slices.EqualFunc(c.Members, o.Members, func(a, b string) bool { return strings.TrimRight(a, " ") == strings.TrimRight(b, " ") })
 }
 
-// stored is a type with its sizes as the server stores it, whatever it was called. Sizes
-// that say how a value is displayed are 0.
-type stored struct {
+// storageType is a type and its sizes as the server stores them, with synonyms resolved.
+// Display widths are 0.
+type storageType struct {
 	Type
 	length, scale int
 }
 
-func (c *Column) stored() stored {
+func (c *Column) storageType() storageType {
 	switch c.Type {
 	case TypeBool:
-		return stored{Type: TypeTinyInt}
+		return storageType{Type: TypeTinyInt}
 	case TypeTinyInt, TypeSmallInt, TypeMediumInt, TypeInt, TypeBigInt, TypeYear:
-		return stored{Type: c.Type}
+		return storageType{Type: c.Type}
 	case TypeFloat:
 		if c.Scale < 0 && c.Length > 24 {
-			return stored{Type: TypeDouble}
+			return storageType{Type: TypeDouble}
 		}
-		return c.approximate(TypeFloat)
+		return c.floatStorageType(TypeFloat)
 	case TypeDouble, TypeReal:
-		return c.approximate(TypeDouble)
+		return c.floatStorageType(TypeDouble)
 	case TypeDecimal:
-		return stored{TypeDecimal, c.precision(), max(c.Scale, 0)}
+		return storageType{TypeDecimal, c.decimalPrecision(), max(c.Scale, 0)}
 	case TypeBit:
-		return stored{Type: TypeBit, length: max(c.Length, 1)}
+		return storageType{Type: TypeBit, length: max(c.Length, 1)}
 	case TypeTime, TypeDatetime, TypeTimestamp:
-		return stored{Type: c.Type, scale: max(c.Scale, 0)}
+		return storageType{Type: c.Type, scale: max(c.Scale, 0)}
 	default:
-		return c.storedString()
+		return c.stringStorageType()
 	}
 }
 
-// approximate is of FLOAT and DOUBLE, to which only both sizes together mean something.
-func (c *Column) approximate(t Type) stored {
+// floatStorageType normalizes FLOAT and DOUBLE, whose length is significant only together with
+// a scale.
+func (c *Column) floatStorageType(t Type) storageType {
 	if c.Scale < 0 {
-		return stored{Type: t}
+		return storageType{Type: t}
 	}
-	return stored{t, c.Length, c.Scale}
+	return storageType{t, c.Length, c.Scale}
 }
 
-// storedString is stored for strings. Texts and blobs are read alike whatever fits into
-// them, and their statement chooses it by a size.
-func (c *Column) storedString() stored {
+// stringStorageType normalizes string types. All TEXT sizes are equivalent, as are all BLOB
+// sizes: they decode identically, and a length in the DDL may select any of them.
+func (c *Column) stringStorageType() storageType {
 	switch c.Type {
-	case TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeJSON: // MariaDB's is a text
-		return stored{Type: TypeText}
+	case TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeJSON: // MariaDB stores JSON as text
+		return storageType{Type: TypeText}
 	case TypeTinyBlob, TypeBlob, TypeMediumBlob, TypeLongBlob:
-		return stored{Type: TypeBlob}
+		return storageType{Type: TypeBlob}
 	case TypeChar, TypeBinary:
 		if c.Length < 0 {
-			return stored{Type: c.Type, length: 1}
+			return storageType{Type: c.Type, length: 1}
 		}
 	case TypeVector:
-		const usual = 2048
+		const defaultDimensions = 2048
 		if c.Length < 0 {
-			return stored{Type: c.Type, length: usual}
+			return storageType{Type: c.Type, length: defaultDimensions}
 		}
 	default:
 	}
-	return stored{Type: c.Type, length: c.Length}
+	return storageType{Type: c.Type, length: c.Length}
 }

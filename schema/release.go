@@ -2,15 +2,15 @@ package schema
 
 import "slices"
 
-// before tells whether the server is older than a release.
-func (t *Tracker) before(major, minor, patch int) bool {
+// serverOlderThan reports whether the server version is known and lower than the given one.
+func (t *Tracker) serverOlderThan(major, minor, patch int) bool {
 	return t.release != [3]int{} && slices.Compare(t.release[:], []int{major, minor, patch}) < 0
 }
 
-// PrintedCharset returns the name that the server's SHOW CREATE TABLE has for a
-// character set: that of utf8mb3 was utf8.
+// PrintedCharset returns a character set's name as the server's SHOW CREATE TABLE prints it.
+// Older servers print utf8mb3 as utf8.
 func (t *Tracker) PrintedCharset(name string) string {
-	if name == "utf8mb3" && (t.flavor == FlavorMariaDB && t.before(10, 6, 1) || t.flavor != FlavorMariaDB && t.before(8, 0, 28)) {
+	if name == "utf8mb3" && (t.flavor == FlavorMariaDB && t.serverOlderThan(10, 6, 1) || t.flavor != FlavorMariaDB && t.serverOlderThan(8, 0, 28)) {
 		return "utf8"
 	}
 	return name

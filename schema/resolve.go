@@ -8,24 +8,23 @@ import (
 	"strings"
 )
 
-// ErrUnknownTable says that rows came of a table without a definition.
-var ErrUnknownTable = errors.New("the table is not known")
+// ErrUnknownTable means that the binlog has rows of a table whose definition is unknown.
+var ErrUnknownTable = errors.New("the table definition is unknown")
 
-// ErrMismatch says that the rows do not look as the definition says. DDL was
-// missed (sql_log_bin=0, a replication filter).
+// ErrMismatch means that the rows do not match the tracked definition because DDL was missed,
+// for example with sql_log_bin=0 or a replication filter.
 var ErrMismatch = errors.New("the rows do not match the table's definition")
 
-// Resolve returns the version of the table that the rows after m belong to. All
-// that m tells is compared: the number of columns, their types, sizes,
-// nullability, signedness and character sets, and with FULL metadata also
-// names, labels and primary key. Of a sequence it is the version that says so: its
-// rows are no changes of a table. Errors are ErrUnknownTable and ErrMismatch; the
-// caller adds the table's name.
+// Resolve returns the table version for the row events that follow m. It verifies everything
+// that m provides: the column count, types, sizes, nullability, signedness and character sets,
+// and with FULL metadata also the names, labels and primary key. For a sequence, whose rows are
+// not table changes, it returns a version with Sequence set. It returns ErrUnknownTable or
+// ErrMismatch on failure; the caller adds the table name.
 func (t *Tracker) Resolve(m *TableMap) (*Table, error) {
-	tb := t.tables[t.stored(m.ID)]
+	tb := t.tables[t.normalizeID(m.ID)]
 	if tb == nil {
-		if why := t.unread[t.stored(m.ID)]; why != "" {
-			return nil, fmt.Errorf("%w: %s", ErrUnknownTable, why)
+		if reason := t.unknown[t.normalizeID(m.ID)]; reason != "" {
+			return nil, fmt.Errorf("%w: %s", ErrUnknownTable, reason)
 		}
 		return nil, ErrUnknownTable
 	}
@@ -33,19 +32,20 @@ func (t *Tracker) Resolve(m *TableMap) (*Table, error) {
 	if t.flavor != FlavorMySQL {
 		hidden = tb.Hidden(m)
 	}
-	if err := tb.check(m, hidden); err != nil {
+	if err := tb.checkTableMap(m, hidden); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMismatch, err)
 	}
 	return tb, nil
 }
 
-// check compares a version with what the rows look like, which have hidden columns.
-func (t *Table) check(m *TableMap, hidden int) error {
+// checkTableMap compares the version with m, ignoring the given number of trailing hidden
+// columns.
+func (t *Table) checkTableMap(m *TableMap, hidden int) error {
 	if t.Sequence {
 		return checkSequence(m)
 	}
 	if len(m.Columns)-hidden != len(t.Columns) {
-		return fmt.Errorf("%d columns, not %d", len(m.Columns)-hidden, len(t.Columns))
+		return fmt.Errorf("the column count is %d in the binlog but %d in the definition", len(m.Columns)-hidden, len(t.Columns))
 	}
 	for i := range t.Columns {
 		c, w := &t.Columns[i], m.Columns[i]
@@ -65,35 +65,35 @@ func (t *Table) check(m *TableMap, hidden int) error {
 
 func (c *Column) checkWire(w WireColumn) error {
 	switch {
-	case !c.fits(w):
-		return fmt.Errorf("wire type %d with metadata %d is not of %s", w.Type, w.Meta, c.TypeText)
+	case !c.matchesWire(w):
+		return fmt.Errorf("binlog type %d with metadata %d does not match type %s", w.Type, w.Meta, c.TypeText)
 	case c.Nullable && !w.Nullable:
-		return errors.New("it is NOT NULL")
+		return errors.New("NOT NULL in the binlog but nullable in the definition")
 	case !c.Nullable && w.Nullable:
-		return errors.New("it is nullable")
+		return errors.New("nullable in the binlog but NOT NULL in the definition")
 	}
 	return nil
 }
 
 // checkMeta compares column i with the optional metadata.
 func (c *Column) checkMeta(m *Metadata, i int) error {
-	if at(m.Names, i) != "" && !equalFold(m.Names[i], c.Name) {
-		return fmt.Errorf("its name is %s", m.Names[i])
+	if elementAt(m.Names, i) != "" && !equalFold(m.Names[i], c.Name) {
+		return fmt.Errorf("the name in the binlog is %s", m.Names[i])
 	}
-	if m.Unsigned != nil && c.Type.hasSign() && at(m.Unsigned, i) != c.Unsigned {
-		return fmt.Errorf("it is unsigned: %t", m.Unsigned[i])
+	if m.Unsigned != nil && c.Type.hasSign() && elementAt(m.Unsigned, i) != c.Unsigned {
+		return fmt.Errorf("the signedness differs (unsigned in the binlog: %t)", m.Unsigned[i])
 	}
-	if err := c.checkCollation(at(m.Collations, i)); err != nil {
+	if err := c.checkCollation(elementAt(m.Collations, i)); err != nil {
 		return err
 	}
-	if members := at(m.Members, i); members != nil {
+	if members := elementAt(m.Members, i); members != nil {
 		return c.checkMembers(members)
 	}
 	return nil
 }
 
-// at returns element i, the zero value when the server sent none.
-func at[T any](s []T, i int) T {
+// elementAt returns s[i], or the zero value if the server sent no such element.
+func elementAt[T any](s []T, i int) T {
 	var zero T
 	if i < len(s) {
 		return s[i]
@@ -101,7 +101,7 @@ func at[T any](s []T, i int) T {
 	return zero
 }
 
-// hasSign tells the types that can be UNSIGNED.
+// hasSign reports whether the type can be UNSIGNED.
 func (t Type) hasSign() bool { return t >= TypeBool && t <= TypeDecimal }
 
 func (c *Column) checkCollation(id uint64) error {
@@ -110,37 +110,37 @@ func (c *Column) checkCollation(id uint64) error {
 	}
 	charset, ok := CollationCharset(id)
 	if !ok && !c.Type.isBinary() {
-		return nil // of a newer server: what it is of, the definition says
+		return nil // a collation from a newer server; trust the definition
 	}
 	want := c.Charset
 	switch {
 	case c.Type.isBinary():
 		want = "binary"
-	case c.Type == TypeJSON && want == "": // MariaDB's
+	case c.Type == TypeJSON && want == "": // MariaDB stores JSON as utf8mb4 text
 		want = "utf8mb4"
 	}
-	if charset != want && (charset != "utf8mb4" || want != "utf8mb3") { // see holds
-		return fmt.Errorf("its character set is %s, not %s", cmp.Or(charset, "that of an unknown collation"), want)
+	if charset != want && (charset != "utf8mb4" || want != "utf8mb3") { // see matchesMaxBytes
+		return fmt.Errorf("the character set is %s in the binlog but %s in the definition", cmp.Or(charset, "unknown (unrecognized collation)"), want)
 	}
 	return nil
 }
 
-// isBinary tells the types of strings without a character set.
+// isBinary reports whether t is a binary string type.
 func (t Type) isBinary() bool { return t >= TypeBinary && t <= TypeLongBlob }
 
-// checkMembers compares labels, which the server sends in the column's
-// character set and without spaces at their end: all of them where that is a
-// kind of UTF-8, else their number and the ASCII ones.
+// checkMembers compares ENUM or SET labels, which the server sends in the column's character
+// set without trailing spaces. For UTF-8 it compares all labels. Otherwise it compares the
+// count and, for single-byte character sets, the ASCII labels.
 func (c *Column) checkMembers(labels []string) error {
 	if len(labels) != len(c.Members) {
-		return fmt.Errorf("it has %d labels, not %d", len(labels), len(c.Members))
+		return fmt.Errorf("the ENUM or SET label count is %d in the binlog but %d in the definition", len(labels), len(c.Members))
 	}
 	utf8 := strings.HasPrefix(c.Charset, "utf8")
 	for i, label := range labels {
 		want := strings.TrimRight(c.Members[i], " ")
 		sameBytes := utf8 || isASCII(want) && charsetWidth(c.Charset) < 2
 		if sameBytes && strings.TrimRight(label, " ") != want {
-			return fmt.Errorf("its label %d is another one", i+1)
+			return fmt.Errorf("ENUM or SET label %d differs between the binlog and the definition", i+1)
 		}
 	}
 	return nil
@@ -150,26 +150,26 @@ func isASCII(s string) bool {
 	return strings.IndexFunc(s, func(r rune) bool { return r >= 0x80 }) < 0
 }
 
-// checkKey compares the primary key. For a table without one the server names a
-// unique index whose columns are NOT NULL, or nothing.
+// checkKey compares the primary key. For a table without one, the server sends either a unique
+// index on NOT NULL columns or no key.
 func (t *Table) checkKey(key []int) error {
 	key = t.withoutRowEnd(key)
 	switch {
 	case t.PrimaryKey && !slices.Equal(key, t.Key):
-		return fmt.Errorf("the primary key is on columns %v, not %v", key, t.Key)
+		return fmt.Errorf("the primary key is on columns %v in the binlog but %v in the definition", key, t.Key)
 	case t.PrimaryKey || len(key) == 0:
 		return nil
 	}
 	for i := range t.Indexes {
-		if ix := &t.Indexes[i]; t.identifies(ix) && slices.Equal(key, t.columnsOf(ix)) {
+		if ix := &t.Indexes[i]; t.identifiesRows(ix) && slices.Equal(key, t.columnsOf(ix)) {
 			return nil
 		}
 	}
-	return fmt.Errorf("no unique index is on columns %v", key)
+	return fmt.Errorf("the definition has no unique index on the binlog's key columns %v", key)
 }
 
-// withoutRowEnd cuts the end of the row's life off a key: MariaDB adds it to
-// the unique keys of a system-versioned table.
+// withoutRowEnd removes the ROW END column from a key. MariaDB appends it to the unique keys of
+// a system-versioned table.
 func (t *Table) withoutRowEnd(key []int) []int {
 	last := len(key) - 1
 	if last < 1 || key[last] < 0 || key[last] >= len(t.Columns) {

@@ -6,64 +6,63 @@ import (
 	"strings"
 )
 
-// The parser is TiDB's. It knows its own server's types and character sets and
-// evaluates what it reads; it refuses spatial types, most character sets and
-// much of MariaDB. So a statement is rewritten before it is parsed: what the
-// parser would refuse, or would give back in another form than it was written,
-// is read here and kept in notes. These are all the rules:
+// The parser comes from TiDB. It supports only TiDB's types and character sets, and it
+// evaluates literals. It rejects spatial types, most character sets and much MariaDB syntax.
+// Each statement is therefore rewritten before parsing. Anything that the parser would reject
+// or normalize is parsed here and saved separately. The complete rules are:
 //
-//  1. Comments vanish, executable ones are opened, names are quoted with
-//     backticks and strings are written plainly, so that sql_mode does not
-//     matter to the parser.
-//  2. In a column definition the type with its attributes, character set,
-//     collation, DEFAULT, ON UPDATE, SRID, visibility and what a server's
-//     storage engines add become "int COMMENT '<mark>n'", where n is the number
-//     of the note that holds them (rewrite_column.go).
-//  3. ALTER COLUMN … SET … becomes SET DEFAULT '<mark>n'.
-//  4. Character set and collation of a table or database, and CONVERT TO
-//     CHARACTER SET, become an option that has no effect.
+//  1. Comments are removed, executable comments are unwrapped, and names and strings are
+//     requoted so that parsing does not depend on sql_mode.
+//  2. In a column definition, the type and its attributes, character set, collation, DEFAULT,
+//     ON UPDATE, SRID, visibility and engine-specific attributes become "int COMMENT
+//     '<notePrefix>n'", where n is the index of the columnNote that holds them
+//     (rewrite_column.go).
+//  3. ALTER COLUMN … SET … becomes SET DEFAULT '<notePrefix>n'.
+//  4. The character set and collation of a table or database, and CONVERT TO CHARACTER SET,
+//     become an option that has no effect.
 //  5. Expressions of generated columns and CHECK constraints become 1.
-//  6. Names that the parser reserves and not every server does are quoted.
-//  7. Keys and periods are read here altogether (rewrite_key.go, rewrite_period.go).
-//  8. Partitions, options of MariaDB, of sequences and of storage engines, START TRANSACTION,
-//     WAIT, ONLINE, ALGORITHM, LOCK and OR REPLACE vanish; so does the table in front of a
-//     column's name, and IF EXISTS where the parser does not know it.
+//  6. Names that the parser reserves but some servers do not are quoted.
+//  7. Keys and periods are parsed entirely here (rewrite_key.go, rewrite_period.go).
+//  8. Partition clauses, MariaDB, sequence and storage engine options, START TRANSACTION,
+//     WAIT, ONLINE, ALGORITHM, LOCK and OR REPLACE are removed. So are table qualifiers of
+//     column names, and any IF EXISTS that the parser does not support.
 //
-// Everything else reaches the parser, and what that does not know is an error.
+// Everything else is passed to the parser, and is an error if the parser rejects it.
 
-// mark begins the comment of a column definition that names its note. It is
-// taken out of the strings of statements.
-const mark = "\x01cdcd:"
+// notePrefix starts a generated literal that refers to a columnNote. It is stripped from the
+// statement's own strings.
+const notePrefix = "\x01cdcd:"
 
-// rewritten is a statement as the parser gets it, and what was taken out.
+// rewritten holds the text for the parser and the information that was extracted from the
+// statement.
 type rewritten struct {
 	text  string
-	notes []note
-	// charset is what the options of the table or database say.
+	notes []columnNote
+	// charset holds the CHARACTER SET and COLLATE options of the table or database.
 	charset charsetClause
-	// convert is what CONVERT TO CHARACTER SET says.
-	convert   *charsetClause
-	replace   bool   // OR REPLACE
-	ifExists  bool   // ALTER TABLE IF EXISTS
-	versioned bool   // WITH, or ADD, SYSTEM VERSIONING, or a column WITH it
-	rowEnd    string // the column that is AS ROW END
-	dropped   bool   // DROP SYSTEM VERSIONING
-	period    bool   // PERIOD FOR SYSTEM_TIME
-	sequence  bool   // SEQUENCE=1
-	plain     bool   // SEQUENCE=0
-	upgrade   bool   // ALTER DATABASE … UPGRADE DATA DIRECTORY NAME
+	// convert holds the CONVERT TO CHARACTER SET clause, or nil.
+	convert        *charsetClause
+	replace        bool   // OR REPLACE
+	ifExists       bool   // ALTER TABLE IF EXISTS
+	versioned      bool   // WITH or ADD SYSTEM VERSIONING, on the table or a column
+	rowEnd         string // the column declared AS ROW END
+	dropVersioning bool   // DROP SYSTEM VERSIONING
+	period         bool   // PERIOD FOR SYSTEM_TIME
+	sequence       bool   // SEQUENCE=1
+	notSequence    bool   // SEQUENCE=0
+	upgrade        bool   // ALTER DATABASE … UPGRADE DATA DIRECTORY NAME
 
-	keys           []declaredKey
-	periods        []Index  // of application time, as versions keep them
-	droppedPeriods []string // their names
-	optional       []string // columns and indexes behind IF EXISTS, which may be missing
-	made, taken    ID       // the table that a partition becomes, or that becomes one
+	keys               []declaredKey
+	periods            []Index // application-time periods, represented as indexes
+	droppedPeriods     []string
+	optional           []string // columns and indexes named with IF EXISTS
+	toTable, fromTable ID       // the tables of CONVERT PARTITION and CONVERT TABLE
 
-	unlogged  UnloggedChange // the effect of ALTER TABLE on rows, without the table
+	unlogged  UnloggedChange // the effect of ALTER TABLE on rows; Table is unset
 	exchanged ID             // the other table of EXCHANGE PARTITION
 }
 
-// isOptional reports whether a name stands behind IF EXISTS.
+// isOptional reports whether a column or index was named with IF EXISTS.
 func (r *rewritten) isOptional(name string) bool {
 	return slices.ContainsFunc(r.optional, func(s string) bool { return equalFold(s, name) })
 }
@@ -72,7 +71,7 @@ func (r *rewritten) isOptional(name string) bool {
 // be empty, and charset may be "default".
 type charsetClause struct{ charset, collation string }
 
-// rewriter does it for one statement.
+// rewriter rewrites one statement for the parser.
 type rewriter struct {
 	rewritten
 	out    strings.Builder
@@ -80,64 +79,65 @@ type rewriter struct {
 	oracle bool // sql_mode=ORACLE of MariaDB
 }
 
-// put writes tokens as they are.
-func (r *rewriter) put(tokens ...token) {
+// writeTokens copies tokens to the output, normalizing only their quoting.
+func (r *rewriter) writeTokens(tokens ...token) {
 	for _, t := range tokens {
 		switch t.kind {
 		case tokenName:
-			r.raw(QuoteName(t.text))
+			r.writeRaw(QuoteName(t.text))
 		case tokenString:
-			r.raw(QuoteText(strings.ReplaceAll(t.value(r.mode), mark, "")))
+			r.writeRaw(QuoteText(strings.ReplaceAll(t.stringValue(r.mode), notePrefix, "")))
 		case tokenOp:
 			if t.gap {
 				r.out.WriteByte(' ')
 			}
 			r.out.WriteString(t.text)
 		case tokenWord, tokenNumber:
-			if t.any(lateReserved...) {
-				r.raw(QuoteName(t.text))
+			if t.isAny(lateReserved...) {
+				r.writeRaw(QuoteName(t.text))
 			} else {
-				r.word(t)
+				r.writeWord(t)
 			}
 		case tokenEnd:
 		}
 	}
 }
 
-// lateReserved are words that were not reserved in MySQL 5.6, or are not in
-// MariaDB, and have no part in the statements that reach the parser.
+// lateReserved lists words that the parser reserves but MySQL 5.6 or MariaDB does not. They
+// never occur as keywords in a rewritten statement, so they are always quoted.
 var lateReserved = strings.Fields(`ARRAY CUME_DIST CURRENT_ROLE DATABASE DENSE_RANK EXCEPT FIRST_VALUE GENERATED GROUPS
 	ILIKE INTERSECT LAG LAST_VALUE LATERAL LEAD NTH_VALUE NTILE OF OPTION OVER PERCENT_RANK RANK RECURSIVE ROW ROWS
 	ROW_NUMBER STORED TABLESAMPLE TIDB_CURRENT_TSO UNTIL VIRTUAL WINDOW`)
 
-// word writes a word or number, which may follow an operator closely (@a, -1).
-func (r *rewriter) word(t token) {
+// writeWord writes a word or number. It adds no space if the token directly follows an
+// operator, as in @a or -1.
+func (r *rewriter) writeWord(t token) {
 	if s := r.out.String(); t.gap || s != "" && isWord(s[len(s)-1]) {
 		r.out.WriteByte(' ')
 	}
 	r.out.WriteString(t.text)
 }
 
-// raw writes s apart from what stands before it, unless that is a dot.
-func (r *rewriter) raw(s string) {
+// writeRaw writes s, preceded by a space unless the output ends with a dot.
+func (r *rewriter) writeRaw(s string) {
 	if !strings.HasSuffix(r.out.String(), ".") {
 		r.out.WriteByte(' ')
 	}
 	r.out.WriteString(s)
 }
 
-// noop is a table option without effect; it stands for one that was taken out.
+// noop is a table option with no effect. It replaces a clause that was extracted.
 const noop = "AVG_ROW_LENGTH=0"
 
-// note keeps n and returns the literal that names it.
-func (r *rewriter) note(n note) string {
+// addNote saves n and returns a string literal that refers to it.
+func (r *rewriter) addNote(n columnNote) string {
 	r.notes = append(r.notes, n)
-	return QuoteText(mark + strconv.Itoa(len(r.notes)-1))
+	return QuoteText(notePrefix + strconv.Itoa(len(r.notes)-1))
 }
 
-// noted returns the note that the value of such a literal names.
-func (r *rewritten) noted(s string) (*note, bool) {
-	digits, ok := strings.CutPrefix(s, mark)
+// lookupNote returns the note for the value of a literal from addNote.
+func (r *rewritten) lookupNote(s string) (*columnNote, bool) {
+	digits, ok := strings.CutPrefix(s, notePrefix)
 	if !ok {
 		return nil, false
 	}
@@ -148,15 +148,14 @@ func (r *rewritten) noted(s string) (*note, bool) {
 	return &r.notes[n], true
 }
 
-// item cuts the tokens up to the next comma or closing parenthesis that belong
-// to no parenthesis opened in them.
-func item(tokens []token) (item, rest []token) {
+// cutItem splits tokens at the first top-level comma or unmatched closing parenthesis.
+func cutItem(tokens []token) (item, rest []token) {
 	depth := 0
 	for i, t := range tokens {
 		switch {
 		case t.is("("):
 			depth++
-		case depth == 0 && t.any(",", ")"):
+		case depth == 0 && t.isAny(",", ")"):
 			return tokens[:i], tokens[i:]
 		case t.is(")"):
 			depth--
@@ -165,9 +164,9 @@ func item(tokens []token) (item, rest []token) {
 	return tokens, nil
 }
 
-// parens returns how many tokens the parenthesised expression at the start of
-// tokens has, 0 when there is none.
-func parens(tokens []token) int {
+// parenLen returns the number of tokens in a leading parenthesized expression, or 0 if there is
+// none.
+func parenLen(tokens []token) int {
 	depth := 0
 	for i, t := range tokens {
 		switch {
@@ -186,8 +185,8 @@ func parens(tokens []token) int {
 	return 0
 }
 
-// words reports whether tokens begin with the given keywords.
-func words(tokens []token, keywords ...string) bool {
+// startsWith reports whether tokens begin with the given keywords.
+func startsWith(tokens []token, keywords ...string) bool {
 	if len(tokens) < len(keywords) {
 		return false
 	}
@@ -199,19 +198,20 @@ func words(tokens []token, keywords ...string) bool {
 	return true
 }
 
-// index returns where the keywords stand outside of parentheses, or -1.
-func index(tokens []token, keywords ...string) int {
+// indexKeywords returns the index of the first occurrence of the keyword sequence outside
+// parentheses, or -1.
+func indexKeywords(tokens []token, keywords ...string) int {
 	for i := 0; i < len(tokens); i++ {
-		if n := parens(tokens[i:]); n > 0 {
+		if n := parenLen(tokens[i:]); n > 0 {
 			i += n - 1
-		} else if words(tokens[i:], keywords...) {
+		} else if startsWith(tokens[i:], keywords...) {
 			return i
 		}
 	}
 	return -1
 }
 
-// nameLen returns how many tokens the possibly qualified name at the start has.
+// nameLen returns the number of tokens in a leading, possibly qualified name.
 func nameLen(tokens []token) int {
 	switch {
 	case len(tokens) == 0 || !tokens[0].isName():

@@ -5,11 +5,11 @@ import "strings"
 // alterTable rewrites ALTER [ONLINE] [IGNORE] TABLE [IF EXISTS].
 func (r *rewriter) alterTable(tokens []token) error {
 	i := 1
-	for i < len(tokens) && tokens[i].any("ONLINE", "OFFLINE", "IGNORE") {
+	for i < len(tokens) && tokens[i].isAny("ONLINE", "OFFLINE", "IGNORE") {
 		i++
 	}
-	i++ // TABLE
-	if words(tokens[min(i, len(tokens)):], "IF", "EXISTS") {
+	i++ // skip TABLE
+	if startsWith(tokens[min(i, len(tokens)):], "IF", "EXISTS") {
 		r.ifExists = true
 		i += 2
 	}
@@ -17,26 +17,26 @@ func (r *rewriter) alterTable(tokens []token) error {
 	if name == 0 {
 		return errSyntax
 	}
-	r.raw("ALTER TABLE")
-	r.put(tokens[i : i+name]...)
-	return r.specs(afterWait(tokens[i+name:]))
+	r.writeRaw("ALTER TABLE")
+	r.writeTokens(tokens[i : i+name]...)
+	return r.rewriteSpecs(afterWait(tokens[i+name:]))
 }
 
-// afterWait passes over MariaDB's WAIT n and NOWAIT.
+// afterWait skips MariaDB's WAIT n or NOWAIT.
 func afterWait(tokens []token) []token {
 	switch {
 	case len(tokens) > 1 && tokens[0].is("WAIT") && tokens[1].kind == tokenNumber:
 		return tokens[2:]
-	case words(tokens, "NOWAIT"):
+	case startsWith(tokens, "NOWAIT"):
 		return tokens[1:]
 	}
 	return tokens
 }
 
-// onPartitions tells the changes of partitions, which stand last: none of them
-// changes the shape, not even an exchange.
-func onPartitions(tokens []token) bool {
-	return len(tokens) > 1 && tokens[1].is("PARTITION") && tokens[0].any("ADD", "DROP", "TRUNCATE", "COALESCE", "REORGANIZE",
+// isPartitionClause reports whether tokens start a partition operation, which is always the
+// last clause. No such operation changes the definition, not even EXCHANGE PARTITION.
+func isPartitionClause(tokens []token) bool {
+	return len(tokens) > 1 && tokens[1].is("PARTITION") && tokens[0].isAny("ADD", "DROP", "TRUNCATE", "COALESCE", "REORGANIZE",
 		"EXCHANGE", "ANALYZE", "CHECK", "OPTIMIZE", "REBUILD", "REPAIR", "DISCARD", "IMPORT")
 }
 
@@ -44,129 +44,129 @@ func onPartitions(tokens []token) bool {
 // PARTITION.
 func (r *rewriter) convertPartition(tokens []token) (bool, error) {
 	switch {
-	case words(tokens, "CONVERT", "PARTITION") && len(tokens) > 5 && words(tokens[3:], "TO", "TABLE"):
-		r.made = tableID(tokens[5:], "")
-	case words(tokens, "CONVERT", "TABLE"):
-		r.taken = tableID(tokens[2:], "")
+	case startsWith(tokens, "CONVERT", "PARTITION") && len(tokens) > 5 && startsWith(tokens[3:], "TO", "TABLE"):
+		r.toTable = tableID(tokens[5:], "")
+	case startsWith(tokens, "CONVERT", "TABLE"):
+		r.fromTable = tableID(tokens[2:], "")
 	default:
 		return false, nil
 	}
-	if r.made.IsDatabase() && r.taken.IsDatabase() {
+	if r.toTable.IsDatabase() && r.fromTable.IsDatabase() {
 		return false, errSyntax
 	}
-	r.raw(noop)
+	r.writeRaw(noop)
 	return true, nil
 }
 
-// specs rewrites the changes, which stand between commas.
-func (r *rewriter) specs(tokens []token) error {
+// rewriteSpecs rewrites the comma-separated clauses of ALTER TABLE.
+func (r *rewriter) rewriteSpecs(tokens []token) error {
 	for first := true; len(tokens) > 0; first = false {
 		if !first {
-			r.raw(",")
+			r.writeRaw(",")
 			tokens = tokens[1:]
 		}
 		r.noteUnlogged(tokens)
-		if onPartitions(tokens) {
-			r.raw(noop)
+		if isPartitionClause(tokens) {
+			r.writeRaw(noop)
 			return nil
 		}
 		if used, err := r.convertPartition(tokens); used || err != nil {
 			return err
 		}
 		var spec []token
-		spec, tokens = item(tokens)
-		if err := r.spec(withoutPartitions(spec)); err != nil {
+		spec, tokens = cutItem(tokens)
+		if err := r.rewriteSpec(withoutPartitions(spec)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// spec rewrites one change.
-func (r *rewriter) spec(tokens []token) error {
+// rewriteSpec rewrites one ALTER TABLE clause.
+func (r *rewriter) rewriteSpec(tokens []token) error {
 	switch {
 	case len(tokens) == 0:
-		r.raw(noop)
+		r.writeRaw(noop)
 		return nil
-	case words(tokens, "ADD", "SYSTEM", "VERSIONING"):
+	case startsWith(tokens, "ADD", "SYSTEM", "VERSIONING"):
 		r.versioned = true
-		r.raw(noop)
+		r.writeRaw(noop)
 		return nil
-	case words(tokens, "ADD"):
-		return r.add(tokens)
-	case words(tokens, "CHANGE"):
-		return r.change(tokens)
-	case words(tokens, "MODIFY"):
-		return r.define(tokens, prefixLen(tokens))
-	case words(tokens, "CONVERT", "TO"):
+	case startsWith(tokens, "ADD"):
+		return r.rewriteAdd(tokens)
+	case startsWith(tokens, "CHANGE"):
+		return r.rewriteChange(tokens)
+	case startsWith(tokens, "MODIFY"):
+		return r.rewriteColumnClause(tokens, prefixLen(tokens))
+	case startsWith(tokens, "CONVERT", "TO"):
 		return r.convertTo(tokens[2:])
-	case words(tokens, "ALTER"):
+	case startsWith(tokens, "ALTER"):
 		return r.alterColumn(tokens)
-	case words(tokens, "DROP", "SYSTEM", "VERSIONING"):
-		r.dropped = true
-		r.raw(noop)
+	case startsWith(tokens, "DROP", "SYSTEM", "VERSIONING"):
+		r.dropVersioning = true
+		r.writeRaw(noop)
 		return nil
-	case words(tokens, "DROP"):
-		return r.drop(tokens)
-	case words(tokens, "RENAME"):
-		return r.rename(tokens)
-	case words(tokens, "UPGRADE", "PARTITIONING"), tokens[0].any("ALGORITHM", "LOCK"):
-		r.raw(noop)
+	case startsWith(tokens, "DROP"):
+		return r.rewriteDrop(tokens)
+	case startsWith(tokens, "RENAME"):
+		return r.rewriteRename(tokens)
+	case startsWith(tokens, "UPGRADE", "PARTITIONING"), tokens[0].isAny("ALGORITHM", "LOCK"):
+		r.writeRaw(noop)
 		return nil
 	}
-	r.options(tokens)
+	r.rewriteOptions(tokens)
 	return nil
 }
 
-// prefixLen returns how many tokens stand before the first name in a change of
-// columns: the verb, COLUMN, IF [NOT] EXISTS.
+// prefixLen returns the number of tokens before the first name in a column clause: the verb,
+// COLUMN and IF [NOT] EXISTS.
 func prefixLen(tokens []token) int {
 	n := 1
-	if words(tokens[n:], "COLUMN") {
+	if startsWith(tokens[n:], "COLUMN") {
 		n++
 	}
-	if words(tokens[n:], "IF", "EXISTS") {
+	if startsWith(tokens[n:], "IF", "EXISTS") {
 		n += 2
 	}
-	if words(tokens[n:], "IF", "NOT", "EXISTS") {
+	if startsWith(tokens[n:], "IF", "NOT", "EXISTS") {
 		n += 3
 	}
 	return n
 }
 
-// change rewrites CHANGE: the old name, and a column definition.
-func (r *rewriter) change(tokens []token) error {
+// rewriteChange rewrites a CHANGE clause, which has the old name and a column definition.
+func (r *rewriter) rewriteChange(tokens []token) error {
 	n := prefixLen(tokens)
 	size := columnLen(tokens[n:])
 	if size == 0 {
 		return errSyntax
 	}
-	r.put(tokens[:n]...)
-	r.put(tokens[n+size-1])
-	return r.column(tokens[n+size:])
+	r.writeTokens(tokens[:n]...)
+	r.writeTokens(tokens[n+size-1])
+	return r.rewriteColumn(tokens[n+size:])
 }
 
-// drop rewrites DROP of a column, key, constraint or period. What happens to foreign
-// keys and checks changes nothing.
-func (r *rewriter) drop(tokens []token) error {
+// rewriteDrop rewrites DROP of a column, key, constraint or period. Dropping a foreign key or
+// check does not affect the tracked definition.
+func (r *rewriter) rewriteDrop(tokens []token) error {
 	rest := tokens[1:]
-	if words(rest, "CONSTRAINT", "PRIMARY", "KEY") {
+	if startsWith(rest, "CONSTRAINT", "PRIMARY", "KEY") {
 		rest = rest[1:]
 	}
 	if name, ok := periodName(rest); ok {
 		r.droppedPeriods = append(r.droppedPeriods, name)
-		r.raw(noop)
+		r.writeRaw(noop)
 		return nil
 	}
 	kind := "COLUMN"
 	switch {
-	case words(rest, "PRIMARY", "KEY"):
-		r.raw("DROP PRIMARY KEY")
+	case startsWith(rest, "PRIMARY", "KEY"):
+		r.writeRaw("DROP PRIMARY KEY")
 		return nil
-	case words(rest, "FOREIGN", "KEY"), words(rest, "CHECK"):
-		r.raw(noop)
+	case startsWith(rest, "FOREIGN", "KEY"), startsWith(rest, "CHECK"):
+		r.writeRaw(noop)
 		return nil
-	case len(rest) > 0 && rest[0].any("COLUMN", "INDEX", "KEY", "CONSTRAINT"):
+	case len(rest) > 0 && rest[0].isAny("COLUMN", "INDEX", "KEY", "CONSTRAINT"):
 		kind, rest = strings.ToUpper(rest[0].text), rest[1:]
 	}
 	name := afterExists(rest)
@@ -174,26 +174,26 @@ func (r *rewriter) drop(tokens []token) error {
 	if n == 0 {
 		return errSyntax
 	}
-	r.raw("DROP " + kind)
-	if len(name) < len(rest) && kind != "CONSTRAINT" { // of which none need be there
-		r.raw("IF EXISTS")
+	r.writeRaw("DROP " + kind)
+	if len(name) < len(rest) && kind != "CONSTRAINT" { // a missing constraint is ignored anyway
+		r.writeRaw("IF EXISTS")
 	}
-	r.put(name[n-1])
-	if name = name[n:]; len(name) > 0 && !name[0].any("RESTRICT", "CASCADE") {
-		r.put(name...) // for the parser to refuse
+	r.writeTokens(name[n-1])
+	if name = name[n:]; len(name) > 0 && !name[0].isAny("RESTRICT", "CASCADE") {
+		r.writeTokens(name...) // let the parser reject the unexpected tokens
 	}
 	return nil
 }
 
-// rename rewrites RENAME of a column, an index or the table.
-func (r *rewriter) rename(tokens []token) error {
-	if len(tokens) < 2 || !tokens[1].any("COLUMN", "INDEX", "KEY") {
-		r.put(tokens...)
+// rewriteRename rewrites RENAME of a column, an index or the table.
+func (r *rewriter) rewriteRename(tokens []token) error {
+	if len(tokens) < 2 || !tokens[1].isAny("COLUMN", "INDEX", "KEY") {
+		r.writeTokens(tokens...)
 		return nil
 	}
 	from := afterExists(tokens[2:])
 	n := columnLen(from)
-	if n == 0 || !words(from[n:], "TO") {
+	if n == 0 || !startsWith(from[n:], "TO") {
 		return errSyntax
 	}
 	to := from[n+1:]
@@ -201,47 +201,48 @@ func (r *rewriter) rename(tokens []token) error {
 	if m == 0 || m < len(to) {
 		return errSyntax
 	}
-	r.mayLack(tokens[2:], from[n-1])
-	r.put(tokens[0], tokens[1], from[n-1], from[n], to[m-1])
+	r.recordOptional(tokens[2:], from[n-1])
+	r.writeTokens(tokens[0], tokens[1], from[n-1], from[n], to[m-1])
 	return nil
 }
 
-// mayLack notes a name that stands behind IF EXISTS.
-func (r *rewriter) mayLack(tokens []token, name token) {
-	if words(tokens, "IF", "EXISTS") {
+// recordOptional records name as optional if tokens start with IF EXISTS.
+func (r *rewriter) recordOptional(tokens []token, name token) {
+	if startsWith(tokens, "IF", "EXISTS") {
 		r.optional = append(r.optional, name.text)
 	}
 }
 
-// define writes the first n tokens, and a column definition behind them.
-func (r *rewriter) define(tokens []token, n int) error {
+// rewriteColumnClause copies the first n tokens and rewrites the column definition that
+// follows.
+func (r *rewriter) rewriteColumnClause(tokens []token, n int) error {
 	if n >= len(tokens) {
 		return errSyntax
 	}
-	r.put(tokens[:n]...)
-	return r.column(tokens[n:])
+	r.writeTokens(tokens[:n]...)
+	return r.rewriteColumn(tokens[n:])
 }
 
-func (r *rewriter) add(tokens []token) error {
+func (r *rewriter) rewriteAdd(tokens []token) error {
 	n := prefixLen(tokens)
 	if n >= len(tokens) {
 		return errSyntax
 	}
 	switch rest := tokens[n:]; {
 	case rest[0].is("("):
-		if parens(rest) != len(rest) {
+		if parenLen(rest) != len(rest) {
 			return errSyntax
 		}
-		r.put(tokens[:n]...)
-		return r.items(rest)
+		r.writeTokens(tokens[:n]...)
+		return r.rewriteItems(rest)
 	case n == 1 && isPeriod(rest):
-		r.raw(noop)
+		r.writeRaw(noop)
 		return r.readPeriod(rest)
 	case n == 1 && isKey(rest):
-		r.raw(noop)
-		return r.key(rest)
+		r.writeRaw(noop)
+		return r.readKey(rest)
 	}
-	return r.define(tokens, n)
+	return r.rewriteColumnClause(tokens, n)
 }
 
 // convertTo reads CONVERT TO CHARACTER SET.
@@ -255,7 +256,7 @@ func (r *rewriter) convertTo(tokens []token) error {
 		tokens = tokens[used:]
 	}
 	r.convert = &c
-	r.raw(noop)
+	r.writeRaw(noop)
 	return nil
 }
 
@@ -263,31 +264,31 @@ func (r *rewriter) convertTo(tokens []token) error {
 // ALTER CHECK change no column.
 func (r *rewriter) alterColumn(tokens []token) error {
 	n := prefixLen(tokens)
-	if n == 1 && len(tokens) > 2 && tokens[1].any("INDEX", "KEY", "CHECK", "CONSTRAINT") {
-		r.raw(noop)
+	if n == 1 && len(tokens) > 2 && tokens[1].isAny("INDEX", "KEY", "CHECK", "CONSTRAINT") {
+		r.writeRaw(noop)
 		return nil
 	}
 	size := columnLen(tokens[n:])
 	if size == 0 {
 		return errSyntax
 	}
-	name, what := tokens[n+size-1], tokens[n+size:]
-	r.mayLack(tokens[max(n-2, 0):], name)
-	r.raw("ALTER COLUMN " + QuoteName(name.text))
-	if !words(what, "SET") {
-		r.put(what...)
+	name, action := tokens[n+size-1], tokens[n+size:]
+	r.recordOptional(tokens[max(n-2, 0):], name)
+	r.writeRaw("ALTER COLUMN " + QuoteName(name.text))
+	if !startsWith(action, "SET") {
+		r.writeTokens(action...)
 		return nil
 	}
-	value := what[1:]
-	var set note
+	value := action[1:]
+	var set columnNote
 	switch {
-	case words(value, "DEFAULT") && 1+set.column.Default.read(value[1:]) == len(value):
+	case startsWith(value, "DEFAULT") && 1+set.column.Default.read(value[1:]) == len(value):
 		set.literal = value[1:]
-	case len(value) == 1 && value[0].any("VISIBLE", "INVISIBLE"):
+	case len(value) == 1 && value[0].isAny("VISIBLE", "INVISIBLE"):
 		set.visibility, set.column.Invisible = true, strings.EqualFold(value[0].text, "INVISIBLE")
 	default:
 		return errSyntax
 	}
-	r.raw("SET DEFAULT " + r.note(set))
+	r.writeRaw("SET DEFAULT " + r.addNote(set))
 	return nil
 }

@@ -6,86 +6,86 @@ import (
 	"strings"
 )
 
-// note is what was taken out of a column definition, or out of ALTER COLUMN.
-type note struct {
+// columnNote holds the information that the rewriter extracted from a column definition or an
+// ALTER COLUMN clause.
+type columnNote struct {
 	// column holds type, length, scale, members, flags, default, SRID and
 	// visibility.
 	column  Column
 	charset charsetClause
-	literal []token // what stands behind DEFAULT
-	// nullWritten tells that NULL or NOT NULL stands in the definition.
+	literal []token // the tokens of the DEFAULT value
+	// nullWritten means that the definition has an explicit NULL or NOT NULL.
 	nullWritten bool
 	serial      bool // NOT NULL AUTO_INCREMENT UNIQUE
 	rowTime     bool // AS ROW START or END, which is NOT NULL
 	rowEnd      bool // AS ROW END
-	versioned   bool // WITH SYSTEM VERSIONING, which makes the table so
-	visibility  bool // ALTER COLUMN SET VISIBLE or INVISIBLE, and no default
+	versioned   bool // WITH SYSTEM VERSIONING, which also makes the table versioned
+	visibility  bool // ALTER COLUMN sets the visibility instead of the default
 }
 
-// column rewrites a column definition: a name and what follows up to the next
-// comma.
-func (r *rewriter) column(tokens []token) error {
+// rewriteColumn rewrites a column definition, from its name to the next comma.
+func (r *rewriter) rewriteColumn(tokens []token) error {
 	size := columnLen(tokens)
 	if size == 0 {
 		return errSyntax
 	}
 	name := tokens[size-1].text
 	tokens = tokens[size-1:]
-	r.raw(QuoteName(name))
-	var n note
+	r.writeRaw(QuoteName(name))
+	var n columnNote
 	used, err := r.readType(&n.column, tokens[1:])
 	if err != nil {
 		return fmt.Errorf("column %s: %w", name, err)
 	}
-	kept := n.attributes(tokens[1+used:])
+	kept := n.extractAttributes(tokens[1+used:])
 	r.versioned = r.versioned || n.versioned
 	if n.rowEnd {
 		r.rowEnd = name
 	}
-	r.raw("int COMMENT " + r.note(n))
+	r.writeRaw("int COMMENT " + r.addNote(n))
 	if r.notes[len(r.notes)-1].serial {
-		r.raw("NOT NULL AUTO_INCREMENT UNIQUE")
+		r.writeRaw("NOT NULL AUTO_INCREMENT UNIQUE")
 	}
-	r.put(kept...)
+	r.writeTokens(kept...)
 	return nil
 }
 
-// attributes takes what the rules name out of the attributes of a column and
-// returns the others.
-func (n *note) attributes(tokens []token) []token {
-	n.implied()
+// extractAttributes moves the attributes listed in rule 2 (rewrite.go) into n and returns the
+// remaining tokens.
+func (n *columnNote) extractAttributes(tokens []token) []token {
+	n.setImpliedAttributes()
 	var kept []token
 	for len(tokens) > 0 {
-		if used := n.attribute(tokens); used > 0 {
+		if used := n.readAttribute(tokens); used > 0 {
 			tokens = tokens[min(used, len(tokens)):]
 			continue
 		}
 		used := keptLen(tokens)
 		kept = append(kept, tokens[:used]...)
 		tokens = tokens[used:]
-		if size := parens(tokens); size > 0 && kept[len(kept)-1].any("AS", "CHECK") {
-			kept = append(kept, one...)
+		if size := parenLen(tokens); size > 0 && kept[len(kept)-1].isAny("AS", "CHECK") {
+			kept = append(kept, placeholderExpr...)
 			tokens = tokens[size:]
 		}
 	}
 	return kept
 }
 
-// keptLen returns how many tokens the attribute has that is not taken out: the
-// names in it may look like keywords.
+// keptLen returns the number of tokens to pass through to the parser. It includes the name
+// after AFTER or REFERENCES, which could be mistaken for a keyword.
 func keptLen(tokens []token) int {
 	n := 1
-	if tokens[0].any("AFTER", "REFERENCES") {
+	if tokens[0].isAny("AFTER", "REFERENCES") {
 		n += max(nameLen(tokens[1:]), min(1, len(tokens)-1))
 	}
 	return n
 }
 
-// one is the expression that stands for any other.
-var one = []token{{kind: tokenOp, text: "("}, {kind: tokenNumber, text: "1"}, {kind: tokenOp, text: ")"}}
+// placeholderExpr is "(1)", which replaces generated-column and CHECK expressions.
+var placeholderExpr = []token{{kind: tokenOp, text: "("}, {kind: tokenNumber, text: "1"}, {kind: tokenOp, text: ")"}}
 
-// implied sets what the name of the type says beside the type.
-func (n *note) implied() {
+// setImpliedAttributes sets the attributes that type names such as SERIAL and NCHAR imply.
+func (n *columnNote) setImpliedAttributes() {
 	c := &n.column
 	if c.TypeText == "SERIAL" {
 		c.Unsigned, n.serial = true, true
@@ -95,77 +95,78 @@ func (n *note) implied() {
 	}
 }
 
-// attribute reads one attribute that is taken out and returns the number of its
-// tokens; 0 leaves the first token where it is.
-func (n *note) attribute(tokens []token) int {
+// readAttribute extracts one attribute and returns the number of tokens consumed. It returns 0
+// if the first token should be passed to the parser.
+func (n *columnNote) readAttribute(tokens []token) int {
 	c := &n.column
 	if used := n.charset.read(tokens); used > 0 {
 		return used
 	}
-	if used := n.charsetWord(tokens); used > 0 {
+	if used := n.readCharsetShorthand(tokens); used > 0 {
 		return used
 	}
 	switch {
-	case words(tokens, "DEFAULT"):
+	case startsWith(tokens, "DEFAULT"):
 		size := c.Default.read(tokens[1:])
 		n.literal = tokens[1 : 1+size]
 		return 1 + size
-	case words(tokens, "ON"):
-		return n.on(tokens)
-	case words(tokens, "SERIAL", "DEFAULT", "VALUE"):
+	case startsWith(tokens, "ON"):
+		return n.readOnClause(tokens)
+	case startsWith(tokens, "SERIAL", "DEFAULT", "VALUE"):
 		n.serial = true
 		return 3
-	case words(tokens, "UNSIGNED"):
+	case startsWith(tokens, "UNSIGNED"):
 		c.Unsigned = true
-	case words(tokens, "ZEROFILL"):
+	case startsWith(tokens, "ZEROFILL"):
 		c.Zerofill, c.Unsigned = true, true
-	case words(tokens, "SIGNED"), words(tokens, "VISIBLE"):
-	case words(tokens, "INVISIBLE"):
+	case startsWith(tokens, "SIGNED"), startsWith(tokens, "VISIBLE"):
+	case startsWith(tokens, "INVISIBLE"):
 		c.Invisible = true
-	case words(tokens, "COMMENT") && len(tokens) > 1:
-		c.Comment = tokens[1].text // as it is written: Debezium takes off the outer quotes and no more
+	case startsWith(tokens, "COMMENT") && len(tokens) > 1:
+		c.Comment = tokens[1].text // not unescaped: Debezium removes only the outer quotes
 		c.EmptyComment = c.Comment == ""
 		return 2
-	case words(tokens, "SRID"), words(tokens, "REF_SYSTEM_ID"):
-		return n.srid(tokens)
-	case words(tokens, "NULL"):
+	case startsWith(tokens, "SRID"), startsWith(tokens, "REF_SYSTEM_ID"):
+		return n.readSRID(tokens)
+	case startsWith(tokens, "NULL"):
 		n.nullWritten = true
 		return 0
 	default:
-		return n.engineAttribute(tokens)
+		return n.readOtherAttribute(tokens)
 	}
 	return 1
 }
 
-// on reads ON UPDATE CURRENT_TIMESTAMP, and what a foreign key does on a change.
-func (n *note) on(tokens []token) int {
-	if len(tokens) < 3 || !tokens[1].any("UPDATE", "DELETE") {
+// readOnClause parses ON UPDATE CURRENT_TIMESTAMP, or skips a foreign key's ON UPDATE or ON
+// DELETE action.
+func (n *columnNote) readOnClause(tokens []token) int {
+	if len(tokens) < 3 || !tokens[1].isAny("UPDATE", "DELETE") {
 		return 0
 	}
 	if now := nowLen(tokens[2:]); now > 0 {
 		n.column.OnUpdate = true
 		return 2 + now
 	}
-	if tokens[2].any("SET", "NO") {
+	if tokens[2].isAny("SET", "NO") {
 		return 4
 	}
 	return 3
 }
 
-// charsetWord reads the short forms of a character set.
-func (n *note) charsetWord(tokens []token) int {
+// readCharsetShorthand parses the attributes ASCII, UNICODE, BYTE and BINARY.
+func (n *columnNote) readCharsetShorthand(tokens []token) int {
 	c := &n.column
 	if !c.Type.isCharacter() {
 		return 0
 	}
 	switch {
-	case words(tokens, "ASCII"):
+	case startsWith(tokens, "ASCII"):
 		n.charset.charset = "latin1"
-	case words(tokens, "UNICODE"):
+	case startsWith(tokens, "UNICODE"):
 		n.charset.charset = "ucs2"
-	case words(tokens, "BYTE"):
+	case startsWith(tokens, "BYTE"):
 		n.charset.charset = "binary"
-	case words(tokens, "BINARY"):
+	case startsWith(tokens, "BINARY"):
 		n.charset.collation = "bin"
 	default:
 		return 0
@@ -173,7 +174,7 @@ func (n *note) charsetWord(tokens []token) int {
 	return 1
 }
 
-func (n *note) srid(tokens []token) int {
+func (n *columnNote) readSRID(tokens []token) int {
 	i := 1
 	if len(tokens) > 1 && tokens[1].is("=") {
 		i = 2
@@ -189,40 +190,41 @@ func (n *note) srid(tokens []token) int {
 	return i + 1
 }
 
-// rowTimes reads AS ROW START or END.
-func (n *note) rowTimes(tokens []token) int {
-	n.column.Generated, n.rowTime, n.rowEnd = true, true, words(tokens[2:], "END")
+// readRowTime reads AS ROW START or END.
+func (n *columnNote) readRowTime(tokens []token) int {
+	n.column.Generated, n.rowTime, n.rowEnd = true, true, startsWith(tokens[2:], "END")
 	return 3
 }
 
-// engineAttribute reads what says nothing of the column's values.
-func (n *note) engineAttribute(tokens []token) int {
+// readOtherAttribute parses attributes for generation, versioning and storage, which do not
+// affect how values are decoded.
+func (n *columnNote) readOtherAttribute(tokens []token) int {
 	switch {
-	case words(tokens, "GENERATED", "ALWAYS", "AS"):
-		return 2 // of which the last word says all
-	case words(tokens, "AS", "ROW"):
-		return n.rowTimes(tokens)
-	case words(tokens, "PERSISTENT"), words(tokens, "STORED"), words(tokens, "VIRTUAL"):
+	case startsWith(tokens, "GENERATED", "ALWAYS", "AS"):
+		return 2 // the parser needs only AS
+	case startsWith(tokens, "AS", "ROW"):
+		return n.readRowTime(tokens)
+	case startsWith(tokens, "PERSISTENT"), startsWith(tokens, "STORED"), startsWith(tokens, "VIRTUAL"):
 		n.column.Generated = true
 		return 1
-	case words(tokens, "WITH", "SYSTEM", "VERSIONING"):
+	case startsWith(tokens, "WITH", "SYSTEM", "VERSIONING"):
 		n.versioned = true
 		return 3
-	case words(tokens, "WITHOUT", "SYSTEM", "VERSIONING"):
+	case startsWith(tokens, "WITHOUT", "SYSTEM", "VERSIONING"):
 		return 3
-	case words(tokens, "CONSTRAINT", "CHECK"), words(tokens, "CONSTRAINT", "REFERENCES"):
+	case startsWith(tokens, "CONSTRAINT", "CHECK"), startsWith(tokens, "CONSTRAINT", "REFERENCES"):
 		return 1
-	case words(tokens, "CONSTRAINT"): // and its name
+	case startsWith(tokens, "CONSTRAINT"): // also skip the constraint name
 		return 2
-	case words(tokens, "NOT", "SECONDARY"), len(tokens) > 1 && tokens[0].any("COLUMN_FORMAT", "STORAGE"):
+	case startsWith(tokens, "NOT", "SECONDARY"), len(tokens) > 1 && tokens[0].isAny("COLUMN_FORMAT", "STORAGE"):
 		return 2
-	case words(tokens, "WITH", "COMPRESSION_DICTIONARY"): // Percona Server's
+	case startsWith(tokens, "WITH", "COMPRESSION_DICTIONARY"): // Percona Server only
 		return 3
-	case words(tokens, "ENABLE"): // of NOT NULL, which MariaDB takes from Oracle
+	case startsWith(tokens, "ENABLE"): // NOT NULL ENABLE, Oracle syntax that MariaDB accepts
 		return 1
-	case words(tokens, "COMPRESSED", "="):
+	case startsWith(tokens, "COMPRESSED", "="):
 		return 3
-	case words(tokens, "COMPRESSED"):
+	case startsWith(tokens, "COMPRESSED"):
 		return 1
 	}
 	return engineOption(tokens)

@@ -1,31 +1,31 @@
 package schema
 
-// database rewrites CREATE or ALTER DATABASE. Of its options the character set counts
-// alone: no other one says anything of a table.
-func (r *rewriter) database(tokens []token) error {
+// rewriteDatabase rewrites CREATE or ALTER DATABASE. It keeps only the character set and
+// collation, because no other option affects tables.
+func (r *rewriter) rewriteDatabase(tokens []token) error {
 	tokens = r.withoutReplace(tokens)
 	if len(tokens) < 2 {
 		return errSyntax
 	}
-	r.put(tokens[0])
-	r.raw("DATABASE")
+	r.writeTokens(tokens[0])
+	r.writeRaw("DATABASE")
 	rest := tokens[2:]
 	if name := afterExists(rest); isDatabaseName(name) {
-		r.put(rest[:len(rest)-len(name)+1]...)
+		r.writeTokens(rest[:len(rest)-len(name)+1]...)
 		rest = name[1:]
-		r.upgrade = words(rest, "UPGRADE", "DATA", "DIRECTORY", "NAME")
+		r.upgrade = startsWith(rest, "UPGRADE", "DATA", "DIRECTORY", "NAME")
 	}
 	for len(rest) > 0 {
 		rest = rest[max(r.charset.read(rest), 1):]
 	}
-	r.raw("CHARACTER SET utf8mb4") // of no effect; an option must be there, and ALTER may name no database
+	r.writeRaw("CHARACTER SET utf8mb4") // a placeholder: the parser needs an option, and ALTER may omit the name
 	return nil
 }
 
-// isDatabaseName tells the name of a database from the first option, where ALTER
-// DATABASE names none.
+// isDatabaseName reports whether tokens start with a database name, not an option. ALTER
+// DATABASE may omit the name.
 func isDatabaseName(tokens []token) bool {
-	if len(tokens) == 0 || !tokens[0].isName() || tokens[0].any("DEFAULT", "READ") {
+	if len(tokens) == 0 || !tokens[0].isName() || tokens[0].isAny("DEFAULT", "READ") {
 		return false
 	}
 	var c charsetClause

@@ -3,10 +3,10 @@ package schema
 // createIndex rewrites CREATE [OR REPLACE] [ONLINE] … INDEX [IF NOT EXISTS] name ON.
 func (r *rewriter) createIndex(tokens []token) error {
 	tokens = r.withoutReplace(tokens)[1:]
-	for len(tokens) > 0 && tokens[0].any("ONLINE", "OFFLINE") {
+	for len(tokens) > 0 && tokens[0].isAny("ONLINE", "OFFLINE") {
 		tokens = tokens[1:]
 	}
-	on := index(tokens, "ON")
+	on := indexKeywords(tokens, "ON")
 	if on < 0 {
 		return errSyntax
 	}
@@ -15,17 +15,16 @@ func (r *rewriter) createIndex(tokens []token) error {
 	if n == 0 {
 		return errSyntax
 	}
-	r.raw("CREATE INDEX i ON")
-	r.put(table[:n]...)
-	r.raw("(i)") // the parser wants one; what counts is in keys
-	// Without the table it is what a table's definition has.
-	return r.key(append(tokens[:on:on], afterWait(table[n:])...))
+	r.writeRaw("CREATE INDEX i ON")
+	r.writeTokens(table[:n]...)
+	r.writeRaw("(i)") // a placeholder for the parser; the real key parts go to r.keys
+	// Without "ON table", the syntax is that of an index in CREATE TABLE.
+	return r.readKey(append(tokens[:on:on], afterWait(table[n:])...))
 }
 
-// dropIndex rewrites DROP INDEX [IF EXISTS] name ON, without what stands behind the
-// table.
+// dropIndex rewrites DROP INDEX [IF EXISTS] name ON table, and discards any options after it.
 func (r *rewriter) dropIndex(tokens []token) error {
-	on := index(tokens, "ON")
+	on := indexKeywords(tokens, "ON")
 	if on < 0 {
 		return errSyntax
 	}
@@ -33,6 +32,6 @@ func (r *rewriter) dropIndex(tokens []token) error {
 	if n == 0 {
 		return errSyntax
 	}
-	r.put(tokens[:on+1+n]...)
+	r.writeTokens(tokens[:on+1+n]...)
 	return nil
 }

@@ -10,37 +10,37 @@ type declaredKey struct {
 	Index
 	kind        string // the first keyword, in upper case
 	ifNotExists bool
-	// period is what stands before WITHOUT OVERLAPS.
+	// period is the name of the period in WITHOUT OVERLAPS.
 	period string
 }
 
-// wanted is the name that IF NOT EXISTS looks for.
-func (k *declaredKey) wanted() string {
+// effectiveName returns the index name that IF NOT EXISTS checks.
+func (k *declaredKey) effectiveName() string {
 	if k.Name == "" && len(k.Columns) > 0 {
 		return k.Columns[0]
 	}
 	return k.Name
 }
 
-// isAlike reports whether IF NOT EXISTS takes k for there where o was declared before.
-func (k *declaredKey) isAlike(o declaredKey) bool {
-	return k.kind == o.kind && equalFold(k.wanted(), o.wanted())
+// isDuplicateOf reports whether IF NOT EXISTS skips k if o was declared earlier.
+func (k *declaredKey) isDuplicateOf(o declaredKey) bool {
+	return k.kind == o.kind && equalFold(k.effectiveName(), o.effectiveName())
 }
 
-// isKey tells a constraint or index from a column.
+// isKey reports whether tokens declare a constraint or index, not a column.
 func isKey(tokens []token) bool {
 	switch {
 	case len(tokens) < 2:
 		return false
 	case tokens[0].is("VECTOR"), tokens[0].is("CLUSTERING"):
-		return tokens[1].any("INDEX", "KEY", "(") || words(tokens[1:], "IF", "NOT", "EXISTS") ||
+		return tokens[1].isAny("INDEX", "KEY", "(") || startsWith(tokens[1:], "IF", "NOT", "EXISTS") ||
 			len(tokens) > 2 && tokens[2].is("(") && typeNames[strings.ToUpper(tokens[1].text)] == TypeUnknown
 	}
-	return tokens[0].any("CONSTRAINT", "PRIMARY", "UNIQUE", "INDEX", "KEY", "FULLTEXT", "SPATIAL", "FOREIGN", "CHECK")
+	return tokens[0].isAny("CONSTRAINT", "PRIMARY", "UNIQUE", "INDEX", "KEY", "FULLTEXT", "SPATIAL", "FOREIGN", "CHECK")
 }
 
-// key reads a constraint or index. Of a CHECK nothing is kept.
-func (r *rewriter) key(tokens []token) error {
+// readKey parses a constraint or index. It discards CHECK constraints.
+func (r *rewriter) readKey(tokens []token) error {
 	var k declaredKey
 	symbol := ""
 	if tokens[0].is("CONSTRAINT") {
@@ -60,8 +60,8 @@ func (r *rewriter) key(tokens []token) error {
 	if k.kind == "CHECK" {
 		return nil
 	}
-	k.Unique, k.Foreign = tokens[0].any("PRIMARY", "UNIQUE"), k.kind == "FOREIGN"
-	for len(tokens) > 0 && tokens[0].any("PRIMARY", "UNIQUE", "FULLTEXT", "SPATIAL", "VECTOR", "CLUSTERING", "FOREIGN", "INDEX", "KEY") {
+	k.Unique, k.Foreign = tokens[0].isAny("PRIMARY", "UNIQUE"), k.kind == "FOREIGN"
+	for len(tokens) > 0 && tokens[0].isAny("PRIMARY", "UNIQUE", "FULLTEXT", "SPATIAL", "VECTOR", "CLUSTERING", "FOREIGN", "INDEX", "KEY") {
 		tokens = tokens[1:]
 	}
 	rest := afterExists(tokens)
@@ -77,25 +77,24 @@ func (r *rewriter) key(tokens []token) error {
 	default:
 		k.Name = cmp.Or(k.Name, symbol)
 	}
-	return r.keyParts(k, rest)
+	return r.readKeyParts(k, rest)
 }
 
-// keyParts reads what follows the name of an index: how it is built, its parts, and
-// options.
-func (r *rewriter) keyParts(k declaredKey, tokens []token) error {
+// readKeyParts parses the index type, key parts and options that follow an index name.
+func (r *rewriter) readKeyParts(k declaredKey, tokens []token) error {
 	at := 0
 	for at < len(tokens) && !tokens[at].is("(") {
 		at++
 	}
-	size := parens(tokens[at:])
+	size := parenLen(tokens[at:])
 	if size == 0 {
 		return errSyntax
 	}
-	k.Hash = k.Unique && (index(tokens, "USING", "HASH") >= 0 || index(tokens, "TYPE", "HASH") >= 0)
+	k.Hash = k.Unique && (indexKeywords(tokens, "USING", "HASH") >= 0 || indexKeywords(tokens, "TYPE", "HASH") >= 0)
 	for rest := tokens[at : at+size]; len(rest) > 1; {
 		var part []token
-		part, rest = item(rest[1:])
-		if err := k.part(part); err != nil {
+		part, rest = cutItem(rest[1:])
+		if err := k.readPart(part); err != nil {
 			return err
 		}
 	}
@@ -103,9 +102,9 @@ func (r *rewriter) keyParts(k declaredKey, tokens []token) error {
 	return nil
 }
 
-// part reads a key part: an expression in parentheses, a column with a length and a
-// direction, or a period.
-func (k *declaredKey) part(tokens []token) error {
+// readPart parses a key part: an expression in parentheses, a column with an optional length
+// and direction, or a period.
+func (k *declaredKey) readPart(tokens []token) error {
 	switch {
 	case len(tokens) == 0:
 		return errSyntax
@@ -114,32 +113,32 @@ func (k *declaredKey) part(tokens []token) error {
 		return nil
 	case !tokens[0].isName():
 		return errSyntax
-	case words(tokens[1:], "WITHOUT", "OVERLAPS"):
+	case startsWith(tokens[1:], "WITHOUT", "OVERLAPS"):
 		k.period = tokens[0].text
 		return nil
 	}
 	rest := tokens[1:]
-	rest = rest[parens(rest):]
-	if len(rest) > 0 && !rest[0].any("ASC", "DESC") {
+	rest = rest[parenLen(rest):]
+	if len(rest) > 0 && !rest[0].isAny("ASC", "DESC") {
 		return errSyntax
 	}
 	k.Columns = append(k.Columns, tokens[0].text)
 	return nil
 }
 
-// afterExists passes over IF [NOT] EXISTS.
+// afterExists skips IF [NOT] EXISTS.
 func afterExists(tokens []token) []token {
 	switch {
-	case words(tokens, "IF", "EXISTS"):
+	case startsWith(tokens, "IF", "EXISTS"):
 		return tokens[2:]
-	case words(tokens, "IF", "NOT", "EXISTS"):
+	case startsWith(tokens, "IF", "NOT", "EXISTS"):
 		return tokens[3:]
 	}
 	return tokens
 }
 
-// columnLen returns how many tokens the name of a column or key has at the start,
-// where those of its table and database may stand in front.
+// columnLen returns the number of tokens in a leading column or key name, including any table
+// and database qualifiers.
 func columnLen(tokens []token) int {
 	n := nameLen(tokens)
 	if n == 3 && len(tokens) > 4 && tokens[3].is(".") && tokens[4].isName() {

@@ -5,49 +5,49 @@ import (
 	"strings"
 )
 
-// periodMark begins the name of the index that stands for a period of application
-// time in a version. No index of a server can have it.
-const periodMark = "PERIOD\x00"
+// periodPrefix starts the name of an Index that represents an application-time period. No real
+// index name can contain it.
+const periodPrefix = "PERIOD\x00"
 
-// IsPeriod tells a period of application time, which MariaDB has, from an index. Its
-// columns are NOT NULL.
-func (ix *Index) IsPeriod() bool { return strings.HasPrefix(ix.Name, periodMark) }
+// IsPeriod reports whether ix represents a MariaDB application-time period. The columns of a
+// period are NOT NULL.
+func (ix *Index) IsPeriod() bool { return strings.HasPrefix(ix.Name, periodPrefix) }
 
-// isPeriod tells PERIOD FOR from a column of that name.
+// isPeriod reports whether tokens start a PERIOD FOR clause, not a column named "period".
 func isPeriod(tokens []token) bool {
-	return words(tokens, "PERIOD", "FOR") || words(tokens, "PERIOD", "IF", "NOT", "EXISTS", "FOR")
+	return startsWith(tokens, "PERIOD", "FOR") || startsWith(tokens, "PERIOD", "IF", "NOT", "EXISTS", "FOR")
 }
 
 // periodName reads PERIOD [IF EXISTS] FOR name.
 func periodName(tokens []token) (name string, ok bool) {
-	if !words(tokens, "PERIOD") {
+	if !startsWith(tokens, "PERIOD") {
 		return "", false
 	}
-	if tokens = afterExists(tokens[1:]); !words(tokens, "FOR") || len(tokens) < 2 || !tokens[1].isName() {
+	if tokens = afterExists(tokens[1:]); !startsWith(tokens, "FOR") || len(tokens) < 2 || !tokens[1].isName() {
 		return "", false
 	}
 	return tokens[1].text, true
 }
 
-// readPeriod reads PERIOD [IF NOT EXISTS] FOR name (start, end). That of system time is
-// another thing: it names the columns of a versioned table.
+// readPeriod parses PERIOD [IF NOT EXISTS] FOR name (start, end). The SYSTEM_TIME period is not
+// stored as an index: it only names the columns of a system-versioned table.
 func (r *rewriter) readPeriod(tokens []token) error {
-	rest := afterExists(tokens[1:])[1:] // behind FOR
-	if words(rest, "SYSTEM_TIME") {
+	rest := afterExists(tokens[1:])[1:] // the tokens after FOR
+	if startsWith(rest, "SYSTEM_TIME") {
 		r.period = true
 		return nil
 	}
 	if len(rest) != 6 || !rest[0].isName() || !rest[1].is("(") || !rest[2].isName() || !rest[3].is(",") || !rest[4].isName() {
 		return errSyntax
 	}
-	r.periods = append(r.periods, Index{Name: periodMark + rest[0].text, Columns: []string{rest[2].text, rest[4].text}})
+	r.periods = append(r.periods, Index{Name: periodPrefix + rest[0].text, Columns: []string{rest[2].text, rest[4].text}})
 	return nil
 }
 
-// dropPeriods forgets periods; their columns stay as they are.
+// dropPeriods removes the named periods and leaves their columns unchanged.
 func (t *Table) dropPeriods(names []string) {
 	for _, name := range names {
-		if i := t.index(periodMark + name); i >= 0 {
+		if i := t.findIndex(periodPrefix + name); i >= 0 {
 			t.Indexes = slices.Delete(t.Indexes, i, i+1)
 		}
 	}

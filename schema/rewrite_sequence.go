@@ -4,20 +4,20 @@ package schema
 // options.
 func (r *rewriter) createSequence(tokens []token) error {
 	tokens = r.withoutReplace(tokens)
-	i := 2 // behind SEQUENCE
-	if words(tokens[min(i, len(tokens)):], "IF", "NOT", "EXISTS") {
+	i := 2 // skip CREATE SEQUENCE
+	if startsWith(tokens[min(i, len(tokens)):], "IF", "NOT", "EXISTS") {
 		i += 3
 	}
 	n := nameLen(tokens[min(i, len(tokens)):])
 	if n == 0 {
 		return errSyntax
 	}
-	r.put(tokens[:i+n]...)
+	r.writeTokens(tokens[:i+n]...)
 	return nil
 }
 
-// sequenceOption reads SEQUENCE=1, which makes a table a sequence, and 0. DEFAULT
-// does neither.
+// sequenceOption parses the SEQUENCE table option. 1 turns a table into a sequence, 0 does the
+// reverse, and DEFAULT does nothing.
 func (r *rewriter) sequenceOption(tokens []token) int {
 	n := 1
 	if len(tokens) > 1 && tokens[1].is("=") {
@@ -27,8 +27,8 @@ func (r *rewriter) sequenceOption(tokens []token) int {
 		return 0
 	}
 	if tokens[n].kind == tokenNumber {
-		r.plain = isBased("0"+tokens[n].text, "0", "0")
-		r.sequence = !r.plain
+		r.notSequence = isPrefixedNumber("0"+tokens[n].text, "0", "0")
+		r.sequence = !r.notSequence
 	}
 	return n + 1
 }

@@ -7,8 +7,8 @@ import (
 
 var errSyntax = errors.New("its syntax is not understood")
 
-// rewrite applies the rules to a statement of the kind given.
-func rewrite(kind kind, tokens []token, mode uint64, flavor Flavor) (*rewritten, error) {
+// rewriteStatement rewrites a statement for the parser, following the rules in rewrite.go.
+func rewriteStatement(kind statementKind, tokens []token, mode uint64, flavor Flavor) (*rewritten, error) {
 	r := &rewriter{mode: mode, oracle: mode&modeOracle != 0 && flavor != FlavorMySQL}
 	var err error
 	switch kind {
@@ -21,27 +21,27 @@ func rewrite(kind kind, tokens []token, mode uint64, flavor Flavor) (*rewritten,
 	case dropIndex:
 		err = r.dropIndex(tokens)
 	case createDatabase, alterDatabase:
-		err = r.database(tokens)
-	case renameTable: // TABLE or TABLES
-		r.raw("RENAME TABLE")
+		err = r.rewriteDatabase(tokens)
+	case renameTable: // RENAME TABLE or RENAME TABLES
+		r.writeRaw("RENAME TABLE")
 		rest := afterExists(withoutWait(tokens)[2:])
-		r.ifExists = words(tokens[2:], "IF", "EXISTS")
-		r.put(rest...)
+		r.ifExists = startsWith(tokens[2:], "IF", "EXISTS")
+		r.writeTokens(rest...)
 	case createSequence:
 		err = r.createSequence(tokens)
 	case dropDatabase:
-		r.raw("DROP DATABASE")
-		r.put(tokens[2:]...)
+		r.writeRaw("DROP DATABASE")
+		r.writeTokens(tokens[2:]...)
 	case dropTable, truncateTable, dropSequence:
-		r.put(withoutWait(tokens)...)
-	case unknownKind, noShape, changesRows:
+		r.writeTokens(withoutWait(tokens)...)
+	case unknownKind, noTableChange, changesRows:
 		err = errSyntax
 	}
 	r.text = r.out.String()
 	return &r.rewritten, err
 }
 
-// withoutWait takes MariaDB's WAIT n and NOWAIT out.
+// withoutWait removes MariaDB's WAIT n and NOWAIT.
 func withoutWait(tokens []token) []token {
 	var out []token
 	for i := 0; i < len(tokens); i++ {
@@ -59,118 +59,118 @@ func withoutWait(tokens []token) []token {
 // createTable rewrites CREATE [OR REPLACE] [TEMPORARY] TABLE.
 func (r *rewriter) createTable(tokens []token) error {
 	tokens = r.withoutReplace(tokens)
-	open := index(tokens, "LIKE")
+	open := indexKeywords(tokens, "LIKE")
 	if open >= 0 {
-		r.put(tokens...)
+		r.writeTokens(tokens...)
 		return nil
 	}
 	head := 0
 	for head < len(tokens) && !tokens[head].is("(") {
 		head++
 	}
-	r.put(tokens[:head]...)
-	if head == len(tokens) || head+1 < len(tokens) && tokens[head+1].any("LIKE", "SELECT") {
-		r.put(tokens[head:]...)
+	r.writeTokens(tokens[:head]...)
+	if head == len(tokens) || head+1 < len(tokens) && tokens[head+1].isAny("LIKE", "SELECT") {
+		r.writeTokens(tokens[head:]...)
 		return nil
 	}
-	size := parens(tokens[head:])
+	size := parenLen(tokens[head:])
 	if size == 0 {
 		return errSyntax
 	}
-	if err := r.items(tokens[head : head+size]); err != nil {
+	if err := r.rewriteItems(tokens[head : head+size]); err != nil {
 		return err
 	}
-	r.options(withoutPartitions(tokens[head+size:]))
+	r.rewriteOptions(withoutPartitions(tokens[head+size:]))
 	return nil
 }
 
-// withoutReplace takes OR REPLACE out.
+// withoutReplace removes OR REPLACE and records it in r.replace.
 func (r *rewriter) withoutReplace(tokens []token) []token {
-	if !words(tokens[1:], "OR", "REPLACE") {
+	if !startsWith(tokens[1:], "OR", "REPLACE") {
 		return tokens
 	}
 	r.replace = true
 	return append(tokens[:1:1], tokens[3:]...)
 }
 
-// items rewrites columns and constraints in parentheses.
-func (r *rewriter) items(tokens []token) error {
-	const usual = 8 // tokens a column
-	r.notes = slices.Grow(r.notes, len(tokens)/usual+1)
+// rewriteItems rewrites a parenthesized list of columns and constraints.
+func (r *rewriter) rewriteItems(tokens []token) error {
+	const tokensPerColumn = 8 // an estimate, for preallocation
+	r.notes = slices.Grow(r.notes, len(tokens)/tokensPerColumn+1)
 	for rest := tokens; len(rest) > 1; {
-		r.raw(rest[0].text) // the parenthesis, or a comma
+		r.writeRaw(rest[0].text) // the opening parenthesis or a comma
 		var it []token
-		it, rest = item(rest[1:])
-		if err := r.item(it); err != nil {
+		it, rest = cutItem(rest[1:])
+		if err := r.rewriteItem(it); err != nil {
 			return err
 		}
 	}
-	r.raw(")")
+	r.writeRaw(")")
 	return nil
 }
 
-// item rewrites a column or constraint.
-func (r *rewriter) item(tokens []token) error {
+// rewriteItem rewrites a column or constraint.
+func (r *rewriter) rewriteItem(tokens []token) error {
 	switch {
 	case len(tokens) == 0:
 		return errSyntax
 	case isPeriod(tokens):
-		r.raw("CHECK (1)")
+		r.writeRaw("CHECK (1)")
 		return r.readPeriod(tokens)
 	case isKey(tokens):
-		r.raw("CHECK (1)")
-		return r.key(tokens)
+		r.writeRaw("CHECK (1)")
+		return r.readKey(tokens)
 	default:
-		return r.column(tokens)
+		return r.rewriteColumn(tokens)
 	}
 }
 
-// options rewrites what follows the columns of a table.
-func (r *rewriter) options(tokens []token) {
+// rewriteOptions rewrites the table options.
+func (r *rewriter) rewriteOptions(tokens []token) {
 	for len(tokens) > 0 {
 		used := r.charset.read(tokens)
 		if used == 0 {
 			used = r.ignoredOption(tokens)
 		}
 		if used > 0 {
-			r.raw(noop)
+			r.writeRaw(noop)
 			tokens = tokens[min(used, len(tokens)):]
 			continue
 		}
-		r.put(tokens[0])
+		r.writeTokens(tokens[0])
 		tokens = tokens[1:]
 	}
 }
 
-// ignoredOption returns how many tokens an option has that the parser does not
-// know and that does not matter, 0 for others.
+// ignoredOption returns the number of tokens in a leading option that the parser does not
+// support and does not need, or 0 if there is none.
 func (r *rewriter) ignoredOption(tokens []token) int {
 	switch {
-	case words(tokens, "START", "TRANSACTION"):
+	case startsWith(tokens, "START", "TRANSACTION"):
 		return 2
-	case words(tokens, "WITH", "SYSTEM", "VERSIONING"):
+	case startsWith(tokens, "WITH", "SYSTEM", "VERSIONING"):
 		r.versioned = true
 		return 3
-	case words(tokens, "SEQUENCE"):
+	case startsWith(tokens, "SEQUENCE"):
 		return r.sequenceOption(tokens)
 	}
 	return engineOption(tokens)
 }
 
-// engineOption returns how many tokens an option has that says nothing of rows: one
-// of those listed with a value, or any other name with "=" and a value.
+// engineOption returns the number of tokens in a leading option that does not affect rows: a
+// listed option with its value, or any other name=value pair.
 func engineOption(tokens []token) int {
 	switch {
-	case len(tokens) < 2 || !tokens[0].isName() || tokens[0].any("ENGINE", "TYPE", "COMMENT"):
+	case len(tokens) < 2 || !tokens[0].isName() || tokens[0].isAny("ENGINE", "TYPE", "COMMENT"):
 		return 0
-	case tokens[0].any("DATA", "INDEX") && tokens[1].is("DIRECTORY"):
-		if words(tokens[2:], "=") {
+	case tokens[0].isAny("DATA", "INDEX") && tokens[1].is("DIRECTORY"):
+		if startsWith(tokens[2:], "=") {
 			return 4
 		}
 		return 3
 	case len(tokens) > 2 && tokens[1].is("=") && tokens[2].kind != tokenOp:
 		return 3
-	case tokens[1].kind != tokenOp && tokens[0].any("ENCRYPTED", "ENCRYPTION_KEY_ID", "PAGE_COMPRESSED",
+	case tokens[1].kind != tokenOp && tokens[0].isAny("ENCRYPTED", "ENCRYPTION_KEY_ID", "PAGE_COMPRESSED",
 		"PAGE_COMPRESSION_LEVEL", "PAGE_CHECKSUM", "TRANSACTIONAL", "ENGINE_ATTRIBUTE", "SECONDARY_ENGINE_ATTRIBUTE",
 		"SECONDARY_ENGINE", "AUTOEXTEND_SIZE", "IETF_QUOTES", "ROW_FORMAT"):
 		return 2
@@ -178,14 +178,14 @@ func engineOption(tokens []token) int {
 	return 0
 }
 
-// withoutPartitions cuts PARTITION BY and REMOVE PARTITIONING off. A SELECT behind
-// it is left for the parser, and refused later.
+// withoutPartitions removes a trailing PARTITION BY or REMOVE PARTITIONING. If a SELECT
+// follows, the tokens are kept so that the statement is rejected later.
 func withoutPartitions(tokens []token) []token {
-	if n := len(tokens); n > 1 && words(tokens[n-2:], "REMOVE", "PARTITIONING") {
+	if n := len(tokens); n > 1 && startsWith(tokens[n-2:], "REMOVE", "PARTITIONING") {
 		return tokens[:n-2]
 	}
-	at := index(tokens, "PARTITION", "BY")
-	if at < 0 || index(tokens, "SELECT") >= 0 {
+	at := indexKeywords(tokens, "PARTITION", "BY")
+	if at < 0 || indexKeywords(tokens, "SELECT") >= 0 {
 		return tokens
 	}
 	return tokens[:at]

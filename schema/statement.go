@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// kind is what a statement is about, as far as its first words tell.
-type kind uint8
+// statementKind classifies a statement by its first words.
+type statementKind uint8
 
 const (
-	unknownKind kind = iota
-	noShape          // known, and changes no table's shape
-	changesRows      // a change of rows, logged as a statement
+	unknownKind   statementKind = iota
+	noTableChange               // a recognized statement that changes no table definition
+	changesRows                 // DML that is logged in statement format
 	createTable
 	alterTable
 	dropTable
@@ -26,8 +26,8 @@ const (
 	dropSequence
 )
 
-// String returns the words for errors.
-func (k kind) String() string {
+// String returns the name of the kind for error messages.
+func (k statementKind) String() string {
 	return [...]string{
 		"statement", "statement", "change of rows", "CREATE TABLE", "ALTER TABLE", "DROP TABLE", "RENAME TABLE",
 		"TRUNCATE TABLE", "CREATE INDEX", "DROP INDEX", "CREATE DATABASE", "ALTER DATABASE", "DROP DATABASE",
@@ -35,78 +35,79 @@ func (k kind) String() string {
 	}[k]
 }
 
-// verbs are the first words of statements that are known without a second one.
-var verbs = map[string]kind{
+// verbs maps a statement's first word to its kind, if that word is sufficient.
+var verbs = map[string]statementKind{
 	"TRUNCATE": truncateTable,
 	"INSERT":   changesRows, "UPDATE": changesRows, "DELETE": changesRows, "REPLACE": changesRows, "LOAD": changesRows,
 	"SELECT": changesRows, "WITH": changesRows, "DO": changesRows, "CALL": changesRows,
-	"USE": noShape, "SET": noShape, "FLUSH": noShape, "ANALYZE": noShape, "OPTIMIZE": noShape, "REPAIR": noShape,
-	"CHECK": noShape, "CHECKSUM": noShape, "GRANT": noShape, "REVOKE": noShape, "SAVEPOINT": noShape,
-	"RELEASE": noShape, "ROLLBACK": noShape, "COMMIT": noShape, "BEGIN": noShape, "START": noShape, "XA": noShape,
-	"INSTALL": noShape, "UNINSTALL": noShape, "LOCK": noShape, "UNLOCK": noShape, "KILL": noShape, "PURGE": noShape,
-	"RESET": noShape, "CHANGE": noShape, "STOP": noShape, "CACHE": noShape, "SHOW": noShape, "BACKUP": noShape,
-	"RESTART": noShape, "SHUTDOWN": noShape, "DELIMITER": noShape, "BINLOG": noShape, "HANDLER": noShape,
+	"USE": noTableChange, "SET": noTableChange, "FLUSH": noTableChange, "ANALYZE": noTableChange, "OPTIMIZE": noTableChange, "REPAIR": noTableChange,
+	"CHECK": noTableChange, "CHECKSUM": noTableChange, "GRANT": noTableChange, "REVOKE": noTableChange, "SAVEPOINT": noTableChange,
+	"RELEASE": noTableChange, "ROLLBACK": noTableChange, "COMMIT": noTableChange, "BEGIN": noTableChange, "START": noTableChange, "XA": noTableChange,
+	"INSTALL": noTableChange, "UNINSTALL": noTableChange, "LOCK": noTableChange, "UNLOCK": noTableChange, "KILL": noTableChange, "PURGE": noTableChange,
+	"RESET": noTableChange, "CHANGE": noTableChange, "STOP": noTableChange, "CACHE": noTableChange, "SHOW": noTableChange, "BACKUP": noTableChange,
+	"RESTART": noTableChange, "SHUTDOWN": noTableChange, "DELIMITER": noTableChange, "BINLOG": noTableChange, "HANDLER": noTableChange,
 }
 
-// objects are what CREATE, ALTER and DROP are about. The first of these words
-// in a statement counts; before it stand modifiers such as DEFINER.
-var objects = map[string][3]kind{
+// objects maps an object keyword to the kinds for CREATE, ALTER and DROP. The first such
+// keyword in a statement applies; modifiers such as DEFINER may precede it.
+var objects = map[string][3]statementKind{
 	"TABLE": {createTable, alterTable, dropTable}, "TABLES": {unknownKind, unknownKind, dropTable},
 	"INDEX": {createIndex, unknownKind, dropIndex}, "KEY": {createIndex, unknownKind, dropIndex},
-	"SEQUENCE": {createSequence, noShape, dropSequence},
+	"SEQUENCE": {createSequence, noTableChange, dropSequence},
 	"DATABASE": {createDatabase, alterDatabase, dropDatabase}, "SCHEMA": {createDatabase, alterDatabase, dropDatabase},
 }
 
-// shapeless are the objects that have nothing to do with tables.
-var shapeless = strings.Fields(`VIEW TRIGGER PROCEDURE FUNCTION EVENT USER ROLE SERVER TABLESPACE LOGFILE
+// nonTableObjects lists the object types that do not affect table definitions.
+var nonTableObjects = strings.Fields(`VIEW TRIGGER PROCEDURE FUNCTION EVENT USER ROLE SERVER TABLESPACE LOGFILE
 	PACKAGE REFERENCE RESOURCE INSTANCE LIBRARY COMPRESSION_DICTIONARY`)
 
-// classify tells what the statement in tokens is; its first words are enough.
-func classify(tokens []token) kind {
+// classify returns the kind of a statement from its first tokens.
+func classify(tokens []token) statementKind {
 	if len(tokens) == 0 {
-		return noShape // comments only
+		return noTableChange // the statement contains only comments
 	}
 	if k, ok := verbs[strings.ToUpper(tokens[0].text)]; ok && tokens[0].kind == tokenWord {
-		if tokens[0].is("ANALYZE") && !slices.ContainsFunc(tokens[:min(len(tokens), 3)], func(t token) bool { return t.any("TABLE", "TABLES") }) {
+		if tokens[0].is("ANALYZE") && !slices.ContainsFunc(tokens[:min(len(tokens), 3)], func(t token) bool { return t.isAny("TABLE", "TABLES") }) {
 			return changesRows // MariaDB runs the statement that it analyzes
 		}
 		return k
 	}
 	switch {
-	case words(tokens, "RENAME"):
+	case startsWith(tokens, "RENAME"):
 		return classifyRename(tokens[1:])
-	case words(tokens, "CREATE"):
+	case startsWith(tokens, "CREATE"):
 		return classifyObject(tokens[1:], 0)
-	case words(tokens, "ALTER"):
+	case startsWith(tokens, "ALTER"):
 		return classifyObject(tokens[1:], 1)
-	case words(tokens, "DROP"):
+	case startsWith(tokens, "DROP"):
 		return classifyObject(tokens[1:], 2)
 	}
 	return unknownKind
 }
 
-func classifyRename(tokens []token) kind {
+func classifyRename(tokens []token) statementKind {
 	switch {
-	case words(tokens, "TABLE"), words(tokens, "TABLES"):
+	case startsWith(tokens, "TABLE"), startsWith(tokens, "TABLES"):
 		return renameTable
-	case words(tokens, "USER"):
-		return noShape
+	case startsWith(tokens, "USER"):
+		return noTableChange
 	}
 	return unknownKind
 }
 
-// classifyObject finds the object of a statement with the verb given.
-func classifyObject(tokens []token, verb int) kind {
+// classifyObject classifies a statement by its object keyword. verb is 0 for CREATE, 1 for
+// ALTER and 2 for DROP.
+func classifyObject(tokens []token, verb int) statementKind {
 	for i, t := range tokens {
 		if t.kind != tokenWord {
 			continue
 		}
-		if t.any(shapeless...) {
-			return noShape
+		if t.isAny(nonTableObjects...) {
+			return noTableChange
 		}
 		if kinds, ok := objects[strings.ToUpper(t.text)]; ok {
 			if i > 0 && tokens[i-1].is("TEMPORARY") {
-				return noShape
+				return noTableChange
 			}
 			return kinds[verb]
 		}
@@ -114,33 +115,33 @@ func classifyObject(tokens []token, verb int) kind {
 	return unknownKind
 }
 
-// classified is how many tokens classify looks at.
-const classified = 24
+// maxLeadingTokens is the number of tokens that classify inspects.
+const maxLeadingTokens = 24
 
-// read cuts a statement into tokens and tells what it is. Of a statement that
-// changes no shape there are only the first tokens.
-func read(d DDL, flavor Flavor) (kind, []token) {
-	head, first := opening(d, flavor)
+// scanStatement tokenizes and classifies a statement. Unless it is recognized DDL, only the
+// leading tokens are returned.
+func scanStatement(d DDL, flavor Flavor) (statementKind, []token) {
+	head, first := leadingTokens(d, flavor)
 	k := classify(first)
-	if k == noShape || k == changesRows || k == unknownKind {
+	if k == noTableChange || k == changesRows || k == unknownKind {
 		return k, first
 	}
-	return k, head.tokens()
+	return k, head.allTokens()
 }
 
-// opening returns a lexer at the statement's first word, after MariaDB's SET STATEMENT,
-// and as many tokens as classify looks at.
-func opening(d DDL, flavor Flavor) (lexer, []token) {
+// leadingTokens returns a lexer at the statement's first word, after any MariaDB SET STATEMENT
+// prefix, and the tokens that classify needs.
+func leadingTokens(d DDL, flavor Flavor) (lexer, []token) {
 	head := afterSetStatement(lexer{rest: d.Statement, mode: d.SQLMode, flavor: flavor})
 	l := head
-	first := make([]token, 0, classified)
-	for t := l.next(); t.kind != tokenEnd && len(first) < classified; t = l.next() {
+	first := make([]token, 0, maxLeadingTokens)
+	for t := l.next(); t.kind != tokenEnd && len(first) < maxLeadingTokens; t = l.next() {
 		first = append(first, t)
 	}
 	return head, first
 }
 
-// afterSetStatement passes over MariaDB's SET STATEMENT … FOR.
+// afterSetStatement skips MariaDB's SET STATEMENT … FOR.
 func afterSetStatement(l lexer) lexer {
 	before := l
 	if !l.next().is("SET") || !l.next().is("STATEMENT") {

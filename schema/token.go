@@ -5,29 +5,28 @@ import (
 	"strings"
 )
 
-// tokenKind tells tokens of a statement apart.
+// tokenKind is the lexical class of a token.
 type tokenKind uint8
 
 const (
 	tokenEnd    tokenKind = iota
 	tokenWord             // a keyword or an unquoted name
 	tokenName             // a quoted name
-	tokenString           // a character literal
+	tokenString           // a string literal
 	tokenNumber           // a number, or a hex or bit literal in any notation
-	tokenOp               // one byte of anything else
+	tokenOp               // any other single byte
 )
 
 // token is a lexical element of a statement.
 type token struct {
-	// text is the name, without quotes, of a word or name; what stands between
-	// the quotes of a string, as written; the element itself otherwise.
+	// text is the token's source text. For a quoted name it is unquoted. For a string it is the
+	// text between the quotes, still escaped.
 	text string
-	// from and to are how many bytes of the statement are left where the token
-	// begins and behind it.
+	// from and to are the token's start and end, in bytes from the end of the statement.
 	from, to int
 	kind     tokenKind
-	quote    byte // of a string
-	gap      bool // white space or a comment stands before it
+	quote    byte // the quote character of a string
+	gap      bool // white space or a comment precedes the token
 }
 
 // is reports whether t is the keyword or operator s, which is in upper case.
@@ -35,36 +34,36 @@ func (t token) is(s string) bool {
 	return len(t.text) == len(s) && (t.kind == tokenWord || t.kind == tokenOp) && strings.EqualFold(t.text, s)
 }
 
-// any reports whether t is one of the given keywords or operators.
-func (t token) any(words ...string) bool {
+// isAny reports whether t is one of the given keywords or operators.
+func (t token) isAny(words ...string) bool {
 	return slices.ContainsFunc(words, t.is)
 }
 
-// isName reports whether t can be the name of a thing.
+// isName reports whether t can be an identifier.
 func (t token) isName() bool { return t.kind == tokenWord || t.kind == tokenName }
 
-// The sql_mode bits that decide how a statement is read. Source: MySQL
-// sql/system_variables.h, MariaDB sql/sql_class.h.
+// The sql_mode bits that affect tokenizing. Source: MySQL sql/system_variables.h, MariaDB
+// sql/sql_class.h.
 const (
 	modeAnsiQuotes         = 1 << 2
 	modeNoBackslashEscapes = 1 << 20
 )
 
-// lexer cuts a statement into tokens. Comments vanish; an executable comment
-// (/*!80023 … */, /*M!100616 … */) that the server left in the binlog or in
-// SHOW CREATE TABLE was executed by it, so that its content counts.
+// lexer splits a statement into tokens and skips comments. It tokenizes the content of
+// executable comments (/*!80023 … */, /*M!100616 … */), because the server executed those
+// that remain in the binlog or in SHOW CREATE TABLE.
 type lexer struct {
 	rest   string
 	mode   uint64
 	flavor Flavor
-	inExec bool // inside of an executable comment
-	after  byte // the byte before rest, 0 at the start
+	inExec bool // the lexer is inside an executable comment
+	prev   byte // the byte before rest, 0 at the start
 }
 
-// tokens returns all tokens of a statement but a semicolon at its end.
-func (l *lexer) tokens() []token {
-	const usual = 4 // bytes a token, white space included: few, since growing costs more
-	out := make([]token, 0, len(l.rest)/usual+1)
+// allTokens returns the remaining tokens, without trailing semicolons.
+func (l *lexer) allTokens() []token {
+	const bytesPerToken = 4 // a low estimate, because growing the slice costs more
+	out := make([]token, 0, len(l.rest)/bytesPerToken+1)
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		if n := len(out); n > 0 && t.isName() && isLeadingDot(out) {
 			t.gap, t.from = out[n-1].gap, out[n-1].from
@@ -78,9 +77,9 @@ func (l *lexer) tokens() []token {
 	return out
 }
 
-// isLeadingDot reports whether the last token is a dot before the name of a table, which
-// means the session's database: .t is t. MariaDB takes it, and MySQL did once. A word
-// that the dot follows closely is a name, whatever else it means.
+// isLeadingDot reports whether the last token is the dot in ".t", which means table t in the
+// session's database. MariaDB and old MySQL versions accept this form. A word directly before
+// the dot is a database name, even if it is also a keyword.
 func isLeadingDot(tokens []token) bool {
 	last := len(tokens) - 1
 	switch {
@@ -90,10 +89,10 @@ func isLeadingDot(tokens []token) bool {
 		return true
 	case !tokens[last].gap:
 		return false
-	case last < 3 && tokens[last-1].any("TRUNCATE", "TABLES"):
+	case last < 3 && tokens[last-1].isAny("TRUNCATE", "TABLES"):
 		return true
 	}
-	return tokens[last-1].any("TABLE", "EXISTS", "LIKE", "REFERENCES", "RENAME", "TO", "AS", "ON")
+	return tokens[last-1].isAny("TABLE", "EXISTS", "LIKE", "REFERENCES", "RENAME", "TO", "AS", "ON")
 }
 
 // next returns the next token.
@@ -105,18 +104,18 @@ func (l *lexer) next() token {
 	return t
 }
 
-// advance cuts n bytes off and returns them.
+// advance consumes n bytes and returns them.
 func (l *lexer) advance(n int) string {
 	n = min(n, len(l.rest))
 	s := l.rest[:n]
 	if n > 0 {
-		l.after = s[n-1]
+		l.prev = s[n-1]
 	}
 	l.rest = l.rest[n:]
 	return s
 }
 
-// skipBlanks passes over white space and comments and tells if there were any.
+// skipBlanks skips white space and comments, and reports whether there were any.
 func (l *lexer) skipBlanks() bool {
 	before := len(l.rest)
 	for l.skipSpace() || l.skipLine() || l.skipComment() {
@@ -129,7 +128,7 @@ func (l *lexer) skipSpace() bool {
 	return len(l.advance(len(l.rest)-len(trimmed))) > 0
 }
 
-// skipLine passes over a comment that ends with its line.
+// skipLine skips a -- or # comment.
 func (l *lexer) skipLine() bool {
 	dashes := strings.HasPrefix(l.rest, "--") && (len(l.rest) == 2 || l.rest[2] <= ' ')
 	if !dashes && !strings.HasPrefix(l.rest, "#") {
@@ -143,8 +142,8 @@ func (l *lexer) skipLine() bool {
 	return true
 }
 
-// skipComment passes over a bracketed comment, over the opening of an
-// executable one, or over its end.
+// skipComment skips a /* */ comment, or the opening or closing delimiter of an executable
+// comment.
 func (l *lexer) skipComment() bool {
 	if l.inExec && strings.HasPrefix(l.rest, "*/") {
 		l.inExec = false
@@ -154,7 +153,7 @@ func (l *lexer) skipComment() bool {
 	if !strings.HasPrefix(l.rest, "/*") {
 		return false
 	}
-	if n := l.executable(); n > 0 && !l.inExec {
+	if n := l.execPrefixLen(); n > 0 && !l.inExec {
 		l.inExec = true
 		l.advance(n)
 		return true
@@ -167,9 +166,9 @@ func (l *lexer) skipComment() bool {
 	return true
 }
 
-// executable returns the length of the opening of an executable comment, 0 for
-// other comments. MySQL does not execute those of MariaDB.
-func (l *lexer) executable() int {
+// execPrefixLen returns the length of an executable comment's opening delimiter and version, or
+// 0 for other comments. MySQL does not execute MariaDB's /*M! comments.
+func (l *lexer) execPrefixLen() int {
 	n := 0
 	switch {
 	case strings.HasPrefix(l.rest, "/*!"):
@@ -193,19 +192,19 @@ func (l *lexer) scan() token {
 	c := l.rest[0]
 	switch {
 	case c == '`', c == '"' && l.mode&modeAnsiQuotes != 0:
-		return token{kind: tokenName, text: unquote(l.quoted(c, false), c)}
+		return token{kind: tokenName, text: unquote(l.scanQuoted(c, false), c)}
 	case c == '\'', c == '"':
-		return token{kind: tokenString, quote: c, text: l.quoted(c, l.mode&modeNoBackslashEscapes == 0)}
-	case c == '.' && len(l.rest) > 1 && isDigit(l.rest[1]) && !isWord(l.after), isDigit(c) && l.after != '.':
-		return l.number()
+		return token{kind: tokenString, quote: c, text: l.scanQuoted(c, l.mode&modeNoBackslashEscapes == 0)}
+	case c == '.' && len(l.rest) > 1 && isDigit(l.rest[1]) && !isWord(l.prev), isDigit(c) && l.prev != '.':
+		return l.scanNumber()
 	case isWord(c):
-		return l.word()
+		return l.scanWord()
 	}
 	return token{kind: tokenOp, text: l.advance(1)}
 }
 
-// quoted returns what stands between quotes, as written, and passes over them.
-func (l *lexer) quoted(quote byte, backslash bool) string {
+// scanQuoted consumes a quoted token and returns the text between the quotes, still escaped.
+func (l *lexer) scanQuoted(quote byte, backslash bool) string {
 	s := l.rest
 	for i := 1; i < len(s); i++ {
 		switch {
@@ -222,20 +221,20 @@ func (l *lexer) quoted(quote byte, backslash bool) string {
 	return s[1:]
 }
 
-// unquote halves the doubled quotes of a name.
+// unquote replaces each doubled quote in a name with a single one.
 func unquote(s string, quote byte) string {
 	return strings.ReplaceAll(s, string([]byte{quote, quote}), string(quote))
 }
 
-// word reads a keyword or an unquoted name, or a literal that begins like one:
+// scanWord reads a keyword or an unquoted name, or a literal that begins like one:
 // x'41', b'1', n'text'.
-func (l *lexer) word() token {
+func (l *lexer) scanWord() token {
 	n := wordLen(l.rest)
 	if n == 1 && len(l.rest) > 1 && l.rest[1] == '\'' {
 		switch l.rest[0] {
 		case 'x', 'X', 'b', 'B':
 			prefix := l.advance(1)
-			return token{kind: tokenNumber, text: prefix + "'" + l.quoted('\'', false) + "'"}
+			return token{kind: tokenNumber, text: prefix + "'" + l.scanQuoted('\'', false) + "'"}
 		case 'n', 'N':
 			l.advance(1)
 			return l.scan()
@@ -244,9 +243,8 @@ func (l *lexer) word() token {
 	return token{kind: tokenWord, text: l.advance(n)}
 }
 
-// number reads a number. What begins like one and goes on with letters is a
-// name: 1st.
-func (l *lexer) number() token {
+// scanNumber reads a number, or an identifier that starts with a digit, such as 1st.
+func (l *lexer) scanNumber() token {
 	n := 0
 	for n < len(l.rest) && (isDigit(l.rest[n]) || l.rest[n] == '.') {
 		n++
@@ -256,7 +254,7 @@ func (l *lexer) number() token {
 	if word <= n {
 		return token{kind: tokenNumber, text: l.advance(n)}
 	}
-	if s := l.rest[:word]; isBased(s, "0x", "0123456789abcdefABCDEF") || isBased(s, "0b", "01") {
+	if s := l.rest[:word]; isPrefixedNumber(s, "0x", "0123456789abcdefABCDEF") || isPrefixedNumber(s, "0b", "01") {
 		return token{kind: tokenNumber, text: l.advance(word)}
 	}
 	return token{kind: tokenWord, text: l.advance(word)}
@@ -281,8 +279,8 @@ func exponentLen(s string) int {
 	return n
 }
 
-// isBased reports whether s is prefix followed by some of digits.
-func isBased(s, prefix, digits string) bool {
+// isPrefixedNumber reports whether s is prefix followed by one or more characters from digits.
+func isPrefixedNumber(s, prefix, digits string) bool {
 	s, ok := strings.CutPrefix(s, prefix)
 	return ok && s != "" && strings.Trim(s, digits) == ""
 }

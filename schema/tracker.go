@@ -14,62 +14,60 @@ import (
 // Flavor is the kind of server that the DDL comes from.
 type Flavor uint8
 
-// The flavors. It matters only to comments that MariaDB alone executes: without
-// a flavor they are read as code.
+// The server flavors. With FlavorUnknown, comments that only MariaDB executes are treated as
+// code.
 const (
 	FlavorUnknown Flavor = iota
 	FlavorMySQL
 	FlavorMariaDB
 )
 
-// Tracker holds the present version of every table and folds DDL into new ones.
-// It is for one goroutine; the tables that it returns are for any.
+// Tracker holds the current version of every table and applies DDL to create new versions. It
+// is not safe for concurrent use, but the tables that it returns are.
 type Tracker struct {
 	flavor    Flavor
-	release   [3]int // zero for a new one
+	release   [3]int // the server version; zero means the latest
 	lowerCase bool
-	engine    string // of tables whose statement names none
+	engine    string // the default storage engine
 	filter    func(ID) bool
 	parser    *parser.Parser
 
-	// tables holds what is known, databases and sequences included (see
+	// tables holds the current versions, including those of databases and sequences (see
 	// Table.IsTable).
-	tables  map[ID]*Table
-	unread  map[ID]string // why tables are not known that are there
-	given   []*Table      // for transactions to come
-	version Version
+	tables   map[ID]*Table
+	unknown  map[ID]string // the reason for each existing table whose definition is unknown
+	supplied []*Table      // definitions from Give that await their transactions
+	version  Version
 }
 
-// Option changes how a Tracker works.
+// Option configures a Tracker.
 type Option func(*Tracker)
 
-// WithFlavor tells what kind of server the DDL comes from.
+// WithFlavor sets the kind of server that the DDL comes from.
 func WithFlavor(f Flavor) Option { return func(t *Tracker) { t.flavor = f } }
 
-// WithLowerCaseNames tells that the server stores names in lower case
-// (lower_case_table_names is 1); Load finds out by itself.
+// WithLowerCaseNames declares that the server has lower_case_table_names=1. Load detects this
+// automatically.
 func WithLowerCaseNames() Option { return func(t *Tracker) { t.lowerCase = true } }
 
-// WithDefaultEngine tells the server's default_storage_engine; without it that
-// is InnoDB.
+// WithDefaultEngine sets the server's default_storage_engine. The default is InnoDB.
 func WithDefaultEngine(name string) Option {
 	return func(t *Tracker) { t.engine = engineName(name) }
 }
 
-// WithRelease tells the version of the server, by its numbers; without it that is a
-// new one.
+// WithRelease sets the server version. By default, the latest version is assumed.
 func WithRelease(major, minor, patch int) Option {
 	return func(t *Tracker) { t.release = [3]int{major, minor, patch} }
 }
 
-// WithFilter leaves the tables out that tracked rejects: DDL on them gives no
-// change. System tables are always left out.
+// WithFilter ignores DDL on tables for which tracked returns false. System tables are always
+// ignored.
 func WithFilter(tracked func(ID) bool) Option { return func(t *Tracker) { t.filter = tracked } }
 
-// New returns a Tracker that knows no table. The server's default charset is
-// utf8mb4 until SetDatabase or a statement says otherwise.
+// New returns an empty Tracker. It assumes that the server's default charset is utf8mb4 unless
+// SetDatabase or a statement specifies another.
 func New(opts ...Option) *Tracker {
-	t := &Tracker{parser: parser.New(), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unread: map[ID]string{}}
+	t := &Tracker{parser: parser.New(), tables: map[ID]*Table{{}: {Charset: "utf8mb4"}}, unknown: map[ID]string{}}
 	for _, o := range opts {
 		o(t)
 	}
@@ -79,66 +77,66 @@ func New(opts ...Option) *Tracker {
 // Version returns the number of the newest version.
 func (t *Tracker) Version() Version { return t.version }
 
-// Table returns the present version of a table, nil when it is not known, or no
-// table.
+// Table returns the current version of a table, or nil if id is unknown or not a table.
 func (t *Tracker) Table(id ID) *Table {
-	if tb := t.tables[t.stored(id)]; tb != nil && tb.IsTable() {
+	if tb := t.tables[t.normalizeID(id)]; tb != nil && tb.IsTable() {
 		return tb
 	}
 	return nil
 }
 
-// Tables returns the present version of every table, ordered by name.
+// Tables returns the current version of every table, ordered by name.
 func (t *Tracker) Tables() []*Table {
 	return slices.DeleteFunc(t.Versions(), func(tb *Table) bool { return !tb.IsTable() })
 }
 
-// Versions returns what Restore needs to come to the present state: Tables, the
-// sequences, and the defaults of the databases and the server.
+// Versions returns the versions that Restore needs to reproduce the current state: the tables,
+// the sequences, and the database and server defaults.
 func (t *Tracker) Versions() []*Table {
 	return slices.SortedFunc(maps.Values(t.tables), func(a, b *Table) int { return a.ID.compare(b.ID) })
 }
 
-// Unread returns the tables that are there and not known, and why.
-func (t *Tracker) Unread() map[ID]string { return maps.Clone(t.unread) }
+// Unread returns the existing tables whose definitions are unknown, each with the reason.
+func (t *Tracker) Unread() map[ID]string { return maps.Clone(t.unknown) }
 
-// Put makes tb the present version of its table and numbers it. It is for
-// definitions read from the server; the Tracker owns tb from then on.
+// Put assigns tb the next version number and makes it the current version. It is for
+// definitions read from the server. The Tracker takes ownership of tb.
 func (t *Tracker) Put(tb *Table) Version {
 	t.version++
 	tb.Version = t.version
-	tb.ID = t.stored(tb.ID)
+	tb.ID = t.normalizeID(tb.ID)
 	t.tables[tb.ID] = tb
-	delete(t.unread, tb.ID)
+	delete(t.unknown, tb.ID)
 	return t.version
 }
 
-// SetDatabase sets the default charset and collation of a database, or with an
-// empty name those of the server.
+// SetDatabase sets the default charset and collation of a database, or of the server if name is
+// empty.
 func (t *Tracker) SetDatabase(name, charset, collation string) {
 	t.Put(&Table{ID: ID{Database: name}, Charset: charset, Collation: collation})
 }
 
-// Forget leaves t as New made it, but for what Load found out about names. It is for
-// who restores many tables: those from before are then not in memory, too.
+// Forget resets t to its initial state, but keeps the lower_case_table_names setting that Load
+// detected. Call it before restoring many tables, so that the old and new versions are not in
+// memory together.
 func (t *Tracker) Forget() {
-	t.tables, t.given, t.version = map[ID]*Table{{}: {Charset: "utf8mb4"}}, nil, 0
-	clear(t.unread)
+	t.tables, t.supplied, t.version = map[ID]*Table{{}: {Charset: "utf8mb4"}}, nil, 0
+	clear(t.unknown)
 }
 
-// Restore replaces all that is known by the newest of the given versions of
-// each table that are not newer than v, and goes on numbering at v. The history
-// may be in any order. One without a version v is not complete: an error.
+// Restore resets t to its state at version v, using each table's newest version up to v.
+// Numbering continues after v. The history may be in any order. Restore returns an error if it
+// does not contain version v.
 func (t *Tracker) Restore(history []*Table, v Version) error {
 	tables, complete := map[ID]*Table{{}: {Charset: "utf8mb4"}}, v == 0
-	var given []*Table
+	var supplied []*Table
 	for _, tb := range history {
 		complete = complete || tb.Version == v
 		old := tables[tb.ID]
 		switch {
 		case tb.Version > v:
 		case tb.From != "":
-			given = append(given, tb)
+			supplied = append(supplied, tb)
 		case old == nil || old.Version <= tb.Version:
 			tables[tb.ID] = tb
 		}
@@ -147,51 +145,52 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 		return fmt.Errorf("the history of table versions lacks version %d", v)
 	}
 	t.tables, t.version = tables, v
-	t.forgetDropped()
-	t.regive(given)
+	t.removeDropped()
+	t.restoreSupplied(supplied)
 	return nil
 }
 
-// Untrack forgets the tables that a history has and the filter leaves out: nobody follows
-// them from here on. It returns the versions that say so.
-func (t *Tracker) Untrack() (gone []*Table) {
+// Untrack removes restored tables that the filter excludes, because their DDL is no longer
+// applied. It returns a Dropped version for each.
+func (t *Tracker) Untrack() (dropped []*Table) {
 	for _, tb := range t.Versions() {
-		if tb.ID.IsDatabase() || t.tracks(tb.ID) {
+		if tb.ID.IsDatabase() || t.isTracked(tb.ID) {
 			continue
 		}
 		t.version++
 		delete(t.tables, tb.ID)
-		gone = append(gone, &Table{ID: tb.ID, Dropped: true, Version: t.version})
+		dropped = append(dropped, &Table{ID: tb.ID, Dropped: true, Version: t.version})
 	}
-	maps.DeleteFunc(t.unread, func(id ID, _ string) bool { return !t.tracks(id) })
-	return gone
+	maps.DeleteFunc(t.unknown, func(id ID, _ string) bool { return !t.isTracked(id) })
+	return dropped
 }
 
-// forgetDropped takes the tables out that are gone, or not known.
-func (t *Tracker) forgetDropped() {
-	clear(t.unread)
+// removeDropped removes dropped and unknown tables from t.tables, and records the reasons for
+// the unknown ones.
+func (t *Tracker) removeDropped() {
+	clear(t.unknown)
 	maps.DeleteFunc(t.tables, func(id ID, tb *Table) bool {
 		if tb.Unread != "" {
-			t.unread[id] = tb.Unread
+			t.unknown[id] = tb.Unread
 		}
 		return tb.Dropped
 	})
 }
 
-// regive gives again what was given since all tables were last read, which the
-// version of the server's defaults tells.
-func (t *Tracker) regive(given []*Table) {
-	t.given = nil
-	slices.SortStableFunc(given, func(a, b *Table) int { return cmp.Compare(a.Version, b.Version) })
-	for _, g := range given {
+// restoreSupplied restores the definitions that were supplied after the last full Load. The
+// version number of the server defaults marks that Load.
+func (t *Tracker) restoreSupplied(supplied []*Table) {
+	t.supplied = nil
+	slices.SortStableFunc(supplied, func(a, b *Table) int { return cmp.Compare(a.Version, b.Version) })
+	for _, g := range supplied {
 		if g.Version > t.tables[ID{}].Version {
 			t.Give(g)
 		}
 	}
 }
 
-// stored returns the ID as the server stores it.
-func (t *Tracker) stored(id ID) ID {
+// normalizeID converts id to lower case if the server stores names that way.
+func (t *Tracker) normalizeID(id ID) ID {
 	if t.lowerCase {
 		return ID{Database: strings.ToLower(id.Database), Name: strings.ToLower(id.Name)}
 	}
@@ -199,33 +198,33 @@ func (t *Tracker) stored(id ID) ID {
 }
 
 // Stored returns a name as the server stores it.
-func (t *Tracker) Stored(id ID) ID { return t.stored(id) }
+func (t *Tracker) Stored(id ID) ID { return t.normalizeID(id) }
 
-// Holds reports whether one of the tables in a database counts, also of those that are
-// not known.
-func (t *Tracker) Holds(database string, counts func(ID) bool) bool {
+// Holds reports whether match returns true for any table in a database, including tables with
+// unknown definitions.
+func (t *Tracker) Holds(database string, match func(ID) bool) bool {
 	for id, tb := range t.tables {
-		if id.Database == database && tb.IsTable() && counts(id) {
+		if id.Database == database && tb.IsTable() && match(id) {
 			return true
 		}
 	}
-	for id := range t.unread {
-		if id.Database == database && counts(id) {
+	for id := range t.unknown {
+		if id.Database == database && match(id) {
 			return true
 		}
 	}
 	return false
 }
 
-// tracks reports whether DDL on a table counts.
-func (t *Tracker) tracks(id ID) bool {
+// isTracked reports whether DDL on a table is applied.
+func (t *Tracker) isTracked(id ID) bool {
 	return !isSystem(id.Database) && (t.filter == nil || t.filter(id))
 }
 
-// IsSystem tells tables that are the server's own.
+// IsSystem reports whether the table is in a system database.
 func (id ID) IsSystem() bool { return isSystem(id.Database) }
 
-// isSystem tells the databases whose tables are the server's own.
+// isSystem reports whether database is one of the server's system databases.
 func isSystem(database string) bool {
 	switch strings.ToLower(database) {
 	case "mysql", "sys", "information_schema", "performance_schema":

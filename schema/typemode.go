@@ -2,25 +2,25 @@ package schema
 
 import "strings"
 
-// The sql_mode bits that give types another meaning. Source: MariaDB sql/sql_class.h;
-// MySQL 5.7 has the same, and newer ones have none of them.
+// The sql_mode bits that change the meaning of type names. MySQL 5.7 has the same bits, and
+// later versions have neither. Source: MariaDB sql/sql_class.h.
 const (
 	modeOracle = 1 << 9
 	modeMaxDB  = 1 << 12
 )
 
-// plainType returns the name that a type has without such a sql_mode, in upper case, and
-// how many tokens stand before it: MariaDB takes the name of a schema there, which says
-// whose type is meant, and prints it where it matters.
-// Source: MariaDB sql/sql_schema.cc, and sql/sql_yacc.yy, rule "field_type_all".
-func (r *rewriter) plainType(tokens []token) (name string, before int) {
+// standardType returns the upper-case name of the type in the default sql_mode, and the number
+// of qualifier tokens before it. MariaDB accepts a qualifier such as oracle_schema to select a
+// dialect's type, and prints one if the type would be ambiguous. Source: MariaDB
+// sql/sql_schema.cc, and sql/sql_yacc.yy, rule "field_type_all".
+func (r *rewriter) standardType(tokens []token) (name string, before int) {
 	oracle, maxDB := r.oracle, r.mode&modeMaxDB != 0
 	if nameLen(tokens) == 3 {
-		whose := strings.ToUpper(tokens[0].text)
-		if whose != "MARIADB_SCHEMA" && whose != "ORACLE_SCHEMA" && whose != "MAXDB_SCHEMA" {
+		qualifier := strings.ToUpper(tokens[0].text)
+		if qualifier != "MARIADB_SCHEMA" && qualifier != "ORACLE_SCHEMA" && qualifier != "MAXDB_SCHEMA" {
 			return "", 0
 		}
-		oracle, maxDB, before = whose == "ORACLE_SCHEMA", whose == "MAXDB_SCHEMA", 2
+		oracle, maxDB, before = qualifier == "ORACLE_SCHEMA", qualifier == "MAXDB_SCHEMA", 2
 	}
 	if len(tokens) == before || tokens[before].kind != tokenWord {
 		return "", 0
@@ -35,8 +35,8 @@ func (r *rewriter) plainType(tokens []token) (name string, before int) {
 	return name, before
 }
 
-// oracleType returns the plain name of a type that is a keyword in sql_mode=ORACLE alone,
-// or another one there. Its size may decide.
+// oracleType maps a type name in sql_mode=ORACLE to its standard name. For some types, the
+// result depends on whether a size is given.
 func oracleType(name string, sized bool) string {
 	switch {
 	case name == "VARCHAR2":

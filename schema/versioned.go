@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// RowTimes returns the columns that hold when the life of a row began and when it ended,
-// in the order of the table; false where the table is not system-versioned, or numbers
-// transactions instead. It is for tables of MariaDB, which has no other generated column
-// that is NOT NULL.
-func (t *Table) RowTimes() (columns [2]int, ok bool) { return t.period(TypeTimestamp) }
+// RowTimes returns the ROW START and ROW END columns in table order. It returns false if the
+// table is not system-versioned, or is versioned by transaction id. It is valid only for
+// MariaDB, which allows no other generated NOT NULL columns.
+func (t *Table) RowTimes() (columns [2]int, ok bool) { return t.periodColumns(TypeTimestamp) }
 
-// NumbersTransactions tells a system-versioned table of MariaDB whose rows hold in which
-// transactions their life began and ended.
+// NumbersTransactions reports whether t is a MariaDB table that is system-versioned by
+// transaction id instead of by timestamp.
 func (t *Table) NumbersTransactions() bool {
-	_, ok := t.period(TypeBigInt)
+	_, ok := t.periodColumns(TypeBigInt)
 	return ok
 }
 
-// period returns the two columns of the type that the server fills in by itself.
-func (t *Table) period(of Type) (columns [2]int, ok bool) {
+// periodColumns returns the generated NOT NULL columns of the given type, if there are exactly
+// two.
+func (t *Table) periodColumns(typ Type) (columns [2]int, ok bool) {
 	n := 0
 	for i := range t.Columns {
-		if c := &t.Columns[i]; c.Type != of || !c.Generated || c.Nullable {
+		if c := &t.Columns[i]; c.Type != typ || !c.Generated || c.Nullable {
 			continue
 		}
 		if n == len(columns) {
@@ -34,8 +34,8 @@ func (t *Table) period(of Type) (columns [2]int, ok bool) {
 	return columns, n == len(columns)
 }
 
-// rowTimes are the columns that MariaDB adds to a system-versioned table which
-// declares none of its own. They are in the rows, but in no SHOW CREATE TABLE.
+// rowTimes returns the columns that MariaDB adds to a system-versioned table that does not
+// declare them. They appear in row events but not in SHOW CREATE TABLE.
 func rowTimes() []Column {
 	c := Column{Type: TypeTimestamp, TypeText: "TIMESTAMP", Length: -1, Scale: 6, Generated: true, Invisible: true, Implicit: true}
 	start, end := c, c
@@ -43,10 +43,9 @@ func rowTimes() []Column {
 	return []Column{start, end}
 }
 
-// rowTimes returns the columns of system versioning that were never declared, which an
-// ALTER TABLE puts last.
+// rowTimes returns the implicit system-versioning columns, which ALTER TABLE moves to the end.
 func (a *alteration) rowTimes() []Column {
-	if a.f.src.dropped {
+	if a.f.src.dropVersioning {
 		return nil
 	}
 	if a.f.src.versioned && !a.f.src.period {
@@ -55,62 +54,63 @@ func (a *alteration) rowTimes() []Column {
 	return slices.DeleteFunc(slices.Clone(a.before.Columns), func(c Column) bool { return !c.Implicit })
 }
 
-// undeclared returns what becomes of a declared column of system versioning that is
-// dropped: while the table stays versioned MariaDB leaves it in its place, under the name
-// of its own.
-func (a *alteration) undeclared(i int) (Column, bool) {
+// implicitReplacement returns the column that replaces a dropped ROW START or ROW END column.
+// If the table stays versioned, MariaDB keeps the column in its position under the implicit
+// name.
+func (a *alteration) implicitReplacement(i int) (Column, bool) {
 	times, ok := a.before.RowTimes()
 	if !ok {
-		times, ok = a.before.period(TypeBigInt)
+		times, ok = a.before.periodColumns(TypeBigInt)
 	}
 	at := slices.Index(times[:], i)
-	if !ok || at < 0 || a.f.src.dropped || a.f.tracker.flavor == FlavorMySQL {
+	if !ok || at < 0 || a.f.src.dropVersioning || a.f.tracker.flavor == FlavorMySQL {
 		return Column{}, false
 	}
 	c := a.before.Columns[i]
-	own := rowTimes()
-	if a.before.rowEnd(times) == a.before.Columns[times[0]].Name { // it is declared first
-		slices.Reverse(own)
+	implicit := rowTimes()
+	if a.before.rowEnd(times) == a.before.Columns[times[0]].Name { // ROW END is declared before ROW START
+		slices.Reverse(implicit)
 	}
-	c.Name, c.Invisible, c.Implicit, c.Comment, c.EmptyComment = own[at].Name, true, true, "", false
+	c.Name, c.Invisible, c.Implicit, c.Comment, c.EmptyComment = implicit[at].Name, true, true, "", false
 	return c, true
 }
 
-// endKeys puts the end of the row's life behind the unique keys that lack it, as MariaDB
-// does: where the column is declared, SHOW CREATE TABLE has it there.
-func (f *applier) endKeys(t *Table) {
+// appendRowEndToKeys appends a declared ROW END column to the unique keys that lack it, to
+// match MariaDB's SHOW CREATE TABLE.
+func (f *applier) appendRowEndToKeys(t *Table) {
 	times, ok := t.RowTimes()
 	if !ok || t.Columns[times[0]].Implicit || f.tracker.flavor == FlavorMySQL {
 		return
 	}
 	end := cmp.Or(f.src.rowEnd, t.rowEnd(times))
 	if end == "" {
-		return // the keys tell rows apart without it, too
+		return // the keys identify rows even without the column
 	}
 	for i := range t.Indexes {
-		if ix := &t.Indexes[i]; ix.Unique && !ix.has(end) {
+		if ix := &t.Indexes[i]; ix.Unique && !ix.hasColumn(end) {
 			ix.Columns = append(slices.Clip(ix.Columns), end)
 		}
 	}
 }
 
-// rowEnd returns the one of the columns that stands in a unique key, "" for none.
+// rowEnd returns the name of the period column that is part of a unique key, or "" if neither
+// is.
 func (t *Table) rowEnd(times [2]int) string {
 	for _, i := range times {
 		name := t.Columns[i].Name
-		if slices.ContainsFunc(t.Indexes, func(ix Index) bool { return ix.Unique && ix.has(name) }) {
+		if slices.ContainsFunc(t.Indexes, func(ix Index) bool { return ix.Unique && ix.hasColumn(name) }) {
 			return name
 		}
 	}
 	return ""
 }
 
-func (ix *Index) has(column string) bool {
+func (ix *Index) hasColumn(column string) bool {
 	return slices.ContainsFunc(ix.Columns, func(name string) bool { return equalFold(name, column) })
 }
 
-// rowKey is the key without the columns of RowTimes, which tell no two rows apart that
-// are there at the same time.
+// rowKey returns Key without the RowTimes columns, which are not needed to distinguish current
+// rows.
 func (t *Table) rowKey() []int {
 	times, ok := t.RowTimes()
 	if !ok {

@@ -38,8 +38,8 @@ const (
 	WireGeometry          = 255
 )
 
-// fits reports whether rows may hold the column as w says.
-func (c *Column) fits(w WireColumn) bool {
+// matchesWire reports whether w is a valid binlog encoding of the column.
+func (c *Column) matchesWire(w WireColumn) bool {
 	switch c.Type {
 	case TypeBool, TypeTinyInt:
 		return w.Type == WireTiny
@@ -56,26 +56,27 @@ func (c *Column) fits(w WireColumn) bool {
 	case TypeDate:
 		return w.Type == WireDate || w.Type == WireNewDate
 	case TypeTime:
-		return c.fitsTime(w, WireTime, WireTime2)
+		return c.matchesTime(w, WireTime, WireTime2)
 	case TypeDatetime:
-		return c.fitsTime(w, WireDatetime, WireDatetime2)
+		return c.matchesTime(w, WireDatetime, WireDatetime2)
 	case TypeTimestamp:
-		return c.fitsTime(w, WireTimestamp, WireTimestamp2)
+		return c.matchesTime(w, WireTimestamp, WireTimestamp2)
 	case TypeFloat, TypeDouble, TypeReal, TypeDecimal, TypeBit:
-		return c.fitsNumber(w)
+		return c.matchesNumber(w)
 	default:
-		return c.fitsString(w)
+		return c.matchesString(w)
 	}
 }
 
-// fitsTime compares the fraction digits. The old types, from before MySQL 5.6 and
-// MariaDB 10.1, do not tell how many there are.
-func (c *Column) fitsTime(w WireColumn, old, current uint8) bool {
+// matchesTime compares the type and fractional precision. The types from before MySQL 5.6 and
+// MariaDB 10.1 do not include the precision.
+func (c *Column) matchesTime(w WireColumn, old, current uint8) bool {
 	return w.Type == current && int(w.Meta) == max(c.Scale, 0) || w.Type == old
 }
 
-// fitsNumber compares numbers with a size. REAL depends on sql_mode.
-func (c *Column) fitsNumber(w WireColumn) bool {
+// matchesNumber compares numeric types that have a size. REAL is FLOAT or DOUBLE, depending on
+// sql_mode.
+func (c *Column) matchesNumber(w WireColumn) bool {
 	switch c.Type {
 	case TypeReal:
 		return w.Type == WireDouble || w.Type == WireFloat
@@ -87,27 +88,27 @@ func (c *Column) fitsNumber(w WireColumn) bool {
 		}
 		return w.Type == WireFloat
 	case TypeDecimal:
-		return w.Type == WireNewDecimal && int(w.Meta) == c.precision()<<8|max(c.Scale, 0)
+		return w.Type == WireNewDecimal && int(w.Meta) == c.decimalPrecision()<<8|max(c.Scale, 0)
 	default:
 		return w.Type == WireBit && int(w.Meta>>8)*8+int(w.Meta&0xff) == max(c.Length, 1)
 	}
 }
 
-// precision is that of a DECIMAL.
-func (c *Column) precision() int {
+// decimalPrecision returns the precision of a DECIMAL, which defaults to 10.
+func (c *Column) decimalPrecision() int {
 	if c.Length <= 0 {
 		return 10
 	}
 	return c.Length
 }
 
-// fitsString compares strings and what travels like them.
-func (c *Column) fitsString(w WireColumn) bool {
+// matchesString compares string types and the types that are encoded as strings.
+func (c *Column) matchesString(w WireColumn) bool {
 	switch c.Type {
 	case TypeChar, TypeBinary:
-		return w.Type == WireString && c.holds(int(w.Meta))
+		return w.Type == WireString && c.matchesMaxBytes(int(w.Meta))
 	case TypeVarchar, TypeVarbinary:
-		return c.fitsVarchar(w)
+		return c.matchesVarchar(w)
 	case TypeUUID, TypeInet6:
 		return w.Type == WireString && w.Meta == 16
 	case TypeInet4:
@@ -117,39 +118,40 @@ func (c *Column) fitsString(w WireColumn) bool {
 	case TypeSet:
 		return w.Type == WireSet && int(w.Meta) == setBytes(len(c.Members))
 	case TypeJSON:
-		return w.Type == WireJSON || isBlob(w) // MariaDB's is a LONGTEXT
+		return w.Type == WireJSON || isBlob(w) // MariaDB stores JSON as LONGTEXT
 	case TypeVector:
-		return w.Type == WireVector || w.Type == WireVarchar // MariaDB
+		return w.Type == WireVector || w.Type == WireVarchar // MariaDB uses VARCHAR
 	case TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeTinyBlob, TypeBlob, TypeMediumBlob, TypeLongBlob:
-		// Of any width: TEXT(20) and CONVERT TO CHARACTER SET choose another one.
+		// Accept any size, because TEXT(20) and CONVERT TO CHARACTER SET may select a different
+		// one.
 		return isBlob(w)
 	default:
 		return w.Type == WireGeometry || isBlob(w)
 	}
 }
 
-// fitsVarchar compares a VARCHAR. One that is too long became a TEXT, where the
-// sql_mode is not strict.
-func (c *Column) fitsVarchar(w WireColumn) bool {
+// matchesVarchar compares a VARCHAR. Without a strict sql_mode, the server converts an
+// oversized VARCHAR to TEXT.
+func (c *Column) matchesVarchar(w WireColumn) bool {
 	switch w.Type {
 	case WireVarchar, WireVarString:
-		return c.holds(int(w.Meta))
+		return c.matchesMaxBytes(int(w.Meta))
 	case WireVarcharCompressed:
 		return true
 	}
 	const maxVarchar = 65535
-	return isBlob(w) && c.bytes() > maxVarchar
+	return isBlob(w) && c.maxBytes() > maxVarchar
 }
 
-// holds compares the greatest size of a string. To MariaDB the name utf8 is utf8mb3
-// or utf8mb4, as the session's old_mode says, which is not in the binlog; text of both
-// is read alike.
-func (c *Column) holds(size int) bool {
-	return size == c.bytes() || c.Charset == "utf8mb3" && size*charsetWidth("utf8mb3") == c.bytes()*charsetWidth("utf8mb4")
+// matchesMaxBytes compares the maximum size of a string column. In MariaDB, utf8 means utf8mb3
+// or utf8mb4 depending on the session's old_mode, which is not in the binlog. Both are
+// accepted, because they decode identically.
+func (c *Column) matchesMaxBytes(size int) bool {
+	return size == c.maxBytes() || c.Charset == "utf8mb3" && size*charsetWidth("utf8mb3") == c.maxBytes()*charsetWidth("utf8mb4")
 }
 
-// bytes returns the greatest size of a string.
-func (c *Column) bytes() int {
+// maxBytes returns the maximum size of a string column in bytes.
+func (c *Column) maxBytes() int {
 	n := c.Length
 	if n < 0 {
 		n = 1

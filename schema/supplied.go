@@ -1,0 +1,81 @@
+package schema
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Give supplies a definition that overrides the tracked one from transaction tb.From on. It is
+// applied once, when that transaction has rows of the table or a statement that Follow cannot
+// apply.
+func (t *Tracker) Give(tb *Table) {
+	t.supplied = slices.DeleteFunc(t.supplied, func(g *Table) bool { return g.From == tb.From && g.ID == tb.ID })
+	t.supplied = append(t.supplied, tb)
+}
+
+// Transaction is a binlog transaction with an ID that is stable across replays. Adopt runs for
+// every statement, so it calls ID only if a supplied definition is pending.
+type Transaction interface{ ID() string }
+
+// Adopt makes the definition that Give supplied for a table and transaction the current
+// version. Call it in that transaction, before resolving the table's rows.
+func (t *Tracker) Adopt(txn Transaction, id ID) []Change {
+	if len(t.supplied) == 0 {
+		return nil
+	}
+	group := txn.ID()
+	id = t.normalizeID(id)
+	return t.applySupplied(func(g *Table) bool { return g.From == group && g.ID == id })
+}
+
+func (t *Tracker) applySupplied(match func(*Table) bool) []Change {
+	f := &applier{tracker: t, tables: map[ID]*Table{}}
+	for _, g := range t.supplied {
+		if !match(g) {
+			continue
+		}
+		tb, kind := g.clone(), Created
+		if t.tables[tb.ID] != nil {
+			kind = Altered
+		}
+		tb.From, tb.Dropped = "", false
+		f.putVersion(kind, tb, ID{})
+	}
+	t.supplied = slices.DeleteFunc(t.supplied, match)
+	return f.commit()
+}
+
+// Given returns the version to store for a definition that applies from a transaction on.
+// Releases that do not support such versions treat the table as dropped.
+func Given(tb *Table, group string, v Version) *Table {
+	g := tb.clone()
+	g.From, g.Dropped, g.Version = group, true, v
+	return g
+}
+
+// ErrDefinition means that a statement is not a valid definition of the table.
+var ErrDefinition = errors.New("invalid definition of table")
+
+// Define returns the table that a CREATE TABLE statement would create if the table did not
+// exist. It does not modify the Tracker.
+func (t *Tracker) Define(id ID, statement string) (*Table, error) {
+	d := DDL{Database: id.Database, Statement: statement}
+	if k, _ := scanStatement(d, t.flavor); k != createTable && k != createSequence {
+		return nil, fmt.Errorf("%w %s: expected one CREATE TABLE statement, as printed by SHOW CREATE TABLE", ErrDefinition, id)
+	}
+	scratch := *t
+	scratch.tables, scratch.unknown = maps.Clone(t.tables), maps.Clone(t.unknown)
+	delete(scratch.tables, t.normalizeID(id))
+	changes, err := scratch.Apply(d)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w %s: %w", ErrDefinition, id, err)
+	case len(changes) != 1 || changes[0].Kind != Created && changes[0].Kind != SequenceChanged:
+		return nil, fmt.Errorf("%w %s: the statement does not create a table", ErrDefinition, id)
+	case changes[0].ID != t.normalizeID(id):
+		return nil, fmt.Errorf("%w %s: the statement defines %s", ErrDefinition, id, changes[0].ID)
+	}
+	return changes[0].Table, nil
+}
