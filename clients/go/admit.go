@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// entry is a change on its way through the ledger.
+// entry is a change together with the ledger's decision about it.
 type entry struct {
 	Change
 	// invalid is the reason why the caller cannot write the change. admitAll returns it unless
@@ -21,7 +21,7 @@ type entry struct {
 	admitted   bool
 }
 
-// prepare checks what needs no database, and sets the hashes.
+// prepare runs the checks that need no database, and sets the hashes.
 func (e *entry) prepare() (err error) {
 	if e.Revision <= 0 || e.Stream == "" {
 		return e.Record.errorf("no revision or no stream: set cdcd.revision.headers=true")
@@ -42,7 +42,7 @@ type admission struct {
 	sources    revisions
 	newSources []string
 	candidates []*entry // the row changes that are later than the last TRUNCATE
-	truncate   *entry   // the latest admitted one, or nil
+	truncate   *entry   // the latest admitted TRUNCATE, or nil
 }
 
 // admitAll admits changes in order. All checks precede the first write, so a refusal records
@@ -63,7 +63,7 @@ func (l *Ledger) admitAll(ctx context.Context, tx *sql.Tx, entries []entry) ([]b
 	if err := l.selectCandidates(ctx, tx, a, entries); err != nil {
 		return nil, err
 	}
-	if err := l.record(ctx, tx, a, entries[0].Stream); err != nil {
+	if err := l.recordAdmission(ctx, tx, a, entries[0].Stream); err != nil {
 		return nil, err
 	}
 	admitted := make([]bool, len(entries))
@@ -80,7 +80,7 @@ func (l *Ledger) lockFor(ctx context.Context, tx *sql.Tx, entries []entry) (_ *a
 		exclusive = exclusive || e.Op == Truncate
 		sources[e.sourceHash] = true
 	}
-	a := &admission{sources: l.sources(stream)}
+	a := &admission{sources: l.sourceRevisions(stream)}
 	for _, source := range slices.Sorted(maps.Keys(sources)) {
 		if a.ledgerState, err = l.lock(ctx, tx, exclusive, stream, source); err != nil {
 			return nil, err
@@ -120,7 +120,7 @@ func (l *Ledger) selectCandidates(ctx context.Context, tx *sql.Tx, a *admission,
 			e.admitted, a.truncated, a.truncate = true, e.Revision, e
 		case e.invalid != nil:
 			var stored map[string]int64
-			if stored, err = l.keys.read(ctx, tx, []string{e.keyHash}); err == nil && stored[e.keyHash] < e.Revision {
+			if stored, err = l.keys.readKeys(ctx, tx, []string{e.keyHash}); err == nil && stored[e.keyHash] < e.Revision {
 				err = e.invalid
 			}
 		default:
@@ -146,21 +146,21 @@ func (l *Ledger) checkSource(e *entry, truncated int64, truncates map[string]int
 	return nil
 }
 
-func (l *Ledger) record(ctx context.Context, tx *sql.Tx, a *admission, stream string) error {
+func (l *Ledger) recordAdmission(ctx context.Context, tx *sql.Tx, a *admission, stream string) error {
 	if a.stream == "" {
-		if err := l.follow(ctx, tx, stream); err != nil {
+		if err := l.setStream(ctx, tx, stream); err != nil {
 			return err
 		}
 	}
-	if err := a.sources.reserve(ctx, tx, a.newSources); err != nil {
+	if err := a.sources.reserveKeys(ctx, tx, a.newSources); err != nil {
 		return err
 	}
-	if err := l.keys.advance(ctx, tx, a.candidates); err != nil || a.truncate == nil {
+	if err := l.keys.advanceKeys(ctx, tx, a.candidates); err != nil || a.truncate == nil {
 		return err
 	}
-	if err := l.truncate(ctx, tx, a.truncated); err != nil {
+	if err := l.recordTruncate(ctx, tx, a.truncated); err != nil {
 		return err
 	}
-	_, err := a.sources.update(ctx, tx, a.truncate.sourceHash, a.truncate.Change)
+	_, err := a.sources.advanceKey(ctx, tx, a.truncate.sourceHash, a.truncate.Change)
 	return err
 }

@@ -11,7 +11,7 @@ import (
 type Transaction struct {
 	ID       string
 	Changes  []Change
-	Complete bool // false where the assembler stopped waiting for the rest
+	Complete bool // false if the assembler stopped waiting for the remaining changes
 }
 
 // TopicPartition names a partition.
@@ -26,7 +26,7 @@ type Assembler struct {
 	limit, held int
 	tables      []string
 	pending     map[string]*pending
-	byAge       list.List // of *pending
+	byAge       list.List // *pending values, oldest first
 	seen        map[identity]bool
 	seenByAge   []identity
 }
@@ -34,20 +34,20 @@ type Assembler struct {
 type pending struct {
 	id       string
 	since    time.Time
-	changes  map[int64]Change // by place
+	changes  map[int64]Change // keyed by order within the transaction
 	records  []Record
-	expected int64 // 0 before END
+	expected int64 // the change count from END, or 0 until END arrives
 	element  *list.Element
 }
 
-func (p *pending) complete() bool { return int64(len(p.changes)) == p.expected }
+func (p *pending) isComplete() bool { return int64(len(p.changes)) == p.expected }
 
-// identity is what duplicates share. A change that cdcd wrote again with a new revision is no
-// duplicate: it must reach the ledger.
+// identity is the key for detecting duplicates. A change that cdcd wrote again with a new
+// revision is not a duplicate, because it must reach the ledger.
 type identity struct {
 	transaction string
-	place       int64 // -1 for END
-	version     int64 // the revision of a change, the offset of END
+	order       int64 // -1 for END
+	version     int64 // the revision of a change, or the offset of END
 }
 
 // NewAssembler returns an assembler that holds at most limit records, and recognizes
@@ -65,44 +65,44 @@ func (a *Assembler) AddChange(c Change) ([]Transaction, error) {
 	if c.Transaction == "" {
 		return []Transaction{{Changes: []Change{c}, Complete: true}}, nil
 	}
-	if table := asString(c.Source["db"]) + "." + asString(c.Source["table"]); c.Source != nil && !a.consumes(table) {
+	if table := asString(c.Source["db"]) + "." + asString(c.Source["table"]); c.Source != nil && !a.consumesTable(table) {
 		return nil, c.Record.errorf("%s is not among the assembler's tables", table)
 	}
-	place := 2 * c.Seq
+	order := 2 * c.Seq
 	if c.Op != Delete {
-		place++ // the create of a changed key follows its delete
+		order++ // the create of a changed key follows its delete
 	}
-	if a.isDuplicate(identity{c.Transaction, place, c.Revision}) {
+	if a.isDuplicate(identity{c.Transaction, order, c.Revision}) {
 		return nil, nil
 	}
-	p := a.hold(c.Transaction, c.Record)
-	if old, ok := p.changes[place]; !ok || old.Revision < c.Revision {
-		p.changes[place] = c
+	p := a.holdRecord(c.Transaction, c.Record)
+	if old, ok := p.changes[order]; !ok || old.Revision < c.Revision {
+		p.changes[order] = c
 	}
-	return a.ready(p), nil
+	return a.releaseReady(p), nil
 }
 
 // AddBoundary is [Assembler.AddChange] for a record of the transaction topic.
 func (a *Assembler) AddBoundary(b Boundary) []Transaction {
 	var expected int64
 	for table, n := range b.Counts {
-		if a.consumes(table) {
+		if a.consumesTable(table) {
 			expected += n
 		}
 	}
 	if expected == 0 || a.isDuplicate(identity{b.Transaction, -1, b.Record.Offset}) {
 		return nil
 	}
-	p := a.hold(b.Transaction, b.Record)
+	p := a.holdRecord(b.Transaction, b.Record)
 	p.expected = expected
-	return a.ready(p)
+	return a.releaseReady(p)
 }
 
 // Expire returns the incomplete transactions that have waited for at least age.
 func (a *Assembler) Expire(age time.Duration) []Transaction {
 	var overdue []Transaction
-	for len(a.pending) > 0 && time.Since(a.oldest().since) >= age {
-		overdue = append(overdue, a.release(a.oldest())...)
+	for len(a.pending) > 0 && time.Since(a.oldestPending().since) >= age {
+		overdue = append(overdue, a.releasePending(a.oldestPending())...)
 	}
 	return overdue
 }
@@ -121,7 +121,7 @@ func (a *Assembler) HeldOffsets() map[TopicPartition]int64 {
 	return offsets
 }
 
-func (a *Assembler) consumes(table string) bool {
+func (a *Assembler) consumesTable(table string) bool {
 	return len(a.tables) == 0 || slices.Contains(a.tables, table)
 }
 
@@ -137,7 +137,7 @@ func (a *Assembler) isDuplicate(id identity) bool {
 	return false
 }
 
-func (a *Assembler) hold(id string, r Record) *pending {
+func (a *Assembler) holdRecord(id string, r Record) *pending {
 	p := a.pending[id]
 	if p == nil {
 		p = &pending{id: id, since: time.Now(), changes: map[int64]Change{}}
@@ -148,28 +148,28 @@ func (a *Assembler) hold(id string, r Record) *pending {
 	return p
 }
 
-func (a *Assembler) oldest() *pending { return a.byAge.Front().Value.(*pending) }
+func (a *Assembler) oldestPending() *pending { return a.byAge.Front().Value.(*pending) }
 
-func (a *Assembler) ready(p *pending) []Transaction {
+func (a *Assembler) releaseReady(p *pending) []Transaction {
 	switch {
-	case p.complete():
-		return a.release(p)
+	case p.isComplete():
+		return a.releasePending(p)
 	case a.held > a.limit:
-		return a.release(a.oldest())
+		return a.releasePending(a.oldestPending())
 	}
 	return nil
 }
 
-func (a *Assembler) release(p *pending) []Transaction {
+func (a *Assembler) releasePending(p *pending) []Transaction {
 	delete(a.pending, p.id)
 	a.byAge.Remove(p.element)
 	a.held -= len(p.records)
 	if len(p.changes) == 0 {
 		return nil
 	}
-	t := Transaction{ID: p.id, Complete: p.complete()}
-	for _, place := range slices.Sorted(maps.Keys(p.changes)) {
-		t.Changes = append(t.Changes, p.changes[place])
+	t := Transaction{ID: p.id, Complete: p.isComplete()}
+	for _, order := range slices.Sorted(maps.Keys(p.changes)) {
+		t.Changes = append(t.Changes, p.changes[order])
 	}
 	return []Transaction{t}
 }

@@ -19,21 +19,21 @@ type Decoder struct {
 
 // Change reads a record of a table's topic.
 func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
-	key, err := d.read(ctx, r, "key", r.Key)
+	key, err := d.decodeRow(ctx, r, "key", r.Key)
 	if err != nil {
 		return Change{}, err
 	}
-	value, err := d.read(ctx, r, "value", r.Value)
+	value, err := d.decodeRow(ctx, r, "value", r.Value)
 	if err != nil {
 		return Change{}, err
 	}
-	if value, err = envelope(r, value); err != nil {
+	if value, err = toEnvelope(r, value); err != nil {
 		return Change{}, err
 	}
 	c := Change{
 		Record: r, Op: Op(asString(value["op"])), Key: key,
 		Before: asRow(value["before"]), After: asRow(value["after"]), Source: asRow(value["source"]),
-		Stream: string(r.Headers["cdcd.stream"]), Transaction: string(r.Headers["cdcd.gtid"]), Context: r.context(),
+		Stream: string(r.Headers["cdcd.stream"]), Transaction: string(r.Headers["cdcd.gtid"]), Context: r.contextHeaders(),
 	}
 	if !slices.Contains([]Op{Create, Update, Delete, Read, Truncate}, c.Op) {
 		return Change{}, r.errorf("unknown op")
@@ -44,16 +44,16 @@ func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
 	if names := r.Headers["cdcd.unavailable"]; len(names) > 0 {
 		c.Unavailable = strings.Split(string(names), ",")
 	}
-	if c.Revision, err = r.number("cdcd.revision"); err != nil {
+	if c.Revision, err = r.intHeader("cdcd.revision"); err != nil {
 		return Change{}, err
 	}
-	c.Seq, err = r.number("cdcd.seq")
+	c.Seq, err = r.intHeader("cdcd.seq")
 	return c, err
 }
 
 // Boundary reads a record of the transaction topic.
 func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
-	value, err := d.read(ctx, r, "value", r.Value)
+	value, err := d.decodeRow(ctx, r, "value", r.Value)
 	if err != nil {
 		return Boundary{}, err
 	}
@@ -74,7 +74,7 @@ func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
 	return b, nil
 }
 
-func (d Decoder) read(ctx context.Context, r Record, side string, data []byte) (Row, error) {
+func (d Decoder) decodeRow(ctx context.Context, r Record, side string, data []byte) (Row, error) {
 	if data == nil {
 		return nil, nil
 	}
@@ -93,18 +93,18 @@ func (d Decoder) read(ctx context.Context, r Record, side string, data []byte) (
 func (d Decoder) parse(ctx context.Context, r Record, side string, data []byte) (any, error) {
 	for _, kind := range []string{"globalId", "contentId"} {
 		if id := r.Headers["apicurio."+side+"."+kind]; len(id) == 8 {
-			return d.Registry.read(ctx, fmt.Sprintf("/ids/%ss/%d", kind, binary.BigEndian.Uint64(id)), data)
+			return d.Registry.decodeAvro(ctx, fmt.Sprintf("/ids/%ss/%d", kind, binary.BigEndian.Uint64(id)), data)
 		}
 	}
 	if len(data) >= 5 && data[0] == 0 {
-		return d.Registry.read(ctx, fmt.Sprintf("/schemas/ids/%d", binary.BigEndian.Uint32(data[1:])), data[5:])
+		return d.Registry.decodeAvro(ctx, fmt.Sprintf("/schemas/ids/%d", binary.BigEndian.Uint32(data[1:])), data[5:])
 	}
 	return readJSON(data)
 }
 
-// envelope gives tombstones and unwrapped rows an envelope. Structs tell an envelope from a
-// row whose columns have the same names.
-func envelope(r Record, value Row) (Row, error) {
+// toEnvelope wraps tombstones and unwrapped rows in an envelope. It recognizes an existing
+// envelope by its struct fields, because a row's columns may have the same names.
+func toEnvelope(r Record, value Row) (Row, error) {
 	isStruct := func(name string) bool { return asRow(value[name]) != nil }
 	switch {
 	case value == nil:
@@ -123,7 +123,7 @@ func envelope(r Record, value Row) (Row, error) {
 	return Row{"op": op, "after": value}, nil
 }
 
-func (r Record) number(header string) (int64, error) {
+func (r Record) intHeader(header string) (int64, error) {
 	if r.Headers[header] == nil {
 		return 0, nil
 	}
@@ -134,7 +134,7 @@ func (r Record) number(header string) (int64, error) {
 	return int64(n), nil
 }
 
-func (r Record) context() map[string]string {
+func (r Record) contextHeaders() map[string]string {
 	headers := map[string]string{}
 	for name, value := range r.Headers {
 		reserved := strings.HasPrefix(name, "cdcd.") || strings.HasPrefix(name, "__") || strings.HasPrefix(name, "apicurio.")

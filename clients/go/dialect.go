@@ -12,15 +12,15 @@ import (
 // Dialect is the kind of database that holds the read model.
 type Dialect int
 
-// MySQL is for MariaDB, too.
+// The supported dialects. Use MySQL for MariaDB.
 const (
 	MySQL Dialect = iota
 	Postgres
 	SQLite
 )
 
-// schema returns the statements that create the ledger's tables.
-func (d Dialect) schema() []string {
+// schemaStatements returns the statements that create the ledger's tables.
+func (d Dialect) schemaStatements() []string {
 	const (
 		ledgers = "CREATE TABLE IF NOT EXISTS cdcd_ledgers " +
 			"(name VARCHAR(190) NOT NULL PRIMARY KEY, stream TEXT NOT NULL, truncated BIGINT NOT NULL)"
@@ -35,9 +35,9 @@ func (d Dialect) schema() []string {
 	return []string{ledgers, revisions + ")", index}
 }
 
-// lock returns the query that locks and reads a ledger's row. On Postgres advisory locks
+// lockQuery returns the query that locks and reads a ledger's row. On Postgres advisory locks
 // queue fairly; with row locks alone, busy consumers could starve a TRUNCATE.
-func (d Dialect) lock(exclusive bool) string {
+func (d Dialect) lockQuery(exclusive bool) string {
 	// The subquery reports whether a source table is recorded, which saves a statement per change.
 	const (
 		state = "stream, truncated, (SELECT COUNT(*) FROM cdcd_revisions WHERE ledger = ? AND key_hash = ?)"
@@ -56,18 +56,18 @@ func (d Dialect) lock(exclusive bool) string {
 	return "UPDATE cdcd_ledgers SET truncated = truncated WHERE name = ? RETURNING " + state
 }
 
-// run runs a statement with ? for its values, and returns the number of rows that it changed.
-func (d Dialect) run(ctx context.Context, tx *sql.Tx, statement string, values ...any) (int64, error) {
-	result, err := tx.ExecContext(ctx, d.placeholders(statement), values...)
+// execCount executes a statement with ? placeholders and returns the number of affected rows.
+func (d Dialect) execCount(ctx context.Context, tx *sql.Tx, statement string, values ...any) (int64, error) {
+	result, err := tx.ExecContext(ctx, d.rewritePlaceholders(statement), values...)
 	if err != nil {
 		return 0, fmt.Errorf("%.300s: %w", statement, err)
 	}
 	return result.RowsAffected()
 }
 
-// exec is run without the row count.
+// exec is execCount without the row count.
 func (d Dialect) exec(ctx context.Context, tx *sql.Tx, statement string, values ...any) error {
-	_, err := d.run(ctx, tx, statement, values...)
+	_, err := d.execCount(ctx, tx, statement, values...)
 	return err
 }
 
@@ -88,8 +88,8 @@ func splitRows(pattern, separator string, rows [][]any) iter.Seq2[string, []any]
 	}
 }
 
-// placeholders rewrites each ? outside of quoted names for the dialect's drivers.
-func (d Dialect) placeholders(statement string) string {
+// rewritePlaceholders rewrites each ? outside of quoted names for the dialect's drivers.
+func (d Dialect) rewritePlaceholders(statement string) string {
 	if d != Postgres {
 		return statement
 	}
@@ -123,8 +123,8 @@ func (d Dialect) onConflict(key string) string {
 	return " ON CONFLICT (" + key + ") DO UPDATE SET "
 }
 
-// inserted names the value that an upsert tried to insert.
-func (d Dialect) inserted(column string) string {
+// insertedValue returns the SQL expression for the value that an upsert tried to insert.
+func (d Dialect) insertedValue(column string) string {
 	if d == MySQL {
 		return "VALUES(" + column + ")"
 	}

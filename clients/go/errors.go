@@ -8,11 +8,11 @@ import (
 // Errors of this package never hold a row's values. Those of a database driver or of a
 // conversion function may.
 var (
-	// ErrRecord means that a record cannot be read or applied. Trying again does not help.
+	// ErrRecord means that a record cannot be read or applied. Retrying does not help.
 	ErrRecord = errors.New("bad record")
-	// ErrRegistry means that the registry did not return a schema. Trying again may help.
+	// ErrRegistry means that the registry did not return a schema. Retrying may help.
 	ErrRegistry = errors.New("schema registry")
-	// ErrStreamMismatch means that a change is not of the stream that the ledger follows.
+	// ErrStreamMismatch means that a change belongs to a different stream than the ledger.
 	ErrStreamMismatch = errors.New("stream mismatch")
 )
 

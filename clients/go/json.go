@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// maxScale is beyond any DECIMAL or DOUBLE.
+// maxScale exceeds the scale and exponent of any DECIMAL or DOUBLE.
 const maxScale = 1000
 
-// errJSON stands in for causes, which may quote values.
+// errJSON replaces the underlying error, which may quote row values.
 var errJSON = errors.New("invalid JSON")
 
 // readJSON decodes what Kafka Connect's JsonConverter writes, with or without its schema.
@@ -30,15 +30,15 @@ func readJSON(data []byte) (any, error) {
 	if payload, ok := outer["payload"]; ok && len(outer) == 2 && asRow(outer["schema"]) != nil {
 		schema, value = asRow(outer["schema"]), payload
 	}
-	value, err := typed(schema, value)
+	value, err := convertValue(schema, value)
 	if err != nil {
 		return nil, errJSON
 	}
 	return value, nil
 }
 
-// typed converts parsed JSON in place. The schema may be nil.
-func typed(schema Row, value any) (_ any, err error) {
+// convertValue converts parsed JSON in place. The schema may be nil.
+func convertValue(schema Row, value any) (_ any, err error) {
 	switch v := value.(type) {
 	case nil:
 	case Row:
@@ -48,23 +48,23 @@ func typed(schema Row, value any) (_ any, err error) {
 			fields[asString(asRow(f)["field"])] = asRow(f)
 		}
 		for name := range v {
-			if v[name], err = typed(fields[name], v[name]); err != nil {
+			if v[name], err = convertValue(fields[name], v[name]); err != nil {
 				return nil, err
 			}
 		}
 	case []any:
 		for i := range v {
-			if v[i], err = typed(asRow(schema["items"]), v[i]); err != nil {
+			if v[i], err = convertValue(asRow(schema["items"]), v[i]); err != nil {
 				return nil, err
 			}
 		}
 	default:
-		return scalar(schema, v)
+		return convertScalar(schema, v)
 	}
 	return value, nil
 }
 
-func scalar(schema Row, value any) (any, error) {
+func convertScalar(schema Row, value any) (any, error) {
 	isDecimal := schema["name"] == "org.apache.kafka.connect.data.Decimal"
 	number, isNumber := value.(json.Number)
 	switch kind := schema["type"]; {
@@ -88,7 +88,7 @@ func scalar(schema Row, value any) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return decimal(data, scale)
+		return decodeDecimal(data, scale)
 	}
 	return value, nil
 }
@@ -102,8 +102,8 @@ func checkExponent(n json.Number) error {
 	return nil
 }
 
-// decimal reads an unscaled number in two's complement.
-func decimal(data []byte, scale int) (json.Number, error) {
+// decodeDecimal reads an unscaled number in two's complement.
+func decodeDecimal(data []byte, scale int) (json.Number, error) {
 	if len(data) == 0 || scale < 0 || scale > maxScale {
 		return "", errors.New("invalid decimal")
 	}

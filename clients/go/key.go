@@ -11,8 +11,8 @@ import (
 	"strconv"
 )
 
-// keyHash identifies a row, the same in all three languages. It hashes the key's values: its
-// bytes change with the schema and the format.
+// keyHash identifies a row. The clients for all three languages compute the same hash. It
+// covers the key's values, because the key's bytes depend on the schema and the format.
 func keyHash(c Change) (string, error) {
 	if len(c.Key) == 0 {
 		return "", c.Record.errorf("no key: give the table a primary key, or set message.key.columns")

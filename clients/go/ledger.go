@@ -22,14 +22,14 @@ type Ledger struct {
 	hasStream atomic.Bool
 }
 
-// NewLedger returns the ledger of a name.
+// NewLedger returns the ledger with the given name.
 func NewLedger(dialect Dialect, name string) *Ledger {
 	return &Ledger{dialect: dialect, name: name, keys: revisions{dialect, name}}
 }
 
 // Install creates the ledger unless it exists. Commit before consuming.
 func (l *Ledger) Install(ctx context.Context, tx *sql.Tx) error {
-	for _, statement := range l.dialect.schema() {
+	for _, statement := range l.dialect.schemaStatements() {
 		if err := l.dialect.exec(ctx, tx, statement); err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (l *Ledger) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) er
 	if err := l.checkIsolation(ctx, tx); err != nil || revision <= state.truncated {
 		return err
 	}
-	return l.truncate(ctx, tx, revision)
+	return l.recordTruncate(ctx, tx, revision)
 }
 
 // SwitchStream forgets all revisions and follows another stream. It returns false if the
@@ -78,19 +78,19 @@ func (l *Ledger) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (b
 	if err := l.checkIsolation(ctx, tx); err != nil {
 		return false, err
 	}
-	if err := l.follow(ctx, tx, stream); err != nil {
+	if err := l.setStream(ctx, tx, stream); err != nil {
 		return false, err
 	}
 	if err := l.keys.deleteAll(ctx, tx); err != nil {
 		return false, err
 	}
-	err = l.sources(state.stream).deleteAll(ctx, tx)
+	err = l.sourceRevisions(state.stream).deleteAll(ctx, tx)
 	return err == nil, err
 }
 
-// sources returns the rows of cdcd_revisions that map each source table to its last TRUNCATE, or
+// sourceRevisions returns the rows of cdcd_revisions that map each source table to its last TRUNCATE, or
 // to 0. They need no table of their own, so a ledger of release 0.2 works without a migration.
-func (l *Ledger) sources(stream string) revisions {
+func (l *Ledger) sourceRevisions(stream string) revisions {
 	return revisions{l.dialect, "cdcd.sources:" + hashPair(l.name, stream)}
 }
 
@@ -104,14 +104,15 @@ type ledgerState struct {
 	hasSource bool
 }
 
-// lock also reports whether a source table of a stream is recorded.
+// lock locks the ledger and returns its state, including whether the given source table is
+// recorded.
 func (l *Ledger) lock(ctx context.Context, tx *sql.Tx, exclusive bool, stream, source string) (s ledgerState, err error) {
-	sources := l.sources(stream).name
+	sources := l.sourceRevisions(stream).name
 	values := []any{sources, source, l.name}
 	if l.dialect == SQLite {
 		values = []any{l.name, sources, source}
 	}
-	err = tx.QueryRowContext(ctx, l.dialect.placeholders(l.dialect.lock(exclusive)), values...).Scan(&s.stream, &s.truncated, &s.hasSource)
+	err = tx.QueryRowContext(ctx, l.dialect.rewritePlaceholders(l.dialect.lockQuery(exclusive)), values...).Scan(&s.stream, &s.truncated, &s.hasSource)
 	if errors.Is(err, sql.ErrNoRows) {
 		return s, fmt.Errorf("ledger %s is not installed", l.name)
 	}
@@ -121,11 +122,11 @@ func (l *Ledger) lock(ctx context.Context, tx *sql.Tx, exclusive bool, stream, s
 	return s, nil
 }
 
-func (l *Ledger) follow(ctx context.Context, tx *sql.Tx, stream string) error {
+func (l *Ledger) setStream(ctx context.Context, tx *sql.Tx, stream string) error {
 	return l.dialect.exec(ctx, tx, "UPDATE cdcd_ledgers SET stream = ?, truncated = 0 WHERE name = ?", stream, l.name)
 }
 
-func (l *Ledger) truncate(ctx context.Context, tx *sql.Tx, revision int64) error {
+func (l *Ledger) recordTruncate(ctx context.Context, tx *sql.Tx, revision int64) error {
 	if err := l.dialect.exec(ctx, tx, "UPDATE cdcd_ledgers SET truncated = ? WHERE name = ?", revision, l.name); err != nil {
 		return err
 	}

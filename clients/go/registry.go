@@ -20,21 +20,21 @@ const maxSchemaBytes = 16 << 20
 // Registry fetches each Avro schema once. It is safe for concurrent use.
 type Registry struct {
 	URL           string       // the converter's schema.registry.url or apicurio.registry.url
-	Authorization string       // the value of that HTTP header, such as "Bearer ..."
-	Client        *http.Client // nil for one with a timeout of 30 seconds
+	Authorization string       // the Authorization header, such as "Bearer ..."
+	Client        *http.Client // if nil, a client with a 30-second timeout is used
 
-	schemas sync.Map // *avro.Schema by path
+	schemas sync.Map // a cache of *avro.Schema, keyed by path
 }
 
-// read decodes data with the schema at a path of the registry.
-func (r *Registry) read(ctx context.Context, path string, data []byte) (any, error) {
+// decodeAvro decodes data with the schema at a path of the registry.
+func (r *Registry) decodeAvro(ctx context.Context, path string, data []byte) (any, error) {
 	if r == nil {
 		return nil, errors.New("reading Avro needs a decoder with a registry")
 	}
 	cached, _ := r.schemas.Load(path)
 	schema, ok := cached.(*avro.Schema)
 	if !ok {
-		body, err := r.get(ctx, path)
+		body, err := r.fetchSchema(ctx, path)
 		if err != nil {
 			return nil, fmt.Errorf("%w: GET %s: %w", ErrRegistry, path, err)
 		}
@@ -50,7 +50,7 @@ func (r *Registry) read(ctx context.Context, path string, data []byte) (any, err
 	return value, nil
 }
 
-func (r *Registry) get(ctx context.Context, path string) ([]byte, error) {
+func (r *Registry) fetchSchema(ctx context.Context, path string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(r.URL, "/")+path, http.NoBody)
 	if err != nil {
 		return nil, errors.New("invalid URL") // the cause may quote a password
@@ -72,11 +72,11 @@ func (r *Registry) get(ctx context.Context, path string) ([]byte, error) {
 func parseSchema(path string, body []byte) (*avro.Schema, error) {
 	text := string(body)
 	if strings.HasPrefix(path, "/schemas/") { // Confluent's API wraps the schema
-		var answer struct{ Schema string }
-		if err := json.Unmarshal(body, &answer); err != nil {
+		var response struct{ Schema string }
+		if err := json.Unmarshal(body, &response); err != nil {
 			return nil, err
 		}
-		text = answer.Schema
+		text = response.Schema
 	}
 	// Values get the types that they have in JSON: dates and times stay numbers.
 	return avro.Parse(text, avro.WithLaxNames(nil),
@@ -93,7 +93,7 @@ func fromAvro(value any, schema *avro.SchemaNode) (any, error) {
 	case float32:
 		return float64(v), nil
 	case []byte:
-		return decimal(v, schema.Scale)
+		return decodeDecimal(v, schema.Scale)
 	}
 	return value, nil
 }

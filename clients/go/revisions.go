@@ -9,15 +9,14 @@ import (
 	"time"
 )
 
-// revisions is the rows of cdcd_revisions that have one value in the column ledger: a revision
-// for each key.
+// revisions accesses one ledger's rows in cdcd_revisions, which hold a revision for each key.
 type revisions struct {
 	dialect Dialect
 	name    string
 }
 
-// reserve locks keys, and inserts the missing ones with revision 0.
-func (r revisions) reserve(ctx context.Context, tx *sql.Tx, keys []string) error {
+// reserveKeys locks keys, and inserts the missing ones with revision 0.
+func (r revisions) reserveKeys(ctx context.Context, tx *sql.Tx, keys []string) error {
 	rows := make([][]any, len(keys))
 	for i, key := range keys {
 		rows[i] = []any{r.name, key, int64(0), nil}
@@ -25,8 +24,8 @@ func (r revisions) reserve(ctx context.Context, tx *sql.Tx, keys []string) error
 	return r.upsert(ctx, tx, rows, "revision = cdcd_revisions.revision")
 }
 
-// read returns the revisions of those keys that exist.
-func (r revisions) read(ctx context.Context, tx *sql.Tx, keys []string) (map[string]int64, error) {
+// readKeys returns the revisions of those keys that exist.
+func (r revisions) readKeys(ctx context.Context, tx *sql.Tx, keys []string) (map[string]int64, error) {
 	rows, found := make([][]any, len(keys)), map[string]int64{}
 	for i, key := range keys {
 		rows[i] = []any{key}
@@ -44,7 +43,7 @@ func (r revisions) query(ctx context.Context, tx *sql.Tx, found map[string]int64
 	if r.dialect == MySQL { // REPEATABLE READ shows the latest committed rows only to a locking read
 		condition += " LOCK IN SHARE MODE"
 	}
-	rows, err := tx.QueryContext(ctx, r.dialect.placeholders("SELECT key_hash, revision FROM cdcd_revisions WHERE ledger = ?"+condition),
+	rows, err := tx.QueryContext(ctx, r.dialect.rewritePlaceholders("SELECT key_hash, revision FROM cdcd_revisions WHERE ledger = ?"+condition),
 		append([]any{r.name}, values...)...)
 	if err != nil {
 		return fmt.Errorf("read cdcd_revisions: %w", err)
@@ -61,22 +60,22 @@ func (r revisions) query(ctx context.Context, tx *sql.Tx, found map[string]int64
 	return rows.Err()
 }
 
-// advance admits each entry that is later than its key's revision, and stores the new revisions.
-func (r revisions) advance(ctx context.Context, tx *sql.Tx, entries []*entry) (err error) {
+// advanceKeys admits each entry that is later than its key's revision, and stores the new revisions.
+func (r revisions) advanceKeys(ctx context.Context, tx *sql.Tx, entries []*entry) (err error) {
 	keys := make([]string, len(entries))
 	for i, e := range entries {
 		keys[i] = e.keyHash
 	}
 	slices.Sort(keys) // a fixed lock order avoids deadlocks
 	keys = slices.Compact(keys)
-	if err := r.reserve(ctx, tx, keys); err != nil {
+	if err := r.reserveKeys(ctx, tx, keys); err != nil {
 		return err
 	}
 	if len(entries) == 1 {
-		entries[0].admitted, err = r.update(ctx, tx, keys[0], entries[0].Change)
+		entries[0].admitted, err = r.advanceKey(ctx, tx, keys[0], entries[0].Change)
 		return err
 	}
-	stored, err := r.read(ctx, tx, keys)
+	stored, err := r.readKeys(ctx, tx, keys)
 	if err != nil {
 		return err
 	}
@@ -88,20 +87,20 @@ func (r revisions) advance(ctx context.Context, tx *sql.Tx, entries []*entry) (e
 		}
 	}
 	return r.upsert(ctx, tx, slices.Collect(maps.Values(rows)),
-		"revision = "+r.dialect.inserted("revision")+", deleted_at = "+r.dialect.inserted("deleted_at"))
+		"revision = "+r.dialect.insertedValue("revision")+", deleted_at = "+r.dialect.insertedValue("deleted_at"))
 }
 
-// update advances one reserved key. An upsert's row count would depend on the MySQL driver's
+// advanceKey advances one reserved key. An upsert's row count would depend on the MySQL driver's
 // options.
-func (r revisions) update(ctx context.Context, tx *sql.Tx, key string, c Change) (bool, error) {
-	n, err := r.dialect.run(ctx, tx,
+func (r revisions) advanceKey(ctx context.Context, tx *sql.Tx, key string, c Change) (bool, error) {
+	n, err := r.dialect.execCount(ctx, tx,
 		"UPDATE cdcd_revisions SET revision = ?, deleted_at = ? WHERE ledger = ? AND key_hash = ? AND revision < ?",
 		c.Revision, deletedAt(c), r.name, key, c.Revision)
 	return n > 0, err
 }
 
 func (r revisions) purge(ctx context.Context, tx *sql.Tx, retention time.Duration) (int64, error) {
-	return r.dialect.run(ctx, tx, "DELETE FROM cdcd_revisions WHERE ledger = ? AND deleted_at <= ?",
+	return r.dialect.execCount(ctx, tx, "DELETE FROM cdcd_revisions WHERE ledger = ? AND deleted_at <= ?",
 		r.name, time.Now().Add(-retention).UnixMilli())
 }
 

@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// Table writes changes to a table of yours, through a [Ledger] of the same name.
+// Table writes changes to an application table, through a [Ledger] of the same name.
 type Table struct {
 	dialect      Dialect
 	ledger       *Ledger
 	name, quoted string
-	columns      []column // the key comes first
+	columns      []column // the key columns come first
 	keyLength    int
 }
 
@@ -23,7 +23,7 @@ type column struct {
 	convert      func(any) (any, error)
 }
 
-func (c column) read(r Record, row Row) (any, error) {
+func (c column) readValue(r Record, row Row) (any, error) {
 	value := row[c.source]
 	if value == nil || c.convert == nil {
 		return value, nil
@@ -108,7 +108,7 @@ func (t *Table) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) (in
 	if err := t.ledger.DeleteStale(ctx, tx, revision); err != nil {
 		return 0, err
 	}
-	return t.dialect.run(ctx, tx, "DELETE FROM "+t.quoted+" WHERE cdcd_revision <= ?", revision)
+	return t.dialect.execCount(ctx, tx, "DELETE FROM "+t.quoted+" WHERE cdcd_revision <= ?", revision)
 }
 
 // SwitchStream is [Ledger.SwitchStream]. Rows stay, with cdcd_revision 0 until the new stream
@@ -134,7 +134,7 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 		return nil, c.Record.errorf("the key must be (%s), without NULL", strings.Join(key, ", "))
 	}
 	for i := range key {
-		if values[i], err = t.columns[i].read(c.Record, c.Key); err != nil {
+		if values[i], err = t.columns[i].readValue(c.Record, c.Key); err != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +149,7 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 		if strings.Contains(unavailable, ","+column.source+",") {
 			return nil, c.Record.errorf("the value of column %s is unavailable: set binlog_row_image=FULL and snapshot the table", column.source)
 		}
-		if values[len(key)+i], err = column.read(c.Record, c.After); err != nil {
+		if values[len(key)+i], err = column.readValue(c.Record, c.After); err != nil {
 			return nil, err
 		}
 	}
@@ -200,7 +200,7 @@ func (t *Table) upsertRows(ctx context.Context, tx *sql.Tx, rows [][]any) error 
 	names := t.quoteColumns()
 	var assignments []string
 	for _, name := range names[t.keyLength:] {
-		assignments = append(assignments, name+" = "+t.dialect.inserted(name))
+		assignments = append(assignments, name+" = "+t.dialect.insertedValue(name))
 	}
 	for marks, values := range splitRows("(?"+strings.Repeat(", ?", len(names)-1)+")", ", ", rows) {
 		statement := "INSERT INTO " + t.quoted + " (" + strings.Join(names, ", ") + ") VALUES " + marks +
