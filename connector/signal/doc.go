@@ -1,7 +1,7 @@
-// Package signal reads Debezium's signals: what a user asks of a connector that runs.
-// It is pure.
+// Package signal parses Debezium signals, which are commands to a running connector. It
+// performs no I/O.
 //
-// A signal is an id, a type and data in JSON, whatever channel it comes through:
-// a row of a table, a record of a Kafka topic, a line of a file, a REST call.
+// A signal consists of an ID, a type and JSON data. It can arrive as a table row, a Kafka
+// record, a line in a file or a REST call.
 // Source: Debezium documentation, "Sending signals to a Debezium connector".
 package signal

@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// errMessage says what a message looks like.
-var errMessage = errors.New(`want a JSON object with "type", "data" and perhaps "id", where data is an object or a text that holds one`)
+// errMessage describes the expected message format.
+var errMessage = errors.New(`want a JSON object with "type", "data" and an optional "id"; data must be an object or a string that contains one`)
 
-// Message is a signal as it is in Kafka, in a file and over HTTP. It may hold values,
-// and is never logged.
+// Message is the form of a signal in Kafka, in a file and over HTTP. It may contain row values,
+// so it is never logged.
 type Message struct {
-	ID   string `json:"id,omitempty"` // "" where there is none
+	ID   string `json:"id,omitempty"` // optional
 	Type string `json:"type"`
-	Data string `json:"data,omitempty"` // JSON
+	Data string `json:"data,omitempty"` // a JSON document
 }
 
-// ReadMessage reads a JSON object of id, type and data. The id may be missing, or a
-// number; data may be missing, an object, or a text that holds one. The error is that of
-// [Parse]. What is in data is not looked at.
+// ReadMessage parses a JSON object with the fields id, type and data. The optional id may be a
+// string or a number. The optional data may be an object or a string that contains one; its
+// content is not validated. Errors wrap [ErrMalformed].
 // Source: KafkaSignalChannel.processSignal, FileSignalChannel.readSignalString.
 func ReadMessage(text []byte) (Message, error) {
 	var m struct {
@@ -31,24 +31,24 @@ func ReadMessage(text []byte) (Message, error) {
 	if err := json.Unmarshal(text, &m); err != nil || m.Type == nil {
 		return Message{}, fmt.Errorf("%w: %w", ErrMalformed, errMessage)
 	}
-	id, err1 := content(m.ID, "-0123456789")
-	data, err2 := content(m.Data, "{")
+	id, err1 := stringOrRaw(m.ID, "-0123456789")
+	data, err2 := stringOrRaw(m.Data, "{")
 	if err1 != nil || err2 != nil {
 		return Message{}, fmt.Errorf("%w: %w", ErrMalformed, errMessage)
 	}
 	return Message{ID: id, Type: *m.Type, Data: data}, nil
 }
 
-// Text is what [ReadMessage] reads.
+// Text returns the JSON encoding that [ReadMessage] parses.
 func (m Message) Text() []byte {
-	text, _ := json.Marshal(m) // of texts alone
+	text, _ := json.Marshal(m) // cannot fail for strings
 	return text
 }
 
-// Signal reads the message's data.
+// Signal parses the message's data.
 func (m Message) Signal() (Signal, error) { return Parse(m.ID, m.Type, m.Data) }
 
-// ParseMessage reads a message and its data.
+// ParseMessage parses a message and its data.
 func ParseMessage(text []byte) (Signal, error) {
 	m, err := ReadMessage(text)
 	if err != nil {
@@ -57,13 +57,13 @@ func ParseMessage(text []byte) (Signal, error) {
 	return m.Signal()
 }
 
-// content is a JSON text's, or that of a value that begins with one of the signs, as
-// it stands; "" for null and for nothing.
-func content(value json.RawMessage, begins string) (string, error) {
+// stringOrRaw returns the content of a JSON string, or the raw value if it starts with one of
+// the bytes in rawPrefixes. It returns "" for null or a missing value.
+func stringOrRaw(value json.RawMessage, rawPrefixes string) (string, error) {
 	if len(value) == 0 || string(value) == "null" {
 		return "", nil
 	}
-	if strings.IndexByte(begins, value[0]) >= 0 {
+	if strings.IndexByte(rawPrefixes, value[0]) >= 0 {
 		return string(value), nil
 	}
 	var text string

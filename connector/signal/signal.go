@@ -11,51 +11,51 @@ import (
 	"cdcd/internal/java"
 )
 
-// Signal is one signal.
+// Signal is a parsed command to a running connector.
 type Signal struct {
 	ID     string
 	Action Action
 }
 
-// Action is what a signal asks for. The set of implementations is closed: Execute,
-// Stop, Pause, Resume, Log, SetPosition, Window.
-type Action interface{ action() }
+// Action is the operation that a signal requests. The only implementations are Execute, Stop,
+// Pause, Resume, Log, SetPosition and Window.
+type Action interface{ isAction() }
 
-// Execute asks for a snapshot of tables.
+// Execute requests a snapshot of tables.
 type Execute struct {
 	Blocking    bool
 	Collections []Collection
-	Conditions  []Condition // the first one that matches a table counts
-	Surrogate   string      // column by which rows are ordered; "" for their key
+	Conditions  []Condition // the first condition that matches a table applies
+	Surrogate   string      // the column to order rows by; "" for the table's key
 }
 
 // Collection names captured tables by a regular expression.
 type Collection struct {
 	*java.Matcher
-	Text string // as it was written
+	Text string // the original pattern
 }
 
-// Condition says which rows of tables are copied: a predicate, or for a blocking
-// snapshot a whole SELECT. It may hold values and is never logged.
+// Condition selects the rows to snapshot. Filter is a predicate or, for a blocking snapshot, a
+// complete SELECT. It may contain row values, so it is never logged.
 type Condition struct {
 	Collection
 	Filter string
 }
 
-// Stop ends incremental snapshots, of some tables or, without any named, of all.
+// Stop cancels the incremental snapshots of the named tables, or of all tables if none is
+// named.
 type Stop struct{ Collections []Collection }
 
-// Pause has incremental snapshots wait.
+// Pause pauses incremental snapshots.
 type Pause struct{}
 
-// Resume has them go on.
+// Resume resumes paused incremental snapshots.
 type Resume struct{}
 
-// Log writes a line to the log; "{}" in it stands for the position.
+// Log writes Message to the log, replacing "{}" with the current position.
 type Log struct{ Message string }
 
-// SetPosition moves the connector to another place in the binlog: a file and an
-// offset, or a GTID set.
+// SetPosition sets the connector's binlog position to a file and offset, or to a GTID set.
 type SetPosition struct {
 	File   string
 	Offset uint64
@@ -65,23 +65,22 @@ type SetPosition struct {
 // Window is a watermark that a connector wrote itself.
 type Window struct{ Open bool }
 
-func (Execute) action()     {}
-func (Stop) action()        {}
-func (Pause) action()       {}
-func (Resume) action()      {}
-func (Log) action()         {}
-func (SetPosition) action() {}
-func (Window) action()      {}
+func (Execute) isAction()     {}
+func (Stop) isAction()        {}
+func (Pause) isAction()       {}
+func (Resume) isAction()      {}
+func (Log) isAction()         {}
+func (SetPosition) isAction() {}
+func (Window) isAction()      {}
 
 var (
-	// ErrUnknown says that a signal has a type that is not known.
-	ErrUnknown = errors.New("the type of the signal is not known")
-	// ErrMalformed says that the data of a signal is not what its type asks for.
-	ErrMalformed = errors.New("the data of the signal is malformed")
+	// ErrUnknown means that a signal's type is unknown.
+	ErrUnknown = errors.New("unknown signal type")
+	// ErrMalformed means that a signal's data is invalid for its type.
+	ErrMalformed = errors.New("malformed signal data")
 )
 
-// Parse reads a signal. The error is an ErrUnknown or an ErrMalformed, and quotes
-// nothing of data.
+// Parse parses a signal. Errors wrap ErrUnknown or ErrMalformed and never quote data.
 func Parse(id, kind, data string) (Signal, error) {
 	parse, known := parsers[kind]
 	if !known {
@@ -90,7 +89,7 @@ func Parse(id, kind, data string) (Signal, error) {
 	var f fields
 	if data = strings.TrimSpace(data); data != "" {
 		if err := json.Unmarshal([]byte(data), &f); err != nil {
-			return Signal{}, fmt.Errorf("%w: %s", ErrMalformed, misfit(err, kind))
+			return Signal{}, fmt.Errorf("%w: %s", ErrMalformed, describeTypeError(err, kind))
 		}
 	}
 	a, err := parse(f)
@@ -100,26 +99,26 @@ func Parse(id, kind, data string) (Signal, error) {
 	return Signal{ID: id, Action: a}, nil
 }
 
-// misfit says what in the data is of another type, and quotes nothing of it.
-func misfit(err error, kind string) string {
+// describeTypeError describes a JSON decoding error without quoting the data.
+func describeTypeError(err error, kind string) string {
 	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok || e.Field == "" {
-		return "no JSON object with the fields of " + kind
+		return "expected a JSON object with the fields of " + kind
 	}
-	found, _, _ := strings.Cut(e.Value, " ") // the value itself may follow
-	found = cmp.Or(map[string]string{"string": "a text", "array": "a list", "object": "an object", "bool": "true or false"}[found], "a "+found)
-	belongs := map[reflect.Kind]string{
-		reflect.String: "a text", reflect.Slice: "a list", reflect.Struct: "an object", reflect.Uint64: "a whole number from 0 on",
+	found, _, _ := strings.Cut(e.Value, " ") // drop the value that may follow the type name
+	found = cmp.Or(map[string]string{"string": "a string", "array": "an array", "object": "an object", "bool": "a boolean"}[found], "a "+found)
+	expected := map[reflect.Kind]string{
+		reflect.String: "a string", reflect.Slice: "an array", reflect.Struct: "an object", reflect.Uint64: "a non-negative integer",
 	}[e.Type.Kind()]
-	return fmt.Sprintf("%q has %s where %s belongs", e.Field, found, belongs)
+	return fmt.Sprintf("%q: got %s, expected %s", e.Field, found, expected)
 }
 
-// fields are those of the data of all types.
+// fields is the union of the data fields of all signal types.
 type fields struct {
 	Type        string      `json:"type"`
 	Collections []string    `json:"data-collections"`
 	Conditions  []condition `json:"additional-conditions"`
-	Condition   string      `json:"additional-condition"` // before Debezium 2.4
+	Condition   string      `json:"additional-condition"` // the form used before Debezium 2.4
 	Surrogate   string      `json:"surrogate-key"`
 
 	Message string `json:"message"`
@@ -135,42 +134,42 @@ type condition struct {
 }
 
 var parsers = map[string]func(fields) (Action, error){
-	"execute-snapshot":      fields.execute,
-	"stop-snapshot":         fields.stop,
-	"pause-snapshot":        func(f fields) (Action, error) { return Pause{}, f.incremental() },
-	"resume-snapshot":       func(f fields) (Action, error) { return Resume{}, f.incremental() },
+	"execute-snapshot":      fields.parseExecute,
+	"stop-snapshot":         fields.parseStop,
+	"pause-snapshot":        func(f fields) (Action, error) { return Pause{}, f.requireIncremental() },
+	"resume-snapshot":       func(f fields) (Action, error) { return Resume{}, f.requireIncremental() },
 	"log":                   func(f fields) (Action, error) { return Log{f.Message}, nil },
-	"set-binlog-position":   fields.position,
+	"set-binlog-position":   fields.parseSetPosition,
 	"snapshot-window-open":  func(fields) (Action, error) { return Window{Open: true}, nil },
 	"snapshot-window-close": func(fields) (Action, error) { return Window{}, nil },
 }
 
-// incremental is an error where something else than incremental snapshots is meant.
-func (f fields) incremental() error {
+// requireIncremental returns an error unless the snapshot type is incremental.
+func (f fields) requireIncremental() error {
 	if f.Type == "" || strings.EqualFold(f.Type, "incremental") {
 		return nil
 	}
-	return errors.New(`its "type" must be INCREMENTAL`)
+	return errors.New(`"type" must be INCREMENTAL`)
 }
 
-func (f fields) execute() (Action, error) {
+func (f fields) parseExecute() (Action, error) {
 	e := Execute{Blocking: strings.EqualFold(f.Type, "blocking"), Surrogate: strings.TrimSpace(f.Surrogate)}
-	if !e.Blocking && f.incremental() != nil {
-		return nil, errors.New(`its "type" must be INCREMENTAL or BLOCKING`)
+	if !e.Blocking && f.requireIncremental() != nil {
+		return nil, errors.New(`"type" must be INCREMENTAL or BLOCKING`)
 	}
 	if len(f.Collections) == 0 {
 		return nil, errors.New(`"data-collections" names no table`)
 	}
 	var err error
 	var budget java.PatternBudget
-	if e.Collections, err = collections(&budget, f.Collections); err != nil {
+	if e.Collections, err = parseCollections(&budget, f.Collections); err != nil {
 		return nil, err
 	}
 	if f.Condition != "" {
 		f.Conditions = append(f.Conditions, condition{".*", f.Condition})
 	}
 	for _, c := range f.Conditions {
-		named, err := collections(&budget, []string{c.Collection})
+		named, err := parseCollections(&budget, []string{c.Collection})
 		if err != nil {
 			return nil, err
 		}
@@ -182,15 +181,15 @@ func (f fields) execute() (Action, error) {
 	return e, nil
 }
 
-func (f fields) stop() (Action, error) {
-	if err := f.incremental(); err != nil {
+func (f fields) parseStop() (Action, error) {
+	if err := f.requireIncremental(); err != nil {
 		return nil, err
 	}
-	named, err := collections(new(java.PatternBudget), f.Collections)
+	named, err := parseCollections(new(java.PatternBudget), f.Collections)
 	return Stop{named}, err
 }
 
-func (f fields) position() (Action, error) {
+func (f fields) parseSetPosition() (Action, error) {
 	named := f.File != "" && f.Offset != nil
 	switch {
 	case named && f.GTIDs == "":
@@ -198,30 +197,30 @@ func (f fields) position() (Action, error) {
 	case f.GTIDs != "" && f.File == "" && f.Offset == nil:
 		return SetPosition{GTIDs: f.GTIDs}, nil
 	}
-	return nil, errors.New(`it needs "binlog_filename" and "binlog_position", or "gtid_set"`)
+	return nil, errors.New(`expected either "binlog_filename" and "binlog_position", or "gtid_set"`)
 }
 
-// collections compiles the names of tables. A comma is no separator here. Errors do not
-// quote them: what stands where a name is expected may be anything.
-func collections(budget *java.PatternBudget, texts []string) ([]Collection, error) {
+// parseCollections compiles table patterns. A comma is not a separator here. Errors do not
+// quote the patterns, which may contain arbitrary data.
+func parseCollections(budget *java.PatternBudget, texts []string) ([]Collection, error) {
 	var out []Collection
 	for i, text := range texts {
 		m, err := budget.ParseMatcher(strings.ReplaceAll(text, ",", `\,`))
 		if limit := budget.Err(); limit != nil {
-			return nil, fmt.Errorf("name %d of tables: %w", i+1, limit)
+			return nil, fmt.Errorf("table pattern %d: %w", i+1, limit)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("name %d of tables is no regular expression that is understood", i+1)
+			return nil, fmt.Errorf("table pattern %d is not a supported regular expression", i+1)
 		}
 		if m == nil {
-			return nil, fmt.Errorf("name %d of tables is empty", i+1)
+			return nil, fmt.Errorf("table pattern %d is empty", i+1)
 		}
 		out = append(out, Collection{m, strings.TrimSpace(text)})
 	}
 	return out, nil
 }
 
-// Filter is the condition of a table by its name "database.table", "" for none.
+// Filter returns the condition for a table named "database.table", or "" if there is none.
 func (e Execute) Filter(table string) string {
 	for _, c := range e.Conditions {
 		if c.Match(table) {

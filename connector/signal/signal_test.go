@@ -71,30 +71,30 @@ func TestParse_Refuses(t *testing.T) {
 	f("Log", `{}`, ErrUnknown, `"Log"`)
 	f("schema-changes", `{"changes":["s3cret"]}`, ErrUnknown, "schema-changes")
 	for _, data := range []string{`s3cret`, `"s3cret"`, `["s3cret"]`, `{"message":"s3cret"`, `{"message":"s3cret"} s3cret`, `7`} {
-		f("log", data, ErrMalformed, "no JSON object with the fields of log")
+		f("log", data, ErrMalformed, "expected a JSON object with the fields of log")
 	}
 	f("execute-snapshot", ``, ErrMalformed, "names no table")
 	f("execute-snapshot", `{"data-collections":[]}`, ErrMalformed, "names no table")
-	f("execute-snapshot", `{"data-collections":"s3cret"}`, ErrMalformed, `"data-collections" has a text where a list belongs`)
-	f("execute-snapshot", `{"data-collections":["s3cret",7]}`, ErrMalformed, `"data-collections" has a number where a text belongs`)
-	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":["s3cret"]}`, ErrMalformed, `"additional-conditions" has a text where an object belongs`)
-	f("log", `{"message":{"s3cret":1}}`, ErrMalformed, `"message" has an object where a text belongs`)
-	f("execute-snapshot", `{"data-collections":["a.b"," "]}`, ErrMalformed, "name 2 of tables is empty")
-	f("execute-snapshot", `{"data-collections":["s3cret("]}`, ErrMalformed, "name 1 of tables is no regular expression")
+	f("execute-snapshot", `{"data-collections":"s3cret"}`, ErrMalformed, `"data-collections": got a string, expected an array`)
+	f("execute-snapshot", `{"data-collections":["s3cret",7]}`, ErrMalformed, `"data-collections": got a number, expected a string`)
+	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":["s3cret"]}`, ErrMalformed, `"additional-conditions": got a string, expected an object`)
+	f("log", `{"message":{"s3cret":1}}`, ErrMalformed, `"message": got an object, expected a string`)
+	f("execute-snapshot", `{"data-collections":["a.b"," "]}`, ErrMalformed, "table pattern 2 is empty")
+	f("execute-snapshot", `{"data-collections":["s3cret("]}`, ErrMalformed, "table pattern 1 is not a supported regular expression")
 	f("execute-snapshot", `{"data-collections":["a.b"],"type":"s3cret"}`, ErrMalformed, "INCREMENTAL or BLOCKING")
 	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":[{"data-collection":"a.b","filter":""}]}`, ErrMalformed, "no \"filter\"")
 	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":[{"filter":"s3cret"}]}`, ErrMalformed, "is empty")
-	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":[{"data-collection":"(s3cret","filter":"s3cret"}]}`, ErrMalformed, "no regular expression")
+	f("execute-snapshot", `{"data-collections":["a.b"],"additional-conditions":[{"data-collection":"(s3cret","filter":"s3cret"}]}`, ErrMalformed, "not a supported regular expression")
 	f("stop-snapshot", `{"type":"blocking"}`, ErrMalformed, "must be INCREMENTAL")
-	f("stop-snapshot", `{"data-collections":["[s3cret"]}`, ErrMalformed, "no regular expression")
+	f("stop-snapshot", `{"data-collections":["[s3cret"]}`, ErrMalformed, "not a supported regular expression")
 	f("pause-snapshot", `{"type":"s3cret"}`, ErrMalformed, "must be INCREMENTAL")
 	f("resume-snapshot", `{"type":"s3cret"}`, ErrMalformed, "must be INCREMENTAL")
 	for _, data := range []string{
 		``, `{}`, `{"binlog_filename":"s3cret"}`, `{"binlog_position":4}`, `{"gtid_set":"s3cret","binlog_position":4}`, `{"gtid_set":"s3cret","binlog_filename":"s3cret","binlog_position":4}`,
 	} {
-		f("set-binlog-position", data, ErrMalformed, "it needs")
+		f("set-binlog-position", data, ErrMalformed, "expected either")
 	}
-	f("set-binlog-position", `{"binlog_filename":"s3cret","binlog_position":-1}`, ErrMalformed, `"binlog_position" has a number where a whole number from 0 on belongs`)
+	f("set-binlog-position", `{"binlog_filename":"s3cret","binlog_position":-1}`, ErrMalformed, `"binlog_position": got a number, expected a non-negative integer`)
 }
 
 func TestExecute_Filter(t *testing.T) {
