@@ -9,48 +9,47 @@ import (
 	"cdcd/sink/format"
 )
 
-// maxHold is how long the reader waits for items that are on their way, before it hands on
-// those that it has.
-const maxHold = 10 * time.Millisecond
+// maxLinger is how long the reader waits for more items before it flushes a batch.
+const maxLinger = 10 * time.Millisecond
 
-// batch is what the reader has accepted and not put into the queue yet. Each entry by itself
-// would wake a worker, the orderer and the sink, which costs more than a small transaction
-// does. Of the boundaries in a batch only the last one counts.
+// batch holds the items that the reader has accepted but not yet queued. Queueing each entry
+// separately would wake a worker, the orderer and the sink, which costs more than a small
+// transaction. Only the last transaction boundary in a batch is committed.
 type batch struct {
 	entries []entry
-	bytes   int64 // of binlog
+	bytes   int64 // the binlog size of the entries
 
 	tally Tally
 
-	bounded bool // it has a boundary
-	end     int  // entries before the last one; 0 without one
+	hasBoundary bool // the batch contains a transaction boundary
+	end         int  // the number of entries before the last boundary, or 0
 
-	queued event.State // the last one that was
+	queued event.State // the last state added to the queue
 }
 
-func (b *batch) empty() bool { return len(b.entries) == 0 && !b.bounded }
+func (b *batch) isEmpty() bool { return len(b.entries) == 0 && !b.hasBoundary }
 
-// full tells whether it is enough for a worker. A chunk ends at a boundary if it has one, so
-// less is enough there.
-func (b *batch) full(queueBytes int64) bool {
+// isFull reports whether the batch is large enough for a worker. The threshold is lower at a
+// boundary, because chunks are cut at boundaries.
+func (b *batch) isFull(queueBytes int64) bool {
 	enough := min(chunkBytes, queueBytes/4)
-	if b.bounded && b.end == len(b.entries) {
+	if b.hasBoundary && b.end == len(b.entries) {
 		enough -= enough / 4
 	}
 	return b.bytes >= enough || int64(len(b.entries))*entryOverhead >= 4*enough
 }
 
-// rows adds a rows event, which may be the first of its transaction.
-func (b *batch) rows(r *event.Rows, plan format.Plan, first bool) {
-	e := b.add(r.Size)
+// addRows adds a row event. first is set for the first one of a transaction.
+func (b *batch) addRows(r *event.Rows, plan format.Plan, first bool) {
+	e := b.addEntry(r.Size)
 	e.rows, e.plan, e.first = r, plan, first
-	b.tally.rows(r)
+	b.tally.addRows(r)
 }
 
-// note adds a note, for which size counts.
-func (b *batch) note(n note, size int) { b.add(size).note = n }
+// addMetadata adds a metadata record that counts as size bytes.
+func (b *batch) addMetadata(n metadataRecord, size int) { b.addEntry(size).metadata = n }
 
-func (b *batch) add(size int) *entry {
+func (b *batch) addEntry(size int) *entry {
 	b.entries = append(b.entries, entry{})
 	e := &b.entries[len(b.entries)-1]
 	e.bytes = int64(size)
@@ -58,42 +57,42 @@ func (b *batch) add(size int) *entry {
 	return e
 }
 
-// boundary adds the end of a transaction. It replaces the batch's previous boundary.
-func (b *batch) boundary() {
-	if b.bounded {
+// addBoundary adds the end of a transaction. It replaces the batch's previous boundary.
+func (b *batch) addBoundary() {
+	if b.hasBoundary {
 		for i := b.end; i < len(b.entries); i++ {
 			b.entries[i].unanchored = true
 		}
 	}
-	b.bounded, b.end = true, len(b.entries)
-	b.tally.boundary()
+	b.hasBoundary, b.end = true, len(b.entries)
+	b.tally.addBoundary()
 }
 
-// dropOpen drops what it has of a transaction that has not ended.
+// dropOpen removes the entries of the unfinished transaction.
 func (b *batch) dropOpen() { b.entries = slices.Delete(b.entries, b.end, len(b.entries)) }
 
-// flush moves the batch into the queue, which closes only with ctx. The state is that of the
-// last boundary. More tells that another one is about to follow.
+// flush moves the batch into the queue, and fails only if ctx ends. s is the state at the last
+// boundary. more indicates that another boundary follows shortly.
 func (b *batch) flush(ctx context.Context, q *queue, s *event.State, more bool) error {
-	if b.empty() {
+	if b.isEmpty() {
 		return nil
 	}
-	if b.bounded {
-		e := entry{commit: &boundary{state: *s, more: more}, tables: tablesSince(b.queued, *s)}
+	if b.hasBoundary {
+		e := entry{commit: &boundary{state: *s, more: more}, tables: countUnsharedTables(b.queued, *s)}
 		b.entries, b.queued = slices.Insert(b.entries, b.end, e), *s
 	}
 	added := q.add(ctx, b.entries)
 	clear(b.entries)
-	b.entries, b.bytes, b.bounded, b.end = b.entries[:0], 0, false, 0
+	b.entries, b.bytes, b.hasBoundary, b.end = b.entries[:0], 0, false, 0
 	if !added {
 		return context.Cause(ctx)
 	}
 	return nil
 }
 
-// tablesSince is how many tables a state names in lists of its own: those of a stream
-// have the lists of the one before, as a rule.
-func tablesSince(last, s event.State) (n int) {
+// countUnsharedTables returns the number of table entries in s that it does not share with the
+// previous state. While streaming, consecutive states usually share all of them.
+func countUnsharedTables(last, s event.State) (n int) {
 	if s.Snapshot != nil && s.Snapshot != last.Snapshot {
 		n += len(s.Snapshot.Tables)
 	}

@@ -102,7 +102,7 @@ func TestBatch_HoldsNothingBack(t *testing.T) {
 		})
 	}
 	f("an idle server", false, 0)
-	f("an item that does not come", true, maxHold)
+	f("an item that does not come", true, maxLinger)
 	f("a schema registry", false, 0, event.Begin{}, rows("late"))
 	f("the store", false, 0, event.DDL{Changes: []schema.Change{{Kind: schema.Created, Table: &schema.Table{}}}})
 }

@@ -18,7 +18,7 @@ type Config struct {
 	Metrics    Metrics
 	State      event.State // the state that Source resumes from
 	Workers    int
-	QueueBytes int64 // bounds the binlog that is read and not yet appended to Sink
+	QueueBytes int64 // limits the binlog bytes read but not yet appended to Sink
 	Atomic     bool  // Sink stores records and states atomically
 	EventIDs   bool  // records get the headers cdcd.gtid and cdcd.seq
 	Revisions  Revisions
@@ -38,7 +38,7 @@ type Config struct {
 	OnRead        func(file string, offset, boundary uint64) // receives the reader's position and last boundary
 }
 
-// Source yields items in binlog order. The items of an [event.Poller] travel in batches.
+// Source yields items in binlog order. The items of an [event.Poller] are processed in batches.
 type Source interface {
 	Next(ctx context.Context) (event.Item, error)
 }

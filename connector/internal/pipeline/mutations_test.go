@@ -8,13 +8,13 @@ import (
 	"cdcd/sink/format"
 )
 
-var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).hand, func(p *pipeline, ctx context.Context, c *chunk) error {
+var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).deliverChunk, func(p *pipeline, ctx context.Context, c *chunk) error {
 	if c.commit != nil {
 		if err := p.Sink.Commit(ctx, c.commit.state); err != nil {
 			return err
 		}
 	}
-	return p.hand(ctx, c)
+	return p.deliverChunk(ctx, c)
 })
 
 var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).commit, func(*pipeline, context.Context, event.State, bool) error { return nil })

@@ -9,16 +9,15 @@ import (
 	"cdcd/sink/target"
 )
 
-// numbering is where the orderer stands: the last boundary, and how far the
-// transaction after that was handed on. A transaction that was split before is
-// gone on with.
+// numbering is the orderer's position: the last boundary, and the progress within the
+// transaction after it. For a split transaction, counting resumes from the stored state.
 type numbering struct {
 	base  event.State
-	split event.Split // of the open transaction: what was handed on, and parts that are durable
+	split event.Split // the open transaction's delivered rows and committed parts
 }
 
-// begun is the numbering at a state.
-func begun(s event.State) numbering {
+// newNumbering returns the numbering that resumes from s.
+func newNumbering(s event.State) numbering {
 	n := numbering{base: s}
 	if s.Split != nil {
 		n.split = *s.Split
@@ -26,9 +25,9 @@ func begun(s event.State) numbering {
 	return n
 }
 
-// number counts what a chunk holds, gives its records their ids and revisions, and where
-// transactions are counted their blocks.
-func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) error {
+// numberChunk counts a chunk's rows and adds IDs, revisions and, if enabled, transaction blocks
+// to its records.
+func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions) error {
 	out, from := &c.batch, 0
 	if m != nil {
 		m.spare.Reset()
@@ -36,18 +35,18 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 	}
 	for i := range c.tasks {
 		t := &c.tasks[i]
-		n.enter(t)
+		n.resetIfNewTransaction(t)
 		start, end := from, t.end
 		if m != nil {
 			start = len(out.Records)
-			if err := m.task(t, &c.batch, from, n.split); err != nil {
+			if err := m.appendTask(t, &c.batch, from, n.split); err != nil {
 				return err
 			}
 			end = len(out.Records)
 		}
 		var id format.Identity
-		if t.placed() {
-			id = n.identity(ids)
+		if t.inTransaction() {
+			id = n.nextIdentity(ids)
 		}
 		if t.rows != nil {
 			n.split.Events++
@@ -67,26 +66,26 @@ func (n *numbering) number(c *chunk, ids bool, m *txnMetadata, r *revisions) err
 	return nil
 }
 
-// enter begins to count when a task is the first of its transaction.
-func (n *numbering) enter(t *task) {
+// resetIfNewTransaction resets the counters if t is the first task of its transaction.
+func (n *numbering) resetIfNewTransaction(t *task) {
 	switch {
-	case t.rows != nil && t.first && t.placed():
-		n.split = event.Split{Group: groupOf(t.rows)}
-	case t.note != nil && t.placed() && t.note.group() != n.split.Group:
-		n.split = event.Split{Group: t.note.group()}
+	case t.rows != nil && t.first && t.inTransaction():
+		n.split = event.Split{Group: txnIDOf(t.rows)}
+	case t.metadata != nil && t.inTransaction() && t.metadata.txnID() != n.split.Group:
+		n.split = event.Split{Group: t.metadata.txnID()}
 	}
 }
 
-// placed tells whether a task belongs to a transaction.
-func (t *task) placed() bool {
+// inTransaction reports whether a task belongs to a source transaction.
+func (t *task) inTransaction() bool {
 	if t.rows != nil {
 		return t.rows.Op != event.Read
 	}
-	return t.note.group() != ""
+	return t.metadata.txnID() != ""
 }
 
-// identity is of the task that comes next.
-func (n *numbering) identity(ids bool) format.Identity {
+// nextIdentity returns the identity of the next task.
+func (n *numbering) nextIdentity(ids bool) format.Identity {
 	id := format.Identity{}
 	if n.split.Part > 0 {
 		id.Split = n.split.Part + 1
@@ -97,17 +96,17 @@ func (n *numbering) identity(ids bool) format.Identity {
 	return id
 }
 
-// offer tells a sink that the transaction can be divided after what it has, if
-// that ends with rows of it: then the state says which of its notes are durable.
-// Copied rows are of no transaction.
-func (n *numbering) offer(out target.Sink, c *chunk, m *txnMetadata) {
+// offerSplit offers the sink a split point after the chunk. The chunk must end with a row
+// event, so that the state determines which metadata records are durable. Snapshot rows belong
+// to no transaction and offer no split point.
+func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	s, ok := out.(target.Transactional)
 	if last := &c.tasks[len(c.tasks)-1]; !ok || last.rows == nil || last.rows.Op == event.Read || last.unanchored {
 		return
 	}
 	next := n.split
 	next.Part++
-	next.Counts = m.counts()
+	next.Counts = m.tableCounts()
 	state := n.base
 	state.Split = &next
 	if s.Offer(state) {
@@ -115,25 +114,25 @@ func (n *numbering) offer(out target.Sink, c *chunk, m *txnMetadata) {
 	}
 }
 
-// errSplitMoved says that a transaction is not there whose first part is durable.
-var errSplitMoved = errors.New("the transaction that was split comes differently from the server now; its first part is on the topics. " +
-	"Decide with cdcd offsets reset where to go on")
+// errSplitMismatch means that the stream did not resume with the partly committed transaction.
+var errSplitMismatch = errors.New("the server did not resend the split transaction whose first part is already published; " +
+	"choose where to resume with cdcd offsets reset")
 
-// durable reports whether a rows event belongs to the part of a split transaction
-// that is durable. The reader has counted it.
-func (p *pipeline) durable(r *event.Rows) (bool, error) {
+// alreadyCommitted reports whether a row event belongs to the committed part of a split
+// transaction. p.rows must already include the event.
+func (p *pipeline) alreadyCommitted(r *event.Rows) (bool, error) {
 	s := p.state.Split
 	if s == nil || p.rows > s.Events {
 		return false, nil
 	}
-	if group := groupOf(r); group != s.Group {
-		return false, fmt.Errorf("transaction %s in place of %s: %w", group, s.Group, errSplitMoved)
+	if group := txnIDOf(r); group != s.Group {
+		return false, fmt.Errorf("got transaction %s, expected %s: %w", group, s.Group, errSplitMismatch)
 	}
 	return true, nil
 }
 
-// groupOf names the transaction of rows.
-func groupOf(r *event.Rows) string {
+// txnIDOf returns the ID of a row event's transaction, or "".
+func txnIDOf(r *event.Rows) string {
 	if r.Meta.Txn == nil {
 		return ""
 	}

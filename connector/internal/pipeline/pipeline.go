@@ -19,20 +19,20 @@ import (
 	"cdcd/sink/target"
 )
 
-// pipeline moves items from a source to a sink: one goroutine reads, workers
-// encode, one goroutine hands on in order.
+// pipeline moves items from a source to a sink. One goroutine reads, workers encode, and one
+// goroutine, the orderer, delivers the records in order.
 type pipeline struct {
 	Config
 	queue *queue
 
 	// Owned by the reading goroutine.
-	plans map[*schema.Table]format.Plan
-	batch batch
-	began time.Time   // when its first item came
-	state event.State // the last boundary
-	rows  int         // captured row events in the open transaction
-	txn   *event.Txn  // the open transaction, where it is counted
-	last  *event.Txn  // the last one that came
+	plans      map[*schema.Table]format.Plan
+	batch      batch
+	batchStart time.Time   // the arrival time of the batch's first item
+	state      event.State // the state at the last transaction boundary
+	rows       int         // captured row events in the open transaction
+	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
+	lastTxn    *event.Txn  // the last transaction read
 
 	lastBeat time.Time     // zero until the first heartbeat
 	beatDue  chan struct{} // wakes the heartbeat's action
@@ -43,10 +43,10 @@ type pipeline struct {
 	txnMetadata *txnMetadata // nil without transaction metadata
 }
 
-// Run moves items until the source ends, something fails or ctx ends. When the
-// source ends with io.EOF what was read is still delivered. When it fails, so are
-// the transactions before that, as far as the sink takes them soon. It returns the
-// first error; ctx's own error when that is the cause.
+// Run moves items until the source ends, an error occurs or ctx ends. If the source ends with
+// io.EOF, all items read are still delivered. If it fails, the completed transactions are
+// delivered if the sink accepts them within a short timeout. Run returns the first error, which
+// may be that of ctx.
 func Run(ctx context.Context, c Config) (Result, error) {
 	return newPipeline(c).run(ctx)
 }
@@ -54,7 +54,7 @@ func Run(ctx context.Context, c Config) (Result, error) {
 func newPipeline(c Config) *pipeline {
 	p := &pipeline{
 		Config: c, queue: newQueue(c.QueueBytes, c.Workers), plans: map[*schema.Table]format.Plan{},
-		state: c.State, beatDue: make(chan struct{}, 1), numbering: begun(c.State),
+		state: c.State, beatDue: make(chan struct{}, 1), numbering: newNumbering(c.State),
 		revisions: revisions{Revisions: c.Revisions, atomic: c.Atomic, last: c.State.Revision},
 	}
 	if c.Transactions != nil {
@@ -67,10 +67,10 @@ func newPipeline(c Config) *pipeline {
 }
 
 func (p *pipeline) run(ctx context.Context) (Result, error) {
-	p.Metrics.WatchQueue(p.queue.bytes)
+	p.Metrics.WatchQueue(p.queue.sizeBytes)
 	g, ctx := errgroup.WithContext(ctx)
-	defer p.queue.wake(ctx)()
-	var end error // io.EOF, which lets the other stages finish
+	defer p.queue.wakeOnDone(ctx)()
+	var end error // holds io.EOF, which must not cancel the other stages
 	spawn := func(stage func() error) {
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
@@ -79,7 +79,7 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	}
 	spawn(func() error {
 		defer p.queue.close()
-		err := p.read(ctx)
+		err := p.readLoop(ctx)
 		if errors.Is(err, io.EOF) {
 			end = err
 			return nil
@@ -89,7 +89,7 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	})
 	for range p.Workers {
 		spawn(func() error {
-			p.work(ctx)
+			p.encodeLoop(ctx)
 			return nil
 		})
 	}
@@ -97,7 +97,7 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	defer done()
 	spawn(func() error {
 		defer done()
-		return p.order(ctx)
+		return p.orderLoop(ctx)
 	})
 	if h := p.Heartbeats; h != nil && h.Action != nil {
 		spawn(func() error { return h.Action(watched, p.beatDue) })
@@ -105,55 +105,55 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	spawn(func() error { return p.Sink.Wait(watched) })
 	err := g.Wait()
 	p.state.Revision = p.revisions.last
-	return Result{State: p.state, LastTxn: p.last, Ended: err == nil && end != nil}, cmp.Or(err, end)
+	return Result{State: p.state, LastTxn: p.lastTxn, Ended: err == nil && end != nil}, cmp.Or(err, end)
 }
 
 // drainTimeout bounds the wait for the sink after the source has failed.
 const drainTimeout = 3 * time.Second
 
-// read is stage one.
-func (p *pipeline) read(ctx context.Context) (err error) {
+// readLoop is the first stage: it reads items and queues them in batches.
+func (p *pipeline) readLoop(ctx context.Context) (err error) {
 	defer panics.RecoverAt(ctx, &err, func() string { return "reading after " + p.state.Position.String() })
-	p.beatIdle()
+	p.addIdleHeartbeat()
 	err = p.flush(ctx, false)
 	for err == nil {
-		more, ended := p.gather(ctx)
-		if ended != nil && !errors.Is(ended, io.EOF) {
+		more, readErr := p.fillBatch(ctx)
+		if readErr != nil && !errors.Is(readErr, io.EOF) {
 			p.batch.dropOpen()
 		}
-		err = cmp.Or(p.flush(ctx, more), ended)
+		err = cmp.Or(p.flush(ctx, more), readErr)
 	}
 	return err
 }
 
-// gather waits for an item, and accepts it and those that are on their way. It tells whether
-// there are more of these.
-func (p *pipeline) gather(ctx context.Context) (more bool, err error) {
+// fillBatch waits for one item, then accepts it and those that follow promptly. It reports
+// whether the source has more.
+func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
 	item, err := p.Source.Next(ctx)
 	deadline := p.beginBatch()
 	for ; item != nil && err == nil; item, more, err = event.Poll(ctx, p.Source, deadline) {
-		if p.batch.full(p.queue.maxBytes) {
+		if p.batch.isFull(p.queue.maxBytes) {
 			if err := p.flush(ctx, true); err != nil {
 				return false, err
 			}
 			deadline = p.beginBatch()
 		}
-		if err := p.accept(ctx, item); err != nil {
+		if err := p.acceptItem(ctx, item); err != nil {
 			return false, err
 		}
 	}
 	return more, err
 }
 
-// beginBatch notes the time, and returns until when the batch waits for items.
+// beginBatch records the batch's start time and returns its flush deadline.
 func (p *pipeline) beginBatch() time.Time {
-	p.began = time.Now()
-	return p.began.Add(maxHold)
+	p.batchStart = time.Now()
+	return p.batchStart.Add(maxLinger)
 }
 
-// flush hands on what was accepted. It comes before all that may take long.
+// flush queues the accepted items. It must precede any operation that may be slow.
 func (p *pipeline) flush(ctx context.Context, more bool) error {
-	p.count()
+	p.updateMetrics()
 	p.reportPosition(p.state.Position.File, p.state.Position.Offset)
 	return p.batch.flush(ctx, p.queue, &p.state, more)
 }
@@ -165,56 +165,57 @@ func (p *pipeline) reportPosition(file string, offset uint64) {
 	}
 }
 
-// count tells the metrics what was accepted, and numbers the last boundary of that.
-func (p *pipeline) count() {
-	if boundary := p.Metrics.Accepted(&p.batch.tally, p.began); boundary > 0 {
+// updateMetrics reports the accepted items to the metrics and numbers their last boundary.
+func (p *pipeline) updateMetrics() {
+	if boundary := p.Metrics.Accepted(&p.batch.tally, p.batchStart); boundary > 0 {
 		p.state.Boundary = boundary
 	}
 	p.batch.tally = Tally{}
 }
 
-// accept puts one item into the batch.
-func (p *pipeline) accept(ctx context.Context, item event.Item) error {
+// acceptItem adds one item to the batch.
+func (p *pipeline) acceptItem(ctx context.Context, item event.Item) error {
 	switch i := item.(type) {
 	case *event.Rows:
 		return p.acceptRows(ctx, i)
 	case *event.Transaction:
 		return p.acceptTransaction(ctx, i)
 	case event.Begin:
-		p.begin(&i)
+		p.beginTransaction(&i)
 	case event.DDL:
-		p.last = i.Meta.Txn
-		if err := p.changed(ctx, i); err != nil {
+		p.lastTxn = i.Meta.Txn
+		if err := p.applyTableChanges(ctx, i); err != nil {
 			return err
 		}
-		p.publish(i)
+		p.addSchemaChanges(i)
 	case event.Commit:
-		p.boundary(&i)
+		p.endTransaction(&i)
 	case event.Rollback:
-		return p.rolledBack(i)
+		return p.rollbackError(i)
 	case event.Notification:
-		return p.notify(ctx, i)
+		return p.addNotification(ctx, i)
 	case event.Heartbeat:
-		p.count()
+		p.updateMetrics()
 		p.Metrics.Idle()
 		p.reportPosition(i.File, i.Offset)
-		p.rotated(i.Position)
-		p.beatIdle()
+		p.handleRotation(i.Position)
+		p.addIdleHeartbeat()
 	default:
-		return fmt.Errorf("item of type %T is not known", item)
+		return fmt.Errorf("unknown item type %T", item)
 	}
 	return nil
 }
 
-// changed stores the versions that a statement made, and queues what it emptied.
-func (p *pipeline) changed(ctx context.Context, d event.DDL) error {
+// applyTableChanges stores the table versions that a statement created and queues its truncate
+// events.
+func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	if len(d.Changes) == 0 {
 		return nil
 	}
 	if err := p.flush(ctx, true); err != nil {
 		return err
 	}
-	p.forget(d.Changes)
+	p.evictPlans(d.Changes)
 	if p.OnTableChange != nil {
 		p.OnTableChange(d.Changes)
 	}
@@ -225,12 +226,12 @@ func (p *pipeline) changed(ctx context.Context, d event.DDL) error {
 	if err := p.StoreTables(ctx, tables); err != nil {
 		return err
 	}
-	return p.truncated(ctx, d)
+	return p.addTruncates(ctx, d)
 }
 
-// forget drops the plans of versions that are no more. Other tables keep theirs: a
-// statement on one of thousands must not have them all compiled again.
-func (p *pipeline) forget(changes []schema.Change) {
+// evictPlans removes the cached plans of the changed tables only, so that DDL on one table does
+// not recompile thousands.
+func (p *pipeline) evictPlans(changes []schema.Change) {
 	gone := map[schema.ID]bool{}
 	for _, ch := range changes {
 		gone[ch.ID], gone[ch.Previous] = true, true
@@ -239,41 +240,41 @@ func (p *pipeline) forget(changes []schema.Change) {
 }
 
 func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) error {
-	p.begin(&t.Begin)
+	p.beginTransaction(&t.Begin)
 	for _, r := range t.Rows {
 		if err := p.acceptRows(ctx, r); err != nil {
 			return err
 		}
 	}
-	p.boundary(&t.Commit)
+	p.endTransaction(&t.Commit)
 	return nil
 }
 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
-	p.batch.tally.change(r.Meta.Micros) // adds to the commit lag while the plan waits for a schema registry
-	plan, err := p.plan(ctx, r.Table)
+	p.batch.tally.addChange(r.Meta.Micros) // adds to the commit lag while the plan waits for a schema registry
+	plan, err := p.planFor(ctx, r.Table)
 	if err != nil {
-		return err // it names the table
+		return err // the error already names the table
 	}
 	p.rows++
-	if done, err := p.durable(r); done || err != nil {
+	if done, err := p.alreadyCommitted(r); done || err != nil {
 		return err
 	}
-	p.batch.rows(r, plan, p.rows == 1)
+	p.batch.addRows(r, plan, p.rows == 1)
 	return nil
 }
 
-// plan returns the table version's plan, compiled when it is first seen.
-func (p *pipeline) plan(ctx context.Context, t *schema.Table) (format.Plan, error) {
+// planFor returns the cached plan of a table version, compiling it on first use.
+func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (format.Plan, error) {
 	if plan, ok := p.plans[t]; ok {
 		return plan, nil
 	}
-	return p.compile(ctx, t)
+	return p.compilePlan(ctx, t)
 }
 
-func (p *pipeline) compile(ctx context.Context, t *schema.Table) (plan format.Plan, err error) {
+func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan format.Plan, err error) {
 	defer panics.RecoverAt(ctx, &err, func() string { return fmt.Sprintf("table %s, after %s", t.ID, p.state.Position) })
-	if err := p.flush(ctx, true); err != nil { // a schema registry may be away
+	if err := p.flush(ctx, true); err != nil { // flush first, because a schema registry may be unavailable
 		return nil, err
 	}
 	plan, err = p.Encoder.Plan(t)
@@ -283,22 +284,23 @@ func (p *pipeline) compile(ctx context.Context, t *schema.Table) (plan format.Pl
 	return plan, err
 }
 
-// begin opens a transaction. Debezium knows no transaction of an XA branch.
-func (p *pipeline) begin(b *event.Begin) {
-	p.last = b.Txn
+// beginTransaction opens a transaction. As in Debezium, an XA branch gets no transaction
+// metadata.
+func (p *pipeline) beginTransaction(b *event.Begin) {
+	p.lastTxn = b.Txn
 	if p.txnMetadata != nil && !b.Branch {
 		p.txn = b.Txn
-		p.batch.note(begins(*b, p.state.Split), 0)
+		p.batch.addMetadata(newBeginRecord(*b, p.state.Split), 0)
 	}
 }
 
-func (p *pipeline) boundary(c *event.Commit) {
+func (p *pipeline) endTransaction(c *event.Commit) {
 	if p.txn != nil {
-		p.batch.note(&endNote{txn: *p.txn, ms: c.Micros / 1000}, 0)
+		p.batch.addMetadata(&endRecord{txn: *p.txn, ms: c.Micros / 1000}, 0)
 		p.txn = nil
 	}
 	if p.rows > 0 {
-		p.state.Split = nil // it was this one
+		p.state.Split = nil // a resumed split transaction is now complete
 	}
 	p.rows = 0
 	p.state.Snapshot = c.Snapshot
@@ -306,50 +308,50 @@ func (p *pipeline) boundary(c *event.Commit) {
 		p.state.Signals = c.Signals
 	}
 	p.batch.tally.Transactions++
-	p.beat()
-	p.mark(&c.Position)
+	p.addHeartbeat()
+	p.addState(&c.Position)
 }
 
-// rotated moves the state into the file that an idle server writes now, so that
-// it does not name one that is purged by and by. A position without a file
-// stays: what the server skips by GTID would come again by file.
-func (p *pipeline) rotated(pos event.Position) {
+// handleRotation advances the state to an idle server's current binlog file, so that it does
+// not refer to a file that will be purged. A position without a file is left unchanged, because
+// resuming by file would repeat the transactions that the server skips by GTID.
+func (p *pipeline) handleRotation(pos event.Position) {
 	if last := p.state.Position.File; last != "" && pos.File != last {
-		p.mark(&pos)
+		p.addState(&pos)
 	}
 }
 
-// mark adds a state at pos.
-func (p *pipeline) mark(pos *event.Position) {
+// addState adds a boundary with the state at pos.
+func (p *pipeline) addState(pos *event.Position) {
 	p.state.Position = *pos
 	p.state.Schema = p.Version()
-	p.batch.boundary()
+	p.batch.addBoundary()
 }
 
-// work is stage two: it encodes chunks until there are no more.
-func (p *pipeline) work(ctx context.Context) {
+// encodeLoop is the second stage: it encodes chunks until the queue is closed.
+func (p *pipeline) encodeLoop(ctx context.Context) {
 	var c *chunk
 	awaitEarlier := func() { p.queue.awaitEarlier(c) }
 	for {
-		if c = p.queue.take(ctx); c == nil {
+		if c = p.queue.takeChunk(ctx); c == nil {
 			return
 		}
 		c.batch.BeforeCompile = awaitEarlier
-		c.err = p.encode(ctx, c)
+		c.err = p.encodeChunk(ctx, c)
 		c.batch.BeforeCompile = nil
 		close(c.done)
 	}
 }
 
-// encode fills the chunk's batch. An event that is left out gives no record,
-// also of the rows before the one that cannot be read.
-func (p *pipeline) encode(ctx context.Context, c *chunk) (err error) {
+// encodeChunk fills the chunk's batch. A skipped event produces no records, not even for its
+// readable rows.
+func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
 	var t *task
 	defer panics.RecoverAt(ctx, &err, func() string {
 		if t.rows == nil {
 			return ""
 		}
-		return where(t.rows)
+		return describeRows(t.rows)
 	})
 	for i := range c.tasks {
 		t = &c.tasks[i]
@@ -362,13 +364,13 @@ func (p *pipeline) encode(ctx context.Context, c *chunk) (err error) {
 
 func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	records, data := len(b.Records), len(b.Data)
-	if t.note != nil {
-		err = t.note.encode(b)
+	if t.metadata != nil {
+		err = t.metadata.encode(b)
 	} else if t.count, err = t.plan.Append(b, t.rows); err != nil {
 		if p.SkipRows != nil && p.SkipRows(t.rows, err) {
 			t.count, b.Records, b.Data, err = 0, b.Records[:records], b.Data[:data], nil
 		} else {
-			err = fmt.Errorf("%s: %w", where(t.rows), err)
+			err = fmt.Errorf("%s: %w", describeRows(t.rows), err)
 		}
 	} else {
 		t.dropped = b.Dropped
@@ -377,8 +379,8 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	return err
 }
 
-// where returns the position and the table of rows, for errors.
-func where(r *event.Rows) string {
+// describeRows returns the position and the table of rows, for errors.
+func describeRows(r *event.Rows) string {
 	switch {
 	case r.Op != event.Read:
 		return fmt.Sprintf("binlog %s:%d, GTID %s, table %s", r.Meta.File, r.Meta.Pos, GTIDOf(r.Meta), r.Table.ID)
@@ -396,10 +398,10 @@ func GTIDOf(m event.Meta) string {
 	return m.Txn.GTID
 }
 
-// order is stage three: it hands chunks on in the order of the binlog.
-func (p *pipeline) order(ctx context.Context) error {
+// orderLoop is the third stage: it delivers chunks to the sink in binlog order.
+func (p *pipeline) orderLoop(ctx context.Context) error {
 	for {
-		c := p.queue.first(ctx)
+		c := p.queue.peekOldest(ctx)
 		if c == nil {
 			return nil
 		}
@@ -408,24 +410,24 @@ func (p *pipeline) order(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		if err := p.hand(ctx, c); err != nil {
+		if err := p.deliverChunk(ctx, c); err != nil {
 			return err
 		}
-		p.queue.pass(c)
+		p.queue.releaseChunk(c)
 	}
 }
 
-func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
+func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	defer panics.RecoverAt(ctx, &err, func() string {
-		if first := c.source(0); first != nil {
-			return "at or after " + where(first)
+		if first := c.rowsOfRecord(0); first != nil {
+			return "at or after " + describeRows(first)
 		}
 		return ""
 	})
 	if c.err != nil {
 		return c.err
 	}
-	if err := p.number(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
+	if err := p.numberChunk(c, p.EventIDs, p.txnMetadata, &p.revisions); err != nil {
 		return err
 	}
 	p.Metrics.Encoded(&c.batch)
@@ -434,16 +436,16 @@ func (p *pipeline) hand(ctx context.Context, c *chunk) (err error) {
 	}
 	if c.commit == nil {
 		p.base.Revision = p.revisions.last
-		p.offer(p.Sink, c, p.txnMetadata)
+		p.offerSplit(p.Sink, c, p.txnMetadata)
 		return nil
 	}
 	state := c.commit.state
 	state.Revision = p.revisions.last
-	p.numbering = begun(state)
+	p.numbering = newNumbering(state)
 	return p.commit(ctx, state, c.commit.more)
 }
 
-// commit marks a boundary. More tells that another one is about to follow.
+// commit commits a state to the sink. more indicates that another commit follows shortly.
 func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
 	if g, ok := p.Sink.(target.Transactional); ok && more {
 		return g.CommitWithNext(ctx, s)
@@ -455,19 +457,18 @@ func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
 func annotateRejected(c *chunk, err error) error {
 	var r *event.Rows
 	if e, ok := errors.AsType[*target.TooLargeError](err); ok {
-		r = c.source(e.Index)
+		r = c.rowsOfRecord(e.Index)
 	} else if e, ok := errors.AsType[*target.PartitionError](err); ok {
-		r = c.source(e.Index)
+		r = c.rowsOfRecord(e.Index)
 	}
 	if r == nil {
 		return err
 	}
-	return fmt.Errorf("%s, row %s: %w", where(r), key(r.Table), err)
+	return fmt.Errorf("%s, row %s: %w", describeRows(r), describeKey(r.Table), err)
 }
 
-// source returns the rows that a record of the batch was made of, nil when it was
-// made of none.
-func (c *chunk) source(record int) *event.Rows {
+// rowsOfRecord returns the row event that produced a record of the batch, or nil.
+func (c *chunk) rowsOfRecord(record int) *event.Rows {
 	for _, t := range c.tasks {
 		if record >= 0 && record < t.end {
 			return t.rows
@@ -476,8 +477,8 @@ func (c *chunk) source(record int) *event.Rows {
 	return nil
 }
 
-// key names a table's key columns.
-func key(t *schema.Table) string {
+// describeKey lists a table's key columns for an error message.
+func describeKey(t *schema.Table) string {
 	if len(t.Key) == 0 {
 		return "without key"
 	}

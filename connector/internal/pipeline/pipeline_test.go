@@ -46,8 +46,8 @@ func TestPipeline_OrderAndBoundaries(t *testing.T) {
 		if got := sink.Commits[len(sink.Commits)-1]; got.Schema != 7 {
 			t.Errorf("the last state is %+v, want version 7", got)
 		}
-		if p.queue.bytes() != 0 {
-			t.Errorf("the queue still counts %d bytes", p.queue.bytes())
+		if p.queue.sizeBytes() != 0 {
+			t.Errorf("the queue still counts %d bytes", p.queue.sizeBytes())
 		}
 	}
 	f(1, 10, 1<<20)
@@ -83,15 +83,15 @@ func TestPipeline_CancelWhileEverythingWaits(t *testing.T) {
 		_, err := p.run(ctx)
 		done <- err
 	}()
-	for p.queue.bytes() < 1<<19 {
+	for p.queue.sizeBytes() < 1<<19 {
 		runtime.Gosched()
 	}
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	if p.queue.bytes() > 1<<20 {
-		t.Errorf("the queue held %d bytes, more than its bound", p.queue.bytes())
+	if p.queue.sizeBytes() > 1<<20 {
+		t.Errorf("the queue held %d bytes, more than its bound", p.queue.sizeBytes())
 	}
 }
 
@@ -148,7 +148,7 @@ func TestPipeline_ForgetsPlans(t *testing.T) {
 	for _, name := range []string{"altered", "renamed", "dropped", "other"} {
 		p.plans[&schema.Table{ID: id(name)}] = nil
 	}
-	p.forget([]schema.Change{
+	p.evictPlans([]schema.Change{
 		{Kind: schema.Altered, ID: id("altered")}, {Kind: schema.Renamed, ID: id("new"), Previous: id("renamed")}, {Kind: schema.Dropped, ID: id("dropped")},
 	})
 	for table := range p.plans {

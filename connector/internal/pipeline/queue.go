@@ -10,20 +10,19 @@ import (
 	"cdcd/sink/format"
 )
 
-// task is one rows event and the plan that encodes it, or a note.
+// task is either a row event with the plan that encodes it, or a metadata record.
 type task struct {
-	rows *event.Rows
-	plan format.Plan
-	note note // in place of rows
-	// first tells that no other captured rows event of its transaction came
-	// before it.
+	rows     *event.Rows
+	plan     format.Plan
+	metadata metadataRecord // set instead of rows
+	// first is set for the first captured row event of a transaction.
 	first bool
 	// unanchored is set if the boundary before the task's transaction was dropped. No
 	// state has the position of that transaction, so it cannot be split here.
 	unanchored bool
 
-	end   int // of its records in the chunk's batch, once encoded
-	count int // of its rows, likewise
+	end   int // the index after the task's last record, set by encoding
+	count int // the number of rows, set by encoding
 	// dropped is the number of its changes that transforms dropped after the last one they kept.
 	dropped int
 }
@@ -33,15 +32,15 @@ type task struct {
 // the transaction after the last boundary, unless its last task is unanchored.
 type chunk struct {
 	tasks  []task
-	commit *boundary // that it ends at, nil inside of a transaction
-	bytes  int64     // what it holds of the queue's bound
+	commit *boundary // the boundary at the chunk's end; nil inside a transaction
+	bytes  int64     // the chunk's share of the queue size
 	batch  format.Batch
 	err    error
 	done   chan struct{} // closed by the worker after batch and err are set
 }
 
-// recycle gives the memory of its rows back to their source.
-func (c *chunk) recycle() {
+// recycleRows returns the memory of the chunk's rows to their source.
+func (c *chunk) recycleRows() {
 	for i := range c.tasks {
 		if rows := c.tasks[i].rows; rows != nil {
 			if r, ok := rows.Reader.(event.Recycler); ok {
@@ -51,55 +50,54 @@ func (c *chunk) recycle() {
 	}
 }
 
-// queue carries tasks from the reader to the workers, and chunks in order to
-// the orderer. It is bounded in bytes of binlog, counted until the orderer has
-// passed a chunk on, and in chunks that wait for the orderer. A worker takes
-// what is there, up to a limit: while workers keep up a row is encoded at once,
-// under load chunks grow and their overhead vanishes.
+// queue passes tasks from the reader to the workers, and chunks in order to the orderer. It
+// limits both the binlog bytes not yet delivered and the number of chunks in flight. A worker
+// takes all waiting tasks up to a limit, so rows are encoded immediately at low load, and at
+// high load larger chunks amortize the overhead.
 type queue struct {
-	mu       sync.Mutex // guards what follows
-	changed  sync.Cond  // on mu: any of it changed
-	waiting  []entry    // pushed; those before head are taken
+	mu       sync.Mutex // guards the fields below
+	changed  sync.Cond  // broadcast after every change; uses mu
+	waiting  []entry    // the queued entries; those before head are already taken
 	head     int
 	size     int64    // bytes waiting and in flight
-	taken    int64    // of those, the ones in flight
-	inflight []*chunk // taken, in order, not yet passed on
+	taken    int64    // bytes in flight
+	inflight []*chunk // the chunks taken but not yet delivered, in order
 	closed   bool
 
 	maxBytes  int64
 	maxChunks int
-	free      []*chunk // passed on, to be used again
+	free      []*chunk // delivered chunks, kept for reuse
 }
 
 // boundary is the end of a transaction.
 type boundary struct {
 	state event.State
-	more  bool // another one is about to follow
+	more  bool // another boundary follows shortly
 }
 
-// entry is a task or, with commit, a boundary.
+// entry is a task or, if commit is set, a boundary.
 type entry struct {
 	task
 	commit *boundary
-	tables int // in lists of the state that the one before it did not have
+	tables int // the state's table entries not shared with the previous state
 	bytes  int64
 }
 
-// cost is what an entry counts for in the queue's bound: its binlog, and what
-// the event and its place in the queue take besides, which is more than the
-// binlog where transactions are small.
-func (e *entry) cost() int64 { return e.bytes + entryOverhead + pointer*int64(e.tables) }
+// cost returns an entry's contribution to the queue size: its binlog bytes plus memory
+// overhead, which dominates for small transactions.
+func (e *entry) cost() int64 { return e.bytes + entryOverhead + pointerSize*int64(e.tables) }
 
 const (
 	entryOverhead = 512
-	pointer       = 8
+	pointerSize   = 8
 )
 
-// chunkBytes is how much binlog a worker takes at most at once.
+// chunkBytes is the maximum number of binlog bytes that a worker takes at once.
 const chunkBytes = 64 << 10
 
-// maxWaiting is how much waits for a worker before the reader does. More keeps no worker
-// busier, but leaves the processor's cache, and the collector goes through it each time.
+// maxWaiting is the number of bytes waiting for a worker at which the reader blocks. A larger
+// backlog would not keep the workers busier, but would overflow the CPU cache and add garbage
+// collection work.
 const maxWaiting = 1 << 20
 
 func newQueue(maxBytes int64, workers int) *queue {
@@ -108,17 +106,17 @@ func newQueue(maxBytes int64, workers int) *queue {
 	return q
 }
 
-// wait blocks until ready() holds or ctx ends, and returns whether it was the
-// former. The lock is held.
-func (q *queue) wait(ctx context.Context, ready func() bool) bool {
+// waitUntil blocks until ready returns true or ctx ends, and returns false if ctx ended. The
+// caller must hold q.mu.
+func (q *queue) waitUntil(ctx context.Context, ready func() bool) bool {
 	for ctx.Err() == nil && !ready() {
 		q.changed.Wait()
 	}
 	return ctx.Err() == nil
 }
 
-// wake makes waiters look at ctx when it ends; the caller defers the stop.
-func (q *queue) wake(ctx context.Context) (stop func() bool) {
+// wakeOnDone wakes all waiters when ctx ends. The caller must call stop.
+func (q *queue) wakeOnDone(ctx context.Context) (stop func() bool) {
 	return context.AfterFunc(ctx, func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
@@ -126,7 +124,8 @@ func (q *queue) wake(ctx context.Context) (stop func() bool) {
 	})
 }
 
-// add appends entries. It waits while the queue is full; more than the bound pass alone.
+// add appends entries, blocking while the queue is full. An empty queue accepts entries of any
+// size.
 func (q *queue) add(ctx context.Context, entries []entry) bool {
 	var cost int64
 	for i := range entries {
@@ -135,22 +134,23 @@ func (q *queue) add(ctx context.Context, entries []entry) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	fits := func() bool { return q.size == 0 || q.size+cost <= q.maxBytes && q.size-q.taken < maxWaiting }
-	if !q.wait(ctx, fits) {
+	if !q.waitUntil(ctx, fits) {
 		return false
 	}
 	q.waiting = append(q.waiting, entries...)
 	q.size += cost
 	if q.waiting[len(q.waiting)-1].tables > 0 {
-		q.supersede()
+		q.coalesceBoundaries()
 	}
 	q.changed.Broadcast()
 	return true
 }
 
-// supersede drops the boundary before the last entry, which is one too, if one chunk can have both:
-// only the last boundary of a chunk counts. The state after each table of a snapshot names all
-// that are left, so without this a dozen of 10,000 small tables would fill the queue.
-func (q *queue) supersede() {
+// coalesceBoundaries is called when the last entry is a boundary. It drops the previous
+// boundary if both fit in one chunk, because only a chunk's last boundary is committed. The
+// state after each table of a snapshot lists all remaining tables, so with 10,000 small tables
+// a dozen states would otherwise fill the queue.
+func (q *queue) coalesceBoundaries() {
 	last, earlier, bytes := len(q.waiting)-1, -1, int64(0)
 	for i := last - 1; i >= q.head; i-- {
 		e := &q.waiting[i]
@@ -169,21 +169,21 @@ func (q *queue) supersede() {
 	}
 	dropped, kept := &q.waiting[earlier], &q.waiting[last]
 	q.size -= min(dropped.cost(), kept.cost())
-	kept.tables = max(dropped.tables, kept.tables) // it may share the lists of the other
+	kept.tables = max(dropped.tables, kept.tables) // the kept state may share the dropped state's lists
 	q.waiting = slices.Delete(q.waiting, earlier, earlier+1)
 }
 
-// take waits for tasks and returns the next chunk, which has its place in the
-// order from then on; nil when the queue is closed and empty, or ctx ended.
-func (q *queue) take(ctx context.Context) *chunk {
+// takeChunk waits for tasks, returns them as the next chunk, and reserves the chunk's slot in
+// the delivery order. It returns nil if the queue is closed and empty, or ctx has ended.
+func (q *queue) takeChunk(ctx context.Context) *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	ready := func() bool { return q.closed && q.empty() || !q.empty() && len(q.inflight) < q.maxChunks }
-	if !q.wait(ctx, ready) || q.empty() {
+	ready := func() bool { return q.closed && q.isEmpty() || !q.isEmpty() && len(q.inflight) < q.maxChunks }
+	if !q.waitUntil(ctx, ready) || q.isEmpty() {
 		return nil
 	}
-	c := q.reuse()
-	n := cut(q.waiting[q.head:])
+	c := q.allocChunk()
+	n := chunkLength(q.waiting[q.head:])
 	for i := range n {
 		e := &q.waiting[q.head+i]
 		c.bytes += e.cost()
@@ -193,18 +193,18 @@ func (q *queue) take(ctx context.Context) *chunk {
 			c.tasks = append(c.tasks, e.task)
 		}
 	}
-	q.drop(n)
+	q.dropFront(n)
 	q.taken += c.bytes
 	q.inflight = append(q.inflight, c)
 	q.changed.Broadcast()
 	return c
 }
 
-func (q *queue) empty() bool { return q.head == len(q.waiting) }
+func (q *queue) isEmpty() bool { return q.head == len(q.waiting) }
 
-// drop removes n entries from the front; the slice is moved only when half of
-// it is spent, so that a long queue costs no more than a short one.
-func (q *queue) drop(n int) {
+// dropFront removes the first n entries. It compacts the slice only when half of it is unused,
+// so the amortized cost does not depend on the queue's length.
+func (q *queue) dropFront(n int) {
 	clear(q.waiting[q.head : q.head+n])
 	q.head += n
 	if q.head*2 < len(q.waiting) {
@@ -215,9 +215,9 @@ func (q *queue) drop(n int) {
 	q.waiting, q.head = q.waiting[:kept], 0
 }
 
-// cut returns how many entries make the next chunk: up to the last boundary
-// within the limit, or up to the limit when there is none.
-func cut(entries []entry) int {
+// chunkLength returns the number of entries in the next chunk: up to the last boundary within
+// the size limit, or up to the limit if there is no boundary.
+func chunkLength(entries []entry) int {
 	bytes, last := int64(0), 0
 	for i := range entries {
 		e := &entries[i]
@@ -238,7 +238,7 @@ func cut(entries []entry) int {
 	return len(entries)
 }
 
-func (q *queue) reuse() (c *chunk) {
+func (q *queue) allocChunk() (c *chunk) {
 	if n := len(q.free); n > 0 {
 		c, q.free = q.free[n-1], q.free[:n-1]
 	} else {
@@ -248,12 +248,12 @@ func (q *queue) reuse() (c *chunk) {
 	return c
 }
 
-// first waits for the oldest chunk in flight and returns it without removing
-// it; nil when the queue is closed and drained, or ctx ended.
-func (q *queue) first(ctx context.Context) *chunk {
+// peekOldest waits for the oldest chunk in flight and returns it without removing it. It
+// returns nil if the queue is closed and drained, or ctx has ended.
+func (q *queue) peekOldest(ctx context.Context) *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.wait(ctx, func() bool { return len(q.inflight) > 0 || q.closed && q.empty() }) || len(q.inflight) == 0 {
+	if !q.waitUntil(ctx, func() bool { return len(q.inflight) > 0 || q.closed && q.isEmpty() }) || len(q.inflight) == 0 {
 		return nil
 	}
 	return q.inflight[0]
@@ -275,9 +275,9 @@ func (q *queue) awaitEarlier(c *chunk) {
 // maxReused bounds the buffer that a reused chunk may keep.
 const maxReused = 4 << 20
 
-// pass removes the oldest chunk, which was handed on.
-func (q *queue) pass(c *chunk) {
-	c.recycle()
+// releaseChunk removes the oldest chunk after it has been delivered.
+func (q *queue) releaseChunk(c *chunk) {
+	c.recycleRows()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.inflight = append(q.inflight[:0], q.inflight[1:]...)
@@ -291,17 +291,17 @@ func (q *queue) pass(c *chunk) {
 	q.changed.Broadcast()
 }
 
-// awaitEmpty waits until all was passed on, but not for longer than limit.
+// awaitEmpty waits until all entries have been delivered, or limit has elapsed.
 func (q *queue) awaitEmpty(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	defer q.wake(ctx)()
+	defer q.wakeOnDone(ctx)()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.wait(ctx, func() bool { return q.size == 0 })
+	q.waitUntil(ctx, func() bool { return q.size == 0 })
 }
 
-// close ends the queue: what is in it is still worked off, nothing is added.
+// close marks the end of the input. Queued entries are still processed.
 func (q *queue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -309,8 +309,8 @@ func (q *queue) close() {
 	q.changed.Broadcast()
 }
 
-// bytes returns how much binlog the queue holds.
-func (q *queue) bytes() int64 {
+// sizeBytes returns the current size of the queue.
+func (q *queue) sizeBytes() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.size

@@ -16,14 +16,14 @@ func TestQueue_BoundsStates(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			q := newQueue(1<<20, 1)
 			ctx, cancel := context.WithCancel(t.Context())
-			defer q.wake(ctx)()
+			defer q.wakeOnDone(ctx)()
 			n := 0
 			go func() {
 				for b := new(batch); ; n++ {
 					if bytes > 0 {
-						b.add(bytes)
+						b.addEntry(bytes)
 					}
-					b.boundary()
+					b.addBoundary()
 					if b.flush(ctx, q, new(next()), false) != nil {
 						return
 					}
@@ -45,7 +45,7 @@ func TestQueue_BoundsStates(t *testing.T) {
 	}
 	f("lists of each", 5, chunkBytes/2+1, many)
 	same := many()
-	f("lists of all", 2048-20_000*pointer/entryOverhead-1, 0, func() event.State { return same })
+	f("lists of all", 2048-20_000*pointerSize/entryOverhead-1, 0, func() event.State { return same })
 }
 
 // TestQueue_ManySmallTables lets the tables of a snapshot wait, though the state after each of them
@@ -56,23 +56,23 @@ func TestQueue_ManySmallTables(t *testing.T) {
 		q, left := newQueue(8<<20, tables), make([]*event.TableProgress, 10_000)
 		var b batch
 		for i := range tables {
-			b.add(bytes)
-			b.boundary()
+			b.addEntry(bytes)
+			b.addBoundary()
 			if err := b.flush(t.Context(), q, &event.State{Snapshot: &event.Progress{Tables: left[i:], Rows: int64(i + 1)}}, true); err != nil {
 				t.Fatal(err)
 			}
 		}
 		q.close()
 		rows, chunks := 0, 0
-		for c := q.take(t.Context()); c != nil; c = q.take(t.Context()) {
+		for c := q.takeChunk(t.Context()); c != nil; c = q.takeChunk(t.Context()) {
 			rows, chunks = rows+len(c.tasks), chunks+1
 			if c.commit == nil || c.commit.state.Snapshot.Rows != int64(rows) {
 				t.Fatalf("the chunk up to table %d ends at %+v", rows, c.commit)
 			}
-			q.pass(c)
+			q.releaseChunk(c)
 		}
-		if want := tables/(chunkBytes/bytes) + 1; rows != tables || chunks != want || q.bytes() != 0 {
-			t.Errorf("%d tables in %d chunks, want %d; %d bytes are left", rows, chunks, want, q.bytes())
+		if want := tables/(chunkBytes/bytes) + 1; rows != tables || chunks != want || q.sizeBytes() != 0 {
+			t.Errorf("%d tables in %d chunks, want %d; %d bytes are left", rows, chunks, want, q.sizeBytes())
 		}
 	})
 }

@@ -7,27 +7,28 @@ import (
 	"cdcd/event"
 )
 
-// ErrUndecided says that a transaction was rolled back whose rows a sink has
-// that cannot take them back.
-var ErrUndecided = errors.New("rows of a transaction that was rolled back were delivered before that was known, and cannot be taken back at least once; " +
-	"set exactly.once.support=required, which does: what is on the topics of it already stays there")
+// ErrUndecided means that a sink without transactions has received rows that were later rolled
+// back.
+var ErrUndecided = errors.New("rows of a rolled-back transaction were already published, and at-least-once delivery cannot retract them; " +
+	"set exactly.once.support=required to prevent this (the published rows remain in the topics)")
 
-// RollbackError ends a session whose source has yielded rows that did not happen.
-// The next one reads the group again and leaves them out.
+// RollbackError ends a session whose source returned rows that were then rolled back. The next
+// session reads the transaction again and skips them.
 type RollbackError struct {
-	Group string // "" when the server has forgotten it altogether
+	Group string // the transaction's ID; "" if the server discarded it in a crash
 	at    event.Position
 }
 
 func (e *RollbackError) Error() string {
 	if e.Group == "" {
-		return fmt.Sprintf("the server died while it wrote the transaction before %s", e.at)
+		return fmt.Sprintf("the server crashed while writing the transaction before %s", e.at)
 	}
-	return fmt.Sprintf("transaction %s was rolled back, its rows are taken back", e.Group)
+	return fmt.Sprintf("transaction %s was rolled back; discarding its rows", e.Group)
 }
 
-// rolledBack ends the session, for nothing of the open group to be committed.
-func (p *pipeline) rolledBack(r event.Rollback) error {
+// rollbackError returns the error that ends the session, so that no part of the open
+// transaction is committed.
+func (p *pipeline) rollbackError(r event.Rollback) error {
 	if !p.Atomic {
 		return fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)
 	}

@@ -5,30 +5,30 @@ import "cdcd/event"
 // Tally counts the items of a batch that are not yet in the metrics.
 type Tally struct {
 	Events, Bytes, Transactions int
-	Newest                      int64 // time of the last rows
+	Newest                      int64 // the time of the last row event, in microseconds
 
 	Bounded       bool
 	Before, After changeTime // the first change before the last boundary, and the first after it
 }
 
-// changeTime is when a change happened, where there is one.
+// changeTime is the optional timestamp of a change.
 type changeTime struct {
 	Micros int64
 	Known  bool
 }
 
-func (t *Tally) rows(r *event.Rows) {
+func (t *Tally) addRows(r *event.Rows) {
 	t.Events, t.Bytes, t.Newest = t.Events+1, t.Bytes+r.Size, r.Meta.Micros
-	t.change(r.Meta.Micros)
+	t.addChange(r.Meta.Micros)
 }
 
-func (t *Tally) change(micros int64) {
+func (t *Tally) addChange(micros int64) {
 	if !t.After.Known {
 		t.After = changeTime{micros, true}
 	}
 }
 
-func (t *Tally) boundary() {
+func (t *Tally) addBoundary() {
 	if !t.Before.Known {
 		t.Before = t.After
 	}

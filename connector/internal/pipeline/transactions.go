@@ -8,76 +8,77 @@ import (
 	"cdcd/sink/format"
 )
 
-// beginNote opens a transaction that is counted.
-type beginNote struct {
+// beginRecord is the BEGIN record of a transaction.
+type beginRecord struct {
 	txn     event.Txn
-	id      string // as Debezium names it
+	id      string // the transaction ID in Debezium's format
 	ms      int64
-	resumed bool // its first parts are durable, and BEGIN with them
+	resumed bool // BEGIN was committed with an earlier part of a split transaction
 }
 
-// endNote closes it.
-type endNote struct {
+// endRecord is the END record of a transaction.
+type endRecord struct {
 	txn event.Txn
 	ms  int64
 }
 
-func (*beginNote) encode(*format.Batch) error { return nil } // see txnMetadata.task
-func (*endNote) encode(*format.Batch) error   { return nil }
-func (n *beginNote) group() string            { return n.txn.ID() }
-func (n *endNote) group() string              { return n.txn.ID() }
+func (*beginRecord) encode(*format.Batch) error { return nil } // see txnMetadata.appendTask
+func (*endRecord) encode(*format.Batch) error   { return nil }
+func (n *beginRecord) txnID() string            { return n.txn.ID() }
+func (n *endRecord) txnID() string              { return n.txn.ID() }
 
-// begins is the note of a Begin; split is what is durable of a transaction.
-func begins(b event.Begin, split *event.Split) *beginNote {
+// newBeginRecord returns the record for b. split is the committed part of a split transaction,
+// or nil.
+func newBeginRecord(b event.Begin, split *event.Split) *beginRecord {
 	id := b.Txn.GTID
 	if id == "" {
 		id = fmt.Sprintf("file=%s,pos=%d", b.Txn.File, b.Pos)
 	}
-	return &beginNote{txn: *b.Txn, id: id, ms: b.Micros / 1000, resumed: split != nil && split.Group == b.Txn.ID()}
+	return &beginRecord{txn: *b.Txn, id: id, ms: b.Micros / 1000, resumed: split != nil && split.Group == b.Txn.ID()}
 }
 
-// txnMetadata are transactions with their metadata: BEGIN and END, and a block in each
-// change. Workers encode rows side by side, and how many events a row makes is not
-// known before; so the orderer counts, and puts the blocks in.
+// txnMetadata adds transaction metadata: the BEGIN and END records, and a transaction block in
+// each change record. Workers encode concurrently and the number of events per row is not known
+// in advance, so the orderer counts the events and inserts the blocks.
 type txnMetadata struct {
 	printer *format.Transactions
-	now     *format.Counts // of the open transaction, nil where none is counted
+	current *format.Counts // the open transaction's counts; nil if it is not counted
 	spare   format.Batch
 }
 
-// resume goes on with a transaction of which parts are durable. One that began
-// while nobody counted is not counted to its end.
-func (m *txnMetadata) resume(id string, split event.Split) {
-	m.now = nil
+// resumeCounts restores the counts of a split transaction. A transaction that began with
+// metadata disabled stays uncounted.
+func (m *txnMetadata) resumeCounts(id string, split event.Split) {
+	m.current = nil
 	if split.Counts != nil {
-		m.now = m.printer.Counts(id, split.Counts)
+		m.current = m.printer.Counts(id, split.Counts)
 	}
 }
 
-// task appends what a task makes to the spare batch: records from..to-1 of src,
-// or those of a note.
-func (m *txnMetadata) task(t *task, src *format.Batch, from int, split event.Split) error {
-	switch n := t.note.(type) {
-	case *beginNote:
+// appendTask appends a task's records to the spare batch: those of src from index from up to
+// t.end, or a BEGIN or END record.
+func (m *txnMetadata) appendTask(t *task, src *format.Batch, from int, split event.Split) error {
+	switch n := t.metadata.(type) {
+	case *beginRecord:
 		if n.resumed {
-			m.resume(n.id, split)
+			m.resumeCounts(n.id, split)
 			return nil
 		}
-		m.now = m.printer.Counts(n.id, nil)
+		m.current = m.printer.Counts(n.id, nil)
 		return m.printer.Begin(&m.spare, n.id, n.ms)
-	case *endNote:
-		if m.now == nil {
+	case *endRecord:
+		if m.current == nil {
 			return nil
 		}
-		now := m.now
-		m.now = nil
-		return m.printer.End(&m.spare, now, n.ms)
+		counts := m.current
+		m.current = nil
+		return m.printer.End(&m.spare, counts, n.ms)
 	case nil:
-		if err := m.spare.Take(src, from, t.end, t.rows.Table.ID, m.now); err != nil {
-			return fmt.Errorf("%s: %w", where(t.rows), err)
+		if err := m.spare.Take(src, from, t.end, t.rows.Table.ID, m.current); err != nil {
+			return fmt.Errorf("%s: %w", describeRows(t.rows), err)
 		}
-		if m.now != nil && t.dropped > 0 {
-			m.now.Add(t.rows.Table.ID, t.dropped)
+		if m.current != nil && t.dropped > 0 {
+			m.current.Add(t.rows.Table.ID, t.dropped)
 		}
 		return nil
 	default:
@@ -85,10 +86,10 @@ func (m *txnMetadata) task(t *task, src *format.Batch, from int, split event.Spl
 	}
 }
 
-// counts are those of the open transaction.
-func (m *txnMetadata) counts() []event.TableCount {
-	if m == nil || m.now == nil {
+// tableCounts returns a copy of the open transaction's event counts.
+func (m *txnMetadata) tableCounts() []event.TableCount {
+	if m == nil || m.current == nil {
 		return nil
 	}
-	return append([]event.TableCount{}, m.now.Tables...)
+	return append([]event.TableCount{}, m.current.Tables...)
 }

@@ -125,12 +125,12 @@ func TestCounted_BranchesAndNames(t *testing.T) {
 // could not say that BEGIN is durable.
 func TestNumbering_NoOfferBehindANote(t *testing.T) {
 	s := &pipelinetest.Transcript{}
-	begin := task{note: &beginNote{txn: event.Txn{GTID: "g:1"}}}
-	(&numbering{}).offer(s, &chunk{tasks: []task{begin}}, nil)
+	begin := task{metadata: &beginRecord{txn: event.Txn{GTID: "g:1"}}}
+	(&numbering{}).offerSplit(s, &chunk{tasks: []task{begin}}, nil)
 	if len(s.States) != 0 {
 		t.Fatalf("offered %+v", s.States)
 	}
-	(&numbering{}).offer(s, &chunk{tasks: []task{begin, {rows: &event.Rows{}}}}, nil)
+	(&numbering{}).offerSplit(s, &chunk{tasks: []task{begin, {rows: &event.Rows{}}}}, nil)
 	if len(s.States) != 1 {
 		t.Fatal("not offered behind rows")
 	}

@@ -7,8 +7,8 @@ import (
 	"cdcd/schema"
 )
 
-// truncated queues a record for each captured table that a statement emptied.
-func (p *pipeline) truncated(ctx context.Context, d event.DDL) error {
+// addTruncates queues a record for each captured table that a statement truncated.
+func (p *pipeline) addTruncates(ctx context.Context, d event.DDL) error {
 	for _, ch := range d.Changes {
 		if ch.Kind != schema.Truncated || !p.Capture(ch.ID) {
 			continue
@@ -20,8 +20,8 @@ func (p *pipeline) truncated(ctx context.Context, d event.DDL) error {
 	return nil
 }
 
-// statementMeta is what Debezium tells of a statement: the time in whole
-// milliseconds, and no thread, which it knows of transactions only.
+// statementMeta returns the metadata that Debezium reports for a statement: times in whole
+// milliseconds, and no thread ID, which it records only for transactions.
 // Source: BinlogStreamingChangeEventSource.handleQueryEvent.
 func statementMeta(m event.Meta) event.Meta {
 	m.Micros -= m.Micros % 1000

@@ -1,0 +1,107 @@
+package pipeline
+
+import (
+	"context"
+	"time"
+
+	"cdcd/event"
+	"cdcd/sink/format"
+)
+
+// metadataRecord is a record that is ordered with the rows but goes to its own topic, such as a
+// schema change or a transaction's BEGIN.
+//
+// It passes through the queue like rows and is committed in the same Kafka transaction as the
+// state that follows it, so a crash neither loses nor duplicates it. Its content depends only
+// on the binlog and is the same if it is written again. A heartbeat is the exception: it has no
+// binlog position and precedes a state that records the reader's progress. If it is lost, the
+// next one replaces it.
+//
+// In a split transaction, the state records how many row events are durable. A transaction is
+// split only after rows, never after a metadata record, so BEGIN is committed with the first
+// part and END with the last.
+type metadataRecord interface {
+	// encode appends the records whose content is already known to the reader.
+	encode(b *format.Batch) error
+	// txnID returns the ID of the record's transaction, or "".
+	txnID() string
+}
+
+// funcRecord is a heartbeat, a notification, or the records of a DDL statement.
+type funcRecord struct {
+	records EncodeFunc
+	txn     string // the transaction's ID; "" outside a transaction
+}
+
+func (n funcRecord) encode(b *format.Batch) error { return n.records(b) }
+func (n funcRecord) txnID() string                { return n.txn }
+
+// Heartbeats configures a heartbeat record at the first transaction boundary after each interval.
+// Debezium also writes one inside a transaction, but no position could be stored with it there.
+type Heartbeats struct {
+	Printer   *format.Heartbeats
+	Interval  time.Duration
+	Immediate bool // the first heartbeat does not wait for the interval
+	Now       func() time.Time
+	// Action, if set, runs concurrently with the stream until ctx ends, and is notified of each
+	// heartbeat. Its error stops the pipeline.
+	Action func(ctx context.Context, due <-chan struct{}) error
+}
+
+// addHeartbeat adds a heartbeat record if one is due, and reports whether it did. The caller
+// must add a state afterwards.
+func (p *pipeline) addHeartbeat() bool {
+	h := p.Heartbeats
+	if h == nil {
+		return false
+	}
+	now := h.Now()
+	if now.Sub(p.lastBeat) < h.Interval {
+		return false
+	}
+	p.lastBeat = now
+	select {
+	case p.beatDue <- struct{}{}:
+	default: // the previous heartbeat's statement is still running
+	}
+	p.batch.addMetadata(funcRecord{records: func(b *format.Batch) error { return h.Printer.Append(b, now.UnixMilli()) }}, 0)
+	return true
+}
+
+// addIdleHeartbeat adds a heartbeat and the last state if a heartbeat is due.
+func (p *pipeline) addIdleHeartbeat() {
+	if p.addHeartbeat() {
+		p.addState(&p.state.Position)
+	}
+}
+
+// addSchemaChanges adds the records of a DDL statement. In a split transaction it skips a
+// statement that precedes committed rows, because it was committed with them.
+func (p *pipeline) addSchemaChanges(d event.DDL) {
+	if p.SchemaChanges == nil || d.Meta.Txn == nil {
+		return
+	}
+	if s := p.state.Split; s != nil && s.Group == d.Meta.Txn.ID() && p.rows < s.Events {
+		return
+	}
+	records := p.SchemaChanges(&d)
+	if records == nil {
+		return
+	}
+	p.batch.tally.addChange(d.Meta.Micros)
+	p.batch.addMetadata(funcRecord{records, d.Meta.Txn.ID()}, len(d.Text))
+}
+
+// addNotification sends a notification and adds its records. A state must follow it.
+func (p *pipeline) addNotification(ctx context.Context, n event.Notification) error {
+	if p.Notify == nil {
+		return nil
+	}
+	if err := p.flush(ctx, true); err != nil { // flush first, because a notification channel may be slow
+		return err
+	}
+	for _, records := range p.Notify(ctx, n) {
+		p.batch.addMetadata(funcRecord{records: records}, 0)
+	}
+	return nil
+}
