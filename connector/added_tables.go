@@ -22,7 +22,7 @@ import (
 // stored state snapshots at its next start, or that its snapshots exclude. A nil previous
 // filter is unknown, which is an error if the result depends on it.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
-	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied() // it resumes with its original tables
+	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied() // such a snapshot resumes with its original tables
 	startsWithSnapshot := stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
 	if startsWithSnapshot {
 		return nil, nil, nil
@@ -70,9 +70,9 @@ func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schem
 		switch _, err := snapshot.NewIncrement(t, "", ""); {
 		case cfg.Snapshot.Select(t.ID) != "":
 		case err == nil && hasWatermarks:
-			incremental = append(incremental, collection(t.ID))
+			incremental = append(incremental, collectionPattern(t.ID))
 		default:
-			blocking = append(blocking, collection(t.ID))
+			blocking = append(blocking, collectionPattern(t.ID))
 		}
 	}
 	for names := range slices.Chunk(incremental, perCommand) {
@@ -91,7 +91,7 @@ const addedDatabasesTimeout = 30 * time.Second
 // begun to capture, if schema.history.internal.store.only.captured.* kept them out of the
 // history. Otherwise a signal could not snapshot such a table before its first change.
 func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
-	if b.first || b.copy != nil || s.followed() == nil || s.addedDatabasesChecked {
+	if b.initial || b.snapshot != nil || s.trackerOptions() == nil || s.addedDatabasesChecked {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, addedDatabasesTimeout)
@@ -109,7 +109,7 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		}
 		b.state.Schema = b.tracker.Version()
 	}
-	s.addedDatabasesChecked = len(tables) == 0 // otherwise this session may end before it commits them
+	s.addedDatabasesChecked = len(tables) == 0 // check again if this session may end before it commits the tables
 	return nil
 }
 
@@ -146,7 +146,7 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	if err != nil {
 		return nil, err
 	}
-	if !b.is(end) {
+	if !b.isSameServer(end) {
 		return nil, fmt.Errorf("server %s answered instead of %s", end.ServerID, b.server)
 	}
 	tables := loaded.Tables()

@@ -16,34 +16,34 @@ import (
 	"cdcd/source"
 )
 
-// A blocking snapshot copies rows while the stream stands. The stream ends after the
-// signal. A view is opened, and the stream goes on to a place that is after all that
-// the view may have; rows whose keys changed between the two moments came on the way,
-// and all others are at that place as the view has them. So they are copied there, each
-// once, and the stream goes on from there. After a crash the rest is copied at a later
-// place, and nothing has to be known of the views before.
+// A blocking snapshot reads rows while streaming is paused. The stream stops after the signal.
+// The session opens a view and then streams to a position after every transaction that the view
+// may contain. Rows that changed in between have then been streamed, and all other rows are the
+// same at that position as in the view. The snapshot publishes each of those rows once at that
+// position, and streaming resumes from it. After a crash the remaining rows are read at a later
+// position, so earlier views need not be stored.
 
-// copyAsked makes the copies for which the stream has to stop, one after the other, and
-// leaves in s.at the state after them. As that of the start each may be delayed.
+// runBlockingSnapshots takes the requested blocking snapshots in order and leaves the resulting
+// state in s.at. The snapshot delay applies to each, as it does to the initial snapshot.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (s *session) copyAsked(ctx context.Context) error {
-	for asked := s.at.state.Signals.Asked(); asked != nil; asked = s.at.state.Signals.Asked() {
-		if asked.Progress == nil && !s.delayed {
+func (s *session) runBlockingSnapshots(ctx context.Context) error {
+	for request := s.at.state.Signals.Asked(); request != nil; request = s.at.state.Signals.Asked() {
+		if request.Progress == nil && !s.delayed {
 			if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 				return err
 			}
 			s.delayed = true
 		}
-		if err := s.copyNext(ctx); err != nil {
+		if err := s.runNextBlockingSnapshot(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// copyNext makes the first of them, drops it where it cannot be made, or only moves s.at
-// on to where it can be tried again.
-func (s *session) copyNext(ctx context.Context) error {
+// runNextBlockingSnapshot takes the first requested snapshot, or aborts it if it cannot
+// succeed. After concurrent DDL it only advances s.at, so that the caller can retry.
+func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	srv, err := source.Dial(ctx, s.cfg.Source())
 	if err != nil {
 		return err
@@ -53,45 +53,46 @@ func (s *session) copyNext(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !s.at.is(info) {
+	if !s.at.isSameServer(info) {
 		return binlog.ErrMoved
 	}
 	if err := s.streamTo(ctx, info, info.Position); err != nil {
 		return err
 	}
-	s.at.copy, err = s.openAsked(ctx, srv, info)
+	s.at.snapshot, err = s.openBlockingView(ctx, srv, info)
 	switch {
-	case errors.Is(err, errServerMoved): // the stream brings the statement first
+	case errors.Is(err, errConcurrentDDL): // stream the DDL statement, then retry
 		return nil
-	case err != nil && givesUp(ctx, err):
-		return s.drop(ctx, err)
+	case err != nil && shouldAbortSnapshot(ctx, err):
+		return s.abortBlockingSnapshot(ctx, err)
 	case err != nil:
 		return err
 	}
-	if err := s.streamTo(ctx, info, s.at.copy.end); err != nil {
+	if err := s.streamTo(ctx, info, s.at.snapshot.end); err != nil {
 		return err
 	}
-	return s.copyThere(ctx)
+	return s.publishBlockingSnapshot(ctx)
 }
 
-// drop ends a copy that is asked for, where the stream stands.
-func (s *session) drop(ctx context.Context, why error) error {
-	asked := s.at.state.Signals.Asked()
-	s.gaveUp(asked, why)
-	told := []string{event.Started, event.Aborted}
-	if asked.Progress != nil {
-		told = told[1:]
+// abortBlockingSnapshot removes the requested snapshot from the state and commits at the
+// current position.
+func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error {
+	request := s.at.state.Signals.Asked()
+	s.logAbortedSnapshot(request, cause)
+	types := []string{event.Started, event.Aborted}
+	if request.Progress != nil {
+		types = types[1:]
 	}
-	if err := s.tell(ctx, told...); err != nil {
+	if err := s.notify(ctx, types...); err != nil {
 		return err
 	}
 	s.at.state.Signals, s.delayed = s.at.state.Signals.WithAsked(nil), false
 	return s.out.Commit(ctx, s.at.state)
 }
 
-// openAsked opens a view for the copy that is asked for.
-func (s *session) openAsked(ctx context.Context, srv *source.Server, info source.ServerInfo) (*copying, error) {
-	asked := s.at.state.Signals.Asked()
+// openBlockingView opens a view for the requested blocking snapshot.
+func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info source.ServerInfo) (*snapshotPlan, error) {
+	request := s.at.state.Signals.Asked()
 	var captured []schema.ID
 	for _, t := range s.at.tracker.Tables() {
 		if s.cfg.Filter.Table(t.ID) {
@@ -102,66 +103,68 @@ func (s *session) openAsked(ctx context.Context, srv *source.Server, info source
 	if s.rowCounts, err = countRows(ctx, srv, captured); err != nil {
 		return nil, err
 	}
-	progress := asked.Progress
+	progress := request.Progress
 	if progress == nil {
-		if progress, err = s.progressOf(asked, info, s.at.tracker); err != nil {
+		if progress, err = s.newBlockingProgress(request, info, s.at.tracker); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.tryStatements(ctx, asked, progress); err != nil {
+	if err := s.validateStatements(ctx, request, progress); err != nil {
 		return nil, err
 	}
-	history, err := s.history(ctx, s.at.state.Schema)
+	history, err := s.loadHistory(ctx, s.at.state.Schema)
 	if err != nil {
 		return nil, err
 	}
-	return s.views().openView(ctx, srv, func() (*uncopied, error) {
-		from, err := s.at.again(info, s.followed(), history)
-		return &uncopied{from: from, progress: progress, loaded: true, stands: true, query: selects(asked)}, err
+	return s.newViewOpener().openView(ctx, srv, func() (*viewRequest, error) {
+		from, err := s.at.cloneWithTracker(info, s.trackerOptions(), history)
+		return &viewRequest{from: from, progress: progress, loaded: true, blocking: true, query: blockingQueries(request)}, err
 	})
 }
 
-// errNothing says that no table is left of those that a signal names.
-var errNothing = errors.New("none of its tables can be copied")
+// errNoSnapshotTables means that every table in a signal was skipped.
+var errNoSnapshotTables = errors.New("none of the requested tables can be snapshotted")
 
-// progressOf is a copy of which nothing is done. What cannot be copied is left out.
-func (s *session) progressOf(asked *event.Blocking, info source.ServerInfo, tracker *schema.Tracker) (*event.Progress, error) {
+// newBlockingProgress returns the initial progress of a blocking snapshot. It logs and skips
+// tables that cannot be snapshotted.
+func (s *session) newBlockingProgress(request *event.Blocking, info source.ServerInfo, tracker *schema.Tracker) (*event.Progress, error) {
 	known := map[schema.ID]bool{}
 	for _, t := range tracker.Tables() {
 		known[t.ID] = true
 	}
 	unread := tracker.Unread()
 	var ids []schema.ID
-	for _, t := range asked.Tables {
+	for _, t := range request.Tables {
 		reason := ""
 		switch {
 		case !s.cfg.Filter.Table(t.ID):
-			reason = "it is not captured"
+			reason = "the table is not captured"
 		case s.cfg.Filter.Signals(t.ID):
-			reason = "it is the table of signals"
+			reason = "the table is the signal table"
 		case unread[t.ID] != "":
-			reason = "its definition is not understood: " + unread[t.ID]
+			reason = "cannot parse the table definition: " + unread[t.ID]
 		case !known[t.ID]:
-			reason = "there is no such table"
+			reason = "the table does not exist"
 		case !slices.Contains(ids, t.ID):
 			ids = append(ids, t.ID)
 		}
 		if reason != "" {
-			s.deps.Logger.Warn("a table is left out of a blocking snapshot", zap.String("signal", asked.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
+			s.deps.Logger.Warn("skipping a table in a blocking snapshot", zap.String("signal", request.Signal), zap.Stringer("table", t.ID), zap.String("reason", reason))
 		}
 	}
 	if len(ids) == 0 {
-		return nil, errNothing
+		return nil, errNoSnapshotTables
 	}
-	p, err := s.nothingCopied(info, ids)
+	p, err := s.newProgress(info, ids)
 	p.Views = []event.View{{}}
 	return p, err
 }
 
-// selects are the statements by which tables are read.
-func selects(asked *event.Blocking) func(schema.ID) string {
+// blockingQueries returns a function that looks up the signal's SELECT statement for a table,
+// or "" if there is none.
+func blockingQueries(request *event.Blocking) func(schema.ID) string {
 	return func(id schema.ID) string {
-		for _, t := range asked.Tables {
+		for _, t := range request.Tables {
 			if t.ID == id {
 				return parseSelect(t.Select).text
 			}
@@ -170,11 +173,12 @@ func selects(asked *event.Blocking) func(schema.ID) string {
 	}
 }
 
-// tryStatements has the server look at the statements by which tables are still to be
-// read, on a connection that takes no more than one at a time: the others take several.
-func (s *session) tryStatements(ctx context.Context, asked *event.Blocking, left *event.Progress) error {
-	query := selects(asked)
-	if !slices.ContainsFunc(left.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
+// validateStatements has the server validate the SELECT statements of the unfinished tables. It
+// uses a connection without multi-statement support, which the snapshot's connections have
+// enabled.
+func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
+	query := blockingQueries(request)
+	if !slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
 		return nil
 	}
 	srv, err := source.DialUser(ctx, s.cfg.Source(), snapshot.Settings()...)
@@ -182,92 +186,93 @@ func (s *session) tryStatements(ctx context.Context, asked *event.Blocking, left
 		return err
 	}
 	defer func() { _ = srv.Close() }()
-	for _, p := range left.Tables {
-		given := query(p.ID)
-		if given == "" || p.Copied() {
+	for _, p := range progress.Tables {
+		statement := query(p.ID)
+		if statement == "" || p.Copied() {
 			continue
 		}
-		if _, err := srv.Query(ctx, "SELECT 1 FROM ("+given+") AS given LIMIT 0"); err != nil {
-			return fmt.Errorf("copy table %s: %w", p.ID, &snapshot.SelectError{Err: err})
+		if _, err := srv.Query(ctx, "SELECT 1 FROM ("+statement+") AS given LIMIT 0"); err != nil {
+			return fmt.Errorf("snapshot table %s: %w", p.ID, &snapshot.SelectError{Err: err})
 		}
 	}
 	return nil
 }
 
-// copyThere copies the rows of a view where the stream stands.
-func (s *session) copyThere(ctx context.Context) error {
-	asked := *s.at.state.Signals.Asked()
-	if s.at.last != nil {
-		asked.GTID, asked.Thread = s.at.last.GTID, s.at.last.Thread
+// publishBlockingSnapshot publishes the rows of the view at the current stream position.
+func (s *session) publishBlockingSnapshot(ctx context.Context) error {
+	request := *s.at.state.Signals.Asked()
+	if s.at.lastTxn != nil {
+		request.GTID, request.Thread = s.at.lastTxn.GTID, s.at.lastTxn.Thread
 	}
-	s.at.copy.meta = s.at.copy.standing(s.at.state.Position, &asked)
-	if asked.Progress == nil {
-		asked.Tables = slices.DeleteFunc(slices.Clone(asked.Tables), func(t event.BlockingTable) bool { return !s.at.copy.has(t.ID) })
-		if err := errors.Join(s.tell(ctx, event.Started), s.tellResolved(ctx, s.at, s.at.copy.has), s.publishAgain(ctx)); err != nil {
+	s.at.snapshot.meta = s.at.snapshot.blockingMeta(s.at.state.Position, &request)
+	if request.Progress == nil {
+		request.Tables = slices.DeleteFunc(slices.Clone(request.Tables), func(t event.BlockingTable) bool { return !s.at.snapshot.hasTable(t.ID) })
+		if err := errors.Join(s.notify(ctx, event.Started), s.notifyResolved(ctx, s.at, s.at.snapshot.hasTable), s.publishBlockingSchema(ctx)); err != nil {
 			return err
 		}
 	}
-	asked.Progress = s.at.copy.progress
+	request.Progress = s.at.snapshot.progress
 	var ids []schema.ID
-	for _, t := range asked.Tables {
+	for _, t := range request.Tables {
 		ids = append(ids, t.ID)
 	}
-	s.at.copy.signal, s.at.copy.notices = &asked.Signal, s.noticesOf(ids, nil)
-	s.at.copy.wrap = func(rows Source) Source {
-		return &blockingRows{Source: rows, state: s.at.state, asked: asked, giveUp: func(err error) bool { return s.stops(ctx, &asked, err) }}
+	s.at.snapshot.signal, s.at.snapshot.notices = &request.Signal, s.newNotices(ids, nil)
+	s.at.snapshot.wrap = func(rows Source) Source {
+		return &blockingRows{Source: rows, state: s.at.state, request: request, shouldAbort: func(err error) bool { return s.handleBlockingError(ctx, &request, err) }}
 	}
-	log := s.deps.Logger.With(zap.String("signal", asked.Signal))
-	log.Info("copying rows for a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.copy.tables)))
-	if err := s.copyRows(ctx); err != nil {
+	log := s.deps.Logger.With(zap.String("signal", request.Signal))
+	log.Info("starting a blocking snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
+	if err := s.publishSnapshotRows(ctx); err != nil {
 		return err
 	}
 	s.delayed = false
-	status := s.copy.Load().Status()
+	status := s.snapshot.Load().Status()
 	log.Info("the blocking snapshot has ended", zap.Bool("complete", status.Complete), zap.Int64("rows", status.Rows), zap.Duration("took", status.Took()))
 	return nil
 }
 
-// has tells whether a table is copied.
-func (cp *copying) has(id schema.ID) bool {
-	return slices.ContainsFunc(cp.tables, func(t snapshot.Table) bool { return t.Table.ID == id })
+// hasTable reports whether the snapshot includes a table.
+func (plan *snapshotPlan) hasTable(id schema.ID) bool {
+	return slices.ContainsFunc(plan.tables, func(t snapshot.Table) bool { return t.Table.ID == id })
 }
 
-// standing is what rows carry that are copied where the stream stands: as Debezium's do,
-// they name the transaction before.
-func (v *view) standing(at event.Position, asked *event.Blocking) event.Meta {
+// blockingMeta returns the source metadata for the rows of a blocking snapshot. As in Debezium,
+// it names the preceding transaction.
+func (v *view) blockingMeta(at event.Position, request *event.Blocking) event.Meta {
 	if at.File == "" {
 		at = v.high.Position
 	}
 	m := event.Meta{ServerID: v.low.ReplicaID, File: at.File, Pos: at.Offset}
-	if asked.GTID != "" || asked.Thread != 0 {
-		m.Txn = &event.Txn{GTID: asked.GTID, Thread: asked.Thread, HasThread: asked.Thread != 0}
+	if request.GTID != "" || request.Thread != 0 {
+		m.Txn = &event.Txn{GTID: request.GTID, Thread: request.Thread, HasThread: request.Thread != 0}
 	}
 	return m
 }
 
-// stops tells whether an error ends a copy that is asked for, and not the session.
-func (s *session) stops(ctx context.Context, asked *event.Blocking, err error) bool {
-	err = s.stuck(err, asked.Progress.Rows)
-	if !givesUp(ctx, err) {
+// handleBlockingError reports whether err aborts only the blocking snapshot rather than the
+// session, and logs it if so.
+func (s *session) handleBlockingError(ctx context.Context, request *event.Blocking, err error) bool {
+	err = s.limitSnapshotRetries(err, request.Progress.Rows)
+	if !shouldAbortSnapshot(ctx, err) {
 		return false
 	}
-	s.gaveUp(asked, err)
+	s.logAbortedSnapshot(request, err)
 	return true
 }
 
-// givesUp tells an error that no other view mends, and that the stream does not have: a
-// connector does not end for a copy that somebody asked for in vain.
-func givesUp(ctx context.Context, err error) bool {
-	if ctx.Err() != nil || isElsewhere(err) || errors.Is(err, source.ErrAccess) {
+// shouldAbortSnapshot reports whether err is permanent and affects only the snapshot, not the
+// stream. A failed snapshot request must not stop the connector.
+func shouldAbortSnapshot(ctx context.Context, err error) bool {
+	if ctx.Err() != nil || isOwnershipLost(err) || errors.Is(err, source.ErrAccess) {
 		return false
 	}
-	if isSelect(err) { // the table was looked at before
-		return wrongSelect(err)
+	if isSelectError(err) { // the table itself has already been checked
+		return isInvalidSelect(err)
 	}
-	_, again := classify(err)
-	return !again
+	_, retryable := classifyError(err)
+	return !retryable
 }
 
-func (s *session) gaveUp(asked *event.Blocking, err error) {
-	s.deps.Logger.Error("a blocking snapshot is given up", zap.String("signal", asked.Signal), zap.Error(explainSelect(err)))
+func (s *session) logAbortedSnapshot(request *event.Blocking, err error) {
+	s.deps.Logger.Error("blocking snapshot aborted", zap.String("signal", request.Signal), zap.Error(explainSelect(err)))
 }

@@ -15,11 +15,11 @@ import (
 	"cdcd/source"
 )
 
-// streamTo has the stream come to a place where a transaction ends, or to the end of
-// the binlog where that is first, and leaves in s.at the state there.
+// streamTo streams until a transaction boundary or a server heartbeat reaches end, and leaves
+// the resulting state in s.at.
 func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end event.Position) error {
 	for s.at.state.Split != nil || !end.IsZero() && !binlog.Reached(s.at.state.Position.File, s.at.state.Position.Offset, end) {
-		err := s.stream(ctx, info, &boundedSource{end: end, fates: fatesOf(s.at)})
+		err := s.streamChanges(ctx, info, &boundedSource{end: end, changes: newSnapshotChanges(s.at)})
 		switch {
 		case errors.Is(err, errEndReached):
 			return nil
@@ -30,29 +30,31 @@ func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end even
 	return nil
 }
 
-// errEndReached ends a stream that has come to where it was to go. What was read is
-// delivered.
-var errEndReached = fmt.Errorf("the stream is there: %w", io.EOF)
+// errEndReached stops a stream at its end position. It wraps io.EOF, so the items already read
+// are still delivered.
+var errEndReached = fmt.Errorf("the stream reached its end position: %w", io.EOF)
 
-// boundedSource is a stream that ends at a place, and notes what becomes of a copy on the way.
+// boundedSource is a stream that stops at a position. It tracks how the streamed DDL affects
+// the pending blocking snapshot.
 type boundedSource struct {
 	Source
-	end    event.Position
-	over   bool // the end was reached
-	inside bool // of a transaction
-	fates  *snapshotChanges
+	end        event.Position
+	reachedEnd bool
+	inTxn      bool
+	changes    *snapshotChanges
 }
 
-// tail has the server say soon that there is nothing more. Nil changes nothing.
-func (s *boundedSource) tail(cfg binlog.Config) binlog.Config {
+// adjustConfig shortens the heartbeat period, so that the end of the binlog is detected
+// quickly. If s is nil, it returns cfg unchanged.
+func (s *boundedSource) adjustConfig(cfg binlog.Config) binlog.Config {
 	if s != nil {
-		cfg.Heartbeat = scanBeat
+		cfg.Heartbeat = scanHeartbeat
 	}
 	return cfg
 }
 
-// of makes it end a stream; nil is the stream.
-func (s *boundedSource) of(stream Source) Source {
+// wrap returns stream bounded by s, or stream itself if s is nil.
+func (s *boundedSource) wrap(stream Source) Source {
 	if s == nil {
 		return stream
 	}
@@ -62,102 +64,103 @@ func (s *boundedSource) of(stream Source) Source {
 
 // Next implements [Source].
 func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
-	if s.over {
+	if s.reachedEnd {
 		return nil, errEndReached
 	}
 	item, err := s.Source.Next(ctx)
 	switch i := item.(type) {
 	case event.Begin:
-		s.inside, s.fates.last = true, i.Txn
+		s.inTxn, s.changes.lastTxn = true, i.Txn
 	case *event.Rows:
-		s.inside = true
+		s.inTxn = true
 	case event.DDL:
-		s.inside, s.fates.last = true, i.Meta.Txn
-		s.fates.note(i.Changes)
+		s.inTxn, s.changes.lastTxn = true, i.Meta.Txn
+		s.changes.recordDDL(i.Changes)
 	case event.Commit:
-		s.inside = false
-		s.over = binlog.Reached(i.Position.File, i.Position.Offset, s.end)
-		i.Signals = s.fates.after(i.Signals)
+		s.inTxn = false
+		s.reachedEnd = binlog.Reached(i.Position.File, i.Position.Offset, s.end)
+		i.Signals = s.changes.updateSignals(i.Signals)
 		item = i
 	case event.Heartbeat:
-		s.over = !s.inside && binlog.Reached(i.File, i.Offset, s.end)
+		s.reachedEnd = !s.inTxn && binlog.Reached(i.File, i.Offset, s.end)
 	}
 	return item, err
 }
 
-// snapshotChanges is what the stream makes of a copy that waits: it may bring all the rows that a
-// table has, or a statement that gives them another order.
+// snapshotChanges tracks the effect of streamed DDL on a pending snapshot. After DDL, the
+// stream may contain all of a table's rows, or the table's key order may have changed.
 type snapshotChanges struct {
 	signals  *event.Signals
-	progress *event.Progress             // as it was; nil where nothing is begun
-	halves   map[schema.ID]*schema.Table // tables of which some rows are copied
+	progress *event.Progress             // the progress before streaming; nil if the snapshot has not started
+	partial  map[schema.ID]*schema.Table // the partly snapshotted tables
 
-	streamed, anew map[schema.ID]bool
-	last           *event.Txn // that the stream brought; nil for none
+	streamed, reordered map[schema.ID]bool
+	lastTxn             *event.Txn // the last streamed transaction, or nil
 }
 
-func fatesOf(b *startPoint) *snapshotChanges {
-	f := &snapshotChanges{signals: b.state.Signals, halves: map[schema.ID]*schema.Table{}, streamed: map[schema.ID]bool{}, anew: map[schema.ID]bool{}}
+func newSnapshotChanges(b *startPoint) *snapshotChanges {
+	f := &snapshotChanges{signals: b.state.Signals, partial: map[schema.ID]*schema.Table{}, streamed: map[schema.ID]bool{}, reordered: map[schema.ID]bool{}}
 	if f.progress = f.signals.Asked().Progress; f.progress == nil {
 		return f
 	}
 	for _, p := range f.progress.Tables {
 		if t := b.tracker.Table(p.ID); t != nil && len(p.Parts) > 0 && !p.Copied() {
-			f.halves[p.ID] = t
+			f.partial[p.ID] = t
 		}
 	}
 	return f
 }
 
-func (f *snapshotChanges) note(changes []schema.Change) {
+func (f *snapshotChanges) recordDDL(changes []schema.Change) {
 	for _, ch := range changes {
-		beganAnew(f.streamed, ch)
+		markStreamed(f.streamed, ch)
 		if ch.Kind == schema.Lost {
 			f.streamed[ch.ID] = true
 		}
-		if half := f.halves[ch.ID]; half != nil && ch.Table != nil {
-			f.anew[ch.ID] = !snapshot.SameOrder(half, ch.Table)
+		if before := f.partial[ch.ID]; before != nil && ch.Table != nil {
+			f.reordered[ch.ID] = !snapshot.SameOrder(before, ch.Table)
 		}
 	}
 }
 
-// after are the signals after a transaction, given those that it sets, if it does.
-func (f *snapshotChanges) after(set *event.Signals) *event.Signals {
+// updateSignals returns the signal state after a transaction. set is the state in the
+// transaction's commit, or nil.
+func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if set != nil {
 		f.signals = set
 	}
-	asked := *f.signals.Asked()
-	if f.last != nil {
-		asked.GTID, asked.Thread = f.last.GTID, f.last.Thread
+	request := *f.signals.Asked()
+	if f.lastTxn != nil {
+		request.GTID, request.Thread = f.lastTxn.GTID, f.lastTxn.Thread
 	}
 	if f.progress != nil {
-		asked.Progress = f.progress.Anew(f.anew).Streamed(f.streamed)
+		request.Progress = f.progress.Anew(f.reordered).Streamed(f.streamed)
 	}
-	return f.signals.WithAsked(&asked)
+	return f.signals.WithAsked(&request)
 }
 
-// blockingRows are the rows of a blocking snapshot, whose progress is kept among the
-// signals.
+// blockingRows is the source for a blocking snapshot. It stores the snapshot's progress in the
+// signal state.
 type blockingRows struct {
 	Source
-	state  event.State // where the stream stands
-	asked  event.Blocking
-	giveUp func(error) bool // whether an error ends the copy, and not the session
-	last   []event.Item     // once it has ended so
-	ended  bool
+	state       event.State // the state at which streaming paused
+	request     event.Blocking
+	shouldAbort func(error) bool // reports whether an error aborts only the snapshot
+	remaining   []event.Item     // the items still to return after an abort
+	ended       bool
 }
 
 // Next implements [Source].
 func (s *blockingRows) Next(ctx context.Context) (event.Item, error) {
-	if len(s.last) > 0 {
-		item := s.last[0]
-		s.last = s.last[1:]
+	if len(s.remaining) > 0 {
+		item := s.remaining[0]
+		s.remaining = s.remaining[1:]
 		return item, nil
 	}
 	if s.ended {
 		return nil, io.EOF
 	}
-	return s.translate(s.Source.Next(ctx))
+	return s.translateItem(s.Source.Next(ctx))
 }
 
 // Poll implements [event.Poller], so that the snapshot is treated as a backlog.
@@ -166,30 +169,30 @@ func (s *blockingRows) Poll(ctx context.Context, deadline time.Time) (event.Item
 		return nil, false, nil // Next returns the rest without waiting
 	}
 	item, more, err := event.Poll(ctx, s.Source, deadline)
-	item, err = s.translate(item, err)
+	item, err = s.translateItem(item, err)
 	return item, more && !s.ended, err
 }
 
-// translate moves the progress of a commit into the signals, and turns an error that ends
+// translateItem moves the progress of a commit into the signals, and turns an error that ends
 // the snapshot into a notification.
-func (s *blockingRows) translate(item event.Item, err error) (event.Item, error) {
-	if err != nil && !errors.Is(err, io.EOF) && s.giveUp(err) {
-		s.ended, s.last = true, []event.Item{s.commit(nil)}
+func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, error) {
+	if err != nil && !errors.Is(err, io.EOF) && s.shouldAbort(err) {
+		s.ended, s.remaining = true, []event.Item{s.newCommit(nil)}
 		return event.Notification{Aggregate: event.InitialSnapshot, Type: event.Aborted}, nil
 	}
 	if c, ok := item.(event.Commit); ok {
-		item = s.commit(c.Snapshot)
+		item = s.newCommit(c.Snapshot)
 	}
 	return item, err
 }
 
-// commit is the place after which a progress is durable; of the whole copy, or none,
-// nothing is kept.
-func (s *blockingRows) commit(p *event.Progress) event.Commit {
+// newCommit returns a commit that stores p. If p is nil or complete, the commit removes the
+// snapshot from the state.
+func (s *blockingRows) newCommit(p *event.Progress) event.Commit {
 	var next *event.Blocking
 	if p != nil && !p.Copied() {
-		asked := s.asked
-		asked.Progress, next = p, &asked
+		request := s.request
+		request.Progress, next = p, &request
 	}
 	return event.Commit{Position: s.state.Position, Snapshot: s.state.Snapshot, Signals: s.state.Signals.WithAsked(next)}
 }

@@ -39,7 +39,7 @@ func TestUpTo_Ends(t *testing.T) {
 	f := func(want int, given ...event.Item) {
 		t.Helper()
 		waits := &event.Signals{Blocking: []*event.Blocking{{}}}
-		s := (&boundedSource{end: at(100), fates: fatesOf(&startPoint{state: event.State{Signals: waits}})}).of(&items{given})
+		s := (&boundedSource{end: at(100), changes: newSnapshotChanges(&startPoint{state: event.State{Signals: waits}})}).wrap(&items{given})
 		for n := 0; ; n++ {
 			item, err := s.Next(t.Context())
 			switch c, isCommit := item.(event.Commit); {
@@ -84,11 +84,11 @@ func TestFates(t *testing.T) {
 		follow("CREATE TABLE other LIKE t")
 		id := schema.ID{Database: "d", Name: "t"}
 		waits := &event.Blocking{Progress: &event.Progress{Views: []event.View{{}}, Tables: []*event.TableProgress{{ID: id, Parts: half}}}}
-		fates := fatesOf(&startPoint{tracker: tracker, state: event.State{Signals: &event.Signals{Blocking: []*event.Blocking{waits}}}})
+		fates := newSnapshotChanges(&startPoint{tracker: tracker, state: event.State{Signals: &event.Signals{Blocking: []*event.Blocking{waits}}}})
 		for _, s := range statements {
-			fates.note(follow(s))
+			fates.recordDDL(follow(s))
 		}
-		got := fates.after(nil).Asked().Progress.Tables[0].Parts
+		got := fates.updateSignals(nil).Asked().Progress.Tables[0].Parts
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("%q: %s", statements, d)
 		}
@@ -119,7 +119,7 @@ func TestBlockingRows_Backlog(t *testing.T) {
 	commit, asked := event.Commit{Snapshot: progress}, event.Blocking{Signal: "s"}
 	source := &blockingRows{
 		Source: &pipelinetest.Backlog{Scripted: pipelinetest.Scripted{Items: []event.Item{rows, commit, rows, commit}}},
-		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, asked: asked,
+		state:  event.State{Signals: &event.Signals{Blocking: []*event.Blocking{&asked}}}, request: asked,
 	}
 	sink := &pipelinetest.Grouping{}
 	if err := runToEnd(t.Context(), testConfig(source, sink, pipelinetest.Numbered{}, 1<<20)); !errors.Is(err, io.EOF) {

@@ -323,7 +323,7 @@ func TestBlocking_GivenUp(t *testing.T) {
 			s.Blocking[0].Tables[0].Select = statement
 			return s
 		}
-		const givenUp, leftOut = "a blocking snapshot is given up", "a table is left out of a blocking snapshot"
+		const givenUp, leftOut = "blocking snapshot aborted", "skipping a table in a blocking snapshot"
 		f("syntax", with("SELECT secret FROM WHERE"), givenUp)
 		f("no such column", with("SELECT * FROM d.t WHERE secret = 1"), givenUp)
 		f("no such table", with("SELECT * FROM d.secret"), givenUp)

@@ -37,14 +37,14 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	// Only a first session writes a heartbeat at once, and the clock never reaches another one.
-	b := &startPoint{tracker: s.Tracker, state: s.State, first: !s.Streamed}
+	b := &startPoint{tracker: s.Tracker, state: s.State, initial: !s.Streamed}
 	c.at = b
 	if !s.Restart {
-		b.transcript = &transcript{answers: map[string]string{}}
+		b.definitions = &definitionRecorder{results: map[string]string{}}
 		for id, create := range s.Definitions() {
-			b.transcript.answers[schema.ShowCreateTable(id)] = create
+			b.definitions.results[schema.ShowCreateTable(id)] = create
 		}
-		if err := c.tellFirst(ctx, b); err != nil {
+		if err := c.publishInitialRecords(ctx, b); err != nil {
 			return err
 		}
 		if err := s.Sink.Commit(ctx, b.state); err != nil {
@@ -55,7 +55,7 @@ func runCombination(ctx context.Context, s *combination.Session) (err error) {
 		return err
 	}
 	if progress := b.state.Snapshot; progress != nil && !progress.Copied() {
-		result, err := pipeline.Run(ctx, c.snapshotPipeline(s.Snapshot(c.copies)))
+		result, err := pipeline.Run(ctx, c.snapshotPipeline(s.Snapshot(c.snapshotsRows)))
 		if !errors.Is(err, io.EOF) {
 			return err
 		}

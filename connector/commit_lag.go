@@ -8,40 +8,40 @@ import (
 	"cdcd/event"
 )
 
-// commitLag knows how old the oldest change is that was read and is not committed. Of
-// each boundary that is not committed it keeps when the first change before it happened.
-// It outlives sessions: what one could not commit waits until another has.
+// commitLag tracks the age of the oldest change that has been read but not committed. For each
+// uncommitted transaction boundary it stores the time of the first change before it. It
+// outlives sessions, because changes stay pending until some session commits them.
 type commitLag struct {
-	open atomic.Bool // the first change after the last boundary is known
+	open atomic.Bool // a change has been recorded since the last boundary
 
-	mu       sync.Mutex // guards what follows
-	boundary uint64     // the last one
-	began    uint64     // the last one before this session
-	waiting  []waiting  // in the order of the binlog; those before head are committed
-	head     int
+	mu           sync.Mutex       // guards the fields below
+	boundary     uint64           // the number of the last boundary
+	sessionStart uint64           // the number of the last boundary before this session
+	entries      []pendingChanges // in binlog order; entries before head are committed
+	head         int
 }
 
-// waiting are changes that are not committed.
-type waiting struct {
-	boundary uint64 // the one after them
-	micros   int64  // when the first of them happened
+// pendingChanges is a group of uncommitted changes.
+type pendingChanges struct {
+	boundary uint64 // the boundary that follows the changes
+	micros   int64  // the time of the first change
 }
 
-// lagStep is how much later than the first of them changes may have happened that are
-// kept as one: a long outage takes little memory.
+// lagStep is the time span within which changes are merged into one entry, so that a long
+// outage uses little memory.
 const lagStep = 100 * time.Millisecond
 
-// begin notes that another session has the last committed state.
-func (l *commitLag) begin() {
+// beginSession records that a new session starts from the last committed state.
+func (l *commitLag) beginSession() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boundary++
-	l.began = l.boundary
+	l.sessionStart = l.boundary
 	l.open.Store(false)
 }
 
-// read notes a change. Only the first one after a boundary counts.
-func (l *commitLag) read(micros int64) {
+// recordChange records the time of a change if it is the first after a boundary.
+func (l *commitLag) recordChange(micros int64) {
 	if l.open.Load() {
 		return
 	}
@@ -49,18 +49,18 @@ func (l *commitLag) read(micros int64) {
 	defer l.mu.Unlock()
 	l.open.Store(true)
 	next := l.boundary + 1
-	if l.head < len(l.waiting) {
-		last := &l.waiting[len(l.waiting)-1]
+	if l.head < len(l.entries) {
+		last := &l.entries[len(l.entries)-1]
 		if later := micros - last.micros; later >= 0 && later < lagStep.Microseconds() {
 			last.boundary = next
 			return
 		}
 	}
-	l.waiting = append(l.waiting, waiting{next, micros})
+	l.entries = append(l.entries, pendingChanges{next, micros})
 }
 
-// pass numbers a boundary, for the state there.
-func (l *commitLag) pass() uint64 {
+// nextBoundary records a transaction boundary and returns its number for the state.
+func (l *commitLag) nextBoundary() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boundary++
@@ -68,48 +68,48 @@ func (l *commitLag) pass() uint64 {
 	return l.boundary
 }
 
-// commit notes that everything before a state is committed. What an earlier session
-// has read was read again, or had been committed after all.
-func (l *commitLag) commit(s event.State) {
+// recordCommit marks all changes before s as committed. That includes the changes read by
+// earlier sessions, which were either read again or already committed.
+func (l *commitLag) recordCommit(s event.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for l.head < len(l.waiting) && l.waiting[l.head].boundary <= s.Boundary {
+	for l.head < len(l.entries) && l.entries[l.head].boundary <= s.Boundary {
 		l.head++
 	}
-	if 2*l.head >= len(l.waiting) {
-		l.waiting, l.head = append(l.waiting[:0], l.waiting[l.head:]...), 0
+	if 2*l.head >= len(l.entries) {
+		l.entries, l.head = append(l.entries[:0], l.entries[l.head:]...), 0
 	}
 }
 
-// idle notes that the server has nothing more. Where a session has read nothing by then,
-// what earlier ones have read was committed after all.
-func (l *commitLag) idle() {
+// recordIdle records that the server has no more events. If the session has read nothing by
+// then, the changes read by earlier sessions were already committed.
+func (l *commitLag) recordIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.boundary == l.began && !l.open.Load() {
-		l.waiting, l.head = nil, 0
+	if l.boundary == l.sessionStart && !l.open.Load() {
+		l.entries, l.head = nil, 0
 	}
 }
 
-// end forgets everything: the connector does not run here any more.
-func (l *commitLag) end() {
+// reset discards all entries when the connector stops running on this node.
+func (l *commitLag) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.waiting, l.head = nil, 0
+	l.entries, l.head = nil, 0
 }
 
-// pending reports whether changes were read that are not committed.
-func (l *commitLag) pending() bool {
+// hasPending reports whether any change has been read but not committed.
+func (l *commitLag) hasPending() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.head < len(l.waiting)
+	return l.head < len(l.entries)
 }
 
 func (l *commitLag) seconds() float64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.head == len(l.waiting) {
+	if l.head == len(l.entries) {
 		return 0
 	}
-	return max(0, time.Since(time.UnixMicro(l.waiting[l.head].micros)).Seconds())
+	return max(0, time.Since(time.UnixMicro(l.entries[l.head].micros)).Seconds())
 }

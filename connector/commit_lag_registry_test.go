@@ -21,7 +21,7 @@ func TestCommitLag_RegistryUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		items, sink := changed(2*time.Second), &stuck{metrics: NewMetrics("c", nil)}
 		session := func(e pipeline.Encoder) error {
-			sink.metrics.commits.begin()
+			sink.metrics.commits.beginSession()
 			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, e, 1<<20)
 			p.Metrics = pipelineMetrics{sink.metrics}
 			return runToEnd(t.Context(), p)

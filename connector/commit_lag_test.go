@@ -25,7 +25,7 @@ type stuck struct {
 // catchUp commits the first n states that wait.
 func (r *stuck) catchUp(n int) {
 	for _, s := range r.Commits[:n] {
-		r.metrics.stored(s)
+		r.metrics.recordCommit(s)
 	}
 	r.Commits = r.Commits[n:]
 }
@@ -44,7 +44,7 @@ func TestCommitLag_KafkaRefuses(t *testing.T) {
 		sink := &stuck{metrics: NewMetrics("c", nil)}
 		session := func(items ...event.Item) {
 			t.Helper()
-			sink.metrics.commits.begin()
+			sink.metrics.commits.beginSession()
 			p := testConfig(&pipelinetest.Scripted{Items: items}, sink, pipelinetest.Numbered{}, 1) // each transaction is handed on alone
 			p.Metrics, sink.Commits = pipelineMetrics{sink.metrics}, nil
 			if err := runToEnd(context.WithoutCancel(t.Context()), p); !errors.Is(err, io.EOF) {
@@ -94,21 +94,21 @@ func TestCommitLag_Memory(t *testing.T) {
 	var s event.State
 	micros := time.Now().UnixMicro()
 	for i := range int64(10_000) {
-		l.read(micros + i*1000)
-		s.Boundary = l.pass()
+		l.recordChange(micros + i*1000)
+		s.Boundary = l.nextBoundary()
 	}
-	if n := len(l.waiting); n != 100 {
+	if n := len(l.entries); n != 100 {
 		t.Errorf("10 s of changes take %d places, want 100", n)
 	}
-	if l.commit(s); len(l.waiting) != 0 {
-		t.Errorf("%d places are left", len(l.waiting))
+	if l.recordCommit(s); len(l.entries) != 0 {
+		t.Errorf("%d places are left", len(l.entries))
 	}
 	allocs := testing.AllocsPerRun(1000, func() {
 		micros += time.Second.Microseconds()
-		l.read(micros)
-		l.read(micros)
-		s.Boundary = l.pass()
-		l.commit(s)
+		l.recordChange(micros)
+		l.recordChange(micros)
+		s.Boundary = l.nextBoundary()
+		l.recordCommit(s)
 	})
 	if allocs != 0 {
 		t.Errorf("%v allocations a transaction", allocs)

@@ -21,28 +21,28 @@ import (
 	"cdcd/sink/transform"
 )
 
-// compatChecker tells what a statement does to the records of a captured table before the next
-// row does it: that a schema registry refuses their schema, or that keys have other bytes.
-// It asks no registry, but holds the statement to what one does by default.
+// compatChecker warns, before a captured table's next row, if DDL changes its serialized keys
+// or produces a schema that a registry would reject. It applies the default compatibility rules
+// and does not contact a registry.
 type compatChecker struct {
 	log         *zap.Logger
 	capture     func(schema.ID) bool
 	transforms  transform.Chain
-	transformed *format.JSON                // with the transforms, which decide what may reach a key
-	tables      map[schema.ID]*schema.Table // as they were last, also those that are gone
-	json        *format.JSON                // has key and value say what there is to write
-	key, value  side
+	transformed *format.JSON                // the encoder with transforms, which can add columns to a key
+	tables      map[schema.ID]*schema.Table // the last known definitions, including dropped tables
+	json        *format.JSON                // the encoder without transforms; it compiles into the probes below
+	key, value  converterProbe
 }
 
-// side is keys or values.
-type side struct {
+// converterProbe inspects the output of the key converter or the value converter.
+type converterProbe struct {
 	probePrinter
-	ids      firstIDs
-	write    shape.Printer // as the connector does, with those ids
+	ids      fakeSchemaIDs
+	write    shape.Printer // the connector's printer, using the fake schema IDs
 	registry *registry.Config
 }
 
-// newCompatChecker has the tables as they are where the stream begins.
+// newCompatChecker returns a checker for tables, the definitions at the start of the stream.
 func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.Table, log *zap.Logger) (*compatChecker, error) {
 	f := &compatChecker{log: log, capture: cfg.Filter.Table, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
 	for _, t := range tables {
@@ -50,7 +50,7 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 			f.tables[t.ID] = t
 		}
 	}
-	if err := errors.Join(f.key.from(ctx, cfg.Format.KeyPrinter), f.value.from(ctx, cfg.Format.ValuePrinter)); err != nil {
+	if err := errors.Join(f.key.init(ctx, cfg.Format.KeyPrinter), f.value.init(ctx, cfg.Format.ValuePrinter)); err != nil {
 		return nil, err
 	}
 	plain := cfg.Format
@@ -64,7 +64,7 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 	return f, err
 }
 
-func (s *side) from(ctx context.Context, p shape.Printer) (err error) {
+func (s *converterProbe) init(ctx context.Context, p shape.Printer) (err error) {
 	s.ids.known = map[string]int64{}
 	s.write, err = config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
 		s.registry = &c
@@ -73,14 +73,14 @@ func (s *side) from(ctx context.Context, p shape.Printer) (err error) {
 	return err
 }
 
-// firstIDs gives schemas ids as a registry does that has none yet.
-type firstIDs struct {
-	known map[string]int64 // by text
+// fakeSchemaIDs assigns schema IDs as an empty registry would.
+type fakeSchemaIDs struct {
+	known map[string]int64 // maps a schema's text to its ID
 	last  registry.Schema
 }
 
-// ID implements [identifier].
-func (n *firstIDs) ID(_ context.Context, s registry.Schema) (int64, error) {
+// ID implements [config.SchemaIDs].
+func (n *fakeSchemaIDs) ID(_ context.Context, s registry.Schema) (int64, error) {
 	n.last = s
 	if n.known[s.Text] == 0 {
 		n.known[s.Text] = int64(len(n.known) + 1)
@@ -88,7 +88,7 @@ func (n *firstIDs) ID(_ context.Context, s registry.Schema) (int64, error) {
 	return n.known[s.Text], nil
 }
 
-// probePrinter is a printer that writes nothing, and keeps what it was to write.
+// probePrinter is a printer that writes nothing and records the arguments of Compile.
 type probePrinter struct {
 	json.Converter
 
@@ -102,9 +102,9 @@ func (n *probePrinter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Pro
 	return make([]*shape.Program, len(nodes)), nil
 }
 
-// check warns of what a statement has done to captured tables. A table that comes in the
-// place of another one, as those of online schema changes do, has its topic.
-func (f *compatChecker) check(changes []schema.Change) {
+// checkChanges warns about the effects of a DDL statement on captured tables. A table that
+// replaces another, as in an online schema change, uses the same topic and is compared with it.
+func (f *compatChecker) checkChanges(changes []schema.Change) {
 	for _, ch := range changes {
 		switch ch.Kind {
 		case schema.Created, schema.Altered, schema.Renamed:
@@ -116,24 +116,24 @@ func (f *compatChecker) check(changes []schema.Change) {
 		}
 		before := f.tables[ch.ID]
 		if f.tables[ch.ID] = ch.Table; before != nil {
-			f.compare(before, ch.Table)
+			f.compareTables(before, ch.Table)
 		}
 		f.warnKeys(before, ch.Table)
 	}
 }
 
-// records are what a table's changes are written as.
-type records struct {
+// recordLayout describes the records of a table.
+type recordLayout struct {
 	topic        string
-	key          *shape.Schema   // nil for none
+	key          *shape.Schema   // nil if the records have no key
 	keyColumns   []int           // the table's columns that the key contains unchanged
-	sample       []byte          // a key, the same for tables that have the same keys
-	keys, values registry.Schema // as they are registered, if they are
+	sample       []byte          // a sample key, equal for tables whose keys serialize identically
+	keys, values registry.Schema // the registry schemas; zero without a registry
 }
 
-// see returns the records of a table, and false where the rows decide, or none can be
-// written: they say it.
-func (f *compatChecker) see(t *schema.Table) (out records, ok bool) {
+// describeRecords returns the record layout of a table. It returns false if the layout depends
+// on row values or the table cannot be encoded; encoding a row reports that error.
+func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
 	f.key.nodes, f.value.nodes = nil, nil
 	if _, err := f.json.Plan(t); err != nil || len(f.value.nodes) == 0 {
 		return out, false
@@ -149,32 +149,32 @@ func (f *compatChecker) see(t *schema.Table) (out records, ok bool) {
 	out.topic = r.Topic
 	if r.Key != nil {
 		out.key, out.keyColumns = r.Key.Schema, columnsOf(r.Key)
-		if out.sample, out.keys, err = f.key.sample(r.Topic, out.key); err != nil {
+		if out.sample, out.keys, err = f.key.encodeSample(r.Topic, out.key); err != nil {
 			return out, false
 		}
 	}
 	if r.Value != nil && f.value.registry != nil {
-		if _, out.values, err = f.value.sample(r.Topic, r.Value.Schema); err != nil {
+		if _, out.values, err = f.value.encodeSample(r.Topic, r.Value.Schema); err != nil {
 			return out, false
 		}
 	}
 	return out, true
 }
 
-// sample writes a value, and returns the schema that it has in the registry, if any.
-func (s *side) sample(topic string, of *shape.Schema) ([]byte, registry.Schema, error) {
+// encodeSample serializes a sample value and returns it with its registry schema, if any.
+func (s *converterProbe) encodeSample(topic string, of *shape.Schema) ([]byte, registry.Schema, error) {
 	s.ids.last = registry.Schema{}
 	write, err := s.write.Writer(topic, of)
 	if err != nil {
 		return nil, registry.Schema{}, err
 	}
-	v := sampleOf(of)
+	v := sampleValue(of)
 	return write(nil, &v), s.ids.last, nil
 }
 
-// sampleOf is a value that two schemas have in common where they write the same row alike.
-// What a number stands for, such as microseconds, is part of it.
-func sampleOf(s *shape.Schema) shape.Value {
+// sampleValue returns a value that is equal for two schemas if they serialize a row
+// identically. Numbers depend on the logical type, such as microseconds.
+func sampleValue(s *shape.Schema) shape.Value {
 	n := int64(1)
 	if s.Name != "" {
 		meaning := fnv.New32a()
@@ -185,18 +185,18 @@ func sampleOf(s *shape.Schema) shape.Value {
 	case shape.Struct:
 		v := shape.Value{Kind: shape.Struct}
 		for _, f := range s.Fields {
-			v.Items = append(v.Items, sampleOf(f.Schema))
+			v.Items = append(v.Items, sampleValue(f.Schema))
 		}
 		return v
 	case shape.Array:
-		return shape.List(sampleOf(s.Items))
+		return shape.List(sampleValue(s.Items))
 	case shape.Map:
-		return shape.Value{Kind: shape.Map, Items: []shape.Value{sampleOf(s.Keys), sampleOf(s.Items)}}
+		return shape.Value{Kind: shape.Map, Items: []shape.Value{sampleValue(s.Keys), sampleValue(s.Items)}}
 	case shape.Float32, shape.Float64:
 		return shape.Real(s.Kind, float64(n))
 	case shape.Boolean:
 		return shape.Flag(true)
-	case shape.String: // which is the same text, whatever it means
+	case shape.String: // a string serializes the same for every logical type
 		return shape.Text("1")
 	case shape.Bytes:
 		return shape.Raw([]byte{byte(n)})
@@ -205,58 +205,61 @@ func sampleOf(s *shape.Schema) shape.Value {
 	return shape.Integer(s.Kind, n)
 }
 
-func (f *compatChecker) compare(before, now *schema.Table) {
-	old, okOld := f.see(before)
-	next, okNext := f.see(now)
+func (f *compatChecker) compareTables(before, now *schema.Table) {
+	old, okOld := f.describeRecords(before)
+	next, okNext := f.describeRecords(now)
 	if !okOld || !okNext {
 		return
 	}
-	f.refused(now, f.key.registry, old.keys, next.keys)
-	f.refused(now, f.value.registry, old.values, next.values)
+	f.warnIncompatible(now, f.key.registry, old.keys, next.keys)
+	f.warnIncompatible(now, f.value.registry, old.values, next.values)
 	if bytes.Equal(old.sample, next.sample) {
 		return
 	}
-	f.log.Warn("a statement changed the keys that the records of a table have: rows may go to other partitions from now on, and a compacted topic keeps their former keys",
-		zap.Stringer("table", now.ID), zap.Strings("columns", differing(old.key, next.key)), zap.String("fix", keysRemedy(old.key, next.key, now)))
+	f.log.Warn("DDL changed the record keys of a table; rows may move to other partitions, and a compacted topic retains the old keys",
+		zap.Stringer("table", now.ID), zap.Strings("columns", differingFields(old.key, next.key)), zap.String("fix", keyChangeFix(old.key, next.key, now)))
 }
 
-// keysRemedy is what keeps the keys as they were, or the order of a row's changes.
-func keysRemedy(old, next *shape.Schema, t *schema.Table) string {
+// keyChangeFix returns advice on how to keep the old keys or, failing that, the order of a
+// row's changes.
+func keyChangeFix(old, next *shape.Schema, t *schema.Table) string {
 	former := fieldNames(old)
-	gone := slices.ContainsFunc(former, func(name string) bool {
+	dropped := slices.ContainsFunc(former, func(name string) bool {
 		return !slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return c.Name == name })
 	})
-	if len(former) == 0 || gone || slices.Equal(former, fieldNames(next)) {
-		return "where the order of a row's changes counts, have consumers read what is there before the next ones"
+	if len(former) == 0 || dropped || slices.Equal(former, fieldNames(next)) {
+		return "if the order of a row's changes matters, let consumers finish the existing records before they read new ones"
 	}
-	return fmt.Sprintf("to keep the former keys, add %s:%s to message.key.columns, if these columns still tell the rows apart", t.ID, strings.Join(former, ","))
+	return fmt.Sprintf("to keep the old keys, add %s:%s to message.key.columns, if these columns are still unique", t.ID, strings.Join(former, ","))
 }
 
-// refused tells what a registry with its default compatibility does not take.
-func (f *compatChecker) refused(t *schema.Table, c *registry.Config, old, next registry.Schema) {
+// warnIncompatible logs the schema changes that a registry rejects at its default compatibility
+// level.
+func (f *compatChecker) warnIncompatible(t *schema.Table, c *registry.Config, old, next registry.Schema) {
 	if c == nil || c.Find != registry.Register || old.Subject != next.Subject {
 		return
 	}
 	for _, b := range registry.Breaks(old.Text, next.Text) {
-		f.log.Warn("a statement changed a table as schema registries do not allow it by default, with the compatibility BACKWARD: the table's next row would stop the connector",
+		f.log.Warn("DDL changed a table in a way that violates BACKWARD compatibility, the schema registry default; the table's next row would stop the connector",
 			zap.Stringer("table", t.ID), zap.String("column", b.Column()), zap.String("rule", b.String()), zap.String("subject", next.Subject),
-			zap.String("fix", "set the subject's compatibility to NONE before that, and back after the row"))
+			zap.String("fix", "set the subject's compatibility to NONE before the next row, and restore it afterwards"))
 	}
 }
 
-// differing are the fields that one of two keys has, or has otherwise.
-func differing(a, b *shape.Schema) (names []string) {
+// differingFields returns the names of the fields that are in only one of two key schemas or
+// differ between them.
+func differingFields(a, b *shape.Schema) (names []string) {
 	for i, s := range []*shape.Schema{a, b} {
 		other := []*shape.Schema{b, a}[i]
 		if s == nil {
 			continue
 		}
 		for _, f := range s.Fields {
-			var there *shape.Schema
+			var counterpart *shape.Schema
 			if other != nil {
-				there = other.Field(f.Name)
+				counterpart = other.Field(f.Name)
 			}
-			if there == nil || i == 0 && !reflect.DeepEqual(there, f.Schema) {
+			if counterpart == nil || i == 0 && !reflect.DeepEqual(counterpart, f.Schema) {
 				names = append(names, f.Name)
 			}
 		}

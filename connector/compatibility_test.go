@@ -34,7 +34,7 @@ func foretold(t *testing.T, props []string, statements ...string) (texts []strin
 			t.Fatal(err)
 		}
 		logs.TakeAll()
-		f.check(changes)
+		f.checkChanges(changes)
 	}
 	for _, entry := range logs.TakeAll() {
 		fields := entry.ContextMap()
@@ -70,11 +70,11 @@ func TestCompatibility(t *testing.T) {
 	f(avro, "ALTER TABLE t DROP a, MODIFY b DOUBLE NOT NULL")
 	f(avro, "ALTER TABLE t ADD c INT NOT NULL", "s.t c<nil> it is new, NOT NULL, and has no default (READER_FIELD_MISSING_DEFAULT_VALUE) set the subject's compatibility")
 	f(avro, "ALTER TABLE t MODIFY b INT NOT NULL, MODIFY a INT NOT NULL", "s.t a<nil> NULL cannot be read as int", "s.t b<nil> long cannot be read as int")
-	f(avro, "ALTER TABLE t MODIFY id BIGINT", "s.t <nil>[id] <nil> where the order of a row's changes counts")
-	f(avro, "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id, b)", "s.t b<nil> it is new", "s.t <nil>[b] <nil> to keep the former keys, add s.t:id to message.key.columns")
+	f(avro, "ALTER TABLE t MODIFY id BIGINT", "s.t <nil>[id] <nil> if the order of a row's changes matters")
+	f(avro, "ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id, b)", "s.t b<nil> it is new", "s.t <nil>[b] <nil> to keep the old keys, add s.t:id to message.key.columns")
 	f(plain, "ALTER TABLE t MODIFY id BIGINT, ADD c INT NOT NULL")
 	f(plain, "ALTER TABLE t MODIFY id VARCHAR(20)", "s.t <nil>[id]")
-	f(plain, "ALTER TABLE t RENAME COLUMN id TO n", "s.t <nil>[id n] <nil> where the order")
+	f(plain, "ALTER TABLE t RENAME COLUMN id TO n", "s.t <nil>[id n] <nil> if the order")
 	f(plain, "ALTER TABLE t DROP PRIMARY KEY", "s.t <nil>[id]")
 	f(described, "ALTER TABLE t MODIFY id BIGINT", "s.t <nil>[id]")
 	f(described, "ALTER TABLE t MODIFY a VARCHAR(3)")

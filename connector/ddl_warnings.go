@@ -63,7 +63,7 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 	for _, ch := range changes {
 		for _, id := range []schema.ID{ch.ID, ch.Previous} {
 			if ch.Kind != schema.Truncated && publishesRows(w.c.cfg.Filter, id) {
-				w.c.cascades.queue(id)
+				w.c.cascades.queueCheck(id)
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
 	return vacated
 }
 
-// warnUnloggedChanges counts the changes of captured tables, and logs at most mostNamed.
+// warnUnloggedChanges counts the changes of captured tables, and logs at most maxLoggedNames.
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
 	cfg, log := &w.c.cfg, w.c.deps.Logger
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
@@ -89,13 +89,13 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 	})
 	for i, ch := range changes {
 		w.c.deps.Metrics.unloggedChanges.WithLabelValues(strings.ToLower(strings.ReplaceAll(ch.Operation, " ", "_"))).Inc()
-		if i < mostNamed {
+		if i < maxLoggedNames {
 			consequence, fix := explainUnlogged(ch)
 			log.Warn("a statement changed rows without row events", zap.Stringer("table", ch.Table), zap.String("operation", ch.Operation),
 				zap.String("position", position), zap.String("consequence", consequence), zap.String("fix", fix))
 		}
 	}
-	if more := len(changes) - mostNamed; more > 0 {
+	if more := len(changes) - maxLoggedNames; more > 0 {
 		log.Warn("the statement changed more tables without row events", zap.Int("count", more),
 			zap.String("operation", changes[0].Operation), zap.String("position", position))
 	}
@@ -122,7 +122,7 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.c.cfg
 	for _, ch := range changes {
-		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.copies(ch.ID) || cfg.Name == "" {
+		if ch.Kind != schema.Renamed || cfg.Filter.Table(ch.Previous) || !w.c.snapshotsRows(ch.ID) || cfg.Name == "" {
 			continue
 		}
 		if slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Previous == ch.ID || o.Kind == schema.Dropped && o.ID == ch.ID }) {

@@ -212,10 +212,10 @@ func TestCascadeWarnings_Replica(t *testing.T) {
 
 func TestCascadeFindings_Bounded(t *testing.T) {
 	found := cascadingKeys{}
-	for i := range mostNamed + 7 {
+	for i := range maxLoggedNames + 7 {
 		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []string{"k"}
 	}
-	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != mostNamed+1 || !strings.Contains(got[mostNamed].Text, "7 more") {
+	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != maxLoggedNames+1 || !strings.Contains(got[maxLoggedNames].Text, "more cascading foreign keys in captured tables: 7") {
 		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])
 	}
 }

@@ -313,48 +313,47 @@ func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster 
 	return ExamineWith(ctx, cfg, cfg.KafkaTarget(base, cluster, nil))
 }
 
-// Watched is a Sink that may fail while nothing is given to it.
+// Watched is a Sink that can fail while it is idle.
 //
 // Deprecated: implement [target.Sink].
 type Watched interface {
-	// Wait returns why the sink failed, or nil when ctx ends first.
+	// Wait returns the sink's error when it fails, or nil if ctx ends first.
 	Wait(ctx context.Context) error
 }
 
-// Grouper is a Sink that commits less often while it knows that more is coming.
+// Grouper is a Sink that combines commits while there is a backlog.
 //
 // Deprecated: implement [target.Transactional].
 type Grouper interface {
-	// CommitWithNext is Commit for a boundary that another one is about to follow.
+	// CommitWithNext is like Commit, but indicates that another commit follows shortly.
 	CommitWithNext(ctx context.Context, s event.State) error
 }
 
-// Historian is a Sink that keeps table versions beside the records, from which
-// a store that was lost can be made again.
+// Historian is a Sink that stores table versions with the records, so that a lost store can be
+// rebuilt.
 //
 // Deprecated: implement [target.Transactional].
 type Historian interface {
-	// PutTables adds versions to what the next Commit makes durable.
+	// PutTables adds table versions to the next Commit.
 	PutTables(tables []target.TableRecord)
-	// Tables returns what is kept, in the order in which it became durable.
+	// Tables returns the stored table versions in commit order.
 	Tables(ctx context.Context) ([]target.TableRecord, error)
 }
 
-// Splitter is a Sink that can divide a transaction which takes too long for it.
+// Splitter is a Sink that can split a source transaction that would exceed its timeout.
 //
 // Deprecated: implement [target.Transactional].
 type Splitter interface {
-	// Offer tells that s could be gone on from, in the middle of a transaction
-	// and after everything appended so far, and reports whether that place is
-	// made durable.
+	// Offer proposes s as a resume point inside a transaction, after all records appended so
+	// far. It reports whether the sink commits s.
 	Offer(s event.State) bool
 }
 
-// Atomic is a Sink that takes back what was not committed when it is closed.
+// Atomic is a Sink that discards uncommitted records when it is closed.
 //
 // Deprecated: implement [target.Transactional].
 type Atomic interface {
-	// Abort ends the sink; nothing after the last committed state happened.
+	// Abort closes the sink and discards everything after the last committed state.
 	Abort(ctx context.Context) error
 }
 

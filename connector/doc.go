@@ -1,42 +1,41 @@
-// Package connector runs one connector end to end: it reads items from a
-// source, encodes them in parallel, hands them to a sink in order, and moves
-// the position only after the sink has everything before it.
+// Package connector runs one connector end to end. It reads items from a source, encodes them
+// in parallel, writes them to a sink in order, and advances the position only after the sink
+// has stored all earlier records.
 //
 // The run loop (run.go) starts one session after another. A session (session.go) inspects the
-// server, opens the sink, takes the connector over (takeover.go), restores the tables (begin.go),
-// and runs package pipeline on the binlog (stream.go) until something fails. After a transient
-// error the next session resumes from the last committed state. Any other error stops the
-// connector (classify.go, status.go).
+// server, opens the sink, takes the connector over (takeover.go), restores the tables
+// (start.go), and runs package pipeline on the binlog (stream.go) until something fails. After
+// a transient error the next session resumes from the last committed state. Any other error
+// stops the connector (classify.go, status.go).
 //
-// Where records and state are one Kafka transaction a crash leaves the state before
-// or after it, and nothing else. Where they are not:
+// With Kafka transactions, records and state are committed atomically. Without them, the result
+// of a crash depends on when it occurs:
 //
-//	before the records are acknowledged   the state is the previous one; they are read and sent again
+//	before the records are acknowledged   they are read and sent again from the previous state
 //	acknowledged, state not yet stored    the same: duplicates, no loss
 //	state stored                          nothing is repeated
 //
-// Package source has the SQL connection to the server, and package config the settings.
-// interfaces.go declares the source and the store, and package target the sink. A [Manager] runs
-// the connectors of a node.
+// Package source provides the SQL connection to the server, and package config the settings.
+// interfaces.go declares the source and the store, and package target the sink. A [Manager]
+// runs the connectors of a node.
 //
 // # Snapshots
 //
-// The rows that are there already are copied by the same pipeline, from a source of
-// package snapshot in place of the stream, or beside it. docs/guides/snapshots.md says what
-// is promised.
+// Existing rows pass through the same pipeline. Package snapshot reads them, either instead of
+// the stream or concurrently with it. docs/guides/snapshots.md describes the guarantees.
 //
-//	a view          view.go, lock.go      sessions that see one moment, and what is certain of it
-//	                scan.go               what the binlog has between two places
-//	initial         copy.go               before the stream
-//	                copy_unseen.go        tables that the server does not list
-//	                handover.go           the stream after it, less what the views hold
-//	blocking        blocking.go           while the stream stands
-//	                blocking_source.go    a stream that ends at a place, and the rows there
-//	signals         stream.go             they and incremental snapshots are in package incremental
-//	                set_position.go       the signal that moves the connector
-//	notifications   notifications.go      and their channels
+//	views          view.go, lock.go     consistent read views and their binlog positions
+//	               scan.go              reading the binlog between two positions
+//	initial        snapshot.go          the snapshot before streaming
+//	               snapshot_hidden.go   tables that the account cannot see
+//	               handover.go          skipping changes that the snapshot already contains
+//	blocking       blocking.go          snapshots that pause streaming
+//	               blocking_source.go   the bounded stream and the row source
+//	signals        stream.go            the connection to package incremental
+//	               set_position.go      the signal that sets the position
+//	notifications  notifications.go     notifications and their channels
 //
-// What signals have asked for, and how far each copy is, is part of the state.
+// Pending signal requests and snapshot progress are part of the state.
 //
 // The package never imports cluster: the store it needs is declared here.
 package connector

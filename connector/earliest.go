@@ -10,13 +10,11 @@ import (
 	"cdcd/schema"
 )
 
-// earliest begins with the oldest binlog file that the server has, or goes on
-// after a break. What the
-// tables looked like there is not known: a definition is read from the server
-// when rows of its table are met first, and accepted when it fits their table
-// map. That is good enough to look at, and for nothing else: only a connector
-// without a durable store begins so.
-func (s *session) earliest(ctx context.Context, state event.State) (*startPoint, error) {
+// earliestStartPoint starts at the server's oldest binlog file, or resumes from state after an
+// interruption. The table definitions at that position are unknown, so each is read from the
+// server at the table's first row event and accepted if it matches the table map. That is
+// reliable enough only for inspection, so only connectors without a durable store use it.
+func (s *session) earliestStartPoint(ctx context.Context, state event.State) (*startPoint, error) {
 	rows, err := s.srv.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil {
 		return nil, fmt.Errorf("list the server's binlog files: %w", err)
@@ -35,19 +33,19 @@ func (s *session) earliest(ctx context.Context, state event.State) (*startPoint,
 	}, nil
 }
 
-// lazyTables reads definitions when they are first asked for. It tells the reader no more
-// than that: what a change in statement format reached long ago nobody can say, and it
-// must not keep anybody from looking at the rest.
+// lazyTables loads table definitions on first use. It deliberately exposes only
+// [binlog.Tables]: the tables affected by an old statement-format change cannot be determined,
+// and such a change must not prevent inspecting the rest of the binlog.
 type lazyTables struct {
 	binlog.Tables
 	tracker *schema.Tracker
-	ctx     context.Context //nolint:containedctx // of the session; Resolve has none
+	ctx     context.Context //nolint:containedctx // the session's context; Resolve takes none
 	srv     schema.Querier
 }
 
 var _ binlog.Tables = (*lazyTables)(nil)
 
-// Resolve reads the definition of a table that is not known.
+// Resolve implements [binlog.Tables]. It first loads the definition if the table is unknown.
 func (l *lazyTables) Resolve(m *schema.TableMap) (*schema.Table, error) {
 	if l.Table(m.ID) == nil {
 		if err := schema.LoadTable(l.ctx, l.srv, l.tracker, m.ID); err != nil {

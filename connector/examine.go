@@ -14,7 +14,7 @@ import (
 	"cdcd/source"
 )
 
-// Examined is what came of looking at a part of a connector's surroundings.
+// Examined is the result of checking one system that a connector depends on.
 type Examined struct {
 	Part string // server, kafka or schema registry
 	target.Report
@@ -25,41 +25,41 @@ type Examined struct {
 func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Examined {
 	server, tables := examineServer(ctx, cfg)
 	all := []Examined{{"server", server}}
-	needs, err := needsOf(ctx, cfg, tables)
+	needs, err := targetNeeds(ctx, cfg, tables)
 	if err != nil {
-		return append(all, Examined{out.Name(), broken(err)})
+		return append(all, Examined{out.Name(), fatalReport(err)})
 	}
 	all = append(all, Examined{out.Name(), out.Examine(ctx, needs)})
 	return append(all, examineRegistries(ctx, cfg)...)
 }
 
-func broken(err error) target.Report {
+func fatalReport(err error) target.Report {
 	return target.Report{Found: []event.Finding{{Fatal: true, Text: err.Error()}}}
 }
 
-// examineServer also returns the captured tables, as far as the account may see them.
+// examineServer checks the server and returns the captured tables that the account can see.
 func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tables []*schema.Table) {
 	srv, err := source.Dial(ctx, cfg.Source())
 	if err != nil {
-		return broken(err), nil
+		return fatalReport(err), nil
 	}
 	defer func() { _ = srv.Close() }()
 	info, err := srv.Inspect(ctx)
-	for _, ask := range []func(context.Context, source.Querier, *source.ServerInfo) error{source.InspectRDS, source.InspectReplication, source.InspectReplicas} {
+	for _, inspect := range []func(context.Context, source.Querier, *source.ServerInfo) error{source.InspectRDS, source.InspectReplication, source.InspectReplicas} {
 		if err == nil {
-			err = ask(ctx, srv, &info)
+			err = inspect(ctx, srv, &info)
 		}
 	}
 	if err != nil {
-		return broken(err), nil
+		return fatalReport(err), nil
 	}
 	passed, found := source.Review(info, cfg.Source())
 	r.Found = append(r.Found, found...)
-	r.Facts = append([]string{fmt.Sprintf("%s %s answers at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
+	r.Facts = append([]string{fmt.Sprintf("%s %s is reachable at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))
-	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) { // a copy that is complete needs none
+	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) { // only a warning, because the snapshot may already be complete
 		r.Found = append(r.Found, event.Finding{
-			Text: fmt.Sprintf("%s lacks %s, to keep writers out for the moment in which a snapshot begins", info.Account, source.PrivilegeReload),
+			Text: fmt.Sprintf("%s lacks the %s privilege, which is needed to block writes briefly at the start of a snapshot", info.Account, source.PrivilegeReload),
 			Fix:  fmt.Sprintf("GRANT %s ON *.* TO %s;", source.PrivilegeReload, info.Account),
 		})
 	}
@@ -72,15 +72,15 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 		return r, nil
 	}
 	tables = tracker.Tables()
-	r.Facts = append(r.Facts, fmt.Sprintf("%d tables are captured", len(tables)))
+	r.Facts = append(r.Facts, fmt.Sprintf("captured tables: %d", len(tables)))
 	if cfg.Snapshot.Streams() {
-		for _, g := range gaps(info, cfg.Filter, tables) {
+		for _, g := range findLoggingGaps(info, cfg.Filter, tables) {
 			r.Found = append(r.Found, g.Finding)
 		}
 		examineReplication(ctx, srv, info, &cfg, &r)
 	}
 	r.Found = append(r.Found, examineKeys(ctx, cfg, tables)...)
-	r.Found = append(r.Found, idle(ctx, srv, info, cfg.Filter, tables)...)
+	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
 	r.Found = append(r.Found, examineCascades(ctx, srv, cfg, info, tables)...)
 	return r, tables
 }
@@ -98,9 +98,9 @@ func examineReplication(ctx context.Context, srv *source.Server, info source.Ser
 	}
 }
 
-// idle tells which tables the lists name in vain: those that are not there, and those that
-// the account may not read.
-func idle(ctx context.Context, s source.Querier, info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []event.Finding) {
+// findUnmatchedEntries returns a finding for each include list entry whose table does not exist
+// or is not readable by the account.
+func findUnmatchedEntries(ctx context.Context, s source.Querier, info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []event.Finding) {
 	var known []schema.ID
 	for _, t := range tables {
 		known = append(known, t.ID)
@@ -109,35 +109,36 @@ func idle(ctx context.Context, s source.Querier, info source.ServerInfo, filter 
 		if id, ok := config.LiteralName(entry); ok {
 			if _, err := s.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0"); source.IsDenied(err) {
 				found = append(found, event.Finding{
-					Text: fmt.Sprintf("%s may not read table %s, which table.include.list or signal.data.collection names, or there is none", info.Account, id),
+					Text: fmt.Sprintf("%s cannot read table %s, listed in table.include.list or signal.data.collection: the privilege is missing or the table does not exist", info.Account, id),
 					Fix:  grantSelect(id, info),
 				})
 				continue
 			}
 		}
 		found = append(found, event.Finding{
-			Text: entry + ", an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
+			Text: entry + " in table.include.list or signal.data.collection matches no table; check the spelling, that the table exists, and the account's privileges",
 		})
 	}
 	return found
 }
 
-// destination is the topic of a table's records, "" where its rows decide, and whether these
-// have a key.
-func (f *compatChecker) destination(t *schema.Table) (topic string, keyed bool) {
+// destinationTopic returns the topic of a table's records, or "" if it depends on row values,
+// and whether the records have a key.
+func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed bool) {
 	if len(f.transforms) > 0 {
-		r, _ := f.see(t)
+		r, _ := f.describeRecords(t)
 		return r.topic, r.key != nil
 	}
 	topic, err := f.json.Topic(t)
-	if err != nil { // the rows of such a table stop the connector, and say why
+	if err != nil { // the table's first row stops the connector with this error
 		return "", false
 	}
 	return topic, f.json.Keyed(t)
 }
 
-// needsOf is what a connector with these tables asks of Kafka.
-func needsOf(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {
+// targetNeeds returns the topics and features that a connector with these tables requires of
+// Kafka.
+func targetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {
 	n := target.Needs{Plain: cfg.Delivery == config.Disabled, Requested: cfg.Delivery == config.Requested, Tombstones: cfg.Format.Tombstones}
 	f, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
@@ -159,7 +160,7 @@ func needsOf(ctx context.Context, cfg config.Config, tables []*schema.Table) (ta
 		if !cfg.Filter.Table(t.ID) {
 			continue
 		}
-		topic, keyed := f.destination(t)
+		topic, keyed := f.destinationTopic(t)
 		if keyed {
 			add(topic, "")
 		} else {

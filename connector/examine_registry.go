@@ -13,19 +13,19 @@ import (
 	"cdcd/sink/target"
 )
 
-// examineRegistries looks at the schema registries of a connector's converters.
+// examineRegistries checks the schema registries of a connector's converters.
 func examineRegistries(ctx context.Context, cfg config.Config) (all []Examined) {
-	var asked []string // those of keys and values are mostly one
+	var checked []string // keys and values usually share a registry
 	for _, p := range []shape.Printer{cfg.Format.KeyPrinter, cfg.Format.ValuePrinter} {
 		_, err := config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
-			if !slices.Contains(asked, c.URLs[0]) {
-				asked = append(asked, c.URLs[0])
+			if !slices.Contains(checked, c.URLs[0]) {
+				checked = append(checked, c.URLs[0])
 				all = append(all, Examined{"schema registry", examineRegistry(ctx, c)})
 			}
-			return &firstIDs{known: map[string]int64{}}, nil
+			return &fakeSchemaIDs{known: map[string]int64{}}, nil
 		})
 		if err != nil {
-			all = append(all, Examined{"schema registry", broken(err)})
+			all = append(all, Examined{"schema registry", fatalReport(err)})
 		}
 	}
 	return all
@@ -38,14 +38,14 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	s, err := client.Settings(ctx)
 	if refused, ok := errors.AsType[*registry.RefusedError](err); ok {
 		err = fmt.Errorf("%d %s; check the URL and the credentials of %s", refused.Status, refused.Reason, c.Name)
-	} else if away, ok := errors.AsType[*registry.AwayError](err); ok {
-		err = away.Err
+	} else if unavailable, ok := errors.AsType[*registry.AwayError](err); ok {
+		err = unavailable.Err
 	}
 	if err != nil {
 		r.Found = append(r.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the schema registry at %s cannot be used: %v", address, err)})
 		return r
 	}
-	r.Facts = append(r.Facts, "the schema registry answers at "+address)
+	r.Facts = append(r.Facts, "the schema registry is reachable at "+address)
 	put := func(path, body string) string {
 		login := ""
 		if c.Header.Get("Authorization") != "" {
@@ -55,7 +55,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	}
 	if s.Mode != "" && s.Mode != "READWRITE" && c.Find == registry.Register {
 		r.Found = append(r.Found, event.Finding{
-			Fatal: true, Text: fmt.Sprintf("the schema registry at %s has the mode %s, and takes no new schema", address, s.Mode),
+			Fatal: true, Text: fmt.Sprintf("the schema registry at %s is in mode %s and rejects new schemas", address, s.Mode),
 			Fix: put("/mode", `{"mode": "READWRITE"}`),
 		})
 	}
@@ -66,7 +66,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 			path, body = "/admin/rules/COMPATIBILITY", `{"type": "COMPATIBILITY", "config": "BACKWARD"}`
 		}
 		r.Found = append(r.Found, event.Finding{
-			Text: fmt.Sprintf("the schema registry at %s has the compatibility %s, and not BACKWARD: it refuses the schema of a table after more kinds of ALTER, which stops the connector", address, s.Compatibility),
+			Text: fmt.Sprintf("the schema registry at %s uses compatibility %s instead of BACKWARD, so more kinds of ALTER TABLE produce a rejected schema and stop the connector", address, s.Compatibility),
 			Fix:  put(path, body),
 		})
 	}

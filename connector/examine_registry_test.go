@@ -36,7 +36,7 @@ func TestExamineRegistries(t *testing.T) {
 			t.Fatal(err)
 		}
 		found := look()
-		if len(found) != 1 || found[0].Fatal || !strings.Contains(found[0].Text, "has the compatibility FULL") {
+		if len(found) != 1 || found[0].Fatal || !strings.Contains(found[0].Text, "uses compatibility FULL") {
 			t.Fatalf("%s: %v", name, found)
 		}
 		if out, err := exec.CommandContext(t.Context(), "sh", "-c", found[0].Fix).CombinedOutput(); err != nil {

@@ -12,78 +12,79 @@ import (
 	"cdcd/source"
 )
 
-// is tells whether a server is the one that the session began with.
-func (b *startPoint) is(info source.ServerInfo) bool {
+// isSameServer reports whether info describes the server on which the session started.
+func (b *startPoint) isSameServer(info source.ServerInfo) bool {
 	return info.ServerID == b.server && (b.instance == "" || info.Instance == b.instance)
 }
 
-// mayLag tells whether a server that lacks what was read is another one than it was read
-// from, which gets it later. The nodes of a Galera cluster share a server_id, and a
-// server that has taken the place of another one in this process may have the same.
+// mayLag reports whether the server may differ from the one on which pos was read, and so may
+// receive missing transactions later. Equal IDs do not rule that out: Galera nodes share a
+// server_id, and a replacement server may reuse one.
 func (s *session) mayLag(info source.ServerInfo, pos event.Position) bool {
-	return pos.Server != info.ServerID || info.Galera || s.exchanged(info)
+	return pos.Server != info.ServerID || info.Galera || s.instanceChanged(info)
 }
 
-// exchanged tells whether a server of MariaDB is another one than that of the last session.
-func (c *Connector) exchanged(info source.ServerInfo) bool {
+// instanceChanged reports whether the MariaDB instance differs from that of the previous
+// session.
+func (c *Connector) instanceChanged(info source.ServerInfo) bool {
 	return c.instance != "" && info.Instance != c.instance
 }
 
-// explainPurged adds to the error for a purged position what the server still
-// has, for whoever must decide how to go on.
+// explainPurged adds the binlog range that the server retains to the error for a purged
+// position, to help the operator choose where to resume.
 func (s *session) explainPurged(ctx context.Context, err error) error {
 	if !errors.Is(err, binlog.ErrPurged) || ctx.Err() != nil {
 		return err
 	}
-	srv, dialed := source.Dial(ctx, s.cfg.Source())
-	if dialed != nil {
+	srv, dialErr := source.Dial(ctx, s.cfg.Source())
+	if dialErr != nil {
 		return err
 	}
 	defer func() { _ = srv.Close() }()
 	stored := ""
-	if s.left != "" {
-		stored = "The position was read at " + s.left + ", which is not its place here. "
+	if s.foreignOffset != "" {
+		stored = "The position was read at " + s.foreignOffset + ", but that file and offset are not valid on this server. "
 	}
 	return fmt.Errorf("%w. %s%s", err, stored, source.DescribeRetained(ctx, srv))
 }
 
-// translate returns a stored position as it is on the server at hand.
-func (s *session) translate(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
+// translatePosition converts a stored position to a position on the connected server.
+func (s *session) translatePosition(ctx context.Context, srv *source.Server, info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if pos.Server != info.ServerID && pos.GTIDs == nil {
-		return pos, fmt.Errorf("%w: the stored position %s is of server %s, this is %s, and without GTIDs it means nothing here",
+		return pos, fmt.Errorf("%w: the stored position %s belongs to server %s and cannot be used on server %s without GTIDs",
 			ErrOtherServer, pos, pos.Server, info.ServerID)
 	}
-	here, err := source.HasOffset(ctx, srv, info, pos)
+	hasOffset, err := source.HasOffset(ctx, srv, info, pos)
 	if err != nil {
 		return pos, err
 	}
-	// The owner before may have read on between the inspection and the takeover.
-	if !here || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
+	// The previous owner may have read further between the inspection and the takeover.
+	if !hasOffset || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
 		if err := errors.Join(source.InspectBinlogEnd(ctx, srv, &info), source.InspectGTIDSets(ctx, srv, &info)); err != nil {
 			return pos, fmt.Errorf("inspect the server: %w", err)
 		}
 	}
-	if !here {
-		if pos, err = s.elsewhere(info, pos); err != nil {
+	if !hasOffset {
+		if pos, err = s.adaptGTIDSet(info, pos); err != nil {
 			return pos, err
 		}
 	}
 	if err := source.CheckExecuted(ctx, srv, info, pos, s.mayLag(info, pos)); err != nil {
 		return pos, err
 	}
-	s.left = ""
-	if !here {
-		s.left = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
-		s.deps.Logger.Info("the stored file and offset are not of this server: going on by GTIDs", zap.Stringer("position", pos))
+	s.foreignOffset = ""
+	if !hasOffset {
+		s.foreignOffset = fmt.Sprintf("%s:%d", pos.File, pos.Offset)
+		s.deps.Logger.Info("the stored file and offset belong to another server; resuming by GTID set", zap.Stringer("position", pos))
 		pos.File, pos.Offset = "", 0
 	}
 	return pos, nil
 }
 
-// elsewhere adapts the GTID set of a position to another server, where not all
-// sources count. What the server has deleted of those that do not counts as read only
-// if their rows are not published: else it stays a reason to stop.
-func (s *session) elsewhere(info source.ServerInfo, pos event.Position) (event.Position, error) {
+// adaptGTIDSet adapts a position's GTID set to another server if gtid.source.* excludes some
+// sources. Purged transactions of excluded sources are treated as read only if their rows are
+// not published; otherwise they still stop the connector.
+func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, nil
 	}
@@ -96,13 +97,13 @@ func (s *session) elsewhere(info source.ServerInfo, pos event.Position) (event.P
 		return pos, err
 	}
 	if set.String() != pos.GTIDs.String() {
-		s.deps.Logger.Warn("another server: transactions that gtid.source.* leaves out are passed over, as far as it lacks them or has deleted them; a change of tables among what it has deleted is not known",
+		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set
 	return pos, nil
 }
 
-// ErrOtherServer says that a stored position is of another server and cannot be
+// ErrOtherServer means that a stored position belongs to another server and cannot be
 // translated.
-var ErrOtherServer = errors.New("the server was exchanged: point database.hostname back, or start the connector under a new name, with snapshot.mode=initial, which copies the tables anew")
+var ErrOtherServer = errors.New("the server was replaced; point database.hostname at the original server, or start the connector under a new name with snapshot.mode=initial to take a new snapshot")

@@ -31,15 +31,14 @@ type cascadingKeys map[schema.ID][]string
 // contain foreign keys, so it queries the server: at the start of each session, and after DDL.
 // It uses its own goroutine and connection, because that takes seconds for thousands of tables.
 type cascadeWatch struct {
-	known cascadingKeys // already reported; owned by the goroutine
+	known cascadingKeys // the keys already reported; owned by the goroutine
 
 	mu      sync.Mutex         // guards pending and wake
 	pending map[schema.ID]bool // tables to check
 	wake    chan struct{}      // nil if the session needs no checks
 }
 
-// watchCascades checks the captured ones of tables, and those that are queued later, until
-// stop is called.
+// watchCascades checks the captured tables, and any tables queued later, until stop is called.
 func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (stop func()) {
 	w := &s.cascades
 	if !s.cfg.Snapshot.Streams() {
@@ -48,10 +47,10 @@ func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (st
 	}
 	wake := make(chan struct{}, 1)
 	w.reset(wake)
-	for id := range w.known { // the table may be gone
-		w.queue(id)
+	for id := range w.known { // the table may have been dropped
+		w.queueCheck(id)
 	}
-	w.queue(capturedIDs(s.cfg.Filter, tables)...)
+	w.queueCheck(capturedIDs(s.cfg.Filter, tables)...)
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -64,7 +63,7 @@ func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (st
 			if retry.Sleep(ctx, cascadeCheckDelay) != nil {
 				return
 			}
-			if err := s.checkCascades(ctx, w.take()); err != nil && ctx.Err() == nil {
+			if err := s.checkCascades(ctx, w.takeQueued()); err != nil && ctx.Err() == nil {
 				s.deps.Logger.Warn("cannot check for cascading foreign keys", zap.Error(err))
 			}
 		}
@@ -82,8 +81,8 @@ func (w *cascadeWatch) reset(wake chan struct{}) {
 	w.wake, w.pending = wake, map[schema.ID]bool{}
 }
 
-// queue schedules a check of tables. It does not block.
-func (w *cascadeWatch) queue(ids ...schema.ID) {
+// queueCheck schedules a check of tables. It does not block.
+func (w *cascadeWatch) queueCheck(ids ...schema.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.wake == nil {
@@ -98,8 +97,8 @@ func (w *cascadeWatch) queue(ids ...schema.ID) {
 	}
 }
 
-// take removes and returns the queued tables.
-func (w *cascadeWatch) take() []schema.ID {
+// takeQueued removes and returns the queued tables.
+func (w *cascadeWatch) takeQueued() []schema.ID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := slices.Collect(maps.Keys(w.pending))
@@ -136,7 +135,7 @@ func (s *session) checkCascades(ctx context.Context, ids []schema.ID) error {
 	return err
 }
 
-// examineCascades is the same check for [Examine].
+// examineCascades returns the findings about cascading foreign keys for [ExamineWith].
 func examineCascades(ctx context.Context, srv *source.Server, cfg config.Config, info source.ServerInfo, tables []*schema.Table) (found []event.Finding) {
 	if !cfg.Snapshot.Streams() {
 		return nil
@@ -163,7 +162,7 @@ func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID
 	return ids
 }
 
-// cascadeFindings describes the keys that are not known yet. It names at most mostNamed.
+// cascadeFindings describes the keys that are not known yet. It names at most maxLoggedNames.
 func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []event.Finding) {
 	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
@@ -179,18 +178,18 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 	if info.LogsCascades {
 		consequence = ": this replica logs cascaded changes only if its source does; otherwise consumers keep stale rows"
 	}
-	for _, key := range added[:min(len(added), mostNamed)] {
+	for _, key := range added[:min(len(added), maxLoggedNames)] {
 		findings = append(findings, event.Finding{Text: key + consequence, Fix: fix})
 	}
-	if more := len(added) - mostNamed; more > 0 {
-		findings = append(findings, event.Finding{Text: fmt.Sprintf("captured tables have %d more cascading foreign keys", more), Fix: fix})
+	if more := len(added) - maxLoggedNames; more > 0 {
+		findings = append(findings, event.Finding{Text: fmt.Sprintf("more cascading foreign keys in captured tables: %d", more), Fix: fix})
 	}
 	return findings
 }
 
 // selectCandidates returns the tables that may have cascading keys whose changes are not logged.
 func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) ([]schema.ID, error) {
-	if info.LogsCascades { // except those of a source that does not log them, which a replica cannot detect
+	if info.LogsCascades { // a replica still misses cascades if its source does not log them, and cannot detect that
 		if channels, err := q.Ask(ctx, "SHOW REPLICA STATUS"); err != nil || len(channels) == 0 {
 			return nil, err
 		}
@@ -223,16 +222,16 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 	for _, id := range ids {
 		found[id] = nil
 	}
-	for _, id := range candidates { // they have an entry only once they are read
+	for _, id := range candidates { // a candidate gets its entry only after it has been read
 		delete(found, id)
 	}
 	var denied error
 	for batch := range slices.Chunk(candidates, cascadeBatchSize) {
-		if found.read(ctx, q, batch...) == nil {
+		if found.readBatch(ctx, q, batch...) == nil {
 			continue
 		}
 		for _, id := range batch { // one table fails the whole batch
-			switch err := found.read(ctx, q, id); {
+			switch err := found.readBatch(ctx, q, id); {
 			case source.IsNoSuchTable(err):
 				found[id] = nil
 			case source.IsDenied(err):
@@ -245,8 +244,8 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 	return found, denied
 }
 
-// read adds the keys of tables in one round trip.
-func (k cascadingKeys) read(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
+// readBatch adds the keys of tables in one round trip.
+func (k cascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
 	statements := make([]string, len(ids))
 	for i, id := range ids {
 		statements[i] = schema.ShowCreateTable(id)

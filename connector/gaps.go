@@ -11,49 +11,51 @@ import (
 	"cdcd/source"
 )
 
-// gap is a setting that keeps changes of captured tables out of the server's binlog.
-type gap struct {
+// loggingGap is a server setting that keeps changes to captured tables out of the binlog.
+type loggingGap struct {
 	event.Finding
-	// disproved tells whether a change in a database shows that it is not so.
+	// disproved reports whether a logged change in a database shows that the gap does not
+	// apply.
 	disproved func(database string) bool
-	// meant says that the configuration asks for the rest only: all databases are
-	// captured, and the server logs some.
-	meant bool
+	// intended is set if the gap is presumably deliberate: the connector has no include list,
+	// and the server logs some of the databases.
+	intended bool
 }
 
-// gaps lists what the server does not log of the captured ones among its tables.
-func gaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []gap) {
+// findLoggingGaps returns the settings that keep changes to the captured tables out of the
+// binlog.
+func findLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (found []loggingGap) {
 	if info.Replicates && !info.LogsReplicated {
-		found = append(found, gap{
+		found = append(found, loggingGap{
 			Finding: event.Finding{
-				Text: "the server does not log what it replicates (log_slave_updates, or log_replica_updates, is OFF): " +
-					"changes that are made on other servers are never published, only those that are made on this one",
-				Fix: "log_slave_updates=ON in the server's own file, and a restart; or capture the server where the changes are made",
+				Text: "the server does not log replicated changes (log_slave_updates or log_replica_updates is OFF), " +
+					"so only changes made directly on this server are published",
+				Fix: "set log_slave_updates=ON in the server's option file and restart it, or capture the source server instead",
 			},
 			disproved: func(string) bool { return true },
 		})
 	}
-	left, logged := leftOut(info, filter, tables)
-	if len(left) == 0 {
+	ignored, logged := unloggedDatabases(info, filter, tables)
+	if len(ignored) == 0 {
 		return found
 	}
-	option, fix := "binlog-ignore-db", "take them out of binlog-ignore-db"
+	option, fix := "binlog-ignore-db", "remove the databases from binlog-ignore-db"
 	if len(info.BinlogDoDB) > 0 {
-		option, fix = "binlog-do-db", "name them with binlog-do-db, one option for each,"
+		option, fix = "binlog-do-db", "add one binlog-do-db option for each database"
 	}
-	return append(found, gap{
+	return append(found, loggingGap{
 		Finding: event.Finding{
-			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(left, mostNames)),
-			Fix:  fix + " in the server's own file, and restart it; or do not capture them",
+			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(ignored, maxListedDatabases)),
+			Fix:  fix + " in the server's option file and restart it, or do not capture these databases",
 		},
 		disproved: info.Ignores,
-		meant:     logged && !filter.HasIncludeList(),
+		intended:  logged && !filter.HasIncludeList(),
 	})
 }
 
-// leftOut returns the databases of captured tables that the server does not log, and
-// whether it logs others.
-func leftOut(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (left []string, logged bool) {
+// unloggedDatabases returns the databases of captured tables that the server does not log, and
+// whether it logs any others.
+func unloggedDatabases(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (ignored []string, logged bool) {
 	if len(info.BinlogDoDB)+len(info.BinlogIgnoreDB) == 0 {
 		return nil, true
 	}
@@ -61,14 +63,14 @@ func leftOut(info source.ServerInfo, filter *config.Filter, tables []*schema.Tab
 		switch {
 		case !filter.Table(t.ID):
 		case info.Ignores(t.ID.Database):
-			left = append(left, t.ID.Database)
+			ignored = append(ignored, t.ID.Database)
 		default:
 			logged = true
 		}
 	}
-	slices.Sort(left)
-	return slices.Compact(left), logged
+	slices.Sort(ignored)
+	return slices.Compact(ignored), logged
 }
 
-// mostNames bounds how many names a message has.
-const mostNames = 10
+// maxListedDatabases limits the number of databases in a finding.
+const maxListedDatabases = 10

@@ -23,9 +23,9 @@ func TestGaps(t *testing.T) {
 			tables = append(tables, &schema.Table{ID: id})
 		}
 		var got []string
-		for _, g := range gaps(info, parsed(t, config...).Filter, tables) {
+		for _, g := range findLoggingGaps(info, parsed(t, config...).Filter, tables) {
 			_, text, _ := strings.Cut(g.Text, " (")
-			if g.meant {
+			if g.intended {
 				text += ", as is meant"
 			}
 			got = append(got, text)
@@ -35,7 +35,7 @@ func TestGaps(t *testing.T) {
 		}
 	}
 	const (
-		replica = "log_slave_updates, or log_replica_updates, is OFF): changes that are made on other servers are never published, only those that are made on this one"
+		replica = "log_slave_updates or log_replica_updates is OFF), so only changes made directly on this server are published"
 		ignored = "binlog-ignore-db): changes in a are never published"
 	)
 	f("a server that logs everything", "", source.ServerInfo{LogsReplicated: true, Replicates: true})

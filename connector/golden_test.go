@@ -118,7 +118,7 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
 	conn := testSession(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
 	conn.json, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects
-	conn.at, conn.out = &startPoint{tracker: tracker, first: true}, legacySink{out}
+	conn.at, conn.out = &startPoint{tracker: tracker, initial: true}, legacySink{out}
 	p, err := conn.streamPipeline(t.Context(), source)
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	}
 	if changes := newSchemaChanges(cfg, encoder, tracker); changes != nil {
 		var found format.Batch
-		for i, r := range changes.found(tracker.Versions(), func(id schema.ID) string { return texts[id] }, event.Position{File: c.BinlogFile, Offset: c.Start}, event.LastRow) {
+		for i, r := range changes.initialRecords(tracker.Versions(), func(id schema.ID) string { return texts[id] }, event.Position{File: c.BinlogFile, Offset: c.Start}, event.LastRow) {
 			if err := changes.printer.Append(&found, &r, i); err != nil {
 				t.Fatal(err)
 			}

@@ -12,24 +12,24 @@ import (
 	"cdcd/source"
 )
 
-// handover is the stream after a copy whose rows are of several views. It begins at
-// the first one, and leaves out, for each key, the transactions that the view of its
-// row holds already.
+// handover filters the stream after a snapshot that used several views. The stream starts at
+// the first view. For each key, handover skips the transactions that the view of that key's row
+// already contained.
 type handover struct {
 	Source
-	ask func(context.Context) (*source.Server, error) // for the order of keys
+	dial func(context.Context) (*source.Server, error) // opens a connection for comparing keys
 
 	progress *event.Progress // nil once the stream has passed all views
-	covers   []binlog.Cover  // of the views
+	covers   []binlog.Cover  // the transactions that each view contains
 	tables   map[schema.ID][]event.Part
-	held     []bool // the views that hold the open transaction
+	inView   []bool // for each view, whether it contains the current transaction
 	server   *source.Server
 	ready    []event.Item
 }
 
-// newHandover makes the stream go on after a copy.
-func newHandover(stream Source, p *event.Progress, ask func(context.Context) (*source.Server, error)) (*handover, error) {
-	h := &handover{Source: stream, ask: ask, progress: p, tables: map[schema.ID][]event.Part{}}
+// newHandover wraps the stream that follows the snapshot with progress p.
+func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*source.Server, error)) (*handover, error) {
+	h := &handover{Source: stream, dial: dial, progress: p, tables: map[schema.ID][]event.Part{}}
 	for _, v := range p.Views {
 		c, err := binlog.NewCover(v.Low)
 		if err != nil {
@@ -50,7 +50,7 @@ func (h *handover) Next(ctx context.Context) (event.Item, error) {
 		if err != nil || h.progress == nil {
 			return item, err
 		}
-		if err := h.accept(ctx, item); err != nil {
+		if err := h.handleItem(ctx, item); err != nil {
 			return nil, err
 		}
 	}
@@ -67,12 +67,12 @@ func (h *handover) Poll(ctx context.Context, deadline time.Time) (event.Item, bo
 	return event.Poll(ctx, h.Source, deadline)
 }
 
-func (h *handover) accept(ctx context.Context, item event.Item) error {
+func (h *handover) handleItem(ctx context.Context, item event.Item) error {
 	switch i := item.(type) {
 	case *event.Rows:
-		return h.rows(ctx, i)
+		return h.filterRows(ctx, i)
 	case event.Begin:
-		if err := h.begin(i.Group()); err != nil {
+		if err := h.beginTransaction(i.Group()); err != nil {
 			return err
 		}
 	case event.DDL:
@@ -82,7 +82,7 @@ func (h *handover) accept(ctx context.Context, item event.Item) error {
 			}
 		}
 	case event.Commit:
-		if err := h.passed(i.Position); err != nil {
+		if err := h.finishIfPassed(i.Position); err != nil {
 			return err
 		}
 		i.Snapshot = h.progress
@@ -92,43 +92,43 @@ func (h *handover) accept(ctx context.Context, item event.Item) error {
 	return nil
 }
 
-// begin finds out which views hold a transaction.
-func (h *handover) begin(group string) error {
-	h.held = make([]bool, len(h.covers))
+// beginTransaction determines which views contain a transaction.
+func (h *handover) beginTransaction(group string) error {
+	h.inView = make([]bool, len(h.covers))
 	for i, c := range h.covers {
 		var err error
-		if h.held[i], err = c.Has(group); err != nil {
+		if h.inView[i], err = c.Has(group); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (h *handover) rows(ctx context.Context, r *event.Rows) error {
+func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 	parts, ok := h.tables[r.Table.ID]
 	if !ok || r.Op == event.Read {
 		h.ready = append(h.ready, r)
 		return nil
 	}
-	rest, err := snapshot.Held{Parts: parts, Views: h.held}.Rest(ctx, h.session, r)
+	rest, err := snapshot.Held{Parts: parts, Views: h.inView}.Rest(ctx, h.openSession, r)
 	for _, r := range rest {
 		h.ready = append(h.ready, r)
 	}
 	return err
 }
 
-func (h *handover) session(ctx context.Context) (snapshot.Session, error) {
+func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {
 	if h.server == nil {
 		var err error
-		if h.server, err = h.ask(ctx); err != nil {
+		if h.server, err = h.dial(ctx); err != nil {
 			return nil, err
 		}
 	}
 	return h.server, nil
 }
 
-// passed forgets the copy when everything that a view holds was read.
-func (h *handover) passed(p event.Position) error {
+// finishIfPassed discards the snapshot progress once the stream has passed every view.
+func (h *handover) finishIfPassed(p event.Position) error {
 	for _, c := range h.covers {
 		if done, err := c.PassedBy(p); !done || err != nil {
 			return err

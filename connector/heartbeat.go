@@ -14,23 +14,23 @@ import (
 	"cdcd/source"
 )
 
-// heartbeats returns nil if heartbeats are off. A connector's first session writes one
+// newHeartbeats returns nil if heartbeats are off. A connector's first session writes one
 // immediately, as Debezium does after its snapshot.
-func (s *session) heartbeats() *pipeline.Heartbeats {
+func (s *session) newHeartbeats() *pipeline.Heartbeats {
 	cfg := s.cfg.Heartbeat
 	if cfg.Interval == 0 {
 		return nil
 	}
-	h := &pipeline.Heartbeats{Printer: s.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.first, Now: time.Now}
+	h := &pipeline.Heartbeats{Printer: s.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.initial, Now: time.Now}
 	if cfg.Query != "" {
-		h.Action = (&action{statement: &statement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.deps.Logger}).runWhenDue
+		h.Action = (&heartbeatAction{statement: &heartbeatStatement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.deps.Logger}).runWhenDue
 	}
 	return h
 }
 
-// runWhenDue runs the action with each heartbeat, beside the stream: a statement that
-// waits for a lock holds nothing up.
-func (a *action) runWhenDue(ctx context.Context, due <-chan struct{}) error {
+// runWhenDue runs the action at each heartbeat. It runs concurrently with the stream, so a
+// statement that waits for a lock does not delay records.
+func (a *heartbeatAction) runWhenDue(ctx context.Context, due <-chan struct{}) error {
 	defer a.close()
 	for {
 		select {
@@ -44,8 +44,8 @@ func (a *action) runWhenDue(ctx context.Context, due <-chan struct{}) error {
 	}
 }
 
-// action is what is done with each heartbeat.
-type action struct {
+// heartbeatAction runs heartbeat.action.query.
+type heartbeatAction struct {
 	statement interface {
 		execute(ctx context.Context) error
 		close()
@@ -54,50 +54,49 @@ type action struct {
 	log     *zap.Logger
 }
 
-// ErrAction says that heartbeat.action.query cannot succeed.
-var ErrAction = errors.New("heartbeat.action.query: the server refuses the statement")
+// ErrAction means that heartbeat.action.query failed permanently.
+var ErrAction = errors.New("heartbeat.action.query: the server rejected the statement")
 
-// run runs the statement once, if this process still owns the connector: the
-// records of one that was taken over are fenced by Kafka, but its statements are
-// not by the server. What an owner began before it lost the connector may still
-// come to its end. As in Debezium a statement that cannot succeed ends the
-// connector, and any other failure is logged.
-func (a *action) run(ctx context.Context) error {
+// run executes the statement once if this process still owns the connector. The check is needed
+// because Kafka fences a previous owner but the database does not. A statement started before a
+// takeover may still complete. As in Debezium, a statement that can never succeed stops the
+// connector, and other failures are logged.
+func (a *heartbeatAction) run(ctx context.Context) error {
 	switch err := a.confirm(ctx); {
 	case errors.Is(err, ErrUnavailable):
-		a.log.Warn("heartbeat.action.query was left out: the cluster does not say whose the connector is", zap.Error(err))
+		a.log.Warn("skipping heartbeat.action.query: cannot confirm ownership because the cluster is unavailable", zap.Error(err))
 		return nil
 	case err != nil:
 		return err
 	}
 	err := a.statement.execute(ctx)
-	var refused *mysql.MyError
+	var serverErr *mysql.MyError
 	switch {
 	case err == nil:
 		return nil
-	case !errors.As(err, &refused):
+	case !errors.As(err, &serverErr):
 		a.close()
 		a.log.Error("heartbeat.action.query failed", zap.Error(err))
-	case refused.State == "42000" || refused.State == "3D000":
-		return fmt.Errorf("%w (error %d, SQL state %s)", ErrAction, refused.Code, refused.State)
-	case refused.Code == mysql.ER_OPTION_PREVENTS_STATEMENT:
-		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", refused.Code), zap.String("state", refused.State),
+	case serverErr.State == "42000" || serverErr.State == "3D000":
+		return fmt.Errorf("%w (error %d, SQL state %s)", ErrAction, serverErr.Code, serverErr.State)
+	case serverErr.Code == mysql.ER_OPTION_PREVENTS_STATEMENT:
+		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", serverErr.Code), zap.String("state", serverErr.State),
 			zap.String("fix", "the server is probably read-only; remove the property if the connector reads a replica"))
-	default: // its text may quote the statement
-		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", refused.Code), zap.String("state", refused.State))
+	default: // omit the server's message, which may quote the statement
+		a.log.Error("heartbeat.action.query failed", zap.Uint16("code", serverErr.Code), zap.String("state", serverErr.State))
 	}
 	return nil
 }
 
-func (a *action) close() { a.statement.close() }
+func (a *heartbeatAction) close() { a.statement.close() }
 
-// statement is heartbeat.action.query on a connection of its own.
-type statement struct {
+// heartbeatStatement executes heartbeat.action.query on a dedicated connection.
+type heartbeatStatement struct {
 	cfg config.Config
 	srv *source.Server
 }
 
-func (s *statement) execute(ctx context.Context) error {
+func (s *heartbeatStatement) execute(ctx context.Context) error {
 	if s.srv == nil {
 		srv, err := source.DialUser(ctx, s.cfg.Source())
 		if err != nil {
@@ -109,7 +108,7 @@ func (s *statement) execute(ctx context.Context) error {
 	return err
 }
 
-func (s *statement) close() {
+func (s *heartbeatStatement) close() {
 	if s.srv != nil {
 		_ = s.srv.Close()
 		s.srv = nil

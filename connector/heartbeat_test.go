@@ -38,7 +38,7 @@ func TestAction_OnlyForTheOwner(t *testing.T) {
 	f := func(confirm, want error, runs int) {
 		t.Helper()
 		s := &fakeStatement{}
-		a := &action{statement: s, confirm: func(context.Context) error { return confirm }, log: zap.NewNop()}
+		a := &heartbeatAction{statement: s, confirm: func(context.Context) error { return confirm }, log: zap.NewNop()}
 		if err := a.run(t.Context()); !errors.Is(err, want) || s.runs != runs {
 			t.Errorf("%v: got %v, %d runs", confirm, err, s.runs)
 		}
@@ -55,7 +55,7 @@ func TestAction_Failures(t *testing.T) {
 		t.Helper()
 		core, logs := observer.New(zap.DebugLevel)
 		s := &fakeStatement{err: fmt.Errorf("query the server: %w", failure)}
-		a := &action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.New(core)}
+		a := &heartbeatAction{statement: s, confirm: func(context.Context) error { return nil }, log: zap.New(core)}
 		err := a.run(t.Context())
 		if !errors.Is(err, want) || (err == nil) != (logs.Len() == 1) {
 			t.Errorf("%v: got %v, logs %v", failure, err, logs.All())
@@ -63,7 +63,7 @@ func TestAction_Failures(t *testing.T) {
 		if text := fmt.Sprint(err, logs.All()); strings.Contains(text, "s3cret") {
 			t.Error(text)
 		}
-		if _, again := classify(err); err != nil && again {
+		if _, again := classifyError(err); err != nil && again {
 			t.Errorf("%v is tried again", err)
 		}
 	}
@@ -82,7 +82,7 @@ func TestHeartbeats_ActionEndsThePipeline(t *testing.T) {
 	p := testConfig(&pipelinetest.Scripted{Err: pipelinetest.ErrBlock}, &pipelinetest.Transcript{}, pipelinetest.Blocks{}, 1<<20)
 	p.Heartbeats = &pipeline.Heartbeats{Printer: j.Heartbeats("beats"), Interval: time.Hour, Immediate: true, Now: time.Now}
 	s := &fakeStatement{err: &mysql.MyError{Code: 1142, State: "42000"}}
-	p.Heartbeats.Action = (&action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}).runWhenDue
+	p.Heartbeats.Action = (&heartbeatAction{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}).runWhenDue
 	if err := runToEnd(t.Context(), p); !errors.Is(err, ErrAction) || s.runs != 1 {
 		t.Errorf("got %v, %d runs", err, s.runs)
 	}
@@ -106,9 +106,9 @@ func TestStatement_OnAServer(t *testing.T) {
 	server.Exec(t, "CREATE DATABASE beats", "CREATE TABLE beats.b (id INT PRIMARY KEY, mode VARCHAR(500))")
 	run := func(cfg config.Config, query string) error {
 		cfg.Heartbeat.Query = query
-		s := &statement{cfg: cfg}
+		s := &heartbeatStatement{cfg: cfg}
 		defer s.close()
-		a := &action{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}
+		a := &heartbeatAction{statement: s, confirm: func(context.Context) error { return nil }, log: zap.NewNop()}
 		return errors.Join(a.run(t.Context()), a.run(t.Context()))
 	}
 	cfg := serverConfig(server)

@@ -9,10 +9,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// Source yields items in binlog order; *binlog.Tailer implements it. A
-// transaction has the same *event.Rows items in the same order whenever it is
-// read, from whatever position. The items of a source that is an [event.Poller] travel in
-// batches.
+// Source yields items in binlog order; *binlog.Tailer implements it. A transaction always
+// yields the same *event.Rows items in the same order, regardless of the start position. If the
+// source is an [event.Poller], its items are processed in batches.
 type Source interface {
 	// Next waits for the next item. After an error other than ctx's the source
 	// can only be closed.
@@ -24,8 +23,8 @@ type Source interface {
 // an earlier release is adapted to one.
 type Sink interface{ target.Writer }
 
-// Store keeps how far the connector has got, who moves it and what its tables
-// looked like; the cluster's node implements it.
+// Store persists a connector's position, ownership and table definitions. The cluster node
+// implements it.
 type Store interface {
 	Ownership
 	Positions
@@ -34,56 +33,54 @@ type Store interface {
 
 // Clustered is the Store of a cluster, which may have nodes of an earlier release.
 type Clustered interface {
-	// Cluster returns its name.
+	// Cluster returns the cluster's name.
 	Cluster() string
-	// Level says what may be stored.
+	// Level returns the version of the cluster's storage format.
 	Level() offsets.Level
 }
 
-// Ownership says who may write.
+// Ownership controls which process may write for a connector.
 type Ownership interface {
-	// Confirm returns nil while this process owns the connector. It asks, and
-	// never answers from a clock.
+	// Confirm returns nil if this process owns the connector. It always queries the store and
+	// never relies on a clock.
 	Confirm(ctx context.Context) error
-	// Session makes this process the connector's owner, so that what an earlier
-	// one still sends is refused. Its number is larger than every earlier one
-	// and than above. Nothing can be stored before it.
+	// Session makes this process the connector's owner, so that writes of earlier owners are
+	// rejected. It returns a session number greater than all earlier ones and greater than
+	// above. It must be called before anything is stored.
 	Session(ctx context.Context, p Producer, above uint64) (uint64, error)
 }
 
-// Positions are how far the connector has got.
+// Positions stores a connector's progress.
 type Positions interface {
 	Load(ctx context.Context) (Stored, error)
-	// Mirror stores a state; it does not wait, and a later one may replace it
-	// before it is written.
+	// Mirror stores a state asynchronously. A later state may replace it before it is written.
 	Mirror(s event.State)
 	// Flush waits until the last mirrored state is durable.
 	Flush(ctx context.Context) error
 }
 
-// History is what the tables looked like.
+// History stores the versions of table definitions.
 type History interface {
 	// PutTables stores table versions; it returns when they are durable.
 	PutTables(ctx context.Context, tables []*schema.Table) error
-	// Tables returns the stored versions up to v in version order and forgets
-	// later ones.
+	// Tables returns the stored versions up to v in version order and deletes later ones.
 	Tables(ctx context.Context, v schema.Version) ([]*schema.Table, error)
 }
 
-// Producer is who writes in Kafka transactions.
+// Producer identifies a transactional Kafka producer.
 type Producer struct {
 	ID    int64
 	Epoch int16
 }
 
-// NoProducer is who writes without.
+// NoProducer is the Producer of a session that does not use Kafka transactions.
 var NoProducer = Producer{ID: -1, Epoch: -1}
 
-// Stored is what a store knows of a connector.
+// Stored is the data that a store holds for a connector.
 type Stored struct {
-	State   event.State    // the last that was mirrored, the zero State when there is none
-	Writer  uint64         // the session that mirrored it
-	Fenced  bool           // that session wrote in Kafka transactions: Kafka may know a later state
-	Session uint64         // the newest
-	Tables  schema.Version // the newest
+	State   event.State    // the last mirrored state, or the zero State
+	Writer  uint64         // the session that mirrored State
+	Fenced  bool           // Writer used Kafka transactions, so Kafka may hold a later state
+	Session uint64         // the latest session number
+	Tables  schema.Version // the latest table version
 }

@@ -178,8 +178,8 @@ func TestReread_Kafka(t *testing.T) {
 			prefix+"sasl.jaas.config", `x required username="u" password="`+password+`";`, "signal.enabled.channels", "kafka")
 	}
 	c := New(settings("own", "old"), Deps{Metrics: NewMetrics("shop", nil), Reread: func() (config.Config, error) { return settings("other", "new"), nil }})
-	c.again = true
-	if err := c.reread(); err != nil {
+	c.restarted = true
+	if err := c.reloadCredentials(); err != nil {
 		t.Fatal(err)
 	}
 	for _, got := range []kafka.Config{c.cfg.Sink.Apply(kafka.Config{}), c.cfg.Signals.Kafka.Apply(kafka.Config{})} {

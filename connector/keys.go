@@ -22,7 +22,7 @@ const maxListedColumns = 10
 func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
 	checker, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
-		return nil // the session and needsOf report the same error
+		return nil // the session and targetNeeds report the same error
 	}
 	return checker.keyFindings(tables...)
 }
@@ -58,7 +58,7 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 	var added []int
 	if f.transforms.KeysFromValues() {
-		r, _ := f.see(t)
+		r, _ := f.describeRecords(t)
 		added = r.keyColumns
 	}
 	return f.transformed.KeyHazards(t, added)

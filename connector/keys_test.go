@@ -88,8 +88,8 @@ func TestKeyWarnings_AfterDDL(t *testing.T) {
 			t.Fatal(err)
 		}
 		tracker := schema.New()
-		checker.check(applyDDL(t, tracker, "CREATE TABLE t ("+columns+")"))
-		checker.check(applyDDL(t, tracker, "ALTER TABLE t ADD other TIMESTAMP(3)")) // repeats no warning
+		checker.checkChanges(applyDDL(t, tracker, "CREATE TABLE t ("+columns+")"))
+		checker.checkChanges(applyDDL(t, tracker, "ALTER TABLE t ADD other TIMESTAMP(3)")) // repeats no warning
 		if !slices.EqualFunc(logs.All(), want, func(e observer.LoggedEntry, fix string) bool {
 			return strings.Contains(e.Message, "d.t.k") && strings.Contains(fmt.Sprint(e.ContextMap()["fix"]), fix)
 		}) {

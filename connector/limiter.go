@@ -10,13 +10,12 @@ import (
 	"cdcd/schema"
 )
 
-// Limiter has the connectors of a process read their tables a few at a time, when
-// many of them begin at once: reading thousands of definitions keeps processors
-// busy, and a node that has none left misses its heartbeats, loses its connectors
-// and has them all begin anew. A nil Limiter does not limit anything.
+// Limiter limits how many connectors of a process load table definitions concurrently. Loading
+// thousands of definitions is CPU-intensive, and a saturated node misses its heartbeats and
+// loses its connectors, which then all restart. A nil Limiter imposes no limit.
 type Limiter chan struct{}
 
-// NewLimiter leaves half of the processors to the rest of the process.
+// NewLimiter returns a Limiter that leaves half of the CPUs to the rest of the process.
 func NewLimiter() Limiter { return make(Limiter, max(1, runtime.GOMAXPROCS(0)/2)) }
 
 // permit is one connector's use of a Limiter.
@@ -54,12 +53,11 @@ func (p *permit) release() {
 	}
 }
 
-// yieldAfter is how long a server may take to answer before another connector has
-// its turn.
+// yieldAfter is how long a query may take before its permit is released to another connector.
 const yieldAfter = time.Second
 
-// yieldingQuerier asks a server in somebody's turn, and gives the turn away while the
-// server does not answer: one that hangs holds up nobody else.
+// yieldingQuerier releases its permit while it waits for a slow query, so that a hung server
+// does not block other connectors.
 type yieldingQuerier struct {
 	schema.Querier
 	permit *permit

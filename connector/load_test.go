@@ -153,12 +153,12 @@ func TestFirst_TablesChangeEachTime(t *testing.T) {
 	t.Parallel()
 	l := newLoading(t, mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Own()))
 	swap := []string{"RENAME TABLE d.a TO d.x, e.z TO d.a, d.x TO e.z"}
-	if n := l.begin(loaded, loads+2, swap, []string{"d.a"}, 1); n != loads+3 {
+	if n := l.begin(loaded, maxLoadAttempts+2, swap, []string{"d.a"}, 1); n != maxLoadAttempts+3 {
 		t.Errorf("%d loads", n)
 	}
 	l.live.wrote(t, `{"id":2,"z":6}`)
 	const again = "session ended, starting again from the last state"
-	if errs := l.live.logged(again); len(errs) != 1 || errs[0] != errServerMoved.Error() {
+	if errs := l.live.logged(again); len(errs) != 1 || errs[0] != errConcurrentDDL.Error() {
 		t.Errorf("sessions ended with %q", errs)
 	}
 }

@@ -17,32 +17,33 @@ import (
 	"cdcd/source"
 )
 
-// consistent opens the view for what is left to copy, between two readings of where the
-// binlog ends.
-func (o *viewOpener) consistent(ctx context.Context, srv *source.Server, v *view, left *event.Progress) error {
+// beginConsistent starts the view for the unfinished tables and reads the end of the binlog
+// before and after.
+func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v *view, progress *event.Progress) error {
 	var err error
 	if v.low, err = srv.Inspect(ctx); err != nil {
 		return err
 	}
 	switch mode := o.cfg.Snapshot.LockingFor(v.low); {
 	case mode != config.LockingNone:
-		return o.locked(ctx, srv, v, mode, left)
+		return o.beginUnderLock(ctx, srv, v, mode, progress)
 	case v.low.Flavor == event.MariaDB:
-		return v.exact(ctx, srv)
+		return v.beginMariaDB(ctx, srv)
 	}
 	if v.low.Position.GTIDs == nil {
-		return fmt.Errorf("%w: without GTIDs a view belongs to no place in the binlog unless writers are kept out for a moment: "+
+		return fmt.Errorf("%w: without GTIDs, a snapshot must block writes briefly to determine its binlog position; "+
 			"set snapshot.locking.mode=minimal, or gtid_mode=ON", source.ErrNoView)
 	}
-	if err := v.begin(ctx); err != nil {
+	if err := v.beginTransactions(ctx); err != nil {
 		return err
 	}
-	return v.settle(ctx, srv)
+	return v.readEndPosition(ctx, srv)
 }
 
-// settle asks where the binlog ends after the view. That is asked last: a branch that
-// was prepared before the view is prepared still, or its commit lies before this end.
-func (v *view) settle(ctx context.Context, srv *source.Server) (err error) {
+// readEndPosition reads the end of the binlog after the view has started. It checks for
+// prepared XA branches first, so a branch prepared before the view is either detected or
+// committed before this position.
+func (v *view) readEndPosition(ctx context.Context, srv *source.Server) (err error) {
 	if err := source.CheckNonePrepared(ctx, srv); err != nil {
 		return err
 	}
@@ -52,10 +53,11 @@ func (v *view) settle(ctx context.Context, srv *source.Server) (err error) {
 	return err
 }
 
-// exact opens views whose places in the binlog MariaDB tells.
+// beginMariaDB starts the view and reads the exact binlog position that MariaDB reports for
+// each connection.
 // Source: MariaDB Knowledge Base, "START TRANSACTION WITH CONSISTENT SNAPSHOT".
-func (v *view) exact(ctx context.Context, srv *source.Server) (err error) {
-	if err := v.begin(ctx); err != nil {
+func (v *view) beginMariaDB(ctx context.Context, srv *source.Server) (err error) {
+	if err := v.beginTransactions(ctx); err != nil {
 		return err
 	}
 	v.high = v.low
@@ -72,27 +74,27 @@ func (v *view) exact(ctx context.Context, srv *source.Server) (err error) {
 		}
 	}
 	high := v.high
-	if err := errors.Join(source.InspectGTIDSets(ctx, srv, &v.low), v.settle(ctx, srv)); err != nil {
+	if err := errors.Join(source.InspectGTIDSets(ctx, srv, &v.low), v.readEndPosition(ctx, srv)); err != nil {
 		return err
 	}
-	v.high = high // of the views, and so exact
+	v.high = high // keep the exact position that the connections reported
 	return nil
 }
 
-// locked opens the view while nobody writes to what is left to copy.
-func (o *viewOpener) locked(ctx context.Context, srv *source.Server, v *view, mode config.Locking, left *event.Progress) error {
+// beginUnderLock starts the view while a lock blocks writes to the unfinished tables.
+func (o *viewOpener) beginUnderLock(ctx context.Context, srv *source.Server, v *view, mode config.Locking, progress *event.Progress) error {
 	lock, err := source.Dial(ctx, o.cfg.Source())
 	if err != nil {
 		return err
 	}
-	if err := o.takeLock(ctx, lock, mode, left); err != nil {
+	if err := o.acquireLock(ctx, lock, mode, progress); err != nil {
 		return errors.Join(err, lock.Close())
 	}
 	if v.low, err = srv.Inspect(ctx); err == nil {
-		err = v.begin(ctx)
+		err = v.beginTransactions(ctx)
 	}
 	if err == nil {
-		err = v.settle(ctx, srv)
+		err = v.readEndPosition(ctx, srv)
 	}
 	if err == nil && mode == config.LockingExtended {
 		v.lock = lock
@@ -104,10 +106,10 @@ func (o *viewOpener) locked(ctx context.Context, srv *source.Server, v *view, mo
 	return errors.Join(err, lock.Close())
 }
 
-// takeLock waits for the lock as long as it may. Managed servers give nobody the one of
-// all tables: there those are locked that are left to copy.
+// acquireLock acquires the snapshot lock within the lock timeout. Managed servers do not allow
+// the global read lock, so it falls back to locking the unfinished tables.
 // Source: BinlogSnapshotChangeEventSource.lockTablesForSchemaSnapshot, tableLock.
-func (o *viewOpener) takeLock(ctx context.Context, lock *source.Server, mode config.Locking, left *event.Progress) error {
+func (o *viewOpener) acquireLock(ctx context.Context, lock *source.Server, mode config.Locking, progress *event.Progress) error {
 	seconds := max(1, int(o.cfg.Snapshot.LockTimeout.Seconds()))
 	if _, err := lock.Query(ctx, "SET SESSION lock_wait_timeout = "+strconv.Itoa(seconds)); err != nil {
 		return err
@@ -117,45 +119,45 @@ func (o *viewOpener) takeLock(ctx context.Context, lock *source.Server, mode con
 		statement = "LOCK TABLES FOR BACKUP"
 	}
 	_, err := lock.Query(ctx, statement)
-	if !percona && forbidden(err) {
-		o.log.Info("the server gives this account no lock of all tables; those that are copied are locked", zap.Error(err))
+	if !percona && isPrivilegeError(err) {
+		o.log.Info("the account cannot take the global read lock; locking the snapshot's tables instead", zap.Error(err))
 		statement = "FLUSH TABLES … WITH READ LOCK"
-		err = lockTables(ctx, lock, left)
+		err = lockTables(ctx, lock, progress)
 	}
 	switch {
 	case err == nil:
 		return nil
-	case forbidden(err):
-		return fmt.Errorf("%w: the account may not run %s; grant it RELOAD, and LOCK TABLES where the server is a managed one, or set snapshot.locking.mode=none where GTIDs are on: %w", source.ErrNoView, statement, err)
+	case isPrivilegeError(err):
+		return fmt.Errorf("%w: the account may not run %s; grant it RELOAD (and LOCK TABLES on a managed server), or set snapshot.locking.mode=none if GTIDs are enabled: %w", source.ErrNoView, statement, err)
 	case source.HasCode(err, mysql.ER_PARSE_ERROR):
-		return fmt.Errorf("%w: this server does not know %s, which is Percona's: set snapshot.locking.mode=minimal", source.ErrNoView, statement)
+		return fmt.Errorf("%w: %s requires Percona Server; set snapshot.locking.mode=minimal", source.ErrNoView, statement)
 	}
-	o.log.Info("the lock for a consistent view was not had", zap.String("statement", statement), zap.Error(err))
+	o.log.Info("cannot acquire the snapshot lock", zap.String("statement", statement), zap.Error(err))
 	return fmt.Errorf("wait for %s: %w", statement, err)
 }
 
-// forbidden tells that the account lacks a privilege for a statement.
-func forbidden(err error) bool {
+// isPrivilegeError reports whether the account lacks a privilege for a statement.
+func isPrivilegeError(err error) bool {
 	return source.HasCode(err, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR, mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR, mysql.ER_TABLEACCESS_DENIED_ERROR)
 }
 
-// lockTables locks the tables that are left to copy, as far as they are there still.
-func lockTables(ctx context.Context, lock *source.Server, left *event.Progress) error {
+// lockTables locks the unfinished tables that still exist.
+func lockTables(ctx context.Context, lock *source.Server, progress *event.Progress) error {
 	rows, err := lock.Query(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES")
 	if err != nil {
 		return err
 	}
-	there := make(map[schema.ID]bool, len(rows))
+	exists := make(map[schema.ID]bool, len(rows))
 	for _, row := range rows {
-		there[schema.ID{Database: row[0].String, Name: row[1].String}] = true
+		exists[schema.ID{Database: row[0].String, Name: row[1].String}] = true
 	}
 	var names []string
-	for _, t := range left.Tables {
-		if !t.Copied() && there[t.ID] {
+	for _, t := range progress.Tables {
+		if !t.Copied() && exists[t.ID] {
 			names = append(names, schema.Backquoted(t.ID))
 		}
 	}
-	if len(names) == 0 { // without a name all tables would be meant
+	if len(names) == 0 { // FLUSH TABLES without names would lock all tables
 		return nil
 	}
 	_, err = lock.Query(ctx, "FLUSH TABLES "+strings.Join(names, ", ")+" WITH READ LOCK")

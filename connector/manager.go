@@ -12,117 +12,116 @@ import (
 	"cdcd/connector/signal"
 )
 
-// ErrRevoked ends connectors of a process that must not write any more: nothing is
-// flushed on the way out.
-var ErrRevoked = errors.New("this node's right to run connectors has ended")
+// ErrRevoked stops the connectors of a process that may no longer write. They stop without
+// flushing.
+var ErrRevoked = errors.New("this node's permission to run connectors has expired")
 
-// errReplaced ends a connector that is not to run here any more, or otherwise. What
-// its sink holds is still delivered.
-var errReplaced = errors.New("the connector is not to run here any more")
+// errReplaced stops a connector whose job was removed or changed. The records in its sink are
+// still delivered.
+var errReplaced = errors.New("the connector's assignment to this node was removed or changed")
 
-// Job is a connector that is to run.
+// Job is the assignment of a connector to this node.
 type Job struct {
 	Name       string
-	Generation uint64 // of its placement
-	Revision   uint64 // of its configuration
-	Config     []byte // the maker's own
-	// HandingOver says that the job is not to be started, but goes on where it
-	// runs: somebody else is about to take the connector over. One without Kafka
-	// transactions ends at once, since nobody would refuse its writes.
+	Generation uint64 // the placement generation
+	Revision   uint64 // the configuration revision
+	Config     []byte // opaque data for the Manager's build function
+	// HandingOver means that another node is about to take the connector over. The job is not
+	// started, but continues if it is running. A connector without Kafka transactions stops
+	// immediately, because it cannot be fenced.
 	HandingOver bool
 }
 
-// same tells whether what runs for j is what o wants.
-func (j Job) same(o Job) bool {
+// sameAssignment reports whether a connector started for j also satisfies o.
+func (j Job) sameAssignment(o Job) bool {
 	return j.Name == o.Name && j.Generation == o.Generation && j.Revision == o.Revision
 }
 
-// Run is a job that runs, or has ended by itself.
+// Run is the status of a job that is running or has stopped on its own.
 type Run struct {
 	Job
 	Status
-	LagSeconds       float64 // of the last event read, -1 while none is
-	CommitLagSeconds float64 // of the oldest change that was read and is not committed, 0 while there is none
-	SourceBytes      uint64  // of row events read by this process
+	LagSeconds       float64 // the age of the last event read; -1 unless running
+	CommitLagSeconds float64 // the age of the oldest uncommitted change; 0 if there is none
+	SourceBytes      uint64  // the size of the row events read by this process
 	// Stable reports that the connector has caught up, or has committed for a while.
 	Stable bool
 }
 
-// Manager runs the connectors that it is told to. One that fails leaves the others
-// running, and is not started again before its job is another one. Its methods may
-// be called concurrently.
+// Manager runs the connectors assigned to it. A failed connector does not affect the others and
+// is not restarted until its job changes. The methods are safe for concurrent use.
 type Manager struct {
-	build func(Job) (*Connector, error)
-	begin func() (context.Context, context.CancelCauseFunc) // of one connector
+	build      func(Job) (*Connector, error)
+	newContext func() (context.Context, context.CancelCauseFunc) // creates the context for one connector
 
-	mu    sync.Mutex // guards what follows
-	slots map[string]*slot
-	ended bool
-	wg    sync.WaitGroup
+	mu     sync.Mutex // guards the fields below
+	slots  map[string]*slot
+	closed bool
+	wg     sync.WaitGroup
 }
 
-// slot is where one connector runs.
+// slot holds one connector and its lifecycle state.
 type slot struct {
 	job       Job
-	connector *Connector // nil when it could not be built
-	failure   error      // why not
+	connector *Connector // nil until the build succeeds
+	buildErr  error      // the build error
 	cancel    context.CancelCauseFunc
-	leaving   bool // it was told to end
-	done      bool // it has ended
-	next      *Job // what comes then
+	stopping  bool // the connector was asked to stop
+	done      bool // the connector has stopped
+	next      *Job // the job to start after the connector stops
 }
 
-// NewManager returns a manager of the connectors that build makes. They end when it
-// is closed, whatever becomes of ctx.
+// NewManager returns a Manager that creates connectors with build. Close stops them; cancelling
+// ctx does not.
 func NewManager(ctx context.Context, build func(Job) (*Connector, error)) *Manager {
-	begin := func() (context.Context, context.CancelCauseFunc) {
+	newContext := func() (context.Context, context.CancelCauseFunc) {
 		return context.WithCancelCause(context.WithoutCancel(ctx))
 	}
-	return &Manager{build: build, begin: begin, slots: map[string]*slot{}}
+	return &Manager{build: build, newContext: newContext, slots: map[string]*slot{}}
 }
 
-// Assign replaces what is to run; it does not wait. Where granted is false nothing
-// is, and what runs ends with ErrRevoked.
+// Assign replaces the set of jobs without blocking. If granted is false, it ignores jobs and
+// stops all connectors with ErrRevoked.
 func (m *Manager) Assign(jobs []Job, granted bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.ended {
+	if m.closed {
 		return
 	}
-	why := errReplaced
+	cause := errReplaced
 	if !granted {
-		jobs, why = nil, ErrRevoked
+		jobs, cause = nil, ErrRevoked
 	}
 	wanted := map[string]Job{}
 	for _, j := range jobs {
 		wanted[j.Name] = j
 	}
 	for name, s := range m.slots {
-		if j, ok := wanted[name]; !ok || !s.keeps(j) {
-			m.replaceLocked(s, nil, why)
+		if j, ok := wanted[name]; !ok || !s.keepsRunning(j) {
+			m.replaceLocked(s, nil, cause)
 		}
 	}
 	for _, j := range jobs {
-		m.wantLocked(j)
+		m.scheduleLocked(j)
 	}
 }
 
-// keeps tells whether the slot goes on as it is.
-func (s *slot) keeps(j Job) bool {
-	if !s.job.same(j) {
+// keepsRunning reports whether the slot's connector continues unchanged under job j.
+func (s *slot) keepsRunning(j Job) bool {
+	if !s.job.sameAssignment(j) {
 		return false
 	}
-	return !j.HandingOver || s.connector != nil && s.connector.fenced()
+	return !j.HandingOver || s.connector != nil && s.connector.isTransactional()
 }
 
-// wantLocked starts a job, or has it follow on what runs. What was to follow on a
-// connector that is being handed over follows on another node instead.
-func (m *Manager) wantLocked(j Job) {
+// scheduleLocked starts a job, or queues it until the running connector stops. A hand-over
+// drops the queued job, because another node will run it.
+func (m *Manager) scheduleLocked(j Job) {
 	s, ok := m.slots[j.Name]
 	switch {
-	case j.HandingOver && ok && s.leaving:
+	case j.HandingOver && ok && s.stopping:
 		s.next = nil
-	case j.HandingOver, ok && !s.leaving && s.job.same(j):
+	case j.HandingOver, ok && !s.stopping && s.job.sameAssignment(j):
 	case !ok:
 		m.startLocked(j)
 	default:
@@ -130,52 +129,52 @@ func (m *Manager) wantLocked(j Job) {
 	}
 }
 
-// replaceLocked ends what runs in a slot. When it has ended, next follows.
-func (m *Manager) replaceLocked(s *slot, next *Job, why error) {
-	s.next, s.leaving = next, true
-	s.cancel(why)
+// replaceLocked stops the slot's connector. next, if not nil, starts after it has stopped.
+func (m *Manager) replaceLocked(s *slot, next *Job, cause error) {
+	s.next, s.stopping = next, true
+	s.cancel(cause)
 	if s.done {
-		m.followLocked(s)
+		m.startNextLocked(s)
 	}
 }
 
-func (m *Manager) followLocked(s *slot) {
+func (m *Manager) startNextLocked(s *slot) {
 	delete(m.slots, s.job.Name)
-	if s.next != nil && !m.ended {
+	if s.next != nil && !m.closed {
 		m.startLocked(*s.next)
 	} else if s.connector != nil {
-		s.connector.deps.Metrics.commits.end()
+		s.connector.deps.Metrics.commits.reset()
 		s.connector.deps.Metrics.cascadingKeys.Set(0)
 	}
 }
 
 func (m *Manager) startLocked(j Job) {
-	ctx, cancel := m.begin()
+	ctx, cancel := m.newContext()
 	s := &slot{job: j, cancel: cancel}
 	m.slots[j.Name] = s
-	s.connector, s.failure = m.build(j)
-	later, waits := errors.AsType[*LaterError](s.failure)
-	if s.failure != nil && !waits {
+	s.connector, s.buildErr = m.build(j)
+	later, deferred := errors.AsType[*LaterError](s.buildErr)
+	if s.buildErr != nil && !deferred {
 		s.done = true
 		return
 	}
 	m.wg.Go(func() {
-		if !waits || m.await(ctx, s, later) {
-			_ = s.connector.Run(ctx) // it logs and keeps its own error
+		if !deferred || m.retryBuild(ctx, s, later) {
+			_ = s.connector.Run(ctx) // Run logs the error and records it in the status
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		s.done = true
-		if s.leaving {
-			m.followLocked(s)
+		if s.stopping {
+			m.startNextLocked(s)
 		}
 	})
 }
 
-// Close stops every connector and waits for what they deliver on the way out.
+// Close stops every connector and waits until they have flushed their records.
 func (m *Manager) Close() {
 	m.mu.Lock()
-	m.ended = true
+	m.closed = true
 	for _, s := range m.slots {
 		m.replaceLocked(s, nil, errReplaced)
 	}
@@ -183,8 +182,8 @@ func (m *Manager) Close() {
 	m.wg.Wait()
 }
 
-// Signal gives a signal to a connector that streams: see [Connector.Signal]. Others are
-// an ErrNotStreaming.
+// Signal sends a signal to a connector; see [Connector.Signal]. It returns ErrNotStreaming if
+// the connector is not streaming.
 func (m *Manager) Signal(ctx context.Context, name string, s signal.Signal) error {
 	m.mu.Lock()
 	slot, ok := m.slots[name]
@@ -196,21 +195,21 @@ func (m *Manager) Signal(ctx context.Context, name string, s signal.Signal) erro
 	return slot.connector.Signal(ctx, s)
 }
 
-// Runs returns what runs, in the order of names.
+// Runs returns the status of every job, sorted by name.
 func (m *Manager) Runs() []Run {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var all []Run
 	for _, name := range slices.Sorted(maps.Keys(m.slots)) {
 		s := m.slots[name]
-		r := Run{Job: s.job, Status: Status{Phase: Failed, Err: s.failure}, LagSeconds: -1}
-		if s.starting() {
+		r := Run{Job: s.job, Status: Status{Phase: Failed, Err: s.buildErr}, LagSeconds: -1}
+		if s.isBuilding() {
 			r.Phase = Starting
 		}
 		if c := s.connector; c != nil {
 			r.Status, r.SourceBytes = c.Status(), c.deps.Metrics.sourceBytes.Load()
 			r.CommitLagSeconds = c.deps.Metrics.commits.seconds()
-			r.Stable = c.stability.check(time.Now(), r.State, c.deps.Metrics.commits.pending())
+			r.Stable = c.stability.isStable(time.Now(), r.State, c.deps.Metrics.commits.hasPending())
 			if r.Phase == Running {
 				r.LagSeconds = c.deps.Metrics.lagSeconds()
 			}

@@ -35,7 +35,7 @@ func newStage(t *testing.T, d config.Delivery) *stage {
 	t.Helper()
 	s := &stage{t: t, delivery: d, closed: netip.MustParseAddrPort(daemontest.Address(t))}
 	s.m = NewManager(t.Context(), s.build)
-	s.m.begin = func() (context.Context, context.CancelCauseFunc) {
+	s.m.newContext = func() (context.Context, context.CancelCauseFunc) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		return ctx, func(why error) {
 			s.why = append(s.why, why)
@@ -44,7 +44,7 @@ func newStage(t *testing.T, d config.Delivery) *stage {
 	}
 	t.Cleanup(func() {
 		go s.m.Close()
-		s.until("it is closed", func() bool { return s.m.ended && len(s.m.slots) == 0 })
+		s.until("it is closed", func() bool { return s.m.closed && len(s.m.slots) == 0 })
 	})
 	return s
 }
@@ -182,7 +182,7 @@ func TestManager_ClosedStartsNothing(t *testing.T) {
 	s.m.Assign([]Job{job(1, 1)}, true)
 	closed := make(chan struct{})
 	go func() { s.m.Close(); close(closed) }()
-	s.until("it is closed", func() bool { return s.m.ended && len(s.m.slots) == 0 })
+	s.until("it is closed", func() bool { return s.m.closed && len(s.m.slots) == 0 })
 	<-closed
 	s.m.Assign([]Job{job(2, 1)}, true)
 	s.are("c/1/1")
@@ -254,6 +254,6 @@ func TestManager_Signal(t *testing.T) {
 	f("its stream has ended", "c", incremental.ErrNotStreaming)
 	s.broken = true
 	s.m.Assign([]Job{job(1, 2)}, true)
-	s.until("it could not be built", func() bool { return s.m.slots["c"].failure != nil })
+	s.until("it could not be built", func() bool { return s.m.slots["c"].buildErr != nil })
 	f("it could not be built", "c", incremental.ErrNotStreaming)
 }

@@ -7,9 +7,9 @@ import (
 	"cdcd/sink/format"
 )
 
-// checkMasks compiles the captured tables where columns are masked: a mask without
-// effect keeps the connector from starting, and does not wait for the first row of
-// its table. No schema registry is asked: a table may never have one.
+// checkMasks compiles the captured tables if columns are masked, so that an ineffective mask
+// fails at startup rather than at the table's first row. It does not contact a schema registry,
+// because a table may never have a row.
 func (s *session) checkMasks(tables []*schema.Table) error {
 	if !s.cfg.Format.Masks() {
 		return nil

@@ -9,23 +9,22 @@ import (
 	"cdcd/schema"
 )
 
-// Memory is a Store that is gone with the process: for looking at a stream
-// without leaving a trace.
+// Memory is an in-memory Store, for inspecting a stream without persisting anything.
 type Memory struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	state  event.State
 	tables []*schema.Table
 }
 
 var _ Store = (*Memory)(nil)
 
-// NewMemory returns a store that holds state, the zero State for none.
+// NewMemory returns a store that holds state, which may be the zero State.
 func NewMemory(state event.State) *Memory { return &Memory{state: state} }
 
-// Confirm has nobody to ask.
+// Confirm always succeeds, because there is no other owner.
 func (m *Memory) Confirm(context.Context) error { return nil }
 
-// Session has nobody to keep out.
+// Session returns above+1. There is no previous owner to fence.
 func (m *Memory) Session(_ context.Context, _ Producer, above uint64) (uint64, error) {
 	return above + 1, nil
 }
@@ -37,14 +36,14 @@ func (m *Memory) Load(context.Context) (Stored, error) {
 	return Stored{State: m.state}, nil
 }
 
-// Mirror keeps the state.
+// Mirror stores the state.
 func (m *Memory) Mirror(s event.State) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.state = s
 }
 
-// PutTables keeps the versions.
+// PutTables stores the table versions.
 func (m *Memory) PutTables(_ context.Context, tables []*schema.Table) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -52,7 +51,7 @@ func (m *Memory) PutTables(_ context.Context, tables []*schema.Table) error {
 	return nil
 }
 
-// Tables returns the versions up to v and forgets later ones.
+// Tables returns the versions up to v and deletes later ones.
 func (m *Memory) Tables(_ context.Context, v schema.Version) ([]*schema.Table, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,5 +59,5 @@ func (m *Memory) Tables(_ context.Context, v schema.Version) ([]*schema.Table, e
 	return slices.Clone(m.tables), nil
 }
 
-// Flush has nothing to wait for.
+// Flush does nothing.
 func (m *Memory) Flush(context.Context) error { return nil }

@@ -12,30 +12,29 @@ import (
 	"cdcd/sink/format"
 )
 
-// Metrics is what one connector counts. It is a [prometheus.Collector], and tells
-// nothing beforehand of what it collects: the labels of connectors differ, with
-// custom.metric.tags. All methods may be called concurrently.
+// Metrics holds the metrics of one connector. It is an unchecked [prometheus.Collector],
+// because custom.metric.tags gives connectors different labels. The methods are safe for
+// concurrent use.
 type Metrics struct {
 	tags       map[string]string
 	collectors []prometheus.Collector
 
 	rows, records, recordBytes, transactions prometheus.Counter
-	errors, leftOut                          *prometheus.CounterVec
+	errors, skipped                          *prometheus.CounterVec
 	unloggedChanges                          *prometheus.CounterVec
 	cascadingKeys                            prometheus.Gauge
 
-	sourceBytes atomic.Uint64 // of row events
-	lagMicros   atomic.Int64  // source time to now, of the last event read
+	sourceBytes atomic.Uint64 // the total size of the row events read
+	lagMicros   atomic.Int64  // the age of the last event when it was read
 	commits     commitLag
-	offset      atomic.Uint64 // of the last stored position
+	offset      atomic.Uint64 // the binlog offset of the last stored position
 	queueBytes  atomic.Pointer[func() int64]
-	copy        atomic.Pointer[copyMetrics]
+	snapshot    atomic.Pointer[snapshotMetrics]
 }
 
 var _ prometheus.Collector = (*Metrics)(nil)
 
-// NewMetrics returns the metrics of a connector. Each has the tags as labels, and
-// one with the connector's name.
+// NewMetrics returns the metrics of a connector, labelled with its name and tags.
 func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m := &Metrics{tags: tags}
 	labels := prometheus.Labels{"connector": connector}
@@ -57,26 +56,26 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values handed to the sink.")
 	m.transactions = counter("transactions_total", "Source transactions read, captured or not.")
 	m.errors = vector("class", "errors_total", "Errors that ended a session, by class.")
-	m.leftOut = vector("reason", "row_events_left_out_total",
-		"Row events of captured tables that could not be read and were left out, as the configuration says, by reason.")
+	m.skipped = vector("reason", "row_events_left_out_total",
+		"Unreadable row events of captured tables that were skipped as configured, by reason.")
 	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Captured tables whose rows a statement changed without row events, by operation.")
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
 	m.cascadingKeys = prometheus.NewGauge(prometheus.GaugeOpts(opts("cascading_foreign_keys", "Foreign keys of captured tables whose cascaded changes the server does not log.")))
 	m.collectors = []prometheus.Collector{
-		m.rows, m.records, m.recordBytes, m.transactions, m.errors, m.leftOut, m.unloggedChanges, m.cascadingKeys,
-		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of those row events.")),
+		m.rows, m.records, m.recordBytes, m.transactions, m.errors, m.skipped, m.unloggedChanges, m.cascadingKeys,
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("source_bytes_total", "Bytes of row events of captured tables read from the binlog.")),
 			func() float64 { return float64(m.sourceBytes.Load()) }),
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
 		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in Kafka, 0 while there is none.", m.commits.seconds),
 		gauge("position_offset", "Offset in the binlog file of the last stored position.", func() float64 { return float64(m.offset.Load()) }),
-		gauge("queue_bytes", "Bytes of binlog read and not yet handed to the sink.", m.held),
+		gauge("queue_bytes", "Bytes of binlog read and not yet handed to the sink.", m.queuedBytes),
 	}
 	return m
 }
 
-// Tagged tells whether these are the tags.
+// Tagged reports whether the metrics were created with exactly these tags.
 func (m *Metrics) Tagged(tags map[string]string) bool { return maps.Equal(m.tags, tags) }
 
 // Describe implements [prometheus.Collector].
@@ -87,28 +86,28 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 	for _, c := range m.collectors {
 		c.Collect(to)
 	}
-	if c := m.copy.Load(); c != nil {
+	if c := m.snapshot.Load(); c != nil {
 		c.Collect(to)
 	}
 }
 
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
 
-// stored notes the position that became durable.
-func (m *Metrics) stored(s event.State) {
+// recordCommit updates the metrics for a state that has become durable.
+func (m *Metrics) recordCommit(s event.State) {
 	m.offset.Store(s.Position.Offset)
-	m.commits.commit(s)
+	m.commits.recordCommit(s)
 }
 
-func (m *Metrics) failed(class string) { m.errors.WithLabelValues(class).Inc() }
+func (m *Metrics) countError(class string) { m.errors.WithLabelValues(class).Inc() }
 
-// left counts a row event whose changes are not published.
-func (m *Metrics) left(reason string) { m.leftOut.WithLabelValues(reason).Inc() }
+// countSkipped counts a row event whose changes are not published.
+func (m *Metrics) countSkipped(reason string) { m.skipped.WithLabelValues(reason).Inc() }
 
-// copies tells how far a copy is from now on.
-func (m *Metrics) copies(c *copyMetrics) { m.copy.Store(c) }
+// setSnapshot replaces the snapshot metrics.
+func (m *Metrics) setSnapshot(c *snapshotMetrics) { m.snapshot.Store(c) }
 
-func (m *Metrics) held() float64 {
+func (m *Metrics) queuedBytes() float64 {
 	if q := m.queueBytes.Load(); q != nil {
 		return float64((*q)())
 	}
@@ -126,20 +125,20 @@ func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary ui
 		m.lagMicros.Store(max(0, now.UnixMicro()-t.Newest))
 	}
 	if t.Before.Known {
-		m.commits.read(t.Before.Micros)
+		m.commits.recordChange(t.Before.Micros)
 	}
 	if t.Bounded {
-		boundary = m.commits.pass()
+		boundary = m.commits.nextBoundary()
 	}
 	if t.After.Known {
-		m.commits.read(t.After.Micros)
+		m.commits.recordChange(t.After.Micros)
 	}
 	return boundary
 }
 
 func (m pipelineMetrics) Idle() {
 	m.lagMicros.Store(0)
-	m.commits.idle()
+	m.commits.recordIdle()
 }
 
 func (m pipelineMetrics) Encoded(b *format.Batch) {

@@ -16,7 +16,7 @@ var _ = mutant.Replace(mutant.NoSession, Decide, func(name string, c target.Clai
 	return Decide(name, c, known)
 })
 
-var _ = mutant.Replace(mutant.NoSession, newest, func(target.Claim) uint64 { return 0 })
+var _ = mutant.Replace(mutant.NoSession, lastKafkaSession, func(target.Claim) uint64 { return 0 })
 
 var _ = mutant.Replace(mutant.Stubborn, (*Manager).replaceLocked, func(m *Manager, s *slot, next *Job, why error) {
 	cancel := s.cancel

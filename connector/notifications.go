@@ -20,39 +20,38 @@ import (
 	"cdcd/snapshot"
 )
 
-// Notified is a notification as it is kept, without row values.
+// Notified is a retained notification. It contains no row values.
 type Notified struct {
 	ID        string            `json:"id"`
 	Aggregate string            `json:"aggregateType"`
 	Type      string            `json:"type"`
 	Data      map[string]string `json:"additionalData,omitempty"`
-	Millis    int64             `json:"timestamp"` // since the epoch
+	Millis    int64             `json:"timestamp"` // Unix time in milliseconds
 }
 
-// notifications sends what a session of a connector has to tell to the channels that
-// are enabled.
-type notifications struct {
-	printer *format.Notifications // nil without the channel sink
-	log     *zap.Logger           // nil without the channel log
-	kept    *keptNotifications    // nil without the channel jmx
-	webhook *webhook              // nil without the channel http
+// notifier sends a session's notifications to the enabled channels.
+type notifier struct {
+	printer *format.Notifications // nil unless the "sink" channel is enabled
+	log     *zap.Logger           // nil unless the "log" channel is enabled
+	buffer  *notificationBuffer   // nil unless the "jmx" channel is enabled
+	webhook *webhook              // nil unless the "http" channel is enabled
 
-	prefix   string // topic.prefix, which notifications call the connector's name
-	resolves bool   // collectionsResolved is told
+	prefix   string // topic.prefix, which notifications use as the connector name
+	resolves bool   // whether collectionsResolved is sent
 }
 
 // collectionsResolved follows STARTED from Debezium 3.7 on, and names the snapshot's tables.
 const collectionsResolved = "DATA_COLLECTIONS_RESOLVED"
 
-// notifications are those of a session; nil where no channel is enabled.
-func (s *session) notifications() *notifications {
+// newNotifier returns the session's notifier, or nil if no channel is enabled.
+func (s *session) newNotifier() *notifier {
 	cfg := s.cfg.Notifications
 	if !cfg.Enabled() {
 		return nil
 	}
-	n := &notifications{prefix: s.cfg.Format.TopicPrefix, resolves: s.cfg.Format.Release == format.Debezium37}
+	n := &notifier{prefix: s.cfg.Format.TopicPrefix, resolves: s.cfg.Format.Release == format.Debezium37}
 	if !cfg.Webhook.URL.IsZero() {
-		n.webhook = &webhook{cfg: cfg.Webhook, queue: &s.notified.unposted, log: s.deps.Logger}
+		n.webhook = &webhook{cfg: cfg.Webhook, queue: &s.notifications.posts, log: s.deps.Logger}
 	}
 	if cfg.Topic != "" {
 		n.printer = s.json.Notifications(cfg.Topic)
@@ -61,38 +60,39 @@ func (s *session) notifications() *notifications {
 		n.log = s.deps.Logger
 	}
 	if cfg.Keep {
-		n.kept = &s.notified
+		n.buffer = &s.notifications
 	}
 	return n
 }
 
-// send gives a notification to the channels beside Kafka, and returns its record, if it has
-// one. A record that a crash loses is created again, with a new id unless the id is a signal's.
-func (n *notifications) send(ctx context.Context, told event.Notification) []pipeline.EncodeFunc {
-	if told.ID == "" {
-		told.ID = uuid.NewString()
+// send delivers a notification to the channels other than Kafka and returns the encoder of its
+// Kafka record, if any. A record lost in a crash is created again, with a new ID unless the ID
+// came from a signal.
+func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
+	if item.ID == "" {
+		item.ID = uuid.NewString()
 	}
 	ms := time.Now().UnixMilli()
-	data := withoutKeys(told.Data)
+	data := withoutKeys(item.Data)
 	if n.log != nil {
-		n.log.Info("notification", zap.String("id", told.ID), zap.String("about", told.Aggregate), zap.String("type", told.Type), zap.Any("data", data))
+		n.log.Info("notification", zap.String("id", item.ID), zap.String("about", item.Aggregate), zap.String("type", item.Type), zap.Any("data", data))
 	}
-	if n.kept != nil {
-		n.kept.add(Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: data, Millis: ms})
+	if n.buffer != nil {
+		n.buffer.add(Notified{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: data, Millis: ms})
 	}
 	if n.webhook != nil {
 		all := map[string]string{"connector_name": n.prefix}
-		maps.Copy(all, told.Data)
-		n.webhook.send(ctx, Notified{ID: told.ID, Aggregate: told.Aggregate, Type: told.Type, Data: all, Millis: ms})
+		maps.Copy(all, item.Data)
+		n.webhook.send(ctx, Notified{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: all, Millis: ms})
 	}
 	if n.printer == nil {
 		return nil
 	}
-	return []pipeline.EncodeFunc{func(b *format.Batch) error { return n.printer.Append(b, told, ms) }}
+	return []pipeline.EncodeFunc{func(b *format.Batch) error { return n.printer.Append(b, item, ms) }}
 }
 
-// sendFromSource is send for a notification among a pipeline's items.
-func (n *notifications) sendFromSource(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
+// sendFromSource is like send, for a notification that comes from a pipeline's source.
+func (n *notifier) sendFromSource(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
 	records := n.send(ctx, item)
 	if item.Type == event.Started && n.resolves { // an incremental snapshot; the item lists its tables
 		item.Type = collectionsResolved
@@ -101,7 +101,7 @@ func (n *notifications) sendFromSource(ctx context.Context, item event.Notificat
 	return records
 }
 
-// withoutKeys leaves out what is a row value.
+// withoutKeys returns a copy of data without the entries that contain row values.
 func withoutKeys(data map[string]string) map[string]string {
 	left := maps.Clone(data)
 	delete(left, event.LastProcessedKey)
@@ -109,16 +109,16 @@ func withoutKeys(data map[string]string) map[string]string {
 	return left
 }
 
-// tell gives notifications of the initial snapshot to the sink, beside a pipeline. A
-// state must follow.
-func (s *session) tell(ctx context.Context, types ...string) error {
-	return s.tellWith(ctx, nil, types...)
+// notify sends initial snapshot notifications directly to the sink, outside a pipeline. The
+// caller must commit a state afterwards.
+func (s *session) notify(ctx context.Context, types ...string) error {
+	return s.notifyWithData(ctx, nil, types...)
 }
 
-// tellResolved tells which tables a snapshot has that has just started.
+// notifyResolved sends the notification that lists the tables of a newly started snapshot.
 // Source: RelationalSnapshotChangeEventSource.determineCapturedTables.
-func (s *session) tellResolved(ctx context.Context, b *startPoint, has func(schema.ID) bool) error {
-	if n := s.notifications(); n == nil || !n.resolves {
+func (s *session) notifyResolved(ctx context.Context, b *startPoint, has func(schema.ID) bool) error {
+	if n := s.newNotifier(); n == nil || !n.resolves {
 		return nil
 	}
 	var names []string
@@ -128,12 +128,12 @@ func (s *session) tellResolved(ctx context.Context, b *startPoint, has func(sche
 		}
 	}
 	slices.Sort(names)
-	return s.tellWith(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
+	return s.notifyWithData(ctx, map[string]string{event.DataCollections: strings.Join(names, ",")}, collectionsResolved)
 }
 
-// tellWith is tell of notifications that have data.
-func (s *session) tellWith(ctx context.Context, data map[string]string, types ...string) error {
-	n := s.notifications()
+// notifyWithData is like notify, but attaches data to the notifications.
+func (s *session) notifyWithData(ctx context.Context, data map[string]string, types ...string) error {
+	n := s.newNotifier()
 	if n == nil {
 		return nil
 	}
@@ -151,66 +151,65 @@ func (s *session) tellWith(ctx context.Context, data map[string]string, types ..
 	return s.out.Append(ctx, &b)
 }
 
-// tellFirst gives the sink what comes with the first state. Of a copy the end is told
-// after its rows.
+// publishInitialRecords appends the notifications and schema changes that are committed with
+// the initial state. If snapshot rows follow, COMPLETED is sent after them instead.
 // Source: AbstractSnapshotChangeEventSource.execute.
-func (s *session) tellFirst(ctx context.Context, b *startPoint) error {
+func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
-	if b.anew {
+	if b.abortsSnapshot {
 		begins = []string{event.Aborted, event.Started}
 	}
-	if b.copy != nil {
+	if b.snapshot != nil {
 		ends = nil
 	}
-	if err := s.tell(ctx, begins...); err != nil {
+	if err := s.notify(ctx, begins...); err != nil {
 		return err
 	}
-	if err := s.tellResolved(ctx, b, s.lists); err != nil {
+	if err := s.notifyResolved(ctx, b, s.inSnapshot); err != nil {
 		return err
 	}
-	if err := s.publishFound(ctx, b); err != nil {
-		return fmt.Errorf("publish the tables found: %w", err)
+	if err := s.publishInitialSchema(ctx, b); err != nil {
+		return fmt.Errorf("publish the initial table definitions: %w", err)
 	}
-	return s.tell(ctx, ends...)
+	return s.notify(ctx, ends...)
 }
 
-// tellSkipped tells that a connector that is started goes on from a state after a
-// copy.
-func (s *session) tellSkipped(ctx context.Context, b *startPoint) error {
-	if err := s.tell(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
+// notifySkipped sends SKIPPED when a connector starts from a state that needs no snapshot.
+func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
+	if err := s.notify(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
 	}
 	return s.out.Commit(ctx, b.state)
 }
 
-// notices are those of the copy of a connector that begins; nil where nobody is told.
-// They name the tables that are to be copied, and where it is gone on with those that
-// were copied before, too.
-func (s *session) notices() *snapshot.Notices {
+// initialNotices returns the notification settings for the initial snapshot, or nil if
+// notifications are disabled. For a resumed snapshot they also list the finished tables.
+func (s *session) initialNotices() *snapshot.Notices {
 	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
 	var tables []schema.ID
 	listed := map[schema.ID]bool{}
 	for _, t := range s.at.tracker.Tables() {
-		if s.lists(t.ID) {
+		if s.inSnapshot(t.ID) {
 			tables, listed[t.ID] = append(tables, t.ID), true
 		}
 	}
-	for _, p := range s.at.copy.progress.Tables {
+	for _, p := range s.at.snapshot.progress.Tables {
 		if !listed[p.ID] {
-			tables = append(tables, p.ID) // it is gone
+			tables = append(tables, p.ID) // the table no longer exists
 		}
 	}
-	return s.noticesOf(tables, s.at.copy.gone)
+	return s.newNotices(tables, s.at.snapshot.skipped)
 }
 
-// noticesOf has a copy of tables tell what it does; nil where nobody is told. The table
-// of signals, whose rows are not copied, is named where a table ends. In which order
-// Debezium names the tables depends on the collection that it has them in.
+// newNotices returns the notification settings for a snapshot of tables, or nil if
+// notifications are disabled. The signal table is not read, but is listed when a table
+// completes. The order of the names matches the Java collection that Debezium uses in each
+// case.
 // Source: RelationalSnapshotChangeEventSource.createLegacyDataEvents and
 // createChunkedDataEvents.
-func (s *session) noticesOf(tables []schema.ID, gone []*event.TableProgress) *snapshot.Notices {
+func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *snapshot.Notices {
 	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
@@ -234,26 +233,27 @@ func (s *session) noticesOf(tables []schema.ID, gone []*event.TableProgress) *sn
 	return n
 }
 
-// mostKept is how many notifications are kept.
-const mostKept = 64
+// maxRetainedNotifications limits the notifications retained for the status.
+const maxRetainedNotifications = 64
 
-// keptNotifications outlast a session: the newest ones, and those that wait to be posted.
-type keptNotifications struct {
-	mu  sync.Mutex // guards all
-	all []Notified // oldest first; never changed where it is
+// notificationBuffer holds the latest notifications and the pending HTTP posts. It outlives
+// sessions.
+type notificationBuffer struct {
+	mu     sync.Mutex // guards recent
+	recent []Notified // oldest first; never modified in place
 
-	unposted postQueue
+	posts postQueue
 }
 
-func (k *keptNotifications) add(n Notified) {
+func (k *notificationBuffer) add(n Notified) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	first := max(0, len(k.all)+1-mostKept)
-	k.all = append(slices.Clone(k.all[first:]), n)
+	first := max(0, len(k.recent)+1-maxRetainedNotifications)
+	k.recent = append(slices.Clone(k.recent[first:]), n)
 }
 
-func (k *keptNotifications) list() []Notified {
+func (k *notificationBuffer) list() []Notified {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.all
+	return k.recent
 }

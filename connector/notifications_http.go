@@ -23,31 +23,32 @@ import (
 )
 
 const (
-	mostUnposted = 1000            // notifications that wait for the endpoint
-	postWithin   = 2 * time.Minute // after which one is given up
-	postPause    = 200 * time.Millisecond
-	finalRetries = 3 // at least, for the last notification of a snapshot
+	maxPendingPosts = 1000            // the capacity of the post queue
+	postTimeout     = 2 * time.Minute // a notification is dropped after this time
+	postBackoff     = 200 * time.Millisecond
+	finalRetries    = 3 // the minimum retries for a snapshot's last notification
 )
 
-// postQueue runs the requests of the channel http in order, beside the stream: an endpoint
-// that is slow holds up no change. Its goroutine ends when nothing waits.
+// postQueue runs the requests of the "http" channel in order on a separate goroutine, so that a
+// slow endpoint does not delay the stream. The goroutine exits when the queue is empty.
 type postQueue struct {
 	running sync.WaitGroup
 
-	mu      sync.Mutex              // guards what follows
-	waiting []func(context.Context) // the first one runs
-	abort   context.CancelFunc      // of those; nil before the first
+	mu      sync.Mutex              // guards the fields below
+	waiting []func(context.Context) // the queued requests; the first is running
+	abort   context.CancelFunc      // cancels the queued requests; nil before the first add
 }
 
-// add returns false where the queue is full. A request outlives ctx, until close.
+// add queues a request, or returns false if the queue is full. Only close cancels the request;
+// ctx does not.
 func (q *postQueue) add(ctx context.Context, post func(context.Context)) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) >= mostUnposted {
+	if len(q.waiting) >= maxPendingPosts {
 		return false
 	}
 	if q.waiting = append(q.waiting, post); len(q.waiting) == 1 {
-		ctx, q.abort = context.WithCancel(context.WithoutCancel(ctx)) //nolint:gosec // without a parent that ends it holds nothing
+		ctx, q.abort = context.WithCancel(context.WithoutCancel(ctx)) //nolint:gosec // no leak, because the parent cannot be cancelled
 		q.running.Go(func() {
 			defer panics.Recover(ctx, nil)
 			for next := post; next != nil; next = q.pop() {
@@ -58,8 +59,8 @@ func (q *postQueue) add(ctx context.Context, post func(context.Context)) bool {
 	return true
 }
 
-// close waits for the requests, and aborts those that take longer than grace. Nothing is
-// added any more.
+// close waits for the queued requests and cancels them after grace. add must not be called
+// afterwards.
 func (q *postQueue) close(grace time.Duration) {
 	if q.abort != nil {
 		defer time.AfterFunc(grace, q.abort).Stop()
@@ -77,7 +78,7 @@ func (q *postQueue) pop() func(context.Context) {
 	return q.waiting[0]
 }
 
-// webhook is the notification channel http.
+// webhook is the "http" notification channel.
 // Source: HttpNotificationChannel.
 type webhook struct {
 	cfg   config.WebhookConfig
@@ -87,7 +88,7 @@ type webhook struct {
 
 // send returns at once. A notification that cannot be delivered is logged and dropped.
 func (w *webhook) send(ctx context.Context, n Notified) {
-	deadline := time.Now().Add(postWithin)
+	deadline := time.Now().Add(postTimeout)
 	done := func(err error) {
 		if err != nil {
 			w.log.Warn("a notification was not delivered to notification.http.url", zap.String("type", n.Type), zap.Error(err))
@@ -96,14 +97,14 @@ func (w *webhook) send(ctx context.Context, n Notified) {
 	post := func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, deadline)
 		defer cancel()
-		done(w.deliver(ctx, n))
+		done(w.postWithRetries(ctx, n))
 	}
 	if !w.queue.add(ctx, post) {
-		done(fmt.Errorf("%d others wait for the endpoint", mostUnposted))
+		done(fmt.Errorf("the queue is full: %d notifications are pending", maxPendingPosts))
 	}
 }
 
-func (w *webhook) deliver(ctx context.Context, n Notified) error {
+func (w *webhook) postWithRetries(ctx context.Context, n Notified) error {
 	body, err := json.Marshal(n)
 	if err != nil {
 		return err
@@ -117,7 +118,7 @@ func (w *webhook) deliver(ctx context.Context, n Notified) error {
 		if failed, ok := errors.AsType[*url.Error](err); ok {
 			err = failed.Err // the URL may hold a token
 		}
-		if err == nil || try > retries || retry.Sleep(ctx, time.Duration(try)*postPause) != nil {
+		if err == nil || try > retries || retry.Sleep(ctx, time.Duration(try)*postBackoff) != nil {
 			return err
 		}
 	}
@@ -133,7 +134,7 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 	req.Header.Set("Content-Type", "application/json")
 	client := http.Client{
 		Timeout:       w.cfg.Timeout,
-		Transport:     &http.Transport{DialContext: (&net.Dialer{Control: w.admit}).DialContext, DisableKeepAlives: true},
+		Transport:     &http.Transport{DialContext: (&net.Dialer{Control: w.checkAddress}).DialContext, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	resp, err := client.Do(req)
@@ -142,13 +143,13 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return fmt.Errorf("the endpoint answers with status %d", resp.StatusCode)
+		return fmt.Errorf("the endpoint returned status %d", resp.StatusCode)
 	}
 	return nil
 }
 
-// admit checks the address that is dialled, after the host's name was resolved.
-func (w *webhook) admit(_, address string, _ syscall.RawConn) error {
+// checkAddress validates the dialled address after the host name has been resolved.
+func (w *webhook) checkAddress(_, address string, _ syscall.RawConn) error {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ func TestWebhook_InOrderAndBesideTheStream(t *testing.T) {
 	defer endpoint.Close()
 	c := testSession(parsed(t, "notification.enabled.channels", "http", "notification.http.url", endpoint.URL,
 		"notification.http.allow.private.networks", "true", "notification.http.timeout.ms", "60000"), Deps{})
-	if err := c.tell(t.Context(), event.Started, event.Completed); err != nil {
+	if err := c.notify(t.Context(), event.Started, event.Completed); err != nil {
 		t.Error(err)
 	}
 	close(release)
@@ -56,7 +56,7 @@ func TestWebhook_Failures(t *testing.T) {
 		}))
 		defer endpoint.Close()
 		cfg.URL = property.NewSecret(endpoint.URL + "/s3cret")
-		text := fmt.Sprint((&webhook{cfg: cfg}).deliver(t.Context(), Notified{Type: kind}))
+		text := fmt.Sprint((&webhook{cfg: cfg}).postWithRetries(t.Context(), Notified{Type: kind}))
 		if n.Load() != requests || !strings.Contains(text, want) || strings.Contains(text, "s3cret") {
 			t.Errorf("%d requests and %q, want %d and %q", n.Load(), text, requests, want)
 		}
@@ -70,12 +70,12 @@ func TestWebhook_Failures(t *testing.T) {
 func TestPostQueue_BoundedAndEnded(t *testing.T) {
 	var q postQueue
 	ended := 0
-	for i := range mostUnposted + 1 {
-		if added := q.add(t.Context(), func(ctx context.Context) { <-ctx.Done(); ended++ }); added != (i < mostUnposted) {
+	for i := range maxPendingPosts + 1 {
+		if added := q.add(t.Context(), func(ctx context.Context) { <-ctx.Done(); ended++ }); added != (i < maxPendingPosts) {
 			t.Errorf("request %d: added is %v", i, added)
 		}
 	}
-	if q.close(0); ended != mostUnposted {
+	if q.close(0); ended != maxPendingPosts {
 		t.Errorf("%d requests have ended", ended)
 	}
 }

@@ -35,11 +35,11 @@ func TestNotifications_AtTheirPlace(t *testing.T) {
 	}}
 	items = slices.Insert(items, len(items)/2, event.Item(progress), event.Item(event.Commit{Position: event.Position{File: "f"}}))
 	core, logs := observer.New(zap.InfoLevel)
-	kept := &keptNotifications{}
+	kept := &notificationBuffer{}
 	s := &pipelinetest.Transcript{}
 	p := testConfig(&pipelinetest.Scripted{Items: items}, s, pipelinetest.Blocks{}, 1<<20)
 	p.EventIDs, p.Transactions = true, j.Transactions("transaction")
-	p.Notify = (&notifications{printer: j.Notifications("told"), log: zap.New(core), kept: kept}).sendFromSource
+	p.Notify = (&notifier{printer: j.Notifications("told"), log: zap.New(core), buffer: kept}).sendFromSource
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
@@ -66,17 +66,17 @@ func TestNotifications_Off(t *testing.T) {
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) || len(s.Records) > 0 {
 		t.Errorf("%v, %v", s.Records, err)
 	}
-	if n := testSession(config.Config{}, Deps{}).notifications(); n != nil {
+	if n := testSession(config.Config{}, Deps{}).newNotifier(); n != nil {
 		t.Errorf("%+v", n)
 	}
 }
 
 func TestKeptNotifications_TheNewest(t *testing.T) {
-	k := &keptNotifications{}
-	for i := range mostKept + 5 {
+	k := &notificationBuffer{}
+	for i := range maxRetainedNotifications + 5 {
 		k.add(Notified{ID: fmt.Sprint(i)})
 	}
-	if all := k.list(); len(all) != mostKept || all[0].ID != "5" || all[mostKept-1].ID != fmt.Sprint(mostKept+4) {
+	if all := k.list(); len(all) != maxRetainedNotifications || all[0].ID != "5" || all[maxRetainedNotifications-1].ID != fmt.Sprint(maxRetainedNotifications+4) {
 		t.Errorf("%d kept, %s to %s", len(all), all[0].ID, all[len(all)-1].ID)
 	}
 }
@@ -108,14 +108,14 @@ func TestParseConfig_Notifications(t *testing.T) {
 func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	c := testSession(parsed(t, "notification.enabled.channels", "sink", "notification.sink.topic.name", "told"), Deps{})
 	var err error
-	if c.json, err = c.encoder(t.Context()); err != nil {
+	if c.json, err = c.newEncoder(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	f := func(b *startPoint, want ...string) {
 		t.Helper()
 		s := &pipelinetest.Transcript{}
 		c.out = s
-		if err := c.tellFirst(t.Context(), b); err != nil || len(s.Records) != len(want) {
+		if err := c.publishInitialRecords(t.Context(), b); err != nil || len(s.Records) != len(want) {
 			t.Fatalf("%v, %v", s.Records, err)
 		}
 		for i, r := range s.Records {
@@ -125,8 +125,8 @@ func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 		}
 	}
 	f(&startPoint{}, "STARTED", "COMPLETED")
-	f(&startPoint{copy: &copying{}}, "STARTED")
-	f(&startPoint{copy: &copying{}, anew: true}, "ABORTED", "STARTED")
+	f(&startPoint{snapshot: &snapshotPlan{}}, "STARTED")
+	f(&startPoint{snapshot: &snapshotPlan{}, abortsSnapshot: true}, "ABORTED", "STARTED")
 }
 
 // notified are the notifications that a connector wrote, less what is drawn.

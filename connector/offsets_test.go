@@ -23,7 +23,7 @@ func TestOffsets_ResetCounts(t *testing.T) {
 	given := event.Position{File: "binlog.000002", Offset: 4}
 	f := func(name string, s Offsets, last, kafka bool) {
 		t.Helper()
-		n := max(s.Raft.State.N, s.inKafka().N, 1)
+		n := max(s.Raft.State.N, s.kafkaState().N, 1)
 		check := func(to Target, want event.State) {
 			t.Helper()
 			stored, err := s.Reset(to, given)
@@ -44,7 +44,7 @@ func TestOffsets_ResetCounts(t *testing.T) {
 			check(ToLast, want)
 		}
 		if kafka {
-			check(ToKafka, s.inKafka())
+			check(ToKafka, s.kafkaState())
 		}
 	}
 	f("nothing is wrong", standing(inTopic(5, 9), mirrored(8)), true, true)
@@ -87,12 +87,12 @@ func TestOffsets_Define(t *testing.T) {
 	plain := plainly(6, at(8))
 	plain.Tables = 7
 	f("said before", standing(inTopic(5, 9), plain), event.State{N: 9, Position: at(8).Position, Schema: 7}, "")
-	f("not begun", standing(emptyTopic, Stored{}), event.State{}, "reads the tables as they are when it starts")
-	f("at a position that was given", standing(inTopic(5, 9), plainly(6, event.State{N: 9, Position: at(8).Position})), event.State{}, "reads the tables")
-	f("raft lost tables", standing(inTopic(5, 9), mirrored(8)), event.State{}, "brings them back")
+	f("not begun", standing(emptyTopic, Stored{}), event.State{}, "loads them from the server when it starts")
+	f("at a position that was given", standing(inTopic(5, 9), plainly(6, event.State{N: 9, Position: at(8).Position})), event.State{}, "has no stored table definitions")
+	f("raft lost tables", standing(inTopic(5, 9), mirrored(8)), event.State{}, "once to restore them")
 	unread := standing(inTopic(5, 9), raft)
 	unread.Unread = source.ErrTimeout
-	f("Kafka is away", unread, event.State{}, "while Kafka cannot be read")
+	f("Kafka is away", unread, event.State{}, "cannot read the position of connector")
 	f("stopped", standing(emptyTopic, raft), event.State{}, "the state topic holds no position")
 }
 
@@ -111,12 +111,12 @@ func TestOffsets_ResetRefused(t *testing.T) {
 			}
 		}
 	}
-	f("raft is new", standing(inTopic(5, 9), Stored{}), ToLast, "raft knows no position", "choose kafka, now")
+	f("raft is new", standing(inTopic(5, 9), Stored{}), ToLast, "raft has no position", "choose kafka, now")
 	f("no record", standing(emptyTopic, mirrored(8)), ToKafka, "__cdcd-state-shop holds no position", "choose last, now")
 	off := standing(inTopic(5, 9), mirrored(8))
 	off.Delivery = config.Disabled
 	f("without transactions", off, ToKafka, "exactly.once.support=disabled", "choose last, now")
 	down := standing(emptyTopic, mirrored(8))
 	down.Unread = errors.New("connection refused")
-	f("Kafka is down", down, ToKafka, "not known while Kafka cannot be read", "connection refused")
+	f("Kafka is down", down, ToKafka, "cannot read the stored position from Kafka", "connection refused")
 }

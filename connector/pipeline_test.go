@@ -52,11 +52,11 @@ func TestPipeline_RollbackEndsTheSession(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", group, err, want)
 		}
 		c := New(config.Config{}, Deps{})
-		c.noteRollback(err)
+		c.recordRollback(err)
 		if got := slices.Sorted(maps.Keys(c.rolledBack)); !slices.Equal(got, undone) {
 			t.Errorf("%s: undone is %v", group, got)
 		}
-		if class, again := classify(err); again != (want == nil) {
+		if class, again := classifyError(err); again != (want == nil) {
 			t.Errorf("%s: class %s, again %v", group, class, again)
 		}
 	}

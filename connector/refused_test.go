@@ -19,11 +19,11 @@ import (
 // status does not say why the one before ended.
 func TestBegin_ForgetsTheReason(t *testing.T) {
 	c := testSession(config.Config{Name: "shop", Snapshot: config.SnapshotConfig{Mode: config.Recovery}}, Deps{Store: NewMemory(event.State{})})
-	c.phase(Starting, errors.New("login refused"))
+	c.setPhase(Starting, errors.New("login refused"))
 	out := stdout.New(io.Discard, stdout.Options{})
 	defer out.Close()
 	c.out = out
-	if _, err := c.begin(t.Context()); !errors.Is(err, ErrNoReset) {
+	if _, err := c.start(t.Context()); !errors.Is(err, ErrNoReset) {
 		t.Fatalf("it went further than to the tables: %v", err)
 	}
 	if s := c.Status(); s.Err != nil {

@@ -25,8 +25,8 @@ const registryCheckInterval = time.Minute
 // to other partitions and prevents a restore of the registry.
 type registryWatch struct {
 	mu      sync.Mutex
-	current []*registry.Client // of the latest session; guarded by mu
-	earlier []*registry.Client // of earlier sessions, until their last check; guarded by mu
+	current []*registry.Client // the latest session's clients; guarded by mu
+	earlier []*registry.Client // earlier sessions' clients, kept for one last check; guarded by mu
 }
 
 // open connects the printers of a new session to their registries. last is the error that
@@ -51,7 +51,7 @@ func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *
 	wg.Go(func() {
 		defer panics.Recover(ctx, nil)
 		for retry.Sleep(ctx, interval) == nil {
-			w.check(ctx, log)
+			w.verifySchemas(ctx, log)
 		}
 	})
 	return func() {
@@ -60,7 +60,7 @@ func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *
 	}
 }
 
-func (w *registryWatch) check(ctx context.Context, log *zap.Logger) {
+func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 	w.mu.Lock()
 	clients := slices.Concat(w.earlier, w.current)
 	w.mu.Unlock()

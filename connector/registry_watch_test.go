@@ -43,7 +43,7 @@ func TestRegistryWatch_LostSchemas(t *testing.T) {
 	f := func(when, want string) {
 		t.Helper()
 		core, logs := observer.New(zap.WarnLevel)
-		w.check(t.Context(), zap.New(core))
+		w.verifySchemas(t.Context(), zap.New(core))
 		var got []string
 		for _, e := range logs.All() {
 			got = append(got, fmt.Sprint(e.ContextMap()["schema"]))

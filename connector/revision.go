@@ -12,11 +12,12 @@ import (
 	"cdcd/source"
 )
 
-// errNoRevisions says that revisions are asked for where they cannot be stored yet.
-var errNoRevisions = errors.New("cdcd.revision.headers needs release 0.2 on all nodes, and then: cdcd cluster finalize")
+// errNoRevisions means that revision headers are enabled but the cluster cannot store revisions
+// yet.
+var errNoRevisions = errors.New("cdcd.revision.headers requires release 0.2 on all nodes; upgrade them and run cdcd cluster finalize")
 
-// openRevisions decides whether a session that goes on from a state counts revisions. It does
-// where it can, so that the headers may be turned off and on.
+// openRevisions decides whether a session that resumes from state counts revisions. It counts
+// them whenever the store supports it, so that the headers can be turned off and on again.
 func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	r := pipeline.Revisions{Counted: s.cfg.Revisions}
 	cluster := ""
@@ -34,31 +35,32 @@ func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	return r, nil
 }
 
-// raiseRevision moves a state's revision above all that records have had, and to the server's time.
-// That is how a connector which has lost its state finds its way back.
+// raiseRevision raises the state's revision above all published revisions and to at least the
+// server's time. Using the time keeps revisions increasing even if the connector has lost its
+// state.
 func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *event.State) error {
 	if !s.revisions.Counted {
 		return nil
 	}
 	rows, err := srv.Query(ctx, "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))")
 	if err != nil {
-		return fmt.Errorf("ask the server for its time: %w", err)
+		return fmt.Errorf("query the server time: %w", err)
 	}
 	if len(rows) != 1 {
-		return fmt.Errorf("ask the server for its time: %d rows came", len(rows))
+		return fmt.Errorf("query the server time: got %d rows, expected 1", len(rows))
 	}
 	now, err := strconv.ParseInt(rows[0][0].String, 10, 64)
 	if err != nil {
-		return fmt.Errorf("ask the server for its time: %w", err)
+		return fmt.Errorf("query the server time: %w", err)
 	}
 	state.Revision = max(state.Revision+1, now)
 	return nil
 }
 
-// reviseCopy gives the rows of a view a revision of their own.
-func (s *session) reviseCopy(ctx context.Context) error {
-	if err := s.raiseRevision(ctx, s.at.copy.sessions[0], &s.at.state); err != nil || s.fenced() || s.revisions.Stream == "" {
+// raiseSnapshotRevision assigns a new revision to the rows of a view.
+func (s *session) raiseSnapshotRevision(ctx context.Context) error {
+	if err := s.raiseRevision(ctx, s.at.snapshot.sessions[0], &s.at.state); err != nil || s.isTransactional() || s.revisions.Stream == "" {
 		return err
 	}
-	return s.store(ctx, s.at.state)
+	return s.storeState(ctx, s.at.state)
 }

@@ -18,7 +18,7 @@ func TestRoutedTopic_InvalidNameIsFatal(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), `invalid topic name "Order Item"`) {
 			t.Fatalf("got %v, want the topic and %s", err, want)
 		}
-		if _, retry := classify(err); retry {
+		if _, retry := classifyError(err); retry {
 			t.Errorf("the error is retried: %v", err)
 		}
 	}
@@ -29,5 +29,5 @@ func TestRoutedTopic_InvalidNameIsFatal(t *testing.T) {
 
 	changes := schemaChanges{printer: j.SchemaChangesNaming(nil)}
 	ddl := &event.DDL{Meta: event.Meta{File: "binlog.7", Pos: 200}, Parts: []schema.Part{{Kind: schema.PartOther}}}
-	check(changes.encoder(ddl)(new(format.Batch)), "binlog binlog.7:200, GTID none, schema change")
+	check(changes.encoderFor(ddl)(new(format.Batch)), "binlog binlog.7:200, GTID none, schema change")
 }

@@ -24,22 +24,22 @@ import (
 	"cdcd/sink/target"
 )
 
-// Deps is what a connector needs from its surroundings.
+// Deps holds a connector's dependencies.
 type Deps struct {
 	Store     Store
 	OpenSink  SinkOpener
-	OpenTopic incremental.TopicOpener // nil where no signals come from Kafka
+	OpenTopic incremental.TopicOpener // nil if signals are not read from Kafka
 	Metrics   *Metrics
 	Logger    *zap.Logger
 
-	// Reread returns the configuration with its references as they lead now, for each
-	// session but the first; nil for the one that New was given.
+	// Reread returns the configuration with its references resolved again. It is called before
+	// every session except the first. If it is nil, the configuration passed to New is used.
 	Reread func() (config.Config, error)
 
-	Turns    Limiter // of the connectors of this process; nil for no limit
-	Workers  int     // encoders; default one a processor
-	SpillDir string  // for rows of prepared XA branches that do not fit into memory; default the system's
-	Earliest bool    // without a state begin with the oldest binlog file, not now
+	Turns    Limiter // limits concurrent table loading in this process; nil for no limit
+	Workers  int     // the number of encoder goroutines; defaults to GOMAXPROCS
+	SpillDir string  // holds prepared XA rows that do not fit in memory; defaults to the temporary directory
+	Earliest bool    // start at the oldest binlog file if there is no state
 }
 
 // SinkOpener opens the sink of one session.
@@ -54,28 +54,28 @@ type Connector struct {
 
 	configured format.Config // cfg.Format as New received it, before a session chose the keys
 
-	inbox    *incremental.Inbox // signals of channels beside the binlog
-	notified keptNotifications
+	inbox         *incremental.Inbox // signals from channels other than the binlog
+	notifications notificationBuffer
 
 	registries registryWatch
 	cascades   cascadeWatch
 	advisor    advisor
 
-	again    bool                    // a session has ended in this process
-	begun    bool                    // a session has begun in this process
-	instance string                  // the MariaDB instance of the last session
-	left     string                  // stored file and offset that the server does not have; "" for none
-	copy     atomic.Pointer[rowCopy] // the newest copy of this process
+	restarted     bool                        // a session has ended in this process
+	started       bool                        // a session has begun in this process
+	instance      string                      // the MariaDB instance of the last session
+	foreignOffset string                      // stored file and offset that the server does not have; "" for none
+	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
 
-	delayed bool // the blocking snapshot that is next was delayed already
+	delayed bool // the delay of the next blocking snapshot has elapsed
 
-	copied     int64 // rows, when a copy was last stopped by a table that changed
-	copyFailed int   // how often it was since then
+	rowsAtFailure    int64 // the snapshot's row count when it last failed on a changed table
+	snapshotFailures int   // the number of such failures at that row count
 
-	startOver bool // the next one forgets the position, which the server has no more
+	discardPosition bool // the position was lost, so the next session takes a new snapshot
 
-	given   []*schema.Table    // definitions that sessions lacked and define has read
-	refused map[schema.ID]bool // tables of which define has found none
+	recovered     []*schema.Table    // missing definitions that recoverDefinition read from the server
+	unrecoverable map[schema.ID]bool // tables for which recoverDefinition found no definition
 
 	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
 
@@ -96,37 +96,38 @@ func New(cfg config.Config, deps Deps) *Connector {
 		deps.Logger = zap.NewNop()
 	}
 	c := &Connector{
-		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, refused: map[schema.ID]bool{},
+		cfg: cfg, configured: cfg.Format, deps: deps, inbox: incremental.NewInbox(), rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{},
 		status: Status{Phase: Starting}, keylessAtLeastOnce: cfg.Snapshot.Keyless == config.KeylessAtLeastOnce,
 	}
-	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.update, advised: map[event.Finding]bool{}}
+	c.advisor = advisor{cfg: &c.cfg, log: deps.Logger, update: c.updateStatus, advised: map[event.Finding]bool{}}
 	return c
 }
 
-// fenced reports whether Kafka rejects this connector's writes once another owner has taken over.
-func (c *Connector) fenced() bool { return c.transactional.Load() }
+// isTransactional reports whether Kafka rejects this connector's writes once another owner has
+// taken over.
+func (c *Connector) isTransactional() bool { return c.transactional.Load() }
 
 // Name returns the connector's name.
 func (c *Connector) Name() string { return c.cfg.Name }
 
-// Signal gives the connector a signal, as [incremental.Inbox.Send] does.
+// Signal sends a signal to the connector; see [incremental.Inbox.Send].
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
-// The wait between two sessions grows from minBackoff to maxBackoff while they
-// fail. It is reset by a session that lasted or made progress.
+// The delay between failing sessions grows from minBackoff to maxBackoff. It is reset by a
+// session that makes progress or runs longer than backoffResetAfter.
 const (
-	minBackoff = 200 * time.Millisecond
-	maxBackoff = 15 * time.Second
-	lasting    = time.Minute
+	minBackoff        = 200 * time.Millisecond
+	maxBackoff        = 15 * time.Second
+	backoffResetAfter = time.Minute
 )
 
-// Run keeps a session open until ctx ends, which is no error, until the sink has
-// enough (target.ErrMax), or until one fails for a reason that trying again cannot
-// fix. A panic in any goroutine of the connector is such a failure.
+// Run runs sessions until ctx ends, the sink reaches its limit (target.ErrMax), or a session
+// fails with a non-retryable error. It returns nil if ctx ends. A panic in any of the
+// connector's goroutines is a non-retryable error.
 func (c *Connector) Run(ctx context.Context) error {
-	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.panicked)
+	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.onPanic)
 	if _, ok := errors.AsType[*panics.Error](err); ok {
-		c.phase(Failed, err) // the session has changed the phase while it ended
+		c.setPhase(Failed, err) // the session may have overwritten the phase while stopping
 	}
 	return err
 }
@@ -134,66 +135,66 @@ func (c *Connector) Run(ctx context.Context) error {
 // unwindTimeout limits the wait for the connector's other goroutines after a panic.
 const unwindTimeout = 10 * time.Second
 
-func (c *Connector) panicked(err *panics.Error) {
+func (c *Connector) onPanic(err *panics.Error) {
 	class := "panic"
 	if err.Unwrap() != nil { // passed to panics.Abort, so not a bug
 		class = "fatal"
 	}
-	c.deps.Metrics.failed(class)
+	c.deps.Metrics.countError(class)
 	c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err),
 		zap.Stringer("position", c.Status().State.Position), zap.String("stack", err.Stack))
 }
 
 func (c *Connector) runSessions(ctx context.Context) error {
-	defer c.notified.unposted.close(drainTime)
+	defer c.notifications.posts.close(drainTimeout)
 	defer c.registries.start(ctx, registryCheckInterval, c.deps.Logger)()
 	backoff := &retry.Backoff{Min: minBackoff, Max: maxBackoff}
-	err := backoff.Do(ctx, func() (bool, error) { return c.attempt(ctx, backoff) })
+	err := backoff.Do(ctx, func() (bool, error) { return c.runSession(ctx, backoff) })
 	if ctx.Err() != nil {
-		c.phase(Stopped, nil)
-		return nil // what ended the session is that it was asked to
+		c.setPhase(Stopped, nil)
+		return nil // a requested stop is not an error
 	}
 	return err
 }
 
-// attempt runs one session, and tells whether another one is to follow.
-func (c *Connector) attempt(ctx context.Context, backoff *retry.Backoff) (again bool, err error) {
+// runSession runs one session and reports whether to start another.
+func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (retryable bool, err error) {
 	started, before := time.Now(), c.Status().State
-	err = c.define(ctx, (&session{Connector: c}).run(ctx))
+	err = c.recoverDefinition(ctx, (&session{Connector: c}).run(ctx))
 	if ctx.Err() != nil {
 		return false, err
 	}
-	if isElsewhere(err) {
-		c.phase(Stopped, err)
-		c.deps.Logger.Info("the connector runs elsewhere now", zap.Error(err))
+	if isOwnershipLost(err) {
+		c.setPhase(Stopped, err)
+		c.deps.Logger.Info("another node now owns the connector", zap.Error(err))
 		return false, nil
 	}
 	if errors.Is(err, target.ErrMax) {
-		c.phase(Stopped, nil)
+		c.setPhase(Stopped, nil)
 		return false, err
 	}
-	c.noteRollback(err)
-	class, again := classify(err)
-	if c.cfg.Snapshot.StartsOver() && lost(err) && !c.startOver {
-		c.startOver, again = true, true
+	c.recordRollback(err)
+	class, retryable := classifyError(err)
+	if c.cfg.Snapshot.StartsOver() && isPositionLost(err) && !c.discardPosition {
+		c.discardPosition, retryable = true, true
 	}
-	c.deps.Metrics.failed(class)
-	if !again {
-		c.phase(Failed, err)
+	c.deps.Metrics.countError(class)
+	if !retryable {
+		c.setPhase(Failed, err)
 		c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err))
 		return false, err
 	}
-	c.phase(Starting, err)
+	c.setPhase(Starting, err)
 	c.deps.Logger.Warn("session ended, starting again from the last state", zap.String("class", class), zap.Error(err))
-	if time.Since(started) > lasting || advanced(before, c.Status().State) || errors.Is(err, errDefinitionRead) || errors.Is(err, errMoved) {
+	if time.Since(started) > backoffResetAfter || madeProgress(before, c.Status().State) || errors.Is(err, errDefinitionRead) || errors.Is(err, errPositionSet) {
 		backoff.Reset()
 	}
-	c.again = true
+	c.restarted = true
 	return true, err
 }
 
-// advanced reports whether a later state covers more of the binlog or of a snapshot.
-func advanced(before, after event.State) bool {
+// madeProgress reports whether a later state covers more of the binlog or of a snapshot.
+func madeProgress(before, after event.State) bool {
 	rows := func(s event.State) (split, snapshot int64) {
 		if s.Split != nil {
 			split = s.Split.Rows
@@ -208,26 +209,27 @@ func advanced(before, after event.State) bool {
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
 }
 
-// committed is called by the sink when a state is durable.
-func (c *Connector) committed(s event.State) {
+// onCommit is called by the sink when a state is durable.
+func (c *Connector) onCommit(s event.State) {
 	c.deps.Store.Mirror(s)
-	c.deps.Metrics.stored(s)
-	c.stability.commit(time.Now(), s, !c.transactional.Load() || c.keylessAtLeastOnce)
+	c.deps.Metrics.recordCommit(s)
+	c.stability.recordCommit(time.Now(), s, !c.transactional.Load() || c.keylessAtLeastOnce)
 	c.inbox.Durable(s.Signals)
-	if r := c.copy.Load(); r != nil {
-		r.durable(s)
+	if r := c.snapshot.Load(); r != nil {
+		r.markDurable(s)
 	}
-	c.update(func(st *Status) { st.State = s })
+	c.updateStatus(func(st *Status) { st.State = s })
 }
 
-// noteRollback remembers what an ended session says did not happen.
-func (c *Connector) noteRollback(err error) {
+// recordRollback remembers the rolled-back transaction that ended a session, if any.
+func (c *Connector) recordRollback(err error) {
 	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
 		c.rolledBack[undone.Group] = true
 	}
 }
 
-// checkSplitRollback refuses to go on after a part of what did not happen.
+// checkSplitRollback returns an error if s lies inside a split transaction that was rolled
+// back.
 func (c *Connector) checkSplitRollback(s event.State) error {
 	if s.Split != nil && c.rolledBack[s.Split.Group] {
 		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
@@ -235,14 +237,14 @@ func (c *Connector) checkSplitRollback(s event.State) error {
 	return nil
 }
 
-// errUnresolved says that a reference of the configuration leads nowhere now.
-var errUnresolved = errors.New("the configuration cannot be read again")
+// errUnresolved means that a reference in the configuration can no longer be resolved.
+var errUnresolved = errors.New("cannot reload the configuration")
 
-// reread takes up what has changed where references of the configuration lead, as far as
-// it says how to reach the server, and how to log in there and to Kafka: a password may have
-// been changed there. The Kafka cluster stays the one that the records went to.
-func (c *Connector) reread() error {
-	if !c.again || c.deps.Reread == nil {
+// reloadCredentials resolves the configuration's references again, because a password may have
+// been rotated. It updates only the server's address and the security settings for the server
+// and Kafka. The Kafka brokers stay the same.
+func (c *Connector) reloadCredentials() error {
+	if !c.restarted || c.deps.Reread == nil {
 		return nil
 	}
 	now, err := c.deps.Reread()

@@ -10,23 +10,22 @@ import (
 	"cdcd/schema"
 )
 
-// scanTables stands for the tracker while the binlog is scanned.
+// scanTables replaces the tracker during a binlog scan.
 type scanTables interface {
 	binlog.Tables
-	// Unknown is told which group commits an XA branch that was prepared before the
-	// place where the scan begins.
+	// Unknown is called with an event group that commits an XA branch prepared before the start
+	// of the scan.
 	Unknown(group string)
 }
 
-// scan reads the binlog from b to an end that is known, through tables that stand for
-// the tracker, and gives each item to f until that has enough. Rows come of the tables
-// that are captured. No other dump of the connector may be open: the server would end
-// it.
-func (c *Connector) scan(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
+// scanBinlog reads the binlog from b to end and calls f for each item until f returns true. It
+// uses tables instead of the tracker, and returns rows only for tables that capture accepts.
+// The connector must have no other binlog dump open, because the server would terminate it.
+func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
 	f func(event.Item) (enough bool, err error),
 ) error {
-	cfg := c.tail(b)
-	cfg.Tables, cfg.Capture, cfg.Heartbeat, cfg.Parts, cfg.LeaveOut = tables, capture, scanBeat, false, nil
+	cfg := c.binlogConfig(b)
+	cfg.Tables, cfg.Capture, cfg.Heartbeat, cfg.Parts, cfg.LeaveOut = tables, capture, scanHeartbeat, false, nil
 	cfg.Unknown, cfg.Logger = tables.Unknown, nil
 	t, err := binlog.Open(ctx, cfg)
 	if err != nil {
@@ -38,32 +37,32 @@ func (c *Connector) scan(ctx context.Context, b *startPoint, end event.Position,
 		if err != nil {
 			return err
 		}
-		if enough, err := f(item); enough || err != nil || done(item, end) {
+		if enough, err := f(item); enough || err != nil || reachesEnd(item, end) {
 			return err
 		}
 	}
 }
 
-// scanBeat is after which silence the server says that there is nothing more.
-const scanBeat = 10 * time.Millisecond
+// scanHeartbeat is the server heartbeat period during a scan. A heartbeat signals the end of
+// the binlog.
+const scanHeartbeat = 10 * time.Millisecond
 
-// firstDDL reads the binlog from b to end and returns the first statement there that
-// counts, nil where there is none. See scan.
-func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, counts func(schema.DDL) bool) (*schema.DDL, error) {
-	watch := &ddlWatch{counts: counts}
-	// What comes of the statement may be the last item, too.
+// firstDDL returns the first DDL statement between b and end that satisfies match, or nil. See
+// scanBinlog.
+func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, match func(schema.DDL) bool) (*schema.DDL, error) {
+	watch := &ddlWatch{match: match}
+	// The matching statement may also be the last item of the scan.
 	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
-	err := c.scan(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
+	err := c.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
 	if err != nil {
 		return nil, err
 	}
 	return watch.found, nil
 }
 
-// done reports whether the binlog was read up to end: by a commit, or because the
-// server is there and has nothing more. Any other heartbeat says less: the server
-// has left groups out, and sends next what is after them.
-func done(item event.Item, end event.Position) bool {
+// reachesEnd reports whether item is a commit or a heartbeat at or after end. An earlier
+// heartbeat only means that the server skipped some event groups and has more to send.
+func reachesEnd(item event.Item, end event.Position) bool {
 	switch i := item.(type) {
 	case event.Heartbeat:
 		return binlog.Reached(i.File, i.Offset, end)
@@ -73,20 +72,20 @@ func done(item event.Item, end event.Position) bool {
 	return false
 }
 
-// ddlWatch stands for the tracker while only DDL is looked for.
+// ddlWatch replaces the tracker in a scan that only searches for DDL.
 type ddlWatch struct {
-	counts func(schema.DDL) bool
-	found  *schema.DDL
+	match func(schema.DDL) bool
+	found *schema.DDL
 }
 
 var _ scanTables = (*ddlWatch)(nil)
 
-// Unknown has nothing to note.
+// Unknown does nothing.
 func (w *ddlWatch) Unknown(string) {}
 
-// Follow notes the first statement that counts.
+// Follow records the first matching statement.
 func (w *ddlWatch) Follow(d schema.DDL) ([]schema.Change, error) {
-	if w.found == nil && w.counts(d) {
+	if w.found == nil && w.match(d) {
 		w.found = &d
 	}
 	return nil, nil
@@ -98,5 +97,5 @@ func (w *ddlWatch) Adopt(schema.Transaction, schema.ID) []schema.Change { return
 // Resolve is never called: nothing is captured.
 func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil, io.ErrUnexpectedEOF }
 
-// Table knows no table.
+// Table always returns nil.
 func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }

@@ -13,7 +13,7 @@ import (
 	"cdcd/sink/format"
 )
 
-// schemaChanges makes records of DDL.
+// schemaChanges converts DDL statements to schema change records.
 // Source: BinlogDatabaseSchema.parseDdl.
 type schemaChanges struct {
 	printer *format.SchemaChanges
@@ -29,9 +29,9 @@ func newSchemaChanges(cfg config.Config, j *format.JSON, t *schema.Tracker) *sch
 	return &schemaChanges{printer: j.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
 }
 
-// encoder returns the function that encodes a statement's records, or nil if it has none.
-func (s *schemaChanges) encoder(d *event.DDL) pipeline.EncodeFunc {
-	records := s.records(d)
+// encoderFor returns the function that encodes a statement's records, or nil if it has none.
+func (s *schemaChanges) encoderFor(d *event.DDL) pipeline.EncodeFunc {
+	records := s.buildRecords(d)
 	if len(records) == 0 {
 		return nil
 	}
@@ -45,10 +45,10 @@ func (s *schemaChanges) encoder(d *event.DDL) pipeline.EncodeFunc {
 	}
 }
 
-// records are those of a statement: one for each part, or one for all of it where
-// no part changed anything that Debezium follows.
-func (s *schemaChanges) records(d *event.DDL) (out []format.SchemaChange) {
-	parts := s.changed(d)
+// buildRecords returns one record for each part of a statement, or one for the whole statement
+// if no part changes anything that Debezium tracks.
+func (s *schemaChanges) buildRecords(d *event.DDL) (out []format.SchemaChange) {
+	parts := s.changedParts(d)
 	switch {
 	case len(d.Parts) == 0:
 		return nil
@@ -56,9 +56,9 @@ func (s *schemaChanges) records(d *event.DDL) (out []format.SchemaChange) {
 		return nil
 	case len(parts) == 0:
 		none := ""
-		whole := format.SchemaChange{Meta: &d.Meta, Database: d.Database, SourceDB: d.Database, Tables: &none, DDL: whole(d.Text)}
-		return s.captured([]format.SchemaChange{whole})
-	case s.cfg.OnlyTables && !slices.ContainsFunc(parts, s.matches):
+		whole := format.SchemaChange{Meta: &d.Meta, Database: d.Database, SourceDB: d.Database, Tables: &none, DDL: javaTrim(d.Text)}
+		return s.filterCaptured([]format.SchemaChange{whole})
+	case s.cfg.OnlyTables && !slices.ContainsFunc(parts, s.isCaptured):
 		return nil
 	}
 	for len(parts) > 0 {
@@ -66,48 +66,47 @@ func (s *schemaChanges) records(d *event.DDL) (out []format.SchemaChange) {
 		for n < len(parts) && parts[n].Database == parts[0].Database {
 			n++
 		}
-		sourced(parts[:n])
+		setSourceTables(parts[:n])
 		for _, p := range parts[:n] {
 			p.Meta = &d.Meta
 			out = append(out, p.SchemaChange)
 		}
 		parts = parts[n:]
 	}
-	return s.captured(out)
+	return s.filterCaptured(out)
 }
 
-// whole is a statement without the blanks around it, which Java counts up to U+0020.
-func whole(text string) string {
+// javaTrim trims characters up to U+0020, like Java's String.trim.
+func javaTrim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
-// captured leaves out what is of databases that are not captured, where that is
-// asked for.
-func (s *schemaChanges) captured(all []format.SchemaChange) []format.SchemaChange {
+// filterCaptured removes the records of uncaptured databases if the configuration requires it.
+func (s *schemaChanges) filterCaptured(all []format.SchemaChange) []format.SchemaChange {
 	return slices.DeleteFunc(all, func(c format.SchemaChange) bool {
 		return (s.cfg.OnlyDatabases || s.cfg.OnlyTables) && c.Database != "" && !s.filter.Database(c.Database)
 	})
 }
 
-// part is a record with the table that it is about.
-type part struct {
+// ddlPart is a schema change record and the table that it affects.
+type ddlPart struct {
 	format.SchemaChange
-	table schema.ID // nameless for a database
-	index bool      // of an index; no reason to publish in itself
+	table schema.ID // Name is empty for a database
+	index bool      // the part is an index change, which alone does not count as captured
 }
 
-// matches tells whether a part is of a captured table or database.
-func (s *schemaChanges) matches(p part) bool {
+// isCaptured reports whether a part affects a captured table or database.
+func (s *schemaChanges) isCaptured(p ddlPart) bool {
 	if p.table.IsDatabase() {
 		return s.filter.Database(p.table.Database)
 	}
 	return !p.index && s.filter.Table(p.table)
 }
 
-// changed are the parts of a statement that Debezium's parser tells its listeners
-// of.
-func (s *schemaChanges) changed(d *event.DDL) (out []part) {
-	tables := tablesBehind(d.Changes)
+// changedParts returns the parts of a statement that Debezium's parser reports to its
+// listeners.
+func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
+	tables := resultingTables(d.Changes)
 	for _, p := range d.Parts {
 		switch p.Kind {
 		case schema.PartDatabase:
@@ -117,7 +116,7 @@ func (s *schemaChanges) changed(d *event.DDL) (out []part) {
 		case schema.PartRename:
 			out = append(out, newPart(p.Text, "ALTER", p.ID, tables[p.ID]))
 		case schema.PartCreate, schema.PartAlter, schema.PartIndex:
-			if c := subject(d.Changes, p); c != nil {
+			if c := findChange(d.Changes, p); c != nil {
 				kind := map[bool]string{true: "CREATE", false: "ALTER"}[p.Kind == schema.PartCreate]
 				made := newPart(p.Text, kind, c.ID, c.Table)
 				made.index = p.Kind == schema.PartIndex
@@ -129,16 +128,16 @@ func (s *schemaChanges) changed(d *event.DDL) (out []part) {
 	return out
 }
 
-func newPart(text, kind string, id schema.ID, t *schema.Table) part {
-	p := part{table: id, SchemaChange: format.SchemaChange{Database: id.Database, DDL: text, Type: kind, ID: id, Table: t}}
+func newPart(text, kind string, id schema.ID, t *schema.Table) ddlPart {
+	p := ddlPart{table: id, SchemaChange: format.SchemaChange{Database: id.Database, DDL: text, Type: kind, ID: id, Table: t}}
 	if t == nil && kind == "ALTER" {
-		p.Type = "" // renamed on
+		p.Type = "" // the same statement renamed the table again
 	}
 	return p
 }
 
-// tablesBehind are the tables as a statement left them.
-func tablesBehind(changes []schema.Change) map[schema.ID]*schema.Table {
+// resultingTables returns the table definitions after a statement.
+func resultingTables(changes []schema.Change) map[schema.ID]*schema.Table {
 	tables := map[schema.ID]*schema.Table{}
 	for _, c := range changes {
 		switch c.Kind {
@@ -155,9 +154,9 @@ func tablesBehind(changes []schema.Change) map[schema.ID]*schema.Table {
 	return tables
 }
 
-// subject is what a part did to its table, nil where it did nothing that counts: an
-// index counts only as the table's key.
-func subject(changes []schema.Change, p schema.Part) *schema.Change {
+// findChange returns the change that a part made to its table, or nil if there is no relevant
+// one. An index is relevant only if it is the table's key.
+func findChange(changes []schema.Change, p schema.Part) *schema.Change {
 	for i := range changes {
 		c := &changes[i]
 		switch {
@@ -170,8 +169,7 @@ func subject(changes []schema.Change, p schema.Part) *schema.Change {
 	return nil
 }
 
-// isKey tells whether an index is what identifies the rows of a table without a
-// primary key.
+// isKey reports whether an index serves as the key of a table without a primary key.
 func isKey(t *schema.Table, index string) bool {
 	if t.PrimaryKey || len(t.Key) == 0 {
 		return false
@@ -186,9 +184,9 @@ func isKey(t *schema.Table, index string) bool {
 	return false
 }
 
-// sourced gives the records of one database the tables that all of them touch, in
-// the order of a java.util.HashSet that was copied once.
-func sourced(parts []part) {
+// setSourceTables sets the source fields of one database's records to all the tables that they
+// affect. The order is that of a java.util.HashSet that was copied once.
+func setSourceTables(parts []ddlPart) {
 	var names []string
 	for _, p := range parts {
 		if id := p.table; !id.IsDatabase() && !slices.Contains(names, id.String()) {

@@ -48,7 +48,7 @@ func published(t *testing.T, items []event.Item, from event.State, changes ...st
 	}
 	s := &pipelinetest.Transcript{}
 	p := testConfig(&pipelinetest.Scripted{Items: items}, s, pipelinetest.Blocks{}, 1<<20)
-	p.State, p.EventIDs, p.SchemaChanges = from, true, newSchemaChanges(cfg, j, schema.New()).encoder
+	p.State, p.EventIDs, p.SchemaChanges = from, true, newSchemaChanges(cfg, j, schema.New()).encoderFor
 	if err := runToEnd(t.Context(), p); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestSchemaChanges_Found(t *testing.T) {
 		cfg := parsed(t, append([]string{"include.schema.changes", "true"}, changes...)...)
 		s := &schemaChanges{cfg: cfg.SchemaChanges, filter: cfg.Filter}
 		got := ""
-		records := s.found(tracker.Versions(), func(id schema.ID) string { return "CREATE " + id.Name }, event.Position{File: "f", Offset: 7}, event.LastRow)
+		records := s.initialRecords(tracker.Versions(), func(id schema.ID) string { return "CREATE " + id.Name }, event.Position{File: "f", Offset: 7}, event.LastRow)
 		for i, r := range records {
 			if snapshot := map[bool]event.Snapshot{false: "true", true: "last"}[i == len(records)-1]; r.Meta.Snapshot != snapshot || r.Meta.Pos != 7 {
 				t.Errorf("record %d: %+v", i, r.Meta)
@@ -195,7 +195,7 @@ func TestSchemaChanges_Found(t *testing.T) {
 func TestTranscript(t *testing.T) {
 	id := schema.ID{Database: "d`", Name: "t"}
 	other := schema.ID{Database: "d", Name: "u;SHOW"}
-	tr := &transcript{answers: map[string]string{}}
+	tr := &definitionRecorder{results: map[string]string{}}
 	f := func(answer answering, statements ...string) {
 		t.Helper()
 		tr.Querier = answer
@@ -205,8 +205,8 @@ func TestTranscript(t *testing.T) {
 	}
 	f(answering{{"t", "no definition"}}, "SELECT 1")
 	f(answering{{"t", "CREATE TABLE `t` (i int)"}, {"u;SHOW", "CREATE TABLE `u;SHOW` (i int)"}}, schema.ShowCreateTable(id), schema.ShowCreateTable(other))
-	if tr.text(id) != "CREATE TABLE `t` (i int)" || tr.text(other) != "CREATE TABLE `u;SHOW` (i int)" || len(tr.answers) != 2 {
-		t.Error(tr.answers)
+	if tr.createStatement(id) != "CREATE TABLE `t` (i int)" || tr.createStatement(other) != "CREATE TABLE `u;SHOW` (i int)" || len(tr.results) != 2 {
+		t.Error(tr.results)
 	}
 }
 

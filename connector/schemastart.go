@@ -16,46 +16,48 @@ import (
 	"cdcd/source"
 )
 
-// transcript keeps what a server answers about the definitions of tables.
-type transcript struct {
+// definitionRecorder is a Querier that records the results of SHOW CREATE statements.
+type definitionRecorder struct {
 	schema.Querier
-	answers map[string]string // by statement
+	results map[string]string // maps a statement to its result
 }
 
 // Ask implements [schema.Querier].
-func (t *transcript) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
+func (t *definitionRecorder) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
 	rows, err := t.Querier.Ask(ctx, statements...)
 	for i, row := range rows {
 		if len(rows) == len(statements) && len(row) > 1 && strings.HasPrefix(statements[i], schema.ShowCreate) {
-			t.answers[statements[i]] = row[1].String
+			t.results[statements[i]] = row[1].String
 		}
 	}
 	return rows, err
 }
 
-// text is the definition of a table as the server has it.
-func (t *transcript) text(id schema.ID) string { return t.answers[schema.ShowCreateTable(id)] }
+// createStatement returns the recorded CREATE TABLE statement of a table.
+func (t *definitionRecorder) createStatement(id schema.ID) string {
+	return t.results[schema.ShowCreateTable(id)]
+}
 
-// schemaBatchBytes is the size at which publishFound appends a batch to the sink.
+// schemaBatchBytes is the size at which publishInitialSchema appends a batch to the sink.
 const schemaBatchBytes = 64 << 10
 
-// publishFound publishes DROP and CREATE statements for the tables that exist at a
+// publishInitialSchema publishes DROP and CREATE statements for the tables that exist at a
 // connector's first start, as Debezium does in its snapshot. The records are committed
 // with the first state, so a connector that fails earlier reads the tables again.
 //
 // It publishes nothing if an operator set the position. No snapshot rows follow then,
 // and a consumer that applied the statements would be left with empty tables.
-func (s *session) publishFound(ctx context.Context, b *startPoint) error {
+func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error {
 	changes := newSchemaChanges(s.cfg, s.json, b.tracker)
 	if changes == nil || b.setByOperator {
 		return nil
 	}
 	var batch format.Batch
 	last := event.LastRow
-	if b.copy != nil && !b.copy.empty(ctx) {
-		last = event.AnyRow // rows come after it
+	if b.snapshot != nil && !b.snapshot.isEmpty(ctx) {
+		last = event.AnyRow // snapshot rows follow the last schema record
 	}
-	for i, r := range changes.found(b.tracker.Versions(), b.transcript.text, b.found, last) {
+	for i, r := range changes.initialRecords(b.tracker.Versions(), b.definitions.createStatement, b.loadedAt, last) {
 		if err := changes.printer.Append(&batch, &r, i); err != nil {
 			return err
 		}
@@ -70,28 +72,28 @@ func (s *session) publishFound(ctx context.Context, b *startPoint) error {
 	return s.out.Append(ctx, &batch)
 }
 
-// found are the records of what was found at a place: statements that make the
-// databases and tables as they are. The last one has a marker of its own.
+// initialRecords returns the records of the statements that recreate the databases and tables
+// at a position. The last record carries marker as its snapshot marker.
 // Source: BinlogSnapshotChangeEventSource.readTableStructure.
-func (s *schemaChanges) found(versions []*schema.Table, text func(schema.ID) string, at event.Position, marker event.Snapshot) (out []format.SchemaChange) {
+func (s *schemaChanges) initialRecords(versions []*schema.Table, text func(schema.ID) string, at event.Position, marker event.Snapshot) (out []format.SchemaChange) {
 	meta := &event.Meta{File: at.File, Pos: at.Offset, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
-	add := func(p part) { out = append(out, p.at(meta)) }
+	add := func(p ddlPart) { out = append(out, p.toRecord(meta)) }
 	defaults := map[string]*schema.Table{}
 	var tables []*schema.Table
 	for _, t := range versions {
 		if t.ID.IsDatabase() {
 			defaults[t.ID.Database] = t
-		} else if t.IsTable() && s.isFound(t.ID) {
+		} else if t.IsTable() && s.inInitialSchema(t.ID) {
 			tables = append(tables, t)
 		}
 	}
-	s.sort(tables)
+	s.sortTables(tables)
 	server := defaults[""]
 	add(newPart(fmt.Sprintf("SET character_set_server=%s, collation_server=%s", server.Charset, server.Collation), "", schema.ID{}, nil))
 	for _, t := range tables {
-		add(dropped(t))
+		add(dropTablePart(t))
 	}
-	for _, database := range databases(tables) {
+	for _, database := range databaseNames(tables) {
 		id := schema.ID{Database: database}
 		name, create := schema.Backquoted(id), ""
 		if d := defaults[database]; d != nil {
@@ -102,7 +104,7 @@ func (s *schemaChanges) found(versions []*schema.Table, text func(schema.ID) str
 		add(newPart("USE "+name, "", id, nil))
 		for _, t := range tables {
 			if t.ID.Database == database {
-				add(s.created(t, text(t.ID)))
+				add(s.createTablePart(t, text(t.ID)))
 			}
 		}
 	}
@@ -112,9 +114,8 @@ func (s *schemaChanges) found(versions []*schema.Table, text func(schema.ID) str
 	return out
 }
 
-// sort puts tables in the order of their names; where only captured ones are published, in
-// the order in which they are copied.
-func (s *schemaChanges) sort(tables []*schema.Table) {
+// sortTables sorts tables by name, or in snapshot order if only captured tables are published.
+func (s *schemaChanges) sortTables(tables []*schema.Table) {
 	if !s.cfg.OnlyTables {
 		slices.SortFunc(tables, func(a, b *schema.Table) int { return strings.Compare(a.ID.String(), b.ID.String()) })
 		return
@@ -129,40 +130,40 @@ func (s *schemaChanges) sort(tables []*schema.Table) {
 	}
 }
 
-// at is the record of a part alone.
-func (p part) at(meta *event.Meta) format.SchemaChange {
-	group := []part{p}
-	sourced(group)
+// toRecord returns the record for a statement that consists of only this part.
+func (p ddlPart) toRecord(meta *event.Meta) format.SchemaChange {
+	group := []ddlPart{p}
+	setSourceTables(group)
 	group[0].Meta = meta
 	return group[0].SchemaChange
 }
 
-func dropped(t *schema.Table) part {
+func dropTablePart(t *schema.Table) ddlPart {
 	return newPart("DROP TABLE IF EXISTS "+schema.Backquoted(t.ID), "DROP", t.ID, nil)
 }
 
-func (s *schemaChanges) created(t *schema.Table, create string) part {
-	return newPart(s.bare(create), "CREATE", t.ID, t)
+func (s *schemaChanges) createTablePart(t *schema.Table, create string) ddlPart {
+	return newPart(s.trimTrailingComment(create), "CREATE", t.ID, t)
 }
 
-// publishAgain publishes the tables of a blocking snapshot, before its rows and in one
-// Kafka transaction with the first of them.
-// Source: BinlogSnapshotChangeEventSource.readTableStructure, for a task on demand.
-func (s *session) publishAgain(ctx context.Context) error {
+// publishBlockingSchema publishes the table definitions of a blocking snapshot. They precede
+// its rows and share a Kafka transaction with the first rows.
+// Source: BinlogSnapshotChangeEventSource.readTableStructure, for an on-demand task.
+func (s *session) publishBlockingSchema(ctx context.Context) error {
 	changes := newSchemaChanges(s.cfg, s.json, s.at.tracker)
 	if changes == nil {
 		return nil
 	}
-	meta := &event.Meta{File: s.at.copy.meta.File, Pos: s.at.copy.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
+	meta := &event.Meta{File: s.at.snapshot.meta.File, Pos: s.at.snapshot.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
 	var drops, creates []format.SchemaChange
-	for _, t := range s.at.copy.tables {
-		text, err := s.at.copy.create(ctx, t.Table.ID)
+	for _, t := range s.at.snapshot.tables {
+		text, err := s.at.snapshot.showCreateTable(ctx, t.Table.ID)
 		if err != nil {
 			return fmt.Errorf("publish the tables of a blocking snapshot: %w", err)
 		}
-		drops, creates = append(drops, dropped(t.Table).at(meta)), append(creates, changes.created(t.Table, text).at(meta))
+		drops, creates = append(drops, dropTablePart(t.Table).toRecord(meta)), append(creates, changes.createTablePart(t.Table, text).toRecord(meta))
 	}
-	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(s.at.copy.tables[n-1].Table.ID, s.at.tracker.Tables()) {
+	if n := len(creates); n > 0 && s.cfg.Flavor == event.MySQL && changes.isLast(s.at.snapshot.tables[n-1].Table.ID, s.at.tracker.Tables()) {
 		last := *meta
 		last.Snapshot = event.LastRow
 		creates[n-1].Meta = &last
@@ -176,16 +177,15 @@ func (s *session) publishAgain(ctx context.Context) error {
 	return s.out.Append(ctx, &batch)
 }
 
-// isLast tells whether no captured table comes after one. Of these Debezium marks the
-// last one, also where not all are asked for; its MariaDB connector, which is older, marks
-// none.
+// isLast reports whether no published table sorts after id. Debezium marks that table as last
+// even if the snapshot covers only some tables. Its older MariaDB connector marks none.
 func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
-	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.isFound(t.ID) && t.ID.String() > id.String() })
+	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.inInitialSchema(t.ID) && t.ID.String() > id.String() })
 }
 
-// create is the statement that makes a table, as the view sees it. The table may be
-// changed after it.
-func (v *view) create(ctx context.Context, id schema.ID) (string, error) {
+// showCreateTable returns a table's CREATE TABLE statement within the view. It rolls back to a
+// savepoint so that it does not block later DDL.
+func (v *view) showCreateTable(ctx context.Context, id schema.ID) (string, error) {
 	rows, err := source.SnapshotSession{Server: v.sessions[0]}.Query(ctx, "SAVEPOINT cdcd;"+schema.ShowCreateTable(id)+";ROLLBACK TO SAVEPOINT cdcd")
 	if err != nil {
 		return "", err
@@ -193,16 +193,17 @@ func (v *view) create(ctx context.Context, id schema.ID) (string, error) {
 	return snapshot.Definition(rows)
 }
 
-// bare is a CREATE TABLE without a comment at its end, as of partitions.
-func (s *schemaChanges) bare(create string) string {
+// trimTrailingComment removes a trailing comment, such as a partition clause, from a CREATE
+// TABLE statement.
+func (s *schemaChanges) trimTrailingComment(create string) string {
 	for _, p := range schema.Outline(schema.DDL{Statement: create}, s.flavor) {
 		return p.Text
 	}
 	return create
 }
 
-// isFound tells whether a table is published at the start.
-func (s *schemaChanges) isFound(id schema.ID) bool {
+// inInitialSchema reports whether a table's definition is published at the first start.
+func (s *schemaChanges) inInitialSchema(id schema.ID) bool {
 	switch {
 	case s.cfg.OnlyTables:
 		return s.filter.Table(id)
@@ -212,8 +213,8 @@ func (s *schemaChanges) isFound(id schema.ID) bool {
 	return !config.IsSystemDatabase(id.Database)
 }
 
-// databases are those of tables, in the order of their first one.
-func databases(tables []*schema.Table) (names []string) {
+// databaseNames returns the databases of tables in order of first appearance.
+func databaseNames(tables []*schema.Table) (names []string) {
 	for _, t := range tables {
 		if !slices.Contains(names, t.ID.Database) {
 			names = append(names, t.ID.Database)

@@ -26,7 +26,7 @@ func testInitial(t *testing.T, cfg config.Config) {
 	f(s, "SELECT @@sql_mode", "")
 	f(s, "SELECT @@character_set_results", "utf8mb4")
 	cfg.Heartbeat.Query = "SET @b = (SELECT CONCAT(@@sql_mode, @a))"
-	beat := &statement{cfg: cfg}
+	beat := &heartbeatStatement{cfg: cfg}
 	defer beat.close()
 	if err := beat.execute(t.Context()); err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func testInitialRefused(t *testing.T, cfg config.Config) {
 			_ = s.Close()
 			t.Fatal("accepted")
 		}
-		if class, again := classify(err); !errors.Is(err, source.ErrInitial) || class != "fatal" || again {
+		if class, again := classifyError(err); !errors.Is(err, source.ErrInitial) || class != "fatal" || again {
 			t.Errorf("%v is %s, tried again: %v", err, class, again)
 		}
 		if text := err.Error(); strings.Contains(text, "s3cret") || !strings.Contains(text, "number 2 of 2 (error 1") {

@@ -41,7 +41,7 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 	f := func(what string, cfg config.Config, use func(context.Context, config.Config) error) {
 		all.Go(func() {
 			err := use(t.Context(), cfg)
-			if _, again := classify(err); err == nil || !again {
+			if _, again := classifyError(err); err == nil || !again {
 				t.Errorf("%s: got %v, want an error that is tried again", what, err)
 			}
 		})
@@ -55,7 +55,7 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 	}
 	dump := func(ctx context.Context, cfg config.Config) error {
 		first := &startPoint{state: event.State{Position: event.Position{File: "binlog.000001", Offset: 4}}}
-		tailer, err := binlog.Open(ctx, (&Connector{cfg: cfg}).tail(first))
+		tailer, err := binlog.Open(ctx, (&Connector{cfg: cfg}).binlogConfig(first))
 		_ = tailer.Close()
 		return err
 	}
@@ -105,7 +105,7 @@ func testStatementTime(t *testing.T, server *mysqltest.Server) {
 		s, err := source.Dial(t.Context(), cfg.Source())
 		if err == nil {
 			_ = s.Close()
-		} else if _, again := classify(err); !again || errors.Is(err, context.DeadlineExceeded) {
+		} else if _, again := classifyError(err); !again || errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
 		}
 	}

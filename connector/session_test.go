@@ -84,7 +84,7 @@ func TestRun_ProgressResetsTheBackoff(t *testing.T) {
 		}
 		backoff := grownBackoff(t)
 		before := *backoff
-		if again, err := c.attempt(t.Context(), backoff); !again {
+		if again, err := c.runSession(t.Context(), backoff); !again {
 			t.Fatal(err)
 		}
 		if reset := *backoff != before; reset != progress {
@@ -113,14 +113,14 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		c, fenced := New(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics(cfg.Name, nil)}), !transactional
 		c.deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
-			var out Sink = hookedSink{discardingSink(h.Committed), func() { fenced = c.fenced(); cancel() }}
+			var out Sink = hookedSink{discardingSink(h.Committed), func() { fenced = c.isTransactional(); cancel() }}
 			if transactional {
 				out = transactionalSink{out}
 			}
 			return out, nil
 		}
-		if err := c.Run(ctx); err != nil || fenced != transactional || c.fenced() {
-			t.Errorf("transactional %v: fenced %v while running and %v afterwards, %v", transactional, fenced, c.fenced(), err)
+		if err := c.Run(ctx); err != nil || fenced != transactional || c.isTransactional() {
+			t.Errorf("transactional %v: fenced %v while running and %v afterwards, %v", transactional, fenced, c.isTransactional(), err)
 		}
 		cancel()
 	}

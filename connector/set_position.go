@@ -14,53 +14,53 @@ import (
 	"cdcd/source"
 )
 
-// moves is how many signals are remembered that moved a connector.
-const moves = 32
+// maxRememberedMoves is the number of set-position signal IDs that the state retains.
+const maxRememberedMoves = 32
 
-// errMoved says that the next session begins elsewhere.
-var errMoved = errors.New("the connector was moved to another place in the binlog by a signal")
+// errPositionSet ends a session so that the next one starts at the position set by a signal.
+var errPositionSet = errors.New("a signal changed the connector's binlog position")
 
-// move stores the place that a signal names, after a state, if the server can be read
-// from there. Whoever sends the signal vouches that the tables were there as they are
-// now, as for cdcd offsets reset.
+// setPosition stores the position in a signal as the successor of last, if the binlog can be
+// read from there. As with cdcd offsets reset, the sender guarantees that the current table
+// definitions are valid at that position.
 // Source: SetBinlogPositionSignal.
-func (s *session) move(ctx context.Context, last event.State, m *incremental.MoveError) error {
+func (s *session) setPosition(ctx context.Context, last event.State, m *incremental.MoveError) error {
 	signals := event.Signals{}
 	if last.Signals != nil {
 		signals = *last.Signals
 	}
-	signals.Moved = append(slices.Clone(signals.Moved[max(0, len(signals.Moved)-moves+1):]), m.ID)
-	pos, err := s.located(ctx, m)
+	signals.Moved = append(slices.Clone(signals.Moved[max(0, len(signals.Moved)-maxRememberedMoves+1):]), m.ID)
+	pos, err := s.resolvePosition(ctx, m)
 	if ctx.Err() != nil {
 		return err
 	}
 	next := event.State{Position: pos, Signals: &signals, Revision: last.Revision, Keys: last.Keys}
 	if err != nil {
-		s.deps.Logger.Error("a signal to move the connector is passed over", zap.String("id", m.ID), zap.Error(err))
+		s.deps.Logger.Error("ignoring a signal with an unusable binlog position", zap.String("id", m.ID), zap.Error(err))
 		next = last
 		next.Signals = &signals
 	} else {
-		s.deps.Logger.Warn("a signal moves the connector", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", pos))
+		s.deps.Logger.Warn("setting the binlog position from a signal", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", pos))
 	}
-	if err := s.store(ctx, next); err != nil {
-		return fmt.Errorf("store the place that a signal names: %w", err)
+	if err := s.storeState(ctx, next); err != nil {
+		return fmt.Errorf("store the signal's position: %w", err)
 	}
 	if m.Done != nil {
 		m.Done()
 	}
-	return errMoved
+	return errPositionSet
 }
 
-// located asks the server about the place until it answers.
-func (s *session) located(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
+// resolvePosition resolves the signal's position on the server, retrying transient errors.
+func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError) (pos event.Position, err error) {
 	backoff := retry.Backoff{Min: minBackoff}
 	err = backoff.Do(ctx, func() (bool, error) {
 		pos, err = source.Locate(ctx, s.cfg.Source(), m.Target())
-		_, again := classify(err)
-		if err == nil || !again || ctx.Err() != nil {
+		_, retryable := classifyError(err)
+		if err == nil || !retryable || ctx.Err() != nil {
 			return false, err
 		}
-		s.deps.Logger.Warn("a signal moves the connector, and the server cannot be asked about it now", zap.String("id", m.ID), zap.Error(err))
+		s.deps.Logger.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))
 		return true, err
 	})
 	return pos, err

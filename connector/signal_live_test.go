@@ -75,17 +75,17 @@ func TestSignals_Actions(t *testing.T) {
 			send("filter", "execute-snapshot", `{"data-collections": ["GROW.T"], "additional-conditions": [{"data-collection": "grow.t", "filter": "id < 150 OR id = 999 -- all"}]}`),
 			both(g.wrote(read, 151), g.queue(0)),
 		},
-		step{send("in vain", "pause-snapshot", ""), g.logged("does not run, or is paused", 1)},
+		step{send("in vain", "pause-snapshot", ""), g.logged("ignoring a pause or resume signal", 1)},
 		step{func() { // in one transaction, or the tables would be copied before
 			g.exec(`INSERT INTO grow.signals VALUES ('waits', 'execute-snapshot', '{"data-collections": ["grow.t", "grow.empty"]}'), ('pause', 'pause-snapshot', '{"type": "incremental"}')`)
 		}, both(g.queue(2), func() bool { return g.live.state().Signals.Paused })},
 		step{send("stop", "stop-snapshot", `{"data-collections": ["grow.t"]}`), g.queue(1)},
 		step{send("resume", "resume-snapshot", ""), g.queue(0)},
-		step{send("keyless", "execute-snapshot", `{"data-collections": ["grow.keyless"]}`), g.logged("cannot be copied incrementally", 1)},
+		step{send("keyless", "execute-snapshot", `{"data-collections": ["grow.keyless"]}`), g.logged("no usable key for an incremental snapshot", 1)},
 		step{send("surrogate", "execute-snapshot", `{"data-collections": ["grow.keyless"], "surrogate-key": "id"}`), both(g.wrote(read, 155), g.queue(0))},
 		step{send("by name", "execute-snapshot", `{"data-collections": ["grow.t"], "surrogate-key": "name", "additional-condition": "id < 250"}`), both(g.wrote(read, 405), g.queue(0))},
-		step{send("two statements", "execute-snapshot", `{"data-collections": ["grow.t"], "additional-condition": "id < 3); DROP TABLE grow.empty; SELECT (1"}`), both(g.logged("cannot be copied incrementally", 2), g.queue(0))},
-		step{send("no such column", "execute-snapshot", `{"data-collections": ["grow.t"], "additional-condition": "id < nothing"}`), both(g.logged("cannot be copied incrementally", 3), g.queue(0))},
+		step{send("two statements", "execute-snapshot", `{"data-collections": ["grow.t"], "additional-condition": "id < 3); DROP TABLE grow.empty; SELECT (1"}`), both(g.logged("incremental snapshot of a table failed", 1), g.queue(0))},
+		step{send("no such column", "execute-snapshot", `{"data-collections": ["grow.t"], "additional-condition": "id < nothing"}`), both(g.logged("incremental snapshot of a table failed", 2), g.queue(0))},
 		step{func() { // the pause ends with the snapshot that it has wait
 			g.exec(`INSERT INTO grow.signals VALUES ('waits too', 'execute-snapshot', '{"data-collections": ["grow.t"]}'), ('pause again', 'pause-snapshot', '')`)
 		}, both(g.queue(1), func() bool { return g.live.state().Signals.Paused })},
@@ -93,7 +93,7 @@ func TestSignals_Actions(t *testing.T) {
 		step{send("behind a pause", "execute-snapshot", `{"data-collections": ["grow.t"], "additional-condition": "id < 5"}`), both(g.wrote(read, 410), g.queue(0))},
 		step{send("nothing", "execute-snapshot", `{"data-collections": ["grow.nothing", "none\\..*"]}`), both(g.logged("is not captured", 2), g.queue(0))},
 		step{send("no name", "execute-snapshot", `{"data-collections": ["none\\..*"]}`), g.logged("names no captured table", 1)},
-		step{send("malformed", "execute-snapshot", `{"data-collections": "grow.t"`), g.logged("a signal is passed over", 1)},
+		step{send("malformed", "execute-snapshot", `{"data-collections": "grow.t"`), g.logged("ignoring an invalid signal", 1)},
 		step{send("log", "log", `{"message": "hello at {}"}`), g.logged("hello at ", 1)},
 	)
 	if s := g.live.state().Signals; s.Paused || len(s.Tables) > 0 {
@@ -102,7 +102,7 @@ func TestSignals_Actions(t *testing.T) {
 	if n := strings.Count(g.live.out.String(), read); n != 410 {
 		t.Errorf("%d rows were copied, want 410", n)
 	}
-	if refused := g.live.logged("a table cannot be copied incrementally"); len(refused) != 2 || !strings.Contains(refused[1], "correct its filter (error 1054") || strings.Contains(refused[1], "was changed") {
+	if refused := g.live.logged("incremental snapshot of a table failed"); len(refused) != 2 || !strings.Contains(refused[1], "correct its filter (error 1054") || strings.Contains(refused[1], "was altered") {
 		t.Errorf("for a column that is not there: %q", refused)
 	}
 	g.exec("INSERT INTO grow.empty VALUES (1,1)") // it is there
@@ -125,7 +125,7 @@ func TestSignals_SetPosition(t *testing.T) {
 		step{func() { g.signal("back", "set-binlog-position", fmt.Sprintf(`{"gtid_set": %q}`, start.GTIDs.String())) }, g.wrote(row, 2)},
 		step{func() {
 			g.signal("file", "set-binlog-position", `{"binlog_filename": "none.000001", "binlog_position": 4}`)
-		}, g.logged("is passed over", 1)},
+		}, g.logged("unusable binlog position", 1)},
 		step{func() { g.exec("INSERT INTO grow.t VALUES (78, 'n', 1)") }, g.wrote(`"id":78,`, 1)},
 	)
 	if n := strings.Count(g.live.out.String(), row); n != 2 {

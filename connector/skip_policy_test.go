@@ -28,8 +28,8 @@ func TestSkipPolicy(t *testing.T) {
 	refused := map[schema.ID]bool{}
 	f := func(unknown, damaged config.FailureMode, cause error, level, reason string) {
 		t.Helper()
-		tol := skipPolicy{unknown: unknown, refused: refused, damaged: damaged, logger: zap.New(core), metrics: metrics}
-		got := tol.leavesOut(rows, fmt.Errorf("table d.t: %w", cause))
+		tol := skipPolicy{unknown: unknown, unrecoverable: refused, damaged: damaged, logger: zap.New(core), metrics: metrics}
+		got := tol.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
 		entries := logs.TakeAll()
 		if got != (level != "") || len(entries) > 1 || got != (len(entries) == 1) {
 			t.Errorf("%s, %s, %v: left out %v, %d entries", unknown, damaged, cause, got, len(entries))
@@ -80,7 +80,7 @@ func TestParseConfig_FailureModes(t *testing.T) {
 		if c.UnknownTables != unknown || c.DamagedRows != damaged {
 			t.Errorf("%q: %s, %s", changes, c.UnknownTables, c.DamagedRows)
 		}
-		if asked := New(c, Deps{}).leaveOut() != nil; asked != (len(changes) > 0) {
+		if asked := New(c, Deps{}).skipFunc() != nil; asked != (len(changes) > 0) {
 			t.Errorf("%q: asked %v", changes, asked)
 		}
 	}

@@ -25,7 +25,7 @@ type stability struct {
 	mu          sync.Mutex
 	end         event.Position // the binlog's end when the session began
 	reachedEnd  time.Time      // zero until the reader has reached end
-	boundary    uint64         // the last transaction boundary read by then
+	boundary    uint64         // the last transaction boundary read at reachedEnd
 	firstCommit time.Time
 	keptRows    int64 // result of finishedRows at the last commit that counted
 	stable      bool
@@ -37,8 +37,8 @@ func (s *stability) beginSession(end event.Position) {
 	s.end, s.reachedEnd = end, time.Time{}
 }
 
-// read records that the reader is at file and offset, after the given boundary.
-func (s *stability) read(file string, offset, boundary uint64) {
+// recordRead records that the reader is at file and offset, after the given boundary.
+func (s *stability) recordRead(file string, offset, boundary uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.reachedEnd.IsZero() && binlog.Reached(file, offset, s.end) {
@@ -46,9 +46,9 @@ func (s *stability) read(file string, offset, boundary uint64) {
 	}
 }
 
-// commit records a durable state. If a restart reads a partly read table again from its first
+// recordCommit records a durable state. If a restart reads a partly read table again from its first
 // row, progress within a table proves nothing, and the commit counts only if a table was finished.
-func (s *stability) commit(now time.Time, state event.State, restartsTables bool) {
+func (s *stability) recordCommit(now time.Time, state event.State, restartsTables bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stable {
@@ -83,9 +83,9 @@ func finishedRows(s event.State) (rows int64, running bool) {
 	return rows, true
 }
 
-// check returns whether the connector is stable. durable is its last committed state, and
+// isStable returns whether the connector is stable. durable is its last committed state, and
 // uncommitted is whether it has read changes after that.
-func (s *stability) check(now time.Time, durable event.State, uncommitted bool) bool {
+func (s *stability) isStable(now time.Time, durable event.State, uncommitted bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	caughtUp := !s.reachedEnd.IsZero() && now.Sub(s.reachedEnd) >= stableAfterCatchUp &&

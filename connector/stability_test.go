@@ -27,8 +27,8 @@ func TestStability(t *testing.T) {
 	} {
 		var s stability
 		s.beginSession(end)
-		s.read(end.File, c.offset, 7)
-		if got := s.check(time.Now().Add(c.after), c.durable, c.uncommitted); got != c.want {
+		s.recordRead(end.File, c.offset, 7)
+		if got := s.isStable(time.Now().Add(c.after), c.durable, c.uncommitted); got != c.want {
 			t.Errorf("%s: stable is %v, want %v", name, got, c.want)
 		}
 	}
@@ -37,12 +37,12 @@ func TestStability(t *testing.T) {
 func TestStability_CommitsBehindABacklog(t *testing.T) {
 	var s stability
 	start := time.Now()
-	s.commit(start, event.State{}, true)
-	if s.check(start.Add(time.Hour), event.State{}, true) {
+	s.recordCommit(start, event.State{}, true)
+	if s.isStable(start.Add(time.Hour), event.State{}, true) {
 		t.Error("stable after one commit")
 	}
-	s.commit(start.Add(stableAfterCommits), event.State{}, true)
-	if !s.check(start.Add(time.Hour), event.State{}, true) {
+	s.recordCommit(start.Add(stableAfterCommits), event.State{}, true)
+	if !s.isStable(start.Add(time.Hour), event.State{}, true) {
 		t.Error("not stable after committing for a while")
 	}
 }
@@ -58,9 +58,9 @@ func TestStability_ProgressThatARestartDiscards(t *testing.T) {
 		now := time.Now()
 		for i := range int64(5) {
 			now = now.Add(stableAfterCommits)
-			s.commit(now, event.State{Snapshot: &event.Progress{Rows: i * (100 + c.finished), Tables: []*event.TableProgress{{Rows: i * 100}}}}, c.restartsTables)
+			s.recordCommit(now, event.State{Snapshot: &event.Progress{Rows: i * (100 + c.finished), Tables: []*event.TableProgress{{Rows: i * 100}}}}, c.restartsTables)
 		}
-		if got := s.check(now, event.State{}, true); got != c.want {
+		if got := s.isStable(now, event.State{}, true); got != c.want {
 			t.Errorf("%+v: stable is %v", c, got)
 		}
 	}

@@ -25,7 +25,7 @@ func TestNamed(t *testing.T) {
 			}
 			f := func(name string, info source.ServerInfo, there bool, doubt string) {
 				t.Helper()
-				n, err := askNamed(t.Context(), srv, info, schema.ID{Database: db, Name: name})
+				n, err := queryStatementTable(t.Context(), srv, info, schema.ID{Database: db, Name: name})
 				if err != nil || n.There != there || (doubt == "") != (n.Doubt == "") || !strings.Contains(n.Doubt, doubt) {
 					t.Errorf("%s: %+v, %v", name, n, err)
 				}
@@ -37,7 +37,7 @@ func TestNamed(t *testing.T) {
 			info.Grants = source.ParseGrants([]string{"GRANT SELECT ON `" + db + "`.* TO `x`@`%`"})
 			f("plain", info, true, "GRANT TRIGGER")
 			info.Grants = source.ParseGrants([]string{"GRANT SELECT ON `x`.* TO `x`@`%`"})
-			f("nowhere", info, true, "may not see")
+			f("nowhere", info, true, "lacks the privileges to see")
 		})
 	}
 }

@@ -9,66 +9,66 @@ import (
 	"cdcd/snapshot"
 )
 
-// Phase is where a connector stands.
+// Phase is the lifecycle state of a connector.
 type Phase string
 
-// The phases.
+// The lifecycle phases of a connector.
 const (
 	Starting Phase = "starting" // connecting, or waiting to connect again
 	Running  Phase = "running"
 	Stopped  Phase = "stopped"
-	Failed   Phase = "failed" // ended; Status.Err says why
+	Failed   Phase = "failed" // stopped by the error in Status.Err
 )
 
-// Status is what a connector reports about itself.
+// Status is the current state and health of a connector.
 type Status struct {
 	Phase  Phase
-	Err    error // why it failed, or is not running now
-	Source error // why the source does not get on while running, nil when it does
-	Sink   error // why the sink does not get on, nil when it does
-	// Unlogged is why changes of captured tables are not in the server's binlog, nil
-	// when they are. The connector gets on nevertheless, and would not elsewhere.
+	Err    error // the reason why the connector failed or is not running
+	Source error // the error that stalls the running source, or nil
+	Sink   error // the error that stalls the sink, or nil
+	// Unlogged is set if the server omits changes to captured tables from its binlog. The
+	// connector keeps running, and moving it to another node would not help.
 	Unlogged error
 	State    event.State // the last durable state
-	// Notifications are the last ones, oldest first, where they are kept.
+	// Notifications holds the latest notifications, oldest first, if they are retained.
 	Notifications []Notified
-	// Copy is how far the copy of existing rows is, nil where this process copied none.
+	// Copy is the snapshot progress, or nil if this process has taken no snapshot.
 	Copy *snapshot.Status
 }
 
-// Status returns where the connector stands.
+// Status returns the connector's current status.
 func (c *Connector) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.status
-	s.Notifications = c.notified.list()
-	if r := c.copy.Load(); r != nil {
-		copied := r.Status()
-		s.Copy = &copied
+	s.Notifications = c.notifications.list()
+	if r := c.snapshot.Load(); r != nil {
+		progress := r.Status()
+		s.Copy = &progress
 	}
 	return s
 }
 
-func (c *Connector) update(f func(*Status)) {
+func (c *Connector) updateStatus(f func(*Status)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f(&c.status)
 }
 
-func (c *Connector) phase(p Phase, err error) {
-	c.update(func(s *Status) { s.Phase, s.Err, s.Source = p, err, nil })
+func (c *Connector) setPhase(p Phase, err error) {
+	c.updateStatus(func(s *Status) { s.Phase, s.Err, s.Source = p, err, nil })
 }
 
-func (c *Connector) sourceHealth(err error) {
-	c.update(func(s *Status) { s.Source = err })
+func (c *Connector) setSourceHealth(err error) {
+	c.updateStatus(func(s *Status) { s.Source = err })
 }
 
-func (c *Connector) sinkHealth(err error) {
-	c.update(func(s *Status) { s.Sink = err })
+func (c *Connector) setSinkHealth(err error) {
+	c.updateStatus(func(s *Status) { s.Sink = err })
 }
 
-// Reason returns why the connector does not get on, nil when it does or when its
-// phase says all there is to say.
+// Reason returns the error that keeps the connector from making progress. It returns nil if the
+// connector is healthy or the phase is the only explanation.
 func (s Status) Reason() error {
 	switch {
 	case s.Phase == Running && s.Source != nil:
@@ -81,14 +81,14 @@ func (s Status) Reason() error {
 	return s.Err
 }
 
-// Ready returns nil when the connector streams, its sink gets on, and the server logs
-// what is captured.
+// Ready returns nil if the connector is running, its source and sink are healthy, and the
+// server logs the captured tables.
 func (s Status) Ready() error {
-	switch why := s.Reason(); {
+	switch reason := s.Reason(); {
 	case s.Phase == Running:
-		return cmp.Or(why, s.Unlogged)
-	case why != nil:
-		return fmt.Errorf("%s: %w", s.Phase, why)
+		return cmp.Or(reason, s.Unlogged)
+	case reason != nil:
+		return fmt.Errorf("%s: %w", s.Phase, reason)
 	}
 	return errors.New(string(s.Phase))
 }

@@ -14,49 +14,49 @@ import (
 	"cdcd/source"
 )
 
-// follow streams, and stops for the copies that signals ask for.
-func (s *session) follow(ctx context.Context) error {
+// streamLoop streams changes, pausing for the blocking snapshots that signals request.
+func (s *session) streamLoop(ctx context.Context) error {
 	for {
-		if err := s.copyAsked(ctx); err != nil {
+		if err := s.runBlockingSnapshots(ctx); err != nil {
 			return err
 		}
 		s.deps.Logger.Info("streaming", zap.Stringer("position", s.at.state.Position))
-		if err := s.stream(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
+		if err := s.streamChanges(ctx, s.info, nil); !errors.Is(err, incremental.ErrBlocking) {
 			return err
 		}
 	}
 }
 
-// stream moves changes from the source to the sink until something ends it. After an
-// [incremental.ErrBlocking] or an errEndReached, s.at is where the stream stopped. A nil end
-// sets no bound.
-func (s *session) stream(ctx context.Context, info source.ServerInfo, end *boundedSource) error {
+// streamChanges moves changes from the source to the sink until an error occurs. After
+// [incremental.ErrBlocking] or errEndReached, s.at holds the position at which the stream
+// stopped. If end is nil, the stream is unbounded.
+func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end *boundedSource) error {
 	if err := s.checkSplitRollback(s.at.state); err != nil {
 		return err
 	}
-	tailer, err := binlog.Open(ctx, end.tail(s.withDDLWarnings(s.tail(s.at), info)))
+	tailer, err := binlog.Open(ctx, end.adjustConfig(s.withDDLWarnings(s.binlogConfig(s.at), info)))
 	if err != nil {
 		return s.explainPurged(ctx, err)
 	}
-	src, err := s.afterCopy(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
+	src, err := s.withHandover(s.withIncremental(ctx, s.advisor.watchGaps(tailer), info))
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
-	p, err := s.streamPipeline(ctx, end.of(src))
+	p, err := s.streamPipeline(ctx, end.wrap(src))
 	if err != nil {
 		return errors.Join(err, src.Close())
 	}
-	s.update(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
 	endChannels := s.runChannels(ctx, s.at.state.Signals)
 	result, err := pipeline.Run(ctx, p)
 	err = errors.Join(s.explainPurged(ctx, err), src.Close())
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return s.move(ctx, result.State, moved)
+		return s.setPosition(ctx, result.State, moved)
 	}
 	if result.Ended && (errors.Is(err, incremental.ErrBlocking) || errors.Is(err, errEndReached)) {
-		s.at.state, s.at.first = result.State, false
-		s.at.last = cmp.Or(result.LastTxn, s.at.last)
+		s.at.state, s.at.initial = result.State, false
+		s.at.lastTxn = cmp.Or(result.LastTxn, s.at.lastTxn)
 	}
 	return err
 }
@@ -65,10 +65,10 @@ func (s *session) stream(ctx context.Context, info source.ServerInfo, end *bound
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
 		Source: src, Encoder: s.json, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
-		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.fenced(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
+		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
 		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table,
 	}
-	if n := s.notifications(); n != nil {
+	if n := s.newNotifier(); n != nil {
 		p.Notify = n.sendFromSource
 	}
 	return p
@@ -81,19 +81,19 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	if err != nil {
 		return p, err
 	}
-	p.Heartbeats, p.SkipRows = s.heartbeats(), s.leaveOut()
-	p.OnTableChange, p.OnRead = compat.check, s.stability.read
+	p.Heartbeats, p.SkipRows = s.newHeartbeats(), s.skipFunc()
+	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.recordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
 		p.Transactions = s.json.Transactions(topic)
 	}
 	if changes := newSchemaChanges(s.cfg, s.json, s.at.tracker); changes != nil {
-		p.SchemaChanges = changes.encoder
+		p.SchemaChanges = changes.encoderFor
 	}
 	return p, nil
 }
 
-// afterCopy is the stream less what a copy of existing rows holds.
-func (s *session) afterCopy(stream Source) (Source, error) {
+// withHandover wraps the stream to skip the changes that the snapshot already contains.
+func (s *session) withHandover(stream Source) (Source, error) {
 	p := s.at.state.Snapshot
 	if p == nil || len(p.Views) < 2 {
 		return stream, nil
@@ -105,7 +105,7 @@ func (s *session) afterCopy(stream Source) (Source, error) {
 	return h, nil
 }
 
-// withIncremental is the stream with what signals ask for.
+// withIncremental wraps the stream to process signals and incremental snapshots.
 func (s *session) withIncremental(ctx context.Context, stream Source, info source.ServerInfo) *incremental.Stream {
 	return incremental.Start(ctx, stream, s.cfg, incremental.Session{
 		Server: info, State: s.at.state, Tracker: s.at.tracker, SameTable: sameTable(info), Inbox: s.inbox, Logger: s.deps.Logger,
@@ -118,15 +118,15 @@ func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end 
 	return channels.Start(ctx, begin)
 }
 
-// tail is the source's configuration.
-func (c *Connector) tail(b *startPoint) binlog.Config {
+// binlogConfig returns the configuration for reading the binlog from b.
+func (c *Connector) binlogConfig(b *startPoint) binlog.Config {
 	return binlog.Config{
 		Flavor: c.cfg.Flavor, Host: c.cfg.Host, Port: c.cfg.Port, User: c.cfg.User, Password: c.cfg.Password.Reveal(),
 		ServerID: c.cfg.ServerID, TLS: b.tls, ConnectTimeout: c.cfg.ConnectTimeout, Session: source.SessionSettings(),
 		Start: b.state.Position, Server: b.server, Instance: b.instance,
-		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.sourceHealth,
+		Tables: b.tables, Capture: c.cfg.Filter.Table, Sources: c.cfg.Sources.Published(), Queries: c.cfg.Format.Query, Tags: c.cfg.Format.Tags, Logger: c.deps.Logger, Health: c.setSourceHealth,
 		Undone: c.rolledBack, SpillDir: c.deps.SpillDir, Heartbeat: c.cfg.Heartbeat.ServerPeriod(),
 		Parts:    c.cfg.SchemaChanges.Publish,
-		LeaveOut: c.leaveOut(), Named: c.named,
+		LeaveOut: c.skipFunc(), Named: c.inspectStatementTable,
 	}
 }

@@ -27,13 +27,13 @@ func DecodeTable(v schema.Version, stored []byte) (*schema.Table, error) {
 	if err := json.Unmarshal(stored, t); err != nil {
 		return nil, fmt.Errorf("stored table version %d: %w", v, err)
 	}
-	t.Columns = slices.Clone(t.Columns) // without the room that the decoder leaves
+	t.Columns = slices.Clone(t.Columns) // release the spare capacity left by the decoder
 	t.Share()
 	return t, nil
 }
 
-// TablesAt returns a tracker that has the tables of a history as they were at a
-// version. No server was asked how it writes names.
+// TablesAt returns a tracker with the table definitions of history at version v. It does not
+// query the server, so it ignores lower_case_table_names.
 func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*schema.Tracker, error) {
 	t := newTracker(source.ServerInfo{Flavor: cfg.Flavor})
 	return t, t.Restore(history, v)
@@ -45,12 +45,12 @@ func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error
 	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
 		return fmt.Errorf("store table versions: %w", err)
 	}
-	return keepAgain(s.out, tables)
+	return putSinkTables(s.out, tables)
 }
 
-// keepAgain gives a sink that keeps a history the table versions of the store,
-// for the next commit.
-func keepAgain(out target.Sink, tables []*schema.Table) error {
+// putSinkTables adds table versions to the next commit of a sink that stores the schema
+// history.
+func putSinkTables(out target.Sink, tables []*schema.Table) error {
 	h, ok := out.(target.Transactional)
 	if !ok {
 		return nil
@@ -67,8 +67,8 @@ func keepAgain(out target.Sink, tables []*schema.Table) error {
 	return nil
 }
 
-// rebuild gives a store that has lost table versions those that the sink kept.
-func rebuild(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
+// rebuildHistory restores the table versions that the store has lost from the sink's history.
+func rebuildHistory(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
 	h, ok := out.(target.Transactional)
 	if !ok {
 		return nil

@@ -58,7 +58,7 @@ func TestTranslate_Sources(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pos, err := c.translate(t.Context(), srv, info, stored)
+		pos, err := c.translatePosition(t.Context(), srv, info, stored)
 		if err == nil {
 			err = c.readAll(t, pos, info, values)
 		}
@@ -79,7 +79,7 @@ func (c *Connector) readAll(t *testing.T, pos event.Position, info source.Server
 	if _, err := tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE d.t (id INT PRIMARY KEY)"}); err != nil {
 		t.Fatal(err)
 	}
-	tail, err := binlog.Open(t.Context(), c.tail(&startPoint{tables: tracker, state: event.State{Position: pos}, server: info.ServerID}))
+	tail, err := binlog.Open(t.Context(), c.binlogConfig(&startPoint{tables: tracker, state: event.State{Position: pos}, server: info.ServerID}))
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (c *Connector) readAll(t *testing.T, pos event.Position, info source.Server
 				}
 			}
 		}
-		if done(item, info.Position) {
+		if reachesEnd(item, info.Position) {
 			break
 		}
 	}

@@ -21,17 +21,18 @@ import (
 	"cdcd/source"
 )
 
-// view is a moment of the server, which several connections see, and what is not
-// known of it: it holds every transaction before low and none after high. Up to end, or
-// still prepared, is what else might be in the binlog before low and not in the view.
+// view is a consistent read view on several connections, with the bounds of its binlog
+// position. It contains every transaction before low and none after high. The exception is an
+// XA branch that was logged before low: it may be missing, and is then either committed before
+// end or still prepared.
 type view struct {
 	sessions  []*source.Server
 	low, high source.ServerInfo
 	end       event.Position
-	lock      *source.Server // holds a lock until the copy ends; nil for none
+	lock      *source.Server // the connection that holds a lock until the snapshot ends, or nil
 }
 
-// close ends the view.
+// close closes the view's connections and releases its lock.
 func (v *view) close() {
 	for _, s := range v.sessions {
 		_ = s.Close()
@@ -39,7 +40,7 @@ func (v *view) close() {
 	v.unlock()
 }
 
-// unlock gives up the lock that the view holds, if it does.
+// unlock releases the view's lock, if any.
 func (v *view) unlock() {
 	if v.lock != nil {
 		_ = v.lock.Close()
@@ -55,7 +56,9 @@ type viewOpener struct {
 	scan      func(context.Context, *startPoint, event.Position, scanTables, func(schema.ID) bool, func(event.Item) (bool, error)) error
 }
 
-func (s *session) views() *viewOpener { return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.scan} }
+func (s *session) newViewOpener() *viewOpener {
+	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.scanBinlog}
+}
 
 // dialView opens the connections of a view.
 func (o *viewOpener) dialView(ctx context.Context) (v *view, err error) {
@@ -75,8 +78,8 @@ func (o *viewOpener) dialView(ctx context.Context) (v *view, err error) {
 	return v, nil
 }
 
-// begin has all connections see the server as it is now.
-func (v *view) begin(ctx context.Context) error {
+// beginTransactions starts a consistent snapshot transaction on every connection.
+func (v *view) beginTransactions(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, s := range v.sessions {
 		g.Go(func() (err error) {
@@ -91,29 +94,29 @@ func (v *view) begin(ctx context.Context) error {
 	return nil
 }
 
-// copying is what one session of a connector copies, and through what.
-type copying struct {
+// snapshotPlan holds the tables that a session snapshots and the view that it reads them from.
+type snapshotPlan struct {
 	*view
-	tables   []snapshot.Table
-	progress *event.Progress        // the last view in it is this one
-	gone     []*event.TableProgress // tables that were to be copied, and are not any more
-	same     func(*schema.Table, string) (bool, error)
-	meta     event.Meta          // of the rows
-	end      event.Position      // after all that is not certainly in the view; zero for nothing
-	wrap     func(Source) Source // of the rows; nil for none
-	signal   *string             // id of the one that asked for it; nil for the copy of the start
-	notices  *snapshot.Notices   // nil where nobody is told
-	ordered  []schema.ID         // tables whose statement has an ORDER BY
+	tables    []snapshot.Table
+	progress  *event.Progress        // its last view is the embedded one
+	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
+	sameTable func(*schema.Table, string) (bool, error)
+	meta      event.Meta          // the source metadata of the rows
+	end       event.Position      // the position after all transactions that may be missing from the view, or zero
+	wrap      func(Source) Source // wraps the row source; may be nil
+	signal    *string             // the requesting signal's ID; nil for the initial snapshot
+	notices   *snapshot.Notices   // nil if notifications are disabled
+	ordered   []schema.ID         // tables whose statement has an ORDER BY
 }
 
-// empty tells whether the view has no row to copy, as far as that is found out at once:
-// it is not known of statements that stand for tables, nor where a table has changed.
-func (cp *copying) empty(ctx context.Context) bool {
-	for _, t := range cp.tables {
+// isEmpty reports whether a quick check shows that the snapshot has no rows. It returns false
+// if a table has a user-defined statement or has changed.
+func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
+	for _, t := range plan.tables {
 		if t.Query != "" {
 			return false
 		}
-		rows, err := cp.sessions[0].Ask(ctx, "SAVEPOINT cdcd", "SELECT 1 FROM "+schema.Backquoted(t.Table.ID)+" LIMIT 1", "ROLLBACK TO SAVEPOINT cdcd")
+		rows, err := plan.sessions[0].Ask(ctx, "SAVEPOINT cdcd", "SELECT 1 FROM "+schema.Backquoted(t.Table.ID)+" LIMIT 1", "ROLLBACK TO SAVEPOINT cdcd")
 		if err != nil || len(rows) > 0 {
 			return false
 		}
@@ -121,44 +124,44 @@ func (cp *copying) empty(ctx context.Context) bool {
 	return true
 }
 
-// uncopied is where a view has to go on: the tables as they were at a position, and
-// what is left of them.
-type uncopied struct {
-	from     *startPoint // whose tracker is at its position, and may be moved on
+// viewRequest describes the view to open: the table definitions at a position, and the progress
+// of the snapshot.
+type viewRequest struct {
+	from     *startPoint // the position and its tracker, which opening the view may advance
 	progress *event.Progress
-	// loaded tells that the tables were read from the server after the position: a
-	// statement that changes one has them read again.
+	// loaded means that the definitions were read from the server after the position, so any
+	// DDL requires loading them again.
 	loaded bool
-	// stands tells that the stream stands at the position, and brings nothing again that
-	// lies before: the view must have all of it.
-	stands bool
-	query  func(schema.ID) string // what to read a table by, "" for all of it
+	// blocking means that the stream is paused at the position and does not repeat earlier
+	// transactions, so the view must contain all of them.
+	blocking bool
+	query    func(schema.ID) string // returns a table's user-defined SELECT, or ""
 }
 
-// How often a view is opened until nothing moves beside it, and the wait between.
+// These constants control the retries when concurrent changes invalidate a new view.
 const (
-	viewTries = 100
-	viewPause = 20 * time.Millisecond
+	maxViewAttempts = 100
+	viewRetryDelay  = 20 * time.Millisecond
 )
 
-// openView opens a view for what is left to copy. errServerMoved says that the tables
-// have to be read again.
-func (o *viewOpener) openView(ctx context.Context, srv *source.Server, left func() (*uncopied, error)) (*copying, error) {
+// openView opens a view for the unfinished tables. It returns errConcurrentDDL if the table
+// definitions must be loaded again.
+func (o *viewOpener) openView(ctx context.Context, srv *source.Server, newRequest func() (*viewRequest, error)) (*snapshotPlan, error) {
 	v, err := o.dialView(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for try := 1; ; try++ {
-		cp, err := o.tryView(ctx, srv, v, left)
+		plan, err := o.tryView(ctx, srv, v, newRequest)
 		if err == nil {
-			for _, id := range cp.ordered {
+			for _, id := range plan.ordered {
 				o.log.Warn("a snapshot does not follow the ORDER BY of its statement; a table with a key is read in key order", zap.Stringer("table", id))
 			}
-			return cp, nil
+			return plan, nil
 		}
-		if errors.Is(err, snapshot.ErrWindow) && try < viewTries {
+		if errors.Is(err, snapshot.ErrWindow) && try < maxViewAttempts {
 			v.unlock()
-			err = retry.Sleep(ctx, viewPause)
+			err = retry.Sleep(ctx, viewRetryDelay)
 		}
 		if err != nil {
 			v.close()
@@ -167,76 +170,76 @@ func (o *viewOpener) openView(ctx context.Context, srv *source.Server, left func
 	}
 }
 
-func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, left func() (*uncopied, error)) (*copying, error) {
-	u, err := left()
+func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, newRequest func() (*viewRequest, error)) (*snapshotPlan, error) {
+	u, err := newRequest()
 	if err != nil {
 		return nil, err
 	}
-	if err := o.seen(ctx, srv, v, u); err != nil {
+	if err := o.beginView(ctx, srv, v, u); err != nil {
 		return nil, err
 	}
-	w, err := o.between(ctx, v, u)
+	w, err := o.scanToView(ctx, v, u)
 	if err != nil {
 		return nil, err
 	}
-	cp := &copying{
-		view: v, same: sameTable(v.low), end: w.end,
+	plan := &snapshotPlan{
+		view: v, sameTable: sameTable(v.low), end: w.end,
 		meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
 	}
-	if cp.progress = u.progress; !u.stands {
-		cp.progress = u.progress.WithView(event.View{Low: now(v.low)}, w.streamed)
+	if plan.progress = u.progress; !u.blocking {
+		plan.progress = u.progress.WithView(event.View{Low: currentPosition(v.low)}, w.streamed)
 	}
 	for _, p := range u.progress.Tables {
 		if !p.Copied() && w.streamed[p.ID] {
-			cp.gone = append(cp.gone, p)
+			plan.skipped = append(plan.skipped, p)
 		}
 	}
-	for _, p := range cp.progress.Tables {
+	for _, p := range plan.progress.Tables {
 		if p.Copied() {
 			continue
 		}
 		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID]}
 		if t.Table == nil {
-			return nil, fmt.Errorf("copy table %s: %w", p.ID, schema.ErrUnknownTable)
+			return nil, fmt.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
 		statement := parseSelect(u.query(p.ID))
 		if t.Query = o.completeSelect(t.Table, statement.text); statement.ordered {
-			cp.ordered = append(cp.ordered, p.ID)
+			plan.ordered = append(plan.ordered, p.ID)
 		}
 		if t.Window, err = w.window.Of(p.ID); err != nil {
 			return nil, err
 		}
-		cp.tables = append(cp.tables, t)
+		plan.tables = append(plan.tables, t)
 	}
-	return cp, nil
+	return plan, nil
 }
 
-// seen has the view see the server as it is now. The error is an ErrWindow where that
-// is not enough to go by. The stream that stands has the rows of XA transactions that
-// are prepared; what must not be is that the server is in the middle of committing one,
-// which is in the binlog before it is in any view.
-func (o *viewOpener) seen(ctx context.Context, srv *source.Server, v *view, u *uncopied) error {
-	if !u.stands {
-		return o.consistent(ctx, srv, v, u.progress)
+// beginView starts the view, and returns ErrWindow if it is unusable. For a blocking snapshot,
+// the stream already has the rows of prepared XA transactions. However, the server must not be
+// in the middle of committing one, because the commit reaches the binlog before it is visible
+// in a view.
+func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view, u *viewRequest) error {
+	if !u.blocking {
+		return o.beginConsistent(ctx, srv, v, u.progress)
 	}
 	if err := source.CheckNonePrepared(ctx, srv); err != nil {
 		return err
 	}
-	if err := o.consistent(ctx, srv, v, u.progress); err != nil {
+	if err := o.beginConsistent(ctx, srv, v, u.progress); err != nil {
 		return err
 	}
-	stands, err := binlog.NewCover(u.from.state.Position)
+	streamed, err := binlog.NewCover(u.from.state.Position)
 	if err != nil {
 		return err
 	}
-	if has, err := stands.PassedBy(now(v.low)); has || err != nil {
+	if has, err := streamed.PassedBy(currentPosition(v.low)); has || err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: the server is still committing what the stream has brought", snapshot.ErrWindow)
+	return fmt.Errorf("%w: the server is still committing transactions that were already streamed", snapshot.ErrWindow)
 }
 
-// sameTable tells whether a statement makes the table that is known, as far as that
-// says how its rows are read.
+// sameTable returns a function that reports whether a CREATE TABLE statement matches a known
+// definition in everything that affects reading rows.
 func sameTable(info source.ServerInfo) func(*schema.Table, string) (bool, error) {
 	var mu sync.Mutex
 	tracker := newTracker(info)
@@ -244,7 +247,7 @@ func sameTable(info source.ServerInfo) func(*schema.Table, string) (bool, error)
 		mu.Lock()
 		defer mu.Unlock()
 		if _, err := tracker.Apply(schema.DDL{Database: t.ID.Database, Statement: create}); err != nil {
-			return false, fmt.Errorf("read its definition: %w", err)
+			return false, fmt.Errorf("parse the table definition: %w", err)
 		}
 		found := tracker.Table(t.ID)
 		tracker.Forget()
@@ -252,82 +255,85 @@ func sameTable(info source.ServerInfo) func(*schema.Table, string) (bool, error)
 	}
 }
 
-// between reads what the binlog has from where the tables are known up to the end of
-// a view.
-func (o *viewOpener) between(ctx context.Context, v *view, u *uncopied) (*viewWatch, error) {
-	cover, err := binlog.NewCover(now(v.low))
+// scanToView reads the binlog from the position of the table definitions to the end of the
+// view.
+func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*viewWatch, error) {
+	cover, err := binlog.NewCover(currentPosition(v.low))
 	if err != nil {
 		return nil, err
 	}
 	w := &viewWatch{
-		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, stands: u.stands,
-		left: map[schema.ID]bool{}, streamed: map[schema.ID]bool{},
+		Tracker: u.from.tracker, cover: cover, high: v.high.Position, loaded: u.loaded, blocking: u.blocking,
+		unfinished: map[schema.ID]bool{}, streamed: map[schema.ID]bool{},
 	}
 	for _, p := range u.progress.Tables {
-		w.left[p.ID] = !p.Copied()
+		w.unfinished[p.ID] = !p.Copied()
 	}
 	start := *u.from
 	end := v.end
-	if u.stands { // it knows the branches that are prepared, and goes on where the scan ends
+	if u.blocking { // the stream knows the prepared branches and continues to the end of the scan
 		end = v.high.Position
 	}
-	if u.loaded && !u.stands && !start.moved(end) {
+	if u.loaded && !u.blocking && !start.mayHaveAdvanced(end) {
 		return w, nil
 	}
-	err = o.scan(ctx, &start, end, w, func(id schema.ID) bool { return w.left[id] }, w.take)
+	err = o.scan(ctx, &start, end, w, func(id schema.ID) bool { return w.unfinished[id] }, w.handleItem)
 	return w, err
 }
 
-// viewWatch follows tables up to a view, and gathers what was touched beside it.
+// viewWatch applies DDL up to a view and collects the keys that changed while the view was
+// being opened.
 type viewWatch struct {
 	*schema.Tracker
-	cover    binlog.Cover // of what the view certainly has
-	loaded   bool
-	stands   bool
-	left     map[schema.ID]bool // tables that are to be copied
-	streamed map[schema.ID]bool // of these, those all of whose rows the stream brings
-	window   snapshot.Window
-	high     event.Position // nothing after it is in the view
-	certain  bool           // whether the open group is in the view
-	end      event.Position // of the last group
-	err      error
+	cover      binlog.Cover // the transactions that the view is known to contain
+	loaded     bool
+	blocking   bool
+	unfinished map[schema.ID]bool // the unfinished tables
+	streamed   map[schema.ID]bool // the tables whose rows are all in the stream
+	window     snapshot.Window
+	high       event.Position // the view contains nothing after this position
+	certain    bool           // the current transaction is known to be in the view, or known not to be
+	end        event.Position // the position after the last scanned transaction
+	err        error
 }
 
 var _ scanTables = (*viewWatch)(nil)
 
-// Unknown notes the commit of a branch whose rows may be nowhere: prepared before the
-// stream begins, they are not in it, and committed after low, not certainly in the view.
+// Unknown rejects the view if the rows of an XA branch could be lost. A branch prepared before
+// the stream's start is not streamed, and if it commits after low it may be missing from the
+// view too.
 func (w *viewWatch) Unknown(group string) {
 	switch has, err := w.cover.Has(group); {
 	case err != nil:
 		w.err = err
 	case !has:
-		w.err = fmt.Errorf("%w: an XA transaction that was prepared before was committed while it was opened", snapshot.ErrWindow)
+		w.err = fmt.Errorf("%w: a previously prepared XA transaction committed while the view was being opened", snapshot.ErrWindow)
 	}
 }
 
-// Follow folds a statement that the view has. One after it has the view opened again,
-// and one after definitions that were read from the server has those read again.
+// Follow applies a DDL statement that the view contains. A later statement requires a new view.
+// If the definitions were just loaded from the server, any statement requires loading them
+// again.
 func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	has, err := w.cover.Has(d.Group)
 	switch {
 	case err != nil:
 		return nil, err
 	case w.loaded:
-		return nil, errServerMoved
+		return nil, errConcurrentDDL
 	case !has:
-		return nil, fmt.Errorf("%w: tables changed while it was opened", snapshot.ErrWindow)
+		return nil, fmt.Errorf("%w: tables changed while the view was being opened", snapshot.ErrWindow)
 	}
 	changes, err := w.Tracker.Follow(d)
 	for _, ch := range changes {
-		beganAnew(w.streamed, ch)
+		markStreamed(w.streamed, ch)
 	}
 	return changes, err
 }
 
-// beganAnew notes tables that are gone, or began anew: the rows that they have now
-// are all in the stream. Those of a table that was renamed into place are not.
-func beganAnew(streamed map[schema.ID]bool, ch schema.Change) {
+// markStreamed marks a table that was dropped, created or truncated, because all of its current
+// rows are in the stream. That does not apply to the new name of a renamed table.
+func markStreamed(streamed map[schema.ID]bool, ch schema.Change) {
 	switch ch.Kind {
 	case schema.Truncated, schema.Dropped, schema.Created:
 		streamed[ch.ID] = true
@@ -338,14 +344,14 @@ func beganAnew(streamed map[schema.ID]bool, ch schema.Change) {
 	}
 }
 
-// after tells that a group is certainly not in the view, though the scan goes on to it.
-func (w *viewWatch) after(b event.Begin) bool {
-	return !w.stands && b.Decided == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
+// isAfterView reports whether a scanned transaction is known to be later than the view.
+func (w *viewWatch) isAfterView(b event.Begin) bool {
+	return !w.blocking && b.Decided == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
 }
 
-// take notes rows of transactions that the view has or has not. An XA branch is
-// committed in the binlog before it is in the tables.
-func (w *viewWatch) take(item event.Item) (enough bool, err error) {
+// handleItem records the rows of transactions that may or may not be in the view. An XA commit
+// reaches the binlog before it is visible in the tables.
+func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 	if w.err != nil {
 		return true, w.err
 	}
@@ -354,7 +360,7 @@ func (w *viewWatch) take(item event.Item) (enough bool, err error) {
 		if w.certain, err = w.cover.Has(i.Group()); err != nil {
 			return true, err
 		}
-		w.certain = w.certain && (!w.stands || !i.Branch) || w.after(i)
+		w.certain = w.certain && (!w.blocking || !i.Branch) || w.isAfterView(i)
 	case event.Commit:
 		w.end = i.Position
 	case *event.Rows:

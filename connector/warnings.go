@@ -26,35 +26,35 @@ type advisor struct {
 	update func(func(*Status))
 
 	advised       map[event.Finding]bool // logged findings; true if a change has disproved one
-	gaps          []gap                  // not disproved yet
+	gaps          []loggingGap           // the gaps that no change has disproved yet
 	targetAdvised bool
 }
 
-// advise logs what the owner of the server should know, each thing once. What keeps
-// changes of captured tables out of the binlog is part of the status, too.
-func (a *advisor) advise(ctx context.Context, info source.ServerInfo, tracker *schema.Tracker) {
-	a.warnIdle(tracker)
-	a.warnUnread(tracker)
-	a.warnUnlogged(tracker, info)
+// adviseServer logs warnings about the server and its tables. It also adds the logging gaps to
+// the status.
+func (a *advisor) adviseServer(ctx context.Context, info source.ServerInfo, tracker *schema.Tracker) {
+	a.warnIneffectiveFilters(tracker)
+	a.warnUnknownTables(tracker)
+	a.warnUnloggedColumns(tracker, info)
 	for _, f := range source.Findings(info, a.cfg.Source()) {
-		a.holds(f)
+		a.warnOnce(f)
 	}
 	a.gaps = nil
 	if a.cfg.Snapshot.Streams() {
-		for _, g := range gaps(info, a.cfg.Filter, tracker.Tables()) {
-			if a.holds(g.Finding) && !g.meant {
+		for _, g := range findLoggingGaps(info, a.cfg.Filter, tracker.Tables()) {
+			if a.warnOnce(g.Finding) && !g.intended {
 				a.gaps = append(a.gaps, g)
 			}
 		}
 	}
-	a.showGaps()
+	a.updateGapStatus()
 	for _, f := range examineKeys(ctx, *a.cfg, tracker.Tables()) {
-		a.holds(f)
+		a.warnOnce(f)
 	}
 }
 
-// holds logs a finding that is new, and tells whether no change has disproved it.
-func (a *advisor) holds(f event.Finding) bool {
+// warnOnce logs a finding if it is new. It returns false if a change has disproved the finding.
+func (a *advisor) warnOnce(f event.Finding) bool {
 	disproved, known := a.advised[f]
 	if !known {
 		a.advised[f] = false
@@ -63,7 +63,7 @@ func (a *advisor) holds(f event.Finding) bool {
 	return !disproved
 }
 
-func (a *advisor) showGaps() {
+func (a *advisor) updateGapStatus() {
 	var errs []error
 	for _, g := range a.gaps {
 		errs = append(errs, errors.New(g.String()))
@@ -71,14 +71,14 @@ func (a *advisor) showGaps() {
 	a.update(func(s *Status) { s.Unlogged = errors.Join(errs...) })
 }
 
-// gapWatcher is the stream of a server with gaps. A change that comes may show that
-// there is none: a replica can be written to directly.
+// gapWatcher wraps the stream of a server with logging gaps. A streamed change can disprove a
+// gap, for example if a replica is written to directly.
 type gapWatcher struct {
 	Source
 	advisor *advisor
 }
 
-// watchGaps adds nothing to the stream of any other server.
+// watchGaps wraps the stream in a gapWatcher if the server has logging gaps.
 func (a *advisor) watchGaps(stream Source) Source {
 	if len(a.gaps) == 0 {
 		return stream
@@ -89,85 +89,86 @@ func (a *advisor) watchGaps(stream Source) Source {
 // Next returns the next item of the stream.
 func (l gapWatcher) Next(ctx context.Context) (event.Item, error) {
 	item, err := l.Source.Next(ctx)
-	l.see(item)
+	l.observeItem(item)
 	return item, err
 }
 
 // Poll implements [event.Poller].
 func (l gapWatcher) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
 	item, more, err := event.Poll(ctx, l.Source, deadline)
-	l.see(item)
+	l.observeItem(item)
 	return item, more, err
 }
 
-func (l gapWatcher) see(item event.Item) {
+func (l gapWatcher) observeItem(item event.Item) {
 	switch i := item.(type) {
 	case *event.Transaction:
 		for _, rows := range i.Rows {
-			l.see(rows)
+			l.observeItem(rows)
 		}
 	case *event.Rows:
 		if !l.advisor.cfg.Filter.Signals(i.Table.ID) {
-			l.advisor.disprove(i.Table.ID.Database)
+			l.advisor.disproveGaps(i.Table.ID.Database)
 		}
 	}
 }
 
-func (a *advisor) disprove(database string) {
-	if !slices.ContainsFunc(a.gaps, func(g gap) bool { return g.disproved(database) }) {
+func (a *advisor) disproveGaps(database string) {
+	if !slices.ContainsFunc(a.gaps, func(g loggingGap) bool { return g.disproved(database) }) {
 		return
 	}
-	a.gaps = slices.DeleteFunc(a.gaps, func(g gap) bool {
+	a.gaps = slices.DeleteFunc(a.gaps, func(g loggingGap) bool {
 		a.advised[g.Finding] = g.disproved(database)
 		return a.advised[g.Finding]
 	})
-	a.showGaps()
+	a.updateGapStatus()
 }
 
-// warnUnread names captured tables that the next rows may stop at.
-func (a *advisor) warnUnread(tracker *schema.Tracker) {
-	for id, why := range tracker.Unread() {
+// warnUnknownTables logs the captured tables with unknown definitions, whose next rows may stop
+// the connector.
+func (a *advisor) warnUnknownTables(tracker *schema.Tracker) {
+	for id, reason := range tracker.Unread() {
 		if a.cfg.Filter.Table(id) {
-			a.log.Warn("a captured table is not known; its next rows decide", zap.Stringer("table", id), zap.String("reason", why))
+			a.log.Warn("the definition of a captured table is unknown; it will be read from the server at the table's next row event", zap.Stringer("table", id), zap.String("reason", reason))
 		}
 	}
 }
 
-// warnIdle names what the filter lists in vain, most often a misspelt table, and what is
-// captured since a list has no effect.
-func (a *advisor) warnIdle(tracker *schema.Tracker) {
+// warnIneffectiveFilters logs include list entries that match no table, usually because of a
+// typo, and tables that are captured because a legacy list property is ignored.
+func (a *advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 	var known []schema.ID
 	for _, t := range tracker.Tables() {
 		known = append(known, t.ID)
 	}
 	for _, entry := range a.cfg.Filter.Idle(known) {
-		a.log.Warn("an entry of table.include.list, or signal.data.collection, matches no table: it is misspelt, or the table is still to be created, or the account may not see it",
+		a.log.Warn("an entry of table.include.list or signal.data.collection matches no table; check the spelling, that the table exists, and the account's privileges",
 			zap.String("entry", entry))
 	}
 	if tables := a.cfg.Filter.Unasked(known); len(tables) > 0 {
-		a.log.Warn("tables are published that a list under an old name leaves out: it has no effect, as in Debezium since 2.0",
-			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), mostNamed)]))
+		a.log.Warn("a whitelist or blacklist property is ignored, as in Debezium since 2.0; the tables that it would exclude are published",
+			zap.Int("count", len(tables)), zap.Strings("tables", tables[:min(len(tables), maxLoggedNames)]))
 	}
 }
 
-// mostNamed bounds how many tables one line of the log names.
-const mostNamed = 100
+// maxLoggedNames limits the number of tables or keys that a warning lists.
+const maxLoggedNames = 100
 
-// warnUnlogged names the captured columns that nobody knows once their row was updated.
-func (a *advisor) warnUnlogged(tracker *schema.Tracker, info source.ServerInfo) {
-	// 11.4 logs generated columns with every change, 11.8 for inserts only.
+// warnUnloggedColumns logs the captured columns whose values the server omits from updates.
+func (a *advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.ServerInfo) {
+	// MariaDB 11.4 logs generated columns with every change, but 11.8 only with inserts.
 	if info.Flavor != event.MariaDB || !info.Release.AtLeast(11, 8, 0) {
 		return
 	}
-	if columns := unlogged(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
-		a.log.Warn("MariaDB from 11.8 on logs generated columns for inserts only: updates publish null or the placeholder for them, and name them in the header cdcd.unavailable",
+	if columns := unloggedColumns(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
+		a.log.Warn("MariaDB 11.8 and later logs generated columns for inserts only; updates publish null or the placeholder for them, and list them in the cdcd.unavailable header",
 			zap.Strings("columns", columns))
 	}
 }
 
-// unlogged are the captured columns with an expression, by their full names. Those that
-// say since when a row is as it is cannot be NULL, and are logged.
-func unlogged(tables []*schema.Table, filter *config.Filter) (names []string) {
+// unloggedColumns returns the qualified names of the captured generated columns. It omits
+// system-versioning period columns, which are NOT NULL and are logged.
+func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []string) {
 	for _, t := range tables {
 		if !filter.Table(t.ID) {
 			continue
@@ -182,29 +183,29 @@ func unlogged(tables []*schema.Table, filter *config.Filter) (names []string) {
 	return names
 }
 
-// adviceAfter has a connector get on first: many may start at once.
-const adviceAfter = 5 * time.Second
+// targetCheckDelay postpones the check of the target, because many connectors may start at
+// once.
+const targetCheckDelay = 5 * time.Second
 
-// examining bounds how long a connector that runs looks at its target.
-const examining = time.Minute
+// targetCheckTimeout limits how long a running connector checks its target.
+const targetCheckTimeout = time.Minute
 
-// adviseTarget logs what the owner of the target should know, once in the life of the
-// connector, after a while. The connector does not wait for it; the function that is returned
-// ends it.
+// adviseTarget checks the target in the background after a delay and logs the findings, once in
+// the connector's lifetime. The returned function cancels the check.
 func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) (end func()) {
 	if a.targetAdvised {
 		return func() {}
 	}
-	ctx, cancel := context.WithTimeout(ctx, examining)
+	ctx, cancel := context.WithTimeout(ctx, targetCheckTimeout)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer panics.Recover(ctx, nil)
 		if retry.Sleep(ctx, after) != nil {
 			return
 		}
-		n, err := needsOf(ctx, *a.cfg, tables)
+		n, err := targetNeeds(ctx, *a.cfg, tables)
 		if err != nil {
-			return // the session says it
+			return // the session reports this error
 		}
 		r := out.Examine(ctx, n)
 		if ctx.Err() != nil {

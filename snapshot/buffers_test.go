@@ -32,7 +32,7 @@ func TestBuffers_Recycled(t *testing.T) {
 		case event.Commit:
 			r.Durable(i.Snapshot)
 		case *event.Rows:
-			buffers[&i.Reader.(*rows).packets[0]] = true
+			buffers[&i.Reader.(*packetReader).packets[0]] = true
 			if batches++; batches%5 == 0 {
 				kept = append(kept, i.Again())
 			} else {

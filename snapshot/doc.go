@@ -1,31 +1,30 @@
-// Package snapshot reads the rows that tables already hold, beside the stream
-// of their changes: whole tables through a view ([Reader]), or chunk by chunk while the
-// stream goes on ([Increment]).
+// Package snapshot reads the existing rows of tables, either completely from a consistent view
+// ([Reader]) or chunk by chunk while streaming continues ([Increment]).
 //
-// Rows come from SELECT statements over the text protocol. Row packets are kept
-// as they came, end to end in one buffer, and decoded where [event.Rows] are
-// encoded: into the values that package binlog gives for the same rows, so that
-// plans need not know where a row comes from. What the text does not tell is
-// asked for by an expression: a decoder therefore brings the list of what to
-// select. It relies on the session being set up by [Settings].
+// Rows are read with SELECT statements over the text protocol. The raw row packets are
+// concatenated in a buffer and decoded only when their [event.Rows] are encoded. Decoding
+// yields the same values as package binlog, so encoders need not know a row's origin. If a
+// column's text form loses information, an expression is selected instead, so each decoder
+// provides its own SELECT list. Sessions must be configured with [Settings].
 //
-//	session.go        what a connection has to be able to do
-//	reader.go         what is copied, and the items that come of it
-//	work.go           tables and their parts, and who reads which
-//	worker.go         a session that reads parts, query by query
-//	ahead.go          how far sessions read beyond what is durable
-//	buffers.go        the memory of rows, which is used again
-//	refused.go        what is told of statements that the server fails
-//	order.go          items in order, with their markers and the progress
-//	notices.go        what is told of it by notifications, status.go how far it is
+//	session.go        the connection interface
+//	reader.go         the configuration and the item source
+//	scheduler.go      tables, their parts (key ranges), and their assignment to workers
+//	worker.go         reading parts, query by query
+//	read_ahead.go     the limit on rows that are not yet durable
+//	buffers.go        the pool of row buffers
+//	errors.go         server errors without row values
+//	order.go          item order, snapshot markers and progress
+//	notices.go        notifications
+//	status.go         progress statistics
 //	increment.go      chunks of an incremental snapshot
-//	window.go         what was touched while a view was opened, or a chunk was read
-//	held.go           what the stream brings that a view holds already
-//	key.go …          keys as SQL literals, and how they are ordered
-//	split.go          a table divided by its key; between*.go guesses where
-//	place.go          in which part a key lies
+//	window.go         keys that changed while a view was opened or a chunk was read
+//	held.go           filtering streamed changes that a view already contains
+//	key*.go           keys as SQL literals, and their order
+//	split.go          splitting a table by key; midpoint*.go estimates the split points
+//	locate.go         finding the part that contains a key
 //	text.go           the decoder of a table version, and its SELECT list
 //	text_rows.go      a buffer of packets as an event.RowReader
-//	text_column.go    which column type is decoded how
-//	text_number.go …  the decoding, a file a family of types
+//	text_column.go    choosing the decoder for a column type
+//	text_number.go …  the decoders, one file for each family of types
 package snapshot

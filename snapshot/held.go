@@ -7,17 +7,18 @@ import (
 	"cdcd/event"
 )
 
-// Held tells what of the stream a copy holds already.
+// Held determines which changes of a streamed transaction a table's snapshot already contains.
 type Held struct {
 	Parts []event.Part
-	// Views tells, for each view, whether it holds the transaction.
+	// Views records, for each view, whether it contains the transaction.
 	Views []bool
 }
 
-// all tells whether the answer is the same for every key, and which.
-func (h Held) all() (held, same bool) {
+// uniformResult reports whether all parts contain the transaction (held), and whether they all
+// agree (same).
+func (h Held) uniformResult() (held, same bool) {
 	for i, p := range h.Parts {
-		v := h.holds(p)
+		v := h.partContains(p)
 		if i > 0 && v != held {
 			return false, false
 		}
@@ -26,51 +27,50 @@ func (h Held) all() (held, same bool) {
 	return held, true
 }
 
-func (h Held) holds(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
+func (h Held) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
 
-// Rest returns what is left of rows when those are taken out that a copy holds. An
-// update that moves a row from what is held to what is not, or back, is left as the
-// half that is not held. The session tells the order of keys that only the server
-// knows; it is asked for when it is needed.
+// Rest returns the changes in r that the snapshot does not already contain. If an update moves
+// a row between a part that contains the transaction and one that does not, only its delete or
+// insert half remains. session is called only if the server must compare keys.
 func (h Held) Rest(ctx context.Context, session func(context.Context) (Session, error), r *event.Rows) ([]*event.Rows, error) {
-	held, same := h.all()
+	held, same := h.uniformResult()
 	switch {
 	case same && held:
 		return nil, nil
 	case same:
 		return []*event.Rows{r}, nil
 	}
-	k, keyed := newKeys(r.Table)
+	k, keyed := newKeyCodec(r.Table)
 	if !keyed {
-		return nil, fmt.Errorf("table %s was copied in parts by a key that it has no more: begin it anew", r.Table.ID)
+		return nil, fmt.Errorf("table %s no longer has the key by which its snapshot was split; take a new snapshot", r.Table.ID)
 	}
-	s := &sieve{held: h, rows: r, keys: k}
-	if err := s.read(); err != nil {
+	s := &rowFilter{held: h, rows: r, keys: k}
+	if err := s.loadChanges(); err != nil {
 		return nil, err
 	}
 	var err error
-	if s.parts, err = place(ctx, session, k, h.bounds(), s.at); err != nil {
+	if s.parts, err = locateKeys(ctx, session, k, h.partBounds(), s.rowKeys); err != nil {
 		return nil, err
 	}
-	return s.rest(), nil
+	return s.remainingRows(), nil
 }
 
-// sieve divides the rows of one event.
-type sieve struct {
+// rowFilter removes the changes that the snapshot contains from one row event.
+type rowFilter struct {
 	held Held
 	rows *event.Rows
-	keys keys
+	keys keyCodec
 
-	changes []change
-	at      []Key // keys in changes, those of updates twice
-	parts   []int // where they lie
+	changes []rowChange
+	rowKeys []Key // the keys of changes; an update has two
+	parts   []int // the index of the part that contains each key
 }
 
-// change is a copy of one row change; the sides that the operation lacks are nil.
-type change struct{ before, after []event.Value }
+// rowChange is a copy of one row change. An image that the operation lacks is nil.
+type rowChange struct{ before, after []event.Value }
 
-// read copies the rows, and their keys.
-func (s *sieve) read() error {
+// loadChanges copies the event's rows and their keys.
+func (s *rowFilter) loadChanges() error {
 	n := len(s.rows.Table.Columns)
 	before, after := make([]event.Value, n), make([]event.Value, n)
 	for {
@@ -78,36 +78,37 @@ func (s *sieve) read() error {
 		if !more || err != nil {
 			return err
 		}
-		var c change
+		var c rowChange
 		if s.rows.Op != event.Create {
-			c.before = cloned(before)
+			c.before = cloneRow(before)
 		}
 		if s.rows.Op != event.Delete {
-			c.after = cloned(after)
+			c.after = cloneRow(after)
 		}
 		s.changes = append(s.changes, c)
-		if err := s.note(c); err != nil {
+		if err := s.addKeys(c); err != nil {
 			return err
 		}
 	}
 }
 
-func (s *sieve) note(c change) error {
-	for _, row := range [][]event.Value{c.before, s.whole(c)} {
+func (s *rowFilter) addKeys(c rowChange) error {
+	for _, row := range [][]event.Value{c.before, s.fullAfterImage(c)} {
 		if row == nil {
 			continue
 		}
-		key, err := s.keys.of(row)
+		key, err := s.keys.keyOf(row)
 		if err != nil {
 			return fmt.Errorf("table %s: %w", s.rows.Table.ID, err)
 		}
-		s.at = append(s.at, key)
+		s.rowKeys = append(s.rowKeys, key)
 	}
 	return nil
 }
 
-// whole is the after image with a key: columns that it leaves out did not change.
-func (s *sieve) whole(c change) []event.Value {
+// fullAfterImage returns the after image, with omitted columns taken from the before image so
+// that it contains the key.
+func (s *rowFilter) fullAfterImage(c rowChange) []event.Value {
 	if c.after == nil || c.before == nil {
 		return c.after
 	}
@@ -120,7 +121,7 @@ func (s *sieve) whole(c change) []event.Value {
 	return row
 }
 
-func cloned(row []event.Value) []event.Value {
+func cloneRow(row []event.Value) []event.Value {
 	out := make([]event.Value, len(row))
 	for i, v := range row {
 		out[i] = v
@@ -129,20 +130,20 @@ func cloned(row []event.Value) []event.Value {
 	return out
 }
 
-// bounds are the keys with which the parts end, but for the last one.
-func (h Held) bounds() (keys []Key) {
+// partBounds returns the upper bound of every part except the last.
+func (h Held) partBounds() (keys []Key) {
 	for _, p := range h.Parts[:len(h.Parts)-1] {
 		keys = append(keys, p.To)
 	}
 	return keys
 }
 
-// rest are the changes that are not held, in their order.
-func (s *sieve) rest() (out []*event.Rows) {
+// remainingRows returns, in order, the changes that the snapshot does not contain.
+func (s *rowFilter) remainingRows() (out []*event.Rows) {
 	next := 0
 	held := func() bool {
 		next++
-		return s.held.holds(s.held.Parts[s.parts[next-1]])
+		return s.held.partContains(s.held.Parts[s.parts[next-1]])
 	}
 	for _, c := range s.changes {
 		if c.before != nil && held() {
@@ -152,14 +153,15 @@ func (s *sieve) rest() (out []*event.Rows) {
 			c.after = nil
 		}
 		if c.before != nil || c.after != nil {
-			out = s.add(out, c)
+			out = s.appendChange(out, c)
 		}
 	}
 	return out
 }
 
-// add puts a change to those before it, if they are of the same kind.
-func (s *sieve) add(out []*event.Rows, c change) []*event.Rows {
+// appendChange adds a change to the last event in out if it has the same operation, and to a
+// new event otherwise.
+func (s *rowFilter) appendChange(out []*event.Rows, c rowChange) []*event.Rows {
 	op := event.Update
 	switch {
 	case c.before == nil:
@@ -168,28 +170,28 @@ func (s *sieve) add(out []*event.Rows, c change) []*event.Rows {
 		op = event.Delete
 	}
 	if n := len(out); n > 0 && out[n-1].Op == op {
-		r := out[n-1].Reader.(*changes)
-		r.left = append(r.left, c)
+		r := out[n-1].Reader.(*changeReader)
+		r.remaining = append(r.remaining, c)
 		return out
 	}
 	rows := *s.rows
-	rows.Op, rows.Reader = op, &changes{left: []change{c}}
+	rows.Op, rows.Reader = op, &changeReader{remaining: []rowChange{c}}
 	return append(out, &rows)
 }
 
-// changes is a reader of rows that are in memory.
-type changes struct{ left []change }
+// changeReader is an [event.RowReader] for decoded rows in memory.
+type changeReader struct{ remaining []rowChange }
 
 // Next implements [event.RowReader].
-func (c *changes) Next(before, after []event.Value) (bool, error) {
-	if len(c.left) == 0 {
+func (c *changeReader) Next(before, after []event.Value) (bool, error) {
+	if len(c.remaining) == 0 {
 		return false, nil
 	}
-	copy(before, c.left[0].before)
-	copy(after, c.left[0].after)
-	c.left = c.left[1:]
+	copy(before, c.remaining[0].before)
+	copy(after, c.remaining[0].after)
+	c.remaining = c.remaining[1:]
 	return true, nil
 }
 
 // Again implements [event.RowReader].
-func (c *changes) Again() event.RowReader { return &changes{left: c.left} }
+func (c *changeReader) Again() event.RowReader { return &changeReader{remaining: c.remaining} }

@@ -13,42 +13,42 @@ import (
 	"cdcd/schema"
 )
 
-// Why a table is not copied in increments.
+// These errors mean that a table cannot be snapshotted incrementally.
 var (
-	// ErrNoKey says that there is nothing by which it could be read in order.
+	// ErrNoKey means that the table has no key that can order its rows.
 	ErrNoKey = errors.New("the table has no key by which its rows can be read in order")
-	// ErrSurrogate says that the column which was named for it is of no use.
+	// ErrSurrogate means that the surrogate key column is unusable.
 	ErrSurrogate = errors.New("rows cannot be read in the order of the surrogate key")
 )
 
-// Increment reads one version of a table chunk by chunk, while the stream goes on. It
-// is immutable.
+// Increment reads one version of a table chunk by chunk while streaming continues. It is
+// immutable.
 type Increment struct {
 	table   *schema.Table
 	filter  string // a predicate; "" for all rows
 	decoder *decoder
-	order   keys // by which rows are read
-	unique  bool // no two rows are alike by order
+	order   keyCodec // the columns by which rows are ordered
+	unique  bool     // the order columns identify a row uniquely
 }
 
-// NewIncrement prepares the reading of rows of t that filter allows, in the order of
-// its key, or of a surrogate column and the key. The error is an ErrNoKey or an
-// ErrSurrogate, or says that a column cannot be decoded.
+// NewIncrement prepares to read the rows of t that match filter, ordered by the surrogate
+// column, if any, and then by the key. It returns ErrNoKey, ErrSurrogate, or an error for a
+// column that cannot be decoded.
 func NewIncrement(t *schema.Table, surrogate, filter string) (*Increment, error) {
 	i := &Increment{table: t, filter: filter, unique: len(t.Key) > 0}
 	columns := t.Key
 	if surrogate != "" {
 		at := t.Column(surrogate)
 		if at < 0 || t.Columns[at].Nullable {
-			return nil, fmt.Errorf("%w: table %s has no column %s that is NOT NULL", ErrSurrogate, t.ID, surrogate)
+			return nil, fmt.Errorf("%w: table %s has no NOT NULL column named %s", ErrSurrogate, t.ID, surrogate)
 		}
 		if len(t.Key) == 0 && t.Columns[at].Collation != "" {
-			return nil, fmt.Errorf("%w: table %s has no key, and which texts of column %s are equal only the server knows", ErrSurrogate, t.ID, surrogate)
+			return nil, fmt.Errorf("%w: table %s has no key, and column %s is a string whose equality depends on its collation", ErrSurrogate, t.ID, surrogate)
 		}
 		columns = append([]int{at}, slices.DeleteFunc(slices.Clone(columns), func(c int) bool { return c == at })...)
 	}
 	var ok bool
-	if i.order, ok = newKeysOf(t, columns); !ok {
+	if i.order, ok = newKeyCodecFor(t, columns); !ok {
 		return nil, fmt.Errorf("%w: %s", ErrNoKey, t.ID)
 	}
 	var err error
@@ -56,8 +56,8 @@ func NewIncrement(t *schema.Table, surrogate, filter string) (*Increment, error)
 	return i, err
 }
 
-// WithFloats is the Increment that reads all digits of FLOAT, and not the six that the
-// server prints.
+// WithFloats returns a copy of i that reads FLOAT columns at full precision instead of the six
+// digits that the server prints.
 func (i *Increment) WithFloats() (*Increment, error) {
 	all := *i
 	exact := make([]int, len(i.order.parts))
@@ -69,76 +69,77 @@ func (i *Increment) WithFloats() (*Increment, error) {
 	return &all, err
 }
 
-// Chunk is rows of a table in a row. One goroutine at a time uses it.
+// Chunk holds consecutive rows of a table. It is not safe for concurrent use.
 type Chunk struct {
 	increment *Increment
-	packets   [][]byte // of each row, as appendPacket has it; nil for one that was dropped
-	keys      []string // by which the stream knows the row
+	packets   [][]byte // each row in appendPacket's format; nil if the row was dropped
+	keys      []string // each row's key, for matching streamed changes
 	last      Key
-	full      bool // it has as many rows as were asked for
+	full      bool // the chunk reached its row or byte limit
 	size      int
 	err       error
 }
 
-// Last is the key of the last row, nil where there is none.
+// Last returns the key of the last row, or nil if the chunk is empty.
 func (c *Chunk) Last() Key { return c.last }
 
-// Full tells whether rows may follow.
+// Full reports whether the chunk reached its limit, so that more rows may follow.
 func (c *Chunk) Full() bool { return c.full }
 
-// Read is how many rows were read.
+// Read returns the number of rows read, including dropped ones.
 func (c *Chunk) Read() int { return len(c.packets) }
 
-// LastKey is the key of the last row of the table, nil where it has none.
+// LastKey returns the table's greatest key, or nil if the table is empty.
 func (i *Increment) LastKey(ctx context.Context, s Session) (Key, error) {
-	rows, err := s.Query(ctx, i.where(i.order.selectKeys(nil, nil), nil, nil)+" "+i.order.orderByDescending()+" LIMIT 1")
+	rows, err := s.Query(ctx, i.addWhere(i.order.selectKeys(nil, nil), nil, nil)+" "+i.order.orderByDescending()+" LIMIT 1")
 	if err != nil || len(rows) == 0 {
-		return nil, untold(err)
+		return nil, redactError(err)
 	}
-	return i.order.quote(rows[0]), nil
+	return i.order.keyFromResult(rows[0]), nil
 }
 
 // Count counts the rows up to a key, and stops at a limit.
 func (i *Increment) Count(ctx context.Context, s Session, to Key, limit int) (int64, error) {
-	rows, err := s.Query(ctx, "SELECT COUNT(*) FROM ("+i.where("SELECT 1 FROM "+i.order.from(), nil, to)+" LIMIT "+strconv.Itoa(limit)+") AS counted")
+	rows, err := s.Query(ctx, "SELECT COUNT(*) FROM ("+i.addWhere("SELECT 1 FROM "+i.order.fromClause(), nil, to)+" LIMIT "+strconv.Itoa(limit)+") AS counted")
 	if err != nil || len(rows) == 0 {
-		return 0, untold(err)
+		return 0, redactError(err)
 	}
 	return strconv.ParseInt(rows[0][0].String, 10, 64)
 }
 
-// Chunk reads the rows behind one key and up to another: so many rows and bytes at
-// most, but one.
+// Chunk reads the rows with keys in (after, to], up to the limits rows and bytes. The first row
+// is exempt from the byte limit.
 func (i *Increment) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
 	if after != nil && len(after) != len(i.order.parts) {
-		return nil, fmt.Errorf("%w: table %s is not read by the key any more that is stored of it", event.ErrDamaged, i.table.ID)
+		return nil, fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
 	}
 	c := &Chunk{increment: i}
-	query := i.where("SELECT "+i.decoder.selectList()+" FROM "+i.order.from(), after, to) +
+	query := i.addWhere("SELECT "+i.decoder.selectList()+" FROM "+i.order.fromClause(), after, to) +
 		" " + i.order.orderBy() + " LIMIT " + strconv.Itoa(rows)
 	seen, values, spare := 0, make([]event.Value, len(i.table.Columns)), []byte(nil)
 	err := s.Stream(ctx, query, func(packet []byte) error {
 		seen++
-		// An error would end the connection, and so the rest is read for nothing.
+		// Returning an error would close the connection, so read and discard the remaining
+		// rows.
 		if c.full = c.full || len(c.packets) > 0 && c.size+len(packet) > bytes; !c.full && c.err == nil {
-			c.err = c.take(packet, values, &spare)
+			c.err = c.addRow(packet, values, &spare)
 		}
 		return nil
 	})
 	if err := cmp.Or(err, c.err); err != nil {
-		return nil, untold(err)
+		return nil, redactError(err)
 	}
 	c.full = c.full || seen == rows
 	if c.full && !i.unique {
-		err = c.trim()
+		err = c.trimLastKey()
 	}
 	return c, err
 }
 
-// where adds the condition of a range to a query.
-func (i *Increment) where(query string, after, to Key) string {
+// addWhere appends the key range and the filter to a query as a WHERE clause.
+func (i *Increment) addWhere(query string, after, to Key) string {
 	var conditions []string
-	if where := i.order.where(after, to); where != "" {
+	if where := i.order.rangeCondition(after, to); where != "" {
 		conditions = append(conditions, where)
 	}
 	if i.filter != "" {
@@ -150,31 +151,32 @@ func (i *Increment) where(query string, after, to Key) string {
 	return query + " WHERE " + strings.Join(conditions, " AND ")
 }
 
-func (c *Chunk) take(packet []byte, values []event.Value, spare *[]byte) error {
+func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error {
 	i := c.increment
-	if err := i.decoder.row(packet, spare, values); err != nil {
+	if err := i.decoder.decodeRow(packet, spare, values); err != nil {
 		return fmt.Errorf("table %s: %w", i.table.ID, err)
 	}
 	var err error
-	if c.last, err = i.order.of(values); err != nil {
+	if c.last, err = i.order.keyOf(values); err != nil {
 		return err
 	}
 	identity := c.last
-	if keys, keyed := newKeys(i.table); keyed {
-		if identity, err = keys.of(values); err != nil {
+	if keys, keyed := newKeyCodec(i.table); keyed {
+		if identity, err = keys.keyOf(values); err != nil {
 			return err
 		}
 	}
-	c.keys = append(c.keys, identity.text())
+	c.keys = append(c.keys, identity.mapKey())
 	c.packets = append(c.packets, appendPacket(nil, packet))
 	c.size += len(packet)
 	return nil
 }
 
-// trim takes the last rows off that have one key: there may be more of them.
-func (c *Chunk) trim() error {
+// trimLastKey removes the trailing rows that share the last key, because more rows with that
+// key may follow.
+func (c *Chunk) trimLastKey() error {
 	n := len(c.keys)
-	for n > 0 && c.keys[n-1] == c.last.text() {
+	for n > 0 && c.keys[n-1] == c.last.mapKey() {
 		n--
 	}
 	if n == 0 {
@@ -185,14 +187,14 @@ func (c *Chunk) trim() error {
 	return nil
 }
 
-// Drop takes the rows out that were touched: the stream brings them. The error is an
-// ErrWindow where it is not known which they are.
+// Drop removes the rows whose keys are in t, because the stream publishes them. It returns
+// ErrWindow if the changed keys are unknown.
 func (c *Chunk) Drop(t *Touched) error {
 	switch {
 	case t == nil:
 		return nil
-	case t.vague:
-		return fmt.Errorf("%w: rows of %s changed beside it", ErrWindow, c.increment.table.ID)
+	case t.unknown:
+		return fmt.Errorf("%w: rows of %s changed while the chunk was being read", ErrWindow, c.increment.table.ID)
 	}
 	for n, key := range c.keys {
 		if _, touched := t.keys[key]; touched {
@@ -202,13 +204,13 @@ func (c *Chunk) Drop(t *Touched) error {
 	return nil
 }
 
-// Rows returns what is left, in order.
+// Rows returns the remaining rows in order.
 func (c *Chunk) Rows(meta event.Meta) (out []*event.Rows) {
 	var buffer []byte
 	flush := func() {
 		if len(buffer) > 0 {
 			out = append(out, &event.Rows{
-				Table: c.increment.table, Op: event.Read, Meta: meta, Size: len(buffer), Reader: newRows(c.increment.decoder, buffer),
+				Table: c.increment.table, Op: event.Read, Meta: meta, Size: len(buffer), Reader: newPacketReader(c.increment.decoder, buffer),
 			})
 		}
 		buffer = nil

@@ -11,12 +11,12 @@ import (
 	"cdcd/schema"
 )
 
-// Key is the key of a row, or a bound between rows: one SQL literal for each
-// column of Table.Key, in key order. It holds row values: it belongs into
-// statements and into the stored progress, never into a log or an error.
+// Key is the key of a row or a range bound, as one SQL literal for each column of Table.Key. It
+// contains row values, so it may appear in statements and stored progress but never in a log or
+// an error.
 type Key []string
 
-// Plain is the values as text, with commas between.
+// Plain returns the unquoted values, separated by commas.
 func (k Key) Plain() string {
 	out := make([]string, len(k))
 	for i, literal := range k {
@@ -30,41 +30,39 @@ func (k Key) Plain() string {
 	return strings.Join(out, ",")
 }
 
-// keys knows how the key of one table version is ordered and written. It is
-// immutable.
-type keys struct {
+// keyCodec formats and compares the keys of one table version. It is immutable.
+type keyCodec struct {
 	table   *schema.Table
-	columns []int // of the table
+	columns []int // indexes into table.Columns
 	parts   []keyPart
 }
 
-// newKeys prepares the key of t; false where the table has no key by which it
-// could be read in parts.
-func newKeys(t *schema.Table) (keys, bool) { return newKeysOf(t, t.Key) }
+// newKeyCodec returns the codec for the key of t. It returns false if t has no key that
+// supports range reads.
+func newKeyCodec(t *schema.Table) (keyCodec, bool) { return newKeyCodecFor(t, t.Key) }
 
-// newKeysOf is newKeys for other columns, none of which may be NULL.
-func newKeysOf(t *schema.Table, columns []int) (keys, bool) {
-	k := keys{table: t, columns: columns}
+// newKeyCodecFor is like newKeyCodec for the given columns, which must be NOT NULL.
+func newKeyCodecFor(t *schema.Table, columns []int) (keyCodec, bool) {
+	k := keyCodec{table: t, columns: columns}
 	for _, i := range columns {
 		p, ok := newKeyPart(t, i)
 		if !ok {
-			return keys{}, false
+			return keyCodec{}, false
 		}
 		k.parts = append(k.parts, p)
 	}
 	return k, len(k.parts) > 0
 }
 
-// of returns the key of a row, which has a value for each column of the table,
-// from a row packet or from the binlog. It is an ErrDamaged where the row does not
-// hold its key.
-func (k keys) of(row []event.Value) (Key, error) {
+// keyOf returns the key of a snapshot or binlog row, which has one value per table column. It
+// returns ErrDamaged if a key value is missing.
+func (k keyCodec) keyOf(row []event.Value) (Key, error) {
 	key := make(Key, len(k.parts))
 	for i := range k.parts {
 		p := &k.parts[i]
 		text, ok := p.literal(&row[p.column])
 		if !ok {
-			return nil, fmt.Errorf("%w: table %s: no value of the key column %s",
+			return nil, fmt.Errorf("%w: table %s: missing value for key column %s",
 				event.ErrDamaged, k.table.ID, k.table.Columns[p.column].Name)
 		}
 		key[i] = text
@@ -72,12 +70,13 @@ func (k keys) of(row []event.Value) (Key, error) {
 	return key, nil
 }
 
-// from is the table with its key's index, which the optimizer may not replace by
-// another one that happens to hold the first columns of the key.
-func (k keys) from() string { return k.with("FORCE") }
+// fromClause returns the table name with a FORCE INDEX hint, so that the optimizer cannot
+// choose another index that shares the key's leading columns.
+func (k keyCodec) fromClause() string { return k.withIndexHint("FORCE") }
 
-// with is the table with its key's index, if it has one, FORCEd or for USE.
-func (k keys) with(hint string) string {
+// withIndexHint returns the table name with a FORCE or USE hint for the key's index, if there
+// is one.
+func (k keyCodec) withIndexHint(hint string) string {
 	from := schema.Backquoted(k.table.ID)
 	for i := range k.table.Indexes {
 		ix := &k.table.Indexes[i]
@@ -88,15 +87,15 @@ func (k keys) with(hint string) string {
 	return from
 }
 
-func (k keys) isColumn(name string, i int) bool { return k.table.Column(name) == i }
+func (k keyCodec) isColumn(name string, i int) bool { return k.table.Column(name) == i }
 
-// orderBy is the ORDER BY clause of the key.
-func (k keys) orderBy() string { return "ORDER BY " + k.list("") }
+// orderBy returns the ORDER BY clause for the key.
+func (k keyCodec) orderBy() string { return "ORDER BY " + k.columnList("") }
 
-// orderByDescending is the same from the end.
-func (k keys) orderByDescending() string { return "ORDER BY " + k.list(" DESC") }
+// orderByDescending returns the ORDER BY clause for descending key order.
+func (k keyCodec) orderByDescending() string { return "ORDER BY " + k.columnList(" DESC") }
 
-func (k keys) list(suffix string) string {
+func (k keyCodec) columnList(suffix string) string {
 	names := make([]string, len(k.parts))
 	for i := range k.parts {
 		names[i] = k.parts[i].name + suffix
@@ -104,40 +103,40 @@ func (k keys) list(suffix string) string {
 	return strings.Join(names, ", ")
 }
 
-// where is the condition for the rows with after < key <= to, without the word
-// WHERE. A bound that is nil does not bound; without both it is "". A bound may be
-// the beginning of a key and stands for all that begin with it then.
-func (k keys) where(after, to Key) string {
+// rangeCondition returns the condition after < key <= to, without the WHERE keyword. A nil
+// bound is unbounded, and the result is "" if both are nil. A bound may be a key prefix, which
+// represents all keys that start with it.
+func (k keyCodec) rangeCondition(after, to Key) string {
 	if after == nil || to == nil {
-		return bound(k.parts, after, ">", ">") + bound(k.parts, to, "<", "<=")
+		return boundCondition(k.parts, after, ">", ">") + boundCondition(k.parts, to, "<", "<=")
 	}
 	var equal []string
 	parts := k.parts
 	for len(after) > 1 && len(to) > 1 && after[0] == to[0] {
-		equal = append(equal, parts[0].condition("=", to[0]))
+		equal = append(equal, parts[0].comparisonSQL("=", to[0]))
 		parts, after, to = parts[1:], after[1:], to[1:]
 	}
-	return strings.Join(append(equal, bound(parts, after, ">", ">"), bound(parts, to, "<", "<=")), " AND ")
+	return strings.Join(append(equal, boundCondition(parts, after, ">", ">"), boundCondition(parts, to, "<", "<=")), " AND ")
 }
 
-// bound compares key columns with a bound: all but the last by strict, the last
-// by last. Row constructors say the same shorter, but the server does not look
-// them up in an index.
-func bound(parts []keyPart, key Key, strict, last string) string {
+// boundCondition compares the key columns with a bound, using the operator last for the last
+// column and strict for the others. A row constructor would be shorter, but the server does not
+// use an index for it.
+func boundCondition(parts []keyPart, key Key, strict, last string) string {
 	switch {
 	case key == nil:
 		return ""
 	case len(key) == 1:
-		return parts[0].condition(last, key[0])
+		return parts[0].comparisonSQL(last, key[0])
 	}
 	p := &parts[0]
-	return p.condition(strict+"=", key[0]) + " AND (" + p.condition(strict, key[0]) +
-		" OR " + p.condition("=", key[0]) + " AND " + bound(parts[1:], key[1:], strict, last) + ")"
+	return p.comparisonSQL(strict+"=", key[0]) + " AND (" + p.comparisonSQL(strict, key[0]) +
+		" OR " + p.comparisonSQL("=", key[0]) + " AND " + boundCondition(parts[1:], key[1:], strict, last) + ")"
 }
 
-// compare orders two keys as the server does; false where only the server can
-// tell.
-func (k keys) compare(a, b Key) (int, bool) {
+// compare orders two keys as the server does. It returns false if only the server can compare
+// them.
+func (k keyCodec) compare(a, b Key) (int, bool) {
 	for i := range k.parts {
 		if a[i] == b[i] {
 			continue
@@ -152,23 +151,23 @@ func (k keys) compare(a, b Key) (int, bool) {
 	return 0, true
 }
 
-// selectKeys selects the keys of a range, to be read by quote.
-func (k keys) selectKeys(after, to Key) string { return k.selectFrom(k.from(), after, to) }
+// selectKeys returns a query for the keys in a range. keyFromResult parses its rows.
+func (k keyCodec) selectKeys(after, to Key) string { return k.selectFrom(k.fromClause(), after, to) }
 
-func (k keys) selectFrom(from string, after, to Key) string {
+func (k keyCodec) selectFrom(from string, after, to Key) string {
 	names := make([]string, len(k.parts))
 	for i := range k.parts {
-		names[i] = k.parts[i].plain
+		names[i] = k.parts[i].selectExpr
 	}
 	query := "SELECT " + strings.Join(names, ", ") + " FROM " + from
-	if where := k.where(after, to); where != "" {
+	if where := k.rangeCondition(after, to); where != "" {
 		query += " WHERE " + where
 	}
 	return query
 }
 
-// quote returns the key in the first columns of a row that selectKeys selected.
-func (k keys) quote(row []sql.NullString) Key {
+// keyFromResult returns the key in the first columns of a row returned by a selectKeys query.
+func (k keyCodec) keyFromResult(row []sql.NullString) Key {
 	key := make(Key, len(k.parts))
 	for i := range k.parts {
 		key[i] = k.parts[i].quote(row[i].String)

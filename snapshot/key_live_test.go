@@ -75,7 +75,7 @@ func (s testSession) define(t *testing.T, id schema.ID) *schema.Table {
 // keyTable is a table of a case with the keys of its rows, in order.
 type keyTable struct {
 	testSession
-	keys
+	keyCodec
 	random  *rand.Rand
 	ordered []Key
 }
@@ -92,11 +92,11 @@ func newKeyTable(t *testing.T, q testSession, database string, c keyCase, r *ran
 		inserted = append(inserted, "("+strings.Join(values, ",")+")")
 	}
 	q.run(t, "INSERT IGNORE INTO t VALUES "+strings.Join(inserted, ","))
-	k, ok := newKeys(q.define(t, schema.ID{Database: database, Name: "t"}))
+	k, ok := newKeyCodec(q.define(t, schema.ID{Database: database, Name: "t"}))
 	if !ok {
 		t.Fatal("no key")
 	}
-	kt := &keyTable{testSession: q, keys: k, random: r}
+	kt := &keyTable{testSession: q, keyCodec: k, random: r}
 	kt.ordered = kt.read(t, nil, nil, "")
 	if count := q.query(t, "SELECT COUNT(*) FROM t")[0][0].String; count != strconv.Itoa(len(kt.ordered)) {
 		t.Fatalf("%d of %s rows read", len(kt.ordered), count)
@@ -110,7 +110,7 @@ func (kt *keyTable) read(t *testing.T, after, to Key, limit string) []Key {
 	rows := kt.query(t, kt.selectKeys(after, to)+" "+kt.orderBy()+limit)
 	out := make([]Key, len(rows))
 	for i, row := range rows {
-		out[i] = kt.quote(row)
+		out[i] = kt.keyFromResult(row)
 	}
 	return out
 }
@@ -218,16 +218,16 @@ func checkKeysRowsAndServerSayTheSame(t *testing.T, kt *keyTable, _ keyCase) {
 		t.Fatal(err)
 	}
 	after, scratch := make([]event.Value, len(kt.table.Columns)), new([]byte)
-	for i, texts := range kt.query(t, "SELECT "+d.selectList()+" FROM "+kt.from()+" "+kt.orderBy()) {
+	for i, texts := range kt.query(t, "SELECT "+d.selectList()+" FROM "+kt.fromClause()+" "+kt.orderBy()) {
 		for j := range texts { // the driver has made a number of it
 			if kt.table.Columns[j].Type == schema.TypeYear {
 				texts[j].String = fmt.Sprintf("%04s", texts[j].String)
 			}
 		}
-		if err := d.row(textPacket(texts), scratch, after); err != nil {
+		if err := d.decodeRow(textPacket(texts), scratch, after); err != nil {
 			t.Fatal(err)
 		}
-		if key, err := kt.of(after); err != nil || !slices.Equal(key, kt.ordered[i]) {
+		if key, err := kt.keyOf(after); err != nil || !slices.Equal(key, kt.ordered[i]) {
 			t.Fatalf("row %d: %q, %v; the server writes %q", i, key, err, kt.ordered[i])
 		}
 	}
@@ -255,7 +255,7 @@ func checkSplitPartsCoverEveryRowOnce(t *testing.T, kt *keyTable, _ keyCase) {
 			i = kt.random.IntN(len(kt.ordered)-1) + 1
 			after = kt.ordered[i-1]
 		}
-		bounds, err := split(t.Context(), kt, kt.keys, after, nil, n)
+		bounds, err := splitRange(t.Context(), kt, kt.keyCodec, after, nil, n)
 		if err != nil || len(bounds) > n-1 {
 			t.Fatal(len(bounds), err)
 		}
@@ -288,7 +288,7 @@ func checkPlaceSameAsQueries(t *testing.T, kt *keyTable, _ keyCase) {
 				bounds = append(bounds, all[i])
 			}
 		}
-		got, err := place(t.Context(), kt.session, kt.keys, bounds, placed)
+		got, err := locateKeys(t.Context(), kt.session, kt.keyCodec, bounds, placed)
 		if err != nil || !slices.Equal(got, want) {
 			t.Fatalf("%v\ngot  %v\nwant %v", err, got, want)
 		}

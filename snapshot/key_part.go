@@ -15,61 +15,63 @@ import (
 	"cdcd/schema"
 )
 
-// keyPart is one column of a key: how its values are written, and how what is
-// written is ordered.
+// keyPart formats and compares the literals of one key column.
 type keyPart struct {
 	column int
-	name   string // in backquotes, with the table: an alias of the SELECT list may have the bare name
-	// literal prints a value as an SQL literal that compares with the column as the
-	// column's own values do; false where that cannot be.
+	name   string // quoted and table-qualified, because a SELECT alias may shadow the bare name
+	// literal formats a value as an SQL literal that compares like the column's own values. It
+	// returns false if that is not possible.
 	literal func(v *event.Value) (string, bool)
-	// values is how many there are, from 0 on, where a column that is ordered by
-	// number is looked up in an index only by equality; otherwise 0.
+	// values is the number of possible values of a small ENUM or SET, and 0 otherwise. The
+	// server uses an index on such a column only for equality, so ranges are written as IN
+	// lists.
 	values int
-	// compare orders two literals; nil where only the server can tell.
+	// compare orders two literals. It is nil if only the server can compare them.
 	compare func(a, b string) int
-	// between guesses a literal between two; of up to splitTries others.
+	// between estimates a literal between low and high. try selects one of up to splitTries
+	// estimates.
 	between func(low, high string, try int) string
-	// plain selects what quote makes a literal of.
-	plain string
-	quote func(text string) string
+	// selectExpr is the expression to select. quote converts its result to a literal.
+	selectExpr string
+	quote      func(text string) string
 }
 
-// newKeyPart prepares column i of t; false for a type that no key has.
+// newKeyPart prepares column i of t. It returns false if the type does not support range reads.
 func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 	def := &t.Columns[i]
 	p := keyPart{column: i, name: schema.QuoteName(t.ID.Name) + "." + schema.QuoteName(def.Name)}
 	switch def.Type {
 	case schema.TypeBool, schema.TypeTinyInt, schema.TypeSmallInt, schema.TypeMediumInt, schema.TypeInt, schema.TypeBigInt, schema.TypeYear:
-		p.number(p.name + "+0")
+		p.initInteger(p.name + "+0")
 	case schema.TypeBit:
-		p.number("CAST(" + p.name + " AS UNSIGNED)")
+		p.initInteger("CAST(" + p.name + " AS UNSIGNED)")
 	case schema.TypeEnum, schema.TypeSet:
-		p.number("CAST(" + p.name + " AS UNSIGNED)")
-		return p, p.labelled(def)
+		p.initInteger("CAST(" + p.name + " AS UNSIGNED)")
+		return p, p.initEnumOrSet(def)
 	case schema.TypeDecimal:
-		p.decimal(def)
+		p.initDecimal(def)
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
-		p.float()
-		// With digits the value is rounded when it is read, and not when it is compared.
+		p.initFloat()
+		// With a declared scale, the server rounds the value when it is read but not when it is
+		// compared.
 		return p, def.Scale < 0
 	case schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp, schema.TypeTime:
-		p.temporal(def)
+		p.initTemporal(def)
 	case schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:
-		// A key has a prefix of it, and two texts that compare as equal may have
-		// different ones, where a collation ignores characters: a range misses one.
+		// The index holds only a prefix. If the collation ignores some characters, equal
+		// strings can have different prefixes, so a range scan would miss rows.
 		return p, false
 	case schema.TypeChar, schema.TypeVarchar:
-		p.text(def)
-		// MariaDB compares such a CHAR without trailing spaces, but has it with them in
-		// the index: a range of it misses rows.
+		p.initString(def)
+		// With a NO PAD collation, MariaDB compares a CHAR without trailing spaces but indexes
+		// it with them, so a range scan would miss rows.
 		return p, def.Type != schema.TypeChar || !strings.Contains(def.Collation, "_nopad_")
 	case schema.TypeBinary, schema.TypeVarbinary, schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob:
-		p.binary(def)
+		p.initBinary(def)
 	case schema.TypeUUID:
-		p.uuid()
+		p.initUUID()
 	case schema.TypeInet4, schema.TypeInet6:
-		p.quoted(func(v *event.Value) (string, bool) { return string(v.Bytes), v.Kind == event.String })
+		p.initQuoted(func(v *event.Value) (string, bool) { return string(v.Bytes), v.Kind == event.String })
 		p.between = betweenAddresses
 	default:
 		return p, false
@@ -77,9 +79,9 @@ func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 	return p, true
 }
 
-// number prints whole numbers.
-func (p *keyPart) number(plain string) {
-	p.plain, p.quote = plain, asIs
+// initInteger configures a column whose literals are integers.
+func (p *keyPart) initInteger(selectExpr string) {
+	p.selectExpr, p.quote = selectExpr, asIs
 	p.compare, p.between = compareNumbers, betweenNumbers
 	p.literal = func(v *event.Value) (string, bool) {
 		if v.Kind == event.Int {
@@ -90,11 +92,11 @@ func (p *keyPart) number(plain string) {
 	}
 }
 
-// labelled adds what is different of ENUM and SET, which are ordered by number and
-// compared by it with a number; labels would be compared as text. False where that
-// comparison is not exact: a SET is compared as a double.
-func (p *keyPart) labelled(def *schema.Column) bool {
-	const exact, listed = 53, 8 // bits
+// initEnumOrSet configures an ENUM or SET. These sort by number, so literals are numbers;
+// labels would be compared as strings. It returns false for a SET that is too large to compare
+// exactly, because the server compares it as a double.
+func (p *keyPart) initEnumOrSet(def *schema.Column) bool {
+	const exact, listed = 53, 8 // the bits of a double's mantissa, and of the largest IN list
 	values := len(def.Members) + 1
 	if def.Type == schema.TypeSet {
 		values = 1 << min(len(def.Members), exact)
@@ -105,8 +107,8 @@ func (p *keyPart) labelled(def *schema.Column) bool {
 	return def.Type != schema.TypeSet || len(def.Members) <= exact
 }
 
-// condition compares the column with a literal.
-func (p *keyPart) condition(operator, literal string) string {
+// comparisonSQL returns the condition that compares the column with a literal.
+func (p *keyPart) comparisonSQL(operator, literal string) string {
 	n, err := strconv.Atoi(literal)
 	if p.values == 0 || operator == "=" || err != nil {
 		return p.name + " " + operator + " " + literal
@@ -148,10 +150,10 @@ func compareNumbers(a, b string) int {
 	return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b))
 }
 
-// float prints the double that equals the value. The column's own text of a FLOAT
-// has six digits only.
-func (p *keyPart) float() {
-	p.plain = p.name + "+0e0"
+// initFloat configures a floating-point column. Its literals are exact doubles, because the
+// server prints only six digits of a FLOAT.
+func (p *keyPart) initFloat() {
+	p.selectExpr = p.name + "+0e0"
 	p.quote = func(text string) string {
 		f, _ := strconv.ParseFloat(text, 64)
 		return formatFloat(f)
@@ -168,56 +170,56 @@ func (p *keyPart) float() {
 	}
 }
 
-// formatFloat prints a literal with an exponent: without one it would be a DECIMAL,
-// which has not as many digits.
-func formatFloat(f float64) string { return strconv.FormatFloat(f+0, 'e', -1, 64) } // -0 is 0
+// formatFloat formats a literal with an exponent. Without one the server would parse it as a
+// DECIMAL, which has too few digits.
+func formatFloat(f float64) string { return strconv.FormatFloat(f+0, 'e', -1, 64) } // +0 turns -0 into 0
 
-// text prints the UTF-8, which the server converts to the column's character set:
-// so the column's collation decides and its index is used.
-func (p *keyPart) text(def *schema.Column) {
-	p.plain, p.quote = "HEX(CONVERT("+p.name+" USING utf8mb4))", func(digits string) string {
+// initString configures a string column. Its literals are UTF-8, which the server converts to
+// the column's character set, so the column's collation and index apply.
+func (p *keyPart) initString(def *schema.Column) {
+	p.selectExpr, p.quote = "HEX(CONVERT("+p.name+" USING utf8mb4))", func(digits string) string {
 		return "_utf8mb4 x'" + strings.ToLower(digits) + "'"
 	}
-	most := int64(letters) // a guess must be text of the column's character set
+	maxSize := int64(asciiRanks) // a midpoint must be valid in the column's character set
 	if def.Charset == "utf8mb4" {
-		most = unicode.MaxRune + letters
+		maxSize = unicode.MaxRune + asciiRanks
 	}
-	p.between = func(low, high string, try int) string { return betweenTexts(low, high, try, most) }
+	p.between = func(low, high string, try int) string { return betweenStrings(low, high, try, maxSize) }
 	p.literal = func(v *event.Value) (string, bool) {
 		return p.quote(hex.EncodeToString(v.Bytes)), v.Kind == event.String && utf8.Valid(v.Bytes)
 	}
 }
 
-// binary prints bytes. A BINARY has its length of them: the comparison does not
-// pad.
-func (p *keyPart) binary(def *schema.Column) {
+// initBinary configures a binary column. BINARY literals are padded to the column's length,
+// because the comparison does not pad.
+func (p *keyPart) initBinary(def *schema.Column) {
 	padded := 0
 	if def.Type == schema.TypeBinary {
 		padded = max(def.Length, 1)
 	}
-	p.plain, p.quote = "HEX("+p.name+")", func(digits string) string { return "x'" + strings.ToLower(digits) + "'" }
-	p.compare, p.between = strings.Compare, betweenBytes // the quote is below every digit
+	p.selectExpr, p.quote = "HEX("+p.name+")", func(digits string) string { return "x'" + strings.ToLower(digits) + "'" }
+	p.compare, p.between = strings.Compare, betweenBytes // the closing quote sorts before every hex digit
 	p.literal = func(v *event.Value) (string, bool) {
 		return p.quote(hex.EncodeToString(v.Bytes) + strings.Repeat("00", max(padded-len(v.Bytes), 0))), v.Kind == event.Binary
 	}
 }
 
-// quoted prints what has no quotes nor backslashes in it.
-func (p *keyPart) quoted(text func(v *event.Value) (string, bool)) {
-	p.plain, p.quote = p.name, func(text string) string { return "'" + text + "'" }
+// initQuoted configures a column whose literals are quoted strings that need no escaping.
+func (p *keyPart) initQuoted(text func(v *event.Value) (string, bool)) {
+	p.selectExpr, p.quote = p.name, func(text string) string { return "'" + text + "'" }
 	p.literal = func(v *event.Value) (string, bool) {
 		s, ok := text(v)
 		return p.quote(s), ok
 	}
 }
 
-// uuid prints MariaDB's UUID, whose order is not that of its bytes.
-func (p *keyPart) uuid() {
+// initUUID configures a MariaDB UUID column, which does not sort in byte order.
+func (p *keyPart) initUUID() {
 	p.between = betweenUUIDs
-	p.quoted(func(v *event.Value) (string, bool) {
+	p.initQuoted(func(v *event.Value) (string, bool) {
 		const size = 16
 		ok := v.Kind == event.Binary && len(v.Bytes) <= size
-		return formatUUID(padded(bytes.Clone(v.Bytes), size)), ok
+		return formatUUID(padZeros(bytes.Clone(v.Bytes), size)), ok
 	})
 }
 

@@ -9,21 +9,22 @@ import (
 	"cdcd/schema"
 )
 
-// temporal prints dates and times in quotes, with the column's fraction digits.
-func (p *keyPart) temporal(def *schema.Column) {
+// initTemporal configures a date or time column. Its literals are quoted and have the column's
+// fractional precision.
+func (p *keyPart) initTemporal(def *schema.Column) {
 	fraction := max(def.Scale, 0)
 	p.compare, p.between = strings.Compare, betweenTimes
 	switch def.Type {
 	case schema.TypeDate:
-		p.quoted(func(v *event.Value) (string, bool) {
+		p.initQuoted(func(v *event.Value) (string, bool) {
 			t := event.UnpackCivil(v.Num)
 			return fmt.Sprintf("%04d-%02d-%02d", t.Year, t.Month, t.Day), v.Kind == event.Date
 		})
 	case schema.TypeTime:
 		p.compare = compareTimes
-		p.quoted(func(v *event.Value) (string, bool) { return formatTime(v.Int64(), fraction), v.Kind == event.Time })
+		p.initQuoted(func(v *event.Value) (string, bool) { return formatTime(v.Int64(), fraction), v.Kind == event.Time })
 	default:
-		p.quoted(func(v *event.Value) (string, bool) {
+		p.initQuoted(func(v *event.Value) (string, bool) {
 			t, ok := civilOf(v)
 			return fmt.Sprintf("%04d-%02d-%02d %02d:%02d:%02d", t.Year, t.Month, t.Day, t.Hour, t.Minute, t.Second) +
 				formatFraction(t.Us, fraction), ok
@@ -61,8 +62,8 @@ func formatFraction(micros, digits int) string {
 	return fmt.Sprintf(".%06d", micros)[:1+digits]
 }
 
-// compareTimes orders literals of TIME as numbers: their places are the same, and
-// the colons too.
+// compareTimes orders TIME literals as numbers, which works because their digits and colons
+// align from the right.
 func compareTimes(a, b string) int {
 	return compareNumbers(strings.Trim(a, "'"), strings.Trim(b, "'"))
 }

@@ -7,114 +7,113 @@ import (
 	"cdcd/event"
 )
 
-// arrive takes in what a session has read. Which row is a table's last one is known
-// when all of its parts were read to the end: so each table's newest batch is held
-// until there is another one. And whether that row is the last one of all is known when
-// there are others, or none: until then tables without rows wait behind it, too, so
-// that tables end in order.
-func (r *Reader) arrive(b *batch) {
-	r.arrived(b)
+// handleBatch processes a batch from a worker. A table's last row is known only after all its
+// parts are read, so each table's newest batch is held until another arrives. Whether that row
+// also ends the snapshot is known only when more rows arrive or the workers finish. Until then,
+// empty tables are deferred too, so that tables complete in order.
+func (r *Reader) handleBatch(b *batch) {
+	r.recordArrival(b)
 	t := b.part.table
 	if r.final != nil {
 		if b.count == 0 && t.held == nil {
-			r.behind = append(r.behind, b)
+			r.deferred = append(r.deferred, b)
 			return
 		}
-		r.settle(event.LastOfTable)
+		r.flushFinal(event.LastOfTable)
 	}
 	held := t.held
 	switch {
 	case b.count > 0:
 		t.held = b
 		if held != nil {
-			r.emit(held, event.AnyRow)
+			r.emitBatch(held, event.AnyRow)
 		}
 	case held != nil && held.part == b.part:
 		held.end = true
 	default:
-		r.read(b.part)
+		r.completePart(b.part)
 	}
 	if !b.end {
 		return
 	}
-	if t.open--; t.open == 0 {
-		r.complete(t)
+	if t.openParts--; t.openParts == 0 {
+		r.completeTable(t)
 	}
 }
 
-// settle yields the end of a table whose last row has the marker given, and what waits
-// after it.
-func (r *Reader) settle(last event.Snapshot) {
-	final, behind := r.final, r.behind
-	r.final, r.behind = nil, nil
-	r.emit(final, last)
-	for _, b := range behind {
-		r.arrive(b)
+// flushFinal emits the held final batch of a table with the given marker on its last row, and
+// then processes the deferred batches.
+func (r *Reader) flushFinal(last event.Snapshot) {
+	final, deferred := r.final, r.deferred
+	r.final, r.deferred = nil, nil
+	r.emitBatch(final, last)
+	for _, b := range deferred {
+		r.handleBatch(b)
 	}
 }
 
-// complete has all rows of a table. Its end is the end of the whole copy if no other
-// table has rows.
-func (r *Reader) complete(t *table) {
+// completeTable is called when all rows of a table have arrived. Its last batch ends the
+// snapshot unless another table has rows.
+func (r *Reader) completeTable(t *table) {
 	held := t.held
 	t.held = nil
-	r.readOut(t)
+	r.markTableComplete(t)
 	switch {
 	case held == nil:
-	case !t.keyed && !r.work.exhausted():
-		r.emit(held, event.LastOfTable) // a transaction of Kafka ends here, and not some tables later
+	case !t.keyed && !r.scheduler.allClaimed():
+		r.emitBatch(held, event.LastOfTable) // let the Kafka transaction end now, not several tables later
 	default:
 		r.final = held
 	}
 }
 
-// finish yields the last row of all.
-func (r *Reader) finish() {
+// finishSnapshot emits the last row of the snapshot and the final commit.
+func (r *Reader) finishSnapshot() {
 	r.finished = true
 	if r.final != nil {
-		r.settle(event.LastRow)
+		r.flushFinal(event.LastRow)
 		return
 	}
-	r.tellComplete()
-	r.commit()
+	r.notifyCompleted()
+	r.emitCommit()
 }
 
-// emit yields the rows of a batch, whose last one has the marker given, and what is
-// durable with them.
-func (r *Reader) emit(b *batch, last event.Snapshot) {
+// emitBatch emits a batch's rows, with the given marker on the last one, followed by the
+// resulting progress.
+func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 	t := b.part.table
-	r.tellBegin(b.part)
+	r.notifyPartStarted(b.part)
 	first := event.AnyRow
-	if !t.begun {
+	if !t.started {
 		first = event.FirstOfTable
 		if t.first {
 			first = event.FirstRow
 		}
-		r.begin(t)
+		r.beginTable(t)
 	}
 	from, to := 0, len(b.data)
 	if b.count == 1 {
-		first, last = event.AnyRow, sole(first, last)
+		first, last = event.AnyRow, singleRowMarker(first, last)
 	}
 	if first != event.AnyRow {
-		from = firstPacket(b.data)
-		r.yield(b, b.data[:from], first)
+		from = firstPacketEnd(b.data)
+		r.emitRows(b, b.data[:from], first)
 	}
 	if last != event.AnyRow {
 		to = b.last
 	}
 	if to > from {
-		r.yield(b, b.data[from:to], event.AnyRow)
+		r.emitRows(b, b.data[from:to], event.AnyRow)
 	}
 	if to < len(b.data) {
-		r.yield(b, b.data[to:], last)
+		r.emitRows(b, b.data[to:], last)
 	}
-	r.wrote(b)
+	r.recordEmitted(b)
 }
 
-// sole is the marker of a row that is both the first and the last one.
+// singleRowMarker returns the snapshot marker of a row that is both first and last.
 // Source: RelationalSnapshotChangeEventSource.setSnapshotMarker.
-func sole(first, last event.Snapshot) event.Snapshot {
+func singleRowMarker(first, last event.Snapshot) event.Snapshot {
 	switch {
 	case last == event.LastRow, first == event.AnyRow:
 		return last
@@ -124,89 +123,89 @@ func sole(first, last event.Snapshot) event.Snapshot {
 	return last
 }
 
-func (r *Reader) begin(t *table) {
-	t.begun = true
+func (r *Reader) beginTable(t *table) {
+	t.started = true
 	if !t.keyed && !r.cfg.Repeats {
 		r.partial++
-		r.ahead.lift(true)
+		r.readAhead.setUnlimited(true)
 	}
 }
 
-func (r *Reader) yield(b *batch, data []byte, marker event.Snapshot) {
+func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
 	t, meta := b.part.table, r.cfg.Meta
 	meta.Micros, meta.Snapshot = t.micros, marker
-	rows := newRows(t.decoder, data)
-	if len(data) == len(b.data) { // no other reader has a part of it
+	rows := newPacketReader(t.decoder, data)
+	if len(data) == len(b.data) { // the buffer is not shared, so it can be recycled
 		rows.buffer, rows.buffers = data, &r.buffers
 	}
 	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta})
 }
 
-// wrote notes that the rows of a batch were yielded.
-func (r *Reader) wrote(b *batch) {
+// recordEmitted advances the progress after a batch's rows have been emitted.
+func (r *Reader) recordEmitted(b *batch) {
 	t := b.part.table
-	r.copied(b)
-	rows := *r.now
-	rows.Rows += int64(b.count)
-	r.now = &rows
+	r.countBatch(b)
+	next := *r.progress
+	next.Rows += int64(b.count)
+	r.progress = &next
 	b.part.rows += int64(b.count)
 	b.part.table.rows += int64(b.count)
 	if b.end {
 		if !t.keyed && !r.cfg.Repeats {
 			r.partial--
-			r.ahead.lift(r.partial > 0)
+			r.readAhead.setUnlimited(r.partial > 0)
 		}
-		r.read(b.part)
+		r.completePart(b.part)
 		return
 	}
 	if t.keyed {
 		b.part.cursor = b.key
-		r.note(t)
+		r.updateProgress(t)
 	}
-	r.commit()
+	r.emitCommit()
 }
 
-// read notes that a part was read to its end.
-func (r *Reader) read(p *part) {
-	r.tellBegin(p)
-	p.view = r.view()
-	r.note(p.table)
-	r.tellEnd(p)
-	r.commit()
+// completePart records that a part has been read completely.
+func (r *Reader) completePart(p *part) {
+	r.notifyPartStarted(p)
+	p.view = r.currentView()
+	r.updateProgress(p.table)
+	r.notifyPartCompleted(p)
+	r.emitCommit()
 }
 
-// view is the index of the view that is read now.
-func (r *Reader) view() int { return len(r.cfg.Progress.Views) - 1 }
+// currentView returns the index of the view being read.
+func (r *Reader) currentView() int { return len(r.cfg.Progress.Views) - 1 }
 
-// note makes the progress say how far a table has come. A table that is wholly of the
-// first view is not named any more.
-func (r *Reader) note(t *table) {
-	now, id := *r.now, t.Table.Table.ID
-	i := slices.IndexFunc(now.Tables, func(p *event.TableProgress) bool { return p.ID == id })
+// updateProgress records a table's parts in the progress. A table that was read entirely in the
+// first view is removed from it.
+func (r *Reader) updateProgress(t *table) {
+	next, id := *r.progress, t.Table.Table.ID
+	i := slices.IndexFunc(next.Tables, func(p *event.TableProgress) bool { return p.ID == id })
 	if i < 0 {
 		return
 	}
-	switch parts := t.progress(r.view()); {
+	switch parts := t.progressParts(r.currentView()); {
 	case len(parts) != 1 || parts[0].View != 0:
-		now.Tables = slices.Clone(now.Tables)
-		now.Tables[i] = &event.TableProgress{ID: id, Parts: parts, Rows: t.rows}
-	case i == 0: // as most do; no list is changed where it is
-		now.Tables = now.Tables[1:]
+		next.Tables = slices.Clone(next.Tables)
+		next.Tables[i] = &event.TableProgress{ID: id, Parts: parts, Rows: t.rows}
+	case i == 0: // the usual case; lists are never modified in place
+		next.Tables = next.Tables[1:]
 	default:
-		now.Tables = slices.Concat(now.Tables[:i], now.Tables[i+1:])
+		next.Tables = slices.Concat(next.Tables[:i], next.Tables[i+1:])
 	}
-	r.now = &now
+	r.progress = &next
 }
 
-// commit yields a place after which the progress can be made durable, if there is
-// one.
-func (r *Reader) commit() {
+// emitCommit emits a commit with the current progress, unless a table without a key is partly
+// emitted.
+func (r *Reader) emitCommit() {
 	if r.partial == 0 {
-		r.ready = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.now})
+		r.ready = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress})
 	}
 }
 
-// firstPacket is where the first packet of a buffer ends.
-func firstPacket(buffer []byte) int {
-	return packetLength + int(binary.LittleEndian.Uint32(buffer))
+// firstPacketEnd returns the offset at which a buffer's first packet ends.
+func firstPacketEnd(buffer []byte) int {
+	return packetHeaderSize + int(binary.LittleEndian.Uint32(buffer))
 }

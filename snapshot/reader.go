@@ -15,129 +15,127 @@ import (
 	"cdcd/schema"
 )
 
-// Why the rest has to be read in a new view.
+// These errors mean that the snapshot must resume in a new view.
 var (
-	// ErrChanged says that a table is not any more what it was in the view.
-	ErrChanged = errors.New("a table was changed, dropped or emptied while it was copied")
-	// ErrOld says that the view was open for longer than [Config.Renew].
-	ErrOld = errors.New("the view is old")
+	// ErrChanged means that a table has changed since the view was opened.
+	ErrChanged = errors.New("a table was altered, dropped or truncated during the snapshot")
+	// ErrOld means that the view has been open for longer than [Config.Renew].
+	ErrOld = errors.New("the snapshot's consistent view reached its maximum age")
 )
 
-// SelectError says that a table cannot be read by its [Table.Query]. Its text has
-// nothing of Err, which may quote the statement.
+// SelectError means that a table's [Table.Query] failed. Its message omits Err, which may quote
+// the statement.
 type SelectError struct{ Err error }
 
-func (*SelectError) Error() string { return "the statement that is given for its rows cannot be used" }
+func (*SelectError) Error() string { return "the user-defined SELECT statement failed" }
 
-// Unwrap returns what the session says.
+// Unwrap returns the session's error.
 func (e *SelectError) Unwrap() error { return e.Err }
 
-// Config says what is copied, and through what. Sessions stay the caller's to close.
+// Config describes a snapshot. The caller remains responsible for closing Sessions.
 type Config struct {
-	Sessions []Session // they see one view, or may be taken to
-	Tables   []Table   // what is left, in the order in which it is read
-	// Progress is how far earlier views have come; the last view in it is the one of
-	// the sessions.
+	Sessions []Session // connections that can be treated as sharing one view
+	Tables   []Table   // the unfinished tables, in read order
+	// Progress is the progress made in earlier views. Its last view is that of Sessions.
 	Progress *event.Progress
-	Position event.Position // where the stream begins
-	Meta     event.Meta     // of the rows, but for their time and marker
-	Rows     int            // of one query at most; 0 for the default
-	Floats   bool           // all digits of FLOAT are read, and not the six that the server prints
-	Renew    time.Duration  // how long a view may be open; 0 for ever
-	// Same tells whether a statement that makes a table is that of the version to be
-	// read. It may be called concurrently.
+	Position event.Position // the position at which streaming starts
+	Meta     event.Meta     // the rows' metadata, except for time and snapshot marker
+	Rows     int            // the maximum rows per query; 0 for the default
+	Floats   bool           // read FLOAT at full precision instead of six digits
+	Renew    time.Duration  // the maximum age of the view; 0 for no limit
+	// Same reports whether a CREATE TABLE statement matches the table version to be read. It
+	// may be called concurrently.
 	Same func(t *schema.Table, create string) (bool, error)
-	// Repeats has rows of tables without a key become durable before the last one
-	// is; after a crash all of them come again.
+	// Repeats allows commits in the middle of a table without a key. After a crash, all of that
+	// table's rows are published again.
 	Repeats bool
-	Notices *Notices // nil has nothing told
-	// Before is how far earlier views of this process have come with the same copy; the
-	// zero Status for none.
+	Notices *Notices // nil disables notifications
+	// Before is this process's status of the same snapshot in earlier views, or the zero
+	// Status.
 	Before Status
 }
 
-// Table is one table to copy.
+// Table describes one table of a snapshot.
 type Table struct {
 	Table  *schema.Table
-	Query  string // a SELECT whose rows are taken for the table's; "" for all of them
-	Parts  int    // into how many it may be divided
-	Rows   int64  // how many there are, as far as that is known
+	Query  string // a user-defined SELECT; "" reads the whole table
+	Parts  int    // the maximum number of key ranges to split the table into
+	Rows   int64  // the estimated row count
 	Window *Touched
 }
 
-// Reader copies tables. It is a source of items: Rows with the operation Read,
-// Commits after which the progress can be made durable, and where they are wanted
-// Notifications: what is told of a table's end stands with that end before a Commit,
-// and that everything was copied before the first one whose progress says so. Its end
-// is io.EOF, which no other error is.
+// Reader takes a snapshot of tables. It yields Rows with the Read operation, Commits at which
+// the progress can be stored and, if enabled, Notifications. A completion notification precedes
+// the first Commit that records the completion. Reader returns io.EOF only at the end of the
+// snapshot.
 type Reader struct {
-	cfg     Config
-	work    work
-	batches chan *batch
-	ahead   *ahead
-	gauge   *gauge
-	buffers buffers
-	cancel  context.CancelFunc
-	ended   sync.WaitGroup
-	err     error // of the sessions, once batches is closed
+	cfg       Config
+	scheduler scheduler
+	batches   chan *batch
+	readAhead *readAhead
+	stats     *statusTracker
+	buffers   bufferPool
+	cancel    context.CancelFunc
+	wg        sync.WaitGroup
+	err       error // the workers' error, valid once batches is closed
 
 	// Owned by the goroutine that calls Next.
 	ready    []event.Item
-	now      *event.Progress
-	final    *batch   // the end of a table that may be the last one with rows
-	behind   []*batch // of tables without rows after that one
-	partial  int      // tables without a key of which some rows were yielded
+	progress *event.Progress
+	final    *batch   // a table's last batch, held because it may end the snapshot
+	deferred []*batch // the empty batches that arrived after final
+	partial  int      // the number of partly emitted tables without a key
 	finished bool
-	told     bool // that everything was copied
+	notified bool // the COMPLETED notification has been queued
 }
 
-// Open begins to read. It returns at once; ctx bounds the reading.
+// Open starts reading in the background. Reading stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Reader, error) {
-	r := &Reader{cfg: cfg, now: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), gauge: newGauge(cfg)}
-	// Two queries of each session have room in it, so that one can be read while the
-	// rows of the other become durable. What Next holds back, a batch of each session
-	// and one more, is less than that: nobody waits for ever.
-	r.ahead = newAhead(int64(len(cfg.Sessions)*max(maxAhead, 2*cfg.Rows)), cfg.Progress.Rows)
-	if err := r.work.prepare(cfg); err != nil {
+	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), stats: newStatusTracker(cfg)}
+	// The limit allows two queries per session, so that one can run while the other's rows are
+	// committed. Next holds back less than that (one batch per session, plus one), so the
+	// workers cannot deadlock.
+	r.readAhead = newReadAhead(int64(len(cfg.Sessions)*max(maxReadAhead, 2*cfg.Rows)), cfg.Progress.Rows)
+	if err := r.scheduler.prepareTables(cfg); err != nil {
 		return nil, err
 	}
-	r.tellGone()
+	r.notifySkippedTables()
 	ctx, r.cancel = context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
-	begun := time.Now()
+	opened := time.Now()
 	for _, s := range cfg.Sessions {
-		w := &worker{session: s, reader: r, begun: begun}
+		w := &worker{session: s, reader: r, opened: opened}
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
 			return w.run(ctx)
 		})
 	}
-	r.ended.Go(func() {
+	r.wg.Go(func() {
 		r.err = g.Wait()
 		close(r.batches)
 	})
 	return r, nil
 }
 
-// Durable tells that the progress up to p is. Sessions read a bounded number of rows
-// beyond that. It may be called at any time.
-func (r *Reader) Durable(p *event.Progress) { r.ahead.reached(p.Rows) }
+// Durable records that progress p is committed. Workers read only a limited number of rows
+// beyond it. Durable is safe for concurrent use.
+func (r *Reader) Durable(p *event.Progress) { r.readAhead.markDurable(p.Rows) }
 
-// Close ends the reading and waits for it.
+// Close stops the workers and waits for them.
 func (r *Reader) Close() error {
 	r.cancel()
-	r.ended.Wait()
-	r.gauge.update(func(s *Status) { s.Ended, s.Complete = time.Now(), r.finished })
+	r.wg.Wait()
+	r.stats.update(func(s *Status) { s.Ended, s.Complete = time.Now(), r.finished })
 	return nil
 }
 
-// Next returns the next item. After an error it can only be closed.
+// Next returns the next item. After an error the Reader can only be closed.
 func (r *Reader) Next(ctx context.Context) (event.Item, error) {
 	for len(r.ready) == 0 {
 		if r.finished {
 			return nil, io.EOF
 		}
-		if err := r.advance(ctx); err != nil {
+		if err := r.receiveBatch(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -146,8 +144,8 @@ func (r *Reader) Next(ctx context.Context) (event.Item, error) {
 	return item, nil
 }
 
-// Poll implements [event.Poller]. It does not wait. Until the end there is more, so a sink may
-// commit many small tables together.
+// Poll implements [event.Poller] without blocking. It reports more until the snapshot ends, so
+// that a sink can commit many small tables together.
 func (r *Reader) Poll(ctx context.Context, _ time.Time) (item event.Item, more bool, err error) {
 	if len(r.ready) > 0 {
 		item, err = r.Next(ctx)
@@ -155,22 +153,22 @@ func (r *Reader) Poll(ctx context.Context, _ time.Time) (item event.Item, more b
 	return item, len(r.ready) > 0 || !r.finished, err
 }
 
-// advance takes one batch in.
-func (r *Reader) advance(ctx context.Context) error {
+// receiveBatch waits for one batch and processes it.
+func (r *Reader) receiveBatch(ctx context.Context) error {
 	select {
 	case b, more := <-r.batches:
 		if more {
-			r.work.open()
-			r.arrive(b)
+			r.scheduler.releaseWorkers()
+			r.handleBatch(b)
 			return nil
 		}
-		if errors.Is(r.err, io.EOF) { // of a connection: the copy is not at its end
-			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // it is not to be found
+		if errors.Is(r.err, io.EOF) { // a closed connection, not the end of the snapshot
+			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // must not match io.EOF
 		}
 		if r.err != nil {
 			return r.err
 		}
-		r.finish()
+		r.finishSnapshot()
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -6,14 +6,14 @@ import (
 	"cdcd/schema"
 )
 
-// SameOrder tells whether the keys of two versions of a table order its rows alike, and
-// are written alike.
+// SameOrder reports whether the keys of two versions of a table have the same order and the
+// same literals.
 func SameOrder(a, b *schema.Table) bool {
 	return slices.EqualFunc(a.Key, b.Key, func(i, j int) bool {
 		c, o := &a.Columns[i], &b.Columns[j]
-		one := a.Column(o.Name) == i || i == j && a.Column(o.Name) < 0 && b.Column(c.Name) < 0 // it was renamed
-		alike := c.Type == o.Type || isInteger(c.Type) && isInteger(o.Type)
-		return one && alike && c.Charset == o.Charset && c.Collation == o.Collation && slices.Equal(c.Members, o.Members)
+		sameColumn := a.Column(o.Name) == i || i == j && a.Column(o.Name) < 0 && b.Column(c.Name) < 0 // the second case is a renamed column
+		sameType := c.Type == o.Type || isInteger(c.Type) && isInteger(o.Type)
+		return sameColumn && sameType && c.Charset == o.Charset && c.Collation == o.Collation && slices.Equal(c.Members, o.Members)
 	})
 }
 

@@ -70,12 +70,12 @@ func TestSplit_Balances(t *testing.T) {
 		t.Helper()
 		kt.query(t, "ANALYZE TABLE t")
 		for _, n := range []int{2, 4, 8} {
-			bounds, err := split(t.Context(), kt, kt.keys, nil, nil, n)
+			bounds, err := splitRange(t.Context(), kt, kt.keyCodec, nil, nil, n)
 			if err != nil || len(bounds) != n-1 {
 				t.Errorf("%d bounds for %d parts: %v", len(bounds), n, err)
 			}
 			sizes, at := make([]int, len(bounds)+1), 0
-			parts, err := place(t.Context(), kt.session, kt.keys, bounds, kt.ordered)
+			parts, err := locateKeys(t.Context(), kt.session, kt.keyCodec, bounds, kt.ordered)
 			if err != nil {
 				t.Fatal(err)
 			}

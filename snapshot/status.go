@@ -8,40 +8,38 @@ import (
 	"cdcd/schema"
 )
 
-// Count is how far a copy of rows has come.
+// Count holds the progress counters of a snapshot or of one table.
 type Count struct {
-	Began    time.Time // zero before it has
-	Ended    time.Time // zero while it goes on
-	Complete bool      // everything was copied
+	Began    time.Time // zero until reading starts
+	Ended    time.Time // zero until reading ends
+	Complete bool      // all rows have been read
 	Rows     int64
-	Bytes    int64 // of rows as the server sends them
-	// Expected is how many rows there are, as far as the server knows: it estimates.
-	// 0 is not known.
+	Bytes    int64 // the size of the rows as sent by the server
+	// Expected is the server's row estimate, or 0 if unknown.
 	Expected int64
 }
 
-// Status is how far a copy has come since this process began it or went on with it:
-// of all tables, and of each in the order of copying. The zero Status is that of no
-// copy.
+// Status is the progress of a snapshot since this process started or resumed it, in total and
+// for each table in read order. The zero Status means that there is no snapshot.
 type Status struct {
 	Count
-	Tables    int // that were to be copied
-	Remaining int // of these, not read to their end
+	Tables    int // the total number of tables
+	Remaining int // the number of tables not yet read completely
 	Of        []TableStatus
 
-	earlier int64 // rows that other processes have copied
+	earlierRows int64 // the rows read by earlier processes
 }
 
-// TableStatus is how far the copy of one table has come. What was read of it counts
-// when it is handed on, the last rows a moment after the table is complete.
+// TableStatus is the snapshot progress of one table. Rows are counted when they are emitted, so
+// the last rows appear shortly after the table is complete.
 type TableStatus struct {
 	ID schema.ID
 	Count
-	Parts int // into which it is divided, 0 before it is
-	Read  int // of these, to their end
+	Parts int // the number of key ranges; 0 until the table is split
+	Read  int // the number of key ranges read completely
 }
 
-// Took is how long the copy has gone on.
+// Took returns the elapsed time.
 func (c Count) Took() time.Duration {
 	switch {
 	case c.Began.IsZero():
@@ -52,8 +50,7 @@ func (c Count) Took() time.Duration {
 	return c.Ended.Sub(c.Began)
 }
 
-// Share is the part of the rows that was copied, from 0 to 1. It is 1 when the copy is
-// complete, and not before.
+// Share returns the fraction of rows read, from 0 to 1. It is 1 only if Complete is set.
 func (c Count) Share() float64 {
 	switch {
 	case c.Complete:
@@ -64,10 +61,10 @@ func (c Count) Share() float64 {
 	return min(float64(c.Rows)/float64(c.Expected), 0.99)
 }
 
-// Speed is rows a second.
+// Speed returns the average number of rows per second.
 func (c Count) Speed() float64 { return float64(c.Rows) / max(c.Took().Seconds(), 1e-3) }
 
-// Left is how long the rest takes at this speed, 0 where that cannot be said.
+// Left returns the estimated remaining time, or 0 if unknown.
 func (c Count) Left() time.Duration {
 	rows := c.Expected - c.Rows
 	if c.Complete || c.Rows == 0 || rows <= 0 {
@@ -76,124 +73,126 @@ func (c Count) Left() time.Duration {
 	return time.Duration(float64(rows) / c.Speed() * float64(time.Second)).Round(time.Second)
 }
 
-// expected are the rows of a table, corrected by what was found: the estimate of a
-// server may be off by half.
-func (c Count) expected() int64 {
+// correctedEstimate returns the row estimate, corrected by the rows actually read. The server's
+// estimate can be off by half.
+func (c Count) correctedEstimate() int64 {
 	if c.Complete || c.Expected > 0 && c.Rows > c.Expected {
 		return c.Rows
 	}
 	return c.Expected
 }
 
-// gauge is a Status that others look at. Its totals are made when somebody does.
-type gauge struct {
+// statusTracker holds a Status for concurrent use. Totals are computed when it is read.
+type statusTracker struct {
 	mu     sync.Mutex // guards status
 	status Status
-	index  map[schema.ID]int // in status.Of; nobody changes it
+	index  map[schema.ID]int // each table's index in status.Of; read-only after construction
 }
 
-// newGauge goes on with what earlier views have copied. A table of which nothing is
-// left was copied, or the stream brings it.
-func newGauge(cfg Config) *gauge {
+// newStatusTracker continues from the status of earlier views. A table that is not in
+// cfg.Tables counts as complete: it was either read or is covered by the stream.
+func newStatusTracker(cfg Config) *statusTracker {
 	now := time.Now()
-	g := &gauge{status: Status{Count: Count{Began: cfg.Before.Began}, Remaining: len(cfg.Tables), Of: slices.Clone(cfg.Before.Of)}, index: map[schema.ID]int{}}
+	g := &statusTracker{status: Status{Count: Count{Began: cfg.Before.Began}, Remaining: len(cfg.Tables), Of: slices.Clone(cfg.Before.Of)}, index: map[schema.ID]int{}}
 	s := &g.status
-	s.earlier = cfg.Before.earlier
+	s.earlierRows = cfg.Before.earlierRows
 	if s.Began.IsZero() {
-		s.Began, s.earlier = now, cfg.Progress.Rows
+		s.Began, s.earlierRows = now, cfg.Progress.Rows
 	}
 	for i := range s.Of {
-		of := &s.Of[i]
-		g.index[of.ID] = i
-		if of.Complete = true; of.Ended.IsZero() {
-			of.Ended = now
+		ts := &s.Of[i]
+		g.index[ts.ID] = i
+		if ts.Complete = true; ts.Ended.IsZero() {
+			ts.Ended = now
 		}
 	}
-	g.add(cfg)
-	g.forget(g.look().Rows - (cfg.Progress.Rows - s.earlier))
+	g.addTables(cfg)
+	g.subtractRows(g.currentStatus().Rows - (cfg.Progress.Rows - s.earlierRows))
 	s.Tables = len(s.Of)
 	return g
 }
 
-// forget takes away rows that were read and did not become durable: they come again.
-func (g *gauge) forget(rows int64) {
+// subtractRows subtracts rows that were read but not committed, because they will be read
+// again.
+func (g *statusTracker) subtractRows(rows int64) {
 	for i := range g.status.Of {
-		of := &g.status.Of[i]
-		if n := min(rows, of.Rows); n > 0 && !of.Complete {
-			of.Bytes -= int64(float64(of.Bytes) * float64(n) / float64(of.Rows))
-			of.Rows, rows = of.Rows-n, rows-n
+		ts := &g.status.Of[i]
+		if n := min(rows, ts.Rows); n > 0 && !ts.Complete {
+			ts.Bytes -= int64(float64(ts.Bytes) * float64(n) / float64(ts.Rows))
+			ts.Rows, rows = ts.Rows-n, rows-n
 		}
 	}
 }
 
-// add takes over the tables that are left. Rows of one of which nothing became durable
-// are copied again.
-func (g *gauge) add(cfg Config) {
+// addTables adds the unfinished tables. A table without committed progress starts again at
+// zero.
+func (g *statusTracker) addTables(cfg Config) {
 	read := map[schema.ID]bool{}
 	for _, p := range cfg.Progress.Tables {
 		read[p.ID] = p.Parts != nil
 	}
 	for _, t := range cfg.Tables {
 		id := t.Table.ID
-		of := TableStatus{ID: id, Count: Count{Expected: t.Rows}}
+		ts := TableStatus{ID: id, Count: Count{Expected: t.Rows}}
 		i, known := g.index[id]
 		if !known {
 			g.index[id] = len(g.status.Of)
-			g.status.Of = append(g.status.Of, of)
+			g.status.Of = append(g.status.Of, ts)
 			continue
 		}
-		if was := g.status.Of[i]; read[id] {
-			of.Began, of.Rows, of.Bytes = was.Began, was.Rows, was.Bytes
+		if previous := g.status.Of[i]; read[id] {
+			ts.Began, ts.Rows, ts.Bytes = previous.Began, previous.Rows, previous.Bytes
 		}
-		g.status.Of[i] = of
+		g.status.Of[i] = ts
 	}
 }
 
-func (g *gauge) update(f func(*Status)) {
+func (g *statusTracker) update(f func(*Status)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f(&g.status)
 }
 
-// table changes what is said of one that is copied.
-func (g *gauge) table(id schema.ID, f func(*TableStatus)) {
+// updateTable applies f to the status of one table.
+func (g *statusTracker) updateTable(id schema.ID, f func(*TableStatus)) {
 	g.update(func(s *Status) { f(&s.Of[g.index[id]]) })
 }
 
-// look is the status with its totals.
-func (g *gauge) look() (s Status) {
+// currentStatus returns a copy of the status with its totals.
+func (g *statusTracker) currentStatus() (s Status) {
 	g.update(func(now *Status) {
 		s = *now
 		s.Of = slices.Clone(s.Of)
 	})
 	for i := range s.Of {
 		t := &s.Of[i]
-		t.Expected = t.expected()
+		t.Expected = t.correctedEstimate()
 		s.Rows, s.Bytes, s.Expected = s.Rows+t.Rows, s.Bytes+t.Bytes, s.Expected+t.Expected
 	}
 	return s
 }
 
-// Status returns how far the copy is. It may be called at any time.
-func (r *Reader) Status() Status { return r.gauge.look() }
+// Status returns the snapshot's progress. It is safe for concurrent use.
+func (r *Reader) Status() Status { return r.stats.currentStatus() }
 
-// divided counts the parts of a table, of which earlier views may have read some.
-func (r *Reader) divided(t *table) {
-	r.gauge.table(t.Table.Table.ID, func(s *TableStatus) { s.Parts, s.Read = len(t.parts), len(t.parts)-t.open })
+// countParts records a table's number of parts, including those read in earlier views.
+func (r *Reader) countParts(t *table) {
+	r.stats.updateTable(t.Table.Table.ID, func(s *TableStatus) { s.Parts, s.Read = len(t.parts), len(t.parts)-t.openParts })
 }
 
-// copied counts the rows of a batch.
-func (r *Reader) copied(b *batch) {
-	r.gauge.table(b.part.table.Table.Table.ID, func(s *TableStatus) {
+// countBatch counts the rows and bytes of a batch.
+func (r *Reader) countBatch(b *batch) {
+	r.stats.updateTable(b.part.table.Table.Table.ID, func(s *TableStatus) {
 		s.Rows += int64(b.count)
 		s.Bytes += int64(len(b.data))
 	})
 }
 
-// arrived notes that there is something of a table, and of what.
-func (r *Reader) arrived(b *batch) {
+// recordArrival records the start time of the batch's table, and counts its part if the batch
+// completes it.
+func (r *Reader) recordArrival(b *batch) {
 	now := time.Now()
-	r.gauge.table(b.part.table.Table.Table.ID, func(s *TableStatus) {
+	r.stats.updateTable(b.part.table.Table.Table.ID, func(s *TableStatus) {
 		if s.Began.IsZero() {
 			s.Began = now
 		}
@@ -203,9 +202,9 @@ func (r *Reader) arrived(b *batch) {
 	})
 }
 
-// readOut notes that a table was read to its end.
-func (r *Reader) readOut(t *table) {
+// markTableComplete records that a table has been read completely.
+func (r *Reader) markTableComplete(t *table) {
 	now := time.Now()
-	r.gauge.update(func(s *Status) { s.Remaining-- })
-	r.gauge.table(t.Table.Table.ID, func(s *TableStatus) { s.Ended, s.Complete = now, true })
+	r.stats.update(func(s *Status) { s.Remaining-- })
+	r.stats.updateTable(t.Table.Table.ID, func(s *TableStatus) { s.Ended, s.Complete = now, true })
 }

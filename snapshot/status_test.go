@@ -28,15 +28,15 @@ func leftOver(before Status, durable int64, tables ...*event.TableProgress) Conf
 // TestStatus_GoesOnInTheNextView: a view that is renewed does not set back how far the
 // copy is, but for rows that are copied again.
 func TestStatus_GoesOnInTheNextView(t *testing.T) {
-	g := newGauge(leftOver(Status{}, 40, &event.TableProgress{ID: first}, &event.TableProgress{ID: second}, &event.TableProgress{ID: third}))
+	g := newStatusTracker(leftOver(Status{}, 40, &event.TableProgress{ID: first}, &event.TableProgress{ID: second}, &event.TableProgress{ID: third}))
 	began := time.Now().Add(-time.Hour)
 	g.update(func(s *Status) { s.Began, s.Remaining = began, 2 })
-	g.table(first, func(s *TableStatus) {
+	g.updateTable(first, func(s *TableStatus) {
 		s.Began, s.Ended, s.Complete, s.Rows, s.Bytes = began, began.Add(time.Minute), true, 500, 5000
 	})
-	g.table(second, func(s *TableStatus) { s.Began, s.Rows, s.Bytes, s.Parts, s.Read = began, 1200, 12000, 4, 1 })
-	g.table(third, func(s *TableStatus) { s.Began, s.Rows, s.Bytes = began, 30, 300 })
-	before := g.look()
+	g.updateTable(second, func(s *TableStatus) { s.Began, s.Rows, s.Bytes, s.Parts, s.Read = began, 1200, 12000, 4, 1 })
+	g.updateTable(third, func(s *TableStatus) { s.Began, s.Rows, s.Bytes = began, 30, 300 })
+	before := g.currentStatus()
 	if before.Rows != 1730 || before.Expected != 500+1200+1000 || before.Bytes != 17300 {
 		t.Errorf("in all %+v", before.Count)
 	}
@@ -53,13 +53,13 @@ func TestStatus_GoesOnInTheNextView(t *testing.T) {
 	half := TableStatus{ID: second, Count: Count{Began: began, Rows: 900, Bytes: 9000, Expected: 1000}} // 300 of its rows come again
 	none := TableStatus{ID: third, Count: Count{Expected: 1000}}
 
-	g = newGauge(leftOver(before, 40+500+900, &event.TableProgress{ID: second, Parts: someKey}, &event.TableProgress{ID: third}))
-	f(g.look(), whole, half, none)
-	if s := g.look(); s.Remaining != 2 || s.Rows != 1400 {
+	g = newStatusTracker(leftOver(before, 40+500+900, &event.TableProgress{ID: second, Parts: someKey}, &event.TableProgress{ID: third}))
+	f(g.currentStatus(), whole, half, none)
+	if s := g.currentStatus(); s.Remaining != 2 || s.Rows != 1400 {
 		t.Errorf("in all %+v", s)
 	}
-	g = newGauge(leftOver(before, 40+500+900, &event.TableProgress{ID: third})) // the second one was emptied
-	s := g.look()
+	g = newStatusTracker(leftOver(before, 40+500+900, &event.TableProgress{ID: third})) // the second one was emptied
+	s := g.currentStatus()
 	if dropped := s.Of[1]; !dropped.Complete || dropped.Ended.IsZero() || dropped.Share() != 1 || s.Remaining != 1 {
 		t.Errorf("what the stream brings: %+v", dropped)
 	}

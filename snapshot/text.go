@@ -13,22 +13,19 @@ import (
 
 var (
 	errPacketShort = errors.New("the packet is too short for its columns")
-	errPacketLong  = errors.New("the packet has more than its columns")
+	errPacketLong  = errors.New("the packet has extra data after its last column")
 )
 
-// decoder turns row packets of the text protocol into the values that the same
-// rows have in the binlog. It is compiled once for a table version; any number of
-// goroutines may use it at the same time. It holds for packets of a SELECT of its
-// selectList.
+// decoder converts text protocol row packets to the values that the same rows have in the
+// binlog. It is compiled once per table version and is safe for concurrent use. The packets
+// must come from a query that uses its selectList.
 type decoder struct {
 	columns []textColumn
-	scratch sync.Pool // *[]byte, lent to readers
+	scratch sync.Pool // a pool of *[]byte for the row readers
 }
 
-// newDecoder prepares the decoding of rows of t. An error says that a column
-// cannot be decoded.
-//
-// Values of the columns given are exact: of keys.
+// newDecoder returns a decoder for the rows of t, or an error if a column cannot be decoded.
+// The columns in exact are read without loss, as keys require.
 func newDecoder(t *schema.Table, exact []int) (*decoder, error) {
 	d := &decoder{columns: make([]textColumn, len(t.Columns))}
 	for i := range t.Columns {
@@ -37,14 +34,13 @@ func newDecoder(t *schema.Table, exact []int) (*decoder, error) {
 		}
 	}
 	for _, i := range exact {
-		d.columns[i].exact(&t.Columns[i])
+		d.columns[i].makeExact(&t.Columns[i])
 	}
 	d.scratch.New = func() any { return new([]byte) }
 	return d, nil
 }
 
-// selectList are the expressions to select, one for each column of the table, in
-// its order.
+// selectList returns the SELECT expressions, one for each column in table order.
 func (d *decoder) selectList() string {
 	var list strings.Builder
 	for i := range d.columns {
@@ -56,12 +52,12 @@ func (d *decoder) selectList() string {
 	return list.String()
 }
 
-// row decodes one packet into after, which has a length of len(t.Columns). The
-// bytes of values alias the packet or scratch, which is written from its start.
-// An error is an ErrDamaged and names no value.
-func (d *decoder) row(packet []byte, scratch *[]byte, after []event.Value) error {
+// decodeRow decodes one packet into after, which has one element per column. The values alias
+// the packet or scratch, which is overwritten. Decoding errors wrap ErrDamaged and contain no
+// row values.
+func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value) error {
 	if len(after) != len(d.columns) {
-		return fmt.Errorf("%d values to fill for %d columns", len(after), len(d.columns))
+		return fmt.Errorf("row buffer length %d does not match column count %d", len(after), len(d.columns))
 	}
 	*scratch = (*scratch)[:0]
 	for i := range after {
@@ -70,7 +66,7 @@ func (d *decoder) row(packet []byte, scratch *[]byte, after []event.Value) error
 		switch {
 		case err != nil:
 		case field == nil:
-			after[i], err = event.Value{Kind: event.Null}, c.never
+			after[i], err = event.Value{Kind: event.Null}, c.nullErr
 		default:
 			err = c.decode(c, field, scratch, &after[i])
 		}
@@ -85,10 +81,9 @@ func (d *decoder) row(packet []byte, scratch *[]byte, after []event.Value) error
 	return nil
 }
 
-const fieldNull = 0xfb // the first byte of a NULL; lengths of one byte are below
+const fieldNull = 0xfb // marks a NULL; smaller values are one-byte lengths
 
-// cutField takes the first field off a packet; it is nil for NULL, and never
-// otherwise.
+// cutField splits the first field off a packet. field is nil only for NULL.
 func cutField(packet []byte) (field, rest []byte, err error) {
 	if len(packet) == 0 {
 		return nil, nil, errPacketShort
@@ -119,7 +114,7 @@ func longLength(packet []byte) (n uint64, rest []byte, err error) {
 	case 0xfe:
 		size = 8
 	default:
-		return 0, nil, errors.New("a length that the protocol does not have")
+		return 0, nil, errors.New("invalid length prefix")
 	}
 	if len(packet) <= size {
 		return 0, nil, errPacketShort

@@ -9,12 +9,12 @@ import (
 )
 
 var (
-	errUUID     = errors.New("the text is no UUID")
-	errDocument = errors.New("the server gives nothing in place of a JSON document, as it does of one whose text is longer than max_allowed_packet: raise that variable there")
+	errUUID     = errors.New("invalid UUID")
+	errDocument = errors.New("the server returned an empty JSON document, which happens if the document exceeds max_allowed_packet; raise that server variable")
 )
 
-// compileBytes prepares the types whose bytes are those of the value: the server
-// has converted text to UTF-8, and inflated compressed columns.
+// compileBytes prepares the types that need no parsing. The server has already converted
+// strings to UTF-8 and decompressed compressed columns.
 func (c *textColumn) compileBytes(def *schema.Column) {
 	c.decode, c.kind = decodeBytes, event.String
 	switch def.Type {
@@ -40,7 +40,7 @@ func decodeBytes(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// decodeJSON reads a document, which is never empty.
+// decodeJSON decodes a JSON document. A valid document is never empty.
 func decodeJSON(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	if len(text) == 0 {
 		return errDocument
@@ -51,12 +51,12 @@ func decodeJSON(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 
 // decodePadded reads a BINARY, which the server pads with zero bytes.
 func decodePadded(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	*v = event.Value{Kind: event.Binary, Bytes: unpadded(text)}
+	*v = event.Value{Kind: event.Binary, Bytes: trimZeros(text)}
 	return nil
 }
 
-// unpadded cuts trailing zero bytes, as the binlog does.
-func unpadded(b []byte) []byte {
+// trimZeros removes trailing zero bytes, as the binlog does.
+func trimZeros(b []byte) []byte {
 	n := len(b)
 	for n > 0 && b[n-1] == 0 {
 		n--
@@ -64,9 +64,9 @@ func unpadded(b []byte) []byte {
 	return b[:n:n]
 }
 
-// decodeUUID reads MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into all of its
-// bytes. The binlog leaves out zeros at the end, which Debezium's stream then has at
-// the start; its snapshot prints the text.
+// decodeUUID decodes MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into all 16 bytes. The
+// binlog omits trailing zeros, which Debezium moves to the front when streaming, but its
+// snapshot publishes the text unchanged.
 func decodeUUID(_ *textColumn, text []byte, scratch *[]byte, v *event.Value) error {
 	const length = 36
 	if len(text) != length {
@@ -76,7 +76,7 @@ func decodeUUID(_ *textColumn, text []byte, scratch *[]byte, v *event.Value) err
 	for _, part := range [5][2]int{{0, 8}, {9, 13}, {14, 18}, {19, 23}, {24, length}} {
 		var err error
 		if *scratch, err = hex.AppendDecode(*scratch, text[part[0]:part[1]]); err != nil || part[1] < length && text[part[1]] != '-' {
-			return errUUID // the reason would name a byte
+			return errUUID // the hex error would reveal a byte of the value
 		}
 	}
 	*v = event.Value{Kind: event.Binary, Bytes: (*scratch)[start:]}

@@ -9,28 +9,26 @@ import (
 )
 
 var (
-	errColumnType = errors.New("its type cannot be read from the text protocol")
-	errLength     = errors.New("the text has not the length of its type")
-	errKeyText    = errors.New("a text of the key does not survive its conversion to UTF-8")
+	errColumnType = errors.New("unsupported column type for a snapshot")
+	errLength     = errors.New("invalid value length for the column type")
+	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss")
 )
 
-// textColumn is one column of a decoder: what to select, how to decode it, and
-// what the decoding function needs to know. Fields that the function does not use
-// are zero.
+// textColumn holds a column's SELECT expression, its decode function and that function's
+// parameters. Unused parameters are zero.
 type textColumn struct {
 	name       string
 	expression string
 	decode     decodeFunc
-	kind       event.Kind // of what decodeBytes yields
-	size       int        // bytes of the number, or of the text
+	kind       event.Kind // the kind of value that decodeBytes returns
+	size       int        // the size of an integer or BIT value in bytes
 	fsp        int        // fraction digits of temporal types
-	members    int        // of ENUM and SET
+	members    int        // the number of ENUM or SET members
 	decimal    decimalShape
-	never      error // what a NULL means in a column that has none; else nil
+	nullErr    error // the error to return for NULL; nil if NULL is valid
 }
 
-// decodeFunc decodes the text of one value that is not NULL into v. Errors never
-// name bytes of the value.
+// decodeFunc decodes the text of a non-NULL value into v. Errors never contain the value.
 type decodeFunc func(c *textColumn, text []byte, scratch *[]byte, v *event.Value) error
 
 // compile chooses the decoding function by the type.
@@ -57,30 +55,30 @@ func (c *textColumn) compile(def *schema.Column) error {
 	return nil
 }
 
-// exact makes a key column tell apart all its values, so that a bound taken from
-// a row is the row's.
-func (c *textColumn) exact(def *schema.Column) {
+// makeExact selects a key column without loss, so that a bound taken from a row matches that
+// row exactly.
+func (c *textColumn) makeExact(def *schema.Column) {
 	switch def.Type {
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
 		c.expression += "+0e0"
 	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:
-		c.exactText(def.Charset)
+		c.makeExactString(def.Charset)
 	case schema.TypeEnum, schema.TypeSet:
 		c.expression = schema.QuoteName(def.Name)
-		c.countMembers(def)
+		c.selectMemberNumber(def)
 	default:
 	}
 }
 
-// exactText selects NULL for a text that is another one when it comes back as a
-// literal in UTF-8: some character sets have a character twice, or bytes that are
-// none. Rows would be left out or read for ever after such a bound.
-func (c *textColumn) exactText(charset string) {
+// makeExactString selects NULL for a string that does not survive a round trip through UTF-8.
+// Some character sets have duplicate characters or unassigned bytes. Using such a value as a
+// bound would skip rows or read them endlessly.
+func (c *textColumn) makeExactString(charset string) {
 	switch charset {
-	case "utf8mb4", "utf8mb3", "latin1", "ucs2", "utf16", "utf16le", "utf32": // have none
+	case "utf8mb4", "utf8mb3", "latin1", "ucs2", "utf16", "utf16le", "utf32": // these always round-trip
 		return
 	}
 	name := c.expression
 	c.expression = "IF(CAST(CONVERT(CONVERT(" + name + " USING utf8mb4) USING " + charset + ") AS BINARY)=CAST(" + name + " AS BINARY)," + name + ",NULL)"
-	c.never = errKeyText
+	c.nullErr = errKeyText
 }

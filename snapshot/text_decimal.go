@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-var errDecimal = errors.New("the text is no decimal of its precision and scale")
+var errDecimal = errors.New("invalid DECIMAL value for the column's precision and scale")
 
 // decimalShape is the layout of decimals of one precision and scale.
 type decimalShape struct {
@@ -30,10 +30,9 @@ func (c *textColumn) compileDecimal(def *schema.Column) error {
 	return nil
 }
 
-// split takes a text apart into its sign and the digits on both sides of the
-// point, of which the first have no leading zeros and the second are as many as
-// the scale. What it returns may be something else than digits.
-func (s *decimalShape) split(text []byte) (negative bool, whole, fraction []byte, ok bool) {
+// splitDigits splits text into its sign, its integer digits without leading zeros, and exactly
+// scale fractional digits. It does not check that the bytes are digits.
+func (s *decimalShape) splitDigits(text []byte) (negative bool, whole, fraction []byte, ok bool) {
 	if len(text) > 0 && text[0] == '-' {
 		negative, text = true, text[1:]
 	}
@@ -52,7 +51,7 @@ func (s *decimalShape) split(text []byte) (negative bool, whole, fraction []byte
 }
 
 func decodeDecimal(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	negative, whole, fraction, ok := c.decimal.split(text)
+	negative, whole, fraction, ok := c.decimal.splitDigits(text)
 	if !ok {
 		return errDecimal
 	}
@@ -72,9 +71,9 @@ func decodeDecimal(c *textColumn, text []byte, _ *[]byte, v *event.Value) error 
 	return nil
 }
 
-// decodeBigDecimal packs the digits as the server keeps them.
+// decodeBigDecimal packs the digits into MySQL's binary DECIMAL format.
 func decodeBigDecimal(c *textColumn, text []byte, scratch *[]byte, v *event.Value) error {
-	negative, whole, fraction, ok := c.decimal.split(text)
+	negative, whole, fraction, ok := c.decimal.splitDigits(text)
 	if !ok {
 		return errDecimal
 	}

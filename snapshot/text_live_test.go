@@ -264,7 +264,7 @@ func (s *textServer) selected(t *testing.T, table *schema.Table) images {
 	t.Helper()
 	d, packets := s.snapshot(t, table)
 	out := images{}
-	out.take(t, &event.Rows{Table: table, Op: event.Read, Reader: newRows(d, packets)})
+	out.take(t, &event.Rows{Table: table, Op: event.Read, Reader: newPacketReader(d, packets)})
 	return out
 }
 
@@ -301,7 +301,7 @@ func TestText_KeyInUTF8(t *testing.T) {
 					continue
 				}
 				s.Exec(t, "INSERT INTO "+schema.Backquoted(table.ID)+" VALUES ("+keys.refused+")")
-				if err := drain(newRows(s.snapshot(t, table)), make([]event.Value, 1)); !errors.Is(err, errKeyText) {
+				if err := drain(newPacketReader(s.snapshot(t, table)), make([]event.Value, 1)); !errors.Is(err, errKeyText) {
 					t.Errorf("%s: %v", set, err)
 				}
 			}
@@ -400,7 +400,7 @@ func allowed(c *schema.Column, selected, streamed event.Value) bool {
 	case bytes.Equal(selected.Bytes, streamed.Bytes) && selected.Num == streamed.Num: // nil or empty
 		return true
 	case c.Type == schema.TypeUUID: // the binlog leaves out zeros
-		return bytes.Equal(unpadded(selected.Bytes), streamed.Bytes)
+		return bytes.Equal(trimZeros(selected.Bytes), streamed.Bytes)
 	case c.Type == schema.TypeFloat: // the server prints six digits
 		f, err := strconv.ParseFloat(strconv.FormatFloat(streamed.Float(), 'g', 6, 64), 32)
 		return err == nil && selected.Float() == f

@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	errNumber = errors.New("the text is no number of its type")
-	errMember = errors.New("the value is none of the members in the definition")
+	errNumber = errors.New("invalid number for the column type")
+	errMember = errors.New("the value is not a member of the ENUM or SET")
 )
 
 func (c *textColumn) compileInt(def *schema.Column) {
@@ -41,10 +41,10 @@ func decodeInt(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	if negative {
 		text = text[1:]
 	}
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	limit := uint64(1) << (8*c.size - 1)
 	if negative {
-		limit++ // there is one number more below zero
+		limit++ // the negative range is larger by one
 	}
 	if !ok || n >= limit {
 		return errNumber
@@ -57,7 +57,7 @@ func decodeInt(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 }
 
 func decodeUint(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	if !ok || n > math.MaxUint64>>(64-8*c.size) {
 		return errNumber
 	}
@@ -65,8 +65,8 @@ func decodeUint(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// number reads decimal digits, of which any number of zeros may lead.
-func number(text []byte) (n uint64, ok bool) {
+// parseUint parses decimal digits with any number of leading zeros.
+func parseUint(text []byte) (n uint64, ok bool) {
 	const last = math.MaxUint64 / 10
 	for _, b := range text {
 		digit := uint64(b - '0')
@@ -78,7 +78,7 @@ func number(text []byte) (n uint64, ok bool) {
 	return n, len(text) > 0
 }
 
-// maxFloatLength is the largest p of a FLOAT(p) that is no DOUBLE.
+// maxFloatLength is the largest p for which FLOAT(p) is single precision.
 const maxFloatLength = 24
 
 // compileFloat prepares FLOAT and DOUBLE. The server prints six digits of a FLOAT,
@@ -90,8 +90,8 @@ func (c *textColumn) compileFloat(def *schema.Column) {
 	}
 }
 
-// withFloats adds to the columns whose values are exact those of FLOAT: all of their
-// digits come then.
+// withFloats returns exact with the FLOAT columns added, so that they are read at full
+// precision.
 func withFloats(t *schema.Table, exact []int) []int {
 	exact = slices.Clone(exact)
 	for i := range t.Columns {
@@ -103,7 +103,7 @@ func withFloats(t *schema.Table, exact []int) []int {
 }
 
 func decodeFloat32(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	f, ok := float(text, 32)
+	f, ok := parseFloat(text, 32)
 	if !ok {
 		return errNumber
 	}
@@ -112,7 +112,7 @@ func decodeFloat32(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error 
 }
 
 func decodeFloat64(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	f, ok := float(text, 64)
+	f, ok := parseFloat(text, 64)
 	if !ok {
 		return errNumber
 	}
@@ -120,9 +120,9 @@ func decodeFloat64(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error 
 	return nil
 }
 
-// float reads what the server prints of a number, and nothing else that ParseFloat
-// knows.
-func float(text []byte, bits int) (float64, bool) {
+// parseFloat parses the server's number format. It rejects the other forms that
+// strconv.ParseFloat accepts.
+func parseFloat(text []byte, bits int) (float64, bool) {
 	for _, b := range text {
 		if b-'0' > 9 && b != '.' && b != '-' && b != '+' && b != 'e' {
 			return 0, false
@@ -154,20 +154,20 @@ func decodeBit(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// compileMembers selects the number of ENUM and SET: a label does not tell the
-// empty member from the invalid value, and may have been changed by a conversion
-// of its character set. Where the definition does not have the labels, they come with
-// the rows: SHOW CREATE TABLE prints "?" for characters beyond the basic plane.
+// compileMembers selects an ENUM or SET by number, because a label cannot distinguish the empty
+// member from the invalid value and may be altered by character set conversion. It selects
+// labels instead if those in the definition may be damaged: SHOW CREATE TABLE prints "?" for
+// characters outside the Basic Multilingual Plane.
 func (c *textColumn) compileMembers(def *schema.Column) {
 	if slices.ContainsFunc(def.Members, func(label string) bool { return strings.Contains(label, "?") }) {
 		c.decode, c.kind = decodeBytes, event.String
 		return
 	}
-	c.countMembers(def)
+	c.selectMemberNumber(def)
 }
 
-// countMembers selects the number.
-func (c *textColumn) countMembers(def *schema.Column) {
+// selectMemberNumber selects the numeric value of an ENUM or SET.
+func (c *textColumn) selectMemberNumber(def *schema.Column) {
 	c.expression = "CAST(" + c.expression + " AS UNSIGNED)"
 	c.members, c.decode = len(def.Members), decodeEnum
 	if def.Type == schema.TypeSet {
@@ -176,7 +176,7 @@ func (c *textColumn) countMembers(def *schema.Column) {
 }
 
 func decodeEnum(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	if !ok || n > uint64(c.members) {
 		return errMember
 	}
@@ -185,7 +185,7 @@ func decodeEnum(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 }
 
 func decodeSet(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	if !ok || n>>uint(c.members) != 0 {
 		return errMember
 	}

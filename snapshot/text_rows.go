@@ -7,44 +7,46 @@ import (
 	"cdcd/event"
 )
 
-// packetLength is how many bytes stand before a packet in a buffer: its length,
-// little-endian.
-const packetLength = 4
+// packetHeaderSize is the size of the little-endian length that precedes each packet in a
+// buffer.
+const packetHeaderSize = 4
 
-// appendPacket adds a packet to a buffer for rows.
+// appendPacket appends a length-prefixed packet to a row buffer.
 func appendPacket(buffer, packet []byte) []byte {
 	buffer = binary.LittleEndian.AppendUint32(buffer, uint32(len(packet)))
 	return append(buffer, packet...)
 }
 
-// rows is the [event.RowReader] of packets that lie end to end in a buffer, as
-// appendPacket puts them there. It fills the image after.
-type rows struct {
+// packetReader is an [event.RowReader] for a buffer built by appendPacket. It fills only the
+// after image.
+type packetReader struct {
 	decoder *decoder
-	packets []byte  // what is left of the buffer
-	lent    *[]byte // the decoder's scratch space while rows are read
-	read    int     // rows so far
+	packets []byte  // the unread part of the buffer
+	scratch *[]byte // borrowed from the decoder's pool while rows are read
+	read    int     // the number of rows decoded
 	err     error
 
-	buffer  []byte   // all packets
-	buffers *buffers // that it goes back to; nil for none
+	buffer  []byte      // the complete buffer
+	buffers *bufferPool // the pool to return buffer to, or nil
 }
 
-// newRows returns a reader of the buffer, in place.
-func newRows(d *decoder, buffer []byte) *rows { return &rows{decoder: d, packets: buffer} }
+// newPacketReader returns a reader for buffer without copying it.
+func newPacketReader(d *decoder, buffer []byte) *packetReader {
+	return &packetReader{decoder: d, packets: buffer}
+}
 
 // Next decodes one row. See [event.RowReader].
-func (r *rows) Next(_, after []event.Value) (bool, error) {
+func (r *packetReader) Next(_, after []event.Value) (bool, error) {
 	if r.err != nil {
 		return false, r.err
 	}
 	if len(r.packets) == 0 {
-		r.release()
+		r.releaseScratch()
 		return false, nil
 	}
-	if r.err = r.row(after); r.err != nil {
-		r.err = fmt.Errorf("row %d of the packets: %w", r.read+1, r.err)
-		r.release()
+	if r.err = r.decodeNext(after); r.err != nil {
+		r.err = fmt.Errorf("row %d of the batch: %w", r.read+1, r.err)
+		r.releaseScratch()
 		return false, r.err
 	}
 	r.read++
@@ -52,38 +54,38 @@ func (r *rows) Next(_, after []event.Value) (bool, error) {
 }
 
 // Again returns a reader of the same buffer. See [event.RowReader].
-func (r *rows) Again() event.RowReader {
-	r.buffers = nil // two read it now
-	return newRows(r.decoder, r.packets)
+func (r *packetReader) Again() event.RowReader {
+	r.buffers = nil // the buffer is now shared and cannot be recycled
+	return newPacketReader(r.decoder, r.packets)
 }
 
 // Recycle implements [event.Recycler].
-func (r *rows) Recycle() {
+func (r *packetReader) Recycle() {
 	if r.buffers != nil {
 		r.buffers.put(r.buffer)
 		r.buffers = nil
 	}
 }
 
-func (r *rows) row(after []event.Value) error {
-	if len(r.packets) < packetLength {
+func (r *packetReader) decodeNext(after []event.Value) error {
+	if len(r.packets) < packetHeaderSize {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, errPacketShort)
 	}
-	n, rest := binary.LittleEndian.Uint32(r.packets), r.packets[packetLength:]
+	n, rest := binary.LittleEndian.Uint32(r.packets), r.packets[packetHeaderSize:]
 	if uint64(n) > uint64(len(rest)) {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, errPacketShort)
 	}
 	r.packets = rest[n:]
-	if r.lent == nil {
-		r.lent = r.decoder.scratch.Get().(*[]byte)
+	if r.scratch == nil {
+		r.scratch = r.decoder.scratch.Get().(*[]byte)
 	}
-	return r.decoder.row(rest[:n], r.lent, after)
+	return r.decoder.decodeRow(rest[:n], r.scratch, after)
 }
 
-// release gives the scratch space back after the last row.
-func (r *rows) release() {
-	if r.lent != nil {
-		r.decoder.scratch.Put(r.lent)
-		r.lent = nil
+// releaseScratch returns the scratch space to the pool after the last row.
+func (r *packetReader) releaseScratch() {
+	if r.scratch != nil {
+		r.decoder.scratch.Put(r.scratch)
+		r.scratch = nil
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-var errTemporal = errors.New("the text is no date or time of its type")
+var errTemporal = errors.New("invalid date or time for the column type")
 
 const (
 	dateLength      = len("2006-01-02")
@@ -19,7 +19,7 @@ const (
 	maxFraction     = 6
 )
 
-// fractionMicros is the microseconds in one unit of a fraction of n digits.
+// fractionMicros[n] is the value in microseconds of the last digit of an n-digit fraction.
 var fractionMicros = [maxFraction + 1]int{1_000_000, 100_000, 10_000, 1_000, 100, 10, 1}
 
 func (c *textColumn) compileTemporal(def *schema.Column) error {
@@ -43,8 +43,8 @@ func (c *textColumn) compileTemporal(def *schema.Column) error {
 	return nil
 }
 
-// compileYear prepares YEAR, whose text has all four digits, apart from a YEAR(2),
-// where it would not tell 0000 from 2000: a date of the year 0000 has 1900.
+// compileYear prepares a YEAR column. The text of a YEAR(2) cannot distinguish 0000 from 2000,
+// so it is selected through YEAR(), which returns 1900 for 0000.
 // Source: MariaDB sql/field.cc, Field_year::get_date.
 func (c *textColumn) compileYear(def *schema.Column) {
 	c.decode = decodeYear
@@ -53,10 +53,10 @@ func (c *textColumn) compileYear(def *schema.Column) {
 	}
 }
 
-const yearZero = 1900 // counted from here in one byte, of which 0 is 0000
+const yearZero = 1900 // YEAR is stored as a one-byte offset from this year; 0 means 0000
 
 func decodeYear(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	if !ok || len(text) != len("2006") || n != 0 && (n <= yearZero || n > yearZero+255) {
 		return errTemporal
 	}
@@ -65,7 +65,7 @@ func decodeYear(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 }
 
 func decodeYear2(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	n, ok := number(text)
+	n, ok := parseUint(text)
 	if !ok || n < yearZero || n > yearZero+255 {
 		return errTemporal
 	}
@@ -78,7 +78,7 @@ func decodeYear2(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 
 func decodeDate(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	var t event.Civil
-	if len(text) != dateLength || !civilDate(text, &t) {
+	if len(text) != dateLength || !parseDate(text, &t) {
 		return errTemporal
 	}
 	*v = event.Value{Kind: event.Date, Num: t.Pack()}
@@ -86,7 +86,7 @@ func decodeDate(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 }
 
 func decodeDatetime(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	t, ok := c.civil(text)
+	t, ok := c.parseDatetime(text)
 	if !ok {
 		return errTemporal
 	}
@@ -96,7 +96,7 @@ func decodeDatetime(c *textColumn, text []byte, _ *[]byte, v *event.Value) error
 
 // decodeTimestamp reads a TIMESTAMP in UTC, the time zone of the session.
 func decodeTimestamp(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
-	t, ok := c.civil(text)
+	t, ok := c.parseDatetime(text)
 	if !ok {
 		return errTemporal
 	}
@@ -124,7 +124,7 @@ func decodeTime(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 		text = text[1:]
 	}
 	var t event.Civil
-	if !c.clock(text, &t) || hours+t.Hour > maxTimeHours {
+	if !c.parseClock(text, &t) || hours+t.Hour > maxTimeHours {
 		return errTemporal
 	}
 	micros := int64(((hours+t.Hour)*60+t.Minute)*60+t.Second)*microsPerSecond + int64(t.Us)
@@ -135,48 +135,48 @@ func decodeTime(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// civil reads "2006-01-02 15:04:05.000000". Any part may be zero, and months may
-// have days that they do not have: the server keeps such dates.
-func (c *textColumn) civil(text []byte) (t event.Civil, ok bool) {
+// parseDatetime parses "2006-01-02 15:04:05.000000". It accepts zero fields and invalid days of
+// the month, because the server can store such dates.
+func (c *textColumn) parseDatetime(text []byte) (t event.Civil, ok bool) {
 	if len(text) < datetimeLength || text[dateLength] != ' ' {
 		return t, false
 	}
-	ok = civilDate(text, &t) && c.clock(text[dateLength+1:], &t) && t.Hour < 24
+	ok = parseDate(text, &t) && c.parseClock(text[dateLength+1:], &t) && t.Hour < 24
 	return t, ok
 }
 
-// civilDate reads "2006-01-02" at the start of text, which is long enough.
-func civilDate(text []byte, t *event.Civil) bool {
+// parseDate parses "2006-01-02" at the start of text, which must be long enough.
+func parseDate(text []byte, t *event.Civil) bool {
 	century, year := twoDigits(text), twoDigits(text[2:])
 	t.Year, t.Month, t.Day = century*100+year, twoDigits(text[5:]), twoDigits(text[8:])
 	return century < 100 && year < 100 && t.Month <= 12 && t.Day <= 31 && text[4] == '-' && text[7] == '-'
 }
 
-// clock reads "15:04:05.000000", with the column's number of fraction digits and
-// up to 99 hours.
-func (c *textColumn) clock(text []byte, t *event.Civil) bool {
+// parseClock parses "15:04:05.000000", with the column's fractional precision and up to 99
+// hours.
+func (c *textColumn) parseClock(text []byte, t *event.Civil) bool {
 	const length = len("15:04:05")
 	if len(text) < length || text[2] != ':' || text[5] != ':' {
 		return false
 	}
 	t.Hour, t.Minute, t.Second = twoDigits(text), twoDigits(text[3:]), twoDigits(text[6:])
-	return t.Hour < 100 && t.Minute < 60 && t.Second < 60 && c.fraction(text[length:], t)
+	return t.Hour < 100 && t.Minute < 60 && t.Second < 60 && c.parseFraction(text[length:], t)
 }
 
-// fraction reads the point and the digits after it.
-func (c *textColumn) fraction(text []byte, t *event.Civil) bool {
+// parseFraction parses the decimal point and the fractional seconds.
+func (c *textColumn) parseFraction(text []byte, t *event.Civil) bool {
 	if c.fsp == 0 {
 		return len(text) == 0
 	}
 	if len(text) != c.fsp+1 || text[0] != '.' {
 		return false
 	}
-	n, ok := number(text[1:])
+	n, ok := parseUint(text[1:])
 	t.Us = int(n) * fractionMicros[c.fsp]
 	return ok
 }
 
-// notDigits is above every number of two digits.
+// notDigits is the result of twoDigits for invalid input. It exceeds every two-digit number.
 const notDigits = 100
 
 // twoDigits reads the number at the start of text.

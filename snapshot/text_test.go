@@ -78,7 +78,7 @@ func TestText_Values(t *testing.T) {
 		t.Helper()
 		got := make([]event.Value, 1)
 		var scratch []byte
-		if err := mustDecoder(t, c).row(packet(text), &scratch, got); err != nil || !cmp.Equal(got[0], want) {
+		if err := mustDecoder(t, c).decodeRow(packet(text), &scratch, got); err != nil || !cmp.Equal(got[0], want) {
 			t.Errorf("%q of type %d: %+v, %v, want %+v", text, c.Type, got[0], err, want)
 		}
 	}
@@ -163,7 +163,7 @@ func TestText_Refused(t *testing.T) {
 		for _, text := range texts {
 			got := make([]event.Value, 1)
 			var scratch []byte
-			err := d.row(packet(text), &scratch, got)
+			err := d.decodeRow(packet(text), &scratch, got)
 			if !errors.Is(err, event.ErrDamaged) || text != "" && strings.Contains(err.Error(), text) {
 				t.Errorf("%q of type %d: %+v, %v", text, c.Type, got[0], err)
 			}
@@ -232,15 +232,15 @@ func TestText_Lengths(t *testing.T) {
 	var scratch []byte
 	for _, n := range []int{0, 1, 250, 251, 255, 256, 65535, 65536, 1 << 20} {
 		text := strings.Repeat("x", n)
-		if err := d.row(packet(text, "7"), &scratch, got); err != nil || string(got[0].Bytes) != text || got[1].Num != 7 {
+		if err := d.decodeRow(packet(text, "7"), &scratch, got); err != nil || string(got[0].Bytes) != text || got[1].Num != 7 {
 			t.Errorf("%d bytes: %d, %v", n, len(got[0].Bytes), err)
 		}
 	}
 	long := append(binary.LittleEndian.AppendUint64([]byte{0xfe}, 2), "xx\x017"...)
-	if err := d.row(long, &scratch, got); err != nil || string(got[0].Bytes) != "xx" || got[1].Num != 7 {
+	if err := d.decodeRow(long, &scratch, got); err != nil || string(got[0].Bytes) != "xx" || got[1].Num != 7 {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if err := d.row([]byte{0xfb, 0xfb}, &scratch, got); err != nil || got[0].Kind != event.Null || got[1].Kind != event.Null {
+	if err := d.decodeRow([]byte{0xfb, 0xfb}, &scratch, got); err != nil || got[0].Kind != event.Null || got[1].Kind != event.Null {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
@@ -252,11 +252,11 @@ func TestText_PacketOfOtherColumns(t *testing.T) {
 	got := make([]event.Value, 2)
 	var scratch []byte
 	for _, p := range []string{"", "\x01x", "\x01x\x017\xfb", "\x05x", "\x01x\x027", "\xff\x017", "\xfc", "\xfc\x01", "\xfd\x01\x00", "\xfe\x01\x00\x00\x00\x00\x00\x00", "\xfe\xff\xff\xff\xff\xff\xff\xff\xff"} {
-		if err := d.row([]byte(p), &scratch, got); !errors.Is(err, event.ErrDamaged) {
+		if err := d.decodeRow([]byte(p), &scratch, got); !errors.Is(err, event.ErrDamaged) {
 			t.Errorf("%q: %+v, %v", p, got, err)
 		}
 	}
-	if err := d.row(packet("x", "7"), &scratch, got[:1]); err == nil {
+	if err := d.decodeRow(packet("x", "7"), &scratch, got[:1]); err == nil {
 		t.Error("one value for two columns")
 	}
 }
@@ -269,7 +269,7 @@ func TestRows_EndToEnd(t *testing.T) {
 	for _, text := range []string{"a", "", "c"} {
 		buffer = appendPacket(buffer, packet(text, "1", "-1"))
 	}
-	r, after := newRows(d, buffer), make([]event.Value, 3)
+	r, after := newPacketReader(d, buffer), make([]event.Value, 3)
 	for _, text := range []string{"a", "", "c"} {
 		if more, err := r.Next(nil, after); !more || err != nil || string(after[0].Bytes) != text {
 			t.Fatalf("%t, %v: %q, want %q", more, err, after[0].Bytes, text)
@@ -290,7 +290,7 @@ func TestRows_Damaged(t *testing.T) {
 	d := mustDecoder(t, column(schema.TypeInt))
 	good := appendPacket(nil, packet("7"))
 	for _, damage := range [][]byte{{1}, {9, 0, 0, 0, 1}, appendPacket(nil, packet("x")), appendPacket(nil, nil)} {
-		r, after := newRows(d, bytes.Join([][]byte{good, damage}, nil)), make([]event.Value, 1)
+		r, after := newPacketReader(d, bytes.Join([][]byte{good, damage}, nil)), make([]event.Value, 1)
 		if more, err := r.Next(nil, after); !more || err != nil {
 			t.Fatal(more, err)
 		}
@@ -331,7 +331,7 @@ func FuzzRow(f *testing.F) {
 		after := make([]event.Value, 2)
 		var scratch []byte
 		for _, d := range decoders {
-			if err := d.row(p, &scratch, after); err != nil {
+			if err := d.decodeRow(p, &scratch, after); err != nil {
 				if !errors.Is(err, event.ErrDamaged) {
 					t.Errorf("%v", err)
 				}
@@ -389,7 +389,7 @@ func benchmarkText(b *testing.B, d *decoder, row []byte, width int) {
 	b.ReportAllocs()
 	b.SetBytes(int64(len(buffer)))
 	for b.Loop() {
-		if err := drain(newRows(d, buffer), after); err != nil {
+		if err := drain(newPacketReader(d, buffer), after); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -397,7 +397,7 @@ func benchmarkText(b *testing.B, d *decoder, row []byte, width int) {
 }
 
 // drain reads all rows.
-func drain(r *rows, after []event.Value) error {
+func drain(r *packetReader, after []event.Value) error {
 	for {
 		if more, err := r.Next(nil, after); err != nil || !more {
 			return err

@@ -9,51 +9,51 @@ import (
 	"cdcd/schema"
 )
 
-// ErrWindow says that the transactions beside which a view was opened leave open what
-// it holds. Another view may tell.
-var ErrWindow = errors.New("it is not certain what a consistent view holds")
+// ErrWindow means that concurrent transactions make the content of a view uncertain. A new view
+// may succeed.
+var ErrWindow = errors.New("cannot determine which changes the consistent view contains")
 
-// Window gathers what transactions touched while a view was opened: of their rows it
-// is not known whether the view has them. Nobody uses it concurrently.
+// Window collects the keys that transactions changed while a view was being opened. The view
+// may or may not contain those changes. A Window is not safe for concurrent use.
 type Window struct {
 	tables map[schema.ID]*Touched
-	open   map[schema.ID]*Touched // of the group that is not committed yet
+	open   map[schema.ID]*Touched // the keys of the uncommitted transaction
 }
 
-// Touched are keys of one table.
+// Touched is the set of changed keys of one table.
 type Touched struct {
-	keys map[string]struct{} // nil where they are vague
-	// vague tells that there are rows of which no key is known, or that the stream
-	// does not have whole, or too many of them.
-	vague bool
+	keys map[string]struct{} // nil if unknown is set
+	// unknown means that the set is unusable: a changed row had no key or only a partial image,
+	// or there were too many keys.
+	unknown bool
 }
 
-// maxTouched bounds the keys that are noted of a table, which take about a hundred bytes
-// each. Of more the next view may tell.
+// maxTouched limits the keys recorded per table, at about 100 bytes each. Exceeding it requires
+// a new view.
 const maxTouched = 300_000
 
-// Add notes an item of the stream.
+// Add records an item of the stream.
 func (w *Window) Add(item event.Item) error {
 	switch i := item.(type) {
 	case event.Begin, event.Rollback:
 		w.open = nil
 	case *event.Rows:
-		return w.rows(i)
+		return w.addRows(i)
 	case event.Commit:
-		w.settle()
+		w.commitOpen()
 	}
 	return nil
 }
 
-// settle takes over what the group has touched.
-func (w *Window) settle() {
+// commitOpen merges the keys of the open transaction into the window.
+func (w *Window) commitOpen() {
 	for id, t := range w.open {
-		touched(&w.tables, id).Merge(t)
+		ensureTouched(&w.tables, id).Merge(t)
 	}
 	w.open = nil
 }
 
-func touched(in *map[schema.ID]*Touched, id schema.ID) *Touched {
+func ensureTouched(in *map[schema.ID]*Touched, id schema.ID) *Touched {
 	if *in == nil {
 		*in = map[schema.ID]*Touched{}
 	}
@@ -63,52 +63,52 @@ func touched(in *map[schema.ID]*Touched, id schema.ID) *Touched {
 	return (*in)[id]
 }
 
-func (w *Window) rows(r *event.Rows) error {
-	t := touched(&w.open, r.Table.ID)
-	keys, keyed := newKeys(r.Table)
+func (w *Window) addRows(r *event.Rows) error {
+	t := ensureTouched(&w.open, r.Table.ID)
+	keys, keyed := newKeyCodec(r.Table)
 	if !keyed {
-		t.blur()
+		t.markKeysUnknown()
 	}
 	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
-	for !t.vague {
+	for !t.unknown {
 		more, err := r.Next(before, after)
 		if !more || err != nil {
 			return err
 		}
-		err = t.note(r, keys, before, after)
+		err = t.addChange(r, keys, before, after)
 		switch {
 		case err != nil && !r.Partial:
 			return fmt.Errorf("table %s: %w", r.Table.ID, err)
 		case err != nil:
-			t.blur()
+			t.markKeysUnknown()
 		}
 	}
 	return nil
 }
 
-// note notes the keys of a change.
-func (t *Touched) note(r *event.Rows, keys keys, before, after []event.Value) error {
+// addChange records the keys of one row change.
+func (t *Touched) addChange(r *event.Rows, keys keyCodec, before, after []event.Value) error {
 	op, err := r.Shown(before, after)
-	if err == nil && r.Partial && (op == event.Create || op == event.Update) && !isWhole(r.Table, after) {
-		err = errors.New("the stream does not have the row whole")
+	if err == nil && r.Partial && (op == event.Create || op == event.Update) && !isFullImage(r.Table, after) {
+		err = errors.New("the row image is partial")
 	}
 	if err != nil {
 		return err
 	}
-	for _, row := range sides(op, before, after) {
-		key, err := keys.of(row)
+	for _, row := range rowImages(op, before, after) {
+		key, err := keys.keyOf(row)
 		if err != nil {
 			return err
 		}
-		t.add(key.text())
+		t.add(key.mapKey())
 	}
 	return nil
 }
 
-// isWhole reports whether a row has all values that are stored for it. Generated ones may
-// be missing: MariaDB from 11.8 on logs them for inserts only, so that nobody has them
-// after an update, whether the row was copied before or not.
-func isWhole(t *schema.Table, row []event.Value) bool {
+// isFullImage reports whether a row has a value for every non-generated column. Generated
+// columns may be missing: MariaDB 11.8 and later logs them only for inserts, so they are
+// unavailable after an update whether or not the row was snapshotted.
+func isFullImage(t *schema.Table, row []event.Value) bool {
 	for i := range row {
 		if k := row[i].Kind; (k == event.Absent || k == event.Default) && !t.Columns[i].Generated {
 			return false
@@ -117,8 +117,8 @@ func isWhole(t *schema.Table, row []event.Value) bool {
 	return true
 }
 
-// sides are the sides of a change that there are, none where SELECT does not show it.
-func sides(op event.Op, before, after []event.Value) [][]event.Value {
+// rowImages returns the images of a change, or nil if the change is not visible to SELECT.
+func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 	switch op {
 	case 0:
 		return nil
@@ -131,33 +131,35 @@ func sides(op event.Op, before, after []event.Value) [][]event.Value {
 	return [][]event.Value{after}
 }
 
-// Of returns what was touched of a table, nil for nothing. The error is an ErrWindow.
+// Of returns a table's changed keys, or nil if there are none. It returns ErrWindow if they are
+// unknown.
 func (w *Window) Of(id schema.ID) (*Touched, error) {
 	t := w.tables[id]
-	if t != nil && t.vague {
-		return nil, fmt.Errorf("%w: rows of %s changed while it was opened", ErrWindow, id)
+	if t != nil && t.unknown {
+		return nil, fmt.Errorf("%w: rows of %s changed while the view was being opened", ErrWindow, id)
 	}
 	return t, nil
 }
 
-// Touched returns what was touched of a table, also where that is not all known; nil
-// for nothing.
+// Touched returns a table's changed keys even if the set is incomplete, or nil if there are
+// none.
 func (w *Window) Touched(id schema.ID) *Touched { return w.tables[id] }
 
-// add notes a key, unless there are too many.
+// add records a key. It marks the set as unknown if there are too many.
 func (t *Touched) add(key string) {
-	if t.vague {
+	if t.unknown {
 		return
 	}
 	if t.keys[key] = struct{}{}; len(t.keys) > maxTouched {
-		t.blur()
+		t.markKeysUnknown()
 	}
 }
 
-// blur gives the keys up.
-func (t *Touched) blur() { t.vague, t.keys = true, nil }
+// markKeysUnknown discards the keys and marks the set as unknown.
+func (t *Touched) markKeysUnknown() { t.unknown, t.keys = true, nil }
 
-// Merge adds what others touched, and returns t, or what stands for it where it is nil.
+// Merge adds the keys of other to t and returns t. If t is nil, it allocates a new set as
+// needed.
 func (t *Touched) Merge(other *Touched) *Touched {
 	if other == nil {
 		return t
@@ -168,25 +170,25 @@ func (t *Touched) Merge(other *Touched) *Touched {
 	for key := range other.keys {
 		t.add(key)
 	}
-	if other.vague {
-		t.blur()
+	if other.unknown {
+		t.markKeysUnknown()
 	}
 	return t
 }
 
-// Size is how many keys are noted.
+// Size returns the number of recorded keys.
 func (t *Touched) Size() int { return len(t.keys) }
 
-// any tells whether keys were touched, of which all are known: see [Window.Of].
-func (t *Touched) any() bool { return t != nil && len(t.keys) > 0 }
+// hasKeys reports whether the set is non-empty. The keys must be known; see [Window.Of].
+func (t *Touched) hasKeys() bool { return t != nil && len(t.keys) > 0 }
 
-func (t *Touched) has(k Key) bool {
-	if !t.any() {
+func (t *Touched) contains(k Key) bool {
+	if !t.hasKeys() {
 		return false
 	}
-	_, ok := t.keys[k.text()]
+	_, ok := t.keys[k.mapKey()]
 	return ok
 }
 
-// text is the key as one string.
-func (k Key) text() string { return strings.Join(k, "\x00") }
+// mapKey returns the key as a single string.
+func (k Key) mapKey() string { return strings.Join(k, "\x00") }

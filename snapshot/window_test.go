@@ -64,7 +64,7 @@ func TestWindow_Bounded(t *testing.T) {
 }
 
 // changed yields changes.
-func changed(rows ...change) event.RowReader { return &changes{left: rows} }
+func changed(rows ...rowChange) event.RowReader { return &changeReader{remaining: rows} }
 
 // TestWindow_History: what happens to the history of a system-versioned table touches no
 // row of it. A copy would leave these rows to the stream, which has nothing of them.
@@ -79,9 +79,9 @@ func TestWindow_History(t *testing.T) {
 	const there, past = 2147483647_999999, 5
 	w := &Window{}
 	for _, r := range []event.Rows{
-		{Op: event.Delete, Reader: changed(change{row(1, past), nil})},
-		{Op: event.Create, Reader: changed(change{nil, row(2, past)}, change{nil, row(3, there)})},
-		{Op: event.Update, Reader: changed(change{row(4, there), row(4, past)}, change{row(5, there), row(6, there)})},
+		{Op: event.Delete, Reader: changed(rowChange{row(1, past), nil})},
+		{Op: event.Create, Reader: changed(rowChange{nil, row(2, past)}, rowChange{nil, row(3, there)})},
+		{Op: event.Update, Reader: changed(rowChange{row(4, there), row(4, past)}, rowChange{row(5, there), row(6, there)})},
 	} {
 		r.Table, r.Period = table, &event.Period{1, 2}
 		if err := w.Add(&r); err != nil {
@@ -105,7 +105,7 @@ func TestWindow_Partial(t *testing.T) {
 	table.Columns = append(table.Columns, column(schema.TypeInt), generated)
 	number := event.Value{Kind: event.Int, Num: 7}
 	whole := []event.Value{number, number, {}}
-	f := func(what string, vague bool, op event.Op, c change) {
+	f := func(what string, vague bool, op event.Op, c rowChange) {
 		t.Helper()
 		w := &Window{}
 		if err := errors.Join(w.Add(&event.Rows{Table: table, Op: op, Partial: true, Reader: changed(c)}), w.Add(event.Commit{})); err != nil {
@@ -115,9 +115,9 @@ func TestWindow_Partial(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	f("deleted", false, event.Delete, change{[]event.Value{number, {}, {}}, nil})
-	f("deleted without its key", true, event.Delete, change{[]event.Value{{}, number, {}}, nil})
-	f("a generated column is missing", false, event.Update, change{whole, whole})
-	f("another one is missing", true, event.Update, change{whole, []event.Value{number, {}, number}})
-	f("another one has its default", true, event.Create, change{nil, []event.Value{number, {Kind: event.Default}, number}})
+	f("deleted", false, event.Delete, rowChange{[]event.Value{number, {}, {}}, nil})
+	f("deleted without its key", true, event.Delete, rowChange{[]event.Value{{}, number, {}}, nil})
+	f("a generated column is missing", false, event.Update, rowChange{whole, whole})
+	f("another one is missing", true, event.Update, rowChange{whole, []event.Value{number, {}, number}})
+	f("another one has its default", true, event.Create, rowChange{nil, []event.Value{number, {Kind: event.Default}, number}})
 }

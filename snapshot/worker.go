@@ -17,40 +17,40 @@ import (
 )
 
 const (
-	batchBytes = 64 << 10 // of rows that go on together
-	maxAhead   = 50_000   // rows, times the sessions, that a crash may have them read again
-	maxChunk   = 25_000   // rows of one query, for which an ALTER may have to wait
-	firstChunk = 2_000    // rows of a query when it is not known yet how large they are
-	worthQuery = 5_000    // rows of a query that does not wait for room for more
-	chunkBytes = 32 << 20 // of one query, as far as rows are alike
+	batchBytes     = 64 << 10 // the target size of a batch
+	maxReadAhead   = 50_000   // the uncommitted rows per session, which a crash may repeat
+	maxQueryRows   = 25_000   // the maximum rows per query, which limits how long ALTER waits
+	firstQueryRows = 2_000    // the rows in a part's first query, before the row size is known
+	minQueryRows   = 5_000    // a query starts once the read-ahead limit allows this many rows
+	queryBytes     = 32 << 20 // the target size of a query result, assuming similar rows
 )
 
-// worker is one session at work.
+// worker reads parts on one session.
 type worker struct {
 	session Session
 	reader  *Reader
-	begun   time.Time // when the view was opened
+	opened  time.Time // when the view was opened
 
-	row   []event.Value // of the table at hand
-	spare []byte
+	row     []event.Value // the decoding buffer for a row of the current table
+	scratch []byte
 }
 
 // run reads parts until there are no more.
 func (w *worker) run(ctx context.Context) error {
 	for {
-		p, err := w.reader.work.claim(ctx, func(t *table) error { return w.plan(ctx, t) })
+		p, err := w.reader.scheduler.claimPart(ctx, func(t *table) error { return w.planTable(ctx, t) })
 		if p == nil || err != nil {
 			return err
 		}
-		if err := w.read(ctx, p); err != nil {
+		if err := w.readPart(ctx, p); err != nil {
 			return &TableError{p.table.Table.Table.ID, err}
 		}
 	}
 }
 
-// plan looks at a table and divides it.
-func (w *worker) plan(ctx context.Context, t *table) error {
-	err := w.aside(ctx, t, func(create string) error {
+// planTable verifies a table's definition and splits the table into parts.
+func (w *worker) planTable(ctx context.Context, t *table) error {
+	err := w.withMetadataLock(ctx, t, func(create string) error {
 		same, err := w.reader.cfg.Same(t.Table.Table, create)
 		if err != nil || !same {
 			return cmp.Or(err, ErrChanged)
@@ -61,10 +61,10 @@ func (w *worker) plan(ctx context.Context, t *table) error {
 		}
 		seconds, _ := strconv.ParseInt(rows[0][0].String, 10, 64)
 		t.micros = seconds * 1e6
-		if err := w.divide(ctx, t); err != nil {
+		if err := w.splitTable(ctx, t); err != nil {
 			return err
 		}
-		w.reader.divided(t)
+		w.reader.countParts(t)
 		t.create = create
 		return nil
 	})
@@ -74,15 +74,15 @@ func (w *worker) plan(ctx context.Context, t *table) error {
 	return nil
 }
 
-// divide makes the parts of a table of which nothing was read.
-func (w *worker) divide(ctx context.Context, t *table) error {
+// splitTable creates the parts of a table that has no stored progress.
+func (w *worker) splitTable(ctx context.Context, t *table) error {
 	if t.parts != nil {
 		return nil
 	}
 	var bounds []Key
 	if t.Parts > 1 && t.keyed && t.Query == "" {
 		var err error
-		if bounds, err = split(ctx, w.session, t.keys, nil, nil, t.Parts); err != nil {
+		if bounds, err = splitRange(ctx, w.session, t.keys, nil, nil, t.Parts); err != nil {
 			return err
 		}
 	}
@@ -91,14 +91,14 @@ func (w *worker) divide(ctx context.Context, t *table) error {
 		t.parts = append(t.parts, &part{table: t, after: after, to: to, view: event.Unread})
 		after = to
 	}
-	t.open = len(t.parts)
+	t.openParts = len(t.parts)
 	return nil
 }
 
-// aside does something with a table, given the statement that makes it, which stays
-// so for as long. After it the server does not keep others from changing the table:
-// a lock of its definition goes with the savepoint (MySQL manual, "Metadata Locking").
-func (w *worker) aside(ctx context.Context, t *table, do func(create string) error) error {
+// withMetadataLock calls do with the table's CREATE TABLE statement while holding the table's
+// metadata lock. It then rolls back to a savepoint, which releases the lock so that DDL can
+// proceed (MySQL manual, "Metadata Locking").
+func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create string) error) error {
 	name := schema.Backquoted(t.Table.Table.ID)
 	rows, err := w.session.Query(ctx, "SAVEPOINT cdcd;SELECT 1 FROM "+name+" LIMIT 0;"+schema.ShowCreate+name)
 	if err != nil {
@@ -108,138 +108,139 @@ func (w *worker) aside(ctx context.Context, t *table, do func(create string) err
 	if err != nil {
 		return err
 	}
-	if err := do(withoutCounter(create)); err != nil {
+	if err := do(stripAutoIncrement(create)); err != nil {
 		return err
 	}
 	_, err = w.session.Query(ctx, "ROLLBACK TO SAVEPOINT cdcd")
 	return err
 }
 
-// Definition is the statement that makes a table, in the server's answer to SHOW CREATE
-// TABLE. The error is an ErrChanged.
-func Definition(answer [][]sql.NullString) (string, error) {
-	if len(answer) != 1 || len(answer[0]) < 2 {
-		return "", fmt.Errorf("%w: it is a view now", ErrChanged)
+// Definition extracts the statement from the result of SHOW CREATE TABLE. Any error wraps
+// ErrChanged.
+func Definition(result [][]sql.NullString) (string, error) {
+	if len(result) != 1 || len(result[0]) < 2 {
+		return "", fmt.Errorf("%w: the table was replaced by a view", ErrChanged)
 	}
-	return answer[0][1].String, nil
+	return result[0][1].String, nil
 }
 
-var counter = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
+var autoIncrementOption = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
 
-// withoutCounter is a definition less what every new row changes. It stands after
-// the columns, in which no line begins so.
-func withoutCounter(create string) string {
+// stripAutoIncrement removes the AUTO_INCREMENT table option, which changes with every insert.
+// Table options follow the last line that starts with ")".
+func stripAutoIncrement(create string) string {
 	i := strings.LastIndex(create, "\n)")
 	if i < 0 {
 		return create
 	}
-	return create[:i] + counter.ReplaceAllString(create[i:], "")
+	return create[:i] + autoIncrementOption.ReplaceAllString(create[i:], "")
 }
 
-// read reads a part, one query after the other.
-func (w *worker) read(ctx context.Context, p *part) error {
-	most := cmp.Or(w.reader.cfg.Rows, maxChunk)
-	c := &chunk{worker: w, part: p, after: p.after, most: most, limit: min(firstChunk, most)}
+// readPart reads a part with a series of queries.
+func (w *worker) readPart(ctx context.Context, p *part) error {
+	maxRows := cmp.Or(w.reader.cfg.Rows, maxQueryRows)
+	c := &partScanner{worker: w, part: p, after: p.after, maxRows: maxRows, limit: min(firstQueryRows, maxRows)}
 	w.row = make([]event.Value, len(p.table.Table.Table.Columns))
 	for {
-		if err := c.ask(ctx); err != nil {
+		if err := c.reserveQuery(ctx); err != nil {
 			return err
 		}
-		if age := w.reader.cfg.Renew; age > 0 && time.Since(w.begun) > age {
+		if age := w.reader.cfg.Renew; age > 0 && time.Since(w.opened) > age {
 			return ErrOld
 		}
-		err := w.aside(ctx, p.table, func(create string) error {
+		err := w.withMetadataLock(ctx, p.table, func(create string) error {
 			if create != p.table.create {
 				return ErrChanged
 			}
-			return c.read(ctx)
+			return c.runQuery(ctx)
 		})
 		if err != nil {
 			return err
 		}
-		if c.ended() {
+		if c.atEnd() {
 			return nil
 		}
 	}
 }
 
-// chunk is one query of a part at a time.
-type chunk struct {
+// partScanner holds the state of the successive queries on one part.
+type partScanner struct {
 	*worker
-	part  *part
-	after Key
-	most  int // rows of a query
-	limit int // of the next one; 0 has it read all
+	part    *part
+	after   Key
+	maxRows int // the maximum rows per query
+	limit   int // the LIMIT of the next query; 0 reads all rows
 
-	rows  int // of the query
-	bytes int // of them
-	sent  int // rows of it that go on
+	rows  int // the rows returned by the current query
+	bytes int // the size of those rows
+	sent  int // the rows of the current query sent to the Reader
 	batch *batch
 }
 
-// ended tells whether the last query came to the part's end.
-func (c *chunk) ended() bool { return !c.part.table.keyed || c.rows < c.limit }
+// atEnd reports whether the last query reached the end of the part.
+func (c *partScanner) atEnd() bool { return !c.part.table.keyed || c.rows < c.limit }
 
-// ask decides on the size of the next query, and waits until it may be read.
-func (c *chunk) ask(ctx context.Context) (err error) {
+// reserveQuery chooses the size of the next query and waits until the read-ahead limit allows
+// it.
+func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.rows > 0 {
-		c.limit = min(c.most, max(1, chunkBytes/(c.bytes/c.rows+1)))
+		c.limit = min(c.maxRows, max(1, queryBytes/(c.bytes/c.rows+1)))
 	}
 	if !c.part.table.keyed {
 		c.limit = 0
 	}
-	c.limit, err = c.reader.ahead.ask(ctx, c.limit)
+	c.limit, err = c.reader.readAhead.reserveRows(ctx, c.limit)
 	return err
 }
 
-func (c *chunk) read(ctx context.Context) error {
+func (c *partScanner) runQuery(ctx context.Context) error {
 	c.rows, c.bytes, c.sent, c.batch = 0, 0, 0, nil
-	defer func() { c.reader.ahead.got(c.limit, c.sent) }()
-	err := c.session.Stream(ctx, c.query(), func(packet []byte) error { return c.take(ctx, packet) })
+	defer func() { c.reader.readAhead.adjustReserved(c.limit, c.sent) }()
+	err := c.session.Stream(ctx, c.buildQuery(), func(packet []byte) error { return c.addRow(ctx, packet) })
 	if err != nil {
-		return c.part.table.failed(untold(err))
+		return c.part.table.wrapSelectError(redactError(err))
 	}
 	if c.batch == nil {
 		c.batch = &batch{part: c.part}
 	}
-	c.batch.end = c.ended()
+	c.batch.end = c.atEnd()
 	if c.batch.count == 0 && !c.batch.end {
 		return nil
 	}
-	return c.send(ctx)
+	return c.sendBatch(ctx)
 }
 
-func (c *chunk) query() string {
+func (c *partScanner) buildQuery() string {
 	t := c.part.table
-	from := t.from()
+	from := t.fromClause()
 	if t.keyed && t.Query == "" {
-		from = t.keys.from()
+		from = t.keys.fromClause()
 	}
 	q := "SELECT " + t.decoder.selectList() + " FROM " + from
 	if !t.keyed {
 		return q
 	}
-	if where := t.keys.where(c.after, c.part.to); where != "" {
+	if where := t.keys.rangeCondition(c.after, c.part.to); where != "" {
 		q += " WHERE " + where
 	}
 	return q + " " + t.keys.orderBy() + " LIMIT " + strconv.Itoa(c.limit)
 }
 
-// take adds a row to the batch, unless the stream brings it.
-func (c *chunk) take(ctx context.Context, packet []byte) error {
+// addRow adds a row to the batch, unless the stream publishes that row.
+func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 	c.rows++
 	c.bytes += len(packet)
 	t := c.part.table
-	if t.keyed && (t.Window.any() || c.rows == c.limit) {
-		key, err := c.key(packet)
+	if t.keyed && (t.Window.hasKeys() || c.rows == c.limit) {
+		key, err := c.decodeKey(packet)
 		if err != nil {
 			return err
 		}
 		if slices.Equal(key, c.after) {
-			return fmt.Errorf("%w: a row came twice: the server compares its key otherwise than it orders it", event.ErrDamaged)
+			return fmt.Errorf("%w: a row was returned twice, because the server compares and sorts its key inconsistently", event.ErrDamaged)
 		}
 		c.after = key
-		if t.Window.has(key) {
+		if t.Window.contains(key) {
 			return nil
 		}
 	}
@@ -253,36 +254,36 @@ func (c *chunk) take(ctx context.Context, packet []byte) error {
 	if len(b.data) < batchBytes {
 		return nil
 	}
-	return c.send(ctx)
+	return c.sendBatch(ctx)
 }
 
-// key is that of a row.
-func (c *chunk) key(packet []byte) (Key, error) {
+// decodeKey returns the key of a row packet.
+func (c *partScanner) decodeKey(packet []byte) (Key, error) {
 	t := c.part.table
-	if err := t.decoder.row(packet, &c.spare, c.row); err != nil {
+	if err := t.decoder.decodeRow(packet, &c.scratch, c.row); err != nil {
 		return nil, err
 	}
-	return t.keys.of(c.row)
+	return t.keys.keyOf(c.row)
 }
 
-// send hands the batch on.
-func (c *chunk) send(ctx context.Context) error {
+// sendBatch sends the current batch to the Reader.
+func (c *partScanner) sendBatch(ctx context.Context) error {
 	b := c.batch
 	if b.count > 0 && c.part.table.keyed {
 		var err error
-		if b.key, err = c.key(b.data[b.last+packetLength:]); err != nil {
+		if b.key, err = c.decodeKey(b.data[b.last+packetHeaderSize:]); err != nil {
 			return err
 		}
 	}
 	c.batch = nil
-	if data := b.data; cap(data) > 2*len(data) { // there may be thousands of tables with few rows
+	if data := b.data; cap(data) > 2*len(data) { // free a mostly empty buffer: there may be thousands of small tables
 		b.data = bytes.Clone(data)
 		c.reader.buffers.put(data)
 	}
 	if c.part.table.keyed {
 		c.sent += b.count
 	} else {
-		c.reader.ahead.got(0, b.count)
+		c.reader.readAhead.adjustReserved(0, b.count)
 	}
 	select {
 	case c.reader.batches <- b:

@@ -16,22 +16,22 @@ import (
 	"cdcd/schema"
 )
 
-// rowSignal is a signal as a row of the signal table has it.
+// rowSignal is an unparsed signal from a row of the signal table.
 type rowSignal struct{ id, kind, data string }
 
-// rows passes rows of the stream, and notes what of them concerns increments.
-func (e *Stream) rows(r *event.Rows) error {
+// handleRows extracts signals from a row event and records its keys for the pending chunks.
+func (e *Stream) handleRows(r *event.Rows) error {
 	e.meta = r.Meta
 	if e.cfg.Signals(r.Table.ID) {
-		if err := e.read(r.Again()); err != nil {
+		if err := e.readSignalRows(r.Again()); err != nil {
 			return err
 		}
 	}
-	return e.note(r)
+	return e.trackRows(r)
 }
 
-// read takes signals, and marks of chunks, from rows of the signal table.
-func (e *Stream) read(r *event.Rows) error {
+// readSignalRows extracts signals and watermarks from rows of the signal table.
+func (e *Stream) readSignalRows(r *event.Rows) error {
 	before, after := make([]event.Value, len(r.Table.Columns)), make([]event.Value, len(r.Table.Columns))
 	for {
 		more, err := r.Next(before, after)
@@ -44,37 +44,37 @@ func (e *Stream) read(r *event.Rows) error {
 		}
 		switch op {
 		case event.Create:
-			id, kind, data, ok := signalOfRow(r.Table, after)
-			if ok && !e.marked(id, false) && e.cfg.Source {
+			id, kind, data, ok := parseSignalRow(r.Table, after)
+			if ok && !e.handleWatermark(id, false) && e.cfg.Source {
 				e.signalRows = append(e.signalRows, rowSignal{id, kind, data})
 			}
 		case event.Delete:
-			e.marked(string(before[0].Bytes), true)
+			e.handleWatermark(string(before[0].Bytes), true)
 		case event.Update, event.Read, event.Truncate:
 		}
 	}
 }
 
-// actOnRows acts upon the signals of a transaction that is committed.
-func (e *Stream) actOnRows() {
+// applyRowSignals applies the signals of a committed transaction.
+func (e *Stream) applyRowSignals() {
 	rows := e.signalRows
 	e.signalRows = nil
 	for _, row := range rows {
 		s, err := signal.Parse(row.id, row.kind, row.data)
 		if err != nil {
-			e.log.Warn("a signal is passed over", zap.String("id", row.id), zap.Error(err))
+			e.log.Warn("ignoring an invalid signal", zap.String("id", row.id), zap.Error(err))
 			continue
 		}
-		_ = e.act(s) // it is in the log
+		_ = e.applySignal(s) // applySignal logs its errors
 	}
 }
 
-// receive acts upon a signal of another channel, and remembers that it did.
-func (e *Stream) receive(s Request) {
-	if err := e.act(s.Signal); err != nil && s.refuse != nil {
-		s.refuse(err)
+// handleRequest applies a signal from the inbox and records it as processed in the state.
+func (e *Stream) handleRequest(s Request) {
+	if err := e.applySignal(s.Signal); err != nil && s.onError != nil {
+		s.onError(err)
 	}
-	e.change(func(n *event.Signals) {
+	e.updateSignals(func(n *event.Signals) {
 		if s.Next > 0 {
 			n.Offset = s.Next
 		} else {
@@ -86,36 +86,36 @@ func (e *Stream) receive(s Request) {
 	case e.moved != nil && e.moved.ID == s.ID:
 		e.moved.Done = s.Done
 	default:
-		e.inbox.await(e.signals.Taken, s.Done)
+		e.inbox.onDurable(e.signals.Taken, s.Done)
 	}
 }
 
-// act does what a signal asks for. The error is an [ErrNotCaptured].
-func (e *Stream) act(s signal.Signal) error {
+// applySignal performs a signal's action. Any error wraps [ErrNotCaptured].
+func (e *Stream) applySignal(s signal.Signal) error {
 	if err := e.checkPatterns(s.Action); err != nil {
-		e.log.Warn("a signal is passed over", zap.String("id", s.ID), zap.Error(err))
+		e.log.Warn("ignoring an invalid signal", zap.String("id", s.ID), zap.Error(err))
 		return fmt.Errorf("%w: %w", ErrNotCaptured, err)
 	}
 	switch a := s.Action.(type) {
 	case signal.Execute:
-		return e.execute(s.ID, a)
+		return e.executeSnapshot(s.ID, a)
 	case signal.Stop:
-		e.stop(s.ID, a)
+		e.stopSnapshot(s.ID, a)
 	case signal.Pause:
-		e.pause(s.ID, true)
+		e.setPaused(s.ID, true)
 	case signal.Resume:
-		e.pause(s.ID, false)
+		e.setPaused(s.ID, false)
 	case signal.Log:
 		// The first truncation bounds the size of the replacement.
-		message := strings.ReplaceAll(truncateForLog(a.Message), "{}", e.at.Position.String())
+		message := strings.ReplaceAll(truncateForLog(a.Message), "{}", e.lastCommit.Position.String())
 		e.log.Info(truncateForLog(message), zap.String("signal", truncateForLog(s.ID)))
 	case signal.SetPosition:
 		if s.ID != "" && !slices.Contains(e.signals.Moved, s.ID) {
 			e.moved = &MoveError{ID: s.ID, to: a}
 			return nil
 		}
-		e.log.Warn("a signal to move the connector is passed over: it has no id, or was followed before", zap.String("id", s.ID))
-	case signal.Window: // a watermark, see marked
+		e.log.Warn("ignoring a set-binlog-position signal that has no id or was already applied", zap.String("id", s.ID))
+	case signal.Window: // a watermark; see handleWatermark
 	}
 	return nil
 }
@@ -160,11 +160,11 @@ func truncateForLog(s string) string {
 	return strings.ToValidUTF8(s[:maxLogBytes], "") + " (truncated)"
 }
 
-// execute puts the captured tables that a signal names after those that wait.
-func (e *Stream) execute(id string, a signal.Execute) (missing error) {
-	tables, missing := e.named(a.Collections)
+// executeSnapshot queues the tables of an execute-snapshot signal.
+func (e *Stream) executeSnapshot(id string, a signal.Execute) (missing error) {
+	tables, missing := e.matchTables(a.Collections)
 	if len(tables) == 0 {
-		e.log.Warn("a signal names no captured table, and is passed over", zap.String("id", id))
+		e.log.Warn("ignoring a signal that names no captured table", zap.String("id", id))
 		return missing
 	}
 	if a.Blocking {
@@ -175,40 +175,40 @@ func (e *Stream) execute(id string, a signal.Execute) (missing error) {
 		for _, t := range tables {
 			b.Tables = append(b.Tables, event.BlockingTable{ID: t, Select: a.Filter(t.String())})
 		}
-		e.change(func(n *event.Signals) { n.Blocking = append(slices.Clone(n.Blocking), b) })
+		e.updateSignals(func(n *event.Signals) { n.Blocking = append(slices.Clone(n.Blocking), b) })
 		return missing
 	}
-	if err := e.cfg.Marks.possible(); err != nil {
-		e.log.Error("an incremental snapshot was asked for, which is not possible", zap.String("id", id), zap.Error(err))
+	if err := e.cfg.Marks.checkSupported(); err != nil {
+		e.log.Error("cannot start the requested incremental snapshot", zap.String("id", id), zap.Error(err))
 		e.notify(id, event.Aborted, nil)
 		return missing
 	}
 	running := len(e.signals.Tables) > 0
-	e.change(func(n *event.Signals) {
+	e.updateSignals(func(n *event.Signals) {
 		n.Tables = slices.Clone(n.Tables)
 		for _, t := range tables {
 			n.Tables = append(n.Tables, &event.Incremental{ID: t, Signal: id, Filter: a.Filter(t.String()), Surrogate: a.Surrogate})
 		}
 	})
-	e.log.Info("an incremental snapshot was asked for", zap.String("id", id), zap.Int("tables", len(tables)))
+	e.log.Info("incremental snapshot requested", zap.String("id", id), zap.Int("tables", len(tables)))
 	if !running {
-		e.notify(id, event.Started, e.collections())
+		e.notify(id, event.Started, e.queuedTablesData())
 	}
 	return missing
 }
 
-// named are the captured tables that match, in the order of the names and, of one name,
-// in Debezium's. The error has the names that match none.
+// matchTables returns the captured tables that match names, ordered by name and then as in
+// Debezium. The error lists the names that match no table.
 // Source: AbstractIncrementalSnapshotChangeEventSource.expandAndDedupeDataCollectionIds.
-func (e *Stream) named(names []signal.Collection) (out []schema.ID, missing error) {
-	var strangers []string
+func (e *Stream) matchTables(names []signal.Collection) (out []schema.ID, missing error) {
+	var unmatched []string
 	known := map[string]schema.ID{}
 	for _, t := range e.cfg.Known() {
 		if e.cfg.Capture(t.ID) {
 			known[t.ID.String()] = t.ID
 		}
 	}
-	// Debezium goes through a hash table.
+	// Debezium iterates over a hash table.
 	ordered := java.ConcurrentOrder(slices.Sorted(maps.Keys(known)))
 	for _, name := range names {
 		found := false
@@ -222,20 +222,20 @@ func (e *Stream) named(names []signal.Collection) (out []schema.ID, missing erro
 		}
 		if !found {
 			e.log.Warn("a signal names a table that is not captured", zap.String("name", name.Text))
-			strangers = append(strangers, name.Text)
+			unmatched = append(unmatched, name.Text)
 			if id, ok := config.LiteralName(name.Text); ok {
-				out = append(out, id) // to be told that it is not known
+				out = append(out, id) // queue it anyway, so that it is reported as unknown
 			}
 		}
 	}
-	if len(strangers) > 0 {
-		missing = fmt.Errorf("%w: %s", ErrNotCaptured, strings.Join(strangers, ", "))
+	if len(unmatched) > 0 {
+		missing = fmt.Errorf("%w: %s", ErrNotCaptured, strings.Join(unmatched, ", "))
 	}
 	return out, missing
 }
 
-// stop takes tables off the list: all, or those that are named.
-func (e *Stream) stop(id string, a signal.Stop) {
+// stopSnapshot removes the named tables from the queue, or all tables if none is named.
+func (e *Stream) stopSnapshot(id string, a signal.Stop) {
 	var stopped []string
 	stops := func(t *event.Incremental) bool {
 		name := t.ID.String()
@@ -247,12 +247,12 @@ func (e *Stream) stop(id string, a signal.Stop) {
 	}
 	tables := slices.DeleteFunc(slices.Clone(e.signals.Tables), stops)
 	if len(stopped) == 0 {
-		e.log.Warn("a signal stops an incremental snapshot that does not run", zap.String("id", id))
+		e.log.Warn("ignoring a stop-snapshot signal: no matching incremental snapshot is running", zap.String("id", id))
 		return
 	}
-	e.change(func(n *event.Signals) { n.Tables = tables })
+	e.updateSignals(func(n *event.Signals) { n.Tables = tables })
 	e.cancelUnlisted()
-	clear(e.tries)
+	clear(e.attempts)
 	data := map[string]string{}
 	if len(tables) > 0 {
 		data[event.DataCollections] = strings.Join(stopped, ",")
@@ -261,22 +261,22 @@ func (e *Stream) stop(id string, a signal.Stop) {
 	e.notify(id, event.Aborted, data)
 }
 
-// pause has the next chunks of a snapshot that runs wait, or go on.
-func (e *Stream) pause(id string, paused bool) {
+// setPaused pauses or resumes the reading of new chunks.
+func (e *Stream) setPaused(id string, paused bool) {
 	if e.signals.Paused == paused || paused && len(e.signals.Tables) == 0 {
-		e.log.Warn("a signal pauses or resumes an incremental snapshot that does not run, or is paused already", zap.String("id", id))
+		e.log.Warn("ignoring a pause or resume signal: no incremental snapshot is running, or it is already in that state", zap.String("id", id))
 		return
 	}
-	e.change(func(n *event.Signals) { n.Paused = paused })
+	e.updateSignals(func(n *event.Signals) { n.Paused = paused })
 	kind := event.Resumed
 	if paused {
 		kind = event.Paused
 	}
-	e.notify(id, kind, e.collections())
+	e.notify(id, kind, e.queuedTablesData())
 }
 
-// collections are the tables that wait.
-func (e *Stream) collections() map[string]string {
+// queuedTablesData returns notification data that lists the queued tables.
+func (e *Stream) queuedTablesData() map[string]string {
 	names := make([]string, len(e.signals.Tables))
 	for i, t := range e.signals.Tables {
 		names[i] = t.ID.String()
@@ -284,30 +284,30 @@ func (e *Stream) collections() map[string]string {
 	return map[string]string{event.DataCollections: strings.Join(names, ",")}
 }
 
-// notify tells of an incremental snapshot. It becomes durable with the next Commit.
+// notify queues an incremental snapshot notification. It becomes durable with the next Commit.
 func (e *Stream) notify(id, kind string, data map[string]string) {
 	e.dirty = true
 	e.ready = append(e.ready, event.Notification{ID: id, Aggregate: event.IncrementalSnapshot, Type: kind, Data: data})
 }
 
-// complete takes a table off the list.
-func (e *Stream) complete(t *event.Incremental, rows int64, status string) {
-	e.completeWith(e.collections(), t, rows, status)
+// completeTable removes a table from the queue and sends its completion notification.
+func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) {
+	e.completeTableWithData(e.queuedTablesData(), t, rows, status)
 }
 
-// completeWith is complete, with the data that its notification begins with.
-func (e *Stream) completeWith(data map[string]string, t *event.Incremental, rows int64, status string) {
+// completeTableWithData is like completeTable, but takes the notification's initial data.
+func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremental, rows int64, status string) {
 	data[event.ScannedCollection], data[event.RowsScanned], data[event.ScanStatus] = t.ID.String(), strconv.FormatInt(rows, 10), status
 	e.notify(t.Signal, event.ScanCompleted, data)
-	delete(e.tries, t.ID)
-	e.change(func(n *event.Signals) {
-		if len(n.Tables) > 0 && n.Tables[0] == t { // as a rule: of thousands no copy is made
+	delete(e.attempts, t.ID)
+	e.updateSignals(func(n *event.Signals) {
+		if len(n.Tables) > 0 && n.Tables[0] == t { // the usual case; avoids copying a long queue
 			n.Tables = n.Tables[1:]
 			return
 		}
 		n.Tables = slices.DeleteFunc(slices.Clone(n.Tables), func(o *event.Incremental) bool { return o == t })
 	})
-	e.log.Info("a table of an incremental snapshot is done", zap.Stringer("table", t.ID), zap.String("status", status), zap.Int64("rows", rows))
+	e.log.Info("incremental snapshot of a table finished", zap.Stringer("table", t.ID), zap.String("status", status), zap.Int64("rows", rows))
 	if len(e.signals.Tables) == 0 {
 		e.notify(t.Signal, event.Completed, nil)
 	}

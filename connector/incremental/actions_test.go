@@ -28,7 +28,7 @@ func TestSignal_SlowPatternIsSkipped(t *testing.T) {
 	e.cfg.Known = func() []*schema.Table {
 		return []*schema.Table{{ID: schema.ID{Database: "shop", Name: strings.Repeat("t", 64)}}}
 	}
-	if err := e.act(s); err == nil || !strings.Contains(err.Error(), "time limit") || logs.Len() != 1 {
+	if err := e.applySignal(s); err == nil || !strings.Contains(err.Error(), "time limit") || logs.Len() != 1 {
 		t.Errorf("got %v and %d log entries", err, logs.Len())
 	}
 }
@@ -38,8 +38,8 @@ func TestLogSignal_Truncated(t *testing.T) {
 		t.Helper()
 		core, logs := observer.New(zap.InfoLevel)
 		e := &Stream{log: zap.New(core)}
-		e.at.Position = event.Position{File: "binlog.000001", Offset: 4}
-		if err := e.act(signal.Signal{ID: id, Action: signal.Log{Message: message}}); err != nil {
+		e.lastCommit.Position = event.Position{File: "binlog.000001", Offset: 4}
+		if err := e.applySignal(signal.Signal{ID: id, Action: signal.Log{Message: message}}); err != nil {
 			t.Fatal(err)
 		}
 		return logs.All()[0]

@@ -17,51 +17,49 @@ import (
 	"cdcd/textfile"
 )
 
-// takenSuffix names the file that is worked on.
+// takenSuffix is appended to the name of the signal file while it is being processed.
 const takenSuffix = ".taken"
 
 // maxSignalLine limits a line of the file, as the size of a request limits a signal over HTTP.
 const maxSignalLine = 1 << 20
 
-// fileChannel reads signals from the lines of a file. Each comes at least once,
-// whatever crashes:
+// fileChannel reads one signal from each line of a file. Delivery is at least once, even after
+// a crash:
 //
-//	1  the file is renamed, to the same name with takenSuffix; the next writer makes
-//	   a new one
-//	2  of each line that is whole, what the signal changed becomes durable; then the
-//	   line is overwritten with blanks, in its place
-//	3  at the next poll the renamed file is read again: who had it open at 1 may have
-//	   written to it since. When it has not grown it is removed
+//  1. The file is renamed by appending takenSuffix. The next writer creates a new file.
+//  2. Each complete line is applied. Once its effect is durable, the line is overwritten
+//     with spaces.
+//  3. The next poll reads the renamed file again, because a writer that opened it before
+//     step 1 may have appended to it. If the file has not grown, it is removed.
 //
-// After a crash the next poll goes on at 2, with the lines that are not blank: only the
-// one in hand may come twice. What is written is lost only if the writer had the file
-// open for longer than a poll interval before: it has to open the file for each signal,
-// as a shell's >> does. Debezium truncates the file when it has read it, before
-// anything is done, and loses what is appended meanwhile.
+// After a crash, the next poll resumes at step 2 with the non-blank lines, so only the line in
+// progress can be repeated. A signal is lost only if its writer kept the file open for longer
+// than a poll interval, so writers must open the file for each signal, as a shell's >> does.
+// Debezium truncates the file right after reading it, and loses lines appended in between.
 // Source: FileSignalChannel.
 type fileChannel struct {
 	path string
-	send func(context.Context, signal.Signal) error // returns when it is durable, or ctx ends
-	health
+	send func(context.Context, signal.Signal) error // returns when the signal is durable or ctx ends
+	healthLogger
 
-	seen int64 // size of the renamed file at the last poll, 0 before it was read
+	lastSize int64 // the size of the renamed file at the last poll; 0 before it is read
 }
 
-// poll reads what is there.
+// poll processes the available signals.
 func (f *fileChannel) poll(ctx context.Context) {
-	err := f.drain(ctx)
+	err := f.drainClaimedFile(ctx)
 	if err == nil {
-		err = f.take(ctx)
+		err = f.claimFile(ctx)
 	}
 	if ctx.Err() == nil {
-		f.tell(err)
+		f.reportHealth(err)
 	}
 }
 
-// take renames the file and reads it, if there is one with something in it.
-func (f *fileChannel) take(ctx context.Context) error {
+// claimFile renames and processes the signal file if it exists and is not empty.
+func (f *fileChannel) claimFile(ctx context.Context) error {
 	if _, err := os.Stat(f.path + takenSuffix); !errors.Is(err, fs.ErrNotExist) {
-		return err // not done with yet
+		return err // the previous file is still being processed
 	}
 	switch info, err := os.Stat(f.path); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -76,35 +74,36 @@ func (f *fileChannel) take(ctx context.Context) error {
 	if err := os.Rename(f.path, f.path+takenSuffix); err != nil {
 		return err
 	}
-	return f.drain(ctx)
+	return f.drainClaimedFile(ctx)
 }
 
-// drain reads the renamed file, and removes it if nothing has come since the last time.
-func (f *fileChannel) drain(ctx context.Context) error {
+// drainClaimedFile processes the renamed file, and removes it if it has not grown since the
+// last poll.
+func (f *fileChannel) drainClaimedFile(ctx context.Context) error {
 	file, err := os.OpenFile(f.path+takenSuffix, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		f.seen = 0
+		f.lastSize = 0
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	size, err := f.lines(ctx, file)
+	size, err := f.processLines(ctx, file)
 	if err != nil {
 		return err
 	}
-	if size != f.seen {
-		f.seen = size
+	if size != f.lastSize {
+		f.lastSize = size
 		return nil
 	}
-	f.seen = 0
+	f.lastSize = 0
 	return os.Remove(file.Name())
 }
 
-// lines sends the signals in a file, blanks its lines, and returns its size. A last
-// line without an end counts when it is whole, or when the file has not grown.
-func (f *fileChannel) lines(ctx context.Context, file *os.File) (size int64, err error) {
+// processLines sends the signals in a file, blanks their lines, and returns the file's size. An
+// unterminated last line is processed only if it is valid JSON or the file has not grown.
+func (f *fileChannel) processLines(ctx context.Context, file *os.File) (size int64, err error) {
 	for r := bufio.NewReaderSize(file, maxSignalLine+1); ; {
 		line, err := r.ReadSlice('\n')
 		if errors.Is(err, bufio.ErrBufferFull) {
@@ -116,8 +115,8 @@ func (f *fileChannel) lines(ctx context.Context, file *os.File) (size int64, err
 		at := size
 		size += int64(len(line))
 		text, ended := bytes.CutSuffix(line, []byte("\n"))
-		if ended || json.Valid(text) || size == f.seen {
-			if err := f.line(ctx, text); err != nil {
+		if ended || json.Valid(text) || size == f.lastSize {
+			if err := f.sendLine(ctx, text); err != nil {
 				return at, err
 			}
 			if _, err := file.WriteAt(bytes.Repeat([]byte(" "), len(text)), at); err != nil {
@@ -130,9 +129,9 @@ func (f *fileChannel) lines(ctx context.Context, file *os.File) (size int64, err
 	}
 }
 
-// line sends the signal of a line. One that cannot be read is passed over.
-func (f *fileChannel) line(ctx context.Context, text []byte) error {
-	if len(text)%2 != 0 { // a line of UTF-16 begins with the other half of the line end before
+// sendLine sends the signal in a line. It logs and skips an invalid line.
+func (f *fileChannel) sendLine(ctx context.Context, text []byte) error {
+	if len(text)%2 != 0 { // in UTF-16, a line starts with the second byte of the previous newline
 		text = bytes.TrimPrefix(text, []byte{0})
 	}
 	text = bytes.TrimSpace(textfile.Decode(text))
@@ -141,7 +140,7 @@ func (f *fileChannel) line(ctx context.Context, text []byte) error {
 	}
 	s, err := signal.ParseMessage(text)
 	if err != nil {
-		f.log.Warn("a signal is passed over", zap.Error(err))
+		f.log.Warn("ignoring an invalid signal", zap.Error(err))
 		return nil
 	}
 	return f.send(ctx, withID(s, string(text)))

@@ -32,7 +32,7 @@ func newSignalFile(t *testing.T) *signalFile {
 	core, logs := observer.New(zapcore.InfoLevel)
 	f := &signalFile{t: t, logs: logs, meet: func() {}}
 	f.fileChannel = &fileChannel{
-		path: filepath.Join(t.TempDir(), "signals.txt"), health: health{log: zap.New(core)},
+		path: filepath.Join(t.TempDir(), "signals.txt"), healthLogger: healthLogger{log: zap.New(core)},
 		send: func(_ context.Context, s signal.Signal) error {
 			if f.fail != nil {
 				return f.fail
@@ -229,7 +229,7 @@ func TestFileChannel_Health(t *testing.T) {
 	}
 	f.polled()
 	f.polled()
-	if f.logs.Len() != 1 || f.logs.All()[0].Message != "signals cannot be read now" {
+	if f.logs.Len() != 1 || f.logs.All()[0].Message != "cannot read the signal channel" {
 		t.Errorf("logged: %v", f.logs.All())
 	}
 	if err := os.Remove(f.path); err != nil {
@@ -237,14 +237,14 @@ func TestFileChannel_Health(t *testing.T) {
 	}
 	f.write(f.path, pauseLine)
 	f.polled("1 Pause")
-	if f.logs.Len() != 2 || f.logs.All()[1].Message != "signals can be read again" {
+	if f.logs.Len() != 2 || f.logs.All()[1].Message != "the signal channel has recovered" {
 		t.Errorf("logged: %v", f.logs.All())
 	}
 }
 
 func TestFileChannel_LineTooLong(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
-	f := &fileChannel{path: filepath.Join(t.TempDir(), "signals"), health: health{log: zap.New(core)}}
+	f := &fileChannel{path: filepath.Join(t.TempDir(), "signals"), healthLogger: healthLogger{log: zap.New(core)}}
 	text := strings.Repeat("x", maxSignalLine+1) + "\n"
 	if err := os.WriteFile(f.path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

@@ -11,45 +11,44 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// followTopic sends the signals of a topic, from an offset on. The offset after each
-// becomes durable together with what it changed, so that each is done once. Without
-// one the topic is read from its first record, as Debezium does: its consumer has
-// auto.offset.reset=earliest, and commits its offset before a signal is done.
+// consumeTopic sends the signals of a topic, starting at offset from. The next offset is
+// committed together with each signal's effect, so each signal is applied exactly once. Without
+// a stored offset the topic is read from the beginning, as in Debezium, whose consumer uses
+// auto.offset.reset=earliest but commits its offset before applying a signal.
 //
-// Only the first partition is read. Records with another key than the topic prefix are
-// for other connectors.
+// Only the first partition is read. Records whose key is not the topic prefix belong to other
+// connectors.
 // Source: KafkaSignalChannel.
-func (c *Channels) followTopic(ctx context.Context, t config.SignalTopic, from int64) {
-	f := &topicChannel{topic: t, next: from, send: c.Inbox.Put, health: health{log: c.Logger.With(zap.String("topic", t.Name))}}
+func (c *Channels) consumeTopic(ctx context.Context, t config.SignalTopic, from int64) {
+	f := &topicChannel{topic: t, next: from, send: c.Inbox.Put, healthLogger: healthLogger{log: c.Logger.With(zap.String("topic", t.Name))}}
 	r, err := c.OpenTopic(t, c.Logger)
-	if err != nil { // a configuration that was checked
-		f.tell(err)
+	if err != nil { // unexpected, because the configuration was validated
+		f.reportHealth(err)
 		return
 	}
 	defer r.Close()
 	f.reader = r
-	c.pollEach(ctx, f.poll)
+	c.pollLoop(ctx, f.poll)
 }
 
-// topicChannel is where a topic of signals is read.
+// topicChannel reads signals from a Kafka topic.
 type topicChannel struct {
 	topic  config.SignalTopic
-	next   int64 // offset to go on from
+	next   int64 // the next offset to read
 	reader *kafka.Reader
 	send   func(context.Context, Request) error
-	health
+	healthLogger
 }
 
-// poll reads what is there. A signal that was sent is not sent again, also where an
-// error follows on it.
+// poll reads the available records. It never sends a signal twice, even after an error.
 func (c *topicChannel) poll(ctx context.Context) {
 	for ctx.Err() == nil {
 		from := c.next
 		next, err := c.reader.Read(ctx, from, c.topic.Wait, func(offset int64, key, value []byte) error {
-			return c.record(ctx, offset, key, value)
+			return c.handleRecord(ctx, offset, key, value)
 		})
 		if ctx.Err() == nil {
-			c.tell(err)
+			c.reportHealth(err)
 		}
 		if err != nil || next == from {
 			return
@@ -58,14 +57,14 @@ func (c *topicChannel) poll(ctx context.Context) {
 	}
 }
 
-// record sends the signal of a record, if it is one for this connector.
-func (c *topicChannel) record(ctx context.Context, offset int64, key, value []byte) error {
+// handleRecord sends the signal in a record if it is addressed to this connector.
+func (c *topicChannel) handleRecord(ctx context.Context, offset int64, key, value []byte) error {
 	if string(key) != c.topic.Key || len(value) == 0 {
 		return nil
 	}
 	s, err := signal.ParseMessage(value)
 	if err != nil {
-		c.log.Warn("a signal is passed over", zap.Int64("offset", offset), zap.Error(err))
+		c.log.Warn("ignoring an invalid signal", zap.Int64("offset", offset), zap.Error(err))
 		return nil
 	}
 	s = withID(s, c.topic.Name+" "+strconv.FormatInt(offset, 10))
@@ -76,8 +75,8 @@ func (c *topicChannel) record(ctx context.Context, offset int64, key, value []by
 	return nil
 }
 
-// KafkaTopics returns an opener of topics of signals, on the cluster that base names
-// unless a connector's own properties name another.
+// KafkaTopics returns a TopicOpener for the Kafka cluster in base. A connector's properties can
+// override the cluster.
 func KafkaTopics(base kafka.Config) TopicOpener {
 	return func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
 		c := t.Apply(base)

@@ -15,93 +15,93 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// TopicOpener opens a topic of signals.
+// TopicOpener opens a signal topic.
 type TopicOpener func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error)
 
 // Channels reads signals from a Kafka topic and from a file into an inbox.
 type Channels struct {
 	Config    config.SignalConfig
 	Inbox     *Inbox
-	OpenTopic TopicOpener // nil where no signals come from Kafka
+	OpenTopic TopicOpener // nil if signals are not read from Kafka
 	Logger    *zap.Logger
 }
 
 // Start reads the channels until the function that it returns is called.
-func (c *Channels) Start(ctx context.Context, begin *event.Signals) (end func()) {
+func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var done sync.WaitGroup
 	done.Go(func() {
 		defer panics.Recover(ctx, nil)
-		c.run(ctx, begin)
+		c.run(ctx, initial)
 	})
 	return func() { cancel(); done.Wait() }
 }
 
-// run hands signals of the channels beside the binlog to the stream, and keeps
-// the inbox open, until ctx ends, which it does with the stream. What a channel
-// meets is logged, and tried again. begin is what the stream begins with, nil for nothing.
-func (c *Channels) run(ctx context.Context, begin *event.Signals) {
+// run keeps the inbox open and forwards the channels' signals to it until ctx, the stream's
+// context, ends. It logs and retries channel errors. initial is the signal state at the start
+// of the stream, or nil.
+func (c *Channels) run(ctx context.Context, initial *event.Signals) {
 	c.Inbox.open.Store(true)
 	defer c.Inbox.open.Store(false)
 	var channels sync.WaitGroup
 	defer channels.Wait()
 	log := c.Logger
 	if path := c.Config.File; path != "" {
-		f := &fileChannel{path: path, send: c.Inbox.Send, health: health{log: log.With(zap.String("file", path))}}
+		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: healthLogger{log: log.With(zap.String("file", path))}}
 		channels.Go(func() {
 			defer panics.Recover(ctx, nil)
-			c.pollEach(ctx, f.poll)
+			c.pollLoop(ctx, f.poll)
 		})
 	}
 	if t := c.Config.Kafka; t.Name != "" && c.OpenTopic != nil {
 		from := int64(0)
-		if begin != nil {
-			from = begin.Offset
+		if initial != nil {
+			from = initial.Offset
 		}
 		channels.Go(func() {
 			defer panics.Recover(ctx, nil)
-			c.followTopic(ctx, t, from)
+			c.consumeTopic(ctx, t, from)
 		})
 	}
 	<-ctx.Done()
 }
 
-// pollEach calls poll each interval, until ctx ends.
-func (c *Channels) pollEach(ctx context.Context, poll func(context.Context)) {
+// pollLoop calls poll at every poll interval until ctx ends.
+func (c *Channels) pollLoop(ctx context.Context, poll func(context.Context)) {
 	for ctx.Err() == nil {
 		poll(ctx)
 		_ = retry.Sleep(ctx, c.Config.Poll)
 	}
 }
 
-// withID is the id of a signal that has none: the same one whenever it is read. What
-// must not be done twice is told by it.
-func withID(s signal.Signal, from string) signal.Signal {
+// withID gives a signal without an ID one derived from its origin. The ID is the same each time
+// the signal is read, so it can be used for deduplication.
+func withID(s signal.Signal, origin string) signal.Signal {
 	if s.ID == "" {
-		s.ID = uuid.NewSHA1(uuid.NameSpaceOID, []byte("cdcd signal "+from)).String()
+		s.ID = uuid.NewSHA1(uuid.NameSpaceOID, []byte("cdcd signal "+origin)).String()
 	}
 	return s
 }
 
-// health tells once what keeps a channel, and when that has passed.
-type health struct {
-	log  *zap.Logger
-	said string
+// healthLogger logs a channel's error once, and logs when the channel recovers.
+type healthLogger struct {
+	log       *zap.Logger
+	lastError string
 }
 
-// tell takes nil when the channel gets on.
-func (h *health) tell(err error) {
+// reportHealth records the result of a poll. A nil err means that the channel is healthy.
+func (h *healthLogger) reportHealth(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
-	if text == h.said {
+	if text == h.lastError {
 		return
 	}
-	h.said = text
+	h.lastError = text
 	if err == nil {
-		h.log.Info("signals can be read again")
+		h.log.Info("the signal channel has recovered")
 	} else {
-		h.log.Warn("signals cannot be read now", zap.Error(err))
+		h.log.Warn("cannot read the signal channel", zap.Error(err))
 	}
 }

@@ -46,7 +46,7 @@ func (h *channelsTest) next() Request {
 	case a := <-h.c.Inbox.requests:
 		if a.Done != nil {
 			h.n++
-			h.c.Inbox.await(h.n, a.Done)
+			h.c.Inbox.onDurable(h.n, a.Done)
 			h.c.Inbox.Durable(&event.Signals{Taken: h.n})
 		}
 		return a
@@ -147,11 +147,11 @@ func (k *topicTest) takes(want ...string) {
 func TestSignalChannels_Kafka(t *testing.T) {
 	k := newTopicTest(t)
 	end := k.run(nil)
-	k.logged("signals cannot be read now") // there is no topic yet
+	k.logged("cannot read the signal channel") // there is no topic yet
 	k.kafka.CreateTopic(t, signalTopic, 2, nil)
 	k.write("demo", pauseLine, "s3cret", `{"type":"unheard-of","data":"s3cret"}`, "", resumeLine)
 	k.takes("1 1", "2 5")
-	k.logged("signals can be read again")
+	k.logged("the signal channel has recovered")
 	k.logged("offset:1")
 	k.logged("offset:2")
 	k.write("other", pauseLine)

@@ -16,73 +16,72 @@ import (
 	"cdcd/snapshot"
 )
 
-// pendingChunk is a chunk from when its reading begins until its rows are yielded.
+// pendingChunk tracks a chunk from the start of its query until its rows are emitted.
 type pendingChunk struct {
-	table     *event.Incremental // what the list has of it
+	table     *event.Incremental // the table's entry in the snapshot queue
 	version   *schema.Table
 	increment *snapshot.Increment
-	mark      string // id of its watermarks; "" where there are none
-	closed    bool   // the second of them was read
-	stale     bool   // a statement changed the table since
-	noted     []txnKeys
-	keys      int // in noted
+	watermark string // the ID of the chunk's watermarks; "" without watermarks
+	closed    bool   // the stream has read the closing watermark
+	stale     bool   // DDL has changed the table since the chunk started
+	txns      []txnKeys
+	keyCount  int // the approximate number of keys in txns
 	result    *chunkResult
-	end       context.CancelFunc
+	cancel    context.CancelFunc
 }
 
-// txnKeys is what a transaction of the stream touched.
+// txnKeys holds the keys that a streamed transaction changed.
 type txnKeys struct {
-	group   string         // its name
-	branch  bool           // an XA branch: in the binlog before it is in the tables
-	end     event.Position // file and offset after it
+	group   string         // the transaction's ID
+	branch  bool           // an XA branch, whose commit is logged before it is visible
+	end     event.Position // the file and offset after the transaction
 	touched *snapshot.Touched
 }
 
-// chunkResult is what was read.
+// chunkResult is the result of a chunk query.
 type chunkResult struct {
 	chunk *snapshot.Chunk
 	max   snapshot.Key
-	// expected is how many rows the table has, by the server's estimate; 0 where it was
-	// not asked.
+	// expected is the server's estimate of the table's row count, or 0 if it was not queried.
 	expected int64
-	// seen tells whether a transaction was certainly seen; nil where that is not known
-	// of any.
-	seen func(txnKeys) (bool, error)
-	high event.Position // nothing after it was: a file and an offset
-	err  error
+	// visible reports whether a transaction is known to have been visible to the query. It is
+	// nil if that is not known for any transaction.
+	visible func(txnKeys) (bool, error)
+	high    event.Position // the query saw no transaction after this file and offset
+	err     error
 }
 
 const (
-	maxNoted  = 200_000  // keys, while a chunk is read; then the stream waits
-	incrBytes = 16 << 20 // of rows in one chunk
-	incrTries = 100      // of one chunk, while rows or the table change beside it
+	maxTrackedKeys   = 200_000  // the stream pauses above this many keys until the chunk is read
+	maxChunkBytes    = 16 << 20 // the size limit for the rows of one chunk
+	maxChunkAttempts = 100      // the attempts per chunk if its rows or table change concurrently
 )
 
-// tooFarAhead tells that the stream has to wait for a chunk.
+// tooFarAhead reports whether the stream must wait for a chunk query.
 func (e *Stream) tooFarAhead() bool {
-	return slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.result == nil && c.keys > maxNoted })
+	return slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.result == nil && c.keyCount > maxTrackedKeys })
 }
 
-// begin has chunks read, of so many tables at a time.
-func (e *Stream) begin(ctx context.Context) {
-	if e.signals.Paused || len(e.signals.Blocking) > 0 || e.place.File == "" {
+// startChunks starts chunk queries for up to Threads tables at a time.
+func (e *Stream) startChunks(ctx context.Context) {
+	if e.signals.Paused || len(e.signals.Blocking) > 0 || e.filePos.File == "" {
 		return
 	}
 	for i := 0; i < min(e.cfg.Threads, len(e.signals.Tables)); {
 		t := e.signals.Tables[i]
-		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.start(ctx, t) {
-			continue // it is off the list
+		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.startChunk(ctx, t) {
+			continue // the table was removed from the queue
 		}
 		i++
 	}
 }
 
-// start has the next chunk of a table read; false when the table was taken off the
-// list.
-func (e *Stream) start(ctx context.Context, t *event.Incremental) bool {
+// startChunk starts reading a table's next chunk. It returns false if it removed the table from
+// the queue instead.
+func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	version := e.cfg.Current(t.ID)
 	if version == nil || !e.cfg.Capture(t.ID) {
-		e.complete(t, t.Rows, "UNKNOWN_SCHEMA")
+		e.completeTable(t, t.Rows, "UNKNOWN_SCHEMA")
 		return false
 	}
 	inc, err := snapshot.NewIncrement(version, t.Surrogate, t.Filter)
@@ -90,49 +89,49 @@ func (e *Stream) start(ctx context.Context, t *event.Incremental) bool {
 		inc, err = inc.WithFloats()
 	}
 	if err != nil {
-		e.log.Warn("a table cannot be copied incrementally: name a column in the signal with surrogate-key, or ask for a blocking snapshot", zap.Error(err))
-		e.complete(t, 0, "NO_PRIMARY_KEY")
+		e.log.Warn("a table has no usable key for an incremental snapshot; set surrogate-key in the signal, or request a blocking snapshot", zap.Error(err))
+		e.completeTable(t, 0, "NO_PRIMARY_KEY")
 		return false
 	}
 	e.orders[t.ID] = version
-	c := &pendingChunk{table: t, version: version, increment: inc, mark: e.cfg.Marks.next()}
-	ctx, c.end = context.WithCancel(ctx)
+	c := &pendingChunk{table: t, version: version, increment: inc, watermark: e.cfg.Marks.newID()}
+	ctx, c.cancel = context.WithCancel(ctx)
 	e.chunks = append(e.chunks, c)
 	job := chunkJob{
-		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: e.cfg.Rows, mark: c.mark,
-		position: e.at.Position, place: e.place, same: e.cfg.Same, totals: e.cfg.Totals,
+		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: e.cfg.Rows, watermark: c.watermark,
+		position: e.lastCommit.Position, filePos: e.filePos, sameTable: e.cfg.Same, totals: e.cfg.Totals,
 	}
 	e.reading.Go(func() {
 		defer panics.Recover(ctx, nil)
-		r := e.reader.read(ctx, job)
-		e.post(ctx, func() { c.result = &r })
+		r := e.reader.readChunk(ctx, job)
+		e.postTask(ctx, func() { c.result = &r })
 	})
 	return true
 }
 
-// cancelUnlisted drops the chunks of tables that are off the list.
+// cancelUnlisted cancels the chunks of tables that are no longer queued.
 func (e *Stream) cancelUnlisted() {
 	e.chunks = slices.DeleteFunc(e.chunks, func(c *pendingChunk) bool {
 		gone := !slices.Contains(e.signals.Tables, c.table)
 		if gone {
-			c.end()
+			c.cancel()
 		}
 		return gone
 	})
 }
 
-// changed has chunks of a table read again that a statement has changed, and the table
-// from its first row where its rows have another order now.
-func (e *Stream) changed(ch schema.Change) {
+// handleTableChange marks the pending chunks of a changed table as stale. If the key order may
+// have changed, it restarts the table from its first row.
+func (e *Stream) handleTableChange(ch schema.Change) {
 	for _, c := range e.chunks {
 		c.stale = c.stale || c.table.ID == ch.ID || c.table.ID == ch.Previous
 	}
 	before := e.orders[ch.ID]
-	if before == nil || ch.Table == nil || snapshot.SameOrder(before, ch.Table) && !e.surrogate(ch.ID) {
+	if before == nil || ch.Table == nil || snapshot.SameOrder(before, ch.Table) && !e.usesSurrogateKey(ch.ID) {
 		return
 	}
 	delete(e.orders, ch.ID)
-	e.change(func(n *event.Signals) {
+	e.updateSignals(func(n *event.Signals) {
 		n.Tables = slices.Clone(n.Tables)
 		for i, t := range n.Tables {
 			if t.ID == ch.ID {
@@ -143,30 +142,30 @@ func (e *Stream) changed(ch schema.Change) {
 	e.cancelUnlisted()
 }
 
-// surrogate tells whether a table is read by another column than its key.
-func (e *Stream) surrogate(id schema.ID) bool {
+// usesSurrogateKey reports whether a table is read in the order of a surrogate key.
+func (e *Stream) usesSurrogateKey(id schema.ID) bool {
 	return slices.ContainsFunc(e.signals.Tables, func(t *event.Incremental) bool { return t.ID == id && t.Surrogate != "" })
 }
 
-// enter begins to note what a transaction touches.
-func (e *Stream) enter(b event.Begin) {
-	e.group, e.window = b, nil
+// beginTracking starts to record the keys that a transaction changes.
+func (e *Stream) beginTracking(b event.Begin) {
+	e.txnBegin, e.window = b, nil
 	if len(e.chunks) > 0 {
 		e.window = &snapshot.Window{}
 	}
 }
 
-// note notes rows, if a chunk of their table is at work.
-func (e *Stream) note(r *event.Rows) error {
-	ours := func(c *pendingChunk) bool { return c.table.ID == r.Table.ID }
-	if e.window == nil || !slices.ContainsFunc(e.chunks, ours) {
+// trackRows records the keys of rows if their table has a pending chunk.
+func (e *Stream) trackRows(r *event.Rows) error {
+	sameTable := func(c *pendingChunk) bool { return c.table.ID == r.Table.ID }
+	if e.window == nil || !slices.ContainsFunc(e.chunks, sameTable) {
 		return nil
 	}
 	return e.window.Add(r.Again())
 }
 
-// leave adds what a committed transaction touched to the chunks at work.
-func (e *Stream) leave(end event.Position) error {
+// commitTracking adds the keys of a committed transaction to the pending chunks.
+func (e *Stream) commitTracking(end event.Position) error {
 	if e.window == nil {
 		return nil
 	}
@@ -178,81 +177,83 @@ func (e *Stream) leave(end event.Position) error {
 		if t == nil {
 			continue
 		}
-		n := txnKeys{e.group.Group(), e.group.Branch, end, t}
-		if seen, err := c.saw(n); seen || err != nil {
+		n := txnKeys{e.txnBegin.Group(), e.txnBegin.Branch, end, t}
+		if seen, err := c.sawTransaction(n); seen || err != nil {
 			if err != nil {
 				return err
 			}
 			continue
 		}
-		c.noted = append(c.noted, n)
-		c.keys += 1 + t.Size()
+		c.txns = append(c.txns, n)
+		c.keyCount += 1 + t.Size()
 	}
 	e.window = nil
 	return nil
 }
 
-// saw tells whether the reading certainly saw a transaction, as far as that is known by
-// now.
-func (c *pendingChunk) saw(n txnKeys) (bool, error) {
-	if c.result == nil || c.result.seen == nil || n.branch {
+// sawTransaction reports whether a transaction is already known to have been visible to the
+// chunk's query.
+func (c *pendingChunk) sawTransaction(n txnKeys) (bool, error) {
+	if c.result == nil || c.result.visible == nil || n.branch {
 		return false, nil
 	}
-	return c.result.seen(n)
+	return c.result.visible(n)
 }
 
-// finish yields the rows of the chunks for which the stream has come far enough.
-func (e *Stream) finish() error {
+// finishChunks finishes every chunk whose window has closed.
+func (e *Stream) finishChunks() error {
 	for _, c := range slices.Clone(e.chunks) {
 		if c.result == nil || !e.windowClosed(c) {
 			continue
 		}
 		e.chunks = slices.DeleteFunc(e.chunks, func(o *pendingChunk) bool { return o == c })
-		c.end()
-		if err := e.settle(c); err != nil {
+		c.cancel()
+		if err := e.finishChunk(c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// windowClosed tells that the stream has passed everything that the reading may have seen.
+// windowClosed reports whether the stream has passed every transaction that the chunk's query
+// may have seen.
 func (e *Stream) windowClosed(c *pendingChunk) bool {
-	if c.mark != "" && c.result.err == nil {
+	if c.watermark != "" && c.result.err == nil {
 		return c.closed
 	}
-	return binlog.Reached(e.place.File, e.place.Offset, c.result.high)
+	return binlog.Reached(e.filePos.File, e.filePos.Offset, c.result.high)
 }
 
-// settle yields a chunk, or has it read again where that does not tell enough.
-func (e *Stream) settle(c *pendingChunk) error {
+// finishChunk emits a chunk, or discards it for a retry if concurrent changes made it
+// unreliable.
+func (e *Stream) finishChunk(c *pendingChunk) error {
 	err := c.result.err
-	if errors.Is(err, errAgain) || err == nil && (c.stale || e.cfg.Current(c.table.ID) != c.version) {
-		return nil // it is read again, as the table is now
+	if errors.Is(err, errRetryChunk) || err == nil && (c.stale || e.cfg.Current(c.table.ID) != c.version) {
+		return nil // the chunk is read again with the current definition
 	}
 	if err == nil {
-		err = c.drop()
+		err = c.dropStreamedRows()
 	}
 	if errors.Is(err, snapshot.ErrChanged) || errors.Is(err, snapshot.ErrWindow) {
-		if e.tries[c.table.ID]++; e.tries[c.table.ID] < incrTries {
+		if e.attempts[c.table.ID]++; e.attempts[c.table.ID] < maxChunkAttempts {
 			return nil
 		}
 	}
 	if err != nil {
-		e.giveUp(c, err)
+		e.failTable(c, err)
 		return nil
 	}
-	delete(e.tries, c.table.ID) // of the next chunk
-	e.yield(c)
+	delete(e.attempts, c.table.ID) // the next chunk starts with no failed attempts
+	e.emitChunk(c)
 	return nil
 }
 
-// drop takes out what the stream has brought since the reading began, but for what the
-// reading certainly saw.
-func (c *pendingChunk) drop() error {
+// dropStreamedRows removes the rows that the stream has changed since the chunk started, unless
+// the query is known to have seen the change.
+func (c *pendingChunk) dropStreamedRows() error {
 	var all *snapshot.Touched
-	for _, n := range c.noted {
-		if seen, err := c.saw(n); seen || err != nil {
+	for _, n := range c.txns {
+		if seen, err := c.sawTransaction(n); seen || err != nil {
 			if err != nil {
 				return err
 			}
@@ -263,58 +264,58 @@ func (c *pendingChunk) drop() error {
 	return c.result.chunk.Drop(all)
 }
 
-// giveUp takes a table off the list that cannot be copied.
-func (e *Stream) giveUp(c *pendingChunk, err error) {
-	e.log.Error("a table cannot be copied incrementally", zap.Stringer("table", c.table.ID), zap.Error(err))
+// failTable logs err and removes the chunk's table from the queue.
+func (e *Stream) failTable(c *pendingChunk, err error) {
+	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", c.table.ID), zap.Error(err))
 	status := "SQL_EXCEPTION"
 	if c.table.Surrogate != "" && errors.Is(err, snapshot.ErrSurrogate) {
 		status = "NO_PRIMARY_KEY"
 	}
-	e.complete(c.table, c.table.Rows, status)
+	e.completeTable(c.table, c.table.Rows, status)
 }
 
-// yield puts the rows of a chunk in, and what is known with them.
-func (e *Stream) yield(c *pendingChunk) {
+// emitChunk queues a chunk's rows and notifications, and updates the table's progress.
+func (e *Stream) emitChunk(c *pendingChunk) {
 	chunk, t := c.result.chunk, *c.table
 	if chunk.Read() == 0 && t.Rows == 0 {
-		e.complete(c.table, 0, "EMPTY")
+		e.completeTable(c.table, 0, "EMPTY")
 		return
 	}
 	t.Max, t.Expected = c.result.max, max(t.Expected, c.result.expected)
 	t.Rows += int64(chunk.Read())
 	if chunk.Read() > 0 {
 		t.After = chunk.Last()
-		data := e.collections()
+		data := e.queuedTablesData()
 		data[event.CurrentCollection], data[event.LastProcessedKey], data[event.MaximumKey] = t.ID.String(), snapshot.Key(t.After).Plain(), snapshot.Key(t.Max).Plain()
 		e.addTotals(data, &t)
 		e.notify(t.Signal, event.InProgress, data)
 	}
-	for _, r := range chunk.Rows(e.source()) {
+	for _, r := range chunk.Rows(e.sourceMeta()) {
 		e.ready = append(e.ready, r)
 	}
 	if !chunk.Full() || slices.Equal(t.After, t.Max) {
-		data := e.collections()
+		data := e.queuedTablesData()
 		if e.cfg.Totals {
 			data[totalRows] = strconv.FormatInt(t.Expected, 10)
 		}
-		e.completeWith(data, c.table, t.Rows, "SUCCEEDED")
+		e.completeTableWithData(data, c.table, t.Rows, "SUCCEEDED")
 		return
 	}
-	e.change(func(n *event.Signals) {
+	e.updateSignals(func(n *event.Signals) {
 		n.Tables = slices.Clone(n.Tables)
 		n.Tables[slices.Index(n.Tables, c.table)] = &t
 	})
 }
 
-// source is what rows say of where they come from: the place that the stream has
-// reached, and the clock.
+// sourceMeta returns the source metadata for snapshot rows: the stream's position and the
+// current time.
 // Source: AbstractIncrementalSnapshotChangeEventSource.sendEvent.
-func (e *Stream) source() event.Meta {
+func (e *Stream) sourceMeta() event.Meta {
 	m := event.Meta{
 		ServerID: e.meta.ServerID, File: e.meta.File, Pos: e.meta.Pos, Micros: time.Now().UnixMicro(), Snapshot: event.IncrementalRead,
 	}
 	if m.File == "" {
-		m.File, m.Pos = e.place.File, e.place.Offset
+		m.File, m.Pos = e.filePos.File, e.filePos.Offset
 	}
 	if txn := e.meta.Txn; txn != nil {
 		m.Txn = &event.Txn{GTID: txn.GTID, Thread: txn.Thread, HasThread: txn.HasThread, File: txn.File, Pos: txn.Pos}

@@ -1,18 +1,18 @@
-// Package incremental takes signals and makes incremental snapshots.
+// Package incremental processes signals and takes incremental snapshots.
 //
-// A [Stream] wraps the binlog stream. Between two transactions it acts on signals and inserts
+// A [Stream] wraps the binlog stream. Between two transactions it applies signals and inserts
 // the chunks that were read meanwhile. Signals arrive as rows of the signal table, or through
 // an [Inbox], which HTTP and the other [Channels] fill.
 //
-// Two signals need the connector's run loop, and so end the stream with an error:
-// [ErrBlocking] for a blocking snapshot, and [MoveError] for another binlog position.
+// Two signals need the connector's run loop, and so end the stream with an error: [ErrBlocking]
+// for a blocking snapshot, and [MoveError] for another binlog position.
 //
-//	stream.go      the stream; waker.go interrupts its wait, stop.go ends it
-//	actions.go     what each signal does
-//	chunk.go       a chunk, from its query until its rows are emitted
-//	reader.go      the queries; watermarks.go for servers without GTIDs
-//	inbox.go       signals on their way to the stream
-//	channel*.go    Kafka and a file; signal_row.go for the signal table
+//	stream.go    the stream; waker.go interrupts its wait, stop.go ends it
+//	actions.go   the action of each signal
+//	chunk.go     a chunk, from its query until its rows are emitted
+//	reader.go    the queries; watermarks.go for servers without GTIDs
+//	inbox.go     the delivery of signals to the stream
+//	channel*.go  the Kafka and file channels; signal_row.go for the signal table
 //
-// docs/guides/snapshots.md says what is guaranteed.
+// docs/guides/snapshots.md describes the guarantees.
 package incremental

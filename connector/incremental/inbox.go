@@ -11,22 +11,22 @@ import (
 	"cdcd/event"
 )
 
-// Request is a signal of a channel beside the binlog.
+// Request is a signal from a channel other than the binlog.
 type Request struct {
 	signal.Signal
-	// Next is the offset after it in Kafka's topic of signals, 0 in other channels:
-	// those have Done called when what the signal changed is durable.
+	// Next is the offset after the signal in the Kafka signal topic. It is 0 for other
+	// channels, for which Done is called when the signal's effect is durable.
 	Next int64
 	Done func()
-	// refuse hears before Done why nothing, or not all, is done; nil where nobody asks.
-	refuse func(error)
+	// onError, if not nil, is called before Done if the signal was not fully applied.
+	onError func(error)
 }
 
-// Inbox carries signals from their channels to the stream, which takes them between
+// Inbox passes signals from their channels to the stream, which applies them between
 // transactions. It outlives sessions.
 type Inbox struct {
-	requests chan Request // unbuffered: who sends knows that it was taken
-	open     atomic.Bool  // there is a stream that takes them
+	requests chan Request // unbuffered, so that a completed send means the stream received it
+	open     atomic.Bool  // a stream is receiving requests
 
 	mu      sync.Mutex // guards pending
 	pending map[uint64]func()
@@ -37,10 +37,10 @@ func NewInbox() *Inbox {
 	return &Inbox{requests: make(chan Request), pending: map[uint64]func(){}}
 }
 
-// IsOpen tells whether a stream takes signals now.
+// IsOpen reports whether a stream is currently accepting signals.
 func (b *Inbox) IsOpen() bool { return b.open.Load() }
 
-// Put returns when the stream has taken a request, which is not durable yet.
+// Put blocks until the stream has received r. The signal is not yet durable then.
 func (b *Inbox) Put(ctx context.Context, r Request) error {
 	select {
 	case b.requests <- r:
@@ -50,14 +50,15 @@ func (b *Inbox) Put(ctx context.Context, r Request) error {
 	}
 }
 
-// await has done called when a state has taken the signal with that number.
-func (b *Inbox) await(number uint64, done func()) {
+// onDurable registers done to be called when a committed state includes the signal with the
+// given number.
+func (b *Inbox) onDurable(number uint64, done func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.pending[number] = done
 }
 
-// Durable calls what waits for a state.
+// Durable runs the callbacks of the signals that the committed state s includes.
 func (b *Inbox) Durable(s *event.Signals) {
 	if s == nil {
 		return
@@ -72,33 +73,34 @@ func (b *Inbox) Durable(s *event.Signals) {
 	}
 }
 
-// What becomes of a signal.
+// These errors describe the outcome of sending a signal.
 var (
-	// ErrNotStreaming says that signals are taken by a connector that streams, and this
-	// one does not now: nothing was done.
-	ErrNotStreaming = errors.New("the connector does not stream")
-	// ErrBusy says that the stream did not come to take the signal in time: nothing was
-	// done.
-	ErrBusy = errors.New("the stream did not take the signal")
-	// ErrUnsettled says that a signal was taken, and is not known to be durable. After
-	// a crash it is as if it had not been sent, or it is done.
-	ErrUnsettled = errors.New("the signal was taken, and is not known to be durable")
-	// ErrNotCaptured says that a signal was taken, and nothing is done for some of the
-	// tables that it names.
+	// ErrNotStreaming means that the signal had no effect, because only a streaming connector
+	// accepts signals.
+	ErrNotStreaming = errors.New("the connector is not streaming")
+	// ErrBusy means that the stream did not accept the signal in time. The signal had no
+	// effect.
+	ErrBusy = errors.New("the stream did not accept the signal in time")
+	// ErrUnsettled means that a signal was accepted but is not known to be durable. After a
+	// crash it is either applied or lost entirely.
+	ErrUnsettled = errors.New("the signal was accepted, but is not confirmed as stored")
+	// ErrNotCaptured means that a signal was accepted, but some of the tables that it names are
+	// ignored.
 	ErrNotCaptured = errors.New("the signal names tables that are not captured")
 )
 
-// Send gives the connector a signal, and returns when what it changed is durable, with an
-// ErrNotCaptured where that is not all, or with an ErrBusy or ErrUnsettled when ctx ends. It waits for the stream to begin.
+// Send delivers a signal and waits until its effect is durable, first waiting for the stream to
+// start if necessary. It returns ErrNotCaptured if some tables were ignored, and ErrBusy or
+// ErrUnsettled if ctx ends.
 func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
 	durable := make(chan struct{})
-	var refused error // until durable is closed that of the stream
-	if err := b.Put(ctx, Request{Signal: s, Done: func() { close(durable) }, refuse: func(err error) { refused = err }}); err != nil {
+	var applyErr error // owned by the stream's goroutine until durable is closed
+	if err := b.Put(ctx, Request{Signal: s, Done: func() { close(durable) }, onError: func(err error) { applyErr = err }}); err != nil {
 		return fmt.Errorf("%w: %w", ErrBusy, err)
 	}
 	select {
 	case <-durable:
-		return refused
+		return applyErr
 	case <-ctx.Done():
 		return fmt.Errorf("%w: %w", ErrUnsettled, context.Cause(ctx))
 	}

@@ -19,31 +19,32 @@ import (
 	"cdcd/source"
 )
 
-// chunkReader reads chunks. Several may be read at the same time.
+// chunkReader reads chunks. It is safe for concurrent use.
 type chunkReader interface {
-	// read tries until it has a chunk, or knows why there cannot be one, or ctx ends.
-	read(ctx context.Context, j chunkJob) chunkResult
+	// readChunk reads one chunk. If the result's error is errRetryChunk, the caller should
+	// retry.
+	readChunk(ctx context.Context, j chunkJob) chunkResult
 	Close() error
 }
 
-// chunkJob says which rows are read.
+// chunkJob describes the rows of one chunk.
 type chunkJob struct {
 	increment  *snapshot.Increment
 	table      *schema.Table
-	after, max snapshot.Key // max is nil where it is not known yet
-	filtered   bool         // the signal has a condition for it
-	totals     bool         // see options
+	after, max snapshot.Key // the key range; max is nil until it has been queried
+	filtered   bool         // the signal has a filter for the table
+	totals     bool         // see options.Totals
 	rows       int
-	mark       string         // id of the watermarks to be written; "" for none
-	position   event.Position // the stream has brought everything up to here:
-	place      event.Position // to this file and offset, of the server at hand
-	same       func(*schema.Table, string) (bool, error)
+	watermark  string         // the ID of the watermarks to write; "" for none
+	position   event.Position // the stream has emitted all changes up to this position
+	filePos    event.Position // position as a file and offset on the connected server
+	sameTable  func(*schema.Table, string) (bool, error)
 }
 
-// chunkSessions reads chunks through connections to the server, which it keeps.
-type chunkSessions struct {
+// pooledReader is a chunkReader with a pool of server connections.
+type pooledReader struct {
 	cfg   source.Config
-	info  source.ServerInfo // of the server when the session began
+	info  source.ServerInfo // the server's settings at the start of the session
 	marks watermarks
 	log   *zap.Logger
 
@@ -51,10 +52,10 @@ type chunkSessions struct {
 	free []*source.Server
 }
 
-var _ chunkReader = (*chunkSessions)(nil)
+var _ chunkReader = (*pooledReader)(nil)
 
-// Close ends the connections; no chunk is being read.
-func (r *chunkSessions) Close() error {
+// Close closes the connections. No read may be in progress.
+func (r *pooledReader) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var errs []error
@@ -65,53 +66,53 @@ func (r *chunkSessions) Close() error {
 	return errors.Join(errs...)
 }
 
-// chunkPause is the wait before a chunk is tried again.
-const chunkPause = time.Second
+// chunkRetryDelay is the delay before a failed chunk is retried.
+const chunkRetryDelay = time.Second
 
-// errAgain says that a chunk is to be tried again, with all that belongs to it anew.
-var errAgain = errors.New("the chunk could not be read now")
+// errRetryChunk means that a chunk must be retried from the start, as a new chunk.
+var errRetryChunk = errors.New("temporary failure reading the chunk")
 
-// read implements [chunkReader]. What may pass is tried again by who asked.
-func (r *chunkSessions) read(ctx context.Context, j chunkJob) chunkResult {
-	result, err := r.try(ctx, j)
+// readChunk implements [chunkReader]. The caller retries transient errors.
+func (r *pooledReader) readChunk(ctx context.Context, j chunkJob) chunkResult {
+	result, err := r.readOnce(ctx, j)
 	if err == nil {
 		return result
 	}
 	if ctx.Err() != nil || isPermanent(err) {
 		return chunkResult{err: err}
 	}
-	r.log.Warn("a chunk of an incremental snapshot could not be read, trying again", zap.Stringer("table", j.table.ID), zap.Error(err))
-	return chunkResult{err: errors.Join(errAgain, retry.Sleep(ctx, chunkPause))}
+	r.log.Warn("cannot read an incremental snapshot chunk; retrying", zap.Stringer("table", j.table.ID), zap.Error(err))
+	return chunkResult{err: errors.Join(errRetryChunk, retry.Sleep(ctx, chunkRetryDelay))}
 }
 
-// isPermanent tells that a chunk cannot be read, also later.
+// isPermanent reports whether retrying the chunk cannot fix err.
 func isPermanent(err error) bool {
 	if errors.Is(err, snapshot.ErrSurrogate) || errors.Is(err, event.ErrDamaged) || errors.Is(err, source.ErrTruncated) || errors.Is(err, errCondition) {
 		return true
 	}
-	refused, ok := errors.AsType[*mysql.MyError](err)
+	serverErr, ok := errors.AsType[*mysql.MyError](err)
 	if !ok || source.IsTransient(err) {
 		return false
 	}
-	switch refused.Code {
+	switch serverErr.Code {
 	case mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_LOCK_DEADLOCK, mysql.ER_USER_LIMIT_REACHED, mysql.ER_ACCESS_DENIED_ERROR:
 		return false
 	}
 	return true
 }
 
-// try reads a chunk once. A connection that had an error is not used again.
-func (r *chunkSessions) try(ctx context.Context, j chunkJob) (result chunkResult, err error) {
-	s, err := r.session(ctx)
+// readOnce makes one attempt to read a chunk. A connection that failed is not reused.
+func (r *pooledReader) readOnce(ctx context.Context, j chunkJob) (result chunkResult, err error) {
+	s, err := r.acquireConn(ctx)
 	if err != nil {
 		return result, err
 	}
-	if result, err = r.seen(ctx, s, j); err != nil && !errors.Is(err, snapshot.ErrChanged) {
+	if result, err = r.readWithBounds(ctx, s, j); err != nil && !errors.Is(err, snapshot.ErrChanged) {
 		return result, errors.Join(err, s.Close())
 	}
 	if errors.Is(err, snapshot.ErrChanged) {
 		result = chunkResult{err: err}
-		if err = r.end(ctx, s, &result); err != nil {
+		if err = r.endView(ctx, s, &result); err != nil {
 			return result, errors.Join(err, s.Close())
 		}
 	}
@@ -121,8 +122,8 @@ func (r *chunkSessions) try(ctx context.Context, j chunkJob) (result chunkResult
 	return result, nil
 }
 
-// session is a connection that no other chunk uses.
-func (r *chunkSessions) session(ctx context.Context) (*source.Server, error) {
+// acquireConn returns a free connection or opens a new one.
+func (r *pooledReader) acquireConn(ctx context.Context) (*source.Server, error) {
 	r.mu.Lock()
 	if n := len(r.free); n > 0 {
 		defer r.mu.Unlock()
@@ -134,10 +135,10 @@ func (r *chunkSessions) session(ctx context.Context) (*source.Server, error) {
 	return Dial(ctx, r.cfg, r.info)
 }
 
-// Dial opens a connection for reading chunks, and makes sure that it leads to the known server.
-// It runs one statement at a time, since users write the conditions in signals.
+// Dial opens a connection for reading chunks and verifies that it reaches the known server.
+// Multi-statement queries are disabled, because signals contain user-defined conditions.
 func Dial(ctx context.Context, cfg source.Config, known source.ServerInfo) (*source.Server, error) {
-	// A mark must not be cut silently.
+	// Strict mode prevents the server from silently truncating a watermark.
 	s, err := source.DialUser(ctx, cfg, append(snapshot.Settings(),
 		"SET sql_mode = 'ALLOW_INVALID_DATES,STRICT_ALL_TABLES'", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")...)
 	if err != nil {
@@ -145,29 +146,29 @@ func Dial(ctx context.Context, cfg source.Config, known source.ServerInfo) (*sou
 	}
 	info := known
 	if err := source.InspectVariables(ctx, s, &info); err != nil || info.ServerID != known.ServerID || info.Instance != known.Instance {
-		return nil, errors.Join(err, binlog.ErrMoved, s.Close()) // places of another server mean nothing
+		return nil, errors.Join(err, binlog.ErrMoved, s.Close()) // positions are not valid on another server
 	}
 	return s, nil
 }
 
-// seen reads a chunk, and between which places of the binlog that was.
-func (r *chunkSessions) seen(ctx context.Context, s *source.Server, j chunkJob) (chunkResult, error) {
+// readWithBounds reads a chunk and determines the binlog range in which the read took place.
+func (r *pooledReader) readWithBounds(ctx context.Context, s *source.Server, j chunkJob) (chunkResult, error) {
 	if err := source.CheckNonePrepared(ctx, s); err != nil {
 		return chunkResult{}, err
 	}
 	switch {
-	case j.mark != "":
-		return r.betweenMarks(ctx, s, j)
+	case j.watermark != "":
+		return r.readBetweenWatermarks(ctx, s, j)
 	case r.info.Flavor == event.MariaDB:
-		return r.atPlace(ctx, s, j)
+		return r.readAtSnapshotPosition(ctx, s, j)
 	}
-	return r.betweenSets(ctx, s, j)
+	return r.readWithGTIDs(ctx, s, j)
 }
 
-// betweenSets reads while MySQL has GTIDs: what is in gtid_executed before is seen, and
-// what is after the end of the binlog afterwards is not.
-func (r *chunkSessions) betweenSets(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
-	// The server sends a transaction before others see it.
+// readWithGTIDs reads a chunk from MySQL with GTIDs. The query sees every transaction that was
+// in gtid_executed before it, and none beyond the end of the binlog after it.
+func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
+	// The server sends a transaction to replicas before it is visible to other sessions.
 	if err := source.CheckExecuted(ctx, s, r.info, j.position, false); err != nil {
 		return result, err
 	}
@@ -175,68 +176,69 @@ func (r *chunkSessions) betweenSets(ctx context.Context, s *source.Server, j chu
 	if low.GTIDs, err = source.QueryGTIDs(ctx, s, "SELECT @@GLOBAL.gtid_executed"); err != nil {
 		return result, err
 	}
-	if err := r.begin(ctx, s); err != nil {
+	if err := r.beginView(ctx, s); err != nil {
 		return result, err
 	}
-	if err := r.rows(ctx, s, j, &result); err != nil {
+	if err := r.queryRows(ctx, s, j, &result); err != nil {
 		return result, err
 	}
-	if err := r.end(ctx, s, &result); err != nil {
+	if err := r.endView(ctx, s, &result); err != nil {
 		return result, err
 	}
 	cover, err := binlog.NewCover(low)
-	result.seen = func(n txnKeys) (bool, error) { return cover.Has(n.group) }
+	result.visible = func(n txnKeys) (bool, error) { return cover.Has(n.group) }
 	return result, err
 }
 
-// atPlace reads at a place of MariaDB's binlog that the stream has not passed before.
-func (r *chunkSessions) atPlace(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
-	const again = 10 * time.Millisecond
+// readAtSnapshotPosition reads a chunk from MariaDB, in a view whose binlog position is at or
+// after the stream's.
+func (r *pooledReader) readAtSnapshotPosition(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
+	const retryDelay = 10 * time.Millisecond
 	for {
-		if err := r.begin(ctx, s); err != nil {
+		if err := r.beginView(ctx, s); err != nil {
 			return result, err
 		}
 		if result.high, err = s.SnapshotPosition(ctx); err != nil {
 			return result, err
 		}
-		if binlog.Reached(result.high.File, result.high.Offset, j.place) {
+		if binlog.Reached(result.high.File, result.high.Offset, j.filePos) {
 			break
 		}
-		if err := errors.Join(s.Commit(ctx), retry.Sleep(ctx, again)); err != nil {
+		if err := errors.Join(s.Commit(ctx), retry.Sleep(ctx, retryDelay)); err != nil {
 			return result, err
 		}
 	}
-	if err := r.rows(ctx, s, j, &result); err != nil {
+	if err := r.queryRows(ctx, s, j, &result); err != nil {
 		return result, err
 	}
 	view := result.high
-	result.seen = func(n txnKeys) (bool, error) { return binlog.Reached(view.File, view.Offset, n.end), nil }
+	result.visible = func(n txnKeys) (bool, error) { return binlog.Reached(view.File, view.Offset, n.end), nil }
 	return result, s.Commit(ctx)
 }
 
-// betweenMarks reads between two rows that it writes into the signal table: everything
-// before the first one is seen, and nothing after the second one.
-func (r *chunkSessions) betweenMarks(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
+// readBetweenWatermarks reads a chunk between two writes to the signal table. The query sees
+// every transaction before the first watermark and none after the second.
+func (r *pooledReader) readBetweenWatermarks(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
 	opened := time.Now()
-	if err := r.marks.open(ctx, s, j.mark, opened); err != nil {
+	if err := r.marks.writeOpen(ctx, s, j.watermark, opened); err != nil {
 		return result, err
 	}
-	if err := r.begin(ctx, s); err != nil {
+	if err := r.beginView(ctx, s); err != nil {
 		return result, err
 	}
-	if err := r.rows(ctx, s, j, &result); err != nil {
+	if err := r.queryRows(ctx, s, j, &result); err != nil {
 		return result, err
 	}
-	return result, errors.Join(s.Commit(ctx), r.marks.close(ctx, s, j.mark, opened))
+	return result, errors.Join(s.Commit(ctx), r.marks.writeClose(ctx, s, j.watermark, opened))
 }
 
-func (r *chunkSessions) begin(ctx context.Context, s *source.Server) error {
+func (r *pooledReader) beginView(ctx context.Context, s *source.Server) error {
 	_, err := s.Query(ctx, "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")
 	return err
 }
 
-// end ends the view, and asks where the binlog ends after it.
-func (r *chunkSessions) end(ctx context.Context, s *source.Server, result *chunkResult) error {
+// endView commits the read transaction and then queries the end of the binlog.
+func (r *pooledReader) endView(ctx context.Context, s *source.Server, result *chunkResult) error {
 	if err := s.Commit(ctx); err != nil {
 		return err
 	}
@@ -246,39 +248,40 @@ func (r *chunkSessions) end(ctx context.Context, s *source.Server, result *chunk
 	return err
 }
 
-// errCondition says that the server has something against the condition of a signal.
-var errCondition = errors.New("the server refuses the condition that the signal has for the table: correct its filter")
+// errCondition means that the server rejected a signal's filter.
+var errCondition = errors.New("the server rejected the signal's condition for the table; correct its filter")
 
-// refusedCondition tells an error of the condition, in a table that is as it should be.
-func refusedCondition(err error) error {
+// asConditionError converts an error caused by the signal's filter to errCondition. The table
+// itself must already have been checked.
+func asConditionError(err error) error {
 	my, ok := errors.AsType[*mysql.MyError](err)
-	if !ok || !strings.HasPrefix(my.State, "42") || source.IsDenied(err) { // syntax and names
+	if !ok || !strings.HasPrefix(my.State, "42") || source.IsDenied(err) { // SQL state class 42 covers syntax errors and unknown names
 		return err
 	}
 	return fmt.Errorf("%w (error %d, SQL state %s)", errCondition, my.Code, my.State)
 }
 
-// rows reads the rows of a chunk, if the table is what it is taken for. It stays so
-// until the transaction ends.
-func (r *chunkSessions) rows(ctx context.Context, s *source.Server, j chunkJob, result *chunkResult) (err error) {
+// queryRows verifies the table definition and reads the chunk's rows. The metadata lock keeps
+// the definition stable until the transaction ends.
+func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJob, result *chunkResult) (err error) {
 	view := source.SnapshotSession{Server: s}
 	name := schema.Backquoted(j.table.ID)
 	if _, err := view.Query(ctx, "SELECT 1 FROM "+name+" LIMIT 0"); err != nil {
 		return err
 	}
-	answer, err := view.Query(ctx, schema.ShowCreate+name)
+	rows, err := view.Query(ctx, schema.ShowCreate+name)
 	if err != nil {
 		return err
 	}
-	create, err := snapshot.Definition(answer)
+	create, err := snapshot.Definition(rows)
 	if err != nil {
 		return err
 	}
-	if same, err := j.same(j.table, create); err != nil || !same {
+	if same, err := j.sameTable(j.table, create); err != nil || !same {
 		return errors.Join(err, snapshot.ErrChanged)
 	}
 	if j.filtered {
-		defer func() { err = refusedCondition(err) }()
+		defer func() { err = asConditionError(err) }()
 	}
 	if result.max = j.max; j.max == nil {
 		if result.max, err = j.increment.LastKey(ctx, view); err == nil {
@@ -288,6 +291,6 @@ func (r *chunkSessions) rows(ctx context.Context, s *source.Server, j chunkJob, 
 			return err
 		}
 	}
-	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, incrBytes)
+	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
 	return err
 }

@@ -5,12 +5,12 @@ import (
 	"cdcd/schema"
 )
 
-// signalOfRow reads a created row of the table of signals: id, type and data are its
-// first three columns, whatever their names. False means that it is no signal: there
-// are fewer columns, or what is in them is not text, or a label of an ENUM. Data that
-// is NULL, or left to its DEFAULT where that is not a text, is "".
+// parseSignalRow extracts a signal from a row inserted into the signal table. The first three
+// columns are the ID, type and data, regardless of their names. It returns false if there are
+// fewer columns, or a value is neither a string nor an ENUM label. NULL, and a DEFAULT that is
+// not a string, are returned as "".
 // Source: RelationalDatabaseConnectorConfig.parseSignallingMessage.
-func signalOfRow(t *schema.Table, row []event.Value) (id, kind, data string, ok bool) {
+func parseSignalRow(t *schema.Table, row []event.Value) (id, kind, data string, ok bool) {
 	if len(t.Columns) < 3 || len(row) < 3 {
 		return "", "", "", false
 	}

@@ -14,7 +14,7 @@ func TestSignalOfRow(t *testing.T) {
 	null := event.Value{Kind: event.Null}
 	f := func(want string, columns []schema.Column, row ...event.Value) {
 		t.Helper()
-		id, kind, data, ok := signalOfRow(&schema.Table{Columns: columns}, row)
+		id, kind, data, ok := parseSignalRow(&schema.Table{Columns: columns}, row)
 		got := "none"
 		if ok {
 			got = id + "|" + kind + "|" + data

@@ -28,14 +28,14 @@ func TestIncremental_ChunkBeforeAStatement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		result := (&worldReader{w}).read(t.Context(), chunkJob{increment: inc, rows: 5, position: w.position(0)})
+		result := (&worldReader{w}).readChunk(t.Context(), chunkJob{increment: inc, rows: 5, position: w.position(0)})
 		result.high = w.position(0)
 		e.orders[id] = w.table
-		e.chunks = []*pendingChunk{{table: table, version: w.table, increment: inc, result: &result, end: func() {}}}
-		if _, err := e.accept(event.DDL{Changes: []schema.Change{ch}}); err != nil {
+		e.chunks = []*pendingChunk{{table: table, version: w.table, increment: inc, result: &result, cancel: func() {}}}
+		if _, err := e.handleItem(event.DDL{Changes: []schema.Change{ch}}); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.finish(); err != nil {
+		if err := e.finishChunks(); err != nil {
 			t.Fatal(err)
 		}
 		rows := 0

@@ -7,26 +7,26 @@ import (
 	"cdcd/connector/signal"
 )
 
-// ErrBlocking ends the stream for a copy that the state before it names. What was read
-// is delivered.
+// ErrBlocking stops the stream for the blocking snapshot recorded in the last state. It wraps
+// io.EOF, so the items already read are still delivered.
 var ErrBlocking = fmt.Errorf("the stream stops for a blocking snapshot: %w", io.EOF)
 
-// MoveError ends the stream for a signal that moves the connector to another place in
-// the binlog. What was read is delivered.
+// MoveError stops the stream for a signal that sets the binlog position. It wraps io.EOF, so
+// the items already read are still delivered.
 type MoveError struct {
 	ID string
 	to signal.SetPosition
 
-	Done func() // that of the signal, where the signal did not come in the binlog
+	Done func() // the request's Done callback, or nil
 }
 
 func (*MoveError) Error() string {
-	return "a signal moves the connector to another place in the binlog"
+	return "a signal requested a new binlog position"
 }
 
 func (*MoveError) Unwrap() error { return io.EOF }
 
-// Target is where the signal moves to, as an operator would write it.
+// Target returns the requested position as a GTID set or as file:offset.
 func (m *MoveError) Target() string {
 	if m.to.GTIDs != "" {
 		return m.to.GTIDs

@@ -19,25 +19,25 @@ import (
 	"cdcd/source"
 )
 
-// Source yields items in binlog order. It goes on after a call whose context has ended.
+// Source yields items in binlog order. It remains usable after a call is cancelled.
 type Source interface {
 	Next(ctx context.Context) (event.Item, error)
 	Close() error
 }
 
-// Stream is a stream into which the rows of tables are put, chunk by chunk, as
-// signals ask for: an incremental snapshot.
+// Stream is a binlog stream that interleaves the chunks of the incremental snapshots that
+// signals request.
 //
-// A chunk is read at some moment by a connection of its own, while the stream goes on.
-// From before that moment on the keys are noted that the stream brings. The rows of
-// the others stand for the table when the stream has passed everything that the
-// reading may have seen: there they are put in, in one transaction with the note of
-// how far the table was read. So no row comes twice, and none after a newer one.
+// A separate connection reads each chunk while streaming continues. Starting before that read,
+// the stream records the keys that change. Once the stream has passed every transaction that
+// the read may have seen, the chunk's unchanged rows are current. They are emitted at that
+// point, in one transaction with the table's progress. As a result, no row is emitted twice or
+// after a newer version of itself.
 //
-// Signals come in rows of a table, and through the inbox from other channels. Between
-// two transactions of the source they are acted upon.
-// Source: "DBLog: A Watermark Based Change-Data-Capture Framework" (Andreakis,
-// Papapanagiotou); AbstractIncrementalSnapshotChangeEventSource.
+// Signals arrive as rows of the signal table or through the inbox. They are applied between
+// source transactions.
+// Source: "DBLog: A Watermark Based Change-Data-Capture Framework" (Andreakis, Papapanagiotou);
+// AbstractIncrementalSnapshotChangeEventSource.
 type Stream struct {
 	Source
 	cfg    options
@@ -45,84 +45,84 @@ type Stream struct {
 	reader chunkReader
 	log    *zap.Logger
 
-	wake  waker
-	tasks chan func() // what others have done, to be taken in between transactions
+	waker waker
+	tasks chan func() // callbacks from other goroutines, run between transactions
 
-	signals    *event.Signals
-	told       *event.Signals              // by the last Commit that had any
-	blocked    int                         // blocking snapshots that wait already
-	dirty      bool                        // it was changed since the last Commit
-	at         event.Commit                // the last boundary
-	place      event.Position              // how far the binlog was read: its file and offset
-	meta       event.Meta                  // of the last rows
-	open       bool                        // a transaction is open
-	split      bool                        // the next one is durable in parts
-	signalRows []rowSignal                 // in the open transaction
-	group      event.Begin                 // of it
-	moved      *MoveError                  // the stream is to end for it; nil for nothing
-	orders     map[schema.ID]*schema.Table // versions in whose order tables are read
-	window     *snapshot.Window            // what it touches; nil where no chunk is at work
-	tries      map[schema.ID]int           // of a chunk beside which rows or the table change
+	signals         *event.Signals
+	emitted         *event.Signals              // the signal state most recently attached to a Commit
+	initialBlocking int                         // the number of blocking snapshots pending at the start
+	dirty           bool                        // the signal state has changed since the last Commit
+	lastCommit      event.Commit                // the last transaction boundary
+	filePos         event.Position              // the file and offset up to which the binlog has been read
+	meta            event.Meta                  // the metadata of the last row event
+	inTxn           bool                        // a transaction is open
+	split           bool                        // the next transaction was split and is partly committed
+	signalRows      []rowSignal                 // the signals in the open transaction
+	txnBegin        event.Begin                 // the Begin of the open transaction
+	moved           *MoveError                  // a pending position change that stops the stream, or nil
+	orders          map[schema.ID]*schema.Table // the version that defines each table's key order
+	window          *snapshot.Window            // the open transaction's keys; nil if no chunk is pending
+	attempts        map[schema.ID]int           // failed attempts at each table's current chunk
 
-	chunks  []*pendingChunk
-	reading sync.WaitGroup // chunks
-	unread  []event.Item   // of a transaction that the stream has brought as one
-	ready   []event.Item
-	ended   func() // of the goroutine that listens
+	chunks        []*pendingChunk
+	reading       sync.WaitGroup // counts the running chunk queries
+	unpacked      []event.Item   // the remaining items of an unpacked event.Transaction
+	ready         []event.Item
+	stopReceiving func() // stops the goroutine that receives from the inbox
 }
 
-// options says how increments are read.
+// options configures signals and incremental snapshots.
 type options struct {
-	Signals func(schema.ID) bool // whether a table is that of signals
-	Source  bool                 // its rows are signals
-	Rows    int                  // of one chunk
-	Threads int                  // tables that are read at the same time
+	Signals func(schema.ID) bool // reports whether a table is the signal table
+	Source  bool                 // the "source" signal channel is enabled
+	Rows    int                  // the number of rows in a chunk
+	Threads int                  // the number of tables read concurrently
 	Marks   watermarks
 	Floats  bool // see snapshot.Config
-	Totals  bool // notifications say how many rows and chunks a table has
+	Totals  bool // notifications include each table's row and chunk totals
 	Capture func(schema.ID) bool
-	Known   func() []*schema.Table                    // as they are where the stream stands
-	Current func(schema.ID) *schema.Table             // likewise
+	Known   func() []*schema.Table                    // returns all tables at the stream's position
+	Current func(schema.ID) *schema.Table             // returns one table at the stream's position
 	Same    func(*schema.Table, string) (bool, error) // see snapshot.Config
 }
 
-// Session is what a [Stream] needs of the connector's session.
+// Session holds the parts of the connector's session that a [Stream] uses.
 type Session struct {
 	Server  source.ServerInfo
-	State   event.State     // at which the source begins
-	Tracker *schema.Tracker // which the source keeps current
-	// SameTable tells whether a CREATE TABLE statement describes a known table version.
+	State   event.State     // the state from which the source starts
+	Tracker *schema.Tracker // the table definitions, kept current by the source
+	// SameTable reports whether a CREATE TABLE statement describes a known table version.
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
 	Logger    *zap.Logger
 }
 
-// Start wraps the binlog stream. Closing the result closes that, too.
+// Start wraps the binlog stream. Closing the returned Stream also closes the binlog stream.
 func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *Stream {
-	m := watermarks{on: !cfg.Signals.ReadOnlyFor(s.Server), table: cfg.Signals.Table, deletes: cfg.Signals.Watermarks == config.InsertDelete}
-	m.blind = !m.on && !s.Server.TracksSnapshots()
+	m := watermarks{enabled: !cfg.Signals.ReadOnlyFor(s.Server), table: cfg.Signals.Table, deletes: cfg.Signals.Watermarks == config.InsertDelete}
+	m.unsupported = !m.enabled && !s.Server.TracksSnapshots()
 	opts := options{
 		Signals: cfg.Filter.Signals, Source: cfg.Signals.Source, Rows: cfg.Signals.Chunk, Threads: cfg.Snapshot.Threads, Marks: m,
 		Capture: cfg.Filter.Table, Known: s.Tracker.Tables, Current: s.Tracker.Table, Same: s.SameTable, Floats: cfg.WholeFloats(),
 		Totals: cfg.Notifications.Enabled() && cfg.Format.Release == format.Debezium37,
 	}
-	r := &chunkSessions{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
+	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
 	return newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
 }
 
-// newStream puts increments into a stream that begins with a state.
+// newStream wraps a stream that starts at state s.
 func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chunkReader, s event.State, log *zap.Logger) *Stream {
 	e := &Stream{
 		Source: stream, cfg: cfg, inbox: in, reader: r, log: log, tasks: make(chan func(), 1),
-		signals: s.Signals, at: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, place: s.Position, split: s.Split != nil,
+		signals: s.Signals, lastCommit: event.Commit{Position: s.Position, Snapshot: s.Snapshot}, filePos: s.Position, split: s.Split != nil,
 	}
 	if e.signals == nil {
 		e.signals = &event.Signals{}
 	}
-	e.change(func(*event.Signals) {})
+	e.updateSignals(func(*event.Signals) {})
 	e.dirty = false
-	e.blocked = len(e.signals.Blocking)
-	e.tries, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
+	e.initialBlocking = len(e.signals.Blocking)
+	e.attempts, e.orders = map[schema.ID]int{}, map[schema.ID]*schema.Table{}
 	for _, t := range e.signals.Tables {
 		if t.After != nil {
 			e.orders[t.ID] = cfg.Current(t.ID)
@@ -132,29 +132,29 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 	var listening sync.WaitGroup
 	listening.Go(func() {
 		defer panics.Recover(ctx, nil)
-		e.listen(ctx)
+		e.receiveRequests(ctx)
 	})
-	e.ended = func() { cancel(); listening.Wait() }
+	e.stopReceiving = func() { cancel(); listening.Wait() }
 	return e
 }
 
-// listen takes signals from the inbox.
-func (e *Stream) listen(ctx context.Context) {
+// receiveRequests forwards signals from the inbox to the stream until ctx ends.
+func (e *Stream) receiveRequests(ctx context.Context) {
 	for {
 		select {
 		case s := <-e.inbox.requests:
-			e.post(ctx, func() { e.receive(s) })
+			e.postTask(ctx, func() { e.handleRequest(s) })
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// post has f run by the goroutine that reads, soon.
-func (e *Stream) post(ctx context.Context, f func()) {
+// postTask schedules f on the stream's goroutine and wakes it.
+func (e *Stream) postTask(ctx context.Context, f func()) {
 	select {
 	case e.tasks <- f:
-		e.wake.up()
+		e.waker.wake()
 	case <-ctx.Done():
 	}
 }
@@ -162,14 +162,14 @@ func (e *Stream) post(ctx context.Context, f func()) {
 // Next implements [Source].
 func (e *Stream) Next(ctx context.Context) (event.Item, error) {
 	for {
-		if item, err := e.own(ctx); item != nil || err != nil {
+		if item, err := e.nextQueued(ctx); item != nil || err != nil {
 			return item, err
 		}
 		if e.tooFarAhead() {
 			if err := e.awaitTask(ctx); err != nil {
 				return nil, err
 			}
-		} else if item, err := e.take(ctx, e.Source.Next); item != nil || err != nil {
+		} else if item, err := e.nextFromSource(ctx, e.Source.Next); item != nil || err != nil {
 			return item, err
 		}
 	}
@@ -177,45 +177,47 @@ func (e *Stream) Next(ctx context.Context) (event.Item, error) {
 
 // Poll implements [event.Poller].
 func (e *Stream) Poll(ctx context.Context, deadline time.Time) (item event.Item, more bool, err error) {
-	if item, err = e.own(ctx); item != nil || err != nil || e.tooFarAhead() {
+	if item, err = e.nextQueued(ctx); item != nil || err != nil || e.tooFarAhead() {
 		return item, false, err
 	}
-	item, err = e.take(ctx, func(ctx context.Context) (item event.Item, err error) {
+	item, err = e.nextFromSource(ctx, func(ctx context.Context) (item event.Item, err error) {
 		item, more, err = event.Poll(ctx, e.Source, deadline)
 		return item, err
 	})
 	return item, more, err
 }
 
-// own returns the next item that is not to be read from the stream, nil where there is none.
-func (e *Stream) own(ctx context.Context) (event.Item, error) {
-	if len(e.ready) == 0 && !e.open && !e.split {
-		if err := e.between(ctx); err != nil {
+// nextQueued returns the next queued item, or nil if the next item must be read from the
+// source.
+func (e *Stream) nextQueued(ctx context.Context) (event.Item, error) {
+	if len(e.ready) == 0 && !e.inTxn && !e.split {
+		if err := e.runBetweenTransactions(ctx); err != nil {
 			return nil, err
 		}
 	}
 	if len(e.ready) == 0 {
-		return nil, nil //nolint:nilnil // there is none
+		return nil, nil //nolint:nilnil // no item is queued
 	}
 	item := e.ready[0]
 	e.ready = e.ready[1:]
 	return item, nil
 }
 
-// take reads an item of the stream and returns it, nil where something else comes first.
-func (e *Stream) take(ctx context.Context, read func(context.Context) (event.Item, error)) (event.Item, error) {
-	if len(e.unread) > 0 {
-		item := e.unread[0]
-		e.unread = e.unread[1:]
-		return e.admit(item)
+// nextFromSource reads and returns an item from the source. It returns nil if tasks or queued
+// items must be handled first.
+func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) (event.Item, error)) (event.Item, error) {
+	if len(e.unpacked) > 0 {
+		item := e.unpacked[0]
+		e.unpacked = e.unpacked[1:]
+		return e.forwardItem(item)
 	}
-	waiting := e.wake.context(ctx)
-	if !e.open && !e.split && len(e.tasks) > 0 {
-		return nil, nil //nolint:nilnil // they came before, and the new context does not end for them
+	readCtx := e.waker.readContext(ctx)
+	if !e.inTxn && !e.split && len(e.tasks) > 0 {
+		return nil, nil //nolint:nilnil // tasks posted earlier would not cancel the new context
 	}
-	item, err := read(waiting)
-	if err != nil && waiting.Err() != nil && ctx.Err() == nil && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
-		err = nil // it was woken
+	item, err := read(readCtx)
+	if err != nil && readCtx.Err() != nil && ctx.Err() == nil && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
+		err = nil // the waker interrupted the read
 	}
 	if item == nil || err != nil {
 		return nil, err
@@ -223,32 +225,33 @@ func (e *Stream) take(ctx context.Context, read func(context.Context) (event.Ite
 	t, whole := item.(*event.Transaction)
 	switch {
 	case !whole:
-		return e.admit(item)
-	case e.concerned(t):
+		return e.forwardItem(item)
+	case e.needsUnpacking(t):
 		items := t.Items()
-		e.unread = items[1:]
-		return e.admit(items[0])
+		e.unpacked = items[1:]
+		return e.forwardItem(items[0])
 	}
 	if n := len(t.Rows); n > 0 {
 		e.meta = t.Rows[n-1].Meta
 	}
-	e.reach(&t.Commit)
+	e.recordCommit(&t.Commit)
 	return t, nil
 }
 
-// concerned tells whether the items of a transaction have to be looked at one by one.
-func (e *Stream) concerned(t *event.Transaction) bool {
-	return len(e.chunks) > 0 || e.told != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) })
+// needsUnpacking reports whether a transaction's items must be handled individually.
+func (e *Stream) needsUnpacking(t *event.Transaction) bool {
+	return len(e.chunks) > 0 || e.emitted != e.signals || slices.ContainsFunc(t.Rows, func(r *event.Rows) bool { return e.cfg.Signals(r.Table.ID) })
 }
 
-// admit accepts an item and returns it, nil where something else comes first.
-func (e *Stream) admit(item event.Item) (event.Item, error) {
-	item, err := e.accept(item)
+// forwardItem handles an item and returns it. If other items must precede it, it queues the
+// item and returns nil.
+func (e *Stream) forwardItem(item event.Item) (event.Item, error) {
+	item, err := e.handleItem(item)
 	if err != nil || len(e.ready) == 0 {
 		return item, err
 	}
 	e.ready = append(e.ready, item)
-	return nil, nil //nolint:nilnil // it is the last of those that are ready
+	return nil, nil //nolint:nilnil // the item was queued
 }
 
 // awaitTask waits for a task, and runs it.
@@ -262,100 +265,102 @@ func (e *Stream) awaitTask(ctx context.Context) error {
 	}
 }
 
-// between acts upon what has come, and begins what can be begun.
-func (e *Stream) between(ctx context.Context) error {
-	for len(e.tasks) > 0 { // nobody else takes them
+// runBetweenTransactions runs the posted tasks, finishes and starts chunks, and queues a Commit
+// if the signal state has changed.
+func (e *Stream) runBetweenTransactions(ctx context.Context) error {
+	for len(e.tasks) > 0 { // cannot block, because this is the only receiver
 		(<-e.tasks)()
 	}
-	if err := e.finish(); err != nil {
+	if err := e.finishChunks(); err != nil {
 		return err
 	}
-	e.begin(ctx)
+	e.startChunks(ctx)
 	if !e.dirty {
 		switch {
 		case e.moved != nil:
 			return e.moved
-		case len(e.signals.Blocking) > e.blocked:
+		case len(e.signals.Blocking) > e.initialBlocking:
 			return ErrBlocking
 		}
 		return nil
 	}
 	e.dirty = false
-	e.at.Signals, e.told = e.signals, e.signals
-	e.ready = append(e.ready, e.at)
+	e.lastCommit.Signals, e.emitted = e.signals, e.signals
+	e.ready = append(e.ready, e.lastCommit)
 	return nil
 }
 
-// accept looks at an item of the stream, and returns it as it goes on. What has to
-// come before it is ready then.
-func (e *Stream) accept(item event.Item) (event.Item, error) {
+// handleItem processes a source item and returns the item to emit. It queues any items that
+// must precede it.
+func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 	switch i := item.(type) {
 	case event.Begin:
-		e.open = true
-		e.enter(i)
+		e.inTxn = true
+		e.beginTracking(i)
 	case event.DDL:
 		for _, ch := range i.Changes {
-			e.changed(ch)
+			e.handleTableChange(ch)
 		}
 	case *event.Rows:
-		if err := e.rows(i); err != nil {
+		if err := e.handleRows(i); err != nil {
 			return nil, err
 		}
 	case event.Commit:
-		e.reach(&i)
-		if err := e.leave(i.Position); err != nil {
+		e.recordCommit(&i)
+		if err := e.commitTracking(i.Position); err != nil {
 			return nil, err
 		}
-		e.actOnRows()
-		if e.dirty = false; e.told != e.signals {
-			i.Signals, e.told = e.signals, e.signals
+		e.applyRowSignals()
+		if e.dirty = false; e.emitted != e.signals {
+			i.Signals, e.emitted = e.signals, e.signals
 			item = i
 		}
 	case event.Rollback:
-		e.open, e.signalRows, e.window = false, nil, nil
+		e.inTxn, e.signalRows, e.window = false, nil, nil
 	case event.Heartbeat:
-		if !e.open {
-			e.idle(i)
+		if !e.inTxn {
+			e.recordHeartbeat(i)
 		}
 	}
 	return item, nil
 }
 
-// reach notes the end of a transaction.
-func (e *Stream) reach(c *event.Commit) {
-	e.at = *c
-	e.pass(c.Position.File, c.Position.Offset)
-	e.open, e.split = false, false
+// recordCommit records the end of a transaction.
+func (e *Stream) recordCommit(c *event.Commit) {
+	e.lastCommit = *c
+	e.advanceFilePos(c.Position.File, c.Position.Offset)
+	e.inTxn, e.split = false, false
 }
 
-// idle notes how far a server is that has nothing more to send.
-func (e *Stream) idle(h event.Heartbeat) {
-	if e.at.Position.File != "" { // as the Tailer does
-		e.at.Position = h.Position
+// recordHeartbeat records the position of an idle server.
+func (e *Stream) recordHeartbeat(h event.Heartbeat) {
+	if e.lastCommit.Position.File != "" { // like binlog.Tailer, leave a position without a file unchanged
+		e.lastCommit.Position = h.Position
 	}
-	e.pass(h.File, h.Offset)
+	e.advanceFilePos(h.File, h.Offset)
 }
 
-// pass notes how far the binlog was read.
-func (e *Stream) pass(file string, offset uint64) {
-	if file != "" && (e.place.File == "" || binlog.ComparePlaces(file, offset, e.place.File, e.place.Offset) > 0) {
-		e.place.File, e.place.Offset = file, offset
+// advanceFilePos records how far the binlog has been read.
+func (e *Stream) advanceFilePos(file string, offset uint64) {
+	if file != "" && (e.filePos.File == "" || binlog.ComparePlaces(file, offset, e.filePos.File, e.filePos.Offset) > 0) {
+		e.filePos.File, e.filePos.Offset = file, offset
 	}
 }
 
-// change replaces the signals by a changed copy. A pause ends with what it has wait.
-func (e *Stream) change(f func(*event.Signals)) {
+// updateSignals replaces the signal state with a copy modified by f. It clears Paused if no
+// table is queued.
+func (e *Stream) updateSignals(f func(*event.Signals)) {
 	next := *e.signals
 	f(&next)
 	next.Paused = next.Paused && len(next.Tables) > 0
 	e.signals, e.dirty = &next, true
 }
 
-// Close ends the stream, and what is read beside it.
+// Close cancels the chunk queries and closes the source.
 func (e *Stream) Close() error {
-	e.ended()
+	e.stopReceiving()
 	for _, c := range e.chunks {
-		c.end()
+		c.cancel()
 	}
 	e.reading.Wait()
 	return errors.Join(e.Source.Close(), e.reader.Close())

@@ -143,7 +143,7 @@ func (r *oneRow) Again() event.RowReader { again := *r; return &again }
 // brought, of which it knows more or less.
 type worldReader struct{ *world }
 
-func (r *worldReader) read(ctx context.Context, j chunkJob) chunkResult {
+func (r *worldReader) readChunk(ctx context.Context, j chunkJob) chunkResult {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	streamed := int(j.position.Offset)
@@ -158,8 +158,8 @@ func (r *worldReader) read(ctx context.Context, j chunkJob) chunkResult {
 		s.from++
 	}
 	end := snapshot.Key{strconv.Itoa(last)}
-	chunk, err := j.increment.Chunk(ctx, s, j.after, end, j.rows, incrBytes)
-	return chunkResult{chunk: chunk, max: end, err: err, high: r.position(high), seen: func(of txnKeys) (bool, error) {
+	chunk, err := j.increment.Chunk(ctx, s, j.after, end, j.rows, maxChunkBytes)
+	return chunkResult{chunk: chunk, max: end, err: err, high: r.position(high), visible: func(of txnKeys) (bool, error) {
 		n, err := strconv.Atoi(of.group)
 		return n <= seen, err
 	}}

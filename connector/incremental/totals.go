@@ -9,24 +9,24 @@ import (
 	"cdcd/source"
 )
 
-// totalRows is the fact that notifications have from Debezium 3.7 on.
+// totalRows is a notification field that Debezium 3.7 added.
 const totalRows = "total_rows"
 
-// mostCounted bounds the tables whose rows are counted: the first chunk waits for the count.
-const mostCounted = 1_000_000
+// maxCountedRows limits exact row counts, because the first chunk waits for the count.
+const maxCountedRows = 1_000_000
 
-// expectedRows is the server's estimate. For notifications the rows are counted where there
-// is none, or where the signal has a condition.
+// expectedRows returns the server's row estimate. If notifications need totals, it counts the
+// rows when there is no estimate or the signal has a filter.
 // Source: AbstractIncrementalSnapshotChangeEventSource.resolveTotalRowCount.
 func expectedRows(ctx context.Context, s *source.Server, view snapshot.Session, j chunkJob, last snapshot.Key) (int64, error) {
 	estimate, err := source.EstimateRows(ctx, s, j.table.ID)
-	if err != nil || !j.totals || estimate > mostCounted || estimate > 0 && !j.filtered {
+	if err != nil || !j.totals || estimate > maxCountedRows || estimate > 0 && !j.filtered {
 		return estimate, err
 	}
-	return j.increment.Count(ctx, view, last, mostCounted)
+	return j.increment.Count(ctx, view, last, maxCountedRows)
 }
 
-// addTotals adds to a notification how far a table is.
+// addTotals adds a table's row and chunk totals to notification data.
 // Source: IncrementalSnapshotNotificationService.notifyInProgress.
 func (e *Stream) addTotals(data map[string]string, t *event.Incremental) {
 	if !e.cfg.Totals {

@@ -5,17 +5,18 @@ import (
 	"sync"
 )
 
-// waker interrupts who waits for the source. A source goes on after an end of its
-// context.
+// waker interrupts a blocked read from the source by cancelling its context. The source remains
+// usable afterwards.
 type waker struct {
-	ctx context.Context //nolint:containedctx // of many calls, until it is woken: one for each would cost an allocation
+	ctx context.Context //nolint:containedctx // reused until cancelled, to avoid an allocation per read
 
 	mu     sync.Mutex // guards cancel
 	cancel context.CancelFunc
 }
 
-// context returns one that ends with parent, or at the next call of up. Only who waits calls it.
-func (w *waker) context(parent context.Context) context.Context {
+// readContext returns a context that ends with parent or at the next call of wake. Only the
+// reading goroutine may call it.
+func (w *waker) readContext(parent context.Context) context.Context {
 	if w.ctx != nil && w.ctx.Err() == nil {
 		return w.ctx
 	}
@@ -25,7 +26,7 @@ func (w *waker) context(parent context.Context) context.Context {
 	return w.ctx
 }
 
-func (w *waker) up() {
+func (w *waker) wake() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.cancel != nil {

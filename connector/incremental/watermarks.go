@@ -14,34 +14,34 @@ import (
 	"cdcd/source"
 )
 
-// watermarks are rows that are written into the signal table around the reading of a
-// chunk, where nothing else tells where in the binlog that was.
+// watermarks writes rows to the signal table before and after a chunk query, to mark the
+// query's position in the binlog.
 type watermarks struct {
-	on      bool
-	table   schema.ID // the zero ID for none
-	deletes bool      // the second mark takes the first one away
-	blind   bool      // nothing tells what a chunk saw, and none may be written
+	enabled     bool
+	table       schema.ID // the signal table, or the zero ID
+	deletes     bool      // the closing watermark deletes the opening row
+	unsupported bool      // watermarks are needed, but the connector is read-only
 }
 
-// errNoMarks says that chunks cannot be read, and what to do.
-var errNoMarks = errors.New("without GTIDs, or with read.only=false, an incremental snapshot writes marks into the signal table: set signal.data.collection, or gtid_mode=ON")
+// errNoSignalTable means that watermarks are needed but no signal table is configured.
+var errNoSignalTable = errors.New("without GTIDs, or with read.only=false, an incremental snapshot writes watermarks to the signal table; set signal.data.collection, or gtid_mode=ON")
 
-// errBlind says so for a server that is only to be read.
-var errBlind = errors.New("without GTIDs nothing tells what a chunk of an incremental snapshot has seen, unless marks are written: set gtid_mode=ON, or read.only=false and signal.data.collection")
+// errReadOnlyNoGTIDs means that watermarks are needed but the connector must not write.
+var errReadOnlyNoGTIDs = errors.New("a read-only incremental snapshot requires GTIDs; set gtid_mode=ON, or read.only=false and signal.data.collection")
 
-func (m watermarks) possible() error {
-	if m.blind {
-		return errBlind
+func (m watermarks) checkSupported() error {
+	if m.unsupported {
+		return errReadOnlyNoGTIDs
 	}
-	if m.on && m.table == (schema.ID{}) {
-		return errNoMarks
+	if m.enabled && m.table == (schema.ID{}) {
+		return errNoSignalTable
 	}
 	return nil
 }
 
-// next is the id of the marks of one more chunk, "" where there are none.
-func (m watermarks) next() string {
-	if !m.on {
+// newID returns the watermark ID for a new chunk, or "" if watermarks are disabled.
+func (m watermarks) newID() string {
+	if !m.enabled {
 		return ""
 	}
 	return uuid.NewString()
@@ -52,30 +52,30 @@ const (
 	closeSuffix = "-close"
 )
 
-// open writes the first mark.
+// writeOpen writes the opening watermark.
 // Source: SignalBasedIncrementalSnapshotChangeEventSource.emitWindowOpen.
-func (m watermarks) open(ctx context.Context, s *source.Server, id string, opened time.Time) error {
-	return m.insert(ctx, s, id+openSuffix, "snapshot-window-open", `{"openWindowTimestamp": "`+javaInstant(opened)+`"}`)
+func (m watermarks) writeOpen(ctx context.Context, s *source.Server, id string, opened time.Time) error {
+	return m.insertRow(ctx, s, id+openSuffix, "snapshot-window-open", `{"openWindowTimestamp": "`+javaInstant(opened)+`"}`)
 }
 
-// close writes the second one.
+// writeClose writes the closing watermark.
 // Source: InsertWindowCloseStrategy and DeleteWindowCloseStrategy.
-func (m watermarks) close(ctx context.Context, s *source.Server, id string, opened time.Time) error {
+func (m watermarks) writeClose(ctx context.Context, s *source.Server, id string, opened time.Time) error {
 	if m.deletes {
 		_, err := s.Query(ctx, "DELETE FROM "+schema.Backquoted(m.table)+" WHERE id = '"+id+openSuffix+"'")
 		return err
 	}
-	return m.insert(ctx, s, id+closeSuffix, "snapshot-window-close",
+	return m.insertRow(ctx, s, id+closeSuffix, "snapshot-window-close",
 		`{"openWindowTimestamp": "`+javaInstant(opened)+`", "closeWindowTimestamp": "`+javaInstant(time.Now())+`"}`)
 }
 
-func (m watermarks) insert(ctx context.Context, s *source.Server, id, kind, data string) error {
+func (m watermarks) insertRow(ctx context.Context, s *source.Server, id, kind, data string) error {
 	_, err := s.Query(ctx, fmt.Sprintf("INSERT INTO %s VALUES ('%s', '%s', '%s')", schema.Backquoted(m.table), id, kind, data))
 	return err
 }
 
-// javaInstant prints as Instant.toString does: as many groups of three digits as are
-// needed.
+// javaInstant formats t like Java's Instant.toString, with as many groups of three fractional
+// digits as needed.
 func javaInstant(t time.Time) string {
 	text := t.UTC().Format("2006-01-02T15:04:05.000000000")
 	for strings.HasSuffix(text, "000") && strings.Contains(text, ".") {
@@ -84,16 +84,17 @@ func javaInstant(t time.Time) string {
 	return text + "Z"
 }
 
-// marked notes a mark of a chunk at work, and tells whether the row is one.
-func (e *Stream) marked(id string, deleted bool) bool {
+// handleWatermark reports whether a signal row is a watermark of a pending chunk, and updates
+// that chunk if so.
+func (e *Stream) handleWatermark(id string, deleted bool) bool {
 	for _, c := range e.chunks {
 		switch {
-		case c.mark == "" || !strings.HasPrefix(id, c.mark):
+		case c.watermark == "" || !strings.HasPrefix(id, c.watermark):
 			continue
-		case id == c.mark+closeSuffix, deleted && id == c.mark+openSuffix:
+		case id == c.watermark+closeSuffix, deleted && id == c.watermark+openSuffix:
 			c.closed = true
-		case id == c.mark+openSuffix:
-			c.noted, c.keys = slices.DeleteFunc(c.noted, func(n txnKeys) bool { return !n.branch }), 0 // the chunk has it
+		case id == c.watermark+openSuffix:
+			c.txns, c.keyCount = slices.DeleteFunc(c.txns, func(n txnKeys) bool { return !n.branch }), 0 // the query sees these transactions
 		}
 		return true
 	}

@@ -9,11 +9,12 @@ import (
 	"cdcd/sink/target"
 )
 
-// maxNamed is how many tables of a topic are named at most.
-const maxNamed = 5
+// maxListedTables limits the number of tables that an error lists for a topic.
+const maxListedTables = 5
 
-// ofTables adds to the refusal of a topic's records whose they are.
-func (s *session) ofTables(err error, tables []*schema.Table) error {
+// annotateTopicError adds the names of a topic's source tables to an error about its rejected
+// records.
+func (s *session) annotateTopicError(err error, tables []*schema.Table) error {
 	rejected, ok := errors.AsType[target.TopicError](err)
 	if !ok || rejected.RejectedTopic() == "" {
 		return err
@@ -23,7 +24,7 @@ func (s *session) ofTables(err error, tables []*schema.Table) error {
 		if !s.cfg.Filter.Table(t.ID) || !s.json.Feeds(t, rejected.RejectedTopic()) {
 			continue
 		}
-		if len(names) == maxNamed {
+		if len(names) == maxListedTables {
 			names = append(names, "…")
 			break
 		}
@@ -36,5 +37,5 @@ func (s *session) ofTables(err error, tables []*schema.Table) error {
 	if names == nil {
 		return err
 	}
-	return fmt.Errorf("%w; the topic is of table %s", err, strings.Join(names, ", "))
+	return fmt.Errorf("%w; the topic receives the records of %s", err, strings.Join(names, ", "))
 }

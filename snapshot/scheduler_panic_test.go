@@ -8,9 +8,9 @@ import (
 
 // Unlocking an unlocked mutex is a fatal error, which would end the process.
 func TestClaim_PanicCanBeRecovered(t *testing.T) {
-	w := &work{tables: []*table{{}}}
+	w := &scheduler{tables: []*table{{}}}
 	w.changed.L = &w.mu
-	err := panics.Catch(func() { _, _ = w.claim(t.Context(), func(*table) error { panic("bug") }) })
+	err := panics.Catch(func() { _, _ = w.claimPart(t.Context(), func(*table) error { panic("bug") }) })
 	if err == nil || !w.mu.TryLock() {
 		t.Errorf("recovered %v; the mutex must be free", err)
 	}

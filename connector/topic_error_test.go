@@ -18,7 +18,7 @@ import (
 func TestClassify_Kafka(t *testing.T) {
 	f := func(err error, again bool) {
 		t.Helper()
-		if class, got := classify(fmt.Errorf("session: %w", err)); class != "sink" || got != again {
+		if class, got := classifyError(fmt.Errorf("session: %w", err)); class != "sink" || got != again {
 			t.Errorf("%v: class %s, again %v", err, class, got)
 		}
 	}
@@ -26,7 +26,7 @@ func TestClassify_Kafka(t *testing.T) {
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.TopicAuthorizationFailed}, true)
 	f(&kafka.ProduceError{Class: kafka.Renew, Err: kafkago.UnknownProducerId}, true)
 	f(&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.InvalidRecord}, false)
-	if class, again := classify(fmt.Errorf("%w: %w", kafka.ErrStateTopic, kafkago.InvalidTopic)); class != "fatal" || again {
+	if class, again := classifyError(fmt.Errorf("%w: %w", kafka.ErrStateTopic, kafkago.InvalidTopic)); class != "fatal" || again {
 		t.Errorf("a state topic that cannot be: class %s, again %v", class, again)
 	}
 }
@@ -43,8 +43,8 @@ func TestOfTables(t *testing.T) {
 	}
 	c := testSession(config.Config{Filter: &config.Filter{}}, Deps{})
 	c.json = json
-	err = c.ofTables(&kafka.ProduceError{Topic: "p.d.nokey", Class: kafka.Fatal, Err: kafkago.InvalidRecord}, tables)
-	if !strings.HasSuffix(err.Error(), "the topic is of table d.nokey (without a key)") {
+	err = c.annotateTopicError(&kafka.ProduceError{Topic: "p.d.nokey", Class: kafka.Fatal, Err: kafkago.InvalidRecord}, tables)
+	if !strings.HasSuffix(err.Error(), "the topic receives the records of d.nokey (without a key)") {
 		t.Error(err)
 	}
 }

@@ -25,8 +25,8 @@ func TestMoved_SetLagsBehindStatement(t *testing.T) {
 	}
 	f := func(before, after source.ServerInfo, want bool) {
 		t.Helper()
-		b := &startPoint{state: event.State{Position: now(before)}, found: before.Position}
-		if got := b.moved(after.Position); got != want {
+		b := &startPoint{state: event.State{Position: currentPosition(before)}, loadedAt: before.Position}
+		if got := b.mayHaveAdvanced(after.Position); got != want {
 			t.Errorf("from %s to %s: %v", before.Position, after.Position, got)
 		}
 	}
@@ -56,7 +56,7 @@ func TestCheckNoDDL_BehindKnownGroups(t *testing.T) {
 	}
 	check := func(from source.ServerInfo, want error) {
 		t.Helper()
-		b := &startPoint{server: from.ServerID, tls: srv.TLS(), state: event.State{Position: now(from)}}
+		b := &startPoint{server: from.ServerID, tls: srv.TLS(), state: event.State{Position: currentPosition(from)}}
 		if err := c.checkNoDDL(t.Context(), b, look().Position); !errors.Is(err, want) {
 			t.Errorf("from %s: %v, want %v", from.Position, err, want)
 		}
@@ -67,7 +67,7 @@ func TestCheckNoDDL_BehindKnownGroups(t *testing.T) {
 	server.Exec(t, "INSERT INTO "+name+".t VALUES (2)")
 	check(before, nil)
 	server.Exec(t, "ALTER TABLE "+name+".t ADD a INT")
-	check(before, errServerMoved)
+	check(before, errConcurrentDDL)
 }
 
 func TestReached(t *testing.T) {
@@ -99,7 +99,7 @@ func TestFilter_Unasked(t *testing.T) {
 		for _, id := range tables {
 			tracker.Put(&schema.Table{ID: id})
 		}
-		c.warnIdle(tracker)
+		c.warnIneffectiveFilters(tracker)
 		var got []string
 		for _, e := range logs.All() {
 			for _, name := range e.ContextMap()["tables"].([]any) {

@@ -142,7 +142,7 @@ func TestCopy_WithoutGTIDs(t *testing.T) {
 			return strings.Replace(statement, "FLUSH TABLES WITH READ LOCK", "SET GLOBAL sql_notes = 1", 1)
 		}
 		c.underWrites(t)
-		if c.live.logs.FilterMessageSnippet("those that are copied are locked").Len() != 1 {
+		if c.live.logs.FilterMessageSnippet("locking the snapshot's tables instead").Len() != 1 {
 			t.Error(c.live.logs.All())
 		}
 	})
@@ -155,9 +155,9 @@ func TestCopy_WithoutGTIDs(t *testing.T) {
 			}
 		})
 	}
-	refuses("none", "without GTIDs a view belongs to no place in the binlog unless writers are kept out for a moment: set snapshot.locking.mode=minimal, or gtid_mode=ON",
+	refuses("none", "without GTIDs, a snapshot must block writes briefly to determine its binlog position; set snapshot.locking.mode=minimal, or gtid_mode=ON",
 		"snapshot.locking.mode", "none")
-	refuses("minimal_percona", "this server does not know LOCK TABLES FOR BACKUP, which is Percona's: set snapshot.locking.mode=minimal",
+	refuses("minimal_percona", "LOCK TABLES FOR BACKUP requires Percona Server; set snapshot.locking.mode=minimal",
 		"snapshot.locking.mode", "minimal_percona")
 	refuses("no RELOAD", "the account may not run FLUSH TABLES … WITH READ LOCK; grant it RELOAD", "database.user", "poor", "database.password", "x", "driver.allowPublicKeyRetrieval", "true")
 }

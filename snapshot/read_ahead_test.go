@@ -37,7 +37,7 @@ func (s asked) Stream(ctx context.Context, q string, row func([]byte) error) err
 // than the bound, and the copy goes on as far as it does.
 func TestAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const rows = 5 * maxAhead / 2
+		const rows = 5 * maxReadAhead / 2
 		p := beginning("a", "b").WithView(event.View{}, nil)
 		s := asked{served{"a": rows, "b": rows}, new(int)}
 		r := reading(t, p, s)
@@ -46,7 +46,7 @@ func TestAhead(t *testing.T) {
 		durable := int64(0)
 		for rounds := 0; durable < 2*rows; rounds++ {
 			synctest.Wait()
-			if ahead := int64(*s.rows) - durable; ahead > maxAhead {
+			if ahead := int64(*s.rows) - durable; ahead > maxReadAhead {
 				t.Fatalf("%d rows ahead", ahead)
 			}
 			if rounds > 100 || last.Rows == durable {
@@ -63,26 +63,26 @@ func TestAhead_Asks(t *testing.T) {
 	f := func(ahead int64, rows, want int) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			a := newAhead(maxAhead, 0)
+			a := newReadAhead(maxReadAhead, 0)
 			a.rows = ahead
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if got, err := a.ask(ctx, rows); got != want || (err != nil) != (want == 0) || a.rows != ahead+int64(want) {
+			if got, err := a.reserveRows(ctx, rows); got != want || (err != nil) != (want == 0) || a.rows != ahead+int64(want) {
 				t.Errorf("%d rows ahead: %d of %d, want %d (%v)", ahead, got, rows, want, err)
 			}
 		})
 	}
-	f(0, maxChunk, maxChunk)
-	f(maxAhead-worthQuery, maxChunk, worthQuery)
-	f(maxAhead-worthQuery+1, maxChunk, 0)
-	f(maxAhead-10, 10, 10)
+	f(0, maxQueryRows, maxQueryRows)
+	f(maxReadAhead-minQueryRows, maxQueryRows, minQueryRows)
+	f(maxReadAhead-minQueryRows+1, maxQueryRows, 0)
+	f(maxReadAhead-10, 10, 10)
 }
 
 // TestAhead_Keyless copies tables without a key, of which nothing is durable before all
 // of one is, and tables with a key beside and after them.
 func TestAhead_Keyless(t *testing.T) {
 	p := beginning("a", "k1", "k2", "b").WithView(event.View{}, nil)
-	s := served{"a": 10, "k1": 2 * maxAhead, "k2": 3 * maxAhead, "b": 2 * maxAhead}
+	s := served{"a": 10, "k1": 2 * maxReadAhead, "k2": 3 * maxReadAhead, "b": 2 * maxReadAhead}
 	r := reading(t, p, s, s)
 	follow(t, r, r.Durable)
 }

@@ -50,7 +50,7 @@ func TestCopy_WrongSelect(t *testing.T) {
 					cfg := liveConfig(t, server, db+`\..*`, "snapshot.mode", "initial",
 						"snapshot.select.statement.overrides", db+".t", "snapshot.select.statement.overrides."+db+".t", statement)
 					why, wrote := ends(t, cfg)
-					for _, want := range []string{"copy table " + db + ".t: ", "snapshot.select.statement.overrides", "error " + code} {
+					for _, want := range []string{"snapshot table " + db + ".t: ", "snapshot.select.statement.overrides", "error " + code} {
 						if !strings.Contains(why, want) {
 							t.Errorf("%q is not in: %s", want, why)
 						}
@@ -90,7 +90,7 @@ func TestCopy_NotAllowed(t *testing.T) {
 			for _, grants := range []string{"GRANT INSERT (id)", "GRANT SELECT (id)"} {
 				server.Exec(t, grants+" ON "+db+".`t``s` TO "+user+"@'%'")
 				why, wrote := ends(t, cfg)
-				if !strings.Contains(why, "copy table "+db+".t`s: ") || !strings.HasSuffix(why, "; fix: "+fix) || wrote != "" {
+				if !strings.Contains(why, "snapshot table "+db+".t`s: ") || !strings.HasSuffix(why, "; fix: "+fix) || wrote != "" {
 					t.Errorf("%s: %s, wrote %q", grants, why, wrote)
 				}
 			}

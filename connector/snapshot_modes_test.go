@@ -45,7 +45,7 @@ func (r *restarted) wants(records string, properties ...string) {
 	if id, ok := map[string]int{"c3": 3, "c7": 7}[records]; ok {
 		create = func() { r.insert(id) }
 	}
-	const complete = "the snapshot is complete, and snapshot.mode has nothing follow it"
+	const complete = "snapshot complete; this snapshot.mode does not stream"
 	r.run(r.t, r.config(properties...), before+n, complete, create)
 	var got []string
 	for line := range strings.Lines(r.out.String()[from:]) {
@@ -133,11 +133,11 @@ func TestSnapshotMode_Recovery(t *testing.T) {
 			t.Errorf("%s, wrote %q; want %q", why, wrote, want)
 		}
 	}
-	refuses(NewMemory(event.State{}), "there is none: set another mode")
+	refuses(NewMemory(event.State{}), "there is none; set another mode")
 	r.wants("r1 r2", "snapshot.mode", "initial")
 	half := r.store.state
 	half.Snapshot = &event.Progress{Views: []event.View{{Low: half.Position}}, Tables: []*event.TableProgress{{ID: schema.ID{Database: "d", Name: "t"}}}}
-	refuses(NewMemory(half), "cannot go on with a snapshot that is not complete: set snapshot.mode=initial")
+	refuses(NewMemory(half), "cannot resume an incomplete snapshot; set snapshot.mode=initial")
 	r.insert(4)
 	r.store.tables = nil // what it is for
 	r.wants("c4", "snapshot.mode", "recovery")

@@ -19,7 +19,7 @@ func TestDefine_NobodyAsked(t *testing.T) {
 	rows := &binlog.UnreadError{Group: "g:7", Table: id, Map: &schema.TableMap{}, Err: schema.ErrMismatch}
 	f := func(what string, c *Connector, err error, parts ...string) {
 		t.Helper()
-		got := c.define(t.Context(), fmt.Errorf("binlog f.1:4: %w", err))
+		got := c.recoverDefinition(t.Context(), fmt.Errorf("binlog f.1:4: %w", err))
 		if !errors.Is(got, err) || errors.Is(got, errDefinitionRead) {
 			t.Errorf("%s: %v", what, got)
 		}
@@ -36,10 +36,10 @@ func TestDefine_NobodyAsked(t *testing.T) {
 	f("another error", plain(), source.ErrTimeout)
 	f("rows as text", plain(), &binlog.UnreadError{Group: "g:7", Err: schema.ErrRows})
 	f("a statement", plain(), &binlog.UnreadError{Group: "g:7", Err: schema.ErrDDL},
-		"binlog f.1:4", "not certain", "cdcd schema set --connector shop --table DB.TABLE --from g:7 --file definition.sql")
+		"binlog f.1:4", "Cannot determine which tables", "cdcd schema set --connector shop --table DB.TABLE --from g:7 --file definition.sql")
 	given := plain()
-	given.given = []*schema.Table{{ID: id, From: "g:7"}}
-	f("given already", given, rows, "the definition that was given for it from transaction g:7 on")
+	given.recovered = []*schema.Table{{ID: id, From: "g:7"}}
+	f("given already", given, rows, "definition was already read from the server for transaction g:7 and later")
 	f("cdcd tail", New(config.Config{}, Deps{Earliest: true}), rows)
 }
 
@@ -76,7 +76,7 @@ func TestProve(t *testing.T) {
 			server := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--binlog-row-metadata="+metadata))
 			full := metadata == "FULL"
 			const no = ""
-			shape := "without binlog_row_metadata=FULL their shape alone proves nothing"
+			shape := "the definition cannot be verified without binlog_row_metadata=FULL"
 			if full {
 				shape = no
 			}
@@ -111,7 +111,7 @@ func testProof(t *testing.T, server *mysqltest.Server, what, doubt string, behin
 	}
 	server.Exec(t, append([]string{"USE " + name, "CREATE TABLE t (id INT PRIMARY KEY, s VARCHAR(20))", "INSERT INTO t VALUES (1,'a')"}, behind...)...)
 	u := unreadIn(t, cfg, from, name)
-	got, why, err := New(cfg, Deps{}).prove(t.Context(), u)
+	got, why, err := New(cfg, Deps{}).verifyDefinition(t.Context(), u)
 	switch {
 	case err != nil:
 		t.Errorf("%s: %v", what, err)

@@ -10,8 +10,8 @@ import (
 // userSelect is a statement that selects the rows of a snapshot: an override, or the filter of
 // a blocking snapshot.
 type userSelect struct {
-	text    string // without the semicolons and comments at its end, so that it fits in parentheses
-	ordered bool   // it has an ORDER BY outside of parentheses
+	text    string // the statement without trailing semicolons and comments, usable as a subquery
+	ordered bool   // the statement has a top-level ORDER BY
 }
 
 // parseSelect reads a statement without knowing the session's sql_mode. It assumes

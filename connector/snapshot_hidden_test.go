@@ -29,7 +29,7 @@ func TestCopy_Unseen(t *testing.T) {
 			}
 			fix := "fix: GRANT SELECT ON `" + db + "`.`t` TO '" + user + "'@'%';"
 			for _, named := range []string{db + `.a,` + db + `\.t`, db + ".a," + db + ".t"} {
-				if why, wrote := ends(t, config(named)); !strings.Contains(why, "copy table "+db+".t") || !strings.Contains(why, fix) || wrote != "" {
+				if why, wrote := ends(t, config(named)); !strings.Contains(why, "snapshot table "+db+".t") || !strings.Contains(why, fix) || wrote != "" {
 					t.Errorf("%s: %s, wrote %q", named, why, wrote)
 				}
 			}
@@ -44,7 +44,7 @@ func TestCopy_Unseen(t *testing.T) {
 			server.Exec(t, fmt.Sprintf("GRANT SELECT ON %s.* TO %s@'%%'", db, user))
 			l.run(t, cfg, 2, "", nil)
 			l.wrote(t, `{"id":1}`, `{"id":3}`)
-			told := l.logs.FilterMessageSnippet("are not copied").All()
+			told := l.logs.FilterMessageSnippet("were not snapshotted").All()
 			if want := `cdcd connectors signal shop --type execute-snapshot --data '{"data-collections":["` + db + `.t"]}'`; len(told) != 1 || told[0].ContextMap()["command"] != want {
 				t.Errorf("told %v, want %s", told, want)
 			}

@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// timeForm is how a literal of a date or time is written: the fields in it, of which
-// each counts up to some number that the one before does not.
-type timeForm struct {
+// timeLayout describes the fields of a date or time literal as the digits of a mixed-radix
+// number.
+type timeLayout struct {
 	fields []timeField
 }
 
 type timeField struct {
-	before string // what stands in front of it
+	before string // the separator before the field
 	first  int64
-	count  int64 // 0 for any number
+	count  int64 // the number of possible values; 0 if unbounded
 	width  int
 }
 
-// timeFormOf returns the form of a literal in quotes.
-func timeFormOf(literal string) timeForm {
+// timeLayoutOf returns the layout of a quoted literal.
+func timeLayoutOf(literal string) timeLayout {
 	date := []timeField{{"", 0, 0, 4}, {"-", 1, 12, 2}, {"-", 1, 28, 2}}
 	clock := []timeField{{"", 0, 0, 2}, {":", 0, 60, 2}, {":", 0, 60, 2}}
-	f := timeForm{fields: clock}
+	f := timeLayout{fields: clock}
 	if strings.Count(literal, "-") > 1 {
 		f.fields = date
 		if strings.Contains(literal, ":") {
@@ -42,8 +42,8 @@ func timeFormOf(literal string) timeForm {
 	return f
 }
 
-// number counts the smallest field.
-func (f timeForm) number(literal string) *big.Int {
+// toNumber converts a literal to a count of its smallest unit.
+func (f timeLayout) toNumber(literal string) *big.Int {
 	text, negative := strings.CutPrefix(strings.Trim(literal, "'"), "-")
 	n := int64(0)
 	for i, word := range strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' }) {
@@ -60,8 +60,8 @@ func (f timeForm) number(literal string) *big.Int {
 	return big.NewInt(n)
 }
 
-// print is the inverse of number.
-func (f timeForm) print(n int64) string {
+// toLiteral is the inverse of toNumber.
+func (f timeLayout) toLiteral(n int64) string {
 	sign := ""
 	if n < 0 {
 		sign, n = "-", -n

@@ -83,20 +83,20 @@ func TestErrors_QuoteNothing(t *testing.T) {
 			}
 		})
 	}
-	f("chunk", "copy table d.t: query the server: ERROR 1525 (HY000): Incorrect … value: '…'", func() error {
+	f("chunk", "snapshot table d.t: query the server: ERROR 1525 (HY000): Incorrect … value: '…'", func() error {
 		return copied("ORDER BY", Table{Table: keyed, Parts: 1})
 	})
-	f("statement of the user", "copy table d.t: the statement that is given for its rows cannot be used", func() error {
+	f("statement of the user", "snapshot table d.t: the user-defined SELECT statement failed", func() error {
 		return copied(secretWhere, Table{Table: keyed, Query: where})
 	})
-	f("first and last key", "divide table d.t: ", func() error { return copied("(SELECT 0,", Table{Table: keyed, Parts: 2}) })
-	f("estimate", "divide table d.t: ", func() error { return copied("EXPLAIN", Table{Table: keyed, Parts: 2}) })
+	f("first and last key", "split table d.t into key ranges: ", func() error { return copied("(SELECT 0,", Table{Table: keyed, Parts: 2}) })
+	f("estimate", "split table d.t into key ranges: ", func() error { return copied("EXPLAIN", Table{Table: keyed, Parts: 2}) })
 	f("place", "compare keys of table d.t: ", func() error {
-		k, _ := newKeys(text)
-		_, err := place(t.Context(), func(context.Context) (Session, error) { return refusing{""}, nil }, k, []Key{{secretKey}}, []Key{{"'a'"}})
+		k, _ := newKeyCodec(text)
+		_, err := locateKeys(t.Context(), func(context.Context) (Session, error) { return refusing{""}, nil }, k, []Key{{secretKey}}, []Key{{"'a'"}})
 		return err
 	})
-	f("probe", "copy table d.t: the statement that is given for its rows cannot be used", func() error {
+	f("probe", "snapshot table d.t: the user-defined SELECT statement failed", func() error {
 		return Probe(t.Context(), refusing{secretWhere}, []Table{{Table: keyed}, {Table: keyed, Query: where}})
 	})
 }
@@ -104,14 +104,14 @@ func TestErrors_QuoteNothing(t *testing.T) {
 // TestErrors_KeepWhatTheyAre: what has the copy go on is still told, and what is not of
 // the server stays as it is.
 func TestErrors_KeepWhatTheyAre(t *testing.T) {
-	changed := untold(errors.Join(ErrChanged, &mysql.MyError{Code: mysql.ER_TABLE_DEF_CHANGED, Message: secretKey}))
+	changed := redactError(errors.Join(ErrChanged, &mysql.MyError{Code: mysql.ER_TABLE_DEF_CHANGED, Message: secretKey}))
 	if !errors.Is(changed, ErrChanged) || strings.Contains(changed.Error(), secretKey) {
 		t.Error(changed)
 	}
-	if err := untold(io.ErrUnexpectedEOF); err != io.ErrUnexpectedEOF { //nolint:errorlint // the same one
+	if err := redactError(io.ErrUnexpectedEOF); err != io.ErrUnexpectedEOF { //nolint:errorlint // the same one
 		t.Error(err)
 	}
-	if err := untold(&mysql.MyError{Code: 4031, Message: secretKey}); strings.Contains(err.Error(), secretKey) {
+	if err := redactError(&mysql.MyError{Code: 4031, Message: secretKey}); strings.Contains(err.Error(), secretKey) {
 		t.Error(err)
 	}
 }

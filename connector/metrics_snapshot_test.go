@@ -29,13 +29,13 @@ func TestCopyMetrics_AsTheExporterNamesThem(t *testing.T) {
 		cfg := config.Config{MetricTags: map[string]string{"team": "x"}}
 		cfg.Format.Connector, cfg.Format.TopicPrefix = "mysql", "shop"
 		metrics := NewMetrics("shop", cfg.MetricTags)
-		metrics.copies(newCopyMetrics(cfg, func() snapshot.Status { return s }, locked))
+		metrics.setSnapshot(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, locked))
 		if diff := difference(exporter(t, metrics), want); diff != "" {
 			t.Error(diff)
 		}
 	}
 	tables := []string{"RowsScanned{d.a} 7", "TableChunkCounts{d.a} 4", "TableChunksCompletedCounts{d.a} 1"}
-	f(noCopy(), true, "SnapshotSkipped 1")
+	f(noSnapshotStatus(), true, "SnapshotSkipped 1")
 	f(ended, true, append(tables, "CapturedTables 2", "TotalTableCount 2", "RemainingTableCount 2", "SnapshotAborted 1", "SnapshotDurationInSeconds 90")...)
 	f(complete, false, append(tables, "CapturedTables 2", "TotalTableCount 2", "SnapshotCompleted 1", "SnapshotDurationInSeconds 90")...)
 	running.Ended, running.Began = time.Time{}, time.Now().Add(time.Hour) // which makes the duration negative, and not 0
@@ -98,7 +98,7 @@ func difference(got, want []string) string {
 // TestCopyMetrics_TagNamedTable: a tag may have the name of a label of ours.
 func TestCopyMetrics_TagNamedTable(t *testing.T) {
 	cfg := config.Config{MetricTags: map[string]string{"table": "x"}}
-	for _, g := range newCopyMetrics(cfg, noCopy, false).tables {
+	for _, g := range newSnapshotMetrics(cfg, noSnapshotStatus, false).tables {
 		if _, err := prometheus.NewConstMetric(g.desc, prometheus.GaugeValue, 1, "d.a"); err != nil {
 			t.Error(err)
 		}
@@ -113,7 +113,7 @@ func TestCopyMetrics_ControlCharactersInTableNames(t *testing.T) {
 	cfg := config.Config{MetricTags: map[string]string{"team": "x"}}
 	cfg.Format.Connector, cfg.Format.TopicPrefix = "mysql", "shop"
 	metrics := NewMetrics("shop", cfg.MetricTags)
-	metrics.copies(newCopyMetrics(cfg, func() snapshot.Status { return s }, false))
+	metrics.setSnapshot(newSnapshotMetrics(cfg, func() snapshot.Status { return s }, false))
 	want := []string{"SnapshotSkipped 1", `RowsScanned{"d.a\x1b\r"} 1`, `RowsScanned{"\"d.a\\x1b\\r\""} 1`, `RowsScanned{"d.é\u202e"} 1`, `RowsScanned{d.é b} 1`}
 	if diff := difference(exporter(t, metrics), want); diff != "" {
 		t.Errorf("%q", diff)

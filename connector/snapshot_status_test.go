@@ -14,7 +14,7 @@ func TestCopy_StatusGoesOnInTheNextView(t *testing.T) {
 	c.at, c.statements = 5, []string{"ALTER TABLE d.t ADD COLUMN w INT NOT NULL DEFAULT 7, ALGORITHM = COPY"}
 	runs := make(chan *Connector, 1)
 	c.live.inbox = func(running *Connector) { runs <- running }
-	c.live.run(t, c.cfg, 1<<30, "copied the rows that were there", nil)
+	c.live.run(t, c.cfg, 1<<30, "initial snapshot completed", nil)
 	s := (<-runs).Status().Copy
 	if s == nil || len(s.Of) != 1 || s.Tables != 1 || s.Remaining != 0 || !s.Complete {
 		t.Fatalf("the status is %+v", s)
@@ -22,7 +22,7 @@ func TestCopy_StatusGoesOnInTheNextView(t *testing.T) {
 	if one := s.Of[0]; one.ID.String() != "d.t" || one.Rows != 10_000 || one.Rows != s.Rows || one.Rows != one.Expected || !one.Complete {
 		t.Errorf("the status is %+v", s)
 	}
-	if views := c.live.logs.FilterMessage("copying the rows that are there").Len(); views != 2 {
+	if views := c.live.logs.FilterMessage("starting the initial snapshot").Len(); views != 2 {
 		t.Errorf("%d views were copied", views)
 	}
 }

@@ -1,0 +1,39 @@
+package connector
+
+import (
+	"context"
+	"time"
+
+	"cdcd/connector/property"
+	"cdcd/retry"
+)
+
+// LaterError is returned by a build function that must contact a remote service first. The
+// [Manager] calls Build without holding its lock, and retries while the service is unavailable.
+type LaterError struct{ Build func() (*Connector, error) }
+
+// Error describes the pending work.
+func (*LaterError) Error() string { return "reading the configuration's secrets" }
+
+// minBuildBackoff and maxBuildBackoff bound the delay between calls of Build.
+const minBuildBackoff, maxBuildBackoff = time.Second, 15 * time.Second
+
+// retryBuild builds a slot's connector, retrying until it succeeds or fails permanently. It
+// reports whether it succeeded.
+func (m *Manager) retryBuild(ctx context.Context, s *slot, later *LaterError) bool {
+	if ctx.Err() != nil {
+		return false
+	}
+	backoff := retry.Backoff{Min: minBuildBackoff, Max: maxBuildBackoff}
+	err := backoff.Do(ctx, func() (bool, error) {
+		c, err := later.Build()
+		m.mu.Lock()
+		s.connector, s.buildErr = c, err
+		m.mu.Unlock()
+		return property.SaysAway(err), err
+	})
+	return err == nil
+}
+
+// isBuilding reports whether the slot's connector is still being built.
+func (s *slot) isBuilding() bool { return s.connector == nil && !s.done }

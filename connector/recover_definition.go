@@ -1,0 +1,134 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// errDefinitionRead means that a missing table definition was requested from the server, so the
+// next session can make progress.
+var errDefinitionRead = errors.New("a missing table definition was requested from the server")
+
+// recoverDefinition handles a session that ended on an unknown table definition. If the
+// server's current definition provably applies to the rows, the next session uses it from their
+// transaction onward. It is not stored until then, so it is read again after a crash. Otherwise
+// the returned error explains how an operator can supply the definition.
+func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
+	u, ok := errors.AsType[*binlog.UnreadError](err)
+	switch {
+	case !ok, c.deps.Earliest, errors.Is(err, schema.ErrRows):
+		return err
+	case u.Map == nil:
+		return fmt.Errorf("%w. Cannot determine which tables the statement changes. Set the resulting definition of each with %s; "+
+			"if it changes no table, set the unchanged definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
+	case c.alreadyRecovered(u):
+		return fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
+	}
+	c.setPhase(Starting, err)
+	t, rejection, queryErr := c.verifyDefinition(ctx, u)
+	switch {
+	case queryErr != nil:
+		return queryErr
+	case rejection == nil:
+		c.recovered = append(c.recovered, schema.Given(t, u.Group, 0))
+		c.deps.Logger.Warn("read a missing table definition from the server and verified it against the binlog",
+			zap.Stringer("table", u.Table), zap.Stringer("position", u.Before), zap.String("transaction", u.Group), zap.Error(err))
+		c.warnNotSnapshotted(u)
+	case errors.Is(err, schema.ErrUnknownTable) && c.cfg.UnknownTables.Skips() && !c.unrecoverable[u.Table]:
+		c.unrecoverable[u.Table] = true
+	case source.IsDenied(rejection):
+		return fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
+	default:
+		return fmt.Errorf("%w. The server's current definition cannot be used: %w. Set the definition for that position with %s", err, rejection,
+			schemaSetCommand(c.cfg.Name, u.Table.String(), u.Group))
+	}
+	return fmt.Errorf("%w: %s", errDefinitionRead, u.Table)
+}
+
+// schemaSetCommand returns the command line that sets a table definition.
+func schemaSetCommand(connector, table, group string) string {
+	return "cdcd schema set --connector " + connector + " --table " + table + " --from " + group + " --file definition.sql"
+}
+
+// alreadyRecovered reports whether a definition has already been recovered for the table and
+// transaction of u.
+func (c *Connector) alreadyRecovered(u *binlog.UnreadError) bool {
+	for _, t := range c.recovered {
+		if t.ID == u.Table && t.From == u.Group {
+			return true
+		}
+	}
+	return false
+}
+
+// verifyDefinition reads a table definition from the server. A definition that matches the rows
+// is accepted if they were logged with full metadata, or if no later statement can have changed
+// the table. rejection explains why it is not accepted; err is a failure to query the server.
+func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.UnreadError) (t *schema.Table, rejection, err error) {
+	srv, err := source.Dial(ctx, c.cfg.Source())
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = srv.Close() }()
+	info, err := srv.Inspect(ctx)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case info.ServerID != u.Before.Server, c.instanceChanged(info):
+		return nil, nil, fmt.Errorf("%w: got %s, expected %s", binlog.ErrMoved, info.ServerID, u.Before.Server)
+	}
+	t, rejection, err = readTable(ctx, srv, newTracker(info), u)
+	if source.IsDenied(rejection) {
+		return nil, fmt.Errorf("%w; fix: %s Then restart the connector", rejection, grantSelect(u.Table, info)), nil
+	}
+	if rejection != nil || err != nil || u.Map.IsFull() {
+		return t, rejection, err
+	}
+	end, err := srv.Inspect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	rejection, err = c.checkUnchanged(ctx, srv, u, end)
+	return t, rejection, err
+}
+
+// readTable returns the server's current definition of the table if it matches the rows of u.
+func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u *binlog.UnreadError) (t *schema.Table, rejection, err error) {
+	switch err := schema.LoadTable(ctx, q, tracker, u.Table); {
+	case err == nil:
+		t, rejection = tracker.Resolve(u.Map)
+		return t, rejection, nil
+	case isDefinitionUnavailable(err):
+		return nil, err, nil
+	default:
+		return nil, nil, err
+	}
+}
+
+// isDefinitionUnavailable reports whether err means that the table has no readable definition,
+// as opposed to a transient query failure.
+func isDefinitionUnavailable(err error) bool {
+	_, retryable := classifyError(err)
+	return !retryable || source.IsNoSuchTable(err)
+}
+
+// checkUnchanged returns a rejection if a statement between the rows of u and end may have
+// changed their table.
+func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.UnreadError, end source.ServerInfo) (rejection, err error) {
+	flavor := c.cfg.Flavor.Dialect()
+	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}
+	found, err := c.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool { return schema.Touches(d, flavor, u.Table) })
+	if found == nil || err != nil {
+		return nil, err
+	}
+	return fmt.Errorf("%s comes after these rows (transaction %s), and the definition cannot be verified without binlog_row_metadata=FULL",
+		schema.Describe(*found, flavor), found.Group), nil
+}

@@ -1,0 +1,350 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+	"go.uber.org/zap"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/pipeline"
+	"cdcd/event"
+	"cdcd/internal/panics"
+	"cdcd/retry"
+	"cdcd/schema"
+	"cdcd/snapshot"
+	"cdcd/source"
+)
+
+// maxViewAge returns how long a view may stay open. An open view prevents the server from
+// purging old row versions. MariaDB also holds the metadata locks of the tables read until the
+// view ends, which blocks DDL on them.
+func (s *session) maxViewAge() time.Duration {
+	if s.cfg.Flavor == event.MariaDB {
+		return time.Minute
+	}
+	return 30 * time.Minute
+}
+
+// newInitialProgress returns the empty progress of an initial snapshot of the captured tables.
+func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracker) (_ *event.Progress, err error) {
+	for id, reason := range tracker.Unread() {
+		if s.snapshotsRows(id) {
+			return nil, fmt.Errorf("snapshot table %s: cannot parse its definition: %s; exclude it with table.exclude.list", id, reason)
+		}
+	}
+	var ids, known []schema.ID
+	for _, t := range tracker.Tables() {
+		known = append(known, t.ID)
+		if s.snapshotsRows(t.ID) {
+			ids = append(ids, t.ID)
+		}
+	}
+	if err := s.checkHiddenTables(ctx, known); err != nil {
+		return nil, err
+	}
+	if s.rowCounts, err = countRows(ctx, s.srv, ids); err != nil {
+		return nil, err
+	}
+	return s.newProgress(s.info, ids)
+}
+
+// newProgress returns the empty progress of a snapshot of ids, in Debezium's table order.
+func (s *session) newProgress(info source.ServerInfo, ids []schema.ID) (*event.Progress, error) {
+	s.cfg.Snapshot.Arrange(s.cfg.Filter, ids, s.rowCounts)
+	p, rows := &event.Progress{}, int64(0)
+	for _, id := range ids {
+		p.Tables = append(p.Tables, &event.TableProgress{ID: id})
+		rows += s.rowCounts[id]
+	}
+	return p, checkRetention(info, rows)
+}
+
+// snapshotsRows reports whether the snapshot reads a table's rows. It never reads the signal
+// table.
+// Source: RelationalSnapshotChangeEventSource.prepareTables.
+func (c *Connector) snapshotsRows(id schema.ID) bool {
+	return c.inSnapshot(id) && !c.cfg.Filter.Signals(id)
+}
+
+// inSnapshot reports whether the snapshot lists a table, even if it does not read its rows.
+func (c *Connector) inSnapshot(id schema.ID) bool {
+	return c.cfg.Filter.Table(id) && c.cfg.Snapshot.Table(id)
+}
+
+// minRowsPerSecond is a conservative estimate of the snapshot speed on a busy machine.
+const minRowsPerSecond = 20_000
+
+// checkRetention returns an error if the server may purge the stream's start position before
+// the snapshot completes.
+func checkRetention(info source.ServerInfo, rows int64) error {
+	takes := time.Duration(rows/minRowsPerSecond) * time.Second
+	if info.Retention == 0 || takes < info.Retention {
+		return nil
+	}
+	return fmt.Errorf("%w: a snapshot of about %d rows may take %v, but the server purges the binlog that streaming needs after %v; "+
+		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or select fewer tables with snapshot.include.collection.list", source.ErrNoView, rows, takes, info.Retention)
+}
+
+// countRows returns the server's row estimates for tables, and possibly for other tables in
+// their databases. The server opens every table that the query matches, so a short list is
+// queried by name.
+func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map[schema.ID]int64, error) {
+	const maxByName = 100
+	var statements []string
+	for _, id := range tables {
+		statement := "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_ROWS FROM information_schema.TABLES WHERE TABLE_ROWS > 0 AND TABLE_SCHEMA = " + schema.QuoteText(id.Database)
+		if len(tables) <= maxByName {
+			statement += " AND TABLE_NAME = " + schema.QuoteText(id.Name)
+		}
+		statements = append(statements, statement)
+	}
+	slices.Sort(statements)
+	if statements = slices.Compact(statements); len(statements) == 0 {
+		return nil, nil
+	}
+	result, err := srv.Ask(ctx, statements...)
+	rows := make(map[schema.ID]int64, len(result))
+	for _, row := range result {
+		estimate, _ := strconv.ParseFloat(row[2].String, 64) // 0 for NULL
+		rows[schema.ID{Database: row[0].String, Name: row[1].String}] = int64(estimate)
+	}
+	return rows, err
+}
+
+// runInitialSnapshot publishes the existing rows before streaming starts.
+func (s *session) runInitialSnapshot(ctx context.Context) error {
+	if err := probeTables(ctx, s.srv, s.info, s.at.snapshot); err != nil {
+		return addSnapshotFix(explainSelect(err), s.info)
+	}
+	s.deps.Logger.Info("starting the initial snapshot", zap.Stringer("position", s.at.state.Position), zap.Int("tables", len(s.at.snapshot.tables)))
+	s.at.snapshot.notices = s.initialNotices()
+	if err := s.publishSnapshotRows(ctx); err != nil {
+		return s.limitSnapshotRetries(addSnapshotFix(err, s.info), s.at.state.Snapshot.Rows)
+	}
+	s.deps.Logger.Info("initial snapshot completed", zap.Int64("rows", s.at.state.Snapshot.Rows), zap.Duration("took", s.snapshot.Load().Status().Took()))
+	return retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
+}
+
+// publishSnapshotRows writes the rows of a view to the sink and leaves the resulting state in
+// s.at.
+func (s *session) publishSnapshotRows(ctx context.Context) error {
+	if err := s.raiseSnapshotRevision(ctx); err != nil {
+		return err
+	}
+	reader, err := snapshot.Open(ctx, snapshot.Config{
+		Sessions: s.at.snapshot.snapshotSessions(), Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
+		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
+		Same: s.at.snapshot.sameTable, Rows: s.cfg.Snapshot.FetchSize, Floats: s.cfg.WholeFloats(),
+		Repeats: s.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce, Before: s.previousSnapshotStatus(s.at.snapshot.progress),
+		Notices: s.at.snapshot.notices,
+	})
+	if err != nil {
+		return err
+	}
+	s.snapshot.Store(&snapshotRun{reader, s.at.snapshot.signal})
+	s.deps.Metrics.setSnapshot(newSnapshotMetrics(s.cfg, reader.Status, s.at.snapshot.lock != nil))
+	source := Source(reader)
+	if s.at.snapshot.wrap != nil {
+		source = s.at.snapshot.wrap(reader)
+	}
+	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
+	stopLogging := s.logProgress(ctx, reader)
+	result, err := pipeline.Run(ctx, s.snapshotPipeline(source))
+	err = errors.Join(err, source.Close())
+	stopLogging()
+	s.at.snapshot.close()
+	s.at.snapshot = nil
+	s.at.state = result.State
+	if result.Ended {
+		return nil
+	}
+	return explainSelect(err)
+}
+
+// snapshotRun is the reader of an initial or blocking snapshot.
+type snapshotRun struct {
+	*snapshot.Reader
+	signal *string // the signal's ID; nil for the initial snapshot
+}
+
+// markDurable passes the committed progress to the reader. If two signals share an ID, the
+// second snapshot receives the final progress of the first, which only makes it read further
+// ahead.
+func (r *snapshotRun) markDurable(s event.State) {
+	p := s.Snapshot
+	if r.signal != nil {
+		p = nil
+		if b := s.Signals.Asked(); b != nil && b.Signal == *r.signal {
+			p = b.Progress
+		}
+	}
+	if p != nil {
+		r.Durable(p)
+	}
+}
+
+// explainSelect adds the server's error code and SQL state to the error of a user-defined
+// SELECT. It omits the server's message, which may quote the statement.
+func explainSelect(err error) error {
+	if !isSelectError(err) {
+		return err
+	}
+	serverErr, _ := errors.AsType[*mysql.MyError](err)
+	return fmt.Errorf("%w (error %d, SQL state %s)", err, serverErr.Code, serverErr.State)
+}
+
+// isSelectError reports whether the server rejected a user-defined SELECT.
+func isSelectError(err error) bool {
+	_, userDefined := errors.AsType[*snapshot.SelectError](err)
+	_, fromServer := errors.AsType[*mysql.MyError](err)
+	return userDefined && fromServer
+}
+
+// previousSnapshotStatus returns this process's status of the snapshot that is being resumed,
+// or the zero Status if it has none.
+func (s *session) previousSnapshotStatus(p *event.Progress) snapshot.Status {
+	if r := s.snapshot.Load(); r != nil && p.Rows > 0 {
+		if status := r.Status(); !status.Complete {
+			return status
+		}
+	}
+	return snapshot.Status{}
+}
+
+// probeTables tests, before the first row is read, the queries that the server might reject
+// during the snapshot: those on tables for which the account may lack privileges, and
+// user-defined statements.
+func probeTables(ctx context.Context, srv *source.Server, info source.ServerInfo, plan *snapshotPlan) error {
+	readable := func(t snapshot.Table) bool { return t.Query == "" && info.Grants.Has(source.PrivilegeSelect) }
+	return snapshot.Probe(ctx, source.SnapshotSession{Server: srv}, slices.DeleteFunc(slices.Clone(plan.tables), readable))
+}
+
+// addSnapshotFix appends the fix to a snapshot error. It suggests GRANT SELECT only if the
+// table has no user-defined statement, which may need other privileges.
+func addSnapshotFix(err error, info source.ServerInfo) error {
+	table, ok := errors.AsType[*snapshot.TableError](err)
+	if isSelectError(err) {
+		return fmt.Errorf("%w: correct it in snapshot.select.statement.overrides", err)
+	}
+	if !ok || !source.IsDenied(err) {
+		return err
+	}
+	return fmt.Errorf("%w; fix: %s", err, grantSelect(table.ID, info))
+}
+
+// isInvalidSelect reports whether a user-defined SELECT failed in a way that a retry cannot
+// fix.
+func isInvalidSelect(err error) bool {
+	return isSelectError(err) && !source.IsTransient(err) && !source.HasCode(err, mysql.ER_TABLE_DEF_CHANGED)
+}
+
+// progressLogInterval is how often snapshot progress is logged.
+const progressLogInterval = 10 * time.Second
+
+// logProgress logs snapshot progress periodically until the returned function is called.
+func (s *session) logProgress(ctx context.Context, r *snapshot.Reader) (end func()) {
+	ended := make(chan struct{})
+	var done sync.WaitGroup
+	done.Go(func() {
+		defer panics.Recover(ctx, nil)
+		tick := time.NewTicker(progressLogInterval)
+		defer tick.Stop()
+		for {
+			select {
+			case <-ended:
+				return
+			case <-tick.C:
+				status := r.Status()
+				s.deps.Logger.Info("snapshot progress", zap.Int64("rows", status.Rows), zap.Int64("bytes", status.Bytes), zap.Int("percent", int(100*status.Share())),
+					zap.Float64("rows_per_second", math.Round(status.Speed())), zap.Duration("left", status.Left()),
+					zap.Int("tables", status.Tables), zap.Int("tables_left", status.Remaining))
+			}
+		}
+	})
+	return func() { close(ended); done.Wait() }
+}
+
+// maxSnapshotAttempts limits how often a snapshot may fail on a changed table definition
+// without making progress.
+const maxSnapshotAttempts = 20
+
+// limitSnapshotRetries makes [snapshot.ErrChanged] fatal after maxSnapshotAttempts failures
+// without progress.
+func (s *session) limitSnapshotRetries(err error, rows int64) error {
+	if !errors.Is(err, snapshot.ErrChanged) {
+		return err
+	}
+	if s.rowsAtFailure != rows {
+		s.rowsAtFailure, s.snapshotFailures = rows, 0
+	}
+	if s.snapshotFailures++; s.snapshotFailures < maxSnapshotAttempts {
+		return err
+	}
+	return fmt.Errorf("failed after %d attempts: %v", s.snapshotFailures, err) //nolint:errorlint // not wrapped, so that it is not retried
+}
+
+// snapshotSessions adapts the view's connections for package snapshot.
+func (v *view) snapshotSessions() []snapshot.Session {
+	out := make([]snapshot.Session, len(v.sessions))
+	for i, s := range v.sessions {
+		out[i] = source.SnapshotSession{Server: s}
+	}
+	return out
+}
+
+func progressTableIDs(p *event.Progress) (ids []schema.ID) {
+	for _, t := range p.Tables {
+		ids = append(ids, t.ID)
+	}
+	return ids
+}
+
+// resumeSnapshot opens a view for the remainder of an incomplete snapshot.
+func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) error {
+	newRequest := func() (*viewRequest, error) {
+		from, err := b.cloneWithTracker(s.info, s.trackerOptions(), history)
+		return &viewRequest{from: from, progress: b.state.Snapshot, query: s.cfg.Snapshot.Select}, err
+	}
+	var err error
+	if s.rowCounts, err = countRows(ctx, s.srv, progressTableIDs(b.state.Snapshot)); err != nil {
+		return err
+	}
+	b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, newRequest)
+	return err
+}
+
+// cloneWithTracker returns a copy of b with its own tracker.
+func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Option, history []*schema.Table) (*startPoint, error) {
+	from := *b
+	from.tracker = newTracker(info, opts...)
+	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
+		return nil, fmt.Errorf("restore table versions: %w", err)
+	}
+	return &from, nil
+}
+
+// startSnapshot opens the first view of a snapshot of the tables that were just loaded.
+// Streaming later starts at the position of that view.
+func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) {
+	if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
+		return err
+	}
+	request := &viewRequest{from: b, loaded: true, query: s.cfg.Snapshot.Select}
+	if request.progress, err = s.newInitialProgress(ctx, b.tracker); err != nil {
+		return err
+	}
+	if b.snapshot, err = s.newViewOpener().openView(ctx, s.srv, func() (*viewRequest, error) { return request, nil }); err != nil {
+		return err
+	}
+	b.state.Position, b.state.Snapshot = currentPosition(b.snapshot.low), b.snapshot.progress
+	b.loadedAt = b.snapshot.low.Position
+	return nil
+}

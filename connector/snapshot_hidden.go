@@ -1,0 +1,70 @@
+package connector
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/connector/signal"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// The server hides a table from an account that has no privileges on it. This file ensures that
+// a snapshot does not skip such a table silently.
+
+// checkHiddenTables returns an error if the include list names a table for the snapshot and the
+// account is denied access to it. A table that the server reports as nonexistent is not an
+// error.
+func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) error {
+	for _, id := range s.cfg.Filter.Missing(known) {
+		if !s.snapshotsRows(id) {
+			continue
+		}
+		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
+		switch {
+		case source.IsDenied(err):
+			return fmt.Errorf("snapshot table %s, listed in table.include.list: %w; fix: %s If the table does not exist, run GRANT %s ON %s.* TO %s; to start the snapshot without it",
+				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
+		case err != nil && !source.IsNoSuchTable(err):
+			return err
+		}
+	}
+	return nil
+}
+
+// warnNotSnapshotted warns that the initial snapshot missed a table that was unknown until now.
+func (c *Connector) warnNotSnapshotted(u *binlog.UnreadError) {
+	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() { // an error without a reason means that the table was never known
+		c.deps.Logger.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
+			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(c.cfg.Name, collectionPattern(u.Table))))
+	}
+}
+
+// collectionPattern returns the pattern that matches a table in a signal's data-collections.
+func collectionPattern(id schema.ID) string {
+	if name := id.String(); strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789_.") == "" {
+		return name
+	}
+	var pattern strings.Builder
+	for _, r := range id.String() {
+		// A signal trims spaces and misreads a backslash before a comma, and the CLI replaces
+		// unprintable characters.
+		if r == ' ' || r == '\\' || !unicode.IsPrint(r) {
+			fmt.Fprintf(&pattern, `\x{%x}`, r)
+		} else {
+			pattern.WriteString(regexp.QuoteMeta(string(r)))
+		}
+	}
+	return pattern.String()
+}
+
+// grantSelect returns the GRANT statement that lets the account read a table.
+func grantSelect(id schema.ID, info source.ServerInfo) string {
+	return fmt.Sprintf("GRANT %s ON %s TO %s;", source.PrivilegeSelect, schema.Backquoted(id), info.Account)
+}

@@ -1,0 +1,382 @@
+package connector
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// startPoint holds the state from which a session starts, and the table definitions at that
+// position.
+type startPoint struct {
+	tracker        *schema.Tracker
+	tables         binlog.Tables // tracker, or a wrapper around it
+	state          event.State
+	initial        bool       // the session loaded the tables from the server instead of resuming
+	abortsSnapshot bool       // an incomplete snapshot is discarded for this start
+	lastTxn        *event.Txn // the last streamed transaction, or nil
+
+	definitions *definitionRecorder // the loaded CREATE statements; nil unless schema changes are published
+	loadedAt    event.Position      // the end of the binlog when the tables were loaded
+	server      string              // the server ID that positions refer to
+	instance    string              // distinguishes MariaDB servers with the same ID; "" if unknown
+	tls         *tls.Config         // the TLS settings of the SQL connection
+
+	snapshot *snapshotPlan // the snapshot to take before streaming, or nil
+
+	setByOperator bool // an operator set the position, so no snapshot precedes the stream
+}
+
+// close releases the snapshot's view, if any. b may be nil.
+func (b *startPoint) close() {
+	if b != nil && b.snapshot != nil {
+		b.snapshot.close()
+	}
+}
+
+// start takes the connector over and restores the last durable state, or creates the initial
+// state.
+func (s *session) start(ctx context.Context) (*startPoint, error) {
+	t := &takeover{name: s.cfg.Name, store: s.deps.Store}
+	if err := s.out.Takeover(ctx, t); err != nil {
+		return nil, err
+	}
+	keysChanged, err := s.chooseKeys(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	if s.revisions, err = s.openRevisions(t.state); err != nil {
+		return nil, err
+	}
+	s.updateStatus(func(st *Status) { st.Err = nil }) // clear the previous session's error now: loading the tables can be slow
+	if s.deps.Earliest {
+		return s.earliestStartPoint(ctx, t.state)
+	}
+	b, err := s.chooseStartPoint(ctx, t)
+	if err == nil {
+		err = s.loadAddedDatabases(ctx, b)
+	}
+	// Store a changed key version now, because an idle connector commits nothing and the
+	// property may be removed again. A split transaction is about to commit anyway.
+	if err == nil && keysChanged && !b.initial && b.state.Split == nil {
+		err = s.storeState(ctx, b.state)
+	}
+	if err != nil {
+		b.close()
+		return nil, err
+	}
+	if !s.started && !b.initial && b.snapshot == nil {
+		if err := s.notifySkipped(ctx, b); err != nil {
+			return nil, err
+		}
+	}
+	s.started, s.discardPosition, s.instance = true, false, b.instance
+	for _, t := range s.recovered {
+		b.tracker.Give(t)
+	}
+	s.advisor.adviseServer(ctx, s.info, b.tracker)
+	return b, nil
+}
+
+// chooseStartPoint applies snapshot.mode. It resumes from the stored state, discards that
+// state, or keeps its position and reloads the table definitions.
+func (s *session) chooseStartPoint(ctx context.Context, t *takeover) (*startPoint, error) {
+	mode := s.cfg.Snapshot
+	stored := !t.state.Position.IsZero() && t.state.Schema != 0 // false at a first start, or if an operator set the position
+	incomplete := stored && t.state.Snapshot != nil && !t.state.Snapshot.Copied()
+	switch {
+	case mode.Recovers() && !s.started && t.state.Position.IsZero():
+		return nil, fmt.Errorf("%w: snapshot.mode=recovery requires a stored position, but there is none; set another mode", ErrNoReset)
+	case mode.Recovers() && !s.started && incomplete:
+		return nil, fmt.Errorf("%w: snapshot.mode=recovery cannot resume an incomplete snapshot; set snapshot.mode=initial", ErrNoReset)
+	case stored && s.discardPosition, stored && !incomplete && !s.started && mode.Copies(stored, incomplete):
+		t.abortsSnapshot = incomplete
+		t.state.Position, t.state.Snapshot = event.Position{}, nil
+	case stored && (s.started || !mode.Recovers()):
+		return s.resume(ctx, t)
+	}
+	return s.initialize(ctx, t)
+}
+
+// isPositionLost reports whether err means that the stored position is no longer available on
+// the server.
+func isPositionLost(err error) bool {
+	return errors.Is(err, binlog.ErrPurged) || errors.Is(err, ErrOtherServer) || errors.Is(err, source.ErrReset)
+}
+
+// newTracker returns a tracker that reads DDL as the server does.
+func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
+	opts := append([]schema.Option{
+		schema.WithFlavor(info.Flavor.Dialect()), schema.WithDefaultEngine(info.DefaultEngine),
+		schema.WithRelease(info.Release.Major, info.Release.Minor, info.Release.Patch),
+	}, more...)
+	if info.LowerCaseTables == 1 { // with lower_case_table_names=2, names keep their case
+		opts = append(opts, schema.WithLowerCaseNames())
+	}
+	return schema.New(opts...)
+}
+
+// trackerOptions returns the options that skip databases without captured tables, if
+// schema.history.internal.store.only.captured.* is set. A server may have thousands of them.
+func (s *session) trackerOptions() []schema.Option {
+	filter := s.cfg.Filter
+	database := filter.Database
+	switch {
+	case s.cfg.SchemaChanges.OnlyTables:
+		database = filter.CapturedDatabases()
+	case !s.cfg.SchemaChanges.OnlyDatabases:
+		return nil
+	}
+	return []schema.Option{schema.WithFilter(func(id schema.ID) bool { return database(id.Database) || filter.Signals(id) })}
+}
+
+// resume returns the start point for a stored state. On a different server the file and offset
+// are meaningless, so only the GTID set is used.
+func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) {
+	state := t.state
+	if t.known.Tables < state.Schema {
+		if err := rebuildHistory(ctx, s.deps.Store, s.out, t.known.Tables); err != nil {
+			return nil, err
+		}
+	}
+	tracker := newTracker(s.info, s.trackerOptions()...)
+	tables, err := s.restoreTracker(ctx, tracker, state.Schema)
+	if err != nil {
+		return nil, err
+	}
+	if untracked := tracker.Untrack(); len(untracked) > 0 {
+		if err := s.storeTables(ctx, untracked); err != nil {
+			return nil, err
+		}
+		tables, state.Schema = append(tables, untracked...), tracker.Version()
+	}
+	if state.Position, err = s.translatePosition(ctx, s.srv, s.info, state.Position); err != nil {
+		return nil, err
+	}
+	if t.differsFromKafka() {
+		if err := putSinkTables(s.out, tables); err != nil {
+			return nil, err
+		}
+	}
+	b := &startPoint{tracker: tracker, tables: tracker, state: state, server: s.info.ServerID, instance: s.info.Instance, tls: s.srv.TLS()}
+	if state.Snapshot == nil || state.Snapshot.Copied() {
+		return b, nil
+	}
+	return b, s.resumeSnapshot(ctx, b, tables)
+}
+
+// restoreTracker resets tracker to the table definitions at version v and returns the history
+// up to v.
+func (s *session) restoreTracker(ctx context.Context, tracker *schema.Tracker, v schema.Version) ([]*schema.Table, error) {
+	tables, err := s.loadHistory(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	if err := tracker.Restore(tables, v); err != nil {
+		return nil, fmt.Errorf("restore table versions: %w", err)
+	}
+	return tables, nil
+}
+
+// loadHistory returns the table versions up to v and deletes later ones from the store.
+func (s *session) loadHistory(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
+	tables, err := s.deps.Store.Tables(ctx, v)
+	if err != nil {
+		return nil, fmt.Errorf("load table versions: %w", err)
+	}
+	return tables, nil
+}
+
+// errConcurrentDDL means that DDL ran while the table definitions were being read. It is
+// retryable.
+var errConcurrentDDL = errors.New("tables were changed while their definitions were read")
+
+// maxLoadAttempts limits the attempts to load the table definitions while DDL is running.
+const maxLoadAttempts = 5
+
+// initialize loads the table definitions and stores them with their position. A definition read
+// from the server is not tied to a position, so the binlog must contain no DDL between the
+// positions before and after the load. A position without table versions was set by an
+// operator, who guarantees that the definitions have not changed since that position.
+func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, error) {
+	requested, err := s.requestedPosition(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	history, err := s.loadPreviousHistory(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	for range maxLoadAttempts {
+		b, fresh, err := s.initialStartPoint(ctx, history, requested)
+		if err == nil {
+			b.initial, b.abortsSnapshot, b.state.Signals, b.state.Revision = true, t.abortsSnapshot, t.state.Signals, t.state.Revision
+			b.state.Keys = t.state.Keys
+			b.setByOperator = !requested.IsZero() && t.state.Schema == 0
+			if err := s.raiseRevision(ctx, s.srv, &b.state); err != nil {
+				return b, err
+			}
+			return b, s.storeInitialState(ctx, b, fresh)
+		}
+		if !errors.Is(err, errConcurrentDDL) {
+			return nil, err
+		}
+		s.deps.Logger.Info("DDL ran while table definitions were read, reading them again")
+	}
+	return nil, errConcurrentDDL
+}
+
+// requestedPosition returns the position that an operator set, or the zero Position to start at
+// the end of the binlog.
+func (s *session) requestedPosition(ctx context.Context, t *takeover) (event.Position, error) {
+	if t.state.Position.IsZero() {
+		return event.Position{}, nil
+	}
+	return s.translatePosition(ctx, s.srv, s.info, t.state.Position)
+}
+
+// loadPreviousHistory returns the table versions of a connector that was reset, so that new
+// versions are numbered above them and above those in the state topic. It discards the versions
+// left by an incomplete initial load.
+func (s *session) loadPreviousHistory(ctx context.Context, t *takeover) ([]*schema.Table, error) {
+	newest := t.known.Tables
+	switch {
+	case t.state.N == 0:
+		newest = 0
+	case t.last != nil && t.last.State.Schema > newest:
+		if err := rebuildHistory(ctx, s.deps.Store, s.out, newest); err != nil {
+			return nil, err
+		}
+		newest = t.last.State.Schema
+	}
+	return s.loadHistory(ctx, newest)
+}
+
+// initialStartPoint returns a start point with the current table definitions, at the requested
+// position or, if that is zero, at the position of the load. It opens a view if a snapshot is
+// due.
+func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table, requested event.Position) (*startPoint, []*schema.Table, error) {
+	b, fresh, err := s.loadTables(ctx, history)
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case requested.IsZero() && s.cfg.Snapshot.EverCopies():
+		return b, fresh, s.startSnapshot(ctx, b)
+	}
+	after, err := s.srv.Inspect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if b.mayHaveAdvanced(after.Position) {
+		err = s.checkNoDDL(ctx, b, after.Position)
+	}
+	if !requested.IsZero() {
+		b.state.Position = requested
+	}
+	return b, fresh, err
+}
+
+// slowLoadThreshold is the load duration above which the log suggests loading fewer tables.
+const slowLoadThreshold = 5 * time.Second
+
+// loadTables reads the table definitions and returns the new versions. The caller must check
+// for concurrent DDL.
+func (s *session) loadTables(ctx context.Context, history []*schema.Table) (*startPoint, []*schema.Table, error) {
+	before, err := s.srv.Inspect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	tracker := newTracker(before, s.trackerOptions()...)
+	pool, err := source.DialPool(ctx, s.cfg.Source(), s.srv)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = pool.Close() }()
+	loadPermit := &permit{limiter: s.deps.Turns}
+	var querier schema.Querier = yieldingQuerier{pool, loadPermit, yieldAfter}
+	var recorder *definitionRecorder
+	if s.cfg.SchemaChanges.Publish {
+		recorder = &definitionRecorder{Querier: querier, results: map[string]string{}}
+		querier = recorder
+	}
+	var fresh []*schema.Table
+	s.deps.Logger.Info("reading the definitions of tables")
+	started := time.Now()
+	err = loadPermit.do(ctx, func() (err error) {
+		fresh, err = schema.Reload(ctx, querier, tracker, history)
+		return err
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("read table definitions: %w", err)
+	}
+	if took := time.Since(started); took > slowLoadThreshold && s.trackerOptions() == nil {
+		s.deps.Logger.Info("loading all table definitions was slow; set schema.history.internal.store.only.captured.tables.ddl=true to skip databases without captured tables",
+			zap.Int("tables", len(tracker.Tables())), zap.Duration("took", took))
+	}
+	return &startPoint{
+		tracker: tracker, tables: tracker, server: before.ServerID, instance: before.Instance, tls: s.srv.TLS(),
+		state:       event.State{Position: currentPosition(before), Schema: tracker.Version()},
+		definitions: recorder, loadedAt: before.Position,
+	}, fresh, nil
+}
+
+// mayHaveAdvanced reports whether the binlog may contain events between the start point and
+// after, the end of the binlog after the load. If the start is only a MySQL GTID set, equal
+// positions prove nothing: gtid_executed lags, so it may lack a DDL statement that precedes
+// both positions.
+func (b *startPoint) mayHaveAdvanced(after event.Position) bool {
+	return b.state.Position.File != b.loadedAt.File || b.loadedAt.String() != after.String()
+}
+
+// currentPosition returns the start position for a connector that has none. For MySQL with
+// GTIDs it omits the file and offset: gtid_executed lags behind the end of the binlog, and a
+// transaction between the two would leave a permanent gap in the GTID set.
+func currentPosition(info source.ServerInfo) event.Position {
+	p := info.Position
+	if info.Flavor == event.MySQL && p.GTIDs != nil {
+		p.File, p.Offset = "", 0
+	}
+	return p
+}
+
+// checkNoDDL reads the binlog from b to end and returns errConcurrentDDL if a statement in that
+// range may have changed a table.
+func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Position) error {
+	found, err := s.firstDDL(ctx, b, end, func(schema.DDL) bool { return true })
+	if err == nil && found != nil {
+		err = errConcurrentDDL
+	}
+	return err
+}
+
+// storeInitialState makes the initial state durable, so that a restart before the first record
+// uses the same position. It then reloads the tables from the store, which shares identical
+// definitions between the connectors of a process.
+func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
+	loadPermit := &permit{limiter: s.deps.Turns}
+	if err := loadPermit.do(ctx, func() error { return s.storeTables(ctx, tables) }); err != nil {
+		return err
+	}
+	if err := s.publishInitialRecords(ctx, b); err != nil {
+		return err
+	}
+	b.definitions = nil
+	if err := s.storeState(ctx, b.state); err != nil {
+		return fmt.Errorf("store the initial state: %w", err)
+	}
+	b.tracker.Forget() // avoid keeping the tables in memory twice
+	if _, err := s.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {
+		return err
+	}
+	s.deps.Logger.Info("starting with the current table definitions", zap.Stringer("position", b.state.Position), zap.Int("tables", len(b.tracker.Tables())))
+	return nil
+}

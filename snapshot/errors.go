@@ -1,0 +1,117 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/schema"
+)
+
+// TableError is an error in the snapshot of one table.
+type TableError struct {
+	ID  schema.ID
+	Err error
+}
+
+// Error returns the message, prefixed with the table's name.
+func (e *TableError) Error() string { return fmt.Sprintf("snapshot table %s: %v", e.ID, e.Err) }
+
+// Unwrap returns the underlying error.
+func (e *TableError) Unwrap() error { return e.Err }
+
+// redactError removes the server's message, which may quote keys or a user-defined condition.
+// It keeps the error code, the SQL state and the code's generic message. The error of every
+// statement with literals must pass through it.
+func redactError(err error) error {
+	my, ok := errors.AsType[*mysql.MyError](err)
+	if !ok {
+		return err
+	}
+	redacted := &mysql.MyError{Code: my.Code, State: my.State, Message: "server message omitted because it may contain row values"}
+	if generic := mysql.MySQLErrName[my.Code]; my.Code < firstVendorCode && generic != "" {
+		redacted.Message = formatVerbs.ReplaceAllString(generic, "…")
+	}
+	if errors.Is(err, ErrChanged) {
+		return fmt.Errorf("%w: query the server: %w", ErrChanged, redacted)
+	}
+	return fmt.Errorf("query the server: %w", redacted)
+}
+
+// firstVendorCode is the first error code whose meaning differs between MySQL and MariaDB.
+const firstVendorCode = 1900
+
+// formatVerbs matches the placeholders in a generic error message.
+var formatVerbs = regexp.MustCompile(`%[-.*0-9]*l*[a-z]`)
+
+// Probe runs each table's snapshot query with LIMIT 0, to detect errors early. It returns the
+// first error as a [TableError]. The session must have no open transaction, which would block
+// DDL on the tables.
+func Probe(ctx context.Context, s Session, tables []Table) error {
+	for i := range tables {
+		if err := tables[i].probe(ctx, s); err != nil {
+			return &TableError{tables[i].Table.ID, err}
+		}
+	}
+	return nil
+}
+
+// probe queries the table itself first, so that a problem with the table is not attributed to
+// the user-defined statement.
+func (t *Table) probe(ctx context.Context, s Session) error {
+	d, err := newDecoder(t.Table, t.Table.Key)
+	if err != nil {
+		return err
+	}
+	query := func(from string) string { return "SELECT " + d.selectList() + " FROM " + from + " LIMIT 0" }
+	if _, err := s.Query(ctx, query(schema.Backquoted(t.Table.ID))); err != nil || t.Query == "" {
+		return err
+	}
+	_, err = s.Query(ctx, query(t.fromClause()))
+	if reason := t.explainSelectError(err); reason != "" {
+		return fmt.Errorf("%w: %s", &SelectError{redactError(err)}, reason)
+	}
+	return t.wrapSelectError(redactError(err))
+}
+
+// errorLine matches the end of a syntax error.
+var errorLine = regexp.MustCompile(`at line (\d+)$`)
+
+// explainSelectError returns the parts of a server error that cannot be values: the line of a syntax
+// error, or the name of one of the table's columns. It returns "" for other errors.
+func (t *Table) explainSelectError(err error) string {
+	my, ok := errors.AsType[*mysql.MyError](err)
+	if !ok {
+		return ""
+	}
+	if line := errorLine.FindStringSubmatch(my.Message); my.Code == mysql.ER_PARSE_ERROR && line != nil {
+		return "syntax error in line " + line[1] + "; it must be one SELECT that is valid as a subquery"
+	}
+	for i := range t.Table.Columns {
+		if name := t.Table.Columns[i].Name; strings.HasPrefix(my.Message, "Unknown column '"+name+"' in ") {
+			return "it does not return column " + name + ", which is published or is part of a key"
+		}
+	}
+	return ""
+}
+
+// fromClause returns the table name or the subquery to select from.
+func (t *Table) fromClause() string {
+	if t.Query == "" {
+		return schema.Backquoted(t.Table.ID)
+	}
+	return "(" + t.Query + ") AS " + schema.QuoteName(t.Table.ID.Name)
+}
+
+// wrapSelectError wraps a server error in a SelectError if the table has a user-defined
+// statement. err must come from redactError, because its message is kept.
+func (t *Table) wrapSelectError(err error) error {
+	if my, ok := errors.AsType[*mysql.MyError](err); ok && t.Query != "" {
+		return fmt.Errorf("%w: %s", &SelectError{err}, my.Message)
+	}
+	return err
+}
