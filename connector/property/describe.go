@@ -1,6 +1,7 @@
 package property
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +30,7 @@ func Describe() (all []Described) {
 
 // explained adds to a purpose what cdcd makes of the property.
 func (d Definition) explained(purpose string) string {
-	note := strings.ReplaceAll(d.Note, "`", "")
+	note := strings.ReplaceAll(markdownLink.ReplaceAllString(d.Note, "$1"), "`", "")
 	switch {
 	case d.Support == Ignored:
 		note = "It has no effect: " + note
@@ -73,3 +74,5 @@ func (d Definition) Shown() []string {
 	}
 	return slices.Clone(d.Choices)
 }
+
+var markdownLink = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)

@@ -13,7 +13,7 @@ func TestDescribe_EveryProperty(t *testing.T) {
 			t.Errorf("%q comes twice, or has no row", d.Name)
 		}
 		seen[d.Name] = true
-		if d.Text == "" || !strings.HasSuffix(d.Text, ".") || strings.Contains(d.Text, "..") {
+		if d.Text == "" || !strings.HasSuffix(d.Text, ".") || strings.Contains(d.Text, "..") || strings.Contains(d.Text, "](") {
 			t.Errorf("%s: %q", d.Name, d.Text)
 		}
 	}
