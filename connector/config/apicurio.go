@@ -17,8 +17,8 @@ const (
 	apicurioVersion = "cdcd.apicurio.version"
 )
 
-// apicurioAvro reads Apicurio's AvroConverter of keys or values. Within CloudEventsConverter it
-// cannot write headers.
+// apicurioAvro parses the options of Apicurio's AvroConverter. hasHeaders is false inside
+// CloudEventsConverter, which cannot write headers.
 func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrinter {
 	side, options := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions
 	framingOf := func(release int) apicurioFraming { return p.apicurioFraming(release, side, options, hasHeaders) }
@@ -29,11 +29,11 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 		p.fail(options+"id-handler", "is not supported: want one of Apicurio's own handlers")
 	}
 	if old := p.legacyFraming(side, options, hasHeaders); release == 2 && old != framing &&
-		p.legacyKeys(name, "Apicurio's converter writes the schema id in another place or size") {
+		p.legacyKeys(name, "Apicurio's converter writes the schema id with a different location or size") {
 		framing = old
 	}
 	if dereference := options + "dereference-schema"; release == 3 && !p.v.Set(dereference) {
-		p.warn(dereference, "is not set, but cdcd registers each schema in one piece, as with true: a schema with nested records gets another id than from Apicurio's converter")
+		p.warn(dereference, "is not set, but cdcd behaves as if it were true, so a schema with nested records gets a different id than with Apicurio's converter")
 	}
 
 	c := p.apicurioRegistry(name, prefix)
@@ -48,9 +48,9 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 	}
 	switch framing.size {
 	case 4:
-		r.front, r.id32 = fourBytes, true
+		r.idPrefix, r.id32 = encodeID32, true
 	case 8:
-		r.front = eightBytes
+		r.idPrefix = encodeID64
 	default:
 		r.labels = func(id int64) []shape.Label {
 			return []shape.Label{
@@ -62,8 +62,8 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 	return r
 }
 
-// apicurioRelease returns the major release of the converter to reproduce. If it matters and
-// the configuration does not show it, a warning asks for it.
+// apicurioRelease returns the major release of the converter to reproduce. It warns if the
+// release affects the records and cannot be inferred from the configuration.
 func (p *parser) apicurioRelease(prefix string, matters bool) int {
 	name := prefix + apicurioVersion
 	var handler apicurioIDHandler // each class exists in only one release
@@ -86,7 +86,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 type apicurioFraming struct {
 	id     string // globalId or contentId
 	size   int    // the size of the id before the data; 0 if it is in a header
-	header string // the name of that header
+	header string // the name of the header that carries the id, if any
 }
 
 // apicurioIDHandler describes a class that writes the schema id before the data.
@@ -136,7 +136,7 @@ func (p *parser) legacyFraming(side, options string, hasHeaders bool) apicurioFr
 	return apicurioFraming{id: id, size: 8}
 }
 
-// apicurioRegistry reads how to reach the registry and how to find a schema in it.
+// apicurioRegistry parses the registry's connection and schema lookup options.
 func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 	v, options := p.v, prefix+apicurioOptions
 	p.checkApicurioOptions(options)
@@ -145,7 +145,7 @@ func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 		c.Group = v.Text(options + "artifact.group-id")
 	}
 	if user := v.Text(prefix + "apicurio.auth.username"); user != "" {
-		c.Header.Set("Authorization", basic(user+":"+v.Secret(prefix+"apicurio.auth.password").Reveal()))
+		c.Header.Set("Authorization", basicAuth(user+":"+v.Secret(prefix+"apicurio.auth.password").Reveal()))
 	}
 	p.registryURLs(&c, options+"url")
 	if len(c.URLs) > 0 && strings.HasSuffix(c.URLs[0], "/apis/registry/v3") {
@@ -168,7 +168,7 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 	side, option := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions+"artifact-resolver-strategy"
 	strategy := strings.TrimPrefix(strings.TrimSpace(p.v.Text(option)), "io.apicurio.registry.serde.")
 	if strategy = cmp.Or(strategy, "strategy.TopicIdStrategy"); strategy != "strategy.TopicIdStrategy" &&
-		p.legacyKeySchema(name, option, "the schema of a key is registered as another artifact") {
+		p.legacyKeySchema(name, option, "the key schema is registered as a different artifact") {
 		strategy = "strategy.TopicIdStrategy"
 	}
 	namespace := func(s avro.Schema) string { return s.Name[:max(0, strings.LastIndexByte(s.Name, '.'))] }
@@ -195,7 +195,7 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 		p.fail(option, "want Apicurio's TopicIdStrategy or SimpleTopicIdStrategy, or with Avro RecordIdStrategy, TopicRecordIdStrategy or QualifiedRecordIdStrategy")
 	}
 	option = prefix + apicurioOptions + "artifact.artifact-id"
-	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "the schema of a key is registered as another artifact") {
+	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "the key schema is registered as a different artifact") {
 		r.subject = func(avro.Schema) (string, error) { return id, nil }
 	}
 	return r

@@ -11,12 +11,12 @@ import (
 
 const cloudEvents = "io.debezium.converters.CloudEventsConverter"
 
-// cloudEvents reads Debezium's CloudEventsConverter.
+// cloudEvents parses the options of Debezium's CloudEventsConverter.
 // Source: CloudEventsConverter.configure, CloudEventsConverterConfig.
 func (p *parser) cloudEvents(prefix string) shape.Printer {
 	v := p.v
 	c := cloudevents.Converter{
-		Connector:  string(flavor(v.Text("connector.class"))),
+		Connector:  string(flavorOfClass(v.Text("connector.class"))),
 		Name:       v.Text(prefix + "schema.cloudevents.name"),
 		Adjust:     v.Choice(prefix + "schema.name.adjustment.mode"),
 		Extensions: v.Bool(prefix + "extension.attributes.enable"),
@@ -26,7 +26,7 @@ func (p *parser) cloudEvents(prefix string) shape.Printer {
 	if (c.Trace || c.Headers != cloudevents.Headers{}) {
 		const name = "header.converter"
 		if !strings.HasSuffix(v.Text(name), "JsonConverter") || !v.Bool(name+".schemas.enable") {
-			p.fail(name, "want org.apache.kafka.connect.json.JsonConverter, with schemas: CloudEventsConverter reads no other headers")
+			p.fail(name, "want org.apache.kafka.connect.json.JsonConverter with schemas enabled: CloudEventsConverter cannot read other header formats")
 		}
 	}
 	text := json.Converter{
@@ -44,15 +44,15 @@ func (p *parser) cloudEvents(prefix string) shape.Printer {
 	case !inAvro:
 		c.Events = text
 	case c.Data == nil:
-		p.fail(prefix+"data.serializer.type", "want avro, as events in Avro have no data in JSON")
+		p.fail(prefix+"data.serializer.type", "want avro, because Avro events cannot contain JSON data")
 	default:
 		c.Events = c.Data
 	}
 	return c
 }
 
-// eventData reads how the data of events is written in Avro, and where their schemas are
-// said to be. No record has a password.
+// eventData returns the Avro printer for event data and the registry URL to publish in events.
+// Credentials are removed from the URL.
 func (p *parser) eventData(prefix string) (shape.Printer, string) {
 	const side = "value.converter"
 	url := prefix + "apicurio.registry.url"
@@ -67,7 +67,7 @@ func withoutUser(urls string) string {
 	return strings.TrimRight(regexp.MustCompile(`//[^/@,]*@`).ReplaceAllString(urls, "//"), ",")
 }
 
-// eventHeaders reads what comes from headers.
+// eventHeaders parses metadata.source, which selects the attributes that are read from headers.
 // Source: CloudEventsConverterConfig.metadataSource.
 func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 	const value, header, generate = "value", "header", "generate"
@@ -77,24 +77,24 @@ func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 		all, others = strings.ToLower(others[0]), others[1:]
 	}
 	if all != value && all != header {
-		p.fail(name, "want value or header first")
+		p.fail(name, "want value or header as the first item")
 	}
 	from := map[string]string{"id": all, "type": all, "traceparent": all, "dataSchemaName": all}
 	for _, item := range others {
 		field, source, _ := strings.Cut(item, ":")
 		source = strings.ToLower(strings.TrimSpace(source))
 		if from[field] == "" || source != header && source != generate {
-			p.fail(name, "%s: want id, type, traceparent or dataSchemaName, and :header or :generate after it", item)
+			p.fail(name, "%s: want id, type, traceparent or dataSchemaName, followed by :header or :generate", item)
 		}
 		from[field] = source
 	}
 	for _, field := range []string{"id", "type"} {
 		if from[field] == value {
-			p.fail(name, "no value has an attribute %s: want %[1]s:generate or %[1]s:header", field)
+			p.fail(name, "cannot read the attribute %s from the record value: want %[1]s:generate or %[1]s:header", field)
 		}
 	}
 	if trace && from["traceparent"] != header {
-		p.fail(name, "want traceparent:header, as it is nowhere else")
+		p.fail(name, "want traceparent:header, because traceparent is available only in a header")
 	}
 	return cloudevents.Headers{
 		Change: all == header, ID: from["id"] == header, Type: from["type"] == header,

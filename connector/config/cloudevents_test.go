@@ -20,7 +20,7 @@ func TestParseConfig_CloudEvents(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	r := parse(side+"data.serializer.type", "avro", side+"avro.cdcd.apicurio.version", "2", side+"avro.apicurio.registry.url", url, side+"avro.apicurio.auth.username", "me", side+"avro.apicurio.auth.password", "s3cret").Data.(registryPrinter)
-	if cfg := r.registry(); cfg.API != registry.Apicurio || cfg.Header.Get("Authorization") == "" || r.labels != nil || len(r.front(1)) != 9 {
+	if cfg := r.registry(); cfg.API != registry.Apicurio || cfg.Header.Get("Authorization") == "" || r.labels != nil || len(r.idPrefix(1)) != 9 {
 		t.Errorf("%+v", cfg)
 	}
 	f := func(source string, want cloudevents.Headers) {
@@ -46,7 +46,7 @@ func TestParseConfig_CloudEventsRefuses(t *testing.T) {
 	}
 	f(side+"data.serializer.type: want avro", side+"serializer.type", "avro")
 	f(side+"avro.schema.registry.url: is not set", side+"data.serializer.type", "avro")
-	f(side+"metadata.source: want value or header first", side+"metadata.source", "generate")
+	f(side+"metadata.source: want value or header as the first item", side+"metadata.source", "generate")
 	f("id:generate or id:header", side+"metadata.source", "value")
 	f("body:header: want id, type", side+"metadata.source", "value,body:header")
 	f("traceparent:header", side+"opentelemetry.tracing.attributes.enable", "true", side+"metadata.source", "value,id:generate,type:generate,traceparent:generate")

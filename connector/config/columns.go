@@ -14,24 +14,24 @@ import (
 	"cdcd/sink/format"
 )
 
-// mappers reads what changes columns, in the order in which Debezium asks for
-// them. Its order of two properties of one kind is that of a hash table; here the
-// smaller number comes first, or the name.
+// parseMappers returns the column mappers in Debezium's order of precedence. Debezium orders
+// properties of the same kind by hash; cdcd sorts them by length, then by name.
 // Source: ColumnMappers.create.
-func (p *parser) mappers() []format.Mapper {
-	list := append(p.sized("column.truncate.to.", math.MaxInt32, format.Truncate), p.sized("column.mask.with.", longest, format.Mask)...)
-	list = p.mapper(list, "column.propagate.source.type", format.PropagateType())
+func (p *parser) parseMappers() []format.Mapper {
+	list := append(p.parseLengthMappers("column.truncate.to.", math.MaxInt32, format.Truncate), p.parseLengthMappers("column.mask.with.", maxVarcharLength, format.Mask)...)
+	list = p.appendMapper(list, "column.propagate.source.type", format.PropagateType())
 	if types := p.v.Matcher("datatype.propagate.source.type"); types != nil {
 		list = append(list, format.Mapper{
 			Property: "datatype.propagate.source.type", Action: format.PropagateType(),
 			Matches: func(id schema.ID, _, typeName string) bool { return types.Match(id.String() + "." + typeName) },
 		})
 	}
-	return append(list, p.hashes()...)
+	return append(list, p.parseHashMappers()...)
 }
 
-// mapper appends what a list of columns asks for.
-func (p *parser) mapper(list []format.Mapper, name string, action format.Action) []format.Mapper {
+// appendMapper appends a mapper that applies action to the columns listed in the named
+// property, if it is set.
+func (p *parser) appendMapper(list []format.Mapper, name string, action format.Action) []format.Mapper {
 	columns := p.v.Matcher(name)
 	if columns == nil {
 		return list
@@ -42,43 +42,43 @@ func (p *parser) mapper(list []format.Mapper, name string, action format.Action)
 	})
 }
 
-// longest is how many characters a VARCHAR can have.
-const longest = 65535
+// maxVarcharLength is the maximum length of a VARCHAR, in characters.
+const maxVarcharLength = 65535
 
-// sized reads the properties of one kind that have a number of characters.
-func (p *parser) sized(prefix string, limit int, action func(int) format.Action) (list []format.Mapper) {
+// parseLengthMappers parses the properties named <prefix><N>.chars.
+func (p *parser) parseLengthMappers(prefix string, limit int, action func(int) format.Action) (list []format.Mapper) {
 	names := map[int][]string{}
 	for rest := range p.v.Under(prefix) {
 		digits, ok := strings.CutSuffix(rest, ".chars")
 		if !ok {
-			continue // Parse has refused it
+			continue // property.Parse has rejected the name
 		}
 		n, err := strconv.Atoi(digits)
 		if err != nil || n > limit {
-			p.fail(prefix+rest, "want a number up to %d in the name", limit)
+			p.fail(prefix+rest, "the length in the property name must be at most %d", limit)
 			continue
 		}
 		names[n] = append(names[n], prefix+rest)
 	}
 	for _, n := range slices.Sorted(maps.Keys(names)) {
-		for _, name := range slices.Sorted(slices.Values(names[n])) { // 4 and 04
-			list = p.mapper(list, name, action(n))
+		for _, name := range slices.Sorted(slices.Values(names[n])) { // names can spell one length differently, such as 4 and 04
+			list = p.appendMapper(list, name, action(n))
 		}
 	}
 	return list
 }
 
-// hashName is what the names of properties look like that hash columns.
+// hashName matches the part of a property name after "column.mask.hash.".
 var hashName = regexp.MustCompile(`^(v2\.)?([^.]+)\.with\.salt\.(.+)$`)
 
-// hashes reads the masks that are hashes, the older kind first.
-func (p *parser) hashes() []format.Mapper {
+// parseHashMappers parses the column.mask.hash properties. The v2 mappers come last.
+func (p *parser) parseHashMappers() []format.Mapper {
 	const prefix = "column.mask.hash."
 	kinds := map[bool][]format.Mapper{}
 	for _, rest := range slices.Sorted(maps.Keys(p.v.Under(prefix))) {
 		m := hashName.FindStringSubmatch(rest)
 		if m == nil {
-			continue // Parse has refused it
+			continue // property.Parse has rejected the name
 		}
 		form, v2 := format.HashSerialized, m[1] != ""
 		if v2 {
@@ -89,19 +89,18 @@ func (p *parser) hashes() []format.Mapper {
 			p.fail(prefix+rest, "%v", err)
 			continue
 		}
-		kinds[v2] = p.mapper(kinds[v2], prefix+rest, action)
+		kinds[v2] = p.appendMapper(kinds[v2], prefix+rest, action)
 	}
 	return append(kinds[false], kinds[true]...)
 }
 
-// keyItem is what an item of message.key.columns looks like.
+// keyItem matches one item of message.key.columns.
 // Source: Key.CustomKeyMapper.MSG_KEY_COLUMNS_PATTERN.
 var keyItem = regexp.MustCompile(`^\s*[^:]+:[^:,]+(,[^:,]+)*\s*$`)
 
-// keyColumns reads message.key.columns, items of "table:column,column" with a
-// semicolon between them. The columns are regular expressions as the tables are;
-// they make up the key in the order of the items, and those that one expression
-// matches in the order of the table. What matches nothing has no effect.
+// keyColumns parses message.key.columns, a semicolon-separated list of "table:column,column"
+// items. Tables and columns are regular expressions. Key columns are ordered by expression,
+// then by their position in the table. An expression that matches nothing is ignored.
 // Source: Key.CustomKeyMapper.getInstance.
 func (p *parser) keyColumns() func(*schema.Table) []int {
 	const name = "message.key.columns"
@@ -126,12 +125,12 @@ func (p *parser) keyColumns() func(*schema.Table) []int {
 			columns = append(columns, m)
 		}
 	}
-	return func(t *schema.Table) []int { return matching(columns, t) }
+	return func(t *schema.Table) []int { return matchColumns(columns, t) }
 }
 
-// matching returns the columns of a table that the expressions match, in their
-// order. Debezium's task dies of a column that comes twice; here it counts once.
-func matching(columns []*java.Matcher, t *schema.Table) (key []int) {
+// matchColumns returns the indexes of the matching columns, in expression order. A column that
+// matches twice is returned once; in Debezium it fails the task.
+func matchColumns(columns []*java.Matcher, t *schema.Table) (key []int) {
 	for _, m := range columns {
 		for i := range t.Columns {
 			if !t.Columns[i].Implicit && m.Match(t.ID.String()+"."+t.Columns[i].Name) && !slices.Contains(key, i) {

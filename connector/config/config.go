@@ -13,8 +13,8 @@ import (
 	"cdcd/source"
 )
 
-// Config is a connector's configuration after Debezium's names were read. It
-// may be printed: secrets print as such.
+// Config is a connector's parsed configuration. It is safe to print, because secrets are
+// masked.
 type Config struct {
 	Name   string
 	Flavor event.Flavor
@@ -23,20 +23,20 @@ type Config struct {
 	Port           uint16
 	User           string
 	Password       property.Secret
-	ServerID       uint32 // our id as a replica
+	ServerID       uint32 // the connector's server ID as a replica
 	TLS            source.TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration
-	QueryTimeout   time.Duration // 0 for none
-	// InitialStatements run on every connection for statements, and on none that
-	// follows the binlog. They may hold values, and are never logged.
+	QueryTimeout   time.Duration // 0 disables the timeout
+	// InitialStatements run on every connection except the binlog connection. They may contain
+	// sensitive values and are never logged.
 	InitialStatements []string
 
 	Snapshot      SnapshotConfig
 	Signals       SignalConfig
 	Filter        *Filter
 	Sources       Sources
-	Format        format.Config // without RunID and Clock
+	Format        format.Config // RunID and Clock are left unset
 	Sink          SinkOverrides
 	Topics        kafka.TopicDefaults
 	Heartbeat     HeartbeatConfig
@@ -44,17 +44,17 @@ type Config struct {
 	SchemaChanges SchemaChangeConfig
 	Delivery      Delivery
 	Oversize      Oversize
-	EventIDs      bool // headers cdcd.gtid and cdcd.seq
-	Revisions     bool // headers cdcd.revision and cdcd.stream
-	// TransactionTopic is where BEGIN and END of transactions go, after the
-	// prefix; "" leaves transaction metadata out.
+	EventIDs      bool // add the headers cdcd.gtid and cdcd.seq
+	Revisions     bool // add the headers cdcd.revision and cdcd.stream
+	// TransactionTopic is the name, without the topic prefix, of the topic for BEGIN and END
+	// events. If it is empty, transaction metadata is disabled.
 	TransactionTopic string
-	// TransactionTimeout bounds a Kafka transaction; 0 for the sink's default.
+	// TransactionTimeout is the Kafka transaction timeout; 0 selects the sink's default.
 	TransactionTimeout time.Duration
-	ClassicProtocol    bool  // of Kafka transactions, whatever the brokers show
-	QueueBytes         int64 // bound of what is read ahead, 0 for the default
+	ClassicProtocol    bool  // always use Kafka's original transaction protocol
+	QueueBytes         int64 // the read-ahead limit; 0 selects the default
 
-	MetricTags map[string]string // labels of the connector's metrics, by name
+	MetricTags map[string]string // extra labels for the connector's metrics
 
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
 	DamagedRows   FailureMode // event.processing.failure.handling.mode
@@ -67,51 +67,51 @@ type Config struct {
 	userReference string         // the references in database.user, for messages
 }
 
-// Delivery says whether records and position are written in Kafka transactions.
+// Delivery selects whether records and the position are written in Kafka transactions.
 type Delivery string
 
-// The modes of delivery: the values of exactly.once.support.
+// The values of exactly.once.support.
 const (
-	Required  Delivery = "required"  // exactly once, or not at all
-	Requested Delivery = "requested" // exactly once where the brokers can
+	Required  Delivery = "required"  // exactly once; fail if the brokers do not support it
+	Requested Delivery = "requested" // exactly once if the brokers support it
 	Disabled  Delivery = "disabled"  // at least once
 )
 
-// Oversize says what becomes of a transaction that takes longer than one of Kafka
-// may.
+// Oversize selects how to handle a source transaction that would exceed the Kafka transaction
+// timeout.
 type Oversize string
 
 // The values of cdcd.transaction.oversize.
 const (
 	FailOversize  Oversize = "fail"
-	SplitOversize Oversize = "split" // readers see it in parts
+	SplitOversize Oversize = "split" // publish it in several Kafka transactions
 )
 
-// Parse reads a connector's properties. The error lists every problem;
-// no secret is in it, nor in a warning. References to secrets are read now, so
-// that a connector that is started again sees a changed one.
+// Parse parses a connector's properties. The error lists every problem. Errors and warnings
+// contain no secrets. References are resolved on each call, so a restarted connector picks up
+// changed secrets.
 func Parse(name string, props map[string]string) (Config, []property.Warning, error) {
 	return Worker{}.ParseConfig(name, props)
 }
 
-// parse reads a configuration, by [property.Parse] or [property.Inspect]. Where there are
-// errors the config is not to be used.
+// parse builds a Config using read, which is [property.Parse] or [property.Inspect]. The Config
+// is invalid if the returned parser has errors.
 func parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) *parser {
 	v, warnings, err := read(g.props)
-	p := &parser{given: g, v: v, warnings: warnings, errs: []error{err}}
+	p := &parser{merged: g, v: v, warnings: warnings, errs: []error{err}}
 	keys := keyVersion(v)
 	p.legacy = keys == event.LegacyKeys
 	c := Config{
 		Name:          name,
 		Keys:          keys,
-		Flavor:        flavor(v.Text("connector.class")),
+		Flavor:        flavorOfClass(v.Text("connector.class")),
 		Filter:        newFilter(v),
-		Sources:       p.sources(),
-		Topics:        p.topics(),
-		Sink:          p.sink(),
-		Heartbeat:     p.heartbeat(),
-		Notifications: p.notifications(),
-		Signals:       p.signals(),
+		Sources:       p.parseSources(),
+		Topics:        p.parseTopicDefaults(),
+		Sink:          p.parseSinkOverrides(),
+		Heartbeat:     p.parseHeartbeat(),
+		Notifications: p.parseNotifications(),
+		Signals:       p.parseSignals(),
 		SchemaChanges: SchemaChangeConfig{
 			Publish:       v.Bool("include.schema.changes"),
 			OnlyTables:    v.Bool("schema.history.internal.store.only.captured.tables.ddl"),
@@ -131,27 +131,27 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	if v.Bool("provide.transaction.metadata") {
 		c.TransactionTopic = v.Text("topic.transaction")
 	}
-	c.Signals.Kafka = c.Signals.Kafka.beside(c.Sink.Kafka)
-	p.server(&c)
+	c.Signals.Kafka = c.Signals.Kafka.withProducerDefaults(c.Sink.Kafka)
+	p.parseConnection(&c)
 	p.checkConnectorOptions()
-	c.Snapshot = p.snapshot(c.Flavor)
-	c.Format = p.format(&c)
+	c.Snapshot = p.parseSnapshot(c.Flavor)
+	c.Format = p.parseFormat(&c)
 	c.legacy = p.legacyVariant(&c)
 	p.config = c
 	return p
 }
 
-// flavor tells the connectors apart by the name of their class.
-func flavor(class string) event.Flavor {
+// flavorOfClass returns the server flavor for a connector class name.
+func flavorOfClass(class string) event.Flavor {
 	if strings.Contains(strings.ToLower(class), "mariadb") {
 		return event.MariaDB
 	}
 	return event.MySQL
 }
 
-// parser gathers what is wrong while values become a Config.
+// parser builds a Config from property values and collects errors and warnings.
 type parser struct {
-	given    mergedProps
+	merged   mergedProps
 	v        property.Values
 	config   Config
 	warnings []property.Warning
@@ -159,12 +159,12 @@ type parser struct {
 	patterns java.PatternBudget // limits the patterns that the property table does not check
 
 	legacy         bool               // build the keys of release 0.2
-	keyDifferences []property.Warning // the arguments of the calls of legacyKeys
+	keyDifferences []property.Warning // the differences recorded by legacyKeys
 }
 
 func (p *parser) fail(name, format string, args ...any) {
 	if p.v.Wrong(name) {
-		return // one cause, one error
+		return // the property already has an error
 	}
 	p.errs = append(p.errs, property.Error{Name: property.PublicName(name), Text: p.v.Redact(name, fmt.Sprintf(format, args...))})
 }
@@ -173,7 +173,7 @@ func (p *parser) warn(name, text string) {
 	p.warnings = append(p.warnings, property.Warning{Name: name, Text: p.v.Redact(name, text)})
 }
 
-func (p *parser) server(c *Config) {
+func (p *parser) parseConnection(c *Config) {
 	v := p.v
 	c.Host = strings.Trim(v.Text("database.hostname"), "[] ")
 	c.Port = uint16(v.Int("database.port"))
@@ -181,7 +181,7 @@ func (p *parser) server(c *Config) {
 	c.Password = v.Secret("database.password")
 	c.ServerID = uint32(v.Int("database.server.id"))
 	if id := v.Int("database.server.id"); id != int64(c.ServerID) {
-		p.warn("database.server.id", fmt.Sprintf("has more than 32 bits: the server sees %d, as from Debezium", c.ServerID))
+		p.warn("database.server.id", fmt.Sprintf("exceeds 32 bits and is truncated to %d, as in Debezium", c.ServerID))
 	}
 	c.KeyInClear = v.Bool("driver.allowPublicKeyRetrieval") || v.Bool("database.allowPublicKeyRetrieval")
 	c.ConnectTimeout = v.Duration("connect.timeout.ms")
@@ -198,7 +198,7 @@ func (p *parser) server(c *Config) {
 	c.TLS.Mode = mode
 }
 
-func (p *parser) topics() kafka.TopicDefaults {
+func (p *parser) parseTopicDefaults() kafka.TopicDefaults {
 	t := kafka.TopicDefaults{
 		AutoCreate:  p.v.Bool("topic.creation.enable"),
 		Partitions:  int32(p.v.Int("topic.creation.default.partitions")),
@@ -210,15 +210,15 @@ func (p *parser) topics() kafka.TopicDefaults {
 	}
 	for name, n := range map[string]int64{"partitions": int64(t.Partitions), "replication.factor": int64(t.Replication)} {
 		if n == 0 && p.v.Set("topic.creation.default."+name) {
-			p.fail("topic.creation.default."+name, "want a number from 1, or -1 for the broker's default")
+			p.fail("topic.creation.default."+name, "want a positive number, or -1 for the broker's default")
 		}
 	}
 	return t
 }
 
-// SchemaChangeConfig says which statements are published.
+// SchemaChangeConfig selects the DDL statements to publish.
 type SchemaChangeConfig struct {
-	Publish       bool // on the topic that is named as the prefix
-	OnlyTables    bool // those that touch captured tables
-	OnlyDatabases bool // those of captured databases
+	Publish       bool // publish DDL to the topic named by topic.prefix
+	OnlyTables    bool // publish only DDL for captured tables
+	OnlyDatabases bool // publish only DDL for captured databases
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -168,9 +169,9 @@ func TestParseConfig_Refuses(t *testing.T) {
 	f(`snapshot.mode: `, "snapshot.mode", "custom")
 	f(`database.ssl.mode: "verify-ca" is a mode of the MariaDB connector`, "database.ssl.mode", "verify-ca")
 	f(`database.ssl.mode: "required" is a mode of the MySQL connector`, "database.ssl.mode", "required", "connector.class", "MariaDb")
-	f("topic.creation.default.partitions: want a number from 1", "topic.creation.default.partitions", "0")
-	f(`z.type: converter "com.example.Z" is not known`, "converters", "z", "z.type", "com.example.Z")
-	f(`z.type: converter "" is not known`, "converters", "z")
+	f("topic.creation.default.partitions: want a positive number", "topic.creation.default.partitions", "0")
+	f(`z.type: unknown converter "com.example.Z"`, "converters", "z", "z.type", "com.example.Z")
+	f(`z.type: unknown converter ""`, "converters", "z")
 	f("b.selector: regular expression", "converters", "b", "b.type", "io.debezium.connector.mysql.converters.TinyIntOneToBooleanConverter", "b.selector", "(")
 	for _, wrong := range []string{"shop.orders", "shop.orders:", ":id", "a.b:id:c", "a.b:,id", "a.b:id,,c", "a.b:id;;a.c:id", "a.b:id; ", ";"} {
 		f("message.key.columns: ", "message.key.columns", wrong)
@@ -312,9 +313,11 @@ func TestParseConfig_AsksForRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	known, err := os.ReadFile("../../docs/reference/properties.md") // generated from the table
-	if err != nil {
-		t.Fatal(err)
+	known := map[string]bool{} // exact names: property.Known would also accept wildcard matches
+	for _, s := range property.Table() {
+		for _, d := range s.Rows {
+			known[d.Name] = true
+		}
 	}
 	asked := 0
 	for _, file := range files {
@@ -323,7 +326,7 @@ func TestParseConfig_AsksForRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range getters.FindAllStringSubmatch(string(text), -1) {
-			if asked++; !strings.Contains(string(known), "| `"+m[1]+"` |") {
+			if asked++; !known[m[1]] {
 				t.Errorf("%s asks for %s, which has no row", file, m[1])
 			}
 		}

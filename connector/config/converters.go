@@ -9,17 +9,17 @@ import (
 	"cdcd/sink/format"
 )
 
-// converter is a custom converter. It has the zero Conversion for a column that it
-// does not take.
+// converter is a custom column converter. It returns the zero Conversion for a column that it
+// does not handle.
 type converter func(id schema.ID, c *schema.Column) (format.Conversion, error)
 
-// converters reads the custom converters. A column is asked of them in their order,
-// and has the first that takes it.
+// parseConverters parses the custom converters. Each column uses the first converter that
+// handles it.
 // Source: CustomConverterRegistry.
-func (p *parser) converters() func(schema.ID, *schema.Column) (format.Conversion, error) {
+func (p *parser) parseConverters() func(schema.ID, *schema.Column) (format.Conversion, error) {
 	var list []converter
 	for _, alias := range p.v.List("converters") {
-		if c := p.converter(alias); c != nil {
+		if c := p.parseConverter(alias); c != nil {
 			list = append(list, c)
 		}
 	}
@@ -27,8 +27,8 @@ func (p *parser) converters() func(schema.ID, *schema.Column) (format.Conversion
 		return nil
 	}
 	return func(id schema.ID, c *schema.Column) (format.Conversion, error) {
-		for _, take := range list {
-			if conversion, err := take(id, c); err != nil || !conversion.IsZero() {
+		for _, convert := range list {
+			if conversion, err := convert(id, c); err != nil || !conversion.IsZero() {
 				return conversion, err
 			}
 		}
@@ -36,8 +36,8 @@ func (p *parser) converters() func(schema.ID, *schema.Column) (format.Conversion
 	}
 }
 
-// converter reads one custom converter; nil where there is none of its class.
-func (p *parser) converter(alias string) converter {
+// parseConverter parses one custom converter. It returns nil if the class is unknown.
+func (p *parser) parseConverter(alias string) converter {
 	class := p.v.Text(alias + ".type")
 	name, ok := strings.CutPrefix(class, "io.debezium.connector.binlog.converters.")
 	if !ok {
@@ -52,12 +52,12 @@ func (p *parser) converter(alias string) converter {
 	case ok && name == "ZeroDateFallbackConverter":
 		return p.zeroDate(alias)
 	}
-	p.fail(alias+".type", "converter %q is not known: TinyIntOneToBooleanConverter, JdbcSinkDataTypesConverter and ZeroDateFallbackConverter of io.debezium.connector.binlog.converters are", class)
+	p.fail(alias+".type", "unknown converter %q; want TinyIntOneToBooleanConverter, JdbcSinkDataTypesConverter or ZeroDateFallbackConverter in io.debezium.connector.binlog.converters", class)
 	return nil
 }
 
-// selector reads a list of columns, nil where it is not set.
-func (p *parser) selector(name string) *java.Matcher {
+// parseSelector compiles a list of column patterns. It returns nil if the property is unset.
+func (p *parser) parseSelector(name string) *java.Matcher {
 	m, err := p.patterns.ParseMatcher(p.v.Text(name))
 	if err != nil {
 		p.fail(name, "%v", err)
@@ -65,16 +65,17 @@ func (p *parser) selector(name string) *java.Matcher {
 	return m
 }
 
-// isFalse reads a truth value as Java does: all that is not true is false.
+// isFalse reports whether a property is set to anything but "true", which Java parses as false.
 func (p *parser) isFalse(name string) bool {
 	return p.v.Text(name) != "" && !strings.EqualFold(p.v.Text(name), "true")
 }
 
 func columnName(id schema.ID, c *schema.Column) string { return id.String() + "." + c.Name }
 
+// tinyInt builds the converter from TINYINT(1) to boolean.
 // Source: TinyIntOneToBooleanConverter.
 func (p *parser) tinyInt(alias string) converter {
-	columns, anyLength := p.selector(alias+".selector"), p.isFalse(alias+".length.checker")
+	columns, anyLength := p.parseSelector(alias+".selector"), p.isFalse(alias+".length.checker")
 	return func(id schema.ID, c *schema.Column) (format.Conversion, error) {
 		if c.Type != schema.TypeTinyInt || c.Zerofill || !anyLength && c.Length != 1 || columns != nil && !columns.Match(columnName(id, c)) {
 			return format.Conversion{}, nil
@@ -83,9 +84,10 @@ func (p *parser) tinyInt(alias string) converter {
 	}
 }
 
+// jdbcSink builds the converter to types that suit the JDBC sink connector.
 // Source: JdbcSinkDataTypesConverter.
 func (p *parser) jdbcSink(alias string) converter {
-	booleans, reals, texts := p.selector(alias+".selector.boolean"), p.selector(alias+".selector.real"), p.selector(alias+".selector.string")
+	booleans, reals, texts := p.parseSelector(alias+".selector.boolean"), p.parseSelector(alias+".selector.real"), p.parseSelector(alias+".selector.string")
 	bits := 64
 	if p.isFalse(alias + ".treat.real.as.double") {
 		bits = 32
@@ -103,14 +105,14 @@ func (p *parser) jdbcSink(alias string) converter {
 	}
 }
 
-// zeroDate reads ZeroDateFallbackConverter. A column that has a default of NULL, or
-// a zero one, gets its fallback for the first row in Debezium, whatever is in it; here
-// it gets the row's.
+// zeroDate parses the options of ZeroDateFallbackConverter. If a column's default is NULL or a
+// zero date, Debezium writes the fallback for the first row regardless of its value. cdcd
+// writes the row's value.
 // Source: ZeroDateFallbackConverter.
 func (p *parser) zeroDate(alias string) converter {
-	columns := p.selector(alias + ".selector")
+	columns := p.parseSelector(alias + ".selector")
 	targets := splitUpper(p.v.Text(alias + ".target.types"))
-	usual := map[schema.Type]format.Conversion{}
+	byType := map[schema.Type]format.Conversion{}
 	for name, t := range zeroTypes {
 		option := alias + ".fallback." + strings.ToLower(name)
 		conversion, err := format.ZeroDate(t, p.v.Text(option))
@@ -118,23 +120,23 @@ func (p *parser) zeroDate(alias string) converter {
 			p.fail(option, "%v", err)
 		}
 		if targets == nil || slices.Contains(targets, name) {
-			usual[t] = conversion
+			byType[t] = conversion
 		}
 	}
-	own := p.v.Under(alias + ".column.")
+	byColumn := p.v.Under(alias + ".column.")
 	return func(id schema.ID, c *schema.Column) (format.Conversion, error) {
-		conversion, ok := usual[c.Type]
+		conversion, ok := byType[c.Type]
 		if !ok || columns != nil && !columns.Match(columnName(id, c)) {
 			return format.Conversion{}, nil
 		}
-		if text, ok := own[columnName(id, c)+".fallback"]; ok {
+		if text, ok := byColumn[columnName(id, c)+".fallback"]; ok {
 			return format.ZeroDate(c.Type, text)
 		}
 		return conversion, nil
 	}
 }
 
-// zeroTypes are the types that have a zero, by their names.
+// zeroTypes maps type names to the column types that allow zero dates.
 var zeroTypes = map[string]schema.Type{"DATE": schema.TypeDate, "DATETIME": schema.TypeDatetime, "TIMESTAMP": schema.TypeTimestamp}
 
 func splitUpper(list string) (items []string) {

@@ -9,25 +9,25 @@ import (
 
 const apicurioJSON = "io.apicurio.registry.utils.converter.ExtJsonConverter"
 
-// numberedJSON writes JSON with the numbers that its schemas have in a registry, which a
-// session asks.
-type numberedJSON struct {
+// extJSONPrinter writes JSON with a schema id. [OpenRegistry] connects it to the registry for
+// each session.
+type extJSONPrinter struct {
 	json.Converter
 
-	registry func() registry.Config // as with [registered]
+	registry func() registry.Config // a function, so that fmt cannot print the credentials
 	subject  func(topic string) (string, error)
 }
 
-// extJSON reads Apicurio's ExtJsonConverter of keys or values.
+// extJSON parses the options of Apicurio's ExtJsonConverter.
 func (p *parser) extJSON(name, prefix string) shape.Printer {
 	if latest := prefix + "apicurio.registry.find-latest"; p.v.Bool(latest) && !p.v.Bool(prefix+"apicurio.registry.auto-register") {
-		p.fail(latest, "is not there with ExtJsonConverter: want auto-register=true, or the schema in the registry")
+		p.fail(latest, "is not supported with ExtJsonConverter; set auto-register=true, or remove this option and register the schema first")
 	}
 	c := p.apicurioRegistry(name, prefix)
 	c.Artifact, c.GlobalID = "KCONNECT", p.apicurioRelease(prefix, true) == 2
 	artifact := p.apicurioArtifacts(name, prefix, false)
 	subject := func(topic string) (string, error) { return artifact.subject(avro.Schema{Topic: topic}) }
-	text := p.json(name, prefix)
+	text := p.parseJSONConverter(name, prefix)
 	text.Schemas = false
-	return numberedJSON{Converter: text, registry: func() registry.Config { return c }, subject: subject}
+	return extJSONPrinter{Converter: text, registry: func() registry.Config { return c }, subject: subject}
 }

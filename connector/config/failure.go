@@ -4,17 +4,17 @@ package config
 // event.processing.failure.handling.mode.
 type FailureMode string
 
-// The failure modes. Whatever leaves rows out logs and counts them.
+// The failure modes. Skipped rows are always logged and counted.
 const (
 	FailOnFailure FailureMode = "fail"
-	WarnOnFailure FailureMode = "warn" // leave out
-	SkipOnFailure FailureMode = "skip" // leave out, and log at the level info
+	WarnOnFailure FailureMode = "warn" // skip the rows and log a warning
+	SkipOnFailure FailureMode = "skip" // skip the rows and log at info level
 )
 
-// Skips tells whether the mode leaves rows out instead of failing.
+// Skips reports whether the mode skips rows instead of failing.
 func (m FailureMode) Skips() bool { return m == WarnOnFailure || m == SkipOnFailure }
 
-// failureMode reads a mode; "ignore" is what Debezium once called skip.
+// failureMode parses a mode. "ignore" is Debezium's old name for "skip".
 func failureMode(choice string) FailureMode {
 	if choice == "ignore" {
 		return SkipOnFailure

@@ -12,27 +12,28 @@ import (
 	"cdcd/schema"
 )
 
-// Filter tells what is captured, by Debezium's include and exclude lists. Its
-// methods may be called concurrently. The zero Filter captures everything but
-// the server's own schemas.
+// Filter applies Debezium's include and exclude lists to databases, tables and columns. It is
+// safe for concurrent use. The zero Filter captures everything except the system databases.
 type Filter struct {
 	databases, tables, columns lists
-	signals                    schema.ID // is captured in any case; zero for none
-	// lost is what old names ask for that have no effect; nil for nothing.
-	lost *Filter
+	signals                    schema.ID // the signal table, which is always captured; zero if unset
+	// oldLists is the filter that the ignored whitelist and blacklist properties would produce,
+	// or nil if none is set.
+	oldLists *Filter
 	// The references in table.include.list and signal.data.collection, for messages.
 	tablesReference, signalsReference string
 
-	// Table is asked for every event, and lists may be long.
-	mu    sync.RWMutex // guards known
-	known map[schema.ID]bool
+	// The results of Table are cached, because it is called for every event and the lists may
+	// be long.
+	mu    sync.RWMutex // guards cache
+	cache map[schema.ID]bool
 }
 
-// knownTables bounds what a Filter remembers: names of temporary tables never
-// end.
-const knownTables = 10_000
+// maxCachedTables limits a Filter's cache, which temporary table names would otherwise grow
+// indefinitely.
+const maxCachedTables = 10_000
 
-// lists is a pair of which at most one is set.
+// lists holds an include list and an exclude list. At most one is set.
 type lists struct{ include, exclude *java.Matcher }
 
 func (l lists) Allows(name string) bool {
@@ -45,28 +46,28 @@ func (l lists) Allows(name string) bool {
 func (l lists) IsSet() bool { return l.include != nil || l.exclude != nil }
 
 func newFilter(v property.Values) *Filter {
-	pair := func(what string) lists {
-		return lists{v.Matcher(what + ".include.list"), v.Matcher(what + ".exclude.list")}
+	pair := func(kind string) lists {
+		return lists{v.Matcher(kind + ".include.list"), v.Matcher(kind + ".exclude.list")}
 	}
 	f := &Filter{databases: pair("database"), tables: pair("table"), columns: pair("column"), signals: signalTable(v)}
 	f.tablesReference, f.signalsReference = v.Reference("table.include.list"), v.Reference("signal.data.collection")
-	lost := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
+	oldLists := &Filter{databases: f.databases, tables: f.tables, signals: f.signals}
 	for name, list := range map[string]**java.Matcher{
-		"database.include.list": &lost.databases.include, "database.exclude.list": &lost.databases.exclude,
-		"table.include.list": &lost.tables.include, "table.exclude.list": &lost.tables.exclude,
+		"database.include.list": &oldLists.databases.include, "database.exclude.list": &oldLists.databases.exclude,
+		"table.include.list": &oldLists.tables.include, "table.exclude.list": &oldLists.tables.exclude,
 	} {
 		if old := v.Lost(name); old != "" {
-			*list, f.lost = v.Matcher(old), lost
+			*list, f.oldLists = v.Matcher(old), oldLists
 		}
 	}
 	return f
 }
 
-// Unasked returns the captured ones of some tables that lists under old names, which have no
-// effect, would leave out.
+// Unasked returns the sorted names of the captured tables that an ignored whitelist or
+// blacklist property would have excluded.
 func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 	for _, id := range tables {
-		if f.lost != nil && f.Table(id) && !f.lost.Table(id) {
+		if f.oldLists != nil && f.Table(id) && !f.oldLists.Table(id) {
 			names = append(names, id.String())
 		}
 	}
@@ -74,22 +75,22 @@ func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 	return names
 }
 
-// Database tells whether tables of a database may be captured.
+// Database reports whether tables in a database may be captured.
 func (f *Filter) Database(name string) bool {
 	return !IsSystemDatabase(name) && f.databases.Allows(name)
 }
 
-// CapturedDatabases tells which databases may have captured tables: beside the lists of databases
-// the names count with which the entries of table.include.list begin.
+// CapturedDatabases returns a function that reports whether a database may contain captured
+// tables. It uses the database lists and the database names in table.include.list.
 func (f *Filter) CapturedDatabases() func(database string) bool {
 	named := map[string]bool{}
-	for _, entry := range f.tables.include.Idle(nil) { // all of them
+	for _, entry := range f.tables.include.Idle(nil) { // Idle(nil) returns every entry
 		database, rest, dotted := strings.Cut(entry, `\.`)
 		if id, ok := LiteralName(entry); ok {
 			database, rest, dotted = id.Database, "", true
 		}
-		if !dotted || strings.ContainsAny(database, special) || strings.Contains(rest, "|") {
-			return f.Database // it may match tables of any
+		if !dotted || strings.ContainsAny(database, regexpMetacharacters) || strings.Contains(rest, "|") {
+			return f.Database // the entry may match tables in any database
 		}
 		named[strings.ToLower(database)] = true
 	}
@@ -98,32 +99,32 @@ func (f *Filter) CapturedDatabases() func(database string) bool {
 	}
 }
 
-// Table tells whether a table is captured. That of signals is, whatever the lists say.
+// Table reports whether a table is captured. The signal table is always captured.
 // Source: RelationalTableFilters.
 func (f *Filter) Table(id schema.ID) bool {
 	f.mu.RLock()
-	captured, ok := f.known[id]
+	captured, ok := f.cache[id]
 	f.mu.RUnlock()
 	if !ok {
 		captured = f.Signals(id) || f.Database(id.Database) && f.tables.Allows(id.String())
-		f.remember(id, captured)
+		f.cacheResult(id, captured)
 	}
 	return captured
 }
 
-// Signals tells whether a table is that of signals.
+// Signals reports whether id is the signal table.
 func (f *Filter) Signals(id schema.ID) bool {
 	return f.signals != schema.ID{} && strings.EqualFold(f.signals.Database, id.Database) && strings.EqualFold(f.signals.Name, id.Name)
 }
 
-// HasIncludeList tells whether the configuration lists what is captured, not only what is not.
+// HasIncludeList reports whether database.include.list or table.include.list is set.
 func (f *Filter) HasIncludeList() bool { return f.databases.include != nil || f.tables.include != nil }
 
-// Idle returns the entries of table.include.list that capture none of the tables, and
-// the table of signals that is not one of them. The result is for messages: an entry of a
-// property with a reference is described by its position.
+// Idle returns the entries of table.include.list that match none of tables, plus the signal
+// table if it is not among tables. The result is for messages, so if the list contains a
+// reference, entries are identified by number.
 func (f *Filter) Idle(tables []schema.ID) []string {
-	entries, signals := f.unmatched(tables)
+	entries, signals := f.unmatchedEntries(tables)
 	if f.tablesReference != "" {
 		positions := map[string]int{}
 		for i, entry := range f.tables.include.Idle(nil) {
@@ -139,9 +140,9 @@ func (f *Filter) Idle(tables []schema.ID) []string {
 	return entries
 }
 
-// unmatched returns the entries of table.include.list that match none of the tables, and
+// unmatchedEntries returns the entries of table.include.list that match none of the tables, and
 // reports whether the signal table is missing.
-func (f *Filter) unmatched(tables []schema.ID) (entries []string, signals bool) {
+func (f *Filter) unmatchedEntries(tables []schema.ID) (entries []string, signals bool) {
 	var names []string
 	for _, id := range tables {
 		if f.Database(id.Database) {
@@ -151,10 +152,10 @@ func (f *Filter) unmatched(tables []schema.ID) (entries []string, signals bool) 
 	return f.tables.include.Idle(names), f.signals != (schema.ID{}) && !slices.ContainsFunc(tables, f.Signals)
 }
 
-// Missing returns the tables that entries of table.include.list name, not as a pattern, and
-// that are none of those given.
+// Missing returns the tables that are not among tables but are named literally in
+// table.include.list or as the signal table.
 func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
-	entries, signals := f.unmatched(tables)
+	entries, signals := f.unmatchedEntries(tables)
 	if signals {
 		entries = append(entries, f.signals.String())
 	}
@@ -166,19 +167,18 @@ func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 	return ids
 }
 
-// LiteralName is the table that a regular expression names, if it is the only one.
+// LiteralName returns the table that a regular expression names, and reports whether the
+// expression is a plain database.table name.
 func LiteralName(expression string) (schema.ID, bool) {
 	name := strings.ReplaceAll(expression, `\.`, ".")
 	database, table, _ := strings.Cut(name, ".")
-	return schema.ID{Database: database, Name: table}, database != "" && table != "" && !strings.ContainsAny(database+table, special)
+	return schema.ID{Database: database, Name: table}, database != "" && table != "" && !strings.ContainsAny(database+table, regexpMetacharacters)
 }
 
-// special are the characters that mean something else in a regular expression.
-const special = `.\*+?[](){}|^$`
+const regexpMetacharacters = `.\*+?[](){}|^$`
 
-// Sort puts captured tables in the order in which they are copied: that of the
-// entries of table.include.list, by name where one matches several. One that the list
-// leaves out, as it may that of signals, comes last.
+// Sort sorts captured tables into snapshot order: by their entry in table.include.list, then by
+// name. Unlisted tables, such as the signal table, come last.
 // Source: RelationalSnapshotChangeEventSource.addSignalingCollectionAndSort.
 func (f *Filter) Sort(tables []schema.ID) {
 	entry := make(map[schema.ID]int, len(tables))
@@ -190,22 +190,22 @@ func (f *Filter) Sort(tables []schema.ID) {
 	})
 }
 
-func (f *Filter) remember(id schema.ID, captured bool) {
+func (f *Filter) cacheResult(id schema.ID, captured bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.known == nil || len(f.known) >= knownTables {
-		f.known = map[schema.ID]bool{}
+	if f.cache == nil || len(f.cache) >= maxCachedTables {
+		f.cache = map[schema.ID]bool{}
 	}
-	f.known[schema.ID{Database: strings.Clone(id.Database), Name: strings.Clone(id.Name)}] = captured
+	f.cache[schema.ID{Database: strings.Clone(id.Database), Name: strings.Clone(id.Name)}] = captured
 }
 
-// Column tells whether a column of a captured table is part of the value. Keys
-// keep their columns.
+// Column reports whether a column of a captured table is included in the record value. Keys are
+// not filtered.
 func (f *Filter) Column(id schema.ID, column string) bool {
 	return f.columns.Allows(id.String() + "." + column)
 }
 
-// IsSystemDatabase tells the server's own schemas, which are never captured.
+// IsSystemDatabase reports whether database is a system database. These are never captured.
 func IsSystemDatabase(database string) bool {
 	switch strings.ToLower(database) {
 	case "mysql", "information_schema", "performance_schema", "sys":

@@ -7,21 +7,21 @@ import (
 	"cdcd/sink/format"
 )
 
-// format reads what decides the bytes of a record.
-func (p *parser) format(c *Config) format.Config {
+// parseFormat parses the properties that determine how records are encoded.
+func (p *parser) parseFormat(c *Config) format.Config {
 	v := p.v
 	release := format.Release(v.Choice(releaseProperty))
 	f := format.Config{
 		TopicPrefix:        v.Text("topic.prefix"),
 		TopicDelimiter:     v.Text("topic.delimiter"),
-		Naming:             p.naming(),
+		Naming:             p.parseNaming(),
 		Connector:          string(c.Flavor),
 		Version:            release.Version(),
 		Release:            release,
 		KeepInt16:          p.int16Columns(release),
-		KeyPrinter:         p.printer("key"),
+		KeyPrinter:         p.parsePrinter("key"),
 		HeaderPrinter:      p.headerPrinter(),
-		ValuePrinter:       p.printer("value"),
+		ValuePrinter:       p.parsePrinter("value"),
 		Tombstones:         v.Bool("tombstones.on.delete"),
 		ContextHeaders:     v.Bool("extended.headers.enabled"),
 		TaskID:             "0",
@@ -36,15 +36,15 @@ func (p *parser) format(c *Config) format.Config {
 		Comments:           v.Bool("include.schema.comments"),
 		Tags:               v.List("cdcd.context.headers"),
 		Placeholder:        v.Text("unavailable.value.placeholder"),
-		Skip:               p.skip(),
+		Skip:               p.skippedOperations(),
 		SkipUnchanged:      v.Bool("skip.messages.without.change"),
 		KeyColumns:         p.keyColumns(),
 		KeysAsStreamed:     v.Bool("cdcd.snapshot.keys.as.streamed"),
 		LegacyKeys:         p.legacy,
 		DecodeText:         binlog.DecodeText,
-		Mappers:            p.mappers(),
-		Convert:            p.converters(),
-		Transforms:         p.transforms(),
+		Mappers:            p.parseMappers(),
+		Convert:            p.parseConverters(),
+		Transforms:         p.parseTransforms(),
 		Counted:            v.Bool("provide.transaction.metadata"),
 	}
 	if f.FieldNames == format.NamesAsTheyAre && p.usesAvro() {
@@ -55,7 +55,7 @@ func (p *parser) format(c *Config) format.Config {
 	}
 	hidden := len(v.Under("column.mask.")) + len(v.Under("column.truncate.to."))
 	if f.Query && (hidden > 0 || c.Filter.columns.IsSet()) {
-		p.warn("include.query", "source.query has statements as they were sent, also the values of columns that are masked, truncated or left out")
+		p.warn("include.query", "source.query contains the original statements, including values of masked, truncated or excluded columns")
 	}
 	return f
 }
@@ -63,7 +63,7 @@ func (p *parser) format(c *Config) format.Config {
 // releaseProperty chooses the release of Debezium whose records are written.
 const releaseProperty = "debezium.version"
 
-// int16Columns reads which TINYINT columns keep the type that they have in Debezium 3.6.
+// int16Columns returns a matcher for the TINYINT columns that stay int16, as in Debezium 3.6.
 func (p *parser) int16Columns(release format.Release) func(schema.ID, string) bool {
 	const name = "cdcd.tinyint.int16.columns"
 	columns := p.v.Matcher(name)
@@ -76,9 +76,9 @@ func (p *parser) int16Columns(release format.Release) func(schema.ID, string) bo
 	return func(id schema.ID, column string) bool { return columns.Match(id.String() + "." + column) }
 }
 
-// skip reads the operations that give no records. "r" has no effect in Debezium
-// either: a snapshot is read or not.
-func (p *parser) skip() (ops []event.Op) {
+// skippedOperations parses skipped.operations. As in Debezium, "r" is ignored: snapshot rows
+// cannot be skipped this way.
+func (p *parser) skippedOperations() (ops []event.Op) {
 	for _, op := range p.v.List("skipped.operations") {
 		if op != "none" && op != "r" {
 			ops = append(ops, event.Op(op[0]))

@@ -1,22 +1,23 @@
 package config
 
-// Sources says whose transactions count (gtid.source.*), by the server uuid of their
-// GTID, or MariaDB's domain and server. The zero Sources are all.
+// Sources filters transactions by GTID source (gtid.source.*): the server UUID on MySQL, or the
+// domain and server ID on MariaDB. The zero value includes all sources.
 type Sources struct {
 	lists
-	rows bool // the rows of all others are not published
+	filterRows bool // skip rows from excluded sources
 }
 
-func (p *parser) sources() Sources {
+func (p *parser) parseSources() Sources {
 	return Sources{
-		lists: lists{p.v.Matcher("gtid.source.includes"), p.v.Matcher("gtid.source.excludes")},
-		rows:  p.v.Bool("gtid.source.filter.dml.events"),
+		lists:      lists{p.v.Matcher("gtid.source.includes"), p.v.Matcher("gtid.source.excludes")},
+		filterRows: p.v.Bool("gtid.source.filter.dml.events"),
 	}
 }
 
-// Published tells whose rows are published; nil for everybody's.
+// Published returns a function that reports whether a source's rows are published, or nil if
+// all rows are.
 func (s Sources) Published() func(source string) bool {
-	if !s.IsSet() || !s.rows {
+	if !s.IsSet() || !s.filterRows {
 		return nil
 	}
 	return s.Allows

@@ -2,25 +2,24 @@ package config
 
 import "time"
 
-// HeartbeatConfig says how a connector shows that it lives.
+// HeartbeatConfig configures a connector's heartbeat records.
 type HeartbeatConfig struct {
-	Interval time.Duration // 0 for none
+	Interval time.Duration // 0 disables heartbeats
 	Topic    string
-	Query    string // run on the source with each heartbeat; may hold values, never logged
+	Query    string // SQL to run with each heartbeat; may be sensitive, so it is never logged
 }
 
-// ServerPeriod is how often an idle server must report for heartbeats to be in time: 0
-// for the default.
+// ServerPeriod returns the replication heartbeat period to request from the server so that
+// heartbeat records stay on time while it is idle. It returns 0 if the default is sufficient.
 func (cfg HeartbeatConfig) ServerPeriod() time.Duration {
-	const usual, least = 5 * time.Second, 100 * time.Millisecond
-	if cfg.Interval == 0 || cfg.Interval >= 2*usual {
+	const defaultPeriod, minPeriod = 5 * time.Second, 100 * time.Millisecond
+	if cfg.Interval == 0 || cfg.Interval >= 2*defaultPeriod {
 		return 0
 	}
-	return max(cfg.Interval/2, least)
+	return max(cfg.Interval/2, minPeriod)
 }
 
-// heartbeat reads the properties of heartbeats.
-func (p *parser) heartbeat() HeartbeatConfig {
+func (p *parser) parseHeartbeat() HeartbeatConfig {
 	h := HeartbeatConfig{
 		Interval: p.v.Duration("heartbeat.interval.ms"),
 		Topic:    p.v.Text("topic.heartbeat.name"),

@@ -11,7 +11,7 @@ import (
 
 const confluentJSON = "io.confluent.connect.json.JsonSchemaConverter"
 
-// jsonSchema reads Confluent's JsonSchemaConverter of keys or values.
+// jsonSchema parses the options of Confluent's JsonSchemaConverter.
 func (p *parser) jsonSchema(name, prefix string) registryPrinter {
 	numeric := strings.EqualFold(p.v.Text(prefix+"decimal.format"), "NUMERIC")
 	c := jsonschema.Converter{
@@ -21,8 +21,8 @@ func (p *parser) jsonSchema(name, prefix string) registryPrinter {
 
 		LegacyNumbers: numeric && p.legacyKeySchema(name, prefix+"decimal.format", "the schema of a key with a DECIMAL default may get another id"),
 	}
-	r := p.confluent(name, prefix).describedBy("JSON", jsonschema.Same)
-	r.as = func(register func(avro.Schema) ([]byte, error)) shape.Printer {
+	r := p.parseConfluentOptions(name, prefix).withSchemaType("JSON", jsonschema.Same)
+	r.newPrinter = func(register func(avro.Schema) ([]byte, error)) shape.Printer {
 		c.Register = func(s jsonschema.Schema) ([]byte, error) { return register(avro.Schema(s)) }
 		return c
 	}

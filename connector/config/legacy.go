@@ -48,8 +48,8 @@ func (p *parser) legacyVariant(c *Config) *legacyVariant {
 	if len(p.keyDifferences) == 0 || p.legacy {
 		return nil
 	}
-	second := &parser{given: p.given, v: p.v, legacy: true}
-	f := second.format(c)
+	second := &parser{merged: p.merged, v: p.v, legacy: true}
+	f := second.parseFormat(c)
 	return &legacyVariant{format: f, differences: p.keyDifferences, err: errors.Join(second.errs...)}
 }
 

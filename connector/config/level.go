@@ -4,7 +4,7 @@ package config
 // worker, that nodes of an older release would ignore or treat differently in a cluster at
 // the given level.
 func (w Worker) CheckLevel(props map[string]string, level int) error {
-	g := w.complete(props)
-	inherited := func(name string) bool { return g.inherits(name) || g.props[name] != props[name] }
+	g := w.mergeDefaults(props)
+	inherited := func(name string) bool { return g.isInherited(name) || g.props[name] != props[name] }
 	return w.References.CheckLevel(g.props, inherited, level)
 }

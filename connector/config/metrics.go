@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// metricTags reads custom.metric.tags, a list of name=value. The names become those
-// of labels.
+// metricTags parses custom.metric.tags, a list of name=value pairs, into Prometheus labels.
 func (p *parser) metricTags() map[string]string {
 	const name = "custom.metric.tags"
 	var tags map[string]string
@@ -17,13 +16,13 @@ func (p *parser) metricTags() map[string]string {
 		_, twice := tags[label]
 		switch {
 		case !ok || label == "":
-			p.fail(name, "%q: want <name>=<value>, with commas between", item)
-		case slices.Contains(ownLabels, label):
-			p.fail(name, "%q: cdcd's own metrics have the label %s", item, label)
+			p.fail(name, "%q: want comma-separated <name>=<value> pairs", item)
+		case slices.Contains(reservedLabels, label):
+			p.fail(name, "%q: the label %s is reserved by cdcd", item, label)
 		case strings.HasPrefix(label, "__"):
-			p.fail(name, "%q: Prometheus keeps names that begin with __ to itself", item)
+			p.fail(name, "%q: Prometheus reserves names that start with __", item)
 		case twice:
-			p.fail(name, "%q: another tag has the label %s, too", item, label)
+			p.fail(name, "%q: duplicate label %s", item, label)
 		default:
 			if tags == nil {
 				tags = map[string]string{}
@@ -34,15 +33,15 @@ func (p *parser) metricTags() map[string]string {
 	return tags
 }
 
-// ownLabels are those of connector.NewMetrics.
-var ownLabels = []string{"connector", "class", "reason"}
+// reservedLabels lists the labels that connector.NewMetrics uses.
+var reservedLabels = []string{"connector", "class", "reason"}
 
-// notLabel is what the name of a label may not hold.
-var notLabel = regexp.MustCompile(`[^a-zA-Z0-9_]`)
+// invalidLabelChar matches a character that is not allowed in a label name.
+var invalidLabelChar = regexp.MustCompile(`[^a-zA-Z0-9_]`)
 
-// labelName makes a name that Prometheus takes in any version.
+// labelName converts a tag to a label name that every Prometheus version accepts.
 func labelName(tag string) string {
-	label := notLabel.ReplaceAllString(tag, "_")
+	label := invalidLabelChar.ReplaceAllString(tag, "_")
 	if label != "" && label[0] >= '0' && label[0] <= '9' {
 		return "_" + label
 	}

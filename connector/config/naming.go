@@ -7,29 +7,30 @@ import (
 	"cdcd/sink/format"
 )
 
-// naming reads how topics of tables are named.
+// parseNaming parses topic.naming.strategy and its options.
 // Source: AbstractTopicNamingStrategy, AbstractRegexTopicNamingStrategy.
-func (p *parser) naming() (n format.Naming) {
-	class := strings.ToLower(p.v.Text("topic.naming.strategy")) // Parse has checked it
+func (p *parser) parseNaming() (n format.Naming) {
+	class := strings.ToLower(p.v.Text("topic.naming.strategy")) // property.Parse has validated the class
 	n.OnlyTable = strings.Contains(class, ".schematopic") || strings.Contains(class, ".schemaregex") || strings.Contains(class, ".schemaunicode")
 	n.Escape = strings.Contains(class, "unicode")
 	if !strings.Contains(class, "regex") {
-		p.idleNaming()
+		p.warnUnusedNaming()
 		return n
 	}
 	if !p.v.Set("topic.regex") {
 		p.fail("topic.regex", "is required by a regex strategy")
 	}
-	n.Rename = p.rewrite("topic.regex", "topic.replacement")
+	n.Rename = p.parseRewrite("topic.regex", "topic.replacement")
 	if p.v.Bool("topic.key.enforce.uniqueness") {
 		n.KeyField = p.v.Text("topic.key.field.name")
-		n.KeyValue = p.rewrite("topic.key.field.regex", "topic.key.field.replacement")
+		n.KeyValue = p.parseRewrite("topic.key.field.regex", "topic.key.field.replacement")
 	}
 	return n
 }
 
-// rewrite reads an expression and its replacement; nil where there is none.
-func (p *parser) rewrite(regex, replacement string) func(string) string {
+// parseRewrite compiles a regular expression property and its replacement. It returns nil if
+// they are unset or invalid.
+func (p *parser) parseRewrite(regex, replacement string) func(string) string {
 	if !p.v.Set(regex) {
 		return nil
 	}
@@ -45,8 +46,8 @@ func (p *parser) rewrite(regex, replacement string) func(string) string {
 	return r.Apply
 }
 
-// idleNaming names what has an effect with a regex strategy only.
-func (p *parser) idleNaming() {
+// warnUnusedNaming warns about properties that apply only to a regex strategy.
+func (p *parser) warnUnusedNaming() {
 	for _, name := range []string{
 		"topic.regex", "topic.replacement", "topic.key.enforce.uniqueness",
 		"topic.key.field.name", "topic.key.field.regex", "topic.key.field.replacement",

@@ -10,24 +10,24 @@ import (
 	"cdcd/connector/property"
 )
 
-// NotificationConfig says where a connector tells what it does besides following
-// changes. The zero value tells nobody.
+// NotificationConfig selects the channels for notifications, such as snapshot progress. The
+// zero value disables notifications.
 type NotificationConfig struct {
-	Topic   string // "" for none
-	Log     bool   // what is in the log has no row values
-	Keep    bool   // the last ones are kept in the connector's status
+	Topic   string // the topic of the sink channel; empty if disabled
+	Log     bool   // log notifications, without row values
+	Keep    bool   // keep recent notifications in the connector's status
 	Webhook WebhookConfig
 }
 
-// WebhookConfig is the notification channel http. It is off without a URL.
+// WebhookConfig configures the http notification channel. An empty URL disables it.
 type WebhookConfig struct {
-	URL     property.Secret // it may hold a token
-	Timeout time.Duration   // of one request
+	URL     property.Secret // secret because it may contain a token
+	Timeout time.Duration   // the timeout for each request
 	Retries int
 	Private bool // the endpoint may have a loopback, private or link-local address
 }
 
-// Admit returns an error for an address that notifications may not go to.
+// Admit returns an error if notifications must not be sent to the address.
 func (w WebhookConfig) Admit(to netip.Addr) error {
 	shared := netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
 	if to = to.Unmap(); w.Private || to.IsGlobalUnicast() && !to.IsPrivate() && !shared.Contains(to) {
@@ -36,9 +36,10 @@ func (w WebhookConfig) Admit(to netip.Addr) error {
 	return errors.New("the address is not public: set notification.http.allow.private.networks=true")
 }
 
-// webhook reads the properties of the channel http. A host's name is checked when it is dialled.
+// parseWebhook parses the properties of the http channel. The addresses of a host name are
+// checked later, when connecting.
 // Source: HttpNotificationChannel.validateNotificationUrl.
-func (p *parser) webhook() WebhookConfig {
+func (p *parser) parseWebhook() WebhookConfig {
 	const name = "notification.http.url"
 	w := WebhookConfig{
 		URL: p.v.Secret(name), Timeout: p.v.Duration("notification.http.timeout.ms"),
@@ -46,7 +47,7 @@ func (p *parser) webhook() WebhookConfig {
 	}
 	u, err := url.Parse(w.URL.Reveal())
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-		p.fail(name, "the channel http needs an http or https URL with a host")
+		p.fail(name, "the http channel requires an http or https URL with a host")
 		return w
 	}
 	if to, err := netip.ParseAddr(u.Hostname()); err == nil {
@@ -57,29 +58,29 @@ func (p *parser) webhook() WebhookConfig {
 	return w
 }
 
-// Enabled tells that somebody is told.
+// Enabled reports whether any notification channel is enabled.
 func (n NotificationConfig) Enabled() bool { return n != NotificationConfig{} }
 
-// notifications reads the properties of notifications.
+// parseNotifications parses the notification.* properties.
 // Source: SinkNotificationChannel.validateNotificationTopicName.
-func (p *parser) notifications() NotificationConfig {
+func (p *parser) parseNotifications() NotificationConfig {
 	const channels, topic = "notification.enabled.channels", "notification.sink.topic.name"
 	var n NotificationConfig
 	for _, channel := range p.v.List(channels) {
 		switch channel {
 		case "sink":
 			if n.Topic = p.v.Text(topic); n.Topic == "" {
-				p.fail(topic, "the channel sink of %s needs the name of a topic", channels)
+				p.fail(topic, "is required because %s lists sink", channels)
 			}
 		case "log":
 			n.Log = true
 		case "http":
-			n.Webhook = p.webhook()
+			n.Webhook = p.parseWebhook()
 		case "jmx":
 			n.Keep = true
-			p.warn(channels, "there is no JMX: GET /connectors/<name>/notifications has the last notifications, /metrics the attributes of the MBeans")
+			p.warn(channels, "cdcd has no JMX; use GET /connectors/<name>/notifications for recent notifications and /metrics for the MBean attributes")
 		default:
-			p.warn(channels, fmt.Sprintf("%q is no channel: want sink, log, http or jmx", channel))
+			p.warn(channels, fmt.Sprintf("unknown channel %q: want sink, log, http or jmx", channel))
 		}
 	}
 	if p.v.Set(topic) && n.Topic == "" {

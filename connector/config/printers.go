@@ -8,25 +8,27 @@ import (
 	"cdcd/sink/shape"
 )
 
-// printer reads how keys or values are written: the converter of Kafka Connect that is
-// named, with its options. Nil where there is none of its class.
-func (p *parser) printer(side string) shape.Printer {
+// parsePrinter builds the printer for the key, value or header converter. It returns nil if the
+// class is unsupported.
+func (p *parser) parsePrinter(side string) shape.Printer {
 	return p.printerOf(side+".converter", side+".converter.")
 }
 
-// headerPrinter reads how headers are written; nil stands for SimpleHeaderConverter.
+// headerPrinter builds the printer for header.converter. It returns nil for
+// SimpleHeaderConverter.
 func (p *parser) headerPrinter() shape.Printer {
 	const name = "header.converter"
 	if !p.v.Set(name) || strings.HasSuffix(p.v.Text(name), "SimpleHeaderConverter") {
 		return nil
 	}
-	return p.printer("header")
+	return p.parsePrinter("header")
 }
 
-// printerOf reads the converter that a property names, whose options begin with prefix.
+// printerOf builds the printer for the converter class in the named property. The converter's
+// options start with prefix.
 func (p *parser) printerOf(name, prefix string) shape.Printer {
 	class := p.v.Text(name)
-	if printer := p.registered(class, name, prefix); printer != nil {
+	if printer := p.parseRegistryConverter(class, name, prefix); printer != nil {
 		return printer
 	}
 	switch class[strings.LastIndexByte(class, '.')+1:] {
@@ -35,7 +37,7 @@ func (p *parser) printerOf(name, prefix string) shape.Printer {
 	case "ExtJsonConverter":
 		return p.extJSON(name, prefix)
 	case "", "JsonConverter":
-		return p.json(name, prefix)
+		return p.parseJSONConverter(name, prefix)
 	case "StringConverter":
 		p.checkStringEncoding(name, prefix)
 		return plain.String{}
@@ -59,26 +61,25 @@ func (p *parser) printerOf(name, prefix string) shape.Printer {
 		}
 		return b
 	}
-	return nil // the table of properties refuses it
+	return nil // property.Parse has rejected the class
 }
 
-func (p *parser) json(name, prefix string) json.Converter {
+func (p *parser) parseJSONConverter(name, prefix string) json.Converter {
 	return json.Converter{
-		Schemas:        !p.option(name, prefix+"schemas.enable") || p.v.Bool(prefix+"schemas.enable"),
-		KeepNulls:      p.option(name, prefix+"replace.null.with.default") && !p.v.Bool(prefix+"replace.null.with.default"),
-		DecimalNumeric: p.option(name, prefix+"decimal.format") && strings.EqualFold(p.v.Text(prefix+"decimal.format"), "NUMERIC"),
+		Schemas:        !p.optionApplies(name, prefix+"schemas.enable") || p.v.Bool(prefix+"schemas.enable"),
+		KeepNulls:      p.optionApplies(name, prefix+"replace.null.with.default") && !p.v.Bool(prefix+"replace.null.with.default"),
+		DecimalNumeric: p.optionApplies(name, prefix+"decimal.format") && strings.EqualFold(p.v.Text(prefix+"decimal.format"), "NUMERIC"),
 	}
 }
 
-// option tells whether an option of a converter is set. It counts only when the converter
-// is named beside it, as in Kafka Connect; otherwise the default applies, which is JSON
-// with schemas.
-func (p *parser) option(converter, name string) bool {
+// optionApplies reports whether both an option and its converter are set. As in Kafka Connect,
+// an option alone is ignored, and the default (JSON with schemas) applies.
+func (p *parser) optionApplies(converter, name string) bool {
 	if !p.v.Set(name) {
 		return false
 	}
 	if !p.v.Set(converter) {
-		p.warn(name, "has no effect without "+converter+" beside it, as in Kafka Connect")
+		p.warn(name, "has no effect without "+converter+" in the same configuration, as in Kafka Connect")
 		return false
 	}
 	return true

@@ -8,8 +8,8 @@ import (
 
 const confluentProtobuf = "io.confluent.connect.protobuf.ProtobufConverter"
 
-// protobuf reads Confluent's ProtobufConverter of keys or values.
-func (p *parser) protobuf(name, prefix string) registryPrinter {
+// parseProtobuf parses the options of Confluent's ProtobufConverter.
+func (p *parser) parseProtobuf(name, prefix string) registryPrinter {
 	c := protobuf.Converter{
 		Optional:  p.v.Bool(prefix + "optional.for.nullables"),
 		Wrappers:  p.v.Bool(prefix + "wrapper.for.nullables"),
@@ -19,8 +19,8 @@ func (p *parser) protobuf(name, prefix string) registryPrinter {
 	singleValue := p.countTransforms("ExtractField$Key", "EventRouter") > 0 &&
 		p.legacyKeySchema(name, name, "the schema of a key that is a single value gets another id")
 	c.LegacySchemas = p.legacyStructNames(name) || singleValue
-	r := p.confluent(name, prefix).describedBy("PROTOBUF", protobuf.Same)
-	r.as = func(register func(avro.Schema) ([]byte, error)) shape.Printer {
+	r := p.parseConfluentOptions(name, prefix).withSchemaType("PROTOBUF", protobuf.Same)
+	r.newPrinter = func(register func(avro.Schema) ([]byte, error)) shape.Printer {
 		c.Register = func(s protobuf.Schema) ([]byte, error) { return register(avro.Schema(s)) }
 		return c
 	}

@@ -13,8 +13,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// The classes that write Avro. In the connector's own properties they have Debezium make
-// the names of fields valid.
+// The Avro converter classes. If the connector itself, rather than the worker, sets one of
+// them, Debezium adjusts field names for Avro.
 // Source: CommonConnectorConfig.isUsingAvroConverter.
 const (
 	confluentAvro = "io.confluent.connect.avro.AvroConverter"
@@ -23,57 +23,59 @@ const (
 
 func (p *parser) usesAvro() bool {
 	for _, name := range []string{"key.converter", "value.converter"} {
-		if class := p.v.Text(name); !p.given.inherits(name) && (class == confluentAvro || class == apicurioAvro) {
+		if class := p.v.Text(name); !p.merged.isInherited(name) && (class == confluentAvro || class == apicurioAvro) {
 			return true
 		}
 	}
 	return false
 }
 
-// registryPrinter writes Avro with the ids of a registry, which [registered.asking] asks.
+// registryPrinter writes records with schema ids. [registryPrinter.withClient] connects it to
+// the registry.
 type registryPrinter struct {
 	avro.Converter
 
-	// as is the printer of another format, which registers its schemas in the same way; nil
-	// for Avro.
-	as func(register func(avro.Schema) ([]byte, error)) shape.Printer
+	// newPrinter builds the printer for Protobuf or JSON Schema, which register schemas like
+	// Avro. It is nil for Avro.
+	newPrinter func(register func(avro.Schema) ([]byte, error)) shape.Printer
 
-	registry func() registry.Config // a function, since fmt prints one as an address
+	registry func() registry.Config // a function, so that fmt cannot print the credentials
 	subject  func(avro.Schema) (string, error)
 	group    func(avro.Schema) string     // names the group of Apicurio's artifact; nil for the configured one
-	front    func(id int64) []byte        // of each value; nil: nothing
-	labels   func(id int64) []shape.Label // of each record; nil: none
+	idPrefix func(id int64) []byte        // returns the bytes that precede the data; may be nil
+	labels   func(id int64) []shape.Label // returns the record headers; may be nil
 
-	id32 bool // front writes the id as a 32-bit integer
+	id32 bool // idPrefix writes the id as a 32-bit integer
 }
 
-// registered reads a converter that needs a schema registry. Nil where the class is none.
-func (p *parser) registered(class, name, prefix string) shape.Printer {
+// parseRegistryConverter builds the printer for a converter that needs a schema registry. It
+// returns nil for other classes.
+func (p *parser) parseRegistryConverter(class, name, prefix string) shape.Printer {
 	switch class {
 	case confluentAvro:
 		return p.confluentAvro(name, prefix)
 	case apicurioAvro:
 		return p.apicurioAvro(name, prefix, true)
 	case confluentProtobuf:
-		return p.protobuf(name, prefix)
+		return p.parseProtobuf(name, prefix)
 	case confluentJSON:
 		return p.jsonSchema(name, prefix)
 	}
 	return nil
 }
 
-// describedBy is the registry of Confluent's AvroConverter for schemas of another type. Same
-// tells whether values of two of them are written alike.
-func (r registryPrinter) describedBy(kind string, same func(ours, there string) bool) registryPrinter {
+// withSchemaType returns r configured for a schema type other than Avro. same reports whether
+// two schemas encode values identically.
+func (r registryPrinter) withSchemaType(kind string, same func(local, registered string) bool) registryPrinter {
 	c := r.registry()
 	c.Type, c.Same, c.OtherSpelling = kind, same, nil
 	r.registry = func() registry.Config { return c }
 	return r
 }
 
-// confluentAvro reads Confluent's AvroConverter of keys or values.
+// confluentAvro parses the options of Confluent's AvroConverter.
 func (p *parser) confluentAvro(name, prefix string) registryPrinter {
-	r, docs := p.confluent(name, prefix), prefix+"discard.type.doc.default"
+	r, docs := p.parseConfluentOptions(name, prefix), prefix+"discard.type.doc.default"
 	r.Converter = avro.Converter{
 		NoMeta:      !p.v.Bool(prefix + "connect.meta.data"),
 		KeepNulls:   p.v.Bool(prefix + "ignore.default.for.nullables"),
@@ -85,11 +87,11 @@ func (p *parser) confluentAvro(name, prefix string) registryPrinter {
 	return r
 }
 
-// confluent reads the options that Confluent's three converters share.
-func (p *parser) confluent(name, prefix string) registryPrinter {
+// parseConfluentOptions reads the options that Confluent's three converters share.
+func (p *parser) parseConfluentOptions(name, prefix string) registryPrinter {
 	v, side := p.v, strings.TrimSuffix(name, ".converter")
 	c := registry.Config{
-		Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: p.credentials(prefix),
+		Name: name, Normalize: v.Bool(prefix + "normalize.schemas"), Header: p.registryHeaders(prefix),
 		OtherSpelling: avro.WidenFloatDefaults, DisabledRules: p.disabledRules(prefix + "rule.executors"),
 	}
 	p.checkConfluentOptions(prefix)
@@ -105,19 +107,20 @@ func (p *parser) confluent(name, prefix string) registryPrinter {
 			c.Find = registry.LookUp
 		}
 	}
-	naming := p.subjects(prefix + side + ".subject.name.strategy")
+	naming := p.parseSubjectNaming(prefix + side + ".subject.name.strategy")
 	return registryPrinter{
 		registry: func() registry.Config { return c },
 		subject:  func(s avro.Schema) (string, error) { return naming.Subject(s.Topic, side, s.Name) },
-		front:    fourBytes,
+		idPrefix: encodeID32,
 		id32:     true,
 	}
 }
 
-func fourBytes(id int64) []byte  { return binary.BigEndian.AppendUint32([]byte{0}, uint32(id)) }
-func eightBytes(id int64) []byte { return binary.BigEndian.AppendUint64([]byte{0}, uint64(id)) }
+func encodeID32(id int64) []byte { return binary.BigEndian.AppendUint32([]byte{0}, uint32(id)) }
+func encodeID64(id int64) []byte { return binary.BigEndian.AppendUint64([]byte{0}, uint64(id)) }
 
-// registryURLs reads where the registry is. A user in a URL comes after other credentials.
+// registryURLs parses the registry's URLs. Credentials in a URL are used only if no others are
+// configured.
 func (p *parser) registryURLs(c *registry.Config, name string) {
 	urls, user, err := registry.ParseURLs(p.v.List(name))
 	if err != nil {
@@ -126,14 +129,14 @@ func (p *parser) registryURLs(c *registry.Config, name string) {
 	}
 	if c.URLs = urls; user != nil && c.Header.Get("Authorization") == "" {
 		password, _ := user.Password()
-		c.Header.Set("Authorization", basic(user.Username()+":"+password))
+		c.Header.Set("Authorization", basicAuth(user.Username()+":"+password))
 	}
 }
 
-func basic(user string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(user)) }
+func basicAuth(user string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(user)) }
 
-// subjects reads how subjects are named.
-func (p *parser) subjects(name string) registry.Naming {
+// parseSubjectNaming parses a subject name strategy.
+func (p *parser) parseSubjectNaming(name string) registry.Naming {
 	class := strings.TrimSpace(p.v.Text(name))
 	naming, ok := map[string]registry.Naming{
 		"TopicNameStrategy": registry.ByTopic, "RecordNameStrategy": registry.ByRecord, "TopicRecordNameStrategy": registry.ByTopicAndRecord,
@@ -144,12 +147,12 @@ func (p *parser) subjects(name string) registry.Naming {
 	return naming
 }
 
-// credentials are the headers that the registry wants to see.
-func (p *parser) credentials(prefix string) http.Header {
+// registryHeaders returns the authorization and custom HTTP headers for registry requests.
+func (p *parser) registryHeaders(prefix string) http.Header {
 	h := http.Header{}
 	for name, value := range p.v.Under(prefix + "request.header.") {
 		if value = strings.TrimSpace(value); strings.ContainsFunc(name+value, unicode.IsControl) {
-			p.fail(prefix+"request.header."+name, "want a header's value")
+			p.fail(prefix+"request.header."+name, "an HTTP header must not contain control characters")
 		}
 		h.Set(name, value)
 	}
@@ -163,7 +166,7 @@ func (p *parser) credentials(prefix string) http.Header {
 		}
 		return prefix + option
 	}
-	for _, prefix := range []string{plain, long} { // the latter takes precedence
+	for _, prefix := range []string{plain, long} { // the longer prefix takes precedence
 		from := prefix + "basic.auth.credentials.source"
 		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
 		case "", "URL":
@@ -173,7 +176,7 @@ func (p *parser) credentials(prefix string) http.Header {
 			if !strings.Contains(user, ":") {
 				p.fail(name, "want user:password")
 			}
-			h.Set("Authorization", basic(user))
+			h.Set("Authorization", basicAuth(user))
 		default:
 			p.fail(from, "want URL or USER_INFO")
 		}
@@ -194,7 +197,7 @@ func (p *parser) credentials(prefix string) http.Header {
 	return h
 }
 
-// registryTLS reads how to connect to a registry, unless it is as the system has it.
+// registryTLS parses the registry's ssl.* options. If none is set, the system defaults apply.
 func (p *parser) registryTLS(c *registry.Config, prefix string) {
 	props := map[string]string{}
 	for name, value := range p.v.Under(prefix + "ssl.") {
@@ -204,7 +207,7 @@ func (p *parser) registryTLS(c *registry.Config, prefix string) {
 		return
 	}
 	props["security.protocol"] = "SSL"
-	how, err := kafka.ParseProperties(prefix, props)
+	parsed, err := kafka.ParseProperties(prefix, props)
 	p.errs = append(p.errs, err)
-	c.TLS, c.Trusted = how.TLS, how.Trusted
+	c.TLS, c.Trusted = parsed.TLS, parsed.Trusted
 }

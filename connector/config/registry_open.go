@@ -13,12 +13,12 @@ import (
 	"cdcd/sink/shape"
 )
 
-// OpenRegistries has the printers of a session ask their schema registries. Ctx ends a
-// wait for them.
+// OpenRegistries connects a session's printers to their schema registries. ctx cancels registry
+// requests, and last is the error that ended the previous session.
 //
-// A schema is asked for when a table is first met, and a transaction of Kafka may be open
-// then. So the registry's client has little patience, and a registry that is away ends the
-// session. The next one begins with the question that was left, before it opens the sink.
+// A schema is requested when its table is first seen, possibly during a Kafka transaction. The
+// client therefore has a short timeout, and an unavailable registry ends the session. The next
+// session retries the failed request here, before it opens the sink.
 func OpenRegistries(ctx context.Context, cfg *format.Config, last error) error {
 	_, err := OpenRegistryClients(ctx, cfg, last)
 	return err
@@ -26,9 +26,9 @@ func OpenRegistries(ctx context.Context, cfg *format.Config, last error) error {
 
 // OpenRegistryClients is [OpenRegistries], and also returns the clients that the printers use.
 func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error) (clients []*registry.Client, err error) {
-	away, _ := errors.AsType[*registry.AwayError](last)
+	unavailable, _ := errors.AsType[*registry.AwayError](last)
 	open := func(c registry.Config) (SchemaIDs, error) {
-		client, err := openClient(ctx, c, away)
+		client, err := openClient(ctx, c, unavailable)
 		clients = append(clients, client)
 		return client, err
 	}
@@ -42,20 +42,21 @@ func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error) (c
 	return clients, nil
 }
 
-// SchemaIDs gives schemas their ids; *registry.Client implements it.
+// SchemaIDs resolves schemas to their registry ids. *registry.Client implements it.
 type SchemaIDs interface {
 	ID(ctx context.Context, s registry.Schema) (int64, error)
 }
 
-// OpenRegistry returns a printer that asks its registry, which may be that of one within it.
+// OpenRegistry returns printer with it, or its nested printer, connected to the schema
+// registry.
 func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry.Config) (SchemaIDs, error)) (shape.Printer, error) {
 	switch p := printer.(type) {
 	case registryPrinter:
 		client, err := open(p.registry())
-		return p.asking(ctx, client), err
-	case numberedJSON:
+		return p.withClient(ctx, client), err
+	case extJSONPrinter:
 		client, err := open(p.registry())
-		p.Registry = numbers(func(topic, schema string) (int64, error) {
+		p.Registry = schemaIDFunc(func(topic, schema string) (int64, error) {
 			subject, err := p.subject(topic)
 			if err != nil {
 				return 0, err
@@ -68,7 +69,7 @@ func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry
 			return p, nil
 		}
 		data, err := OpenRegistry(ctx, p.Data, open)
-		if p.Data = data; p.Apart { // it writes the events, too
+		if p.Data = data; p.Apart { // the data printer also encodes the event envelope
 			p.Events = data
 		}
 		return p, err
@@ -76,24 +77,25 @@ func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry
 	return printer, nil
 }
 
-// numbers is a registry to printers.
-type numbers func(topic, schema string) (int64, error)
+// schemaIDFunc adapts a function to [json.Registry].
+type schemaIDFunc func(topic, schema string) (int64, error)
 
 // ID implements [json.Registry].
-func (n numbers) ID(topic, schema string) (int64, error) { return n(topic, schema) }
+func (n schemaIDFunc) ID(topic, schema string) (int64, error) { return n(topic, schema) }
 
-// openClient returns the client of a registry, which answers the question that was left.
-func openClient(ctx context.Context, cfg registry.Config, away *registry.AwayError) (*registry.Client, error) {
+// openClient creates a registry client. If the previous session failed on this registry, it
+// retries the failed request.
+func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.AwayError) (*registry.Client, error) {
 	client := registry.New(cfg)
-	if away == nil || away.Name != cfg.Name {
+	if unavailable == nil || unavailable.Name != cfg.Name {
 		return client, nil
 	}
-	_, err := client.ID(ctx, away.Schema)
+	_, err := client.ID(ctx, unavailable.Schema)
 	return client, err
 }
 
-// asking is the printer that a session has.
-func (r registryPrinter) asking(ctx context.Context, client SchemaIDs) shape.Printer {
+// withClient returns a printer that obtains schema ids from client.
+func (r registryPrinter) withClient(ctx context.Context, client SchemaIDs) shape.Printer {
 	id := func(s avro.Schema) (int64, error) {
 		subject, err := r.subject(s)
 		if err != nil {
@@ -114,10 +116,10 @@ func (r registryPrinter) asking(ctx context.Context, client SchemaIDs) shape.Pri
 	}
 	r.Register = func(s avro.Schema) ([]byte, error) {
 		known, err := id(s)
-		if err != nil || r.front == nil {
+		if err != nil || r.idPrefix == nil {
 			return nil, err
 		}
-		return r.front(known), nil
+		return r.idPrefix(known), nil
 	}
 	if r.labels != nil {
 		r.Label = func(s avro.Schema) ([]shape.Label, error) {
@@ -128,8 +130,8 @@ func (r registryPrinter) asking(ctx context.Context, client SchemaIDs) shape.Pri
 			return r.labels(known), nil
 		}
 	}
-	if r.as != nil {
-		return r.as(r.Register)
+	if r.newPrinter != nil {
+		return r.newPrinter(r.Register)
 	}
 	return r.Converter
 }

@@ -44,7 +44,7 @@ func TestRelease_Int16Columns(t *testing.T) {
 
 func TestWebhook_RefusedURL(t *testing.T) {
 	for address, want := range map[string]string{
-		" ": "needs", "ftp://127.0.0.1/s3cret": "needs", "http:///s3cret": "needs", "http://[/s3cret": "needs",
+		" ": "requires", "ftp://127.0.0.1/s3cret": "requires", "http:///s3cret": "requires", "http://[/s3cret": "requires",
 		"http://127.0.0.1/s3cret": "allow.private", "http://[::ffff:127.0.0.1]/s3cret": "allow.private",
 	} {
 		_, _, err := Parse("shop", shop("notification.enabled.channels", "http", "notification.http.url", address))

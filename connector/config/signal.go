@@ -11,34 +11,33 @@ import (
 	"cdcd/source"
 )
 
-// SignalConfig says how signals reach a connector, and how incremental snapshots, which
-// they ask for, read.
+// SignalConfig configures a connector's signal channels and incremental snapshots.
 type SignalConfig struct {
-	// Table holds signals in its rows, and what incremental snapshots write where they
-	// write; zero for none. It is captured, see [Filter.Signals].
+	// Table is the signal table, or zero if there is none. It holds signals and the watermarks
+	// of incremental snapshots, and is always captured; see [Filter.Signals].
 	Table  schema.ID
 	Source bool // rows of Table are signals
 	Kafka  SignalTopic
-	File   string        // "" for no file
-	Poll   time.Duration // how often Kafka and the file are looked at
+	File   string        // the signal file; empty if disabled
+	Poll   time.Duration // the poll interval for the signal topic and file
 
 	Chunk      int // rows that an incremental snapshot reads at a time, at least 1
 	Watermarks Watermarks
 	ReadOnly   ReadOnly
 }
 
-// SignalTopic is the topic of signals. The zero value is none.
+// SignalTopic configures the Kafka signal channel. The zero value disables it.
 type SignalTopic struct {
-	Name    string        // "" for no topic
-	Key     string        // of the records that are for this connector: the topic prefix
-	Brokers []string      // nil for those of the sink
-	Wait    time.Duration // for a record, when it is looked at; 0 for not at all
-	// Secure is how to connect where that is not as the sink does, nil where it is. It
-	// is a function, since fmt prints one as an address.
+	Name    string        // empty if the channel is disabled
+	Key     string        // the record key of this connector's signals: its topic prefix
+	Brokers []string      // nil selects the sink's brokers
+	Wait    time.Duration // the poll timeout; 0 returns immediately
+	// Secure returns the consumer's TLS and SASL settings. If it is nil, the sink's settings
+	// apply. It is a function so that fmt cannot print the credentials.
 	Secure func() kafka.Config
 }
 
-// Apply returns the sink's settings as the reader of the topic needs them.
+// Apply returns the sink's settings c with the signal consumer's overrides applied.
 func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
 	if t.Brokers != nil {
 		c.Brokers, c.Seen = t.Brokers, nil
@@ -50,9 +49,9 @@ func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
 	return c
 }
 
-// beside returns the topic as it is read where the records go to a cluster of the
-// connector's own.
-func (t SignalTopic) beside(o *KafkaOverride) SignalTopic {
+// withProducerDefaults fills in unset brokers and security settings from the connector's
+// producer overrides.
+func (t SignalTopic) withProducerDefaults(o *KafkaOverride) SignalTopic {
 	if o != nil && t.Brokers == nil {
 		t.Brokers = o.Brokers
 	}
@@ -62,16 +61,17 @@ func (t SignalTopic) beside(o *KafkaOverride) SignalTopic {
 	return t
 }
 
-// Watermarks says how the end of a window is marked in the table of signals.
+// Watermarks selects how an incremental snapshot marks the end of a chunk's window in the
+// signal table.
 type Watermarks string
 
 // The values of incremental.snapshot.watermarking.strategy.
 const (
-	InsertInsert Watermarks = "insert_insert" // by another row
-	InsertDelete Watermarks = "insert_delete" // by deleting the row of the beginning
+	InsertInsert Watermarks = "insert_insert" // insert a closing watermark row
+	InsertDelete Watermarks = "insert_delete" // delete the opening watermark row
 )
 
-// ReadOnly says whether incremental snapshots do without writing to the server.
+// ReadOnly selects whether incremental snapshots avoid writing to the server.
 type ReadOnly string
 
 // The values of read.only.
@@ -81,8 +81,9 @@ const (
 	ReadOnlyFalse ReadOnly = "false"
 )
 
-// ReadOnlyFor tells whether incremental snapshots of a server do without writing to it:
-// unless configured, where GTIDs, or MariaDB, say what a query saw.
+// ReadOnlyFor reports whether incremental snapshots avoid writing to the server. If read.only
+// is unset, this is true for MariaDB and for MySQL with GTIDs, which can report the position of
+// a read.
 func (s SignalConfig) ReadOnlyFor(info source.ServerInfo) bool {
 	if s.ReadOnly != ReadOnlyUnset {
 		return s.ReadOnly == ReadOnlyTrue
@@ -90,8 +91,8 @@ func (s SignalConfig) ReadOnlyFor(info source.ServerInfo) bool {
 	return info.TracksSnapshots()
 }
 
-// signals reads the properties of signals and incremental snapshots.
-func (p *parser) signals() SignalConfig {
+// parseSignals reads the properties of signals and incremental snapshots.
+func (p *parser) parseSignals() SignalConfig {
 	v := p.v
 	s := SignalConfig{
 		Table:      signalTable(v),
@@ -106,7 +107,7 @@ func (p *parser) signals() SignalConfig {
 		}
 	}
 	if IsSystemDatabase(s.Table.Database) {
-		p.fail("signal.data.collection", "the server's own schemas are never captured")
+		p.fail("signal.data.collection", "system databases are never captured")
 	}
 	channels := p.signalChannels()
 	s.Source = slices.Contains(channels, "source") && s.Table != schema.ID{}
@@ -121,8 +122,8 @@ func (p *parser) signals() SignalConfig {
 	return s
 }
 
-// signalChannels are the names of the channels, in lower case. Those of a Java process
-// are not there.
+// signalChannels returns the enabled channels in lower case. It warns about channels that
+// require a Java process.
 func (p *parser) signalChannels() []string {
 	var names []string
 	for _, name := range p.v.List("signal.enabled.channels") {
@@ -152,8 +153,8 @@ func (p *parser) signalTopic() SignalTopic {
 	return t
 }
 
-// signalTable is the table of signals, zero for none.
+// signalTable returns the signal table, or the zero ID if none is configured.
 func signalTable(v property.Values) schema.ID {
-	id := tableNamed(strings.TrimSpace(v.Text("signal.data.collection")))
+	id := parseTableName(strings.TrimSpace(v.Text("signal.data.collection")))
 	return schema.ID{Database: strings.TrimSpace(id.Database), Name: strings.TrimSpace(id.Name)}
 }

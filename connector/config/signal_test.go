@@ -97,12 +97,12 @@ func TestParseConfig_SignalsRefuses(t *testing.T) {
 	for _, name := range []string{"signals", ".signals", "ops.", " . "} {
 		f("signal.data.collection: ", "signal.data.collection", name)
 	}
-	f("signal.data.collection: the server's own schemas are never captured", "signal.data.collection", "mysql.user")
+	f("signal.data.collection: system databases are never captured", "signal.data.collection", "mysql.user")
 	f(`signal.enabled.channels: "source,kafak": want one of source, kafka, file, jmx, in-process`, "signal.enabled.channels", "source,kafak")
 	f("signal.poll.interval.ms: ", "signal.poll.interval.ms", "0")
 	f("signal.kafka.poll.timeout.ms: ", "signal.kafka.poll.timeout.ms", "-1")
 	const channel = "signal.enabled.channels"
-	f("signal.consumer.security.protocol: is to be set, too", channel, "kafka", "signal.consumer.sasl.mechanism", "PLAIN")
+	f("signal.consumer.security.protocol: is required if any ssl.* or sasl.* option is set", channel, "kafka", "signal.consumer.sasl.mechanism", "PLAIN")
 	f("signal.consumer.security.protocol: ", channel, "kafka", "signal.consumer.security.protocol", "TLS")
 	f("signal.consumer.security.protocol=SASL_SSL needs sasl.mechanism", channel, "kafka", "signal.consumer.security.protocol", "SASL_SSL")
 	f("signal.consumer.ssl.truststore.location: ", channel, "kafka", "signal.consumer.security.protocol", "SSL", "signal.consumer.ssl.truststore.location", "/nowhere/x.pem")

@@ -10,10 +10,10 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// SinkOverrides is what a connector's producer.override properties change in
-// the daemon's settings. Zero values change nothing.
+// SinkOverrides holds a connector's producer.override properties. A zero field keeps the
+// daemon's setting.
 type SinkOverrides struct {
-	Kafka           *KafkaOverride // nil for the daemon's cluster, in its way; fmt prints an address
+	Kafka           *KafkaOverride // nil keeps the daemon's connection; a pointer hides credentials from fmt
 	ClientID        string
 	Compression     *kafka.Compression
 	Linger          time.Duration
@@ -24,16 +24,16 @@ type SinkOverrides struct {
 	DeliveryTimeout time.Duration
 }
 
-// KafkaOverride is a connector's own Kafka cluster, or its own way to connect to the daemon's.
+// KafkaOverride overrides the Kafka brokers or security settings for one connector.
 type KafkaOverride struct {
-	Brokers []string      // nil for the daemon's
+	Brokers []string      // nil selects the daemon's brokers
 	Secure  *kafka.Config // only TLS, Trusted and SASL apply; nil uses the daemon's
 }
 
-// apply returns other settings with what is a connector's own in them. It may be nil.
+// apply returns c with the overrides applied. o may be nil.
 func (o *KafkaOverride) apply(c kafka.Config) kafka.Config {
 	if o != nil && o.Brokers != nil {
-		c.Brokers, c.Seen = o.Brokers, nil // those that were seen are of another cluster
+		c.Brokers, c.Seen = o.Brokers, nil // the previously seen brokers belong to another cluster
 	}
 	if o != nil && o.Secure != nil {
 		c.TLS, c.Trusted, c.SASL = o.Secure.TLS, o.Secure.Trusted, o.Secure.SASL
@@ -41,20 +41,20 @@ func (o *KafkaOverride) apply(c kafka.Config) kafka.Config {
 	return c
 }
 
-// Apply returns the daemon's settings with the overrides in them. The state topic lies where
-// the records go.
+// Apply returns the daemon's settings c with the overrides applied. The result also applies to
+// the state topic, which is in the same cluster as the records.
 func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	c = o.Kafka.apply(c)
 	if o.Compression != nil {
 		c.Compression = *o.Compression
 	}
-	override(&c.ClientID, o.ClientID)
-	override(&c.Linger, o.Linger)
-	override(&c.BatchSize, o.BatchSize)
-	override(&c.MaxRequestBytes, o.MaxRequestBytes)
-	override(&c.BufferBytes, o.BufferBytes)
-	override(&c.RequestTimeout, o.RequestTimeout)
-	override(&c.DeliveryTimeout, o.DeliveryTimeout)
+	setIfNonZero(&c.ClientID, o.ClientID)
+	setIfNonZero(&c.Linger, o.Linger)
+	setIfNonZero(&c.BatchSize, o.BatchSize)
+	setIfNonZero(&c.MaxRequestBytes, o.MaxRequestBytes)
+	setIfNonZero(&c.BufferBytes, o.BufferBytes)
+	setIfNonZero(&c.RequestTimeout, o.RequestTimeout)
+	setIfNonZero(&c.DeliveryTimeout, o.DeliveryTimeout)
 	return c
 }
 
@@ -71,17 +71,17 @@ func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clus
 	}
 }
 
-func override[T comparable](field *T, value T) {
+func setIfNonZero[T comparable](field *T, value T) {
 	var zero T
 	if value != zero {
 		*field = value
 	}
 }
 
-// leastBuffer is what a sink needs to get on.
-const leastBuffer = 1 << 20
+// minBufferBytes is the smallest buffer with which the sink can make progress.
+const minBufferBytes = 1 << 20
 
-func (p *parser) sink() SinkOverrides {
+func (p *parser) parseSinkOverrides() SinkOverrides {
 	const prefix = "producer.override."
 	o := SinkOverrides{
 		ClientID:        p.v.Text(prefix + "client.id"),
@@ -92,14 +92,14 @@ func (p *parser) sink() SinkOverrides {
 		RequestTimeout:  p.v.Duration(prefix + "request.timeout.ms"),
 		DeliveryTimeout: p.v.Duration(prefix + "delivery.timeout.ms"),
 	}
-	if name := prefix + "buffer.memory"; p.v.Set(name) && o.BufferBytes < leastBuffer {
-		o.BufferBytes = leastBuffer
-		p.warn(name, fmt.Sprintf("is less than cdcd needs, and taken for %d", leastBuffer))
+	if name := prefix + "buffer.memory"; p.v.Set(name) && o.BufferBytes < minBufferBytes {
+		o.BufferBytes = minBufferBytes
+		p.warn(name, fmt.Sprintf("is below cdcd's minimum and is raised to %d", minBufferBytes))
 	}
 	if o.DeliveryTimeout >= math.MaxInt32*time.Millisecond {
-		o.DeliveryTimeout = 0 // for ever
+		o.DeliveryTimeout = 0 // no timeout
 	}
-	o.Kafka = p.kafka(prefix)
+	o.Kafka = p.parseKafkaOverride(prefix)
 	if name := prefix + "compression.type"; p.v.Set(name) {
 		c, err := kafka.ParseCompression(p.v.Choice(name))
 		if err != nil {
@@ -110,8 +110,9 @@ func (p *parser) sink() SinkOverrides {
 	return o
 }
 
-// kafka reads a connector's own cluster, nil for the daemon's.
-func (p *parser) kafka(prefix string) *KafkaOverride {
+// parseKafkaOverride parses a connector's brokers and security settings. It returns nil if none
+// is set.
+func (p *parser) parseKafkaOverride(prefix string) *KafkaOverride {
 	o := KafkaOverride{Secure: p.kafkaSecurity(prefix)}
 	if name := prefix + "bootstrap.servers"; p.v.Set(name) {
 		c, err := kafka.ParseProperties(prefix, map[string]string{"bootstrap.servers": p.v.Text(name)})
@@ -124,8 +125,7 @@ func (p *parser) kafka(prefix string) *KafkaOverride {
 	return &o
 }
 
-// kafkaSecurity reads the properties below a prefix that say how to connect to Kafka, nil
-// where none is set.
+// kafkaSecurity parses the TLS and SASL properties under prefix. It returns nil if none is set.
 func (p *parser) kafkaSecurity(prefix string) *kafka.Config {
 	props := map[string]string{}
 	for _, name := range property.KafkaSecurity() {
@@ -137,7 +137,7 @@ func (p *parser) kafkaSecurity(prefix string) *kafka.Config {
 		return nil
 	}
 	if protocol := prefix + "security.protocol"; !p.v.Set(protocol) {
-		p.fail(protocol, "is to be set, too")
+		p.fail(protocol, "is required if any ssl.* or sasl.* option is set")
 	}
 	c, err := kafka.ParseProperties(prefix, props)
 	p.errs = append(p.errs, err)

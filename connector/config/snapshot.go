@@ -14,54 +14,54 @@ import (
 	"cdcd/source"
 )
 
-// SnapshotConfig says what of the rows that are there is copied, and how. Its
-// methods are pure.
+// SnapshotConfig configures which existing rows a snapshot reads, and how. Its methods do not
+// modify it.
 type SnapshotConfig struct {
 	Mode  SnapshotMode
-	Based Based // what Mode ConfigurationBased asks for
+	Based Based // applies if Mode is ConfigurationBased
 
-	Tables *java.Matcher // the captured tables whose rows are copied, nil for all
-	// Selects are statements to read tables by, for [SnapshotConfig.Select]. They
-	// may hold values, and never print.
+	Tables *java.Matcher // the captured tables to snapshot; nil selects all
+	// Selects holds the custom statements that [SnapshotConfig.Select] returns. They may
+	// contain sensitive values, so they are masked when printed.
 	Selects map[schema.ID]property.Secret
-	Order   RowOrder // which tables come first
+	Order   RowOrder // the order in which tables are read
 	Keyless Keyless
 
-	Locking     Locking       // LockingUnset leaves it to what the server can do
+	Locking     Locking       // LockingUnset selects a mode that suits the server
 	LockTimeout time.Duration // how long to wait for a lock
 
-	Delay       time.Duration // before the copy
-	StreamDelay time.Duration // between the copy and the changes
+	Delay       time.Duration // the delay before the snapshot
+	StreamDelay time.Duration // the delay between the snapshot and streaming
 
-	Threads     int               // sessions that read at the same time, at least 1
-	Multiplier  int               // parts of a table for each of them, at least 1
-	Multipliers map[schema.ID]int // of single tables
-	FetchSize   int               // rows that one query reads at most, 0 for the default
+	Threads     int               // the number of parallel connections, at least 1
+	Multiplier  int               // the number of table parts per thread, at least 1
+	Multipliers map[schema.ID]int // per-table overrides of Multiplier
+	FetchSize   int               // the maximum rows per query; 0 selects the default
 }
 
-// SnapshotMode says whether rows are copied before changes are followed.
+// SnapshotMode selects when a connector takes a snapshot before it streams changes.
 type SnapshotMode string
 
-// The values of snapshot.mode, with their names of today.
+// The current values of snapshot.mode.
 const (
-	Initial            SnapshotMode = "initial"             // once, when there is no position
-	InitialOnly        SnapshotMode = "initial_only"        // so, and no changes afterwards
-	Always             SnapshotMode = "always"              // at every start
-	NoData             SnapshotMode = "no_data"             // never: changes from now on
-	Recovery           SnapshotMode = "recovery"            // never: the definitions are read again
-	WhenNeeded         SnapshotMode = "when_needed"         // as Initial, and when the position is gone
-	ConfigurationBased SnapshotMode = "configuration_based" // as Based says
+	Initial            SnapshotMode = "initial"             // snapshot if no position is stored
+	InitialOnly        SnapshotMode = "initial_only"        // like Initial, but do not stream afterwards
+	Always             SnapshotMode = "always"              // snapshot at every start
+	NoData             SnapshotMode = "no_data"             // stream without a snapshot
+	Recovery           SnapshotMode = "recovery"            // reload table definitions, but no rows
+	WhenNeeded         SnapshotMode = "when_needed"         // like Initial, and also if the position was purged
+	ConfigurationBased SnapshotMode = "configuration_based" // follow SnapshotConfig.Based
 )
 
-// Based holds the properties snapshot.mode.configuration.based.* that matter
-// here: definitions are always stored together with the position.
+// Based holds the snapshot.mode.configuration.based.* properties. The schema options are
+// omitted because table definitions are always stored with the position.
 type Based struct {
-	Data        bool // rows are copied at every start
-	Stream      bool // changes are followed
-	OnDataError bool // a position that is gone is forgotten
+	Data        bool // take a snapshot at every start
+	Stream      bool // stream changes
+	OnDataError bool // discard a purged position and start over
 }
 
-// Locking says how writers are kept out while a snapshot begins.
+// Locking selects how writes are blocked while a snapshot starts.
 type Locking string
 
 // The values of snapshot.locking.mode.
@@ -74,7 +74,7 @@ const (
 	LockingPerconaNoTableLocks Locking = "minimal_percona_no_table_locks"
 )
 
-// RowOrder says in which order tables are copied.
+// RowOrder selects the order in which a snapshot reads tables.
 type RowOrder string
 
 // The values of snapshot.tables.order.by.row.count.
@@ -84,18 +84,18 @@ const (
 	LargestFirst  RowOrder = "descending"
 )
 
-// Keyless says how tables without a key are copied.
+// Keyless selects the delivery guarantee for snapshots of tables without a key.
 type Keyless string
 
 // The values of cdcd.snapshot.keyless.
 const (
-	KeylessExactlyOnce Keyless = "exactly-once"  // in one Kafka transaction, or not at all
-	KeylessAtLeastOnce Keyless = "at-least-once" // from the first row again after a restart
+	KeylessExactlyOnce Keyless = "exactly-once"  // write the table in one Kafka transaction, or fail
+	KeylessAtLeastOnce Keyless = "at-least-once" // repeat the whole table after a restart
 )
 
-// Copies tells whether a start copies rows: stored says that there is a
-// position, and unfinished that a copy was under way when it was stored.
-// Source: the classes of io.debezium.snapshot.mode, shouldSnapshotData.
+// Copies reports whether the connector takes a snapshot at startup. stored is true if a
+// position is stored, and unfinished if it was stored during a snapshot.
+// Source: shouldSnapshotData in io.debezium.snapshot.mode.
 func (s SnapshotConfig) Copies(stored, unfinished bool) bool {
 	switch s.Mode {
 	case Always:
@@ -109,8 +109,8 @@ func (s SnapshotConfig) Copies(stored, unfinished bool) bool {
 	return !stored || unfinished
 }
 
-// Streams tells whether changes are followed.
-// Source: shouldStream, there.
+// Streams reports whether the connector streams changes from the binlog.
+// Source: shouldStream in io.debezium.snapshot.mode.
 func (s SnapshotConfig) Streams() bool {
 	switch s.Mode {
 	case InitialOnly:
@@ -122,23 +122,22 @@ func (s SnapshotConfig) Streams() bool {
 	return true
 }
 
-// StartsOver tells that a position which the server no longer has is forgotten,
-// as if there had never been one; [SnapshotConfig.Copies] has the rest. In other
-// modes the connector stops there. Only who follows changes needs the position.
-// Source: shouldSnapshotOnDataError, there, and BaseSourceTask.validateSchemaHistory.
+// StartsOver reports whether a streaming connector discards a position that the server no
+// longer has, instead of stopping. [SnapshotConfig.Copies] then decides whether it takes a
+// snapshot.
+// Source: shouldSnapshotOnDataError in io.debezium.snapshot.mode, and
+// BaseSourceTask.validateSchemaHistory.
 func (s SnapshotConfig) StartsOver() bool {
 	return s.Mode == WhenNeeded || s.Mode == ConfigurationBased && s.Based.OnDataError
 }
 
-// Recovers tells that the definitions are read from the server again, and
-// changes are followed from the stored position, without which the connector
-// does not start.
-// Source: RecoverySnapshotter.shouldSnapshotSchema and
-// shouldStreamEventsStartingFromSnapshot.
+// Recovers reports whether the connector reloads table definitions from the server and resumes
+// from the stored position. In this mode it cannot start without a position.
+// Source: RecoverySnapshotter.shouldSnapshotSchema and shouldStreamEventsStartingFromSnapshot.
 func (s SnapshotConfig) Recovers() bool { return s.Mode == Recovery }
 
-// LockingFor is how writers are kept out at a server: not at all where GTIDs, or MariaDB,
-// say what a view holds.
+// LockingFor returns the locking mode for a server. By default no locks are taken on MariaDB or
+// on MySQL with GTIDs, which can report the position of a consistent read.
 func (s SnapshotConfig) LockingFor(info source.ServerInfo) Locking {
 	switch {
 	case s.Locking != LockingUnset:
@@ -149,18 +148,18 @@ func (s SnapshotConfig) LockingFor(info source.ServerInfo) Locking {
 	return LockingMinimal
 }
 
-// EverCopies tells whether there is a start that copies rows.
+// EverCopies reports whether the mode ever takes a snapshot at startup.
 func (s SnapshotConfig) EverCopies() bool { return s.Copies(false, false) }
 
-// Table tells whether the rows of a captured table are copied.
+// Table reports whether the snapshot includes a captured table.
 func (s SnapshotConfig) Table(id schema.ID) bool {
 	return s.Tables == nil || s.Tables.Match(id.String())
 }
 
-// Select returns the statement to read a table by, "" when it has none of its
-// own. It may hold values, and is never logged.
-// Source: RelationalSnapshotChangeEventSource.getSnapshotSelectOverridesByTable:
-// a name without a database stands for that table in all of them.
+// Select returns a table's custom SELECT statement, or "" if it has none. The statement may
+// contain sensitive values and must not be logged. An override without a database name applies
+// to that table in every database.
+// Source: RelationalSnapshotChangeEventSource.getSnapshotSelectOverridesByTable.
 func (s SnapshotConfig) Select(id schema.ID) string {
 	if own, ok := s.Selects[id]; ok {
 		return own.Reveal()
@@ -168,8 +167,8 @@ func (s SnapshotConfig) Select(id schema.ID) string {
 	return s.Selects[schema.ID{Name: id.Name}].Reveal()
 }
 
-// Arrange puts captured tables in the order in which they are copied: as
-// [Filter.Sort] does, or by the number of their rows, as far as it is known.
+// Arrange sorts captured tables into snapshot order: by estimated row count if s.Order requests
+// it, and otherwise as [Filter.Sort] does.
 // Source: RelationalSnapshotChangeEventSource.sortByRowCount.
 func (s SnapshotConfig) Arrange(f *Filter, tables []schema.ID, rows map[schema.ID]int64) {
 	f.Sort(tables)
@@ -182,7 +181,7 @@ func (s SnapshotConfig) Arrange(f *Filter, tables []schema.ID, rows map[schema.I
 	}
 }
 
-// Parts returns into how many parts a table may be split.
+// Parts returns the maximum number of parts into which a table is split.
 func (s SnapshotConfig) Parts(id schema.ID) int {
 	if n, ok := s.Multipliers[id]; ok {
 		return s.Threads * n
@@ -190,7 +189,7 @@ func (s SnapshotConfig) Parts(id schema.ID) int {
 	return s.Threads * s.Multiplier
 }
 
-// Divides tells that tables are divided into parts, or would be if they were larger.
+// Divides reports whether the snapshot splits sufficiently large tables into parts.
 // Source: RelationalSnapshotChangeEventSource.isUseNonChunkedSnapshots.
 func (s SnapshotConfig) Divides() bool {
 	most := s.Multiplier
@@ -200,8 +199,7 @@ func (s SnapshotConfig) Divides() bool {
 	return s.Threads > 1 || most > 1
 }
 
-// snapshot reads the properties of snapshots.
-func (p *parser) snapshot(flavor event.Flavor) SnapshotConfig {
+func (p *parser) parseSnapshot(flavor event.Flavor) SnapshotConfig {
 	v := p.v
 	s := SnapshotConfig{
 		Mode: p.snapshotMode(),
@@ -211,44 +209,44 @@ func (p *parser) snapshot(flavor event.Flavor) SnapshotConfig {
 			OnDataError: v.Bool("snapshot.mode.configuration.based.snapshot.on.data.error"),
 		},
 		Tables:      v.Matcher("snapshot.include.collection.list"),
-		Selects:     p.selects(),
+		Selects:     p.parseSelectOverrides(),
 		Order:       RowOrder(v.Choice("snapshot.tables.order.by.row.count")),
 		Keyless:     Keyless(v.Choice("cdcd.snapshot.keyless")),
-		Locking:     p.locking(flavor),
+		Locking:     p.parseLocking(flavor),
 		LockTimeout: v.Duration("snapshot.lock.timeout.ms"),
 		Delay:       v.Duration("snapshot.delay.ms"),
 		StreamDelay: v.Duration("streaming.delay.ms"),
 		Threads:     int(v.Int("snapshot.max.threads")),
 		Multiplier:  int(v.Int("snapshot.max.threads.multiplier")),
-		Multipliers: p.multipliers(),
+		Multipliers: p.parseMultipliers(),
 		FetchSize:   int(v.Int("snapshot.fetch.size")),
 	}
 	if !s.EverCopies() && !s.Streams() {
-		p.warn("snapshot.mode", "neither copies rows nor follows changes: set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")
+		p.warn("snapshot.mode", "neither takes a snapshot nor streams changes; set snapshot.mode.configuration.based.snapshot.data or snapshot.mode.configuration.based.start.stream")
 	}
 	return s
 }
 
-// oldModes are what Debezium called modes before, or has taken out.
+// oldModes lists the snapshot modes that Debezium has renamed or removed.
 var oldModes = map[string]struct {
-	today SnapshotMode
-	what  string
+	current SnapshotMode
+	warning string
 }{
 	"schema_only":          {NoData, "is the old name of no_data"},
 	"schema_only_recovery": {Recovery, "is the old name of recovery"},
-	"never":                {NoData, "is gone from Debezium; here it means no_data: from now on, and not from the oldest change that the server has"},
+	"never":                {NoData, "was removed from Debezium; cdcd treats it as no_data and streams from the end of the binlog, not from its start"},
 }
 
 func (p *parser) snapshotMode() SnapshotMode {
 	mode := p.v.Choice("snapshot.mode")
 	if old, ok := oldModes[mode]; ok {
-		p.warn("snapshot.mode", mode+" "+old.what)
-		return old.today
+		p.warn("snapshot.mode", mode+" "+old.warning)
+		return old.current
 	}
 	return SnapshotMode(mode)
 }
 
-func (p *parser) locking(flavor event.Flavor) Locking {
+func (p *parser) parseLocking(flavor event.Flavor) Locking {
 	mode := Locking(p.v.Choice("snapshot.locking.mode"))
 	if flavor == event.MariaDB && (mode == LockingPercona || mode == LockingPerconaNoTableLocks) {
 		p.fail("snapshot.locking.mode", "%q is a mode of the MySQL connector: want none, minimal or extended", mode)
@@ -256,11 +254,11 @@ func (p *parser) locking(flavor event.Flavor) Locking {
 	return mode
 }
 
-// selects reads the statements that stand for tables. Debezium copies the whole
-// table when a listed one has no statement, with rows that were meant to stay
-// out.
+// parseSelectOverrides parses the custom SELECT statements. A listed table without a statement
+// is an error. Debezium would read the whole table, including rows that were meant to be
+// excluded.
 // Source: RelationalDatabaseConnectorConfig.getSnapshotSelectOverridesByTable.
-func (p *parser) selects() map[schema.ID]property.Secret {
+func (p *parser) parseSelectOverrides() map[schema.ID]property.Secret {
 	const list, prefix = "snapshot.select.statement.overrides", "snapshot.select.statement.overrides."
 	tables := p.v.List(list)
 	selects := make(map[schema.ID]property.Secret, len(tables))
@@ -269,7 +267,7 @@ func (p *parser) selects() map[schema.ID]property.Secret {
 			p.fail(list, "%q has no statement: set %q", table, prefix+table)
 			continue
 		}
-		selects[tableNamed(table)] = p.v.Secret(prefix + table)
+		selects[parseTableName(table)] = p.v.Secret(prefix + table)
 	}
 	for _, table := range slices.Sorted(maps.Keys(p.v.Under(prefix))) {
 		if !slices.Contains(tables, table) {
@@ -279,29 +277,29 @@ func (p *parser) selects() map[schema.ID]property.Secret {
 	return selects
 }
 
-// tableNamed reads "database.table", or "table" alone.
-func tableNamed(name string) schema.ID {
+// parseTableName parses "database.table" or "table".
+func parseTableName(name string) schema.ID {
 	if database, table, ok := strings.Cut(name, "."); ok {
 		return schema.ID{Database: database, Name: table}
 	}
 	return schema.ID{Name: name}
 }
 
-func (p *parser) multipliers() map[schema.ID]int {
+func (p *parser) parseMultipliers() map[schema.ID]int {
 	const prefix = "snapshot.max.threads.multiplier."
 	m := map[schema.ID]int{}
 	for table := range p.v.Under(prefix) {
 		if p.v.Set(prefix + table) {
-			m[tableNamed(table)] = int(p.v.Int(prefix + table))
+			m[parseTableName(table)] = int(p.v.Int(prefix + table))
 		}
 	}
 	return m
 }
 
-// WholeFloats tells whether copied rows have all digits of a FLOAT. Debezium's have where
-// the property makes its MySQL driver read through a cursor, and so in binary. With
-// cdcd.snapshot.keys.as.streamed they also have if a record key may contain other columns
-// than the table's key, which is always read exactly.
+// WholeFloats reports whether snapshots read FLOAT values at full precision. Debezium does so
+// if snapshot.fetch.size makes its MySQL driver use a cursor, and thus the binary protocol.
+// cdcd.snapshot.keys.as.streamed also requires it if a record key may contain columns outside
+// the table's key, which is always read exactly.
 // Source: BinlogConnectorConfig.useCursorFetch.
 func (c Config) WholeFloats() bool {
 	customKeys := c.Format.KeyColumns != nil || c.Format.Transforms.KeysFromValues()

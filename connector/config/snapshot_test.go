@@ -57,7 +57,7 @@ func TestParseConfig_SnapshotRefuses(t *testing.T) {
 			t.Errorf("%q: error %v, want %s", changes, err, want)
 		}
 	}
-	const custom = `"custom": it takes a Java class`
+	const custom = `"custom": this mode requires a Java class`
 	f("snapshot.mode: "+custom, "snapshot.mode", "custom")
 	f("snapshot.locking.mode: "+custom, "snapshot.locking.mode", "custom")
 	f("snapshot.query.mode: "+custom, "snapshot.query.mode", "custom")
@@ -102,8 +102,8 @@ func TestParseConfig_SnapshotWarns(t *testing.T) {
 	}
 	f("snapshot.mode: schema_only is the old name of no_data", "snapshot.mode", "SCHEMA_ONLY")
 	f("snapshot.mode: schema_only_recovery is the old name of recovery", "snapshot.mode", "schema_only_recovery")
-	f("snapshot.mode: never is gone from Debezium", "snapshot.mode", "never")
-	f("snapshot.mode: neither copies rows nor follows changes", "snapshot.mode", "configuration_based")
+	f("snapshot.mode: never was removed from Debezium", "snapshot.mode", "never")
+	f("snapshot.mode: neither takes a snapshot nor streams changes", "snapshot.mode", "configuration_based")
 	f("snapshot.select.statement.overrides.shop.orders: has no effect: snapshot.select.statement.overrides does not list the table",
 		"snapshot.select.statement.overrides.shop.orders", "s3cret")
 }
@@ -148,7 +148,7 @@ func TestFilter_Sort(t *testing.T) {
 		}
 		var tables []schema.ID
 		for _, name := range want {
-			tables = append(tables, tableNamed(name))
+			tables = append(tables, parseTableName(name))
 		}
 		slices.Reverse(tables)
 		s.Arrange(&Filter{tables: lists{include: include}}, tables, rows)
@@ -162,7 +162,7 @@ func TestFilter_Sort(t *testing.T) {
 	f("", none, nil, "a-b.t", "a.s", "a.t", "b.a")
 	f(`z\.b,b\..*,.*\.B,a\..*`, none, nil, "z.b", "b.a", "b.b", "a.b", "c.b", "a.c")
 
-	rows := map[schema.ID]int64{tableNamed("a.b"): 9, tableNamed("a.c"): 1}
+	rows := map[schema.ID]int64{parseTableName("a.b"): 9, parseTableName("a.c"): 1}
 	f("", SnapshotConfig{Order: SmallestFirst}, rows, "a.a", "z.z", "a.c", "a.b")
 	f("", SnapshotConfig{Order: LargestFirst}, rows, "a.b", "a.c", "a.a", "z.z")
 }

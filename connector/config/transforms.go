@@ -9,7 +9,7 @@ import (
 	"cdcd/sink/transform"
 )
 
-// maxChainLength bounds the transforms of a connector, and its predicates.
+// maxChainLength limits the number of transforms, and of predicates, in a connector.
 const maxChainLength = 1000
 
 // chainNames returns the names in the property transforms or predicates.
@@ -22,8 +22,8 @@ func (p *parser) chainNames(name string) []string {
 	return names
 }
 
-// transforms reads the chain of transforms, each with the predicate that it names.
-func (p *parser) transforms() (chain transform.Chain) {
+// parseTransforms builds the chain of transforms with their predicates.
+func (p *parser) parseTransforms() (chain transform.Chain) {
 	predicates := map[string]transform.Predicate{}
 	for _, name := range p.chainNames("predicates") {
 		if _, repeated := predicates[name]; repeated {
@@ -37,7 +37,7 @@ func (p *parser) transforms() (chain transform.Chain) {
 			p.fail(prefix+"type", "%v", err)
 		}
 		predicates[name] = predicate
-		p.options(prefix, o)
+		p.reportOptionProblems(prefix, o)
 	}
 	for _, name := range p.chainNames("transforms") {
 		if i := slices.IndexFunc(chain, func(s transform.Step) bool { return s.Name == name }); i >= 0 {
@@ -47,8 +47,8 @@ func (p *parser) transforms() (chain transform.Chain) {
 		prefix := "transforms." + name + "."
 		o := transform.NewOptions(p.v.Under(prefix))
 		o.UsePatternBudget(&p.patterns)
-		if _, recent := p.given.props["topic.prefix"]; recent && format.Release(p.v.Choice(releaseProperty)) == format.Debezium37 {
-			o.IgnoreRemoved() // without topic.prefix the configuration is of Debezium 1.x, where they count
+		if _, recent := p.merged.props["topic.prefix"]; recent && format.Release(p.v.Choice(releaseProperty)) == format.Debezium37 {
+			o.IgnoreRemoved() // removed options still apply to a Debezium 1.x configuration, which lacks topic.prefix
 		}
 		step := transform.Step{Name: name, Negate: strings.EqualFold(strings.TrimSpace(p.v.Text(prefix+"negate")), "true")}
 		var err error
@@ -59,14 +59,14 @@ func (p *parser) transforms() (chain transform.Chain) {
 		if named := strings.TrimSpace(p.v.Text(prefix + "predicate")); named != "" {
 			known := false
 			if step.Predicate, known = predicates[named]; !known {
-				p.fail(prefix+"predicate", "predicates does not name %q", named)
+				p.fail(prefix+"predicate", "%q is not listed in predicates", named)
 			}
 		}
-		p.options(prefix, o)
+		p.reportOptionProblems(prefix, o)
 		chain = append(chain, step)
 	}
 	chain.KeepLegacyKeys(func(step string) bool {
-		return p.legacyKeys("transforms."+step+".type", "this transform may give other keys, partitions, topics or fields")
+		return p.legacyKeys("transforms."+step+".type", "this transform may produce different keys, partitions, topics or fields")
 	})
 	return chain
 }
@@ -76,15 +76,16 @@ func (p *parser) transforms() (chain transform.Chain) {
 func (p *parser) trimmedUnder(prefix string) map[string]string {
 	options := p.v.Under(prefix)
 	for _, name := range []string{"name", "pattern"} {
-		if trimmed := java.Trim(options[name]); trimmed != options[name] && !p.legacyKeys(prefix+name, "the blanks around this option are now ignored") {
+		if trimmed := java.Trim(options[name]); trimmed != options[name] && !p.legacyKeys(prefix+name, "whitespace around this option is now ignored") {
 			options[name] = trimmed
 		}
 	}
 	return options
 }
 
-// options tells what is wrong with the options of a transform or a predicate.
-func (p *parser) options(prefix string, o *transform.Options) {
+// reportOptionProblems records the errors and warnings for the options of a transform or
+// predicate.
+func (p *parser) reportOptionProblems(prefix string, o *transform.Options) {
 	for _, e := range o.Errors() {
 		p.fail(prefix+e.Name, "%s", e.Text)
 	}
@@ -92,6 +93,6 @@ func (p *parser) options(prefix string, o *transform.Options) {
 		p.warn(prefix+w.Name, w.Text)
 	}
 	for _, name := range o.Unknown() {
-		p.warn(prefix+name, "has no effect: its type has no such option")
+		p.warn(prefix+name, "has no effect: this transform or predicate has no such option")
 	}
 }

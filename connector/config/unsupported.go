@@ -11,7 +11,7 @@ import (
 // This file refuses options that change records only with a certain converter or property. In
 // other configurations they have no effect, and the table of properties warns about them.
 
-// refuseUnless fails if a property is set to another value than those that cdcd reproduces.
+// refuseUnless records an error if the property is set to a value that is not in reproduced.
 func (p *parser) refuseUnless(name, reason string, reproduced ...string) {
 	value := strings.TrimSpace(p.v.Text(name))
 	if !p.v.Set(name) || slices.ContainsFunc(reproduced, func(r string) bool { return strings.EqualFold(r, value) }) {

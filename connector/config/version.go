@@ -1,5 +1,5 @@
 package config
 
-// DebeziumVersion is the release of Debezium whose records connectors write unless debezium.version
-// names another.
+// DebeziumVersion is the Debezium release whose records cdcd reproduces if debezium.version is
+// unset.
 const DebeziumVersion = "3.6.1.Final"

@@ -10,48 +10,46 @@ import (
 	"cdcd/connector/property"
 )
 
-// Worker is what all connectors of a node have in common. That of the zero Worker write JSON
-// with schemas.
+// Worker holds the settings shared by all connectors on a node. With the zero Worker,
+// connectors default to JSON with schemas.
 type Worker struct {
-	// Properties are those that Kafka Connect's worker has for all connectors, by their names
-	// there. The converters and debezium.version count for connectors that do not set them;
-	// nothing else does.
+	// Properties holds Kafka Connect worker properties. The converters and debezium.version are
+	// defaults for all connectors. Other properties are ignored.
 	Properties map[string]string
 	References property.References
 }
 
-// defaultConverters are the properties of a worker that connectors take over, with the classes that
-// count where only options are set.
+// defaultConverters maps each inheritable converter property to the class that applies if the
+// worker sets only the converter's options.
 var defaultConverters = map[string]string{
 	"key.converter":    "org.apache.kafka.connect.json.JsonConverter",
 	"value.converter":  "org.apache.kafka.connect.json.JsonConverter",
 	"header.converter": "org.apache.kafka.connect.storage.SimpleHeaderConverter",
 }
 
-// Check returns what a user should know of the properties, and an error with all that would
-// keep connectors from running.
+// Check validates the worker properties. The error lists every problem that would prevent
+// connectors from running.
 func (w Worker) Check() ([]property.Warning, error) {
 	var warnings []property.Warning
 	for _, name := range slices.Sorted(maps.Keys(w.Properties)) {
 		if converterOf(name) == "" && name != releaseProperty {
-			warnings = append(warnings, property.Warning{Name: property.PublicName(name), Text: "has no effect: only converters and debezium.version are set for all connectors"})
+			warnings = append(warnings, property.Warning{Name: property.PublicName(name), Text: "has no effect: the worker section supports only converters and debezium.version"})
 		}
 	}
-	p := parse("worker", w.complete(map[string]string{ // the least that a connector has
+	p := parse("worker", w.mergeDefaults(map[string]string{ // a minimal valid connector
 		"connector.class": "MySql", "topic.prefix": "p", "database.hostname": "h", "database.user": "u", "database.server.id": "1",
 	}), property.Parse)
 	return append(warnings, p.warnings...), errors.Join(p.errs...)
 }
 
-// ParseConfig is [Parse] for a connector of the worker. What there is to know of the
-// worker's own properties is left to Check.
+// ParseConfig is like [Parse], but applies the worker's defaults. It omits warnings about the
+// worker's properties, which [Worker.Check] reports.
 func (w Worker) ParseConfig(name string, props map[string]string) (Config, []property.Warning, error) {
 	return w.parse(name, props, w.References.Parse)
 }
 
-// Inspect returns what ParseConfig would say of a connector that runs elsewhere: references
-// are not looked up. It cannot read the connector's state, so it also warns about keys that
-// depend on that state.
+// Inspect validates a connector like ParseConfig, but without resolving references. It cannot
+// read the connector's state, so it also warns about keys that depend on that state.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
 	c, warnings, err := w.parse(name, props, property.Inspect)
 	if c.Keys == "" && c.legacy != nil {
@@ -61,14 +59,14 @@ func (w Worker) Inspect(name string, props map[string]string) ([]property.Warnin
 }
 
 func (w Worker) parse(name string, props map[string]string, read func(map[string]string) (property.Values, []property.Warning, error)) (Config, []property.Warning, error) {
-	g := w.complete(props)
+	g := w.mergeDefaults(props)
 	p := parse(name, g, read)
-	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.inherits(warning.Name) })
-	if p.legacy { // also for the worker's converters, because the connector chose the keys
+	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.isInherited(warning.Name) })
+	if p.legacy { // warn even about inherited converters, because the connector selected legacy keys
 		warnings = append(warnings, legacyWarnings("", p.keyDifferences)...)
 	}
-	for _, option := range g.idle {
-		warnings = append(warnings, property.Warning{Name: property.PublicName(option), Text: "has no effect without " + converterOf(option) + " beside it, as in Kafka Connect: the worker's converter counts, with its own options"})
+	for _, option := range g.ignored {
+		warnings = append(warnings, property.Warning{Name: property.PublicName(option), Text: "has no effect without " + converterOf(option) + " in the same configuration, as in Kafka Connect: the worker's converter and its options apply"})
 	}
 	if err := errors.Join(p.errs...); err != nil {
 		return Config{}, warnings, fmt.Errorf("connector %s:\n%w", name, err)
@@ -76,23 +74,24 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 	return p.config, warnings, nil
 }
 
-// mergedProps is a connector's configuration, completed.
+// mergedProps is a connector's configuration merged with the worker's defaults.
 type mergedProps struct {
 	props     map[string]string
-	inherited []string // converters that are the worker's
-	idle      []string // options of the connector's own that these replace
+	inherited []string // the converters inherited from the worker
+	ignored   []string // the connector's options for inherited converters
 }
 
-// complete gives a connector the worker's release and converters, unless it names its
-// own. As in Kafka Connect a converter comes with all of its options, and without others.
-func (w Worker) complete(props map[string]string) mergedProps {
+// mergeDefaults adds the worker's debezium.version and converters unless the connector sets
+// them. As in Kafka Connect, an inherited converter uses all of the worker's options and none
+// of the connector's.
+func (w Worker) mergeDefaults(props map[string]string) mergedProps {
 	g := mergedProps{props: map[string]string{}}
 	maps.Copy(g.props, props)
 	if release := w.Properties[releaseProperty]; release != "" && strings.TrimSpace(props[releaseProperty]) == "" {
 		g.props[releaseProperty] = release
 	}
 	for _, converter := range slices.Sorted(maps.Keys(defaultConverters)) {
-		own := w.under(converter)
+		own := w.converterProperties(converter)
 		if len(own) == 0 || strings.TrimSpace(props[converter]) != "" {
 			continue
 		}
@@ -100,7 +99,7 @@ func (w Worker) complete(props map[string]string) mergedProps {
 			if converterOf(name) == converter {
 				delete(g.props, name)
 				if name != converter {
-					g.idle = append(g.idle, name)
+					g.ignored = append(g.ignored, name)
 				}
 			}
 		}
@@ -108,12 +107,13 @@ func (w Worker) complete(props map[string]string) mergedProps {
 		g.props[converter] = defaultConverters[converter]
 		maps.Copy(g.props, own)
 	}
-	slices.Sort(g.idle)
+	slices.Sort(g.ignored)
 	return g
 }
 
-// under are a converter and its options.
-func (w Worker) under(converter string) map[string]string {
+// converterProperties returns the worker's non-blank properties for a converter and its
+// options.
+func (w Worker) converterProperties(converter string) map[string]string {
 	own := map[string]string{}
 	for name, value := range w.Properties {
 		if converterOf(name) == converter && strings.TrimSpace(value) != "" {
@@ -123,12 +123,13 @@ func (w Worker) under(converter string) map[string]string {
 	return own
 }
 
-// inherits tells whether a property is the worker's.
-func (g mergedProps) inherits(name string) bool {
+// isInherited reports whether a property belongs to a converter inherited from the worker.
+func (g mergedProps) isInherited(name string) bool {
 	return slices.Contains(g.inherited, converterOf(name))
 }
 
-// converterOf returns the converter that a property sets or is an option of, "" for others.
+// converterOf returns the converter that a property belongs to, such as "key.converter", or ""
+// if there is none.
 func converterOf(name string) string {
 	for converter := range defaultConverters {
 		if name == converter || strings.HasPrefix(name, converter+".") {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// check tells what is wrong with a value that is not blank.
+// check validates a non-blank value against the property's type and Check function.
 func (d Definition) check(value string) error {
 	if d.Type != Text && d.Type != Password {
 		value = strings.TrimSpace(value)
@@ -30,16 +30,16 @@ func (d Definition) checkType(value string) error {
 	case Bool:
 		return oneOf(value, "true", "false")
 	case Int:
-		return number(value, 32)
+		return checkInteger(value, 32)
 	case Long, Millis:
-		return number(value, 64)
+		return checkInteger(value, 64)
 	case Patterns:
 		_, err := ParseMatcher(value)
 		return err
 	case Choice:
 		return oneOf(value, d.Choices...)
 	}
-	return fmt.Errorf("type %q is not known", d.Type)
+	return fmt.Errorf("unknown property type %q", d.Type)
 }
 
 func oneOf(value string, choices ...string) error {
@@ -51,38 +51,38 @@ func oneOf(value string, choices ...string) error {
 	return fmt.Errorf("want one of %s", strings.Join(choices, ", "))
 }
 
-func number(value string, bits int) error {
+func checkInteger(value string, bits int) error {
 	if _, err := strconv.ParseInt(value, 10, bits); err != nil {
-		return fmt.Errorf("not a whole number of %d bits", bits)
+		return fmt.Errorf("not a %d-bit integer", bits)
 	}
 	return nil
 }
 
-// operations is a check for lists of them.
+// checkOperations validates skipped.operations.
 // Source: CommonConnectorConfig.validateSkippedOperation.
-func operations(value string) error {
+func checkOperations(value string) error {
 	if value == "none" {
 		return nil
 	}
 	for op := range strings.SplitSeq(value, ",") {
 		if !slices.Contains([]string{"c", "u", "d", "t", "r"}, strings.TrimSpace(op)) {
-			return errors.New("want a list of c, u, d, t, or none alone")
+			return errors.New("want either none or a list of c, u, d, t")
 		}
 	}
 	return nil
 }
 
-// contextNames is a check for names of headers.
-func contextNames(value string) error {
+// checkContextNames validates the header names in cdcd.context.headers.
+func checkContextNames(value string) error {
 	names := splitList(value)
 	slices.Sort(names)
 	if len(names) > 64 || len(slices.Compact(slices.Clone(names))) != len(names) {
-		return errors.New("want up to 64 names, each of them once")
+		return errors.New("want at most 64 names, without duplicates")
 	}
 	return nil
 }
 
-// between is a check for numbers.
+// between returns a check that accepts the integers from low to high, inclusive.
 func between(low, high int64) func(string) error {
 	return func(value string) error {
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -93,7 +93,7 @@ func between(low, high int64) func(string) error {
 	}
 }
 
-// atLeast is a check for numbers.
+// atLeast returns a check that accepts integers of at least low.
 func atLeast(low int64) func(string) error {
 	return func(value string) error {
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -104,18 +104,18 @@ func atLeast(low int64) func(string) error {
 	}
 }
 
-// notCustom is a check for choices of which one names a Java class.
+// notCustom returns a check that rejects the value "custom", which requires a Java class.
 func notCustom(remedy string) func(string) error {
 	return func(value string) error {
 		if strings.EqualFold(value, "custom") {
-			return errors.New("it takes a Java class, and cdcd runs none: " + remedy)
+			return errors.New("this mode requires a Java class, which cdcd cannot run; " + remedy)
 		}
 		return nil
 	}
 }
 
-// matching is a check for texts.
-func matching(re *regexp.Regexp, want string) func(string) error {
+// matchesRegexp returns a check that fails with the message want unless the value matches re.
+func matchesRegexp(re *regexp.Regexp, want string) func(string) error {
 	return func(value string) error {
 		if !re.MatchString(value) {
 			return errors.New(want)

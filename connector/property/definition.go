@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// Type says how a value is read. The names are those of Kafka's ConfigDef,
-// where it has one.
+// Type is the type of a property's value. The names follow Kafka's ConfigDef if it has an
+// equivalent.
 type Type string
 
-// The types of values.
+// The property types.
 const (
 	Text     Type = "string"
 	Bool     Type = "boolean"
@@ -26,40 +26,40 @@ const (
 	Password Type = "password"
 )
 
-// Support says what cdcd makes of a property.
+// Support describes how far cdcd implements a property.
 type Support uint8
 
 // The degrees of support.
 const (
 	Supported Support = iota
-	Ignored           // accepted without effect: nothing depends on it here
-	Warned            // a value that does not work yet is named in a warning
-	Refused           // a value that does not work yet is an error
-	Renamed           // Debezium's name of long ago; Note is today's
+	Ignored           // the property is accepted but has no effect
+	Warned            // an unsupported value causes a warning
+	Refused           // an unsupported value is an error
+	Renamed           // a Debezium 1.x name; Note holds the current name
 )
 
-// Definition is one row of the table.
+// Definition describes one property. It is a row of [Table].
 type Definition struct {
-	// Name is the property's name. A part in angle brackets stands for any
-	// text (<N> for a number, <algorithm> for one without dots), a trailing ".*"
-	// for any names below.
+	// Name is the property's name. A placeholder in angle brackets matches any string, except
+	// that <N> matches a number and <algorithm> a string without dots. A trailing ".*" matches
+	// any suffix.
 	Name     string
 	Type     Type
-	Default  string // "" for none
+	Default  string // empty if there is no default
 	Choices  []string
-	Check    func(value string) error // nil when the type says everything
+	Check    func(value string) error // optional validation in addition to Type
 	Required bool
-	Excludes string // the property that may not be set besides
+	Excludes string // a property that must not be set together with this one
 	Support  Support
-	// Works are the values of a Warned or Refused property that do work; when
-	// empty, only the default does.
+	// Works lists the supported values of a Warned or Refused property. If it is empty, only
+	// the default is supported.
 	Works []string
-	// Note says why the property has no effect, what is missing, or what a
-	// supported one is limited to.
+	// Note explains, in Markdown, why the property is ignored or unsupported, or how a
+	// supported property behaves.
 	Note string
 
-	sql     bool // the value is SQL, and may hold literals
-	nowhere bool // a Warned one has no effect in Debezium either
+	sql             bool // the value is SQL and may contain sensitive literals
+	debeziumIgnores bool // Debezium also ignores this Warned property
 
 	// level is the first cluster level whose nodes all support the property, or 0 if all
 	// releases do. valueLevels holds the same for single values, in lower case.
@@ -67,7 +67,7 @@ type Definition struct {
 	valueLevels map[string]int
 }
 
-// Section is a group of rows under a title.
+// Section is a titled group of property definitions.
 type Section struct {
 	Title string
 	Rows  []Definition
@@ -77,28 +77,28 @@ func supported(name string, t Type, def string) Definition {
 	return Definition{Name: name, Type: t, Default: def}
 }
 
-func ignored(name string, t Type, def, why string) Definition {
-	return Definition{Name: name, Type: t, Default: def, Support: Ignored, Note: why}
+func ignored(name string, t Type, def, reason string) Definition {
+	return Definition{Name: name, Type: t, Default: def, Support: Ignored, Note: reason}
 }
 
-func warned(name string, t Type, def, why string) Definition {
-	return Definition{Name: name, Type: t, Default: def, Support: Warned, Note: why}
+func warned(name string, t Type, def, reason string) Definition {
+	return Definition{Name: name, Type: t, Default: def, Support: Warned, Note: reason}
 }
 
-func refused(name string, t Type, def, why string) Definition {
-	return Definition{Name: name, Type: t, Default: def, Support: Refused, Note: why}
+func refused(name string, t Type, def, reason string) Definition {
+	return Definition{Name: name, Type: t, Default: def, Support: Refused, Note: reason}
 }
 
-func renamed(name, today string) Definition {
-	return Definition{Name: name, Type: Text, Support: Renamed, Note: today}
+func renamed(name, current string) Definition {
+	return Definition{Name: name, Type: Text, Support: Renamed, Note: current}
 }
 
-func (d Definition) of(choices ...string) Definition {
+func (d Definition) withChoices(choices ...string) Definition {
 	d.Choices = choices
 	return d
 }
 
-func (d Definition) works(values ...string) Definition {
+func (d Definition) supportsOnly(values ...string) Definition {
 	d.Works = values
 	return d
 }
@@ -113,7 +113,7 @@ func (d Definition) required() Definition {
 	return d
 }
 
-func (d Definition) not(other string) Definition {
+func (d Definition) conflictsWith(other string) Definition {
 	d.Excludes = other
 	return d
 }
@@ -123,7 +123,7 @@ func (d Definition) note(text string) Definition {
 	return d
 }
 
-func (d Definition) statement() Definition {
+func (d Definition) containsSQL() Definition {
 	d.sql = true
 	return d
 }
@@ -153,30 +153,30 @@ func allSince(level int, rows ...Definition) []Definition {
 	return rows
 }
 
-// asDebezium marks a row of which a value has no effect in Debezium either.
-func (d Definition) asDebezium() Definition {
-	d.nowhere = true
+// ignoredByDebezium marks a property that has no effect in Debezium either.
+func (d Definition) ignoredByDebezium() Definition {
+	d.debeziumIgnores = true
 	return d
 }
 
-// harmless tells whether anybody may read the values: no row that takes in names
-// which nobody has thought of can say so.
-func (d Definition) harmless() bool {
+// isPublic reports whether the property's values are safe to display. Wildcard rows never are,
+// because they can match an unforeseen property that holds a secret.
+func (d Definition) isPublic() bool {
 	return d.Type != Password && !d.sql && !strings.HasSuffix(d.Name, ".*") && !strings.HasSuffix(d.Name, "<option>")
 }
 
-// pattern tells whether the row stands for more than one name.
-func (d Definition) pattern() bool {
+// isPattern reports whether the name contains a placeholder or wildcard.
+func (d Definition) isPattern() bool {
 	return placeholder.MatchString(d.Name)
 }
 
-// counts tells whether a value can have an effect.
-func (d Definition) counts() bool {
-	return d.Support != Ignored && d.Support != Renamed && (d.Support != Warned || !d.pattern())
+// hasEffect reports whether the property's value can have an effect.
+func (d Definition) hasEffect() bool {
+	return d.Support != Ignored && d.Support != Renamed && (d.Support != Warned || !d.isPattern())
 }
 
-// doing tells whether a value has its effect.
-func (d Definition) doing(value string) bool {
+// supportsValue reports whether cdcd implements a value of a Warned or Refused property.
+func (d Definition) supportsValue(value string) bool {
 	if len(d.Works) == 0 {
 		return strings.EqualFold(value, d.Default)
 	}
@@ -188,7 +188,7 @@ func (d Definition) doing(value string) bool {
 	return false
 }
 
-// index finds the row of a name.
+// index looks up definitions by property name.
 type index struct {
 	exact    map[string]Definition
 	patterns []patternRow
@@ -199,27 +199,27 @@ type patternRow struct {
 	row   Definition
 }
 
-// tableIndex is the index for who only reads it, made once.
+// tableIndex returns the shared index of [Table]. Callers must not modify it.
 var tableIndex = sync.OnceValue(newIndex)
 
 func newIndex() index {
 	x := index{exact: map[string]Definition{}}
 	for _, s := range Table() {
 		for _, d := range s.Rows {
-			if d.pattern() {
+			if d.isPattern() {
 				x.patterns = append(x.patterns, patternRow{nameRegexp(d.Name), d})
 			} else {
 				x.exact[d.Name] = d
 			}
 		}
 	}
-	// What is named further fits better.
-	slices.SortStableFunc(x.patterns, func(a, b patternRow) int { return len(b.row.stem()) - len(a.row.stem()) })
+	// The pattern with the longest literal prefix takes precedence.
+	slices.SortStableFunc(x.patterns, func(a, b patternRow) int { return len(b.row.literalPrefix()) - len(a.row.literalPrefix()) })
 	return x
 }
 
-// stem is a name up to what stands for others.
-func (d Definition) stem() string {
+// literalPrefix returns the part of the name before the first placeholder.
+func (d Definition) literalPrefix() string {
 	at := placeholder.FindStringIndex(d.Name)
 	if at == nil {
 		return d.Name
@@ -250,7 +250,8 @@ func nameRegexp(name string) *regexp.Regexp {
 	return regexp.MustCompile(`\A(?:` + b.String() + `)\z`)
 }
 
-// find returns the row of a name: its own, or the nearest pattern that fits.
+// find returns the definition with exactly this name, or else the most specific matching
+// pattern.
 func (x index) find(name string) (Definition, bool) {
 	if d, ok := x.exact[name]; ok {
 		return d, true

@@ -7,37 +7,37 @@ import (
 	"strings"
 )
 
-// Described is a property with what a form says of it.
+// Described is a property with the metadata that a configuration UI displays.
 type Described struct {
 	Definition
 	Group      string
-	Order      int // in the group, from 1
+	Order      int // the position within Group, starting at 1
 	Importance string
-	Text       string // what it is for, and what cdcd makes of it
+	Text       string // the property's purpose and its behaviour in cdcd
 }
 
-// Describe returns the properties of connectors that people may want to fill in, in the
-// order of forms. What begins with the name of another property is left to that.
+// Describe returns the connector properties for a configuration UI, in display order. It omits
+// options nested under another property, such as those of a converter.
 func Describe() (all []Described) {
-	x, purpose, count := tableIndex(), purposes(), map[string]int{}
-	for _, p := range grouped() {
+	x, purpose, count := tableIndex(), propertyPurposes(), map[string]int{}
+	for _, p := range groupedProperties() {
 		d := x.exact[p.name]
 		count[p.group]++
-		all = append(all, Described{d, p.group, count[p.group], p.importance, d.explained(purpose[p.name])})
+		all = append(all, Described{d, p.group, count[p.group], p.importance, d.helpText(purpose[p.name])})
 	}
 	return all
 }
 
-// explained adds to a purpose what cdcd makes of the property.
-func (d Definition) explained(purpose string) string {
+// helpText returns purpose followed by the property's note, converted to plain text.
+func (d Definition) helpText(purpose string) string {
 	note := strings.ReplaceAll(markdownLink.ReplaceAllString(d.Note, "$1"), "`", "")
 	switch {
 	case d.Support == Ignored:
 		note = "It has no effect: " + note
 	case d.Support != Supported && len(d.Works) > 0:
-		note = "Only " + strings.Join(d.Works, ", ") + ": " + note
+		note = "Supports only " + strings.Join(d.Works, ", ") + ": " + note
 	case d.Support != Supported:
-		note = "Only " + strconv.Quote(d.Default) + ": " + note
+		note = "Supports only " + strconv.Quote(d.Default) + ": " + note
 	case note != "":
 		note = strings.ToUpper(note[:1]) + note[1:]
 	}
@@ -47,7 +47,7 @@ func (d Definition) explained(purpose string) string {
 	return strings.TrimSpace(purpose + " " + note)
 }
 
-// Kind is the type by which Kafka Connect knows the property.
+// Kind returns the property's ConfigDef type in Kafka Connect.
 func (d Definition) Kind() string {
 	switch d.Type {
 	case Bool:
@@ -67,7 +67,8 @@ func (d Definition) Kind() string {
 	return "STRING"
 }
 
-// Shown are the choices that a form offers: those that work, without old names.
+// Shown returns the values that a configuration UI should offer: Works if it is set, and
+// otherwise Choices.
 func (d Definition) Shown() []string {
 	if len(d.Works) > 0 {
 		return d.Works

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// grouped are the names that a person may want to fill in, in the order of forms: groups and
-// importance are those that Kafka Connect and Debezium give them.
-func grouped() (all []grouping) { //nolint:funlen // a table
+// groupedProperties returns the properties for a configuration UI, in display order. Their
+// groups and importance match Kafka Connect and Debezium.
+func groupedProperties() (all []grouping) { //nolint:funlen // the body is one data table
 	for _, g := range []struct{ group, importance, names string }{
 		{"Common", "HIGH", `
 			name connector.class tasks.max`},
@@ -128,19 +128,19 @@ func grouped() (all []grouping) { //nolint:funlen // a table
 	return all
 }
 
-// grouping is where a property stands in a form.
+// grouping holds a property's group and importance in a configuration UI.
 type grouping struct{ name, group, importance string }
 
-// groups are those of [grouped] by name, made once.
+// groups returns a cached map from property name to group.
 var groups = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
-	for _, p := range grouped() {
+	for _, p := range groupedProperties() {
 		all[p.name] = p.group
 	}
 	return all
 })
 
-// OfConnect tells whether a property is Kafka Connect's own, and not the connector's.
+// OfConnect reports whether Kafka Connect, rather than the connector, defines a property.
 func OfConnect(name string) bool {
 	if group, known := groups()[name]; known {
 		return group != strings.ToUpper(group)

@@ -17,7 +17,7 @@ func TestDescribe_EveryProperty(t *testing.T) {
 			t.Errorf("%s: %q", d.Name, d.Text)
 		}
 	}
-	purpose := purposes()
+	purpose := propertyPurposes()
 	for name, d := range x.exact {
 		named := strings.Contains(name, ".converter.") || name == "database.allowPublicKeyRetrieval"
 		if d.Support == Supported && !named && (!seen[name] || purpose[name] == "") {

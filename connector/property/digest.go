@@ -8,12 +8,12 @@ import (
 	"slices"
 )
 
-// digestPurpose keeps the key of digests apart from the one that seals.
+// digestPurpose is the HKDF label that separates the digest key from the encryption key.
 const digestPurpose = "cdcd connector/property digest 1"
 
-// Digest returns an HMAC of a connector's opened configuration: equal ones have the same,
-// and without the key nobody can try which one it is. That of the zero Key protects
-// nothing, as it seals nothing.
+// Digest returns an HMAC of a connector's decrypted configuration. Equal configurations have
+// equal digests, and an attacker cannot test guesses without the key. A digest from the zero
+// Key has no such protection.
 func (k Key) Digest(connector string, m Map) [sha256.Size]byte {
 	var key []byte
 	if k.mac != nil {
@@ -32,8 +32,8 @@ func (k Key) Digest(connector string, m Map) [sha256.Size]byte {
 	return [sha256.Size]byte(h.Sum(nil))
 }
 
-// Changes returns the names, sorted, of the properties that two opened configurations do
-// not have in common.
+// Changes returns the sorted names of the properties that differ between two decrypted
+// configurations.
 func Changes(a, b Map) []string {
 	var names []string
 	for name, value := range a {

@@ -1,12 +1,12 @@
-// Package property knows the property names of Debezium's MySQL and MariaDB
-// connectors and of Kafka Connect's source connectors.
+// Package property defines and validates the properties of Debezium's MySQL and MariaDB
+// connectors and of Kafka Connect source connectors.
 //
-// [Table] is the one place where a name, its type, its default, its check and
-// what cdcd makes of it are written down; docs/reference/properties.md is generated from
-// it. [Parse] holds a configuration to the table: it reports every problem at
-// once, refuses a value whose effect would be lost without a word, and names
-// what it does not know. A [Key] seals the secrets of a configuration, so that it
-// can be stored where others read it. References to what is kept elsewhere are followed by
-// providers, each in a file of its own; nothing else here touches the world. What the values mean is the business of package
-// connector.
+// [Table] defines each property's name, type, default, validation and degree of support.
+// docs/reference/properties.md is generated from it. [Parse] validates a configuration against
+// the table: it reports all problems at once, rejects values that are unsafe to ignore, and
+// warns about unknown names. A [Key] seals (encrypts) the secrets in a configuration for
+// storage.
+//
+// Providers resolve references such as ${env:NAME}. They are the only code in this package that
+// performs I/O. Package config interprets the values.
 package property

@@ -1,35 +1,36 @@
 package property
 
-// Inspect is [Parse] where the connector does not run: references are not looked up, and
-// nothing is said of what they stand for. The values are of no use.
+// Inspect is like [Parse] for a connector that runs on another machine. It neither resolves
+// references nor validates their values, so the returned Values cannot be used to run the
+// connector.
 func Inspect(props map[string]string) (Values, []Warning, error) {
 	return parse(props, References{}, true)
 }
 
-// refers reads a property as if its references led to some text. It returns false where it
-// has none.
-func (p *parser) refers(name, value string) bool {
+// inspectReferences validates a property without resolving its references. It returns false if
+// the value contains none.
+func (p *parser) inspectReferences(name, value string) bool {
 	references := reference.FindAllStringSubmatch(value, -1)
 	if len(references) == 0 {
 		return false
 	}
 	d, known := p.v.index.find(name)
 	for _, m := range references {
-		if refers(m[1], m[2]) || known && !d.counts() {
+		if isReference(m[1], m[2]) || known && !d.hasEffect() {
 			continue
 		}
-		if _, _, err := resolve(m[0], readText); err != nil { // no machine can look it up
+		if _, _, err := resolve(m[0], readText); err != nil { // the reference is invalid on every machine
 			p.fail(name, "%v", err)
 			return true
 		}
 	}
-	p.v.wrong[name] = true // what follows of it is not known
+	p.v.invalid[name] = true // suppress errors that depend on the unresolved value
 	switch {
 	case !known:
 		p.unknown = append(p.unknown, name)
 	case d.Type == Text || d.Type == Password:
 		p.v.set[name] = reference.ReplaceAllString(value, "x")
-		p.judge(d, name, "", "")
+		p.checkSupport(d, name, "", "")
 	}
 	return true
 }

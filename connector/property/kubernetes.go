@@ -14,76 +14,78 @@ import (
 	"cdcd/textfile"
 )
 
-// account is where Kubernetes puts what a pod logs in with.
-const account = "/var/run/secrets/kubernetes.io/serviceaccount/"
+// serviceAccountDir is the directory in which Kubernetes mounts a pod's credentials.
+const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
 
-// kubernetes returns the provider of ${secrets:namespace/name:key}, or of configmaps, as
-// Strimzi's for Kafka Connect. It asks with the pod's account, or as the environment says in
-// the words of the library that Strimzi uses.
-func kubernetes(kind string) func(string, reader) (string, error) {
-	return func(what string, _ reader) (string, error) {
-		path, key, ok := keyed(what)
-		space, name, named := strings.Cut(path, "/")
+// kubernetesProvider returns the provider for ${secrets:namespace/name:key} or
+// ${configmaps:namespace/name:key}, which is compatible with Strimzi's. It authenticates with
+// the pod's service account, or with the environment variables of Strimzi's Kubernetes client.
+func kubernetesProvider(kind string) func(string, reader) (string, error) {
+	return func(target string, _ reader) (string, error) {
+		path, key, ok := splitPathKey(target)
+		namespace, name, named := strings.Cut(path, "/")
 		if !named {
-			space, name = cmp.Or(os.Getenv("KUBERNETES_NAMESPACE"), oneLine(account+"namespace")), path
+			namespace, name = cmp.Or(os.Getenv("KUBERNETES_NAMESPACE"), readTrimmedFile(serviceAccountDir+"namespace")), path
 		}
-		if !ok || space == "" || name == "" || strings.Contains(name, "/") {
+		if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
 			return "", fmt.Errorf("want ${%s:namespace/name:key}", kind)
 		}
 		r, err := apiServer()
 		if err != nil {
 			return "", err
 		}
-		answer, err := r.get("/api/v1/namespaces/" + url.PathEscape(space) + "/" + kind + "/" + url.PathEscape(name))
+		body, err := r.get("/api/v1/namespaces/" + url.PathEscape(namespace) + "/" + kind + "/" + url.PathEscape(name))
 		if err != nil {
 			return "", err
 		}
-		var told struct {
+		var response struct {
 			Data       map[string]string
 			BinaryData map[string][]byte
 		}
-		if kind == "secrets" { // all of their data are binary
+		if kind == "secrets" { // a Secret's data is always base64-encoded
 			var secret struct{ Data map[string][]byte }
-			err = json.Unmarshal(answer, &secret)
-			told.BinaryData = secret.Data
+			err = json.Unmarshal(body, &secret)
+			response.BinaryData = secret.Data
 		} else {
-			err = json.Unmarshal(answer, &told)
+			err = json.Unmarshal(body, &response)
 		}
-		if answer == nil || err != nil {
-			return "", fmt.Errorf("%w in Kubernetes", errNothing)
+		if body == nil || err != nil {
+			return "", fmt.Errorf("%w in Kubernetes", errNotFound)
 		}
-		if text, ok := told.Data[key]; ok {
+		if text, ok := response.Data[key]; ok {
 			return text, nil
 		}
-		if text, ok := told.BinaryData[key]; ok {
+		if text, ok := response.BinaryData[key]; ok {
 			return string(text), nil
 		}
 		return "", fmt.Errorf("%s in Kubernetes has no key %s", path, key)
 	}
 }
 
-// apiServer is that of the cluster that the process runs in.
-func apiServer() (remote, error) {
-	at := strings.TrimRight(os.Getenv("KUBERNETES_MASTER"), "/")
-	if host := os.Getenv("KUBERNETES_SERVICE_HOST"); at == "" && host != "" {
-		at = "https://" + net.JoinHostPort(host, cmp.Or(os.Getenv("KUBERNETES_SERVICE_PORT"), "443"))
+// apiServer returns a client for the API server of the Kubernetes cluster in which the process
+// runs.
+func apiServer() (secretStore, error) {
+	address := strings.TrimRight(os.Getenv("KUBERNETES_MASTER"), "/")
+	if host := os.Getenv("KUBERNETES_SERVICE_HOST"); address == "" && host != "" {
+		address = "https://" + net.JoinHostPort(host, cmp.Or(os.Getenv("KUBERNETES_SERVICE_PORT"), "443"))
 	}
-	if at == "" {
-		return remote{}, errors.New("cdcd does not run in Kubernetes: set KUBERNETES_MASTER to the address of its API server")
+	if address == "" {
+		return secretStore{}, errors.New("cdcd is not running in Kubernetes; set KUBERNETES_MASTER to the address of the API server")
 	}
-	token := cmp.Or(os.Getenv("KUBERNETES_AUTH_TOKEN"), oneLine(cmp.Or(os.Getenv("KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN"), account+"token")))
+	token := cmp.Or(os.Getenv("KUBERNETES_AUTH_TOKEN"), readTrimmedFile(cmp.Or(os.Getenv("KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN"), serviceAccountDir+"token")))
 	if token == "" {
-		return remote{}, errors.New("there is no token for Kubernetes: give the pod a service account, or set KUBERNETES_AUTH_TOKEN")
+		return secretStore{}, errors.New("no token for Kubernetes; give the pod a service account, or set KUBERNETES_AUTH_TOKEN")
 	}
 	ca := os.Getenv("KUBERNETES_CERTS_CA_FILE")
-	if _, err := os.Stat(account + "ca.crt"); ca == "" && err == nil {
-		ca = account + "ca.crt"
+	if _, err := os.Stat(serviceAccountDir + "ca.crt"); ca == "" && err == nil {
+		ca = serviceAccountDir + "ca.crt"
 	}
-	return remote{"Kubernetes", at, ca, http.Header{"Authorization": {"Bearer " + token}, "Accept": {"application/json"}}}, nil
+	return secretStore{"Kubernetes", address, ca, http.Header{"Authorization": {"Bearer " + token}, "Accept": {"application/json"}}}, nil
 }
 
-// oneLine is the text of a file, "" where there is none.
-func oneLine(path string) string {
-	text, _ := textfile.Read(path) // what is missing is named by what it is for
+// readTrimmedFile returns a file's contents without surrounding whitespace, or "" if it is
+// unreadable.
+func readTrimmedFile(path string) string {
+	text, _ := textfile.Read(path) // the caller reports which setting is missing
 	return strings.TrimSpace(string(text))
 }

@@ -14,9 +14,9 @@ import (
 func (r References) CheckLevel(props Map, inherited func(name string) bool, level int) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(props)) {
-		if need, what := r.neededLevel(props, name, inherited(name), level); need > level {
+		if need, feature := r.neededLevel(props, name, inherited(name), level); need > level {
 			errs = append(errs, Error{PublicName(name), fmt.Sprintf(
-				"%s needs release 0.%d on all nodes; upgrade them, then run: cdcd cluster finalize", what, need)})
+				"%s needs release 0.%d on all nodes; upgrade them, then run: cdcd cluster finalize", feature, need)})
 		}
 	}
 	return errors.Join(errs...)
@@ -24,23 +24,23 @@ func (r References) CheckLevel(props Map, inherited func(name string) bool, leve
 
 // neededLevel returns the highest level that a property needs, and the part that needs it.
 // It resolves references only if the result could exceed level.
-func (r References) neededLevel(props Map, name string, inherited bool, level int) (need int, what string) {
+func (r References) neededLevel(props Map, name string, inherited bool, level int) (need int, feature string) {
 	d, known := tableIndex().find(name)
 	value := strings.TrimSpace(props[name])
 	if !known || value == "" {
 		return 0, ""
 	}
 	if d.Support == Renamed {
-		if p := (parser{props: props, v: Values{index: tableIndex()}}); !p.idle(d) {
+		if p := (parser{props: props, v: Values{index: tableIndex()}}); !p.isRedundant(d) {
 			return 2, "the Debezium 1.x name" // release 0.1 refuses it
 		}
 	}
-	if !d.counts() {
+	if !d.hasEffect() {
 		return 0, ""
 	}
 	raise := func(l int, part string) {
 		if l > need {
-			need, what = l, part
+			need, feature = l, part
 		}
 	}
 	for _, m := range reference.FindAllStringSubmatch(value, -1) {
@@ -55,7 +55,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		raise(2, "a value that differs between key.converter and value.converter")
 	}
 	if strings.EqualFold(value, d.Default) {
-		return need, what
+		return need, feature
 	}
 	raise(d.level, "this property")
 	for _, item := range splitList(value) {
@@ -64,7 +64,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	if inherited {
 		raise(2, "setting it in the worker section")
 	}
-	return need, what
+	return need, feature
 }
 
 // newestLevel returns the highest level that the row or one of its values needs.

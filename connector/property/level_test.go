@@ -1,6 +1,8 @@
 package property
 
 import (
+	"cmp"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,7 +12,39 @@ import (
 	"testing"
 )
 
-// releasedRows returns the rows of docs/reference/properties.md of a release, by property.
+var fixture = flag.String("fixture", "", "write the property table of a new release to this file")
+
+// TestTable_Fixture renders one row per property, the format in which the compatibility tests
+// read testdata/released/*/docs/properties.md. Use -fixture to record a new release.
+func TestTable_Fixture(t *testing.T) {
+	var b strings.Builder
+	b.WriteString("| property | type | default | cdcd |\n|---|---|---|---|\n")
+	labels := map[Support]string{Supported: "yes", Ignored: "no effect", Warned: "warning", Refused: "refused", Renamed: "today"}
+	for _, s := range Table() {
+		for _, d := range s.Rows {
+			status := "**" + labels[d.Support] + "**"
+			if d.Required {
+				status += ": required"
+			}
+			if len(d.Works) > 0 {
+				status += ": works with " + codeList(d.Works)
+			}
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, cmp.Or(codeList(d.Choices), string(d.Type)), code(d.Default), status)
+		}
+	}
+	path := cmp.Or(*fixture, filepath.Join(t.TempDir(), "properties.md"))
+	if err := os.WriteFile(path, []byte(b.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	rows := releasedRows(t, path)
+	for name, d := range rowsByName() {
+		if d.Support == Supported || len(d.Works) > 0 {
+			checkRowLevel(t, d, d.newestLevel(), rows[name])
+		}
+	}
+}
+
+// releasedRows returns the rows of a release's property table, by property.
 func releasedRows(t *testing.T, path string) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile(path)

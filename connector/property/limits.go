@@ -10,7 +10,7 @@ import (
 const (
 	maxProperties    = 10_000
 	maxReferences    = 1000
-	maxResolvedBytes = 4 << 20 // what all references resolve to
+	maxResolvedBytes = 4 << 20 // the total size of all resolved references
 )
 
 var errResolvedLimit = fmt.Errorf("the values of references exceed the limit of %d MiB", maxResolvedBytes>>20)

@@ -7,12 +7,12 @@ import (
 	"fmt"
 )
 
-// Map is a configuration as JSON holds it. Like Kafka Connect it takes numbers
-// and truth values without quotes; a null leaves the property out.
+// Map holds a connector's properties. Like Kafka Connect, it accepts unquoted numbers and
+// booleans in JSON, and omits properties that are null.
 type Map map[string]string
 
-// UnmarshalJSON reads an object of texts, numbers and truth values. The error
-// names the property, not its value.
+// UnmarshalJSON decodes an object of strings, numbers and booleans. An error contains the
+// property's name but not its value.
 func (m *Map) UnmarshalJSON(text []byte) error {
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(text, &raw); err != nil {
@@ -20,7 +20,7 @@ func (m *Map) UnmarshalJSON(text []byte) error {
 	}
 	*m = make(Map, len(raw))
 	for name, value := range raw {
-		s, set, err := scalar(value)
+		s, set, err := decodeScalar(value)
 		if err != nil {
 			return fmt.Errorf("%s: %w", PublicName(name), err)
 		}
@@ -31,7 +31,7 @@ func (m *Map) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-func scalar(value json.RawMessage) (text string, set bool, err error) {
+func decodeScalar(value json.RawMessage) (text string, set bool, err error) {
 	switch {
 	case bytes.Equal(value, []byte("null")):
 		return "", false, nil
@@ -39,7 +39,7 @@ func scalar(value json.RawMessage) (text string, set bool, err error) {
 		err = json.Unmarshal(value, &text)
 		return text, true, err
 	case value[0] == '{' || value[0] == '[':
-		return "", false, errors.New("want a text, a number, true or false")
+		return "", false, errors.New("want a string, a number, true or false")
 	}
 	return string(value), true, nil
 }

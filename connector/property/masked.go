@@ -7,22 +7,22 @@ import (
 	"slices"
 )
 
-// Scalar returns the text that a property has which is sent as JSON: numbers and truth
-// values are taken as they are written. No value is in the error.
+// Scalar converts a JSON value to a property value. Numbers and booleans keep their spelling.
+// An error never contains the value.
 func Scalar(value json.RawMessage) (string, error) {
-	text, set, err := scalar(value)
+	text, set, err := decodeScalar(value)
 	if err == nil && !set {
-		err = errors.New("want a text, not null")
+		err = errors.New("want a string, not null")
 	}
 	return text, err
 }
 
-// Unmask returns a copy of sent in which each text and each salt that [Mask] shows of the
-// stored configuration is what it stands for.
+// Unmask returns a copy of sent in which the values and salts hidden by [Mask] are restored
+// from the stored configuration.
 func Unmask(sent, stored Map) Map {
 	x := tableIndex()
 	shown, names := Map{}, map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(stored)) { // as Mask does
+	for _, name := range slices.Sorted(maps.Keys(stored)) { // the order must match Mask
 		public := maskName(shown, name)
 		shown[public], names[public] = "", name
 	}
@@ -33,7 +33,7 @@ func Unmask(sent, stored Map) Map {
 			out[name] = value
 			continue
 		}
-		if value == mask && x.guard(own, stored[own]) != open {
+		if value == mask && x.classifyValue(own, stored[own]) != notSecret {
 			value = stored[own]
 		}
 		out[own] = value

@@ -11,59 +11,57 @@ import (
 	"cdcd/internal/message"
 )
 
-// Error is one thing that is wrong with a configuration. The error of
-// [Parse] is a join of them.
+// Error describes one invalid property. [Parse] returns these errors joined.
 type Error struct {
-	Name string // of the property
+	Name string // the property name
 	Text string
 }
 
-// Error returns the property's name and what is wrong.
+// Error returns the property name and the message.
 func (e Error) Error() string { return e.Name + ": " + e.Text }
 
-// Warning is what a user should know about a configuration that is accepted.
+// Warning describes a problem that does not invalidate a configuration.
 type Warning struct {
-	Name string // of the property
+	Name string // the property name
 	Text string
-	// Differs says that the value has an effect in Debezium or in Kafka Connect.
+	// Differs is true if cdcd ignores a value that has an effect in Debezium or Kafka Connect.
 	Differs bool
 }
 
-// String returns the property's name and what is to be known.
+// String returns the property name and the message.
 func (w Warning) String() string { return w.Name + ": " + w.Text }
 
-// Parse holds a configuration to the table. References to secrets are
-// resolved. The error is a join of [Error], all there are, in the order of
-// the names; no value of a password or of a reference is in it, nor in a
-// warning. No program runs for it.
+// Parse validates a configuration against [Table] and resolves its references, but runs no
+// ${exec:…} programs. The error joins one [Error] per problem, sorted by property name.
+// Errors and warnings never contain a password or the value of a reference.
 func Parse(props map[string]string) (Values, []Warning, error) { return References{}.Parse(props) }
 
-// Parse is [Parse] with these references.
+// Parse is like the function [Parse], but may run the programs in r.Programs.
 func (r References) Parse(props map[string]string) (Values, []Warning, error) {
 	return parse(props, r, false)
 }
 
-// parse looks references up unless the connector runs elsewhere.
-func parse(props map[string]string, to References, elsewhere bool) (Values, []Warning, error) {
-	p := parser{props: props, to: to, elsewhere: elsewhere, old: map[string]string{}, v: Values{set: map[string]string{}, wrong: map[string]bool{}, lost: map[string]string{}, references: map[string]string{}, index: tableIndex()}}
+// parse validates props. It resolves references unless inspectOnly is set.
+func parse(props map[string]string, references References, inspectOnly bool) (Values, []Warning, error) {
+	p := parser{props: props, references: references, inspectOnly: inspectOnly, oldNames: map[string]string{}, v: Values{set: map[string]string{}, invalid: map[string]bool{}, ignoredOldNames: map[string]string{}, references: map[string]string{}, index: tableIndex()}}
 	if err := checkCounts(props); err != nil {
 		return p.v, nil, errors.Join(err)
 	}
-	p.translate()
+	p.translateOldNames()
 	for _, name := range slices.Sorted(maps.Keys(p.props)) {
-		p.given(name, p.props[name])
+		p.parseProperty(name, p.props[name])
 	}
-	for _, lost := range p.lost {
-		p.renamed(p.v.index.exact[lost], lost)
+	for _, oldName := range p.untranslated {
+		p.warnOldName(p.v.index.exact[oldName], oldName)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.v.index.exact)) {
-		if !p.v.Set(name) && !p.v.wrong[name] {
-			p.absent(p.v.index.exact[name])
+		if !p.v.Set(name) && !p.v.invalid[name] {
+			p.checkUnset(p.v.index.exact[name])
 		}
 	}
-	p.excluded()
-	p.published()
-	p.strangers()
+	p.checkConflicts()
+	p.warnQueryExposure()
+	p.checkUnknownNames()
 	slices.SortStableFunc(p.problems, func(a, b Error) int { return strings.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(p.warnings, func(a, b Warning) int { return strings.Compare(a.Name, b.Name) })
 	errs := make([]error, len(p.problems))
@@ -74,22 +72,22 @@ func parse(props map[string]string, to References, elsewhere bool) (Values, []Wa
 }
 
 type parser struct {
-	props     map[string]string
-	to        References
-	elsewhere bool
-	v         Values
-	old       map[string]string // by today's names: the old ones that were set
-	lost      []string          // old names that are not taken for today's
-	unknown   []string
-	patterns  java.PatternBudget
-	resolved  int // bytes that references have added
-	problems  []Error
-	warnings  []Warning
+	props        map[string]string
+	references   References
+	inspectOnly  bool
+	v            Values
+	oldNames     map[string]string // maps current names to the old names they were translated from
+	untranslated []string          // old names that were not translated
+	unknown      []string
+	patterns     java.PatternBudget
+	resolved     int // bytes that references have added
+	problems     []Error
+	warnings     []Warning
 }
 
 func (p *parser) fail(name, format string, args ...any) {
-	p.v.wrong[name] = true
-	if old, named := p.old[name]; named {
+	p.v.invalid[name] = true
+	if old, named := p.oldNames[name]; named {
 		name = old
 	}
 	p.problems = append(p.problems, Error{PublicName(name), fmt.Sprintf(format, args...)})
@@ -99,24 +97,24 @@ func (p *parser) warn(name, format string, args ...any) {
 	p.warnings = append(p.warnings, Warning{Name: PublicName(name), Text: fmt.Sprintf(format, args...)})
 }
 
-// differ warns of a value that has no effect here alone.
-func (p *parser) differ(d Definition, name, format string, args ...any) {
+// warnIgnored warns about an ignored value, and records whether Debezium would apply it.
+func (p *parser) warnIgnored(d Definition, name, format string, args ...any) {
 	p.warn(name, format, args...)
-	p.warnings[len(p.warnings)-1].Differs = !d.nowhere
+	p.warnings[len(p.warnings)-1].Differs = !d.debeziumIgnores
 }
 
-// given reads one property of the configuration.
-func (p *parser) given(name, value string) {
-	if p.elsewhere && p.refers(name, value) {
+// parseProperty resolves, validates and stores one property.
+func (p *parser) parseProperty(name, value string) {
+	if p.inspectOnly && p.inspectReferences(name, value) {
 		return
 	}
 	written := value
 	value, hidden, err := p.resolve(written)
-	if d, known := p.v.index.find(name); err != nil && known && !d.counts() && !strings.Contains(written, "${"+sealedProvider+":") {
-		p.judge(d, name, "", "") // nothing needs what it refers to
+	if d, known := p.v.index.find(name); err != nil && known && !d.hasEffect() && !strings.Contains(written, "${"+sealedProvider+":") {
+		p.checkSupport(d, name, "", "") // the property has no effect, so the reference need not resolve
 		return
 	}
-	if err == nil && !p.elsewhere {
+	if err == nil && !p.inspectOnly {
 		name, err = resolveName(name)
 	}
 	if err != nil {
@@ -135,15 +133,15 @@ func (p *parser) given(name, value string) {
 	if strings.TrimSpace(value) == "" {
 		return
 	}
-	if d.Type == Text && d.Check != nil { // no name that is checked has blanks around it
+	if d.Type == Text && d.Check != nil { // validated strings are names, which have no surrounding whitespace
 		value = strings.TrimSpace(value)
 		p.v.set[name] = value
 	}
 	if (name == "database.user" || name == "database.password") && value != strings.TrimSpace(value) {
-		p.warn(name, "begins or ends with a blank, which is taken for a part of it")
+		p.warn(name, "has leading or trailing whitespace, which is treated as part of the value")
 	}
 	shown := fmt.Sprintf("%q ", message.Abbreviate(strings.TrimSpace(value)))
-	if hidden || d.Type == Password || d.pattern() || urlGuard(name, value) != open {
+	if hidden || d.Type == Password || d.isPattern() || classifyURLs(name, value) != notSecret {
 		shown = ""
 	}
 	switch err := p.check(d, value); {
@@ -156,7 +154,7 @@ func (p *parser) given(name, value string) {
 	case err != nil:
 		p.fail(name, "%s: %v", strings.TrimSpace(shown), err)
 	default:
-		p.judge(d, name, strings.TrimSpace(value), shown)
+		p.checkSupport(d, name, strings.TrimSpace(value), shown)
 	}
 }
 
@@ -165,7 +163,7 @@ func (p *parser) resolve(written string) (value string, hidden bool, err error) 
 	if p.resolved > maxResolvedBytes && reference.MatchString(written) {
 		return "", true, errResolvedLimit
 	}
-	value, hidden, err = resolve(written, readText, p.to.Programs...)
+	value, hidden, err = resolve(written, readText, p.references.Programs...)
 	if p.resolved += max(0, len(value)-len(written)); hidden && p.resolved > maxResolvedBytes {
 		return "", true, errResolvedLimit
 	}
@@ -182,45 +180,45 @@ func (p *parser) check(d Definition, value string) error {
 	return d.check(value)
 }
 
-// judge tells what a well-formed value has for an effect.
-func (p *parser) judge(d Definition, name, value, shown string) {
+// checkSupport records a warning or an error if cdcd does not support a well-formed value.
+func (p *parser) checkSupport(d Definition, name, value, shown string) {
 	switch d.Support {
 	case Supported, Ignored:
 	case Renamed:
-		p.lost = append(p.lost, name)
+		p.untranslated = append(p.untranslated, name)
 	case Warned:
-		if d.pattern() {
-			p.differ(d, name, "has no effect: %s%s", d.Note, p.hint(name))
+		if d.isPattern() {
+			p.warnIgnored(d, name, "has no effect: %s%s", d.Note, p.spellingHint(name))
 			return
 		}
-		if !d.doing(value) {
-			p.differ(d, name, "%shas no effect yet: %s", shown, d.Note)
+		if !d.supportsValue(value) {
+			p.warnIgnored(d, name, "%shas no effect yet: %s", shown, d.Note)
 		}
 	case Refused:
 		if strings.HasPrefix(d.Name, "topic.creation.<") && strings.TrimSpace(p.props["topic.creation.groups"]) == "" {
 			p.warn(name, "has no effect without topic.creation.groups, as in Kafka Connect")
 			return
 		}
-		if d.pattern() || !d.doing(value) {
+		if d.isPattern() || !d.supportsValue(value) {
 			p.fail(name, "%sis not supported yet: %s", shown, d.Note)
 		}
 	}
 }
 
-// absent handles a property whose default applies.
-func (p *parser) absent(d Definition) {
+// checkUnset reports an unset property that is required or whose default is unsupported.
+func (p *parser) checkUnset(d Definition) {
 	switch {
 	case d.Required:
 		p.fail(d.Name, "is required")
-	case d.Support == Refused && !d.doing(d.Default):
-		p.fail(d.Name, "is not set, which means %q, and that is not supported yet: %s", d.Default, d.Note)
-	case d.Support == Warned && !d.doing(d.Default):
-		p.warn(d.Name, "is not set, which means %q, and that has no effect yet: %s", d.Default, d.Note)
+	case d.Support == Refused && !d.supportsValue(d.Default):
+		p.fail(d.Name, "defaults to %q, which is not supported yet: %s", d.Default, d.Note)
+	case d.Support == Warned && !d.supportsValue(d.Default):
+		p.warn(d.Name, "defaults to %q, which has no effect yet: %s", d.Default, d.Note)
 	}
 }
 
-// excluded looks for two properties of which only one may be set.
-func (p *parser) excluded() {
+// checkConflicts reports mutually exclusive properties that are both set.
+func (p *parser) checkConflicts() {
 	for _, d := range p.v.index.exact {
 		if d.Excludes != "" && p.v.Set(d.Name) && p.v.Set(d.Excludes) {
 			p.fail(d.Name, "may not be set together with %s", d.Excludes)
@@ -228,8 +226,8 @@ func (p *parser) excluded() {
 	}
 }
 
-// published warns where the statements have what the rows do not.
-func (p *parser) published() {
+// warnQueryExposure warns if include.query would publish values that other properties hide.
+func (p *parser) warnQueryExposure() {
 	if !p.v.Bool("include.query") {
 		return
 	}
@@ -240,38 +238,39 @@ func (p *parser) published() {
 		}
 	}
 	if len(hiding) > 0 {
-		p.warn("include.query", "the statements are published with all their values, also those that are hidden by %s", strings.Join(hiding, ", "))
+		p.warn("include.query", "published statements contain all their values, including those hidden by %s", strings.Join(hiding, ", "))
 	}
 }
 
-// hidesColumns tells whether a property keeps values out of the rows.
+// hidesColumns reports whether a property excludes, masks or truncates columns.
 func hidesColumns(name string) bool {
 	return name == "column.exclude.list" || name == "column.include.list" || strings.HasPrefix(name, "column.mask.") || strings.HasPrefix(name, "column.truncate.")
 }
 
-// strangers warns about names that nothing knows, and refuses those without which
-// values would be published in clear, or tables that were to be left out. What belongs to an alias of converters or
-// post.processors is known to those.
-func (p *parser) strangers() {
+// checkUnknownNames warns about unknown properties. It rejects a likely misspelling of a mask
+// or filter property, because ignoring it would expose data. Options under an alias in
+// converters or post.processors are not checked here.
+func (p *parser) checkUnknownNames() {
 	aliases := append(p.v.List("converters"), p.v.List("post.processors")...)
 	for _, name := range p.unknown {
 		if slices.ContainsFunc(aliases, func(a string) bool { return strings.HasPrefix(name, a+".") }) {
 			continue
 		}
-		if changesColumns(name) {
-			p.fail(name, "is not a property that is known: values would be published in clear, or in full, which Debezium does without a word")
+		if looksLikeColumnMask(name) {
+			p.fail(name, "unknown property; ignoring it, as Debezium does, would publish values unmasked or untruncated")
 			continue
 		}
-		if meant := p.v.index.suggest(name); leavesOut(meant) && !p.v.Set(meant) {
-			p.fail(name, "is not a property that is known; did you mean %s? More would be published than that leaves over, which Debezium does without a word", meant)
+		if suggestion := p.v.index.suggestName(name); isCaptureList(suggestion) && !p.v.Set(suggestion) {
+			p.fail(name, "unknown property; did you mean %s? Ignoring it, as Debezium does, would publish the data that it should filter out", suggestion)
 			continue
 		}
-		p.warn(name, "is not a property that is known, and has no effect%s", p.hint(name))
+		p.warn(name, "unknown property, which has no effect%s", p.spellingHint(name))
 	}
 }
 
-// leavesOut tells whether a property is one of the lists that say what is captured.
-func leavesOut(name string) bool {
+// isCaptureList reports whether name is an include or exclude list for databases, tables or
+// columns.
+func isCaptureList(name string) bool {
 	return slices.Contains(captureLists(), name)
 }
 
@@ -281,13 +280,13 @@ func captureLists() []string {
 	}
 }
 
-func (p *parser) hint(name string) string {
+func (p *parser) spellingHint(name string) string {
 	for _, list := range captureLists() {
 		if strings.HasPrefix(list, name+".") && !p.v.Set(list) {
-			return "; did you mean " + list + "? Without it more is published"
+			return "; did you mean " + list + "? Without that filter, more data is published"
 		}
 	}
-	if s := p.v.index.suggest(name); s != "" {
+	if s := p.v.index.suggestName(name); s != "" {
 		return "; did you mean " + s + "?"
 	}
 	return ""

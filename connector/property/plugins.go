@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// Plugin is a class that configurations name.
+// Plugin is a Kafka Connect plugin class that cdcd implements.
 type Plugin struct {
 	Class string
 	Kind  string // source, transformation, predicate, converter, header_converter
-	// Options are its own, behind transforms.<name>., predicates.<name>. or the like. The
-	// note of each says what it is for. A source has those of [Describe].
+	// Options lists the plugin's options, without a prefix such as transforms.<name>. Each Note
+	// describes the option. Source connectors use [Describe] instead.
 	Options []Definition
 }
 
@@ -23,18 +23,18 @@ const (
 	headerConverter = "header_converter"
 )
 
-// Plugins returns all classes that a configuration may name, in order.
+// Plugins returns all supported plugins, sorted by class name.
 func Plugins() []Plugin {
 	all := []Plugin{
 		{"io.debezium.connector.mysql.MySqlConnector", source, nil},
 		{"io.debezium.connector.mariadb.MariaDbConnector", source, nil},
 	}
-	all = slices.Concat(all, converterPlugins(), connectTransforms(), debeziumTransforms(), outbox(), predicates())
+	all = slices.Concat(all, converterPlugins(), connectTransforms(), debeziumTransforms(), outboxPlugins(), predicatePlugins())
 	slices.SortStableFunc(all, func(a, b Plugin) int { return strings.Compare(a.Class, b.Class) })
 	return all
 }
 
-// Describe returns what the plugin takes, in the order of forms.
+// Describe returns the plugin's options in display order.
 func (p Plugin) Describe() (all []Described) {
 	if p.Kind == source {
 		return Describe()
@@ -44,20 +44,20 @@ func (p Plugin) Describe() (all []Described) {
 		if d.Required {
 			importance = "HIGH"
 		}
-		all = append(all, Described{d, "", i + 1, importance, d.explained("")})
+		all = append(all, Described{d, "", i + 1, importance, d.helpText("")})
 	}
 	return all
 }
 
-func option(name string, t Type, def, what string) Definition {
-	return supported(name, t, def).note(what)
+func option(name string, t Type, def, description string) Definition {
+	return supported(name, t, def).note(description)
 }
 
-// converterPlugins are the converters that the table lets keys, values and headers have.
+// converterPlugins returns the supported key, value and header converters.
 func converterPlugins() (all []Plugin) {
 	for _, of := range []struct{ property, kind string }{{"value.converter", converter}, {"header.converter", headerConverter}} {
 		for _, class := range tableIndex().exact[of.property].Works {
-			if strings.Contains(class, ".") { // others are short for one of these
+			if strings.Contains(class, ".") { // a name without a package is only an alias
 				all = append(all, Plugin{class, of.kind, converterOptions(class)})
 			}
 		}
@@ -65,28 +65,29 @@ func converterPlugins() (all []Plugin) {
 	return all
 }
 
-// converterOptions are those of a class, as the table has them behind the name of a side.
+// converterOptions returns the options of a converter class, without the value.converter
+// prefix.
 func converterOptions(class string) []Definition {
 	const side = "value.converter"
 	var rows []Definition
 	switch name := class[strings.LastIndexByte(class, '.')+1:]; {
 	case name == "JsonConverter":
 		return []Definition{
-			option("schemas.enable", Bool, "true", "whether each record has its schema"),
-			option("decimal.format", Choice, "BASE64", "how numbers of fixed precision are written").of("BASE64", "NUMERIC"),
-			option("replace.null.with.default", Bool, "true", "whether a field that is null has its default"),
+			option("schemas.enable", Bool, "true", "whether each record includes its schema"),
+			option("decimal.format", Choice, "BASE64", "encoding of decimal values").withChoices("BASE64", "NUMERIC"),
+			option("replace.null.with.default", Bool, "true", "whether to replace null with the field's default value"),
 		}
 	case name == "BinaryDataConverter":
-		return []Definition{option("delegate.converter.type", Class, "", "converter of what is no bytes")}
+		return []Definition{option("delegate.converter.type", Class, "", "converter for values that are not bytes")}
 	case name == "CloudEventsConverter":
-		rows = cloudEvents(side)
-	case slices.Contains(printers(), class), name == "SimpleHeaderConverter":
+		rows = cloudEventsOptions(side)
+	case slices.Contains(basicConverters(), class), name == "SimpleHeaderConverter":
 	default:
 		rows = registryOptions(side, "value")
 	}
 	var own []Definition
 	for _, d := range rows {
-		if d.Support == Supported && !d.pattern() {
+		if d.Support == Supported && !d.isPattern() {
 			d.Name = strings.TrimPrefix(d.Name, side+".")
 			own = append(own, d)
 		}
@@ -94,121 +95,121 @@ func converterOptions(class string) []Definition {
 	return own
 }
 
-// sided are the classes of a transform for keys and for values.
-func sided(class string, options ...Definition) []Plugin {
+// keyValuePlugins returns the $Key and $Value variants of a transform.
+func keyValuePlugins(class string, options ...Definition) []Plugin {
 	class = "org.apache.kafka.connect.transforms." + class
 	return []Plugin{{class + "$Key", transformation, options}, {class + "$Value", transformation, options}}
 }
 
 func connectTransforms() []Plugin {
 	const pkg = "org.apache.kafka.connect.transforms."
-	null := option("replace.null.with.default", Bool, "true", "whether a field that is null has its default")
-	syntax := option("field.syntax.version", Choice, "V1", "whether dots lead to fields in fields").of("V1", "V2")
+	null := option("replace.null.with.default", Bool, "true", "whether to replace null with the field's default value")
+	syntax := option("field.syntax.version", Choice, "V1", "field path syntax; with V2, dots select nested fields").withChoices("V1", "V2")
 	return slices.Concat(
-		sided("ReplaceField", option("exclude", List, "", "fields that are left out"), option("include", List, "", "fields that stay, alone"),
-			option("renames", List, "", "pairs of an old and a new name, with a colon between"), null),
-		sided("InsertField", option("topic.field", Text, "", "field for the topic"), option("partition.field", Text, "", "field for the partition"),
-			option("timestamp.field", Text, "", "field for the time of the record"), option("static.field", Text, "", "field for a fixed text"),
-			option("static.value", Text, "", "the fixed text"), null),
-		sided("HoistField", option("field", Text, "", "name of the one field that then holds all").required()),
-		sided("ExtractField", option("field", Text, "", "field that stays in place of all").required(), syntax, null),
-		sided("HeaderFrom", option("fields", List, "", "fields that become headers").required(), option("headers", List, "", "names of the headers").required(),
-			option("operation", Choice, "", "whether the fields stay").of("move", "copy").required(), null),
-		sided("SetSchemaMetadata", option("schema.name", Text, "", "name of the schema"), option("schema.version", Int, "", "its version"), null),
-		sided("Flatten", option("delimiter", Text, ".", "text between the names of a field and of those in it")),
-		sided("MaskField", option("fields", List, "", "fields that are masked").required(), option("replacement", Text, "", "what they hold then"), null),
-		sided("Cast", option("spec", List, "", "pairs of a field and a type, with a colon between").required(), null),
-		sided("TimestampConverter", option("target.type", Choice, "", "what times become").of("string", "unix", "Date", "Time", "Timestamp").required(),
-			option("field", Text, "", "field with the time, or nothing for all of the record"), option("format", Text, "", "how a text has the time"),
-			option("unix.precision", Choice, "milliseconds", "unit of a number").of("seconds", "milliseconds", "microseconds", "nanoseconds"), null),
+		keyValuePlugins("ReplaceField", option("exclude", List, "", "fields to remove"), option("include", List, "", "fields to keep; all others are removed"),
+			option("renames", List, "", "fields to rename, as old:new pairs"), null),
+		keyValuePlugins("InsertField", option("topic.field", Text, "", "field for the topic"), option("partition.field", Text, "", "field for the partition"),
+			option("timestamp.field", Text, "", "field for the record timestamp"), option("static.field", Text, "", "field for the static value"),
+			option("static.value", Text, "", "static value to insert"), null),
+		keyValuePlugins("HoistField", option("field", Text, "", "name of the field that wraps the data").required()),
+		keyValuePlugins("ExtractField", option("field", Text, "", "field to extract").required(), syntax, null),
+		keyValuePlugins("HeaderFrom", option("fields", List, "", "fields that become headers").required(), option("headers", List, "", "names of the headers").required(),
+			option("operation", Choice, "", "whether to move or copy the fields").withChoices("move", "copy").required(), null),
+		keyValuePlugins("SetSchemaMetadata", option("schema.name", Text, "", "name of the schema"), option("schema.version", Int, "", "version of the schema"), null),
+		keyValuePlugins("Flatten", option("delimiter", Text, ".", "delimiter between the names of nested fields")),
+		keyValuePlugins("MaskField", option("fields", List, "", "fields that are masked").required(), option("replacement", Text, "", "replacement for masked values"), null),
+		keyValuePlugins("Cast", option("spec", List, "", "casts to apply, as field:type pairs").required(), null),
+		keyValuePlugins("TimestampConverter", option("target.type", Choice, "", "type to convert the timestamp to").withChoices("string", "unix", "Date", "Time", "Timestamp").required(),
+			option("field", Text, "", "field that contains the timestamp; empty for the entire key or value"), option("format", Text, "", "format of string timestamps"),
+			option("unix.precision", Choice, "milliseconds", "unit of Unix timestamps").withChoices("seconds", "milliseconds", "microseconds", "nanoseconds"), null),
 		[]Plugin{
-			{pkg + "RegexRouter", transformation, []Definition{option("regex", Text, "", "regular expression for all of a topic").required(), option("replacement", Text, "", "what the topic is called then").required()}},
-			{pkg + "TimestampRouter", transformation, []Definition{option("topic.format", Text, "${topic}-${timestamp}", "what the topic is called"), option("timestamp.format", Text, "yyyyMMdd", "how the time is written in it")}},
-			{pkg + "ValueToKey", transformation, []Definition{option("fields", List, "", "fields of the value that make the key").required(), null}},
-			{pkg + "InsertHeader", transformation, []Definition{option("header", Text, "", "name of the header").required(), option("value.literal", Text, "", "what it holds").required()}},
-			{pkg + "DropHeaders", transformation, []Definition{option("headers", List, "", "headers that are left out").required()}},
+			{pkg + "RegexRouter", transformation, []Definition{option("regex", Text, "", "regular expression that must match the entire topic name").required(), option("replacement", Text, "", "replacement topic name").required()}},
+			{pkg + "TimestampRouter", transformation, []Definition{option("topic.format", Text, "${topic}-${timestamp}", "format of the new topic name"), option("timestamp.format", Text, "yyyyMMdd", "format of the timestamp in the topic name")}},
+			{pkg + "ValueToKey", transformation, []Definition{option("fields", List, "", "value fields that form the key").required(), null}},
+			{pkg + "InsertHeader", transformation, []Definition{option("header", Text, "", "name of the header").required(), option("value.literal", Text, "", "value of the header").required()}},
+			{pkg + "DropHeaders", transformation, []Definition{option("headers", List, "", "headers to remove").required()}},
 			{pkg + "Filter", transformation, nil},
 		})
 }
 
 func debeziumTransforms() []Plugin {
 	const pkg = "io.debezium.transforms."
-	names := option("schema.name.adjustment.mode", Choice, "none", "how names of schemas are changed").of("none", "avro", "avro_unicode")
+	names := option("schema.name.adjustment.mode", Choice, "none", "how to adjust schema names").withChoices("none", "avro", "avro_unicode")
 	router := []Definition{
-		option("topic.regex", Text, "", "regular expression for all of a topic").required(), option("topic.replacement", Text, "", "what the topic is called then").required(),
-		option("key.enforce.uniqueness", Bool, "true", "whether the key says which topic the record was for"), option("key.field.name", Text, "", "name of that field"),
-		option("key.field.regex", Text, "", "regular expression for what it holds"), option("key.field.replacement", Text, "", "what it holds then"), names,
+		option("topic.regex", Text, "", "regular expression that must match the entire topic name").required(), option("topic.replacement", Text, "", "replacement topic name").required(),
+		option("key.enforce.uniqueness", Bool, "true", "whether to add a key field that identifies the original topic"), option("key.field.name", Text, "", "name of the added key field"),
+		option("key.field.regex", Text, "", "regular expression for rewriting the value of the added key field"), option("key.field.replacement", Text, "", "replacement for values that match key.field.regex"), names,
 	}
-	script := func(name, what string) []Definition {
+	script := func(name, description string) []Definition {
 		return []Definition{
-			option("language", Text, "", "jsr223.groovy, or another whose expressions look the same").required(), option(name, Text, "", what).required(),
-			option("topic.regex", Text, "", "regular expression for topics that it is for"),
-			option("null.handling.mode", Choice, "keep", "what becomes of records without value").of("keep", "drop", "evaluate"),
+			option("language", Text, "", "scripting language: jsr223.groovy, or another with the same expression syntax").required(), option(name, Text, "", description).required(),
+			option("topic.regex", Text, "", "regular expression for the topics to which the transform applies"),
+			option("null.handling.mode", Choice, "keep", "how to handle tombstones").withChoices("keep", "drop", "evaluate"),
 		}
 	}
 	return []Plugin{
 		{pkg + "ExtractNewRecordState", transformation, []Definition{
-			option("delete.tombstone.handling.mode", Choice, "tombstone", "what a delete gives").of("drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"),
-			option("add.fields", List, "", "fields of the event that the row gets"), option("add.fields.prefix", Text, "__", "what their names begin with"),
-			option("add.headers", List, "", "fields of the event that become headers"), option("add.headers.prefix", Text, "__", "what their names begin with"),
-			option("route.by.field", Text, "", "column with the name of the topic"), option("drop.fields.header.name", Text, "", "header that lists fields to leave out"),
-			option("drop.fields.from.key", Bool, "false", "whether the key loses them, too"), option("drop.fields.keep.schema.compatible", Bool, "true", "whether required fields stay"),
+			option("delete.tombstone.handling.mode", Choice, "tombstone", "how to handle deletes and tombstones").withChoices("drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"),
+			option("add.fields", List, "", "event fields to add to the row"), option("add.fields.prefix", Text, "__", "name prefix of the added fields"),
+			option("add.headers", List, "", "fields of the event that become headers"), option("add.headers.prefix", Text, "__", "name prefix of the added headers"),
+			option("route.by.field", Text, "", "column that contains the topic name"), option("drop.fields.header.name", Text, "", "header that lists the fields to remove"),
+			option("drop.fields.from.key", Bool, "false", "whether to remove the fields from the key too"), option("drop.fields.keep.schema.compatible", Bool, "true", "whether to keep required fields"),
 		}},
 		{pkg + "ByLogicalTableRouter", transformation, router},
 		{pkg + "ToLogicalTopicRouter", transformation, router},
-		{pkg + "Filter", transformation, script("condition", "expression for records that stay")},
-		{pkg + "ContentBasedRouter", transformation, script("topic.expression", "expression for the topic")},
+		{pkg + "Filter", transformation, script("condition", "expression that selects the records to keep")},
+		{pkg + "ContentBasedRouter", transformation, script("topic.expression", "expression that returns the topic name")},
 		{pkg + "ExtractChangedRecordState", transformation, []Definition{
-			option("header.changed.name", Text, "", "header that lists columns with another value"), option("header.unchanged.name", Text, "", "header that lists the others"),
+			option("header.changed.name", Text, "", "header that lists the changed columns"), option("header.unchanged.name", Text, "", "header that lists the unchanged columns"),
 		}},
 		{pkg + "ExtractSchemaToNewRecord", transformation, []Definition{names}},
 		{pkg + "HeaderToValue", transformation, []Definition{
 			option("headers", List, "", "headers that become fields").required(), option("fields", List, "", "names of the fields").required(),
-			option("operation", Choice, "", "whether the headers stay").of("move", "copy").required(),
+			option("operation", Choice, "", "whether to move or copy the headers").withChoices("move", "copy").required(),
 		}},
 		{pkg + "partitions.PartitionRouting", transformation, []Definition{
-			option("partition.payload.fields", List, "", "fields that choose the partition").required(), option("partition.topic.num", Int, "", "how many partitions are used").required(),
-			option("partition.hash.function", Choice, "java", "how they are counted out").of("java", "murmur"),
+			option("partition.payload.fields", List, "", "fields that determine the partition").required(), option("partition.topic.num", Int, "", "number of partitions to use").required(),
+			option("partition.hash.function", Choice, "java", "hash function that selects the partition").withChoices("java", "murmur"),
 		}},
 		{pkg + "TimezoneConverter", transformation, []Definition{
-			option("converted.timezone", Text, "", "zone that times are turned to").required(),
-			option("include.list", List, "", "tables, topics or fields that it is for"), option("exclude.list", List, "", "those that it is not for"),
+			option("converted.timezone", Text, "", "target time zone").required(),
+			option("include.list", List, "", "tables, topics or fields to convert"), option("exclude.list", List, "", "tables, topics or fields to leave unchanged"),
 		}},
-		{pkg + "SchemaChangeEventFilter", transformation, []Definition{option("schema.change.event.exclude.list", List, "", "kinds of changes of tables that are left out").required()}},
-		{pkg + "SwapGeometryCoordinates", transformation, []Definition{option("srids", List, "", "reference systems that it is for")}},
-		{pkg + "GeometryFormatTransformer", transformation, []Definition{option("format", Choice, "wkb", "how geometries are written").of("wkb", "ewkb")}},
+		{pkg + "SchemaChangeEventFilter", transformation, []Definition{option("schema.change.event.exclude.list", List, "", "types of schema change events to drop").required()}},
+		{pkg + "SwapGeometryCoordinates", transformation, []Definition{option("srids", List, "", "spatial reference IDs whose coordinates are swapped")}},
+		{pkg + "GeometryFormatTransformer", transformation, []Definition{option("format", Choice, "wkb", "output format of geometries").withChoices("wkb", "ewkb")}},
 		{pkg + "VectorToJsonConverter", transformation, nil},
 		{pkg + "EnforceRecordSize", transformation, []Definition{
-			option("max.bytes", Int, "", "how large a record may be").required(), option("min.field.size", Int, "25000", "how large a field is at least that is cut"),
-			option("compression.ratio", Text, "1.0", "what compression makes of a record"),
+			option("max.bytes", Int, "", "maximum record size in bytes").required(), option("min.field.size", Int, "25000", "minimum size of a field that may be truncated"),
+			option("compression.ratio", Text, "1.0", "estimated compression ratio of a record"),
 		}},
-		{pkg + "tracing.ActivateTracingSpan", transformation, []Definition{option("tracing.span.context.field", Text, "tracingspancontext", "column with the context of the trace")}},
+		{pkg + "tracing.ActivateTracingSpan", transformation, []Definition{option("tracing.span.context.field", Text, "tracingspancontext", "column that contains the trace context")}},
 		{"io.debezium.connector.mysql.transforms.ReadToInsertEvent", transformation, nil},
 	}
 }
 
-func outbox() []Plugin {
+func outboxPlugins() []Plugin {
 	return []Plugin{{"io.debezium.transforms.outbox.EventRouter", transformation, []Definition{
-		option("table.field.event.id", Text, "id", "column with the id of the event"), option("table.field.event.key", Text, "aggregateid", "column that becomes the key"),
-		option("table.field.event.type", Text, "type", "column with the type of the event"), option("table.field.event.payload", Text, "payload", "column that becomes the value"),
-		option("table.field.event.timestamp", Text, "", "column with the time of the event"), option("table.field.event.schema.version", Text, "", "column with the version of its schema"),
-		option("table.fields.additional.placement", List, "", "other columns, and whether they become a header, a field or the partition"),
-		option("table.field.additional.missing", Choice, "error", "what becomes of a row without one of them").of("error", "ignore"),
-		option("table.op.invalid.behavior", Choice, "warn", "what becomes of an update").of("warn", "error", "fatal"),
-		option("table.expand.json.payload", Bool, "false", "whether a text with JSON becomes fields"),
-		option("table.json.payload.null.behavior", Choice, "ignore", "what becomes of null in it").of("ignore", "optional_bytes"),
-		option("table.json.payload.empty.array.behavior", Choice, "ignore", "what becomes of an empty list in it").of("ignore", "optional_string"),
-		option("field.name.adjustment.mode", Choice, "none", "how names of fields in it are changed").of("none", "avro", "avro_unicode"),
-		option("route.by.field", Text, "aggregatetype", "column that names the topic"), option("route.topic.regex", Text, "(?<routedByValue>.*)", "regular expression for what it holds"),
-		option("route.topic.replacement", Text, "outbox.event.${routedByValue}", "what the topic is called"),
-		option("route.tombstone.on.empty.payload", Bool, "false", "whether an empty payload gives a record without value"),
+		option("table.field.event.id", Text, "id", "column that contains the event ID"), option("table.field.event.key", Text, "aggregateid", "column that becomes the key"),
+		option("table.field.event.type", Text, "type", "column that contains the event type"), option("table.field.event.payload", Text, "payload", "column that becomes the value"),
+		option("table.field.event.timestamp", Text, "", "column that contains the event timestamp"), option("table.field.event.schema.version", Text, "", "column that contains the event's schema version"),
+		option("table.fields.additional.placement", List, "", "additional columns, each placed in a header or a field, or used as the partition"),
+		option("table.field.additional.missing", Choice, "error", "how to handle a row that lacks an additional column").withChoices("error", "ignore"),
+		option("table.op.invalid.behavior", Choice, "warn", "how to handle an update of the outbox table").withChoices("warn", "error", "fatal"),
+		option("table.expand.json.payload", Bool, "false", "whether to expand a JSON payload into fields"),
+		option("table.json.payload.null.behavior", Choice, "ignore", "how to handle null in a JSON payload").withChoices("ignore", "optional_bytes"),
+		option("table.json.payload.empty.array.behavior", Choice, "ignore", "how to handle an empty array in a JSON payload").withChoices("ignore", "optional_string"),
+		option("field.name.adjustment.mode", Choice, "none", "how to adjust field names in a JSON payload").withChoices("none", "avro", "avro_unicode"),
+		option("route.by.field", Text, "aggregatetype", "column that names the topic"), option("route.topic.regex", Text, "(?<routedByValue>.*)", "regular expression applied to the value of route.by.field"),
+		option("route.topic.replacement", Text, "outbox.event.${routedByValue}", "name of the destination topic"),
+		option("route.tombstone.on.empty.payload", Bool, "false", "whether an empty payload produces a tombstone"),
 	}}}
 }
 
-func predicates() []Plugin {
+func predicatePlugins() []Plugin {
 	const pkg = "org.apache.kafka.connect.transforms.predicates."
 	return []Plugin{
-		{pkg + "TopicNameMatches", predicate, []Definition{option("pattern", Text, "", "regular expression for all of the topic").required()}},
+		{pkg + "TopicNameMatches", predicate, []Definition{option("pattern", Text, "", "regular expression that must match the entire topic name").required()}},
 		{pkg + "HasHeaderKey", predicate, []Definition{option("name", Text, "", "name of the header").required()}},
 		{pkg + "RecordIsTombstone", predicate, nil},
 	}

@@ -11,22 +11,22 @@ import (
 	"time"
 )
 
-// programTime bounds how long a program may take to print a secret.
-const programTime = 10 * time.Second
+// programTimeout limits how long a program may take to print a secret.
+const programTimeout = 10 * time.Second
 
-// program runs ${exec:/path/to/program arguments} and returns what it prints, without the last
-// line end. The arguments are parted by blanks; there is no shell. Only programs that are
-// allowed run: whoever may change a connector can write references. What it prints as an error
-// is not shown, since nobody knows what is in it.
-func program(what string, allowed []string) (string, error) {
-	words := strings.Fields(what)
+// runProgram resolves ${exec:/path/to/program arguments} to the program's output, without
+// trailing newlines. Arguments are split at whitespace, and no shell is used. The program must
+// be in allowed, because any user who can change a connector can write a reference. Standard
+// error is discarded because it may contain secrets.
+func runProgram(command string, allowed []string) (string, error) {
+	words := strings.Fields(command)
 	if len(words) == 0 || !slices.Contains(allowed, words[0]) {
-		return "", errors.New("cdcd.yaml does not allow the program: name it, with its path, under secrets.programs")
+		return "", errors.New("cdcd.yaml does not allow the program; add its path to secrets.programs")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), programTime) //nolint:forbidigo // who resolves a reference has no context
+	ctx, cancel := context.WithTimeout(context.Background(), programTimeout) //nolint:forbidigo // the callers have no context
 	defer cancel()
-	cmd := exec.CommandContext(ctx, words[0], words[1:]...) //nolint:gosec // it is one that is allowed
-	cmd.WaitDelay = time.Second                             // for what it has started
+	cmd := exec.CommandContext(ctx, words[0], words[1:]...) //nolint:gosec // the program is on the allowlist
+	cmd.WaitDelay = time.Second                             // limit the wait for child processes that keep stdout open
 	var out limitedOutput
 	cmd.Stdout = &out
 	switch err := cmd.Run(); {
@@ -36,9 +36,9 @@ func program(what string, allowed []string) (string, error) {
 		return "", err
 	case err != nil:
 		if ctx.Err() != nil {
-			err = fmt.Errorf("it takes longer than %s", programTime)
+			err = fmt.Errorf("the program timed out after %s", programTimeout)
 		}
-		return "", fmt.Errorf("%w: %w", errAway, err)
+		return "", fmt.Errorf("%w: %w", errUnavailable, err)
 	}
 	return strings.TrimRight(out.buffer.String(), "\r\n"), nil
 }

@@ -21,7 +21,7 @@ func (v Values) Redact(name, text string) string {
 	return message.QuotedString.ReplaceAllStringFunc(text, func(quoted string) string {
 		value, _ := strconv.Unquote(quoted)
 		for other, written := range v.references {
-			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.namesSecret(other) { // no message quotes a secret
+			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.isSecretName(other) { // no message quotes a secret
 				return "(from " + written + ")"
 			}
 		}
@@ -33,7 +33,7 @@ func (v Values) Redact(name, text string) string {
 func listReferences(value string) string {
 	var list []string
 	for _, m := range reference.FindAllStringSubmatch(value, -1) {
-		list = append(list, shown(m[1], m[2]))
+		list = append(list, formatReference(m[1], m[2]))
 	}
 	return message.Abbreviate(strings.Join(list, ", "))
 }

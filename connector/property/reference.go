@@ -11,17 +11,17 @@ import (
 	"cdcd/textfile"
 )
 
-// reference is Kafka's notation for a value that is kept elsewhere:
-// ${provider:path} or ${provider:path:key}.
+// reference matches Kafka's syntax for an externalized value: ${provider:path} or
+// ${provider:path:key}.
 var reference = regexp.MustCompile(`\$\{([A-Za-z][A-Za-z0-9_-]*):([^}]*)\}`)
 
-// References says what references may lead to, besides files, variables and services.
+// References resolves references. The zero value reads files, environment variables and secret
+// stores, but runs no programs.
 type References struct {
-	Programs []string // that may run, with their paths
+	Programs []string // the paths of the programs that ${exec:…} may run
 }
 
-// Resolve replaces the references in a value, as Parse does with those in a
-// configuration. No program runs.
+// Resolve replaces the references in a value, as [Parse] does. It runs no ${exec:…} programs.
 func Resolve(value string) (string, error) { return References{}.Resolve(value) }
 
 // Resolve replaces the references in a value.
@@ -30,8 +30,9 @@ func (r References) Resolve(value string) (string, error) {
 	return text, err
 }
 
-// ResolveKey is Resolve for what keys are made of, salts among them. Every byte of a file
-// counts, a byte-order mark too: another key would give other hashes, and open nothing.
+// ResolveKey is like [Resolve] for key material and salts. It does not decode files or strip a
+// byte-order mark, because a changed key would produce different hashes and fail to decrypt
+// stored values.
 func ResolveKey(value string) (string, error) {
 	text, _, err := resolve(value, textfile.ReadReferenced)
 	return text, err
@@ -46,12 +47,15 @@ func readText(path string) ([]byte, error) {
 	return textfile.Decode(data), err
 }
 
-// resolve replaces the references in a value: ${env:NAME}, ${file:/path} for a
-// whole file without its last line end, ${file:/path:key} for one key of a
-// properties file, ${directory:/path:name} for a file of a folder, and what is kept
-// in Vault or Kubernetes, which are asked now, or printed by one of the programs. It
-// tells whether there was one. The error names the reference, never what it holds. One
-// whose provider is not known may be a part of a password, and is not shown.
+// resolve replaces the references in a value, and reports whether there were any:
+//   - ${env:NAME} is an environment variable.
+//   - ${file:/path} is a whole file, without trailing newlines.
+//   - ${file:/path:key} is one key of a properties file.
+//   - ${directory:/path:name} is a file in a directory.
+//   - The other providers query Vault or Kubernetes, or run one of programs.
+//
+// An error names the reference but never its value. A reference with an unknown provider may be
+// part of a password, so its path is hidden too.
 func resolve(value string, read reader, programs ...string) (text string, hidden bool, err error) {
 	var errs []error
 	size := 0
@@ -61,105 +65,107 @@ func resolve(value string, read reader, programs ...string) (text string, hidden
 			return ""
 		}
 		m := reference.FindStringSubmatch(ref)
-		s, err := provide(m[1], m[2], read, programs)
+		s, err := callProvider(m[1], m[2], read, programs)
 		if size += len(s); size > maxResolvedBytes {
 			s, err = "", errResolvedLimit
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", shown(m[1], m[2]), err))
+			errs = append(errs, fmt.Errorf("%s: %w", formatReference(m[1], m[2]), err))
 		}
 		return s
 	})
 	return text, hidden, errors.Join(errs...)
 }
 
-// execProvider is the one that needs to be told what it may do.
+// execProvider is not in providers because it needs the list of allowed programs.
 const execProvider = "exec"
 
-// providers read what references stand for, by the name before the colon.
-var providers = map[string]func(what string, read reader) (string, error){
-	"env":          environment,
-	"file":         file,
-	"directory":    folder,
-	"dir":          folder,
-	"vault":        vault,
-	"secrets":      kubernetes("secrets"),
-	"configmaps":   kubernetes("configmaps"),
-	sealedProvider: unopened,
+// providers maps each provider name to the function that resolves its references.
+var providers = map[string]func(target string, read reader) (string, error){
+	"env":          resolveEnv,
+	"file":         resolveFile,
+	"directory":    resolveDirectory,
+	"dir":          resolveDirectory,
+	"vault":        resolveVault,
+	"secrets":      kubernetesProvider("secrets"),
+	"configmaps":   kubernetesProvider("configmaps"),
+	sealedProvider: rejectSealed,
 }
 
-func provide(provider, what string, read reader, programs []string) (string, error) {
+func callProvider(provider, target string, read reader, programs []string) (string, error) {
 	if provider == execProvider {
-		return program(what, programs)
+		return runProgram(target, programs)
 	}
 	from, ok := providers[provider]
 	if !ok {
-		return "", fmt.Errorf("provider %q is not known: env, file, directory, vault, secrets, configmaps and exec are", provider)
+		return "", fmt.Errorf("unknown provider %q; want env, file, directory, vault, secrets, configmaps or exec", provider)
 	}
-	return from(what, read)
+	return from(target, read)
 }
 
-// shown is what an error calls a reference.
-func shown(provider, what string) string {
-	if !refers(provider, what) {
+// formatReference formats a reference for a message. It hides the target if it may be part of a
+// password.
+func formatReference(provider, target string) string {
+	if !isReference(provider, target) {
 		return "${" + provider + ":…}"
 	}
-	return "${" + provider + ":" + what + "}"
+	return "${" + provider + ":" + target + "}"
 }
 
-// refers tells whether a text that looks like a reference is one, and no part of a password.
-func refers(provider, what string) bool {
+// isReference reports whether ${provider:target} is a real reference, rather than part of a
+// password that resembles one.
+func isReference(provider, target string) bool {
 	switch provider {
 	case sealedProvider:
 		return false
 	case execProvider:
-		return strings.HasPrefix(what, "/")
+		return strings.HasPrefix(target, "/")
 	case "vault", "secrets", "configmaps":
-		_, _, ok := keyed(what)
+		_, _, ok := splitPathKey(target)
 		return ok
 	}
 	_, known := providers[provider]
 	return known
 }
 
-// keyed parts what is referred to into a path and a key, both of which must be there.
-func keyed(what string) (path, key string, ok bool) {
-	i := strings.LastIndexByte(what, ':')
-	if i <= 0 || i == len(what)-1 {
+// splitPathKey splits "path:key". Both parts must be non-empty.
+func splitPathKey(target string) (path, key string, ok bool) {
+	i := strings.LastIndexByte(target, ':')
+	if i <= 0 || i == len(target)-1 {
 		return "", "", false
 	}
-	return what[:i], what[i+1:], true
+	return target[:i], target[i+1:], true
 }
 
-// unopened refuses a sealed value: Key.Open comes before Parse.
-func unopened(string, reader) (string, error) {
-	return "", errors.New("the value is sealed with the cluster.secret of a cluster, and was not opened")
+// rejectSealed fails for every sealed value, because Key.Open must be called before Parse.
+func rejectSealed(string, reader) (string, error) {
+	return "", errors.New("the value is encrypted with a cluster.secret and has not been decrypted")
 }
 
-func file(what string, read reader) (string, error) {
-	if path, key, keyed := strings.Cut(what, ":"); keyed {
-		return fileKey(path, key)
+func resolveFile(target string, read reader) (string, error) {
+	if path, key, keyed := strings.Cut(target, ":"); keyed {
+		return readFileKey(path, key)
 	}
-	return wholeFile(what, read)
+	return readWholeFile(target, read)
 }
 
-func folder(what string, read reader) (string, error) {
-	path, name, named := strings.Cut(what, ":")
+func resolveDirectory(target string, read reader) (string, error) {
+	path, name, named := strings.Cut(target, ":")
 	if !named || name != filepath.Base(name) {
 		return "", errors.New("want ${directory:/path:name}")
 	}
-	return wholeFile(filepath.Join(path, name), read)
+	return readWholeFile(filepath.Join(path, name), read)
 }
 
-func environment(name string, _ reader) (string, error) {
+func resolveEnv(name string, _ reader) (string, error) {
 	v, ok := os.LookupEnv(name)
 	if !ok {
-		return "", fmt.Errorf("the environment has no variable %s", name)
+		return "", fmt.Errorf("environment variable %s is not set", name)
 	}
 	return v, nil
 }
 
-func wholeFile(path string, read reader) (string, error) {
+func readWholeFile(path string, read reader) (string, error) {
 	b, err := read(path)
 	if err != nil {
 		return "", err
@@ -167,10 +173,10 @@ func wholeFile(path string, read reader) (string, error) {
 	return strings.TrimRight(string(b), "\r\n"), nil
 }
 
-// fileKey reads one key of a Java properties file: "key=value" or "key: value"
-// lines, comments after # and !. Escapes other than a doubled backslash are not
-// in use for passwords and are left alone.
-func fileKey(path, key string) (string, error) {
+// readFileKey reads one key of a Java properties file. It accepts "key=value" and "key: value"
+// lines, and comments that start with # or !. It unescapes only a doubled backslash, because
+// passwords do not use the other escapes.
+func readFileKey(path, key string) (string, error) {
 	text, err := readText(path)
 	if err != nil {
 		return "", err

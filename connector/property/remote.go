@@ -14,20 +14,20 @@ import (
 	"cdcd/keystore"
 )
 
-// remoteTime bounds each question to a service that keeps secrets.
-const remoteTime = 5 * time.Second
+// requestTimeout limits each request to a secret store.
+const requestTimeout = 5 * time.Second
 
-// remote is such a service.
-type remote struct {
-	name   string // in errors
-	base   string // its address
-	ca     string // a PEM file with whom to trust, "" for the system's
+// secretStore is an HTTP client for Vault or the Kubernetes API.
+type secretStore struct {
+	name   string // the store's name in error messages
+	base   string // the base URL
+	ca     string // a PEM file of trusted CAs; empty for the system roots
 	header http.Header
 }
 
-// get returns the answer to a question, and nil where there is nothing of this name. The error
-// has no header and no answer in it.
-func (r remote) get(path string) ([]byte, error) {
+// get returns the response body for path, or nil if the status is 404. An error contains
+// neither headers nor the body.
+func (r secretStore) get(path string) ([]byte, error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	if r.ca != "" {
 		pool, err := keystore.Store{Path: r.ca}.Trusted()
@@ -36,42 +36,47 @@ func (r remote) get(path string) ([]byte, error) {
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), remoteTime) //nolint:forbidigo // who resolves a reference has no context
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout) //nolint:forbidigo // the callers have no context
 	defer cancel()
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, r.base+path, http.NoBody) //nolint:gosec // the node's environment says where
-	if err != nil || q.URL.Host == "" {
-		return nil, fmt.Errorf("the address of %s is no URL", r.name)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, r.base+path, http.NoBody) //nolint:gosec // the base URL comes from the node's environment
+	if err != nil || req.URL.Host == "" {
+		return nil, fmt.Errorf("the address of %s is not a valid URL", r.name)
 	}
-	q.Header = r.header
-	response, err := transport.RoundTrip(q) // and not to where it redirects: the token is for this host
+	req.Header = r.header
+	response, err := transport.RoundTrip(req) // do not follow redirects, which could leak the token
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s at %s: %w", errAway, r.name, q.URL.Host, err)
+		return nil, fmt.Errorf("%w: %s at %s: %w", errUnavailable, r.name, req.URL.Host, err)
 	}
 	defer response.Body.Close()
-	const enough = 8 << 20
+	const maxBodyBytes = 8 << 20
 	switch response.StatusCode {
 	case http.StatusOK:
-		return io.ReadAll(io.LimitReader(response.Body, enough))
+		return io.ReadAll(io.LimitReader(response.Body, maxBodyBytes))
 	case http.StatusNotFound:
 		return nil, nil
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return nil, fmt.Errorf("%w: %s at %s says %d: the token is not valid, or may not read this", errAway, r.name, q.URL.Host, response.StatusCode)
+		return nil, fmt.Errorf("%w: %s at %s returned status %d: the token is invalid or lacks read permission", errUnavailable, r.name, req.URL.Host, response.StatusCode)
 	}
-	return nil, fmt.Errorf("%w: %s at %s says %d", errAway, r.name, q.URL.Host, response.StatusCode)
+	return nil, fmt.Errorf("%w: %s at %s returned status %d", errUnavailable, r.name, req.URL.Host, response.StatusCode)
 }
 
-// errAway is what may pass by itself: a token is renewed beside cdcd, a service starts again.
-var errAway = errors.New("what keeps the secret does not give it now")
+// errUnavailable marks a failure that may be transient, such as a token that is being renewed
+// or a service that is restarting.
+var errUnavailable = errors.New("the secret provider is unavailable")
 
-// SaysAway tells whether an error is of a reference to a service or program that gives nothing
-// now, or has such a one among others.
-func SaysAway(err error) bool { return err != nil && strings.Contains(err.Error(), errAway.Error()) }
+// SaysAway reports whether err, or an error joined into it, was caused by an unavailable secret
+// store or a failed program. It matches the message because [Error] does not wrap its cause.
+// Use it only for errors of this process: other releases have a different message.
+func SaysAway(err error) bool {
+	return err != nil && strings.Contains(err.Error(), errUnavailable.Error())
+}
 
-// Asks tells whether a configuration has references to services or programs, which take their time.
+// Asks reports whether a configuration references secret stores or programs, which can be slow
+// to respond.
 func Asks(m Map) bool {
 	for _, value := range m {
 		for _, found := range reference.FindAllStringSubmatch(value, -1) {
-			if slices.Contains([]string{"vault", "secrets", "configmaps", execProvider}, found[1]) && refers(found[1], found[2]) {
+			if slices.Contains([]string{"vault", "secrets", "configmaps", execProvider}, found[1]) && isReference(found[1], found[2]) {
 				return true
 			}
 		}
@@ -79,5 +84,5 @@ func Asks(m Map) bool {
 	return false
 }
 
-// errNothing says that a service has nothing of a name.
-var errNothing = errors.New("there is nothing of this name")
+// errNotFound reports that a secret store has no object at the requested path.
+var errNotFound = errors.New("object not found")

@@ -76,24 +76,24 @@ func TestResolve_Vault(t *testing.T) {
 	f("a ${vault:secret/db:password}", "a s3cret-2", "")
 	f("${vault:/team/kv/db:password}", "s3cret-3", "")
 	f("${vault:kv1/db:none}", "", "${vault:kv1/db:none}: the secret in Vault has no key none")
-	f("${vault:kv1/db:list}", "", "is no text")
-	f("${vault:kv1/none:a}", "", "there is nothing of this name in Vault")
-	f("${vault:other/none:a}", "", "there is nothing of this name in Vault")
-	f("${vault:kv1/away:a}", "", "what keeps the secret does not give it now: Vault at 127.0.0.1:")
+	f("${vault:kv1/db:list}", "", "is not a string")
+	f("${vault:kv1/none:a}", "", "object not found in Vault")
+	f("${vault:other/none:a}", "", "object not found in Vault")
+	f("${vault:kv1/away:a}", "", "the secret provider is unavailable: Vault at 127.0.0.1:")
 	f("${vault:s3cret}", "", "${vault:…}: want ${vault:path:key}")
 
 	file := filepath.Join(t.TempDir(), "token")
 	t.Setenv("VAULT_TOKEN", "")
-	f("${vault:kv1/db:password}", "", "there is no token for Vault")
+	f("${vault:kv1/db:password}", "", "no token for Vault")
 	t.Setenv("VAULT_TOKEN_FILE", file)
-	for token, problem := range map[string]string{"s3cret-old": "says 403: the token is not valid", "s3cret-token": ""} {
+	for token, problem := range map[string]string{"s3cret-old": "returned status 403: the token is invalid", "s3cret-token": ""} {
 		if err := os.WriteFile(file, []byte(token+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		f("${vault:kv1/db:password}", "s3cret-1", problem)
 	}
 	t.Setenv("VAULT_ADDR", nowhere(t))
-	f("${vault:kv1/db:password}", "", "what keeps the secret does not give it now: Vault at 127.0.0.1:")
+	f("${vault:kv1/db:password}", "", "the secret provider is unavailable: Vault at 127.0.0.1:")
 	t.Setenv("VAULT_ADDR", "")
 	f("${vault:kv1/db:password}", "", "VAULT_ADDR is not set")
 }
@@ -125,15 +125,15 @@ func TestResolve_Kubernetes(t *testing.T) {
 	f("${configmaps:shop/db:host}", "db.example", "")
 	f("${configmaps:shop/db:raw}", "raw", "")
 	f("${secrets:shop/db:none}", "", "shop/db in Kubernetes has no key none")
-	f("${secrets:shop/none:a}", "", "there is nothing of this name in Kubernetes")
+	f("${secrets:shop/none:a}", "", "object not found in Kubernetes")
 	f("${secrets:a/b/c:d}", "", "want ${secrets:namespace/name:key}")
 	t.Setenv("KUBERNETES_AUTH_TOKEN", "s3cret-old")
-	f("${secrets:shop/db:password}", "", "says 403: the token is not valid, or may not read this")
+	f("${secrets:shop/db:password}", "", "returned status 403: the token is invalid or lacks read permission")
 	t.Setenv("KUBERNETES_MASTER", nowhere(t))
-	f("${secrets:shop/db:password}", "", "what keeps the secret does not give it now: Kubernetes at 127.0.0.1:")
+	f("${secrets:shop/db:password}", "", "the secret provider is unavailable: Kubernetes at 127.0.0.1:")
 	t.Setenv("KUBERNETES_MASTER", "")
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	f("${secrets:shop/db:password}", "", "cdcd does not run in Kubernetes")
+	f("${secrets:shop/db:password}", "", "cdcd is not running in Kubernetes")
 }
 
 // TestResolve_Program runs only what is allowed, without a shell.
@@ -163,7 +163,7 @@ func TestResolve_Program(t *testing.T) {
 	if _, err := (References{Programs: []string{gone}}).Resolve("${exec:" + gone + "}"); err == nil || SaysAway(err) {
 		t.Errorf("a program that is not there: %v", err)
 	}
-	f("${exec:"+fails+"}", "", fails+"}: what keeps the secret does not give it now: exit status 3")
+	f("${exec:"+fails+"}", "", fails+"}: the secret provider is unavailable: exit status 3")
 	for _, ref := range []string{other, "", "prints", prints + "/../other", "/bin/sh -c id"} {
 		f("${exec:"+ref+"}", "", "cdcd.yaml does not allow the program")
 	}

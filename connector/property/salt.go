@@ -5,12 +5,11 @@ import (
 	"strings"
 )
 
-// Names of properties hold nothing secret, but for those that hash columns: there
-// the salt is a part of the name.
+// The column.mask.hash properties contain a salt in their name. No other property name is
+// secret.
 
-// cutSalt divides the name of a property that hashes columns into what anybody may
-// see and the salt. All of a name that is misspelt behind its beginning counts as
-// the salt.
+// cutSalt splits the name of a column.mask.hash property into its public part and the salt. If
+// ".with.salt." is missing or misspelt, everything after the prefix is treated as the salt.
 func cutSalt(name string) (public, salt string, ok bool) {
 	const begins, salted = "column.mask.hash.", ".with.salt."
 	if !strings.HasPrefix(name, begins) {
@@ -22,11 +21,11 @@ func cutSalt(name string) (public, salt string, ok bool) {
 	return begins, name[len(begins):], true
 }
 
-// anySalt is what stands before a salt, however the rest of the name is spelt.
+// anySalt matches the marker before a salt, even in an otherwise misspelt name.
 var anySalt = regexp.MustCompile(`(?i)\.salt\.`)
 
-// cutMisspelt is cutSalt for names that begin otherwise. One that was meant to mask
-// columns, and names no salt, may have one behind its third word.
+// cutMisspelt is like cutSalt for names with a misspelt prefix. If a column.mask name lacks
+// ".salt.", everything after its third segment may be a salt.
 func cutMisspelt(name string) (public, salt string, ok bool) {
 	if at := anySalt.FindStringIndex(name); at != nil {
 		return name[:at[1]], name[at[1]:], true
@@ -38,22 +37,22 @@ func cutMisspelt(name string) (public, salt string, ok bool) {
 	return strings.TrimSuffix(name, words[3]), words[3], true
 }
 
-// PublicName is the name of a property for people: a literal salt is replaced by a
-// fixed text, also where the name is misspelt.
+// PublicName returns a property name that is safe to display. It masks a literal salt, even if
+// the name is misspelt.
 func PublicName(name string) string {
 	public, salt, ok := cutSalt(name)
 	if !ok {
 		public, salt, ok = cutMisspelt(name)
 	}
-	if ok && (literal(salt) || holdsSealed(salt)) {
+	if ok && (hasLiteralText(salt) || containsSealed(salt)) {
 		return public + mask
 	}
 	return name
 }
 
-// changesColumns tells whether a name that nothing knows was most likely meant to mask
-// or truncate columns: their values would be published in clear.
-func changesColumns(name string) bool {
+// looksLikeColumnMask reports whether an unknown property was probably meant to mask or
+// truncate columns. Ignoring it would expose their values.
+func looksLikeColumnMask(name string) bool {
 	name = strings.ToLower(name)
 	return strings.HasPrefix(name, "column.mask") || strings.HasPrefix(name, "column.truncate") || strings.Contains(name, ".with.salt.")
 }
@@ -71,16 +70,16 @@ func resolveName(name string) (string, error) {
 	return public + resolved, nil
 }
 
-// saltLiteral tells whether the name of a property holds a salt that is neither
-// sealed nor kept elsewhere.
-func saltLiteral(name string) bool {
+// hasLiteralSalt reports whether a property name contains a salt that is neither sealed nor a
+// reference.
+func hasLiteralSalt(name string) bool {
 	_, salt, ok := cutSalt(name)
-	return ok && literal(salt) && !holdsSealed(salt)
+	return ok && hasLiteralText(salt) && !containsSealed(salt)
 }
 
-// sealName seals a literal salt. One that is sealed already stays.
+// sealName encrypts the literal salt in a property name. A sealed salt is left unchanged.
 func (k Key) sealName(connector, name string) (string, error) {
-	if !saltLiteral(name) {
+	if !hasLiteralSalt(name) {
 		return name, nil
 	}
 	public, salt, _ := cutSalt(name)
@@ -91,15 +90,15 @@ func (k Key) sealName(connector, name string) (string, error) {
 // openName is the inverse of sealName.
 func (k Key) openName(connector, name string) (string, error) {
 	public, salt, ok := cutSalt(name)
-	if !ok || !holdsSealed(salt) {
+	if !ok || !containsSealed(salt) {
 		return name, nil
 	}
 	opened, err := k.open(connector, public, salt)
 	return public + opened, err
 }
 
-// maskName adds to the masked name of a property what makes it another than those
-// in m: salts differ, and are not shown.
+// maskName masks the salt in name and appends asterisks until the result is unique in m.
+// Otherwise, names that differ only in their salt would collide.
 func maskName(m Map, name string) string {
 	name = PublicName(name)
 	for _, taken := m[name]; taken; _, taken = m[name] {

@@ -87,7 +87,7 @@ func TestSalt_Resolved(t *testing.T) {
 		t.Errorf("%v, %v", warnings, err)
 	}
 	_, _, err = Parse(minimal(name+"${env:CDCD_NO_SALT}", "x.y"))
-	if want := name + "${env:CDCD_NO_SALT}: ${env:CDCD_NO_SALT}: the environment has no variable CDCD_NO_SALT"; err == nil || err.Error() != want {
+	if want := name + "${env:CDCD_NO_SALT}: ${env:CDCD_NO_SALT}: environment variable CDCD_NO_SALT is not set"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -45,7 +45,7 @@ func TestNewKey(t *testing.T) {
 		if (err != nil) != (n < 16) {
 			t.Errorf("%d bytes: %v", n, err)
 		}
-		if err != nil && (!strings.Contains(err.Error(), "too short: want 16 bytes or more") || strings.Contains(err.Error(), "qq")) {
+		if err != nil && (!strings.Contains(err.Error(), "too short: want a random string of at least 16 bytes") || strings.Contains(err.Error(), "qq")) {
 			t.Error(err)
 		}
 	}
@@ -86,9 +86,9 @@ func TestKey_NeverPrints(t *testing.T) {
 // TestSeal_Selects tells what is sealed, and what of it is refused without a key.
 func TestSeal_Selects(t *testing.T) {
 	k := newKey(t, clusterSecret)
-	f := func(name, value string, want guard) {
+	f := func(name, value string, want sensitivity) {
 		t.Helper()
-		m, sealed := Map{name: value}, want != open
+		m, sealed := Map{name: value}, want != notSecret
 		got, err := k.Seal("shop", m)
 		if err != nil || (got[name] != value) != sealed {
 			t.Errorf("%s=%s: sealed as %s, %v", name, value, got[name], err)
@@ -118,35 +118,35 @@ func TestSeal_Selects(t *testing.T) {
 		f(name, "pre${env:X}", secret)
 		f(name, "${env:X} ", secret)
 		f(name, "${env:X}${file:/a:b}-", secret)
-		f(name, "${vault:a:b}", open)
+		f(name, "${vault:a:b}", notSecret)
 		f(name, "${vault:a}", secret)   // no reference: it has no key
 		f(name, "${other:a:b}", secret) // no provider of ours: perhaps it is the password
 		f(name, "${sealed:", secret)
 		f(name, "${env:X", secret)
-		f(name, "", open)
-		f(name, "${env:X}", open)
-		f(name, "${file:/a:b}", open)
-		f(name, "${directory:/a:b}${dir:/a:c}", open)
+		f(name, "", notSecret)
+		f(name, "${env:X}", notSecret)
+		f(name, "${file:/a:b}", notSecret)
+		f(name, "${directory:/a:b}${dir:/a:c}", notSecret)
 	}
-	for name, want := range map[string]guard{
-		"database.user": open, "database.hostname": open, "table.include.list": open, "message.key.columns": open, "key.converter": open,
-		"topic.key.field.name": open, "driver.allowPublicKeyRetrieval": open, "topic.creation.default.cleanup.policy": open,
-		"column.mask.with.5.chars": open, "schema.history.internal.kafka.topic": open,
+	for name, want := range map[string]sensitivity{
+		"database.user": notSecret, "database.hostname": notSecret, "table.include.list": notSecret, "message.key.columns": notSecret, "key.converter": notSecret,
+		"topic.key.field.name": notSecret, "driver.allowPublicKeyRetrieval": notSecret, "topic.creation.default.cleanup.policy": notSecret,
+		"column.mask.with.5.chars": notSecret, "schema.history.internal.kafka.topic": notSecret,
 		// SQL
-		"database.initial.statements": doubtful, "heartbeat.action.query": doubtful, "snapshot.select.statement.overrides.a.b": doubtful,
+		"database.initial.statements": maybeSecret, "heartbeat.action.query": maybeSecret, "snapshot.select.statement.overrides.a.b": maybeSecret,
 		// names that nothing knows, and rows that take in such
-		"tokens.max": doubtful, "un.known": doubtful, "database.pasword": doubtful, "database.password.old": doubtful, "x.pwd": doubtful,
-		"value.converter.basic.auth.credentials.source": open, "value.converter.bearer.auth.scope": doubtful, "value.converter.schema.registry.request.header.Authorization": doubtful,
-		"transforms.hash.salt": doubtful, "driver.useSSL": doubtful,
+		"tokens.max": maybeSecret, "un.known": maybeSecret, "database.pasword": maybeSecret, "database.password.old": maybeSecret, "x.pwd": maybeSecret,
+		"value.converter.basic.auth.credentials.source": notSecret, "value.converter.bearer.auth.scope": maybeSecret, "value.converter.schema.registry.request.header.Authorization": maybeSecret,
+		"transforms.hash.salt": maybeSecret, "driver.useSSL": maybeSecret,
 	} {
 		f(name, "text", want)
 		f(name, "pre${env:X}", want)
 		f(name, "${vault:a}", want)
 		f(name, "${sealed:", want)
-		f(name, "${env:X}", open)
+		f(name, "${env:X}", notSecret)
 		f(name, "https://u:"+hidden+"@h:1/x", secret)
 		f(name, "https://u:${env:X}@h:1/x", want)
-		f(name, "https://h:1/x@y", doubtful)
+		f(name, "https://h:1/x@y", maybeSecret)
 	}
 }
 
@@ -155,8 +155,8 @@ func TestSeal_Selects(t *testing.T) {
 func TestSecretNames_LeaveTheTableAlone(t *testing.T) {
 	x := newIndex()
 	for name, d := range x.exact {
-		if x.namesSecret(name) != (d.Type == Password) {
-			t.Errorf("%s of type %s: secret is %v", name, d.Type, x.namesSecret(name))
+		if x.isSecretName(name) != (d.Type == Password) {
+			t.Errorf("%s of type %s: secret is %v", name, d.Type, x.isSecretName(name))
 		}
 	}
 }
@@ -169,7 +169,7 @@ func configurations() *rapid.Generator[Map] {
 	}))
 	piece := rapid.OneOf(rapid.String(), rapid.SampledFrom([]string{"${env:X}", "${file:/a:b}", "${vault:a}", "${", "}", ":", "${sealed:", "\x00", "\xff"}))
 	value := rapid.Custom(func(t *rapid.T) string { return strings.Join(rapid.SliceOfN(piece, 0, 4).Draw(t, "pieces"), "") }).
-		Filter(func(s string) bool { return !holdsSealed(s) })
+		Filter(func(s string) bool { return !containsSealed(s) })
 	return rapid.Custom(func(t *rapid.T) Map { return rapid.MapOf(name, value).Draw(t, "map") })
 }
 
@@ -188,7 +188,7 @@ func TestSeal_RoundTrip(t *testing.T) {
 		}
 		literals := 0
 		for name, value := range m {
-			if (sealed[name] != value) != (tableIndex().guard(name, value) != open) {
+			if (sealed[name] != value) != (tableIndex().classifyValue(name, value) != notSecret) {
 				t.Fatalf("%q became %q", value, sealed[name])
 			}
 			if sealed[name] != value {
@@ -248,7 +248,7 @@ func TestOpen_Refuses(t *testing.T) {
 		t.Helper()
 		for _, do := range []func(string, Map) (Map, error){k.Open, k.Seal} {
 			m, err := do(connector, Map{name: value, "database.user": "u"})
-			unopened := !errors.Is(want, errInside)
+			unopened := !errors.Is(want, errPartlySealed)
 			if err == nil || err.Error() != name+": "+want.Error() || m != nil || SaysUnopened(err.Error()) != unopened {
 				t.Errorf("got %v, %v, want %s: %v", m, err, name, want)
 			}
@@ -265,10 +265,10 @@ func TestOpen_Refuses(t *testing.T) {
 	f(k, "shop", "database.password", "${sealed:}", errDoesNotOpen)
 	f(k, "shop", "database.password", "${sealed:"+hidden+"}", errDoesNotOpen)
 	f(k, "shop", "table.include.list", "${sealed:"+hidden+"}", errDoesNotOpen)
-	f(k, "shop", "database.password", "x"+sealed, errInside)
-	f(k, "shop", "database.password", sealed+"\n", errInside)
-	f(k, "shop", "database.password", sealed+sealed, errInside)
-	f(k, "shop", "database.password", "${env:X}"+sealed, errInside)
+	f(k, "shop", "database.password", "x"+sealed, errPartlySealed)
+	f(k, "shop", "database.password", sealed+"\n", errPartlySealed)
+	f(k, "shop", "database.password", sealed+sealed, errPartlySealed)
+	f(k, "shop", "database.password", "${env:X}"+sealed, errPartlySealed)
 	f(Key{}, "shop", "database.password", sealed, errNoKeyToOpen)
 }
 
@@ -291,7 +291,7 @@ func TestOpen_PlacesAreDistinct(t *testing.T) {
 func TestSeal_NamesEveryProblem(t *testing.T) {
 	m := Map{"b.token": "${sealed:x}", "a.token": "1${sealed:x}", "c.token": hidden, "d": hidden, "e.token": "${env:X}"}
 	_, err := Key{}.Seal("shop", m)
-	want := "a.token: " + errInside.Error() + "\nb.token: " + errNoKeyToOpen.Error() + "\nc.token: " + errNoKey.Error()
+	want := "a.token: " + errPartlySealed.Error() + "\nb.token: " + errNoKeyToOpen.Error() + "\nc.token: " + errNoKey.Error()
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v\nwant %s", err, want)
 	}
@@ -308,24 +308,24 @@ func TestOpen_EveryFlippedBit(t *testing.T) {
 		b := []byte(sealed)
 		b[i/8] ^= 1 << (i % 8)
 		m, err := k.Open("shop", Map{"database.password": string(b)})
-		if err == nil && (holdsSealed(string(b)) || m["database.password"] != string(b)) {
+		if err == nil && (containsSealed(string(b)) || m["database.password"] != string(b)) {
 			t.Errorf("bit %d: %q opened", i, b)
 		}
 	}
 	text, _ := cutSealed(sealed)
-	raw, err := sealedText.DecodeString(text)
+	raw, err := sealedEncoding.DecodeString(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range 8 * len(raw) {
 		b := slices.Clone(raw)
 		b[i/8] ^= 1 << (i % 8)
-		if _, err := k.Open("shop", Map{"database.password": "${sealed:" + sealedText.EncodeToString(b) + "}"}); err == nil {
+		if _, err := k.Open("shop", Map{"database.password": "${sealed:" + sealedEncoding.EncodeToString(b) + "}"}); err == nil {
 			t.Errorf("bit %d of the bytes: opened", i)
 		}
 	}
 	for n := range raw {
-		if _, err := k.Open("shop", Map{"database.password": "${sealed:" + sealedText.EncodeToString(raw[:n]) + "}"}); err == nil {
+		if _, err := k.Open("shop", Map{"database.password": "${sealed:" + sealedEncoding.EncodeToString(raw[:n]) + "}"}); err == nil {
 			t.Errorf("the first %d bytes opened", n)
 		}
 	}
@@ -337,7 +337,7 @@ func TestParse_RefusesSealed(t *testing.T) {
 	k := newKey(t, clusterSecret)
 	sealed := sealedSecret(t, k)
 	text, _ := cutSealed(sealed)
-	const want = ": ${sealed:…}: the value is sealed with the cluster.secret of a cluster, and was not opened"
+	const want = ": ${sealed:…}: the value is encrypted with a cluster.secret and has not been decrypted"
 	for _, name := range []string{"database.password", "database.hostname", "un.known", "driver.x"} {
 		for _, value := range []string{sealed, "x" + sealed} {
 			v, warnings, err := Parse(minimal(name, value))
@@ -416,9 +416,9 @@ func FuzzOpen(f *testing.F) {
 	f.Add("sho", sealed)
 	f.Add("a\x00b", sealed)
 	texts := []string{
-		"the connector's name has a NUL in it",
+		"the connector name contains a NUL character",
 		"database.password: " + errDoesNotOpen.Error(),
-		"database.password: " + errInside.Error(),
+		"database.password: " + errPartlySealed.Error(),
 	}
 	f.Fuzz(func(t *testing.T, connector, value string) {
 		m, err := k.Open(connector, Map{"database.password": value})
@@ -429,7 +429,7 @@ func FuzzOpen(f *testing.F) {
 			return
 		}
 		got := m["database.password"]
-		if holdsSealed(value) && (got != hidden || connector != "shop") || !holdsSealed(value) && got != value {
+		if containsSealed(value) && (got != hidden || connector != "shop") || !containsSealed(value) && got != value {
 			t.Fatalf("%q of %q opened as %q", value, connector, got)
 		}
 	})

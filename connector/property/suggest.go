@@ -1,14 +1,13 @@
 package property
 
-// suggest returns the known name that a person most likely meant, "" when none
-// is near.
-func (x index) suggest(name string) string {
+// suggestName returns the known property name closest to name, or "" if none is similar.
+func (x index) suggestName(name string) string {
 	best, nearest := "", 1+min(4, max(2, len(name)/6))
 	for known, d := range x.exact {
 		if d.Support == Renamed || abs(len(known)-len(name)) >= nearest+1 {
 			continue
 		}
-		n := distance(known, name)
+		n := editDistance(known, name)
 		if n < nearest || n == nearest && best != "" && known < best {
 			best, nearest = known, n
 		}
@@ -18,8 +17,8 @@ func (x index) suggest(name string) string {
 
 func abs(n int) int { return max(n, -n) }
 
-// distance is the number of single letters to insert, delete or replace.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance between a and b.
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

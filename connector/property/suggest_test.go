@@ -6,7 +6,7 @@ func TestSuggest(t *testing.T) {
 	x := newIndex()
 	f := func(name, want string) {
 		t.Helper()
-		if got := x.suggest(name); got != want {
+		if got := x.suggestName(name); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

@@ -6,44 +6,44 @@ import (
 	"strconv"
 )
 
-// Table returns every property that Debezium 3.6, 3.7 and Kafka Connect know for a
-// MySQL or MariaDB connector, in the order of the documentation. Where a name
-// and a pattern both fit, the name counts; of patterns, the one that names more.
+// Table returns every property that Debezium 3.6, Debezium 3.7 and Kafka Connect define for a
+// MySQL or MariaDB connector, in documentation order. An exact name takes precedence over a
+// pattern, and a more specific pattern over a less specific one.
 func Table() []Section {
 	return []Section{
-		{"Identity", identity()},
-		{"Connection", connection()},
-		{"TLS towards the server", security()},
-		{"What to capture", capture()},
-		{"Values", values()},
-		{"Changes to columns", columns()},
-		{"Names and topics", naming()},
-		{"Converters", converters()},
-		{"Protobuf and JSON Schema", described()},
-		{"Topic creation", topicCreation()},
-		{"Producer", producer()},
-		{"Kafka Connect", connect()},
-		{"Delivery", delivery()},
-		{"Streaming", streaming()},
-		{"Heartbeats", heartbeats()},
-		{"Errors", failures()},
-		{"Snapshots", snapshots()},
-		{"Schema history", history()},
-		{"Signals and notifications", signals()},
-		{"Of the Java process", process()},
-		{"Old names", oldNames()},
+		{"Identity", identityRows()},
+		{"Connection", connectionRows()},
+		{"Database TLS", tlsRows()},
+		{"Capture", captureRows()},
+		{"Values", valueRows()},
+		{"Column masks and metadata", columnRows()},
+		{"Names and topics", namingRows()},
+		{"Converters", converterRows()},
+		{"Protobuf and JSON Schema", schemaFormatRows()},
+		{"Topic creation", topicCreationRows()},
+		{"Producer", producerRows()},
+		{"Kafka Connect", connectRows()},
+		{"Delivery", deliveryRows()},
+		{"Streaming", streamingRows()},
+		{"Heartbeats", heartbeatRows()},
+		{"Errors", errorRows()},
+		{"Snapshots", snapshotRows()},
+		{"Schema history", historyRows()},
+		{"Signals and notifications", signalRows()},
+		{"Debezium internals", internalRows()},
+		{"Old names", oldNameRows()},
 	}
 }
 
 const (
-	ownReconnect = "cdcd reconnects by itself"
-	noJDBC       = "there is no JDBC driver here"
-	stops        = "cdcd stops at what it cannot handle, with position and table"
+	ownReconnect = "cdcd reconnects automatically"
+	noJDBC       = "cdcd has no JDBC driver"
+	stopsOnError = "cdcd stops on errors and reports the position and table"
 	noClasses    = "cdcd runs no Java classes"
-	ownHistory   = "cdcd keeps the table definitions in its own storage, together with the position"
-	javaOnly     = "concerns the Java process only"
+	ownHistory   = "cdcd stores table definitions with its position"
+	javaOnly     = "applies only to the Java process"
 
-	oneThread = "a table that is worth it is copied by several threads"
+	splitsTables = "large tables are split between snapshot threads"
 )
 
 var (
@@ -51,68 +51,68 @@ var (
 	hostSyntax   = regexp.MustCompile(`^[a-zA-Z0-9\-_.:\[\]]+$`)
 )
 
-func identity() []Definition {
+func identityRows() []Definition {
 	return []Definition{
 		supported("name", Text, ""),
 		supported("connector.class", Class, "").required().
-			checked(oneOfClasses).note("`io.debezium.connector.mysql.MySqlConnector` (`MySqlConnector`, `MySql`) or `io.debezium.connector.mariadb.MariaDbConnector` (`MariaDbConnector`, `MariaDb`)"),
+			checked(checkConnectorClass).note("`io.debezium.connector.mysql.MySqlConnector` (`MySqlConnector`, `MySql`) or `io.debezium.connector.mariadb.MariaDbConnector` (`MariaDbConnector`, `MariaDb`)"),
 		supported("tasks.max", Int, "1").checked(between(1, 1)).note("only 1, as in Debezium"),
-		supported("topic.prefix", Text, "").required().checked(matching(prefixSyntax, "letters, digits, '_', '.' and '-' are allowed")),
+		supported("topic.prefix", Text, "").required().checked(matchesRegexp(prefixSyntax, "letters, digits, '_', '.' and '-' are allowed")),
 	}
 }
 
-func connection() []Definition {
+func connectionRows() []Definition {
 	return []Definition{
-		supported("database.hostname", Text, "").required().checked(matching(hostSyntax, "want a host name or an address")),
+		supported("database.hostname", Text, "").required().checked(matchesRegexp(hostSyntax, "want a host name or an address")),
 		supported("database.port", Int, "3306").checked(between(1, 65535)),
 		supported("database.user", Text, "").required(),
 		supported("database.password", Password, ""),
-		supported("database.server.id", Long, "").required().checked(serverID).note("must differ from that of every other replica"),
-		ignored("database.server.id.offset", Long, "10000", "cdcd takes no further ids"),
+		supported("database.server.id", Long, "").required().checked(checkServerID).note("must be unique among replicas"),
+		ignored("database.server.id.offset", Long, "10000", "cdcd uses one server ID"),
 		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)),
-		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).note("0 for none"),
-		supported("database.initial.statements", Text, "").note("separated by semicolons, `;;` for one within a statement; run on each connection for statements, before it reads anything, and not on the one that follows the binlog").statement(),
-		supported("driver.allowPublicKeyRetrieval", Bool, "false").note("lets a password be sent without TLS, encrypted with a key that the network could have replaced; without it such a login is refused beyond the loopback address"),
-		supported("database.allowPublicKeyRetrieval", Bool, "false").note("the same, in the older spelling"),
+		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).note("0 disables the timeout"),
+		supported("database.initial.statements", Text, "").note("semicolon-separated (`;;` escapes one); run first on every connection except the binlog connection").containsSQL(),
+		supported("driver.allowPublicKeyRetrieval", Bool, "false").note("allows sending the password without TLS, encrypted with a server key that an attacker could replace; otherwise such logins work only over loopback"),
+		supported("database.allowPublicKeyRetrieval", Bool, "false").note("older spelling of the `driver.` property"),
 		ignored("database.jdbc.driver", Class, "com.mysql.cj.jdbc.Driver", noJDBC),
 		ignored("database.protocol", Text, "jdbc:mysql", noJDBC),
 		ignored("driver.connectionTimeZone", Text, "", "TIMESTAMPs are read in UTC"),
-		ignored("database.connectionTimeZone", Text, "", "the same, in the older spelling"),
-		ignored("database.serverTimezone", Text, "", "the same, in the spelling of older drivers"),
+		ignored("database.connectionTimeZone", Text, "", "TIMESTAMPs are read in UTC"),
+		ignored("database.serverTimezone", Text, "", "TIMESTAMPs are read in UTC"),
 		ignored("connect.keep.alive", Bool, "true", ownReconnect),
 		ignored("connect.keep.alive.interval.ms", Millis, "60000", ownReconnect),
 		ignored("connect.keep.alive.max.reconnect.attempts", Int, "0", ownReconnect),
 		ignored("use.nongraceful.disconnect", Bool, "false", javaOnly),
-		ignored("binlog.net.write.timeout", Int, "0", "cdcd asks the server for ten minutes"),
-		ignored("binlog.net.read.timeout", Int, "0", "cdcd sends nothing that the server waits for"),
-		ignored("connection.validation.timeout.ms", Millis, "60000", "connect.timeout.ms bounds it"),
+		ignored("binlog.net.write.timeout", Int, "0", "cdcd requests ten minutes"),
+		ignored("binlog.net.read.timeout", Int, "0", "the server never waits for data from cdcd"),
+		ignored("connection.validation.timeout.ms", Millis, "60000", "`connect.timeout.ms` applies instead"),
 		warned("driver.*", Text, "", noJDBC),
 	}
 }
 
 const (
-	trustFile     = "the certificates to trust, without it the system's: a PEM file, or a Java key store in PKCS #12 or JKS"
-	identityFile  = "the client's certificate and its key: a PEM file, or a Java key store in PKCS #12 or JKS"
-	noPEMPassword = "PEM files have none"                          //nolint:gosec // a note
-	keyPassword   = "of the key in a JKS, where it is another one" //nolint:gosec // likewise
-	storeTypes    = "`PEM`, `PKCS12` or `JKS`; without it whatever the file is"
+	trustFile     = "trusted certificates (PEM, PKCS #12 or JKS); defaults to the system's"
+	identityFile  = "client certificate and key (PEM, PKCS #12 or JKS)"
+	noPEMPassword = "not used for PEM files"                                  //nolint:gosec // documentation, not a credential
+	keyPassword   = "password of a JKS key, if different from the keystore's" //nolint:gosec // documentation, not a credential
+	storeTypes    = "`PEM`, `PKCS12` or `JKS`; detected if unset"
 )
 
-func security() []Definition {
+func tlsRows() []Definition {
 	return []Definition{
 		supported("database.ssl.mode", Choice, "").
-			of("disabled", "preferred", "required", "verify_ca", "verify_identity", "disable", "trust", "verify-ca", "verify-full").
+			withChoices("disabled", "preferred", "required", "verify_ca", "verify_identity", "disable", "trust", "verify-ca", "verify-full").
 			note("MySQL: `disabled`, `preferred` (default), `required`, `verify_ca`, `verify_identity`; MariaDB: `disable` (default), `trust`, `verify-ca`, `verify-full`. TLS 1.2 or later"),
 		supported("database.ssl.truststore", Text, "").note(trustFile),
 		supported("database.ssl.truststore.password", Password, "").note(noPEMPassword),
 		supported("database.ssl.keystore", Text, "").note(identityFile),
 		supported("database.ssl.keystore.password", Password, "").note(noPEMPassword),
-		warned("database.*", Text, "", "neither cdcd nor Debezium has a property of this name, and there is no JDBC driver here to take it").asDebezium(),
+		warned("database.*", Text, "", "unknown to cdcd and Debezium, and cdcd has no JDBC driver").ignoredByDebezium(),
 	}
 }
 
-// serverID is a check for ids, which Debezium cuts to 32 bits.
-func serverID(value string) error {
+// checkServerID validates database.server.id, which Debezium truncates to 32 bits.
+func checkServerID(value string) error {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n < 1 || uint32(n) == 0 {
 		return errors.New("want 1 to 4294967295")
@@ -120,7 +120,7 @@ func serverID(value string) error {
 	return nil
 }
 
-func oneOfClasses(class string) error {
+func checkConnectorClass(class string) error {
 	return oneOf(class,
 		"io.debezium.connector.mysql.MySqlConnector", "MySqlConnector", "MySql",
 		"io.debezium.connector.mariadb.MariaDbConnector", "MariaDbConnector", "MariaDb")

@@ -2,21 +2,21 @@ package property
 
 import "strings"
 
-// kafkaSecurity are the properties by which Kafka's clients are told how to connect. In front
-// of them stands whose they are.
+// kafkaSecurity returns the TLS and SASL properties of a Kafka client, each with the given
+// prefix.
 func kafkaSecurity(prefix string) []Definition {
-	const tokens = "sasl.oauthbearer." //nolint:gosec // the start of names
+	const tokens = "sasl.oauthbearer." //nolint:gosec // a property prefix, not a credential
 	rows := []Definition{
-		supported(prefix+"security.protocol", Choice, "").of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL").
-			note("unless set, as the `kafka` section of cdcd.yaml says; set, none of the others is taken from there"),
+		supported(prefix+"security.protocol", Choice, "").withChoices("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL").
+			note("if set, no security option is inherited from the `kafka` section of cdcd.yaml"),
 		supported(prefix+"sasl.mechanism", Text, "").adds(2, "OAUTHBEARER", "AWS_MSK_IAM").note("`PLAIN`, `SCRAM-SHA-256`, `SCRAM-SHA-512`, `OAUTHBEARER`, `AWS_MSK_IAM`"),
 		supported(prefix+"sasl.jaas.config", Password, "").note("`… required username=\"…\" password=\"…\";`"),
-		supported(prefix+tokens+"token.endpoint.url", Text, "").since(2).note("with `OAUTHBEARER`; `file:///path` is a file with a token"),
-		supported(prefix+tokens+"client.credentials.client.id", Text, "").since(2).note("or `clientId` in `sasl.jaas.config`"),
-		supported(prefix+tokens+"client.credentials.client.secret", Password, "").since(2).note("or `clientSecret` there"),
-		supported(prefix+tokens+"scope", Text, "").since(2).note("or `scope` there"),
-		supported(prefix+"sasl.login.callback.handler.class", Class, "").since(2).note("the class that Kafka has for `OAUTHBEARER`"),
-		supported(prefix+"sasl.client.callback.handler.class", Class, "").since(2).note("the class that AWS has for `AWS_MSK_IAM`"),
+		supported(prefix+tokens+"token.endpoint.url", Text, "").since(2).note("for `OAUTHBEARER`; `file:///path` reads a token file"),
+		supported(prefix+tokens+"client.credentials.client.id", Text, "").since(2).note("alternative to `clientId` in `sasl.jaas.config`"),
+		supported(prefix+tokens+"client.credentials.client.secret", Password, "").since(2).note("alternative to `clientSecret` in `sasl.jaas.config`"),
+		supported(prefix+tokens+"scope", Text, "").since(2).note("alternative to `scope` in `sasl.jaas.config`"),
+		supported(prefix+"sasl.login.callback.handler.class", Class, "").since(2).note("Kafka's `OAUTHBEARER` handler"),
+		supported(prefix+"sasl.client.callback.handler.class", Class, "").since(2).note("AWS's `AWS_MSK_IAM` handler"),
 	}
 	for _, d := range storeOptions(prefix + "ssl.") {
 		if !strings.HasSuffix(d.Name, ".location") {
@@ -25,14 +25,14 @@ func kafkaSecurity(prefix string) []Definition {
 		rows = append(rows, d)
 	}
 	return append(rows,
-		supported(prefix+"ssl.truststore.certificates", Text, "").since(2).note("certificates in PEM"),
-		supported(prefix+"ssl.keystore.certificate.chain", Text, "").since(2).note("the client's certificate in PEM"),
-		supported(prefix+"ssl.keystore.key", Password, "").since(2).note("its key in PEM"),
+		supported(prefix+"ssl.truststore.certificates", Text, "").since(2).note("trusted PEM certificates"),
+		supported(prefix+"ssl.keystore.certificate.chain", Text, "").since(2).note("PEM client certificate"),
+		supported(prefix+"ssl.keystore.key", Password, "").since(2).note("PEM client key"),
 		supported(prefix+"ssl.endpoint.identification.algorithm", Text, "https"))
 }
 
-// KafkaSecurity returns the names of the properties by which a client of Kafka is told how to
-// connect, as Kafka has them.
+// KafkaSecurity returns the names of a Kafka client's TLS and SASL properties, without a
+// prefix.
 func KafkaSecurity() (names []string) {
 	for _, d := range kafkaSecurity("") {
 		names = append(names, d.Name)
@@ -40,33 +40,33 @@ func KafkaSecurity() (names []string) {
 	return names
 }
 
-// securityNames are the same behind a prefix, with blanks between them.
+// securityNames returns the names from [KafkaSecurity], each preceded by a space and prefix.
 func securityNames(prefix string) string {
 	return " " + prefix + strings.Join(KafkaSecurity(), " "+prefix)
 }
 
-// securityPurposes say what these properties are for.
+// securityPurposes returns a description of each property in [KafkaSecurity].
 func securityPurposes() map[string]string {
 	return map[string]string{
-		"security.protocol":                                 "How the brokers are spoken to.",
-		"sasl.mechanism":                                    "How to log in there.",
-		"sasl.jaas.config":                                  "Account and password for it.",
-		"sasl.oauthbearer.token.endpoint.url":               "Where tokens to log in with come from.",
-		"sasl.oauthbearer.client.credentials.client.id":     "Account that gets tokens there.",
-		"sasl.oauthbearer.client.credentials.client.secret": "Password of that account.",
-		"sasl.oauthbearer.scope":                            "What the tokens are to allow.",
-		"sasl.login.callback.handler.class":                 "Class that gets tokens.",
-		"sasl.client.callback.handler.class":                "Class that signs logins.",
-		"ssl.truststore.location":                           "File with the certificates by which the brokers' are checked.",
-		"ssl.truststore.type":                               "What kind of file that is.",
-		"ssl.truststore.password":                           "Password of that file.",
-		"ssl.keystore.location":                             "File with the certificate that is shown to the brokers.",
-		"ssl.keystore.type":                                 "What kind of file that is.",
-		"ssl.keystore.password":                             "Password of that file.",
-		"ssl.key.password":                                  "Password of the key in that file.",
-		"ssl.truststore.certificates":                       "The certificates by which the brokers' are checked.",
-		"ssl.keystore.certificate.chain":                    "The certificate that is shown to the brokers.",
-		"ssl.keystore.key":                                  "The key of that certificate.",
-		"ssl.endpoint.identification.algorithm":             "Whether the name in the brokers' certificate is checked.",
+		"security.protocol":                                 "Protocol for connections to the brokers.",
+		"sasl.mechanism":                                    "SASL mechanism for authenticating to the brokers.",
+		"sasl.jaas.config":                                  "JAAS configuration that contains the SASL credentials.",
+		"sasl.oauthbearer.token.endpoint.url":               "URL of the OAuth token endpoint.",
+		"sasl.oauthbearer.client.credentials.client.id":     "OAuth client ID.",
+		"sasl.oauthbearer.client.credentials.client.secret": "OAuth client secret.",
+		"sasl.oauthbearer.scope":                            "OAuth scope to request.",
+		"sasl.login.callback.handler.class":                 "Class that retrieves OAuth tokens.",
+		"sasl.client.callback.handler.class":                "Class that signs authentication requests.",
+		"ssl.truststore.location":                           "Truststore file for verifying broker certificates.",
+		"ssl.truststore.type":                               "File format of the truststore.",
+		"ssl.truststore.password":                           "Password of the truststore.",
+		"ssl.keystore.location":                             "Keystore file for authenticating to the brokers.",
+		"ssl.keystore.type":                                 "File format of the keystore.",
+		"ssl.keystore.password":                             "Password of the keystore.",
+		"ssl.key.password":                                  "Password of the private key in the keystore.",
+		"ssl.truststore.certificates":                       "CA certificates for verifying broker certificates.",
+		"ssl.keystore.certificate.chain":                    "Certificate chain for authenticating to the brokers.",
+		"ssl.keystore.key":                                  "Private key of the client certificate.",
+		"ssl.endpoint.identification.algorithm":             "Whether to verify the host name in broker certificates.",
 	}
 }

@@ -1,57 +1,57 @@
 package property
 
-func streaming() []Definition {
+func streamingRows() []Definition {
 	return []Definition{
-		supported("gtid.source.includes", Patterns, "").not("gtid.source.excludes").note("server uuids, as in GTIDs; with MariaDB `<domain>-<server>`. What other sources did need not be on a server that takes the place of another one. Tables that they change are followed all the same"),
-		supported("gtid.source.excludes", Patterns, "").note("the same, of sources that are left out"),
-		supported("gtid.source.filter.dml.events", Bool, "true").note("rows of sources that are left out are not published; `false` publishes them, and what a new server has deleted of them unread stops the connector"),
-		ignored("gtid.ignore.on.recovery", Bool, "false", "on the same server cdcd goes on by file and position anyway"),
+		supported("gtid.source.includes", Patterns, "").conflictsWith("gtid.source.excludes").note("server UUIDs (MariaDB: `<domain>-<server>`). After a failover, the new server may lack other sources' transactions. Their DDL is still tracked"),
+		supported("gtid.source.excludes", Patterns, "").note("the inverse of `gtid.source.includes`"),
+		supported("gtid.source.filter.dml.events", Bool, "true").note("skips rows from excluded sources. With `false` they are published, and the connector stops if a new server has purged unread ones"),
+		ignored("gtid.ignore.on.recovery", Bool, "false", "on the same server, cdcd resumes by file and offset"),
 		ignored("binlog.buffer.size", Int, "0", "cdcd needs no look-ahead"),
-		supported("max.queue.size.in.bytes", Long, "0").checked(atLeast(0)).note("bound of the events read ahead; 0 for cdcd's own"),
-		ignored("max.queue.size", Int, "8192", "queues are bounded in bytes"),
-		ignored("max.batch.size", Int, "2048", "batches are bounded in bytes"),
-		ignored("poll.interval.ms", Millis, "500", "nothing is polled"),
-		ignored("poll.dispatch.interval.ms", Millis, "0", "nothing is polled"),
-		supported("streaming.delay.ms", Millis, "0").checked(atLeast(0)).note("after a snapshot with rows"),
-		ignored("resolve.create.table.like.schema", Bool, "false", "all tables are tracked, captured or not"),
-		ignored("ddl.parser.type", Choice, "default", "cdcd has one parser").of("default", "legacy"),
-		supported("custom.metric.tags", List, "").note("`<name>=<value>,…`: labels of the connector's metrics beside its name. What a label's name may not hold becomes `_`; `connector`, `class` and `reason` are cdcd's own"),
+		supported("max.queue.size.in.bytes", Long, "0").checked(atLeast(0)).note("read-ahead limit; 0 uses cdcd's default"),
+		ignored("max.queue.size", Int, "8192", "cdcd limits bytes, not records"),
+		ignored("max.batch.size", Int, "2048", "cdcd limits bytes, not records"),
+		ignored("poll.interval.ms", Millis, "500", "cdcd does not poll"),
+		ignored("poll.dispatch.interval.ms", Millis, "0", "cdcd does not poll"),
+		supported("streaming.delay.ms", Millis, "0").checked(atLeast(0)).note("applies after a data snapshot"),
+		ignored("resolve.create.table.like.schema", Bool, "false", "cdcd also tracks uncaptured tables"),
+		ignored("ddl.parser.type", Choice, "default", "cdcd has one parser").withChoices("default", "legacy"),
+		supported("custom.metric.tags", List, "").note("extra metric labels, as `<name>=<value>,…`. Invalid characters in names become `_`; `connector`, `class` and `reason` are reserved"),
 	}
 }
 
-func heartbeats() []Definition {
+func heartbeatRows() []Definition {
 	return []Definition{
-		supported("heartbeat.interval.ms", Millis, "0").checked(atLeast(0)).note("a record at the first boundary between transactions after each interval, also while the server is idle"),
-		supported("heartbeat.action.query", Text, "").note("run by the connector's owner only, with each heartbeat; the account needs the rights for it").statement(),
+		supported("heartbeat.interval.ms", Millis, "0").checked(atLeast(0)).note("heartbeats are written at the first transaction boundary after each interval, even on an idle server"),
+		supported("heartbeat.action.query", Text, "").note("run by the connector's owner with each heartbeat; the account needs the corresponding privileges").containsSQL(),
 		supported("topic.heartbeat.prefix", Text, "__debezium-heartbeat"),
 		supported("topic.heartbeat.name", Text, ""),
-		ignored("heartbeat.topics.prefix", Text, "__debezium-heartbeat", "Debezium does not read it either: use `topic.heartbeat.prefix`"),
+		ignored("heartbeat.topics.prefix", Text, "__debezium-heartbeat", "Debezium also ignores it; use `topic.heartbeat.prefix`"),
 	}
 }
 
-func failures() []Definition {
+func errorRows() []Definition {
 	return []Definition{
-		supported("event.processing.failure.handling.mode", Choice, "fail").of("fail", "warn", "skip", "ignore").note("of row events that cannot be decoded; what is left out is logged and counted"),
-		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 does not read it either: set event.processing.failure.handling.mode").of("fail", "warn", "skip", "ignore").asDebezium(),
-		supported("inconsistent.schema.handling.mode", Choice, "fail").of("fail", "warn", "skip", "ignore").note("of tables that are not known; what is left out is logged and counted. Rows that do not fit a table that is known stop the connector, as in Debezium"),
-		warned("errors.tolerance", Choice, "none", stops).of("none", "all"),
-		warned("errors.max.retries", Int, "-1", "what time can mend is tried again without end"),
-		ignored("retriable.restart.connector.wait.ms", Millis, "10000", "cdcd waits by its own rule"),
-		ignored("errors.retry.timeout", Millis, "0", "conversion does not fail for a while"),
-		ignored("errors.retry.delay.max.ms", Millis, "60000", "conversion does not fail for a while"),
-		ignored("errors.log.enable", Bool, "false", "an error that stops a connector is always logged"),
-		ignored("errors.log.include.messages", Bool, "false", "no row value is ever logged"),
-		ignored("errors.deadletterqueue.*", Text, "", "Kafka Connect reads it for sinks only"),
-		ignored("internal.custom.retriable.exception", Text, "", "cdcd knows which errors time can mend"),
+		supported("event.processing.failure.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to undecodable row events; skipped events are logged and counted"),
+		warned("event.deserialization.failure.handling.mode", Choice, "fail", "Debezium 3.6 also ignores it; set event.processing.failure.handling.mode").withChoices("fail", "warn", "skip", "ignore").ignoredByDebezium(),
+		supported("inconsistent.schema.handling.mode", Choice, "fail").withChoices("fail", "warn", "skip", "ignore").note("applies to unknown tables; skipped rows are logged and counted. Rows that contradict a known definition stop the connector, as in Debezium"),
+		warned("errors.tolerance", Choice, "none", stopsOnError).withChoices("none", "all"),
+		warned("errors.max.retries", Int, "-1", "transient errors are retried indefinitely"),
+		ignored("retriable.restart.connector.wait.ms", Millis, "10000", "cdcd uses its own backoff"),
+		ignored("errors.retry.timeout", Millis, "0", "conversion errors are never transient"),
+		ignored("errors.retry.delay.max.ms", Millis, "60000", "conversion errors are never transient"),
+		ignored("errors.log.enable", Bool, "false", "fatal errors are always logged"),
+		ignored("errors.log.include.messages", Bool, "false", "row values are never logged"),
+		ignored("errors.deadletterqueue.*", Text, "", "applies only to sink connectors"),
+		ignored("internal.custom.retriable.exception", Text, "", "cdcd classifies transient errors itself"),
 	}
 }
 
-func process() []Definition {
+func internalRows() []Definition {
 	return []Definition{
 		ignored("executor.shutdown.timeout.ms", Millis, "4000", javaOnly),
 		ignored("queue.provider.type", Text, "memory", javaOnly),
 		ignored("statistics.metrics.enabled", Bool, "true", javaOnly),
-		ignored("custom.sanitize.pattern", Text, "", "no value of a configuration is logged"),
+		ignored("custom.sanitize.pattern", Text, "", "configuration values are never logged"),
 		ignored("memory.management.schemas.class", Class, "io.debezium.relational.ConcurrentMapTableMappingStorage", javaOnly),
 		ignored("memory.management.tables.class", Class, "io.debezium.relational.ConcurrentMapTableMappingStorage", javaOnly),
 		ignored("memory.management.cache.size", Int, "1000", javaOnly),
@@ -63,16 +63,16 @@ func process() []Definition {
 		ignored("openlineage.integration.dataset.kafka.bootstrap.servers", Text, "", "lineage events are not sent"),
 		ignored("internal.log.position.check.enable", Bool, "true", "the position is always checked"),
 		ignored("internal.advanced.metrics.enable", Bool, "false", javaOnly),
-		ignored("internal.snapshot.scan.all.columns.force", Bool, "false", "cdcd reads the definitions of all tables"),
-		ignored("internal.offset.activity.monitor.interval.ms", Millis, "600000", "the lag is a metric"),
+		ignored("internal.snapshot.scan.all.columns.force", Bool, "false", "cdcd reads all table definitions"),
+		ignored("internal.offset.activity.monitor.interval.ms", Millis, "600000", "a metric reports the lag"),
 		ignored("internal.signal.processor.semaphore.wait.ms", Millis, "10000", javaOnly),
 		ignored("internal.signal.synchronous.batch.size", Int, "10", javaOnly),
-		ignored("test.disable.global.locking", Text, "", "concerns Debezium's own tests only"),
-		ignored("skip.messages.with.unknown.ddl", Text, "", "Debezium never had it"),
+		ignored("test.disable.global.locking", Text, "", "applies only to Debezium's tests"),
+		ignored("skip.messages.with.unknown.ddl", Text, "", "never existed in Debezium"),
 	}
 }
 
-func oldNames() []Definition {
+func oldNameRows() []Definition {
 	return []Definition{
 		renamed("database.server.name", "topic.prefix"),
 		renamed("database.whitelist", "database.include.list"),
@@ -84,7 +84,7 @@ func oldNames() []Definition {
 		renamed("sanitize.field.names", "field.name.adjustment.mode"),
 		renamed("database.history", "schema.history.internal"),
 		ignored("database.history.*", Text, "", ownHistory),
-		warned("snapshot.new.tables", Text, "", "Debezium has taken it out").asDebezium(),
-		warned("gtid.new.channel.position", Text, "", "Debezium has taken it out").asDebezium(),
+		warned("snapshot.new.tables", Text, "", "removed from Debezium").ignoredByDebezium(),
+		warned("gtid.new.channel.position", Text, "", "removed from Debezium").ignoredByDebezium(),
 	}
 }

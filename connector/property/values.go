@@ -8,16 +8,16 @@ import (
 	"cdcd/internal/redact"
 )
 
-// Values is a configuration that [Parse] has accepted. Getters return the
-// default of what is not set. They expect a name of the table, with the type
-// they are named after; a test of the caller holds it to that.
+// Values is a configuration that [Parse] has accepted. Its getters return the default for an
+// unset property. They do not verify that the name is in [Table] with the matching type; the
+// caller's tests must do that.
 type Values struct {
-	set   map[string]string // as given, with references resolved
-	wrong map[string]bool   // names of which Parse has said what is wrong
-	lost  map[string]string // old names without effect, by today's
-	index index
+	set             map[string]string // the configured values, with references resolved
+	invalid         map[string]bool   // the properties for which Parse reported an error
+	ignoredOldNames map[string]string // maps current names to old names that are set but ignored
+	index           index
 
-	references map[string]string // as written, for the properties that have any
+	references map[string]string // the unresolved references of each property that has any
 }
 
 // String hides the values, which may be secrets.
@@ -26,18 +26,17 @@ func (v Values) String() string { return redact.Placeholder }
 // GoString hides the values, which may be secrets.
 func (v Values) GoString() string { return redact.Placeholder }
 
-// Set tells whether the configuration gives the property a value that is not
-// blank.
+// Set reports whether the property has a non-blank configured value.
 func (v Values) Set(name string) bool { return strings.TrimSpace(v.set[name]) != "" }
 
-// Wrong tells whether the error of [Parse] is about a property: what its value leads to is
-// not worth another one.
-func (v Values) Wrong(name string) bool { return v.wrong[name] }
+// Wrong reports whether [Parse] returned an error for the property. Callers use it to suppress
+// follow-up errors.
+func (v Values) Wrong(name string) bool { return v.invalid[name] }
 
-// Lost returns the old name of a property that is set and has no effect, "" for none.
-func (v Values) Lost(name string) string { return v.lost[name] }
+// Lost returns the property's old name if that name is set but ignored, and "" otherwise.
+func (v Values) Lost(name string) string { return v.ignoredOldNames[name] }
 
-// Text returns a value as given.
+// Text returns the property's value without trimming it.
 func (v Values) Text(name string) string {
 	if s, ok := v.set[name]; ok {
 		return s
@@ -50,15 +49,15 @@ func (v Values) Text(name string) string {
 func (v Values) Choice(name string) string {
 	d, _ := v.index.find(name)
 	for _, c := range d.Choices {
-		if strings.EqualFold(c, v.trimmed(name)) {
+		if strings.EqualFold(c, v.trimmedValue(name)) {
 			return c
 		}
 	}
 	return d.Default
 }
 
-// trimmed returns the value, or the default when it is blank.
-func (v Values) trimmed(name string) string {
+// trimmedValue returns the value, or the default when it is blank.
+func (v Values) trimmedValue(name string) string {
 	if s := strings.TrimSpace(v.set[name]); s != "" {
 		return s
 	}
@@ -69,12 +68,12 @@ func (v Values) trimmed(name string) string {
 // Secret returns a password.
 func (v Values) Secret(name string) redact.Secret { return redact.NewSecret(v.set[name]) }
 
-// Bool returns a truth value.
-func (v Values) Bool(name string) bool { return strings.EqualFold(v.trimmed(name), "true") }
+// Bool returns the property's value as a boolean.
+func (v Values) Bool(name string) bool { return strings.EqualFold(v.trimmedValue(name), "true") }
 
-// Int returns a number.
+// Int returns the property's value as an integer.
 func (v Values) Int(name string) int64 {
-	n, _ := strconv.ParseInt(v.trimmed(name), 10, 64) // Parse has checked it
+	n, _ := strconv.ParseInt(v.trimmedValue(name), 10, 64) // Parse has validated the value
 	return n
 }
 
@@ -84,19 +83,19 @@ func (v Values) Duration(name string) time.Duration {
 }
 
 // List returns the items of a list.
-func (v Values) List(name string) []string { return splitList(v.trimmed(name)) }
+func (v Values) List(name string) []string { return splitList(v.trimmedValue(name)) }
 
 // Matcher returns a list of regular expressions, nil when it is not set.
 func (v Values) Matcher(name string) *Matcher {
-	if v.wrong[name] {
+	if v.invalid[name] {
 		return nil // it may have exceeded the budget of all lists
 	}
-	m, _ := ParseMatcher(v.trimmed(name)) // Parse has checked it
+	m, _ := ParseMatcher(v.trimmedValue(name)) // Parse has validated the value
 	return m
 }
 
-// Under returns the given values of all names that begin with prefix, by the
-// rest of the name.
+// Under returns the configured properties whose names start with prefix, with the prefix
+// removed.
 func (v Values) Under(prefix string) map[string]string {
 	m := map[string]string{}
 	for name, value := range v.set {

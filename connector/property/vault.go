@@ -13,27 +13,27 @@ import (
 	"cdcd/textfile"
 )
 
-// vault reads ${vault:path:key} from HashiCorp's Vault, or OpenBao, as the environment says
-// that its own command line has: VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT, VAULT_NAMESPACE. The
-// path is that of a secret in a KV engine, with or without the data/ that version 2 has in it.
-func vault(what string, _ reader) (string, error) {
-	path, key, ok := keyed(what)
+// resolveVault reads ${vault:path:key} from HashiCorp Vault or OpenBao. It uses the environment
+// variables of the Vault CLI: VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and VAULT_NAMESPACE. The
+// path identifies a secret in a KV engine; the data/ segment of KV version 2 is optional.
+func resolveVault(target string, _ reader) (string, error) {
+	path, key, ok := splitPathKey(target)
 	if !ok {
 		return "", errors.New("want ${vault:path:key}")
 	}
-	at := strings.TrimRight(os.Getenv("VAULT_ADDR"), "/")
-	if at == "" {
-		return "", errors.New("VAULT_ADDR is not set: it says where Vault is, as https://vault.example:8200")
+	address := strings.TrimRight(os.Getenv("VAULT_ADDR"), "/")
+	if address == "" {
+		return "", errors.New("VAULT_ADDR is not set; set it to Vault's URL, such as https://vault.example:8200")
 	}
 	token, err := vaultToken()
 	if err != nil {
 		return "", err
 	}
-	v := remote{name: "Vault", base: at + "/v1/", ca: os.Getenv("VAULT_CACERT"), header: http.Header{"X-Vault-Token": {token}, "X-Vault-Request": {"true"}}}
-	if space := os.Getenv("VAULT_NAMESPACE"); space != "" {
-		v.header.Set("X-Vault-Namespace", space)
+	v := secretStore{name: "Vault", base: address + "/v1/", ca: os.Getenv("VAULT_CACERT"), header: http.Header{"X-Vault-Token": {token}, "X-Vault-Request": {"true"}}}
+	if namespace := os.Getenv("VAULT_NAMESPACE"); namespace != "" {
+		v.header.Set("X-Vault-Namespace", namespace)
 	}
-	values, err := v.secret(strings.Trim(path, "/"))
+	values, err := v.readSecret(strings.Trim(path, "/"))
 	if err != nil {
 		return "", err
 	}
@@ -45,11 +45,11 @@ func vault(what string, _ reader) (string, error) {
 	case nil:
 		return "", fmt.Errorf("the secret in Vault has no key %s", key)
 	}
-	return "", fmt.Errorf("the value of %s in Vault is no text", key)
+	return "", fmt.Errorf("the value of %s in Vault is not a string", key)
 }
 
-// vaultToken is VAULT_TOKEN, or what is in the file VAULT_TOKEN_FILE or in that of a login by
-// the command line. Vault's agent renews such files.
+// vaultToken returns VAULT_TOKEN, or else the contents of VAULT_TOKEN_FILE or ~/.vault-token.
+// It reads the file on every call because Vault Agent may renew it.
 func vaultToken() (string, error) {
 	if token := os.Getenv("VAULT_TOKEN"); token != "" {
 		return token, nil
@@ -61,40 +61,40 @@ func vaultToken() (string, error) {
 	text, err := textfile.Read(file)
 	token := strings.TrimSpace(string(text))
 	if err != nil || token == "" {
-		return "", errors.New("there is no token for Vault: set VAULT_TOKEN, or VAULT_TOKEN_FILE to a file with one")
+		return "", errors.New("no token for Vault; set VAULT_TOKEN or VAULT_TOKEN_FILE")
 	}
 	return token, nil
 }
 
-// secret reads the keys of a secret.
-func (r remote) secret(path string) (map[string]any, error) {
-	answer, err := r.get(path)
-	if err == nil && answer == nil {
-		if path, err = r.versioned(path); err == nil {
-			answer, err = r.get(path)
+// readSecret returns the key-value pairs of a Vault secret.
+func (r secretStore) readSecret(path string) (map[string]any, error) {
+	body, err := r.get(path)
+	if err == nil && body == nil {
+		if path, err = r.kv2Path(path); err == nil {
+			body, err = r.get(path)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	var told struct{ Data map[string]any }
-	d := json.NewDecoder(bytes.NewReader(answer))
+	var response struct{ Data map[string]any }
+	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
-	if answer == nil || d.Decode(&told) != nil {
-		return nil, fmt.Errorf("%w in Vault", errNothing)
+	if body == nil || d.Decode(&response) != nil {
+		return nil, fmt.Errorf("%w in Vault", errNotFound)
 	}
-	inner, versioned := told.Data["data"].(map[string]any)
-	if _, has := told.Data["metadata"]; has && versioned {
+	inner, versioned := response.Data["data"].(map[string]any)
+	if _, has := response.Data["metadata"]; has && versioned {
 		return inner, nil
 	}
-	return told.Data, nil
+	return response.Data, nil
 }
 
-// versioned returns the path by which version 2 of the KV engine knows a secret, where that
-// has it.
-func (r remote) versioned(path string) (string, error) {
-	answer, err := r.get("sys/internal/ui/mounts/" + path)
-	var told struct {
+// kv2Path inserts data/ after the mount point in path. It fails unless the mount is a KV
+// version 2 engine.
+func (r secretStore) kv2Path(path string) (string, error) {
+	body, err := r.get("sys/internal/ui/mounts/" + path)
+	var response struct {
 		Data struct {
 			Path    string
 			Options map[string]string
@@ -103,8 +103,8 @@ func (r remote) versioned(path string) (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case json.Unmarshal(answer, &told) != nil, told.Data.Options["version"] != "2", !strings.HasPrefix(path, told.Data.Path):
-		return "", fmt.Errorf("%w in Vault", errNothing)
+	case json.Unmarshal(body, &response) != nil, response.Data.Options["version"] != "2", !strings.HasPrefix(path, response.Data.Path):
+		return "", fmt.Errorf("%w in Vault", errNotFound)
 	}
-	return told.Data.Path + "data/" + strings.TrimPrefix(path, told.Data.Path), nil
+	return response.Data.Path + "data/" + strings.TrimPrefix(path, response.Data.Path), nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/sink/kafka"
 )
@@ -59,7 +60,7 @@ func (c checker) json(text string) error {
 	return nil
 }
 
-// properties checks name=value lines. If docs/reference/properties.md lists one of the names, they are
+// properties checks name=value lines. If the property table lists one of the names, they are
 // checked as part of a connector.
 func (c checker) properties(text string) error {
 	values, ours := map[string]any{}, false
@@ -72,12 +73,18 @@ func (c checker) properties(text string) error {
 			return fmt.Errorf("%q is not name=value", line)
 		}
 		values[name] = value
-		ours = ours || strings.Contains(c.read("docs/reference/properties.md"), "\n| `"+name+"`")
+		ours = ours || isConnectorProperty(name)
 	}
 	if !ours {
 		return nil
 	}
 	return c.connector(c.sampleWith(values))
+}
+
+func isConnectorProperty(name string) bool {
+	return slices.ContainsFunc(property.Table(), func(s property.Section) bool {
+		return slices.ContainsFunc(s.Rows, func(d property.Definition) bool { return d.Name == name })
+	})
 }
 
 func (c checker) sampleWith(properties map[string]any) string {

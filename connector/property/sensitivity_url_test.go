@@ -11,7 +11,7 @@ func TestURLCredentials_AreMaskedAndSealed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for url, want := range map[string]guard{
+	for url, want := range map[string]sensitivity{
 		"http://svc@corp.example:SECRET@host:8081":  secret,
 		"http://SECRET@host":                        secret,
 		"http://SECRET:@host":                       secret,
@@ -21,23 +21,23 @@ func TestURLCredentials_AreMaskedAndSealed(t *testing.T) {
 		"http://${env:USER}:SECRET@host":            secret,
 		"http://a:8081,http://SECRET@b:8081":        secret,
 		"http://a:${env:X}@a,http://SECRET@b":       secret,
-		"http://name:1234/SECRET@host":              doubtful,
-		"http://SECRET/rest@host":                   doubtful,
-		"name:SECRET@host:8081":                     doubtful,
-		"${env:SCHEME}name:SECRET@host":             doubtful,
-		"https://host/path?token=SECRET":            doubtful,
-		"http://host:8081/path":                     open,
-		"http://${env:TOKEN}@host":                  open,
-		"http://${env:USER}:${env:PASSWORD}@host":   open,
-		"http://svc@corp.example:${env:X}@host":     open,
-		"http://a:${env:X}@a,http://b:${env:Y}@b:1": open,
+		"http://name:1234/SECRET@host":              maybeSecret,
+		"http://SECRET/rest@host":                   maybeSecret,
+		"name:SECRET@host:8081":                     maybeSecret,
+		"${env:SCHEME}name:SECRET@host":             maybeSecret,
+		"https://host/path?token=SECRET":            maybeSecret,
+		"http://host:8081/path":                     notSecret,
+		"http://${env:TOKEN}@host":                  notSecret,
+		"http://${env:USER}:${env:PASSWORD}@host":   notSecret,
+		"http://svc@corp.example:${env:X}@host":     notSecret,
+		"http://a:${env:X}@a,http://b:${env:Y}@b:1": notSecret,
 	} {
 		m := Map{name: url}
-		if shown := Mask(m)[name]; (shown == url) != (want == open) || strings.Contains(shown, "SECRET") {
+		if shown := Mask(m)[name]; (shown == url) != (want == notSecret) || strings.Contains(shown, "SECRET") {
 			t.Errorf("%s is shown as %s", url, shown)
 		}
 		sealed, err := key.Seal("shop", m)
-		if err != nil || (sealed[name] == url) != (want == open) || strings.Contains(sealed[name], "SECRET") {
+		if err != nil || (sealed[name] == url) != (want == notSecret) || strings.Contains(sealed[name], "SECRET") {
 			t.Errorf("%s is stored as %s, error %v", url, sealed[name], err)
 		}
 		if needsKey := len(HasLiteralSecrets(m)) > 0; needsKey != (want == secret) {

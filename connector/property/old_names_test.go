@@ -36,8 +36,8 @@ func TestParse_TakesNamesOfDebezium1(t *testing.T) {
 		`sanitize.field.names: "perhaps": want one of none, avro, avro_unicode`:                   {"sanitize.field.names", "perhaps"},
 		`table.include.list: may not be set together with table.exclude.list`:                     {"table.include.list", "a", "table.exclude.list", "b"},
 		`database.whitelist: regular expression "(": missing closing )`:                           {"database.whitelist", "("},
-		`database.server.id: "x": not a whole number of 64 bits`:                                  {"database.server.id", "x"},
-		`database.server.name: ${env:CDCD_NOT_SET}: the environment has no variable CDCD_NOT_SET`: {"database.server.name", "${env:CDCD_NOT_SET}"},
+		`database.server.id: "x": not a 64-bit integer`:                                           {"database.server.id", "x"},
+		`database.server.name: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set`: {"database.server.name", "${env:CDCD_NOT_SET}"},
 	} {
 		if _, _, err := Parse(old(more...)); err == nil || err.Error() != want {
 			t.Errorf("%q:\n got %v\nwant %s", more, err, want)
@@ -82,12 +82,12 @@ func TestParse_OldNamesBesideAPrefix(t *testing.T) {
 			t.Errorf("%q has an effect", more)
 		}
 	}
-	f("table.whitelist: HAS NO EFFECT, as in Debezium since 2.0: the tables that are published now are all that the server has. If that is not meant, use today's name, table.include.list", "table.whitelist", "a.b")
-	f("are all that database.include.list lets through", "table.whitelist", "a.b", "database.include.list", "a")
-	f("are all that database.exclude.list does not name, but for those of table.exclude.list", "table.whitelist", "a.b", "database.exclude.list", "a", "table.exclude.list", "b.c")
-	f("are those of table.include.list", "database.whitelist", "a", "table.include.list", "a.b")
-	f("all columns are published that the tables have", "column.blacklist", "a.b.c")
-	f("names of fields are published as they are", "sanitize.field.names", "true")
+	f("table.whitelist: HAS NO EFFECT, as in Debezium since 2.0: the connector publishes all tables on the server. If this is unintended, rename it to table.include.list", "table.whitelist", "a.b")
+	f("publishes all tables allowed by database.include.list", "table.whitelist", "a.b", "database.include.list", "a")
+	f("publishes all tables not excluded by database.exclude.list, except those in table.exclude.list", "table.whitelist", "a.b", "database.exclude.list", "a", "table.exclude.list", "b.c")
+	f("publishes the tables in table.include.list", "database.whitelist", "a", "table.include.list", "a.b")
+	f("the connector publishes all columns of the captured tables", "column.blacklist", "a.b.c")
+	f("field names are published unchanged", "sanitize.field.names", "true")
 	f("database.server.name: is the old name of topic.prefix and has no effect", "database.server.name", "q")
 }
 
@@ -109,7 +109,7 @@ func TestParse_WhatHasNoEffectRefusesNothing(t *testing.T) {
 		t.Error(err)
 	}
 	_, warnings, _ := Parse(minimal("database.include", "shop"))
-	if len(warnings) != 1 || !strings.HasSuffix(warnings[0].Text, "did you mean database.include.list? Without it more is published") {
+	if len(warnings) != 1 || !strings.HasSuffix(warnings[0].Text, "did you mean database.include.list? Without that filter, more data is published") {
 		t.Error(warnings)
 	}
 }
@@ -117,7 +117,7 @@ func TestParse_WhatHasNoEffectRefusesNothing(t *testing.T) {
 // TestParse_OneCauseOneError: what a reference does not give is not missing besides.
 func TestParse_OneCauseOneError(t *testing.T) {
 	v, _, err := Parse(minimal("database.user", "${env:CDCD_NOT_SET}"))
-	if err == nil || err.Error() != "database.user: ${env:CDCD_NOT_SET}: the environment has no variable CDCD_NOT_SET" {
+	if err == nil || err.Error() != "database.user: ${env:CDCD_NOT_SET}: environment variable CDCD_NOT_SET is not set" {
 		t.Error(err)
 	}
 	if !v.Wrong("database.user") || v.Wrong("database.hostname") {

@@ -16,12 +16,13 @@ var (
 	urlPassword = regexp.MustCompile(`://[^/\s]*:[^/\s]+@`)
 )
 
-// urlGuard classifies a value by the literal credentials that its URLs may contain.
+// classifyURLs returns the sensitivity of a value, based on literal credentials in its URLs.
 //
-// A password is a secret. So is a login without one in a URL property, because it may be a
-// token. Any other @ after :// is doubtful: an unescaped / in a password makes the login
-// look like a host and a path. A URL property is also doubtful if it has a query.
-func urlGuard(name, value string) guard {
+// A password is a secret. So is a user name without a password in a URL property, because it
+// may be a token. Any other @ after :// may indicate a secret: an unescaped / in a password
+// makes the credentials look like a host and a path. The query of a URL property may also
+// contain a secret.
+func classifyURLs(name, value string) sensitivity {
 	value = referencedLogin.ReplaceAllString(replaceReferences(value, referenceMarker), "://")
 	name = strings.ToLower(name)
 	isURL := strings.HasSuffix(name, "url") || strings.HasSuffix(name, "urls") || strings.HasSuffix(name, "uri")
@@ -30,7 +31,7 @@ func urlGuard(name, value string) guard {
 	case urlPassword.MatchString(value), isURL && urlLogin.MatchString(value):
 		return secret
 	case strings.Contains(afterScheme, "@"), isURL && strings.ContainsAny(value, "@?"):
-		return doubtful
+		return maybeSecret
 	}
-	return open
+	return notSecret
 }

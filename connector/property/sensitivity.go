@@ -1,0 +1,56 @@
+package property
+
+import (
+	"slices"
+	"strings"
+)
+
+// sensitivity determines whether a value is encrypted and masked.
+type sensitivity uint8
+
+const (
+	notSecret   sensitivity = iota // the value is safe to display
+	maybeSecret                    // the value may contain a secret
+	secret                         // the value is or contains a secret
+)
+
+// classifyValue returns the sensitivity of a property's value. A value that consists only of
+// references is not secret.
+func (x index) classifyValue(name, value string) sensitivity {
+	switch d, known := x.find(name); {
+	case !hasLiteralText(value):
+		return notSecret
+	case x.isSecretName(name):
+		return secret
+	case classifyURLs(name, value) != notSecret:
+		return classifyURLs(name, value)
+	case known && d.isPublic():
+		return notSecret
+	}
+	return maybeSecret
+}
+
+// secretSuffixes lists the name suffixes, without separators, that Kafka, JDBC drivers, schema
+// registries and cloud SDKs use for secrets.
+var secretSuffixes = []string{
+	"password", "passwd", "passphrase", "secret", "token", "jaasconfig", "credentials",
+	"userinfo", "keystorekey", "privatekey", "secretkey", "accesskey", "apikey",
+}
+
+// isSecretName reports whether a property has the type Password or a name that ends in one of
+// secretSuffixes. The suffix is also checked for known properties, because wildcard rows match
+// unforeseen names.
+func (x index) isSecretName(name string) bool {
+	if d, ok := x.find(name); ok && d.Type == Password {
+		return true
+	}
+	words := strings.Map(onlyLetters, strings.ToLower(name))
+	return slices.ContainsFunc(secretSuffixes, func(end string) bool { return strings.HasSuffix(words, end) })
+}
+
+func onlyLetters(r rune) rune {
+	if r < 'a' || r > 'z' {
+		return -1
+	}
+	return r
+}
