@@ -166,29 +166,29 @@ func TestFindings(t *testing.T) {
 			t.Errorf("a server as it should be, %s: %v", image, found)
 		}
 	}
-	f(true, "the server is mysql 8.4.3, the connector is made for mariadb; fix: connector.class=io.debezium.connector.mysql.MySqlConnector",
+	f(true, "the server is mysql 8.4.3, but connector.class is for mariadb; fix: connector.class=io.debezium.connector.mysql.MySqlConnector",
 		func(_ *ServerInfo, c *Config) { c.Flavor = event.MariaDB })
-	f(false, "mysql 5.5.62 is older than the servers that cdcd is tested with, from 5.6 on", func(i *ServerInfo, _ *Config) { i.Version, i.Release = "5.5.62", Release{5, 5, 62} })
-	f(false, "database.server.id 7 is in use by a replica on db2: unless that is this connector, the two throw each other out; fix: database.server.id=9",
+	f(false, "mysql 5.5.62 is older than 5.6, the oldest version that cdcd is tested with", func(i *ServerInfo, _ *Config) { i.Version, i.Release = "5.5.62", Release{5, 5, 62} })
+	f(false, "database.server.id 7 is in use by a replica on db2; unless that is this connector, the two will disconnect each other; fix: database.server.id=9",
 		func(i *ServerInfo, _ *Config) { i.Replicas = []Replica{{7, "db2"}, {8, "db3"}} })
 	f(true, "database.server.id 1 is the server's own id: choose another; fix: database.server.id=2", func(_ *ServerInfo, c *Config) { c.ServerID = 1 })
-	f(true, "the server has no server_id, and gives no binlog without one; fix: SET PERSIST server_id = 1;", func(i *ServerInfo, _ *Config) { i.ReplicaID = 0 })
-	f(true, "the binlog is off; fix: log_bin=binlog and server_id=1 in the server's own file, and a restart", func(i *ServerInfo, _ *Config) { i.LogBin = false })
-	f(true, "the binlog is kept in InnoDB and not in files, by whose names and offsets it is followed; fix: take binlog_storage_engine out of the server's own file, and restart it; its binlog begins anew then",
+	f(true, "the server has no server_id, which is required to stream the binlog; fix: SET PERSIST server_id = 1;", func(i *ServerInfo, _ *Config) { i.ReplicaID = 0 })
+	f(true, "the binlog is off; fix: set log_bin=binlog and server_id=1 in the server's option file, and restart the server", func(i *ServerInfo, _ *Config) { i.LogBin = false })
+	f(true, "the binlog is stored in InnoDB, but cdcd requires binlog files with names and offsets; fix: remove binlog_storage_engine from the server's option file and restart the server, which starts a new binlog",
 		func(i *ServerInfo, _ *Config) { i.BinlogEngine = "InnoDB" })
-	f(true, "binlog_format is MIXED, the rows themselves are not logged; sessions that are open keep the old value; fix: SET PERSIST binlog_format = 'ROW';",
+	f(true, "binlog_format is MIXED, but ROW is required; open sessions keep the old value after a change; fix: SET PERSIST binlog_format = 'ROW';",
 		func(i *ServerInfo, _ *Config) { i.BinlogFormat = "MIXED" })
-	f(true, "'a'@'%' lacks REPLICATION SLAVE, to read the binlog; fix: GRANT REPLICATION SLAVE ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
+	f(true, "'a'@'%' lacks REPLICATION SLAVE, which is required to read the binlog; fix: GRANT REPLICATION SLAVE ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT SELECT, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
-	f(true, "'a'@'%' lacks SELECT, to see the definitions of the tables; fix: GRANT SELECT ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
+	f(true, "'a'@'%' lacks SELECT, which is required to read table definitions; fix: GRANT SELECT ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
-	f(false, "binlog_row_image is MINIMAL: a column that no image holds prints the placeholder or null, and stops the connector where it can hold neither; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's own file",
+	f(false, "binlog_row_image is MINIMAL: a column missing from the row images is published as the placeholder or null, and stops the connector if its type allows neither; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",
 		func(i *ServerInfo, _ *Config) { i.RowImage, i.Release = "MINIMAL", Release{5, 7, 44} })
-	f(false, "binlog_row_metadata is MINIMAL: the binlog does not name the columns itself; fix: SET PERSIST binlog_row_metadata = 'FULL';",
+	f(false, "binlog_row_metadata is MINIMAL: the binlog does not contain column names; fix: SET PERSIST binlog_row_metadata = 'FULL';",
 		func(i *ServerInfo, _ *Config) { i.RowMetadata = "MINIMAL" })
-	f(false, "binlog files are kept for 1h0m0s only; fix: SET PERSIST binlog_expire_logs_seconds = 259200;", func(i *ServerInfo, _ *Config) { i.Retention = time.Hour })
+	f(false, "binlog retention is only 1h0m0s; fix: SET PERSIST binlog_expire_logs_seconds = 259200;", func(i *ServerInfo, _ *Config) { i.Retention = time.Hour })
 	f(false, "include.query is on, but the server does not log statements; fix: SET PERSIST binlog_rows_query_log_events = ON;", func(_ *ServerInfo, c *Config) { c.Queries = true })
 	f(false, "cdcd.context.headers is set, but the server does not log statements; fix: SET PERSIST binlog_rows_query_log_events = ON;", func(_ *ServerInfo, c *Config) { c.Comments = true })
 }

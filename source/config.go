@@ -9,8 +9,8 @@ import (
 	"cdcd/internal/redact"
 )
 
-// Config says how to reach a server, and what a connector expects of it. It may be printed:
-// secrets are masked.
+// Config holds the connection settings and a connector's requirements for the server. It is
+// safe to print, because secrets are masked.
 type Config struct {
 	Host           string
 	Port           uint16
@@ -20,13 +20,14 @@ type Config struct {
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration
-	QueryTimeout   time.Duration // 0 for none
-	// InitialStatements run on every connection. They may hold values, and are never logged.
+	QueryTimeout   time.Duration // 0 disables the timeout
+	// InitialStatements run on every connection. They may contain sensitive values and are
+	// never logged.
 	InitialStatements []string
 
-	// [Check] compares these with the server.
+	// [Check] validates the following fields against the server.
 	Flavor   event.Flavor
-	ServerID uint32 // our id as a replica
+	ServerID uint32 // the connector's server ID as a replica
 	Queries  bool   // records include the statement (include.query)
 	Comments bool   // headers come from the statement's comment (cdcd.context.headers)
 }

@@ -12,20 +12,22 @@ import (
 )
 
 var (
-	// ErrReset says that a server has forgotten what was already read from it.
+	// ErrReset reports that the server no longer has transactions that the connector has read
+	// from it.
 	ErrReset = errors.New("the server does not have transactions that were already read from it: its binlog was reset, or it was restored to an earlier state. " +
-		"What it has written since cannot be told from what was read: start the connector under a new name, with snapshot.mode=initial, which copies the tables anew")
+		"New transactions cannot be distinguished from those already read; start the connector under a new name with snapshot.mode=initial to take a new snapshot")
 
-	// ErrLagging says that another server than before has not got as far yet.
-	ErrLagging = errors.New("this server does not have transactions yet that were read from the one before")
+	// ErrLagging reports that, after a failover, the new server has not reached the stored
+	// position.
+	ErrLagging = errors.New("this server has not yet applied transactions that were read from the previous server")
 
 	// errReloading reports a replica between the reset of its binlog and SET gtid_purged.
 	errReloading = errors.New("the replica's binlog was reset and it has no GTIDs yet; waiting for its reload to set gtid_purged")
 )
 
-// CheckExecuted makes sure that a server has what was read up to pos. A file name
-// and an offset say nothing about it: after a reset they are there again, with
-// other transactions after them. A server that may lag gets them later.
+// CheckExecuted verifies that the server has executed all GTIDs of pos. The file name and
+// offset cannot prove this, because they are reused after a binlog reset. If lags is true, the
+// server may still catch up, and missing GTIDs are reported as [ErrLagging].
 func CheckExecuted(ctx context.Context, s Querier, info ServerInfo, pos event.Position, lags bool) error {
 	if pos.GTIDs == nil || pos.GTIDs.String() == "" {
 		return nil
@@ -64,9 +66,9 @@ func missingGTIDs(ctx context.Context, s Querier, info ServerInfo, read string) 
 	return string(missing), err
 }
 
-// HasOffset tells whether a position's file and offset are of the server at hand. Servers of
-// MariaDB may share a server_id: there the GTIDs before that place decide. They
-// decide on MySQL too, whose binlog may have been reset; see [binlog.VerifyOffset].
+// HasOffset reports whether the file and offset of pos are valid on this server. It also
+// compares the GTIDs before that offset, because MariaDB servers may share a server_id and a
+// MySQL binlog may have been reset; see [binlog.VerifyOffset].
 func HasOffset(ctx context.Context, s Querier, info ServerInfo, pos event.Position) (bool, error) {
 	if pos.Server != info.ServerID || pos.GTIDs == nil || pos.File == "" {
 		return pos.Server == info.ServerID, nil

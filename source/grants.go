@@ -17,63 +17,62 @@ const (
 	PrivilegeReload   = "RELOAD"
 )
 
-// Grants are an account's privileges, by where they hold: "*.*", "db.*" or
-// "db.table", without quotes.
-type Grants struct{ on map[string]map[string]bool }
+// Grants holds an account's privileges by scope: "*.*", "db.*" or "db.table", without quotes.
+type Grants struct{ byScope map[string]map[string]bool }
 
-// Has tells whether a privilege holds everywhere.
-func (g Grants) Has(privilege string) bool { return g.holds("*.*", privilege) }
+// Has reports whether a privilege is granted globally.
+func (g Grants) Has(privilege string) bool { return g.hasInScope("*.*", privilege) }
 
-// HasSomewhere tells whether a privilege holds everywhere or on something.
+// HasSomewhere reports whether a privilege is granted in at least one scope.
 func (g Grants) HasSomewhere(privilege string) bool {
-	for scope := range g.on {
-		if g.holds(scope, privilege) {
+	for scope := range g.byScope {
+		if g.hasInScope(scope, privilege) {
 			return true
 		}
 	}
 	return false
 }
 
-// HasOn tells whether a privilege holds on a table.
+// HasOn reports whether a privilege applies to a table.
 func (g Grants) HasOn(privilege string, id schema.ID) bool {
-	return g.Has(privilege) || g.holds(id.Database+".*", privilege) || g.holds(id.String(), privilege)
+	return g.Has(privilege) || g.hasInScope(id.Database+".*", privilege) || g.hasInScope(id.String(), privilege)
 }
 
-func (g Grants) holds(scope, privilege string) bool {
-	p := g.on[scope]
+func (g Grants) hasInScope(scope, privilege string) bool {
+	p := g.byScope[scope]
 	return p[privilege] || p["ALL PRIVILEGES"] || p["ALL"] ||
 		privilege == replicationClient && (p["BINLOG MONITOR"] || p["SUPER"])
 }
 
-// grantLine is one line of SHOW GRANTS; those of roles and proxies name no
-// privileges on anything and do not match.
+// grantLine matches a privilege grant in the output of SHOW GRANTS. Role and proxy grants have
+// no scope and do not match.
 var grantLine = regexp.MustCompile("^GRANT (.+?) ON (?:TABLE )?(\\*|`[^`]*`|[^ `.]+)\\.(\\*|`[^`]*`|[^ `.]+) TO ")
 
-// columnList is a column privilege's list of columns.
+// columnList matches the column list of a column-level privilege.
 var columnList = regexp.MustCompile(`\([^)]*\)`)
 
-// ParseGrants reads SHOW GRANTS. The lines themselves are not kept: MariaDB
-// puts the password's hash into them.
+// ParseGrants parses the output of SHOW GRANTS. It does not retain the lines, because MariaDB
+// includes the password hash in them.
 func ParseGrants(lines []string) Grants {
-	g := Grants{on: map[string]map[string]bool{}}
+	g := Grants{byScope: map[string]map[string]bool{}}
 	for _, line := range lines {
 		m := grantLine.FindStringSubmatch(line)
 		if len(m) != 4 || strings.HasPrefix(m[1], "PROXY") {
 			continue
 		}
 		scope := strings.Trim(m[2], "`") + "." + strings.Trim(m[3], "`")
-		if g.on[scope] == nil {
-			g.on[scope] = map[string]bool{}
+		if g.byScope[scope] == nil {
+			g.byScope[scope] = map[string]bool{}
 		}
 		for p := range strings.SplitSeq(columnList.ReplaceAllString(m[1], ""), ",") {
-			g.on[scope][strings.ToUpper(strings.TrimSpace(p))] = true
+			g.byScope[scope][strings.ToUpper(strings.TrimSpace(p))] = true
 		}
 	}
 	return g
 }
 
-// InspectAccount reads the account's name and privileges. MySQL shows what roles give
-// only when they are named.
+// InspectAccount reads the account's name and privileges. MySQL shows the privileges of roles
+// only if the query lists the roles.
 func InspectAccount(ctx context.Context, s Querier, i *ServerInfo) error {
 	rows, err := s.Query(ctx, "SELECT CURRENT_USER()")
 	if err != nil {
@@ -103,7 +102,7 @@ func InspectAccount(ctx context.Context, s Querier, i *ServerInfo) error {
 	return nil
 }
 
-// quoteAccount writes user@host as SQL wants it.
+// quoteAccount formats user@host as 'user'@'host'.
 func quoteAccount(account string) string {
 	at := strings.LastIndexByte(account, '@')
 	if at < 0 {

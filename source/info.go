@@ -13,58 +13,57 @@ import (
 	"cdcd/event"
 )
 
-// ServerInfo is what a server says about itself and about our account.
+// ServerInfo describes a server's settings and the connector's account.
 type ServerInfo struct {
 	Flavor  event.Flavor
-	Version string // as the server prints it
+	Version string // the value of the version variable
 	Release Release
 
-	// ServerID is what positions are tied to: MySQL's server_uuid, MariaDB's
-	// server_id.
+	// ServerID identifies the server in positions: server_uuid on MySQL, server_id on MariaDB.
 	ServerID  string
 	Instance  string    // MariaDB: "hostname:port", since servers may share a server_id
 	Galera    bool      // the server is a node of a Galera cluster
 	ReplicaID uint32    // server_id, which no replica may share
 	Replicas  []Replica // filled in by [InspectReplicas]
 
-	// Position is where the binlog ends: what comes from now on. It is zero
-	// when the binlog is off or we may not ask.
+	// Position is the current end of the binlog. It is zero if the binlog is disabled or the
+	// account lacks REPLICATION CLIENT.
 	Position  event.Position
 	GTIDMode  string         // MySQL's gtid_mode; "" for MariaDB, which always has GTIDs
-	Purged    event.GTIDText // MySQL: transactions that no binlog file holds any more
-	Retention time.Duration  // of binlog files; 0 for ever, on RDS for no certain time
-	RDS       RDS            // asked when a session starts
+	Purged    event.GTIDText // MySQL's gtid_purged
+	Retention time.Duration  // binlog retention; 0 means unlimited, but on RDS not guaranteed
+	RDS       RDS            // filled in by [InspectRDS] when a session starts
 
 	LogBin       bool
 	BinlogEngine string // MariaDB's binlog_storage_engine; "" for files
 	BinlogFormat string
 	RowImage     string
-	RowMetadata  string // "" where the server is too old for it
-	LogsQueries  bool   // statements stand beside their rows
-	LogsCascades bool   // changes by cascading foreign keys have row events, if they are made on this server
+	RowMetadata  string // empty if the server predates binlog_row_metadata
+	LogsQueries  bool   // the binlog contains the SQL statement of row events
+	LogsCascades bool   // foreign key cascades that originate on this server produce row events
 
-	BinlogDoDB, BinlogIgnoreDB []string // the server's options of these names
+	BinlogDoDB, BinlogIgnoreDB []string // binlog-do-db and binlog-ignore-db
 	LogsReplicated             bool     // log_slave_updates, or log_replica_updates
-	// Replicates tells whether changes come from other servers. It is asked when a
-	// session starts, and only where LogsReplicated is false.
+	// Replicates is true if the server applies changes from other servers. It is queried when a
+	// session starts, and only if LogsReplicated is false.
 	Replicates bool
 
 	CollationServer string
 	LowerCaseTables int    // lower_case_table_names
 	DefaultEngine   string // default_storage_engine
-	TimeZone        string // time_zone, with system_time_zone where that is SYSTEM
+	TimeZone        string // time_zone, or system_time_zone if time_zone is SYSTEM
 	Account         string
 	Grants          Grants
 }
 
-// TracksSnapshots is whether the server says what a query has seen: by its GTIDs, or as
-// MariaDB by the place of a view.
+// TracksSnapshots reports whether the server can identify the transactions visible to a query:
+// MySQL through GTIDs, MariaDB through the binlog position of a consistent read.
 func (i ServerInfo) TracksSnapshots() bool { return i.Flavor == event.MariaDB || i.GTIDMode == "ON" }
 
-// Release is a server's version by its numbers.
+// Release is a parsed server version.
 type Release struct{ Major, Minor, Patch int }
 
-// AtLeast tells whether r is the given release or a later one.
+// AtLeast reports whether r is the given release or a later one.
 func (r Release) AtLeast(major, minor, patch int) bool {
 	if r.Major != major {
 		return r.Major > major
@@ -83,42 +82,42 @@ func parseRelease(version string) Release {
 		return Release{}
 	}
 	n := func(s string) int {
-		i, _ := strconv.Atoi(s) // digits
+		i, _ := strconv.Atoi(s) // the pattern matches only digits
 		return i
 	}
 	return Release{n(m[1]), n(m[2]), n(m[3])}
 }
 
-// Querier is what Inspect needs of a connection; *Server implements it.
+// Querier runs SQL queries for the Inspect functions. *Server implements it.
 type Querier interface {
 	Query(ctx context.Context, query string) ([][]sql.NullString, error)
 }
 
-// Inspect asks the server for everything that [Check] and the start of a
-// stream need.
+// Inspect queries the information that is needed for [Check] and to start streaming.
 func (s *Server) Inspect(ctx context.Context) (ServerInfo, error) { return inspect(ctx, s) }
 
 func inspect(ctx context.Context, s Querier) (ServerInfo, error) {
 	i := ServerInfo{}
-	for _, ask := range []func(context.Context, Querier, *ServerInfo) error{InspectVariables, InspectAccount, InspectBinlogEnd, InspectGTIDSets} {
-		if err := ask(ctx, s, &i); err != nil {
+	for _, step := range []func(context.Context, Querier, *ServerInfo) error{InspectVariables, InspectAccount, InspectBinlogEnd, InspectGTIDSets} {
+		if err := step(ctx, s, &i); err != nil {
 			return ServerInfo{}, fmt.Errorf("inspect the server: %w", err)
 		}
 	}
 	return i, nil
 }
 
-// inspected are the variables that are read; a server knows those it has.
-var inspected = []string{
+// inspectedVariables lists the global variables to read. A server omits those that it does not
+// support.
+var inspectedVariables = []string{
 	"version", "server_id", "server_uuid", "hostname", "port", "wsrep_on", "gtid_mode", "log_bin", "binlog_format", "binlog_row_image",
 	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days", "binlog_expire_logs_auto_purge", "basedir", "aurora_version",
 	"binlog_storage_engine", "log_slave_updates", "log_replica_updates", "binlog_rows_query_log_events", "binlog_annotate_row_events", "collation_server", "lower_case_table_names", "default_storage_engine",
 	"time_zone", "system_time_zone", "innodb_native_foreign_keys",
 }
 
-// InspectVariables fills in what the global variables say.
+// InspectVariables fills in the fields of i that come from global variables.
 func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
-	rows, err := s.Query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+strings.Join(inspected, "','")+"')")
+	rows, err := s.Query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('"+strings.Join(inspectedVariables, "','")+"')")
 	if err != nil {
 		return err
 	}
@@ -129,27 +128,27 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 		}
 	}
 	i.Flavor, i.Version, i.Release = event.MySQL, v["version"], parseRelease(v["version"])
-	i.ServerID, i.ReplicaID, i.GTIDMode = v["server_uuid"], uint32(number(v["server_id"])), strings.ToUpper(v["gtid_mode"])
+	i.ServerID, i.ReplicaID, i.GTIDMode = v["server_uuid"], uint32(parseNumber(v["server_id"])), strings.ToUpper(v["gtid_mode"])
 	if strings.Contains(strings.ToLower(i.Version), "mariadb") {
 		i.Flavor, i.ServerID, i.GTIDMode = event.MariaDB, v["server_id"], ""
-		i.Galera = on(v["wsrep_on"])
+		i.Galera = isOn(v["wsrep_on"])
 		if v["port"] != "" {
 			i.Instance = v["hostname"] + ":" + v["port"]
 		}
 	}
-	i.LogBin, i.BinlogEngine = on(v["log_bin"]), v["binlog_storage_engine"]
+	i.LogBin, i.BinlogEngine = isOn(v["log_bin"]), v["binlog_storage_engine"]
 	i.BinlogFormat, i.RowImage = strings.ToUpper(v["binlog_format"]), strings.ToUpper(v["binlog_row_image"])
 	i.RowMetadata = strings.ToUpper(v["binlog_row_metadata"])
-	i.LogsQueries = on(v["binlog_rows_query_log_events"]) || on(v["binlog_annotate_row_events"])
-	i.LogsReplicated = on(v["log_slave_updates"]) || on(v["log_replica_updates"])
+	i.LogsQueries = isOn(v["binlog_rows_query_log_events"]) || isOn(v["binlog_annotate_row_events"])
+	i.LogsReplicated = isOn(v["log_slave_updates"]) || isOn(v["log_replica_updates"])
 	i.LogsCascades = strings.EqualFold(v["innodb_native_foreign_keys"], "OFF") // MySQL 9.6 added the variable
 	i.CollationServer = v["collation_server"]
 	i.DefaultEngine = v["default_storage_engine"]
 	if i.TimeZone = v["time_zone"]; i.TimeZone == "SYSTEM" {
 		i.TimeZone = v["system_time_zone"]
 	}
-	i.LowerCaseTables = int(number(v["lower_case_table_names"]))
-	i.Retention = retention(v["binlog_expire_logs_seconds"], v["expire_logs_days"])
+	i.LowerCaseTables = int(parseNumber(v["lower_case_table_names"]))
+	i.Retention = parseRetention(v["binlog_expire_logs_seconds"], v["expire_logs_days"])
 	if strings.EqualFold(v["binlog_expire_logs_auto_purge"], "OFF") {
 		i.Retention = 0
 	}
@@ -157,25 +156,25 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 	return nil
 }
 
-func on(value string) bool { return strings.EqualFold(value, "ON") || value == "1" }
+func isOn(value string) bool { return strings.EqualFold(value, "ON") || value == "1" }
 
-// number reads what the server prints as one; 0 for anything else.
-func number(text string) float64 {
+// parseNumber parses a numeric result. It returns 0 if text is not a number.
+func parseNumber(text string) float64 {
 	n, _ := strconv.ParseFloat(text, 64)
 	return n
 }
 
-// retention reads the newer variable in seconds, else the older one in days,
-// which MariaDB allows fractions of.
-func retention(seconds, days string) time.Duration {
-	if n := number(seconds); n > 0 {
+// parseRetention parses binlog_expire_logs_seconds, or else the older expire_logs_days, which
+// may be fractional on MariaDB.
+func parseRetention(seconds, days string) time.Duration {
+	if n := parseNumber(seconds); n > 0 {
 		return time.Duration(n) * time.Second
 	}
-	return time.Duration(number(days) * 24 * float64(time.Hour))
+	return time.Duration(parseNumber(days) * 24 * float64(time.Hour))
 }
 
-// InspectBinlogEnd asks where the binlog ends, and which transactions lie before. With
-// MySQL both come in one answer, and so belong together.
+// InspectBinlogEnd reads the current binlog position. MySQL returns the executed GTID set in
+// the same row, so the two are consistent.
 func InspectBinlogEnd(ctx context.Context, s Querier, i *ServerInfo) error {
 	if !i.LogBin || i.BinlogEngine != "" || !i.Grants.Has(replicationClient) {
 		return nil
@@ -194,27 +193,28 @@ func InspectBinlogEnd(ctx context.Context, s Querier, i *ServerInfo) error {
 	}
 	i.Position = event.Position{Flavor: i.Flavor, Server: i.ServerID, File: rows[0][0].String, Offset: offset}
 	if len(rows[0]) > 3 {
-		i.BinlogDoDB, i.BinlogIgnoreDB = eachDatabase(rows[0][2]), eachDatabase(rows[0][3])
+		i.BinlogDoDB, i.BinlogIgnoreDB = splitDatabases(rows[0][2]), splitDatabases(rows[0][3])
 	}
 	if i.GTIDMode == "ON" && len(rows[0]) > 4 {
-		i.Position.GTIDs = gtids(rows[0][4])
+		i.Position.GTIDs = toGTIDText(rows[0][4])
 	}
 	return nil
 }
 
-// eachDatabase reads what the server prints of an option that was given for each of them.
-func eachDatabase(s sql.NullString) []string {
+// splitDatabases parses the comma-separated Binlog_Do_DB or Binlog_Ignore_DB column.
+func splitDatabases(s sql.NullString) []string {
 	if s.String == "" {
 		return nil
 	}
 	return strings.Split(s.String, ",")
 }
 
-func gtids(s sql.NullString) event.GTIDText {
+func toGTIDText(s sql.NullString) event.GTIDText {
 	return event.GTIDText(strings.ReplaceAll(s.String, "\n", ""))
 }
 
-// InspectGTIDSets asks for the GTID sets that did not come with the end of the binlog.
+// InspectGTIDSets reads the GTID sets that [InspectBinlogEnd] does not: MariaDB's current
+// position and MySQL's gtid_purged.
 func InspectGTIDSets(ctx context.Context, s Querier, i *ServerInfo) (err error) {
 	switch {
 	case i.Flavor == event.MariaDB && i.Position.File != "":
@@ -231,11 +231,11 @@ func QueryGTIDs(ctx context.Context, s Querier, query string) (event.GTIDText, e
 	if err != nil || len(rows) != 1 || len(rows[0]) != 1 {
 		return "", err
 	}
-	return gtids(rows[0][0]), nil
+	return toGTIDText(rows[0][0]), nil
 }
 
-// Ignores tells whether the server keeps the rows of a database out of its binlog.
-// Where it has binlog-do-db, binlog-ignore-db does not count.
+// Ignores reports whether the server omits a database's rows from its binlog. binlog-do-db
+// takes precedence over binlog-ignore-db.
 func (i ServerInfo) Ignores(database string) bool {
 	if len(i.BinlogDoDB) > 0 {
 		return !slices.ContainsFunc(i.BinlogDoDB, func(name string) bool { return strings.EqualFold(name, database) })

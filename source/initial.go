@@ -9,12 +9,12 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
-// ErrInitial says that the server refuses one of database.initial.statements.
-var ErrInitial = errors.New("database.initial.statements: the server refuses a statement")
+// ErrInitial reports that the server rejected one of database.initial.statements.
+var ErrInitial = errors.New("database.initial.statements: the server rejected a statement")
 
-// initialise runs the initial statements. A statement is named by its number, since
-// its text may hold values, and so may what the server says of it.
-func (s *Server) initialise(ctx context.Context, statements []string) error {
+// runInitialStatements runs database.initial.statements. An error identifies the statement by
+// number, because its text and the server's message may contain sensitive values.
+func (s *Server) runInitialStatements(ctx context.Context, statements []string) error {
 	for i, text := range statements {
 		_, err := s.Query(ctx, text)
 		refused, ok := errors.AsType[*mysql.MyError](err)
@@ -23,14 +23,14 @@ func (s *Server) initialise(ctx context.Context, statements []string) error {
 		case ok && !IsTransient(err):
 			return fmt.Errorf("%w: number %d of %d (error %d, SQL state %s)", ErrInitial, i+1, len(statements), refused.Code, refused.State)
 		default:
-			return fmt.Errorf("run number %d of %d of database.initial.statements: %w", i+1, len(statements), err)
+			return fmt.Errorf("run statement %d of %d in database.initial.statements: %w", i+1, len(statements), err)
 		}
 	}
 	return nil
 }
 
-// SplitStatements splits at semicolons, of which two stand for one within a
-// statement. A semicolon at the end belongs to no statement.
+// SplitStatements splits text at semicolons and drops empty statements. A doubled semicolon is
+// an escaped one.
 // Source: JdbcConnection.parseSqlStatementString.
 func SplitStatements(text string) (list []string) {
 	var b strings.Builder

@@ -11,12 +11,11 @@ import (
 	"cdcd/event"
 )
 
-// ErrNoPlace says that a server has no such position.
-var ErrNoPlace = errors.New("the server cannot be read from there")
+// ErrNoPlace reports that the server cannot stream from the requested position.
+var ErrNoPlace = errors.New("cannot read the binlog from this position")
 
-// Locate returns the position that an operator names, a GTID set or file:offset,
-// once the connector's server has said that it can be read from there. How the
-// tables looked there, nobody is asked.
+// Locate parses an operator-supplied position, a GTID set or file:offset, and verifies that the
+// server can stream from it. It does not check the table definitions at that position.
 func Locate(ctx context.Context, cfg Config, text string) (event.Position, error) {
 	pos, err := binlog.ParsePosition(cfg.Flavor, text)
 	if err != nil {
@@ -24,7 +23,7 @@ func Locate(ctx context.Context, cfg Config, text string) (event.Position, error
 	}
 	srv, err := Dial(ctx, cfg)
 	if err != nil {
-		return pos, fmt.Errorf("ask the server whether it has %s: %w", pos, err)
+		return pos, fmt.Errorf("verify position %s on the server: %w", pos, err)
 	}
 	defer func() { _ = srv.Close() }()
 	info, err := srv.Inspect(ctx)
@@ -47,22 +46,22 @@ func locate(ctx context.Context, s Querier, info ServerInfo, pos event.Position)
 		return pos, locateSet(ctx, s, info, pos.GTIDs.String())
 	}
 	if info.GTIDMode == "ON" {
-		return pos, fmt.Errorf("%w by file and offset: it has GTIDs, and with the set a position is good on every replica. "+
-			"SHOW BINLOG EVENTS IN '%s' lists the Previous_gtids of the file and each GTID in it; give the set up to %s", ErrNoPlace, pos.File, pos)
+		return pos, fmt.Errorf("%w: the server uses GTIDs, so specify a GTID set, which is valid on every replica. "+
+			"SHOW BINLOG EVENTS IN '%s' lists the Previous_gtids of the file and each GTID in it; use the set up to %s", ErrNoPlace, pos.File, pos)
 	}
 	return locateFile(ctx, s, info, pos)
 }
 
-// locateSet fails where the server lacks a transaction of the set, which it may
-// get some day, or has deleted one that is not in it.
+// locateSet fails if the server has not yet executed a transaction in the set, or has purged
+// one outside it.
 func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) error {
 	switch {
 	case info.Flavor == event.MySQL && info.GTIDMode != "ON":
-		return fmt.Errorf("%w: gtid_mode is %s there; give file:offset", ErrNoPlace, info.GTIDMode)
+		return fmt.Errorf("%w: the server's gtid_mode is %s; specify file:offset", ErrNoPlace, info.GTIDMode)
 	case info.Flavor == event.MariaDB && info.Position.GTIDs != nil:
 		missing, err := binlog.MissingMariaDB(set, info.Position.GTIDs.String())
 		if missing != "" {
-			return fmt.Errorf("%w: it does not have %s yet; the end of its binlog is %s", ErrNoPlace, missing, info.Position)
+			return fmt.Errorf("%w: the server does not have %s yet; the end of its binlog is %s", ErrNoPlace, missing, info.Position)
 		}
 		return err
 	}
@@ -71,17 +70,17 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) erro
 		return err
 	}
 	if missing != "" {
-		return fmt.Errorf("%w: it does not have %s yet", ErrNoPlace, missing)
+		return fmt.Errorf("%w: the server does not have %s yet", ErrNoPlace, missing)
 	}
 	purged, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT GTID_SUBTRACT(@@GLOBAL.gtid_purged, '%s')", set))
 	if err == nil && purged != "" {
-		err = fmt.Errorf("%w: it has deleted %s, which is not in the set", ErrNoPlace, purged)
+		err = fmt.Errorf("%w: the server has purged %s, which is not in the set", ErrNoPlace, purged)
 	}
 	return err
 }
 
-// locateFile fails where there is no such file, or no event at the offset, and
-// adds the GTID set of a MariaDB server.
+// locateFile fails if the binlog file does not exist or no event starts at the offset. On
+// MariaDB it adds the GTID set to the position.
 func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Position) (event.Position, error) {
 	logs, err := s.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil {
@@ -115,11 +114,11 @@ func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Posit
 	return pos, nil
 }
 
-// DescribeRetained says what a server still has of its binlog.
+// DescribeRetained returns a sentence that describes the binlog files that the server retains.
 func DescribeRetained(ctx context.Context, s Querier) string {
 	logs, err := s.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil || len(logs) == 0 || len(logs[0]) == 0 {
-		return "What the server still has cannot be told"
+		return "The server's binlog files could not be listed"
 	}
 	text := fmt.Sprintf("The server still has %s to %s", logs[0][0].String, logs[len(logs)-1][0].String)
 	i := ServerInfo{}
@@ -127,7 +126,7 @@ func DescribeRetained(ctx context.Context, s Querier) string {
 		return text
 	}
 	if purged, err := QueryGTIDs(ctx, s, "SELECT @@GLOBAL.gtid_purged"); err == nil && purged != "" {
-		text += fmt.Sprintf(", without the transactions %q", purged)
+		text += fmt.Sprintf(", and has purged the transactions %q", purged)
 	}
 	return text
 }

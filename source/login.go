@@ -5,54 +5,53 @@ import (
 	"net"
 )
 
-// loginGuard lets no password leave that somebody on the network could read.
+// loginGuard blocks login packets that would expose the password on the network.
 //
-// Without TLS, go-mysql would fetch the server's RSA key and encrypt the
-// password with it, though anybody in between may have put his own key there;
-// and it would answer a request for the plain password. The scrambles of the
-// other methods give nothing away.
+// Without TLS, go-mysql would encrypt the password with an RSA key from the server, which a man
+// in the middle can replace. It would also answer a request for the cleartext password. The
+// scrambles of the other authentication methods are safe to send.
 type loginGuard struct {
 	net.Conn
-	password []byte
-	open     bool // nobody can listen, or the user allows it
-	packets  int  // written
-	keyless  bool // the last packet asked for the server's key, which has none where this ends the login
-	refused  bool
-	over     bool // logged in
+	password     []byte
+	trusted      bool // the connection uses TLS or loopback, or the user accepts the risk
+	packets      int  // the number of packets written
+	requestedKey bool // the last packet requested the RSA key; a failure now means the server has none
+	refused      bool
+	loggedIn     bool
 }
 
 func newLoginGuard(raw net.Conn, cfg Config, plain bool) *loginGuard {
-	return &loginGuard{Conn: raw, password: []byte(cfg.Password.Reveal()), open: !plain || cfg.KeyInClear || loopback(raw)}
+	return &loginGuard{Conn: raw, password: []byte(cfg.Password.Reveal()), trusted: !plain || cfg.KeyInClear || isLoopback(raw)}
 }
 
-func loopback(raw net.Conn) bool {
+func isLoopback(raw net.Conn) bool {
 	a, ok := raw.RemoteAddr().(*net.TCPAddr)
 	return ok && a.IP.IsLoopback()
 }
 
-// greeted tells that the last thing sent was the first message of TLS, which comes
-// after the request for it.
-func (g *loginGuard) greeted() bool { return g.packets == 2 }
+// sentClientHello reports whether the last packet was the TLS ClientHello, which follows the
+// SSL request.
+func (g *loginGuard) sentClientHello() bool { return g.packets == 2 }
 
 // Write refuses a login packet that is not known to be safe.
 func (g *loginGuard) Write(b []byte) (int, error) {
-	if !g.open && !g.over && g.packets > 0 && !g.scramble(b) {
+	if !g.trusted && !g.loggedIn && g.packets > 0 && !g.isScramble(b) {
 		g.refused = true
 		return 0, ErrInClear
 	}
 	g.packets++
-	g.keyless = asksForKey(b)
+	g.requestedKey = isKeyRequest(b)
 	return g.Conn.Write(b)
 }
 
-// asksForKey tells the packets of sha256_password and caching_sha2_password that want the
-// server's RSA key.
-func asksForKey(packet []byte) bool { return len(packet) == 5 && (packet[4] == 1 || packet[4] == 2) }
+// isKeyRequest reports whether packet is a sha256_password or caching_sha2_password request for
+// the server's RSA key.
+func isKeyRequest(packet []byte) bool { return len(packet) == 5 && (packet[4] == 1 || packet[4] == 2) }
 
-// scramble tells whether a packet after the first is one of the scrambles, by
-// its length: none, native, caching_sha2 and ed25519. What is refused are the
-// one-byte request for the key, what is encrypted with it, and the password.
-func (g *loginGuard) scramble(packet []byte) bool {
+// isScramble reports whether a packet has the length of an empty, native, caching_sha2 or
+// ed25519 scramble. This excludes the one-byte key request and the RSA-encrypted password. The
+// cleartext password is excluded regardless of its length.
+func (g *loginGuard) isScramble(packet []byte) bool {
 	const header = 4
 	if len(packet) < header {
 		return false

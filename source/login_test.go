@@ -26,11 +26,11 @@ func TestServer_WithoutTLS(t *testing.T) {
 		t.Error("TLS with a server that has none")
 	}
 	cfg.TLS.Mode = TLSRequired
-	if _, err := Dial(t.Context(), cfg); !errors.Is(err, ErrTLS) || !strings.Contains(err.Error(), "the server offers none") {
+	if _, err := Dial(t.Context(), cfg); !errors.Is(err, ErrTLS) || !strings.Contains(err.Error(), "the server does not offer TLS") {
 		t.Errorf("required: %v", err)
 	}
 	keyless := mysqltest.Start(t, mysqltest.MySQL97, mysqltest.Flags("--tls-version=", "--caching-sha2-password-auto-generate-rsa-keys=OFF", "--caching-sha2-password-private-key-path=none"))
-	if _, err := Dial(t.Context(), sha2Account(t, keyless, "keyless")); !errors.Is(err, ErrAccess) || !errors.Is(err, errKeyless) {
+	if _, err := Dial(t.Context(), sha2Account(t, keyless, "keyless")); !errors.Is(err, ErrAccess) || !errors.Is(err, errNoRSAKey) {
 		t.Errorf("neither TLS nor a key: %v", err)
 	}
 }
@@ -38,8 +38,8 @@ func TestServer_WithoutTLS(t *testing.T) {
 // TestExplain_SeveralWays: no server of the tests has a second plugin for MariaDB's accounts
 // with two ways to log in.
 func TestExplain_SeveralWays(t *testing.T) {
-	err := explain(errors.New("can not switch auth plugin more than once"))
-	if !errors.Is(err, ErrAccess) || !strings.Contains(err.Error(), "several ways to log in") {
+	err := explainDialError(errors.New("can not switch auth plugin more than once"))
+	if !errors.Is(err, ErrAccess) || !strings.Contains(err.Error(), "several authentication plugins") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -56,10 +56,10 @@ func testKeepsThePassword(t *testing.T, server *mysqltest.Server) {
 		}
 		defer raw.Close()
 		guard := newLoginGuard(raw, cfg, true)
-		if !guard.open {
+		if !guard.trusted {
 			t.Error("the loopback address counts as a network")
 		}
-		guard.open = open
+		guard.trusted = open
 		_, err = handshake(t.Context(), cfg, guard, nil, false)
 		if guard.refused != (err != nil) {
 			t.Errorf("refused %v, error %v", guard.refused, err)
@@ -81,7 +81,7 @@ func TestLoginGuard(t *testing.T) {
 	f := func(payload string, want bool) {
 		t.Helper()
 		g := &loginGuard{password: []byte("twenty-byte-password")}
-		if got := g.scramble(append([]byte{byte(len(payload)), 0, 0, 3}, payload...)); got != want {
+		if got := g.isScramble(append([]byte{byte(len(payload)), 0, 0, 3}, payload...)); got != want {
 			t.Errorf("%q: %v", payload, got)
 		}
 	}
@@ -130,7 +130,7 @@ func TestDial_NotAServer(t *testing.T) {
 }
 
 func TestExplain_UnknownHost(t *testing.T) {
-	err := explain(&net.OpError{Op: "dial", Err: &net.DNSError{Err: "no such host", IsNotFound: true}})
+	err := explainDialError(&net.OpError{Op: "dial", Err: &net.DNSError{Err: "no such host", IsNotFound: true}})
 	if !strings.Contains(err.Error(), "check database.hostname") {
 		t.Errorf("got %v", err)
 	}

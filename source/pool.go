@@ -14,70 +14,69 @@ import (
 	"cdcd/schema"
 )
 
-// Servers are connections to one server, which share what it is asked. The first one
-// belongs to whoever dialed it.
+// Servers is a pool of connections to one server. The caller of [DialPool] owns the first
+// connection.
 type Servers []*Server
 
 var _ schema.Querier = Servers(nil)
 
-// DialPool dials more connections to the server that srv is connected to, for many
-// statements of which each takes the server a while. Connections that are not to be
-// had, because of a limit or since another server answers, are done without: srv tells
-// whether the server is there at all.
+// DialPool opens additional connections to srv's server, to run many slow statements in
+// parallel. If a connection fails or reaches a different server, the pool stays smaller. Only a
+// failure of srv itself is an error.
 func DialPool(ctx context.Context, cfg Config, srv *Server) (Servers, error) {
-	const most = 3 // the server has others to serve, too
-	is, err := srv.identity(ctx)
+	const maxConnections = 3 // limit the load on the server
+	identity, err := srv.queryIdentity(ctx)
 	if err != nil {
 		return nil, err
 	}
 	all := Servers{srv}
-	for len(all) < most {
-		more := another(ctx, cfg, is)
-		if more == nil {
+	for len(all) < maxConnections {
+		conn := dialSameServer(ctx, cfg, identity)
+		if conn == nil {
 			break
 		}
-		all = append(all, more)
+		all = append(all, conn)
 	}
 	return all, nil
 }
 
-// another dials one more connection to the server of the identity given, nil where
-// there is none to be had.
-func another(ctx context.Context, cfg Config, is string) *Server {
+// dialSameServer opens a connection. It returns nil if that fails or the server has a different
+// identity.
+func dialSameServer(ctx context.Context, cfg Config, identity string) *Server {
 	srv, err := Dial(ctx, cfg)
 	if err != nil {
 		return nil
 	}
-	if id, err := srv.identity(ctx); err == nil && id == is {
+	if id, err := srv.queryIdentity(ctx); err == nil && id == identity {
 		return srv
 	}
 	_ = srv.Close()
 	return nil
 }
 
-// identity tells servers apart that a balancer has behind one address. Their numbers
-// are not enough: the nodes of a Galera cluster may share theirs.
-func (s *Server) identity(ctx context.Context) (string, error) {
+// queryIdentity returns a string that distinguishes servers behind a load balancer. server_id
+// is not enough, because Galera nodes may share it.
+func (s *Server) queryIdentity(ctx context.Context) (string, error) {
 	rows, err := s.Query(ctx, "SELECT @@server_id, @@hostname, @@port")
 	if err != nil {
-		return "", fmt.Errorf("ask which server it is: %w", err)
+		return "", fmt.Errorf("query the server's identity: %w", err)
 	}
 	return fmt.Sprint(rows), nil
 }
 
-// Ask implements [schema.Querier]. The statements run at once, and in any order; an
-// error may leave the connections of no use.
+// Ask implements [schema.Querier]. The statements run concurrently, in any order. An error may
+// leave the connections unusable.
 func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
-	const some = 8
+	const batchSize = 8
 	var next atomic.Int64
-	parts := slices.Collect(slices.Chunk(statements, some))
-	answers := make([][][]sql.NullString, len(parts))
+	parts := slices.Collect(slices.Chunk(statements, batchSize))
+	results := make([][][]sql.NullString, len(parts))
 	g, ctx := errgroup.WithContext(ctx)
 	for _, srv := range s[:min(len(s), len(parts))] {
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
 			for i := next.Add(1) - 1; i < int64(len(parts)) && err == nil; i = next.Add(1) - 1 {
-				answers[i], err = srv.Ask(ctx, parts[i]...)
+				results[i], err = srv.Ask(ctx, parts[i]...)
 			}
 			return err
 		})
@@ -85,10 +84,10 @@ func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	return slices.Concat(answers...), nil
+	return slices.Concat(results...), nil
 }
 
-// Close ends all connections but the first.
+// Close closes all connections except the first.
 func (s Servers) Close() error {
 	var errs []error
 	for _, srv := range s[1:] {

@@ -8,17 +8,17 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 )
 
-// On Amazon RDS and Aurora a setting of the service says how long binlog files are kept,
-// and no variable shows it.
+// On Amazon RDS and Aurora, binlog retention is a service setting rather than a server
+// variable.
 const (
-	showRDS = "mysql.rds_show_configuration"
-	hours   = "binlog retention hours"
+	showRDS             = "mysql.rds_show_configuration"
+	rdsRetentionSetting = "binlog retention hours"
 )
 
-// RDS is what Amazon RDS and Aurora say of themselves.
+// RDS holds information specific to Amazon RDS and Aurora.
 type RDS struct {
-	Is     bool // the server is one of theirs
-	Silent bool // the account may not ask how long binlog files are kept
+	Is     bool // the server runs on RDS or Aurora
+	Silent bool // the account lacks the privilege to read the binlog retention
 }
 
 // InspectRDS reads how long binlog files are kept on Amazon RDS and Aurora. It recognizes
@@ -41,26 +41,26 @@ func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 		return nil
 	}
 	for _, row := range rows {
-		if len(row) > 1 && row[0].String == hours {
-			i.Retention = time.Duration(number(row[1].String) * float64(time.Hour))
+		if len(row) > 1 && row[0].String == rdsRetentionSetting {
+			i.Retention = time.Duration(parseNumber(row[1].String) * float64(time.Hour))
 		}
 	}
 	return err
 }
 
-// retention warns where an outage may outlast the binlog.
-func (c *checker) retention() {
+// checkRetention warns if binlog files could be purged during a short outage.
+func (c *checker) checkRetention() {
 	i := c.info
-	fix := c.set("binlog_expire_logs_seconds", "259200")
+	fix := c.setVariableFix("binlog_expire_logs_seconds", "259200")
 	if i.RDS.Is {
-		fix = "CALL mysql.rds_set_configuration('" + hours + "', 72);"
+		fix = "CALL mysql.rds_set_configuration('" + rdsRetentionSetting + "', 72);"
 	}
 	switch {
 	case i.RDS.Silent:
-		c.warn("GRANT EXECUTE ON PROCEDURE "+showRDS+" TO "+i.Account+";", "%s may not ask how long binlog files are kept", i.Account)
+		c.warn("GRANT EXECUTE ON PROCEDURE "+showRDS+" TO "+i.Account+";", "%s lacks the privilege to read the binlog retention", i.Account)
 	case i.RDS.Is && i.Retention == 0:
-		c.warn(fix, "'%s' is not set: binlog files are deleted as soon as the server does not need them itself", hours)
-	case i.Retention > 0 && i.Retention < shortRetention:
-		c.warn(fix, "binlog files are kept for %v only", i.Retention)
+		c.warn(fix, "'%s' is not set: binlog files are purged as soon as the server no longer needs them", rdsRetentionSetting)
+	case i.Retention > 0 && i.Retention < minRetention:
+		c.warn(fix, "binlog retention is only %v", i.Retention)
 	}
 }

@@ -45,11 +45,11 @@ func TestAskRDS(t *testing.T) {
 	}
 	const fix = "; fix: CALL mysql.rds_set_configuration('binlog retention hours', 72);"
 	f("", answers{"SELECT 1 FROM information_schema.ROUTINES": nil})
-	f("'a'@'%' may not ask how long binlog files are kept; fix: GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO 'a'@'%';", uncallable{is()})
-	f("binlog files are kept for 2h0m0s only"+fix, uncallable{answers{"SELECT 1 FROM information_schema.ROUTINES": {"1"}, selectRDS: {"binlog retention hours|2"}}})
+	f("'a'@'%' lacks the privilege to read the binlog retention; fix: GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO 'a'@'%';", uncallable{is()})
+	f("binlog retention is only 2h0m0s"+fix, uncallable{answers{"SELECT 1 FROM information_schema.ROUTINES": {"1"}, selectRDS: {"binlog retention hours|2"}}})
 	f("", is("binlog retention hours|168|", "source delay|0|"))
-	f("binlog files are kept for 6h0m0s only"+fix, is("binlog retention hours|6|"))
-	f("'binlog retention hours' is not set: binlog files are deleted as soon as the server does not need them itself"+fix, is("binlog retention hours||"))
+	f("binlog retention is only 6h0m0s"+fix, is("binlog retention hours|6|"))
+	f("'binlog retention hours' is not set: binlog files are purged as soon as the server no longer needs them"+fix, is("binlog retention hours||"))
 }
 
 func TestInspectVariables_Retention(t *testing.T) {

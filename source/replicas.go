@@ -9,15 +9,15 @@ import (
 	"cdcd/event"
 )
 
-// Replica is one that reads the server's binlog and has told its id.
+// Replica is a replica that has registered with the server.
 type Replica struct {
 	ID   uint32
 	Host string
 }
 
-// InspectReplicas asks who reads the binlog. A server that does not tell it counts as one
-// without replicas. A session does not ask: the connector's own connection of a moment ago
-// may still be there.
+// InspectReplicas lists the registered replicas. If the server rejects the query, the list
+// stays empty. Sessions do not call it, because the connector's previous connection may still
+// be listed.
 func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 	query := "SHOW SLAVE HOSTS"
 	if i.Flavor == event.MySQL && i.Release.AtLeast(8, 0, 22) {
@@ -29,13 +29,13 @@ func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 	}
 	for _, row := range rows {
 		if len(row) > 1 {
-			i.Replicas = append(i.Replicas, Replica{uint32(number(row[0].String)), row[1].String})
+			i.Replicas = append(i.Replicas, Replica{uint32(parseNumber(row[0].String)), row[1].String})
 		}
 	}
 	return err
 }
 
-// freeID is the next replica's id that nobody has, as far as the server tells.
+// freeID returns the next server ID after id that neither the server nor a known replica uses.
 func (i ServerInfo) freeID(id uint32) uint32 {
 	taken := map[uint32]bool{0: true, i.ReplicaID: true, id: true}
 	for _, r := range i.Replicas {
@@ -47,9 +47,9 @@ func (i ServerInfo) freeID(id uint32) uint32 {
 	return id
 }
 
-// InspectReplication asks whether the server replicates from others, where that is not
-// logged. A server that does not tell it counts as one that does not. It is no part of
-// inspect, since the answer may wait for a lock.
+// InspectReplication sets i.Replicates if the server applies replicated changes without logging
+// them. If the server rejects the query, it is assumed not to replicate. This is separate from
+// [Server.Inspect] because the query may wait for a lock.
 func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 	if i.LogsReplicated {
 		return nil
@@ -58,10 +58,10 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 		i.Replicates = true
 		return nil
 	}
-	// MariaDB tells the state itself only to an account with SLAVE MONITOR.
-	query, column, is := "SHOW GLOBAL STATUS LIKE 'Slaves_running'", 1, func(value string) bool { return number(value) > 0 }
+	// On MariaDB, SHOW SLAVE STATUS requires SLAVE MONITOR, so use a status variable.
+	query, column, isRunning := "SHOW GLOBAL STATUS LIKE 'Slaves_running'", 1, func(value string) bool { return parseNumber(value) > 0 }
 	if i.Flavor == event.MySQL {
-		query, column, is = "SHOW SLAVE STATUS", 11, func(value string) bool { return value == "Yes" } // Slave_SQL_Running
+		query, column, isRunning = "SHOW SLAVE STATUS", 11, func(value string) bool { return value == "Yes" } // Slave_SQL_Running
 		if i.Release.AtLeast(8, 0, 22) {
 			query = "SHOW REPLICA STATUS"
 		}
@@ -71,7 +71,7 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 		return nil
 	}
 	for _, row := range rows {
-		i.Replicates = i.Replicates || len(row) > column && is(row[column].String)
+		i.Replicates = i.Replicates || len(row) > column && isRunning(row[column].String)
 	}
 	return err
 }

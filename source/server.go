@@ -19,19 +19,19 @@ import (
 	"cdcd/schema"
 )
 
-// Server is a connection for statements. One goroutine at a time may use it.
+// Server is a connection for SQL statements. It is not safe for concurrent use.
 type Server struct {
 	conn    *client.Conn
 	raw     net.Conn
 	tls     *tls.Config
-	timeout time.Duration       // the limit for a statement, 0 for none
+	timeout time.Duration       // the statement timeout; 0 disables it
 	packets *mysqlpacket.Reader // created by the first call of Stream
 }
 
-// Dial logs in, makes the session neutral and runs the initial statements. Whatever these
-// set, text is in UTF-8 then, and there is no sql_mode, so that SHOW CREATE TABLE reads
-// the same everywhere. Errors that no retry mends are [ErrAccess], [ErrTLS], [ErrInClear]
-// and [ErrInitial]; no error holds the password, or anything of a statement.
+// Dial logs in, applies [SessionSettings] and runs the initial statements. It then selects
+// UTF-8 and clears sql_mode, so that SHOW CREATE TABLE has the same format on every server.
+// [ErrAccess], [ErrTLS], [ErrInClear] and [ErrInitial] are permanent errors. No error contains
+// the password or statement text.
 func Dial(ctx context.Context, cfg Config) (*Server, error) {
 	s, err := connect(ctx, cfg, true)
 	if err != nil {
@@ -43,8 +43,8 @@ func Dial(ctx context.Context, cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// DialUser is Dial with the sql_mode of the server, or what the initial statements make of
-// the session, and some more, for statements of the user's.
+// DialUser opens a connection for user-supplied SQL. Unlike [Dial], it keeps the server's
+// sql_mode and the effects of the initial statements. It also runs the statements in more.
 func DialUser(ctx context.Context, cfg Config, more ...string) (*Server, error) {
 	s, err := connect(ctx, cfg, false)
 	if err != nil {
@@ -58,46 +58,45 @@ func DialUser(ctx context.Context, cfg Config, more ...string) (*Server, error) 
 	return s, nil
 }
 
-// connect logs in and begins the session. Only our own statements may come
-// several at once.
-func connect(ctx context.Context, cfg Config, several bool) (*Server, error) {
-	s, err := dial(ctx, cfg, several)
+// connect logs in and initializes the session. multiStatements must be false for connections
+// that run user-supplied SQL.
+func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
+	s, err := dial(ctx, cfg, multiStatements)
 	if err != nil {
 		user := cmp.Or(cfg.UserReference, cfg.User)
 		if e, ok := errors.AsType[*mysql.MyError](err); ok {
 			e.Message = strings.ReplaceAll(e.Message, "'"+cfg.User+"'", "'"+user+"'")
 		}
-		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), user, explain(err))
+		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), user, explainDialError(err))
 	}
-	if err := s.begin(ctx, cfg); err != nil {
+	if err := s.initSession(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
-func dial(ctx context.Context, cfg Config, several bool) (*Server, error) {
+func dial(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
 	if cfg.ConnectTimeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, cfg.ConnectTimeout, fmt.Errorf("%w within %v", ErrTimeout, cfg.ConnectTimeout))
 		defer cancel()
 	}
-	secure, err := cfg.TLS.client(cfg.Host)
+	secure, err := cfg.TLS.clientConfig(cfg.Host)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrTLS, err)
 	}
-	s, err := login(ctx, cfg, secure, several)
+	s, err := login(ctx, cfg, secure, multiStatements)
 	if cfg.TLS.Mode == TLSPreferred && err != nil && offersNoTLS(err) {
-		return login(ctx, cfg, nil, several)
+		return login(ctx, cfg, nil, multiStatements)
 	}
 	return s, err
 }
 
-// offersNoTLS tells go-mysql's error for a server without TLS, which has no
-// type of its own.
+// offersNoTLS reports whether err is go-mysql's untyped error for a server without TLS.
 func offersNoTLS(err error) bool { return strings.Contains(err.Error(), "does not support TLS") }
 
-// login connects once. ctx bounds all of it.
-func login(ctx context.Context, cfg Config, secure *tls.Config, several bool) (*Server, error) {
+// login makes one attempt to connect and authenticate. ctx applies to the entire attempt.
+func login(ctx context.Context, cfg Config, secure *tls.Config, multiStatements bool) (*Server, error) {
 	dialer := net.Dialer{KeepAlive: 15 * time.Second}
 	raw, err := dialer.DialContext(ctx, "tcp", cfg.Address())
 	if err != nil {
@@ -108,65 +107,65 @@ func login(ctx context.Context, cfg Config, secure *tls.Config, several bool) (*
 		guard.Conn = binlog.EveryWay(raw, cfg.Password.Reveal())
 	}
 	defer context.AfterFunc(ctx, func() { interrupt(raw) })()
-	conn, err := handshake(ctx, cfg, guard, secure, several)
+	conn, err := handshake(ctx, cfg, guard, secure, multiStatements)
 	switch {
 	case err == nil:
-		guard.over = true
+		guard.loggedIn = true
 		return &Server{conn: conn, raw: raw, tls: secure, timeout: cfg.QueryTimeout}, nil
 	case guard.refused:
 		err = ErrInClear
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
-	case guard.keyless && (HasCode(err, codeAccessDenied) || errors.Is(err, errNotMySQL)): // there is no key to read
-		err = errKeyless
-	case secure != nil && guard.greeted() && !isTLS(err):
-		err = fmt.Errorf("%w: %w", errNoHello, cause(err))
-	case guard.packets > 0: // else the first bytes were of another protocol
+	case guard.requestedKey && (HasCode(err, codeAccessDenied) || errors.Is(err, errNotMySQL)): // the server returned no RSA key
+		err = errNoRSAKey
+	case secure != nil && guard.sentClientHello() && !isTLSError(err):
+		err = fmt.Errorf("%w: %w", errNoHello, rootCause(err))
+	case guard.packets > 0: // with no packet sent, the greeting was not in the MySQL protocol
 		err = binlog.Dismissed(err)
 	}
 	_ = raw.Close()
 	return nil, err
 }
 
-// interrupt ends what waits for the connection; it is of no use afterwards.
+// interrupt aborts pending I/O and leaves the connection unusable.
 func interrupt(raw net.Conn) { _ = raw.SetDeadline(time.Unix(1, 0)) }
 
-func handshake(ctx context.Context, cfg Config, raw net.Conn, secure *tls.Config, several bool) (conn *client.Conn, err error) {
-	defer recovered(&err)
-	given := func(context.Context, string, string) (net.Conn, error) { return raw, nil }
-	secured := func(c *client.Conn) error {
+func handshake(ctx context.Context, cfg Config, raw net.Conn, secure *tls.Config, multiStatements bool) (conn *client.Conn, err error) {
+	defer recoverProtocolPanic(&err)
+	dialer := func(context.Context, string, string) (net.Conn, error) { return raw, nil }
+	configure := func(c *client.Conn) error {
 		c.SetTLSConfig(secure)
-		c.UnsetCapability(mysql.CLIENT_QUERY_ATTRIBUTES) // as Stream reads and writes
+		c.UnsetCapability(mysql.CLIENT_QUERY_ATTRIBUTES) // Stream supports neither of these two capabilities
 		c.UnsetCapability(mysql.CLIENT_DEPRECATE_EOF)
-		if !several {
+		if !multiStatements {
 			return nil
 		}
-		return errors.Join(c.SetCapability(mysql.CLIENT_MULTI_STATEMENTS), c.SetCapability(mysql.CLIENT_MULTI_RESULTS)) // the latter for CALL
+		return errors.Join(c.SetCapability(mysql.CLIENT_MULTI_STATEMENTS), c.SetCapability(mysql.CLIENT_MULTI_RESULTS)) // CALL needs CLIENT_MULTI_RESULTS
 	}
-	return client.ConnectWithDialer(ctx, "tcp", cfg.Address(), cfg.User, cfg.Password.Reveal(), "", given, secured)
+	return client.ConnectWithDialer(ctx, "tcp", cfg.Address(), cfg.User, cfg.Password.Reveal(), "", dialer, configure)
 }
 
-// recovered makes an error of a panic in go-mysql, which indexes into what a
-// server that speaks another protocol sends. The panic's text is not kept: it
-// may hold bytes of the connection.
-func recovered(err *error) {
+// recoverProtocolPanic converts a panic in go-mysql to an error. The library indexes out of
+// range if the server uses another protocol. The panic message is dropped because it may
+// contain received data.
+func recoverProtocolPanic(err *error) {
 	if recover() != nil {
 		*err = errNotMySQL
 	}
 }
 
-// TLS returns what the connection is protected with, nil when it is plain: with
-// TLSPreferred it tells what was found, for the dump connection to do the same.
+// TLS returns the connection's TLS configuration, or nil if it is unencrypted. With
+// TLSPreferred, this lets the binlog connection make the same choice.
 func (s *Server) TLS() *tls.Config { return s.tls }
 
-// Query runs one statement and returns its rows as the server prints them. The
-// connection is of no use after ctx has ended a statement.
+// Query runs one statement and returns its rows as strings. If ctx interrupts the statement,
+// the connection becomes unusable.
 func (s *Server) Query(ctx context.Context, query string) ([][]sql.NullString, error) {
 	return s.Ask(ctx, query)
 }
 
-// Ask is Query for several statements in one go: it returns the rows of all of them,
-// in order, or the error of the first that fails. After it none is run.
+// Ask is like Query for several statements in one round trip. It returns all their rows in
+// order, or stops at the first error.
 func (s *Server) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
 	var rows [][]sql.NullString
 	err := s.run(ctx, strings.Join(statements, ";"), func(r *mysql.Result) (err error) {
@@ -220,7 +219,7 @@ func (s *Server) run(ctx context.Context, statements string, collect func(*mysql
 var _ schema.Querier = (*Server)(nil)
 
 func execute(conn *client.Conn, text string, collect func(*mysql.Result) error) (err error) {
-	defer recovered(&err)
+	defer recoverProtocolPanic(&err)
 	var failed error
 	_, err = conn.ExecuteMultiple(text, func(r *mysql.Result, err error) {
 		if err == nil {
@@ -247,8 +246,7 @@ func appendRows(rows [][]sql.NullString, r *mysql.Result) ([][]sql.NullString, e
 	return rows, nil
 }
 
-// textRow reads a row of the text protocol as it came, before go-mysql makes
-// numbers of it.
+// textRow decodes a raw text-protocol row, bypassing go-mysql's conversion of numbers.
 func textRow(data []byte, columns int) ([]sql.NullString, error) {
 	row := make([]sql.NullString, columns)
 	for i := range row {
@@ -262,7 +260,7 @@ func textRow(data []byte, columns int) ([]sql.NullString, error) {
 	return row, nil
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (s *Server) Close() error { return s.raw.Close() }
 
 // Quit logs out and closes an idle connection. Unlike with Close, the server does not log

@@ -14,16 +14,18 @@ import (
 	"cdcd/snapshot"
 )
 
-// SnapshotSession tells the errors of the server that say that a table is not as it was.
+// SnapshotSession is a connection that reports an altered or dropped table as
+// [snapshot.ErrChanged].
 type SnapshotSession struct{ *Server }
 
 // Stream implements [snapshot.Session].
 func (s SnapshotSession) Stream(ctx context.Context, query string, f func(row []byte) error) error {
-	return changedTable(s.Server.Stream(ctx, query, f))
+	return wrapTableChanged(s.Server.Stream(ctx, query, f))
 }
 
-// changedTable tells an error that says that a table is not what it was in the view.
-func changedTable(err error) error {
+// wrapTableChanged wraps err in [snapshot.ErrChanged] if it means that a table was altered or
+// dropped during the snapshot.
+func wrapTableChanged(err error) error {
 	if IsNoSuchTable(err) || HasCode(err, mysql.ER_TABLE_DEF_CHANGED, mysql.ER_BAD_FIELD_ERROR) {
 		return fmt.Errorf("%w: %w", snapshot.ErrChanged, err)
 	}
@@ -33,11 +35,12 @@ func changedTable(err error) error {
 // Query implements [snapshot.Session].
 func (s SnapshotSession) Query(ctx context.Context, statements string) ([][]sql.NullString, error) {
 	rows, err := s.Server.Query(ctx, statements)
-	return rows, changedTable(err)
+	return rows, wrapTableChanged(err)
 }
 
-// CheckNonePrepared is an ErrWindow while XA transactions are prepared: their rows are in no
-// view yet, and were logged before it. Not every account may ask.
+// CheckNonePrepared returns [snapshot.ErrWindow] if any XA transaction is prepared. Its rows
+// are invisible to a snapshot, but precede the snapshot's binlog position. The check is skipped
+// if the account may not run XA RECOVER.
 func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	rows, err := srv.Query(ctx, "XA RECOVER")
 	if _, denied := errors.AsType[*mysql.MyError](err); denied {
@@ -46,13 +49,13 @@ func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	if err != nil || len(rows) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w: %d XA transactions are prepared, and neither committed nor rolled back (XA RECOVER)", snapshot.ErrWindow, len(rows))
+	return fmt.Errorf("%w: prepared XA transactions await commit or rollback (XA RECOVER lists %d)", snapshot.ErrWindow, len(rows))
 }
 
-// ErrNoView says that a consistent view cannot be had in the way that is asked for.
+// ErrNoView reports that a consistent read view cannot be opened with the requested method.
 var ErrNoView = errors.New("no consistent view can be opened")
 
-// SnapshotPosition is where the transaction of the session sees the server.
+// SnapshotPosition returns the binlog position of the current transaction's read view.
 func (s *Server) SnapshotPosition(ctx context.Context) (event.Position, error) {
 	rows, err := s.Query(ctx, "SHOW STATUS WHERE Variable_name IN ('binlog_snapshot_file', 'binlog_snapshot_position')")
 	if err != nil {
@@ -67,23 +70,23 @@ func (s *Server) SnapshotPosition(ctx context.Context) (event.Position, error) {
 		}
 	}
 	if p.File == "" {
-		return p, fmt.Errorf("%w: the server does not tell the place of its views (binlog_snapshot_file)", ErrNoView)
+		return p, fmt.Errorf("%w: the server does not report the binlog position of a snapshot (binlog_snapshot_file)", ErrNoView)
 	}
 	return p, nil
 }
 
-// Commit ends the transaction of the session.
+// Commit commits the current transaction.
 func (s *Server) Commit(ctx context.Context) error {
 	_, err := s.Query(ctx, "COMMIT")
 	return err
 }
 
-// EstimateRows is how many rows the server takes a table to have, 0 where it does not say.
+// EstimateRows returns the server's estimate of a table's row count, or 0 if it has none.
 func EstimateRows(ctx context.Context, s *Server, id schema.ID) (int64, error) {
-	answer, err := s.Query(ctx, fmt.Sprintf("SELECT TABLE_ROWS FROM information_schema.TABLES"+
+	rows, err := s.Query(ctx, fmt.Sprintf("SELECT TABLE_ROWS FROM information_schema.TABLES"+
 		" WHERE TABLE_SCHEMA = CONVERT(x'%x' USING utf8mb3) AND TABLE_NAME = CONVERT(x'%x' USING utf8mb3)", id.Database, id.Name))
-	if err != nil || len(answer) != 1 {
+	if err != nil || len(rows) != 1 {
 		return 0, err
 	}
-	return int64(number(answer[0][0].String)), nil
+	return int64(parseNumber(rows[0][0].String)), nil
 }

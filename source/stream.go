@@ -12,25 +12,25 @@ import (
 	"cdcd/internal/mysqlpacket"
 )
 
-// errBadResult says that an answer is none to a SELECT.
-var errBadResult = errors.New("the server's answer to a query cannot be read")
+// errBadResult reports that the response to a SELECT is not a valid result set.
+var errBadResult = errors.New("the server returned a malformed result set")
 
-// Stream runs one SELECT and gives each row to f as it comes in the text protocol:
-// length-encoded strings, 0xFB for NULL. The bytes are valid until f returns. An
-// error of f ends the connection, as an end of ctx does. A connection that ends among
-// the rows is an io.ErrUnexpectedEOF.
+// Stream runs one SELECT and calls f with each raw text-protocol row: length-encoded strings,
+// with 0xFB for NULL. The bytes are valid until f returns. If f fails or ctx is done, the
+// connection becomes unusable. A disconnect during the result is reported as
+// io.ErrUnexpectedEOF.
 // Source: MySQL sources, "Text Resultset" of the protocol documentation.
 func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) error) error {
 	stop := context.AfterFunc(ctx, func() { interrupt(s.raw) })
 	defer stop()
-	warnings, err := s.stream(query, f)
+	warnings, err := s.streamResult(query, f)
 	if err == nil && warnings > 0 {
-		return s.cut(ctx)
+		return s.checkTruncation(ctx)
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("query the server: %w", context.Cause(ctx))
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // callers take io.EOF for success
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // callers would treat io.EOF as success
 		return fmt.Errorf("query the server: the connection ended: %w", io.ErrUnexpectedEOF)
 	case err != nil:
 		return fmt.Errorf("query the server: %w", err)
@@ -38,17 +38,17 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 	return nil
 }
 
-// stream returns how many warnings the answer has.
-func (s *Server) stream(query string, f func(row []byte) error) (warnings uint16, err error) {
-	if err := s.send(query); err != nil {
+// streamResult runs query, passes each row to f, and returns the result's warning count.
+func (s *Server) streamResult(query string, f func(row []byte) error) (warnings uint16, err error) {
+	if err := s.sendQuery(query); err != nil {
 		return 0, err
 	}
 	if s.packets == nil {
 		opts := mysqlpacket.Options{MinBuffer: 64 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
-		// go-mysql reads no further than the end of an answer.
+		// Bypassing go-mysql is safe because it never reads past the end of a response.
 		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
 	}
-	columns, err := s.columns()
+	columns, err := s.readColumnCount()
 	if err != nil {
 		return 0, err
 	}
@@ -57,41 +57,42 @@ func (s *Server) stream(query string, f func(row []byte) error) (warnings uint16
 			return 0, err
 		}
 	}
-	if _, err := s.packets.Next(); err != nil { // EOF
+	if _, err := s.packets.Next(); err != nil { // the EOF packet after the column definitions
 		return 0, err
 	}
-	return s.rows(f)
+	return s.readRows(f)
 }
 
-// ErrTruncated says that the server has left out a part of a value, or all of it.
-var ErrTruncated = errors.New("the server has cut a value that is longer than a variable allows: raise it there")
+// ErrTruncated reports that the server truncated or omitted a value.
+var ErrTruncated = errors.New("the server truncated a value; raise this server variable")
 
-// cuts are the warnings by which the server tells that, with the variable.
-var cuts = map[string]string{"1301": "max_allowed_packet", "1260": "group_concat_max_len"}
+// truncationWarnings maps the code of each truncation warning to the variable that sets the
+// limit.
+var truncationWarnings = map[string]string{"1301": "max_allowed_packet", "1260": "group_concat_max_len"}
 
-// cut is an [ErrTruncated] where one of the warnings of the last answer says so.
-func (s *Server) cut(ctx context.Context) error {
+// checkTruncation returns [ErrTruncated] if the last statement caused a truncation warning.
+func (s *Server) checkTruncation(ctx context.Context) error {
 	rows, err := s.Query(ctx, "SHOW WARNINGS")
 	if err != nil {
 		return err
 	}
 	for _, row := range rows {
-		if variable := cuts[row[1].String]; variable != "" {
+		if variable := truncationWarnings[row[1].String]; variable != "" {
 			return fmt.Errorf("%w: %s", ErrTruncated, variable)
 		}
 	}
 	return nil
 }
 
-// send begins a query.
-func (s *Server) send(query string) error {
-	command := []byte{0, 0, 0, 0, mysql.COM_QUERY} // room for the header
+// sendQuery writes a COM_QUERY packet.
+func (s *Server) sendQuery(query string) error {
+	command := []byte{0, 0, 0, 0, mysql.COM_QUERY} // the first four bytes are reserved for the packet header
 	s.conn.ResetSequence()
 	return s.conn.WritePacket(append(command, query...))
 }
 
-// columns is how many columns the result has.
-func (s *Server) columns() (int, error) {
+// readColumnCount reads the first packet of a result set.
+func (s *Server) readColumnCount() (int, error) {
 	b, err := s.packets.Next()
 	if err != nil {
 		return 0, err
@@ -106,7 +107,7 @@ func (s *Server) columns() (int, error) {
 	return int(n), nil
 }
 
-func (s *Server) rows(f func(row []byte) error) (warnings uint16, err error) {
+func (s *Server) readRows(f func(row []byte) error) (warnings uint16, err error) {
 	for {
 		b, err := s.packets.Next()
 		switch {
@@ -116,7 +117,7 @@ func (s *Server) rows(f func(row []byte) error) (warnings uint16, err error) {
 			return 0, errBadResult
 		case b[0] == mysql.ERR_HEADER:
 			return 0, s.conn.HandleErrorPacket(b)
-		case b[0] == mysql.EOF_HEADER && len(b) < 9: // a row whose first value begins so is longer
+		case b[0] == mysql.EOF_HEADER && len(b) < 9: // a row that starts with 0xFE has at least 9 bytes
 			if len(b) < 3 {
 				return 0, errBadResult
 			}

@@ -13,20 +13,20 @@ import (
 	"cdcd/keystore"
 )
 
-// TLSMode says how a connection to the server is protected.
+// TLSMode selects whether a connection uses TLS and how the server is verified.
 type TLSMode uint8
 
-// The modes, from weak to strong. Up to TLSRequired nobody's certificate is
-// checked: they keep out who only listens, not who stands in between.
+// The TLS modes, from weakest to strongest. TLSPreferred and TLSRequired do not verify the
+// certificate, so they prevent eavesdropping but not man-in-the-middle attacks.
 const (
 	TLSOff       TLSMode = iota
-	TLSPreferred         // where the server offers it
+	TLSPreferred         // use TLS if the server supports it
 	TLSRequired
-	TLSVerifyCA   // the certificate is signed by whom we trust
-	TLSVerifyFull // and names the host
+	TLSVerifyCA   // verify that a trusted CA signed the certificate
+	TLSVerifyFull // verify the CA and the host name
 )
 
-// tlsModes are the spellings of the two connectors.
+// tlsModes maps each flavor's values of database.ssl.mode to modes.
 var tlsModes = map[event.Flavor]map[string]TLSMode{
 	event.MySQL: {
 		"": TLSPreferred, "disabled": TLSOff, "preferred": TLSPreferred, "required": TLSRequired,
@@ -49,35 +49,35 @@ func ParseTLSMode(f event.Flavor, name string) (TLSMode, error) {
 	return 0, fmt.Errorf("%q is a mode of the MariaDB connector: want one of disabled, preferred, required, verify_ca, verify_identity", name)
 }
 
-// TLS is how the connection to the server is protected, and with which files.
+// TLS holds the TLS settings for connections to the server.
 type TLS struct {
 	Mode     TLSMode
-	Trust    string // file of the certificates to trust, "" for the system's
-	Identity string // file of our certificate and its key, "" for none
-	// The passwords of the two, where they are Java's stores and not in PEM.
+	Trust    string // the truststore path; empty selects the system roots
+	Identity string // the path of the client keystore, if any
+	// The passwords apply to Java keystores, not to PEM files.
 	TrustPassword, IdentityPassword redact.Secret
 }
 
-// client returns what a connection to host needs, nil for a plain one. The
-// files are read now, so that renewed ones count from the next connection on.
-func (t TLS) client(host string) (*tls.Config, error) {
+// clientConfig returns the TLS configuration for host, or nil if TLS is off. It reads the files
+// on each call, so new connections use renewed certificates.
+func (t TLS) clientConfig(host string) (*tls.Config, error) {
 	if t.Mode == TLSOff {
 		return nil, nil
 	}
-	c := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, CipherSuites: suites()}
-	if err := t.trust(c); err != nil {
+	c := &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12, CipherSuites: cipherSuites()}
+	if err := t.configureVerification(c); err != nil {
 		return nil, fmt.Errorf("database.ssl.truststore: %w", err)
 	}
-	if err := t.identify(c); err != nil {
+	if err := t.loadClientCertificate(c); err != nil {
 		return nil, fmt.Errorf("database.ssl.keystore: %w", err)
 	}
 	return c, nil
 }
 
-// suites are Go's own choice for TLS 1.2 and, for servers that have none of these,
-// those that exchange the key by RSA: MySQL with OpenSSL 1.0.2 has no better one
-// that Go knows. Go prefers its own, in whatever order they stand here.
-func suites() []uint16 {
+// cipherSuites returns Go's default TLS 1.2 suites plus those with RSA key exchange, which are
+// the best that Go shares with MySQL on OpenSSL 1.0.2. Go prefers its defaults regardless of
+// the order in the list.
+func cipherSuites() []uint16 {
 	ids := []uint16{
 		tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_RSA_WITH_AES_256_GCM_SHA384,
 		tls.TLS_RSA_WITH_AES_128_CBC_SHA, tls.TLS_RSA_WITH_AES_256_CBC_SHA,
@@ -88,7 +88,7 @@ func suites() []uint16 {
 	return ids
 }
 
-func (t TLS) trust(c *tls.Config) error {
+func (t TLS) configureVerification(c *tls.Config) error {
 	if t.Trust != "" {
 		var err error
 		if c.RootCAs, err = (keystore.Store{Path: t.Trust, Password: t.TrustPassword.Reveal()}).Trusted(); err != nil {
@@ -98,28 +98,28 @@ func (t TLS) trust(c *tls.Config) error {
 	switch t.Mode {
 	case TLSVerifyFull, TLSOff:
 	case TLSVerifyCA:
-		c.InsecureSkipVerify = true // the chain is verified here, the name is not asked for
+		c.InsecureSkipVerify = true // VerifyConnection checks the chain but not the host name
 		c.VerifyConnection = func(s tls.ConnectionState) error { return verifyChain(s, c.RootCAs) }
 	case TLSPreferred, TLSRequired:
-		c.InsecureSkipVerify = true // the mode asks for no more
+		c.InsecureSkipVerify = true // these modes do not verify the certificate
 	}
 	return nil
 }
 
-// verifyChain is what crypto/tls does, without the host's name.
+// verifyChain verifies the certificate chain as crypto/tls does, but ignores the host name.
 func verifyChain(s tls.ConnectionState, roots *x509.CertPool) error {
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("the server shows no certificate")
+		return errors.New("the server presented no certificate")
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, cert := range s.PeerCertificates[1:] {
-		between.AddCert(cert)
+		intermediates.AddCert(cert)
 	}
-	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
+	_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 	return err
 }
 
-func (t TLS) identify(c *tls.Config) error {
+func (t TLS) loadClientCertificate(c *tls.Config) error {
 	if t.Identity == "" {
 		return nil
 	}
@@ -131,8 +131,8 @@ func (t TLS) identify(c *tls.Config) error {
 	return nil
 }
 
-// isTLS tells the errors of a handshake.
-func isTLS(err error) bool {
+// isTLSError reports whether err comes from a TLS handshake.
+func isTLSError(err error) bool {
 	var (
 		verify  *tls.CertificateVerificationError
 		record  tls.RecordHeaderError
@@ -146,28 +146,28 @@ func isTLS(err error) bool {
 		strings.Contains(err.Error(), "tls: ")
 }
 
-// errNoHello: the server ended the connection when it was greeted in TLS.
-var errNoHello = errors.New("the server hung up on the TLS handshake")
+// errNoHello reports that the server closed the connection after the TLS ClientHello.
+var errNoHello = errors.New("the server closed the connection during the TLS handshake")
 
-// agreement says how to go on where the two sides have no TLS in common.
-const agreement = "cdcd wants TLS 1.2 or later: update the server, or go without TLS by database.ssl.mode=disabled (MariaDB: disable)"
+// tlsMismatchHint is the suggested fix if client and server share no TLS version or cipher.
+const tlsMismatchHint = "cdcd requires TLS 1.2 or later: upgrade the server, or disable TLS with database.ssl.mode=disabled (MariaDB: disable)"
 
-// disagree tells the errors of a handshake in which the two sides found no version
-// or cipher that both have.
-func disagree(err error) bool {
+// isTLSMismatch reports whether a handshake failed because client and server share no TLS
+// version or cipher.
+func isTLSMismatch(err error) bool {
 	text := err.Error()
 	return strings.Contains(text, "protocol version") || strings.Contains(text, "unsupported protocol") ||
 		strings.Contains(text, "tls: handshake failure") || strings.Contains(text, "tls: insufficient security level")
 }
 
-// cause strips the names of go-mysql's functions from an error.
-func cause(err error) error {
+// rootCause unwraps err to remove go-mysql's function names. It stops at a *net.OpError.
+func rootCause(err error) error {
 	for {
 		inner := errors.Unwrap(err)
 		if inner == nil {
 			return err
 		}
-		if _, ok := err.(*net.OpError); ok { //nolint:errorlint // one step at a time
+		if _, ok := err.(*net.OpError); ok { //nolint:errorlint // the loop unwraps one level at a time
 			return err
 		}
 		err = inner

@@ -33,7 +33,7 @@ func TestDial_OldTLS(t *testing.T) {
 		})
 	}
 	byRSA, better := tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA
-	const remedy = "cdcd wants TLS 1.2 or later: update the server, or go without TLS by database.ssl.mode=disabled"
+	const remedy = "cdcd requires TLS 1.2 or later: upgrade the server, or disable TLS with database.ssl.mode=disabled"
 	f("RSA alone", &tls.Config{CipherSuites: []uint16{byRSA}, MaxVersion: tls.VersionTLS12}, ErrAccess, "as TLS_RSA_WITH_AES_128_GCM_SHA256")
 	f("RSA and better", &tls.Config{CipherSuites: []uint16{byRSA, better}, MaxVersion: tls.VersionTLS12}, ErrAccess, "as TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
 	f("new", &tls.Config{}, ErrAccess, "as TLS_AES_")

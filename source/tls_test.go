@@ -91,12 +91,12 @@ func TestTLS_Modes(t *testing.T) {
 	theirs.issue(t, "named", named)
 	f := func(mode TLSMode, a *authority, server, want string) {
 		t.Helper()
-		c, err := TLS{Mode: mode, Trust: ours.path("ca.crt")}.client("db.example")
+		c, err := TLS{Mode: mode, Trust: ours.path("ca.crt")}.clientConfig("db.example")
 		if err != nil {
 			t.Fatal(err)
 		}
 		err = shake(t, c, a.path(server+".pem"))
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want) || !isTLS(err)) {
+		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want) || !isTLSError(err)) {
 			t.Errorf("mode %d with %s: %v, want %q", mode, server, err, want)
 		}
 	}
@@ -147,7 +147,7 @@ func TestTLS_Files(t *testing.T) {
 	f := func(want string, files TLS) {
 		t.Helper()
 		files.Mode = TLSVerifyFull
-		_, err := files.client("h")
+		_, err := files.clientConfig("h")
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%+v: %v, want %q", files, err, want)
 		}
@@ -167,7 +167,7 @@ func TestTLS_Files(t *testing.T) {
 	f("database.ssl.keystore: "+a.path("own.p12")+" does not open: its password is wrong", TLS{Identity: a.path("own.p12"), IdentityPassword: redact.NewSecret("other")})
 	f("holds no certificate", TLS{Trust: a.path("empty.pem")})
 	f("database.ssl.keystore: ", TLS{Identity: a.path("ca.crt")})
-	if c, err := (TLS{Mode: TLSOff, Trust: a.path("none")}).client("h"); c != nil || err != nil {
+	if c, err := (TLS{Mode: TLSOff, Trust: a.path("none")}).clientConfig("h"); c != nil || err != nil {
 		t.Errorf("off: %v, %v", c, err)
 	}
 }

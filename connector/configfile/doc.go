@@ -1,13 +1,12 @@
-// Package configfile reads connectors' configurations as people have them in files.
+// Package configfile reads connector configurations from files.
 //
-//	file.go        a file, and a folder of them
-//	forms.go       what a text says, whatever it is written in: Kafka Connect's form, with
-//	               name and config; the properties alone; several; what its REST interface
-//	               lists with ?expand=info
-//	strimzi.go     Strimzi's KafkaConnector
-//	json.go        JSON, if need be with comments and commas too many
-//	yaml.go        YAML, with several documents
-//	properties.go  Java's properties, the form of Connect's standalone mode
+//	file.go        reading files and directories
+//	forms.go       document layouts: name and config, bare properties, lists,
+//	               and the response to GET /connectors?expand=info
+//	strimzi.go     Strimzi's KafkaConnector resource
+//	json.go        JSON, optionally with comments and trailing commas
+//	yaml.go        YAML, including multi-document files
+//	properties.go  Java properties, as used by Kafka Connect's standalone mode
 //
-// Nothing here judges a property: that is connector.ParseConfig's.
+// It does not validate properties; package config does.
 package configfile

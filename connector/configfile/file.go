@@ -14,78 +14,78 @@ import (
 	"cdcd/textfile"
 )
 
-// Connector is one that a file holds.
+// Connector is a connector configuration read from a file.
 type Connector struct {
-	Name     string // "" where the file does not say it, only with an Err
+	Name     string // may be empty if Err is set
 	Config   property.Map
-	Path     string   // "" where it was read from no file
-	Repeated []string // names that the file has more than once: the last counts, as in Kafka Connect
-	Err      error    // why it cannot be used; with the path
+	Path     string   // empty if the connector did not come from a file
+	Repeated []string // duplicate keys; the last value wins, as in Kafka Connect
+	Err      error    // why the connector is unusable; includes the path
 
 	// PluginVersion is the version that runs the connector. It is set only if the file is the
 	// response to GET /connectors?expand=info&expand=status.
 	PluginVersion string
 }
 
-// Reader reads files. The zero Reader takes one connector a file, in JSON, with name and
-// config.
+// Reader reads connector files. The zero Reader accepts only JSON files that contain one
+// connector with "name" and "config".
 type Reader struct {
-	All bool // every form
+	All bool // accept all supported formats and layouts
 }
 
-// File returns the connectors of a file. None means that it is about something else, and
-// not that something is wrong: that is an Err of one of them.
+// File returns the connectors in a file, or none if it is not a connector file. Errors are
+// reported in [Connector.Err].
 func (r Reader) File(path string) []Connector {
 	text, err := textfile.Read(path)
 	if err != nil {
 		return []Connector{{Path: path, Err: err}}
 	}
-	if !utf8.Valid(text) && (!r.All || kindOf(path, text) != properties) {
-		return []Connector{{Path: path, Name: nameIn(text), Err: fmt.Errorf("%s: %w", path, textfile.Check(text))}}
+	if !utf8.Valid(text) && (!r.All || detectFormat(path, text) != formatProperties) {
+		return []Connector{{Path: path, Name: extractName(text), Err: fmt.Errorf("%s: %w", path, textfile.Check(text))}}
 	}
 	f := file{path: path, all: r.All}
 	if err := f.read(text); err != nil {
-		f.refuse("", err)
+		f.addError("", err)
 	}
 	return f.found
 }
 
-// kind is what a file is written in.
-type kind uint8
+// fileFormat is the syntax of a connector file.
+type fileFormat uint8
 
 const (
-	unknown kind = iota
-	inJSON
-	inYAML
-	properties
+	formatUnknown fileFormat = iota
+	formatJSON
+	formatYAML
+	formatProperties
 )
 
-// kindOf goes by the name of a file, and by its text where that says nothing.
-func kindOf(path string, text []byte) kind {
-	switch k := kindByName(path); {
-	case k != unknown:
+// detectFormat determines a file's format from its extension, or else from its contents.
+func detectFormat(path string, text []byte) fileFormat {
+	switch k := formatByExtension(path); {
+	case k != formatUnknown:
 		return k
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")), bytes.HasPrefix(bytes.TrimSpace(text), []byte("[")):
-		return inJSON
-	case javaClass.Match(text):
-		return properties
+		return formatJSON
+	case connectorClassLine.Match(text):
+		return formatProperties
 	}
-	return inYAML
+	return formatYAML
 }
 
-func kindByName(path string) kind {
+func formatByExtension(path string) fileFormat {
 	switch strings.ToLower(filepath.Ext(path)) {
 	case ".json":
-		return inJSON
+		return formatJSON
 	case ".yaml", ".yml":
-		return inYAML
+		return formatYAML
 	case ".properties":
-		return properties
+		return formatProperties
 	}
-	return unknown
+	return formatUnknown
 }
 
-// file gathers what one file holds.
+// file collects the connectors found in one file.
 type file struct {
 	path  string
 	all   bool
@@ -94,70 +94,71 @@ type file struct {
 
 func (f *file) read(text []byte) error {
 	if !f.all {
-		return f.connect(text)
+		return f.readConnectJSON(text)
 	}
-	switch kindOf(f.path, text) {
-	case properties:
+	switch detectFormat(f.path, text) {
+	case formatProperties:
 		props, repeated, err := parseProperties(text)
 		if err == nil {
-			f.java(props, repeated)
+			f.addProperties(props, repeated)
 		}
 		return err
-	case inYAML:
+	case formatYAML:
 		documents, err := parseYAML(text)
 		for _, d := range documents {
-			f.document(d, false)
+			f.addDocument(d, false)
 		}
 		return err
-	case inJSON, unknown:
+	case formatJSON, formatUnknown:
 	}
-	text = relaxed(text)
+	text = stripJSONExtensions(text)
 	value, err := parseJSON(text)
 	if err != nil {
 		return fmt.Errorf("not JSON: %w", err)
 	}
-	f.document(value, true)
-	names := repeated(text)
+	f.addDocument(value, true)
+	names := duplicateKeys(text)
 	for i := range f.found {
 		f.found[i].Repeated = names
 	}
 	return nil
 }
 
-// add takes a connector, or refuses it for its name.
+// add records a connector, or an error if its name is invalid.
 func (f *file) add(name string, config property.Map) {
-	if !nameable(name) {
-		f.refuse("", fmt.Errorf("the name %q is empty or has control characters, which Kafka Connect refuses, too", name))
+	if !isValidName(name) {
+		f.addError("", fmt.Errorf("the name %q is empty or contains control characters, which Kafka Connect also rejects", name))
 		return
 	}
 	f.found = append(f.found, Connector{Name: name, Config: config, Path: f.path})
 }
 
-func (f *file) refuse(name string, err error) {
-	if !nameable(name) {
+func (f *file) addError(name string, err error) {
+	if !isValidName(name) {
 		name = ""
 	}
 	f.found = append(f.found, Connector{Name: name, Path: f.path, Err: fmt.Errorf("%s: %w", f.path, err)})
 }
 
-func nameable(name string) bool {
+func isValidName(name string) bool {
 	return strings.TrimSpace(name) != "" && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
-// ownName is what a connector is called that has no name but that of its file.
-func (f *file) ownName() string {
+// defaultName returns the name for an unnamed connector: the file name without its extension.
+func (f *file) defaultName() string {
 	return strings.TrimSuffix(filepath.Base(f.path), filepath.Ext(f.path))
 }
 
-// Folder is what a folder of files holds.
+// Folder is the result of reading a directory of connector files.
 type Folder struct {
-	Connectors []Connector // in the order of the files' names
-	PassedOver []string    // names of the files that are about something else
+	Connectors []Connector // ordered by file name
+	PassedOver []string    // the names of skipped files, which are not connector files
 }
 
-// Folder reads a folder, without those below, hidden files, and one that is the daemon's own.
-// Of several connectors of one name the first can be used.
-func (r Reader) Folder(dir, own string) (Folder, error) {
+// Folder reads the connector files in dir. It skips subdirectories, hidden files and the
+// daemon's configuration file, daemonConfig. If several connectors have the same name, all but
+// the first have an error.
+func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 	var out Folder
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -166,13 +167,13 @@ func (r Reader) Folder(dir, own string) (Folder, error) {
 	first := map[string]string{}
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
-		if !r.takes(path) {
-			if isOther(path, own) {
+		if !r.acceptsName(path) {
+			if shouldReportSkipped(path, daemonConfig) {
 				out.PassedOver = append(out.PassedOver, e.Name())
 			}
 			continue
 		}
-		if r.All && isSame(path, own) {
+		if r.All && isSameFile(path, daemonConfig) {
 			continue
 		}
 		found := r.regularFile(path)
@@ -191,7 +192,8 @@ func (r Reader) Folder(dir, own string) (Folder, error) {
 	return out, nil
 }
 
-// regularFile is File for an entry of a directory. A named pipe there would block the start.
+// regularFile is like File, but rejects special files. Reading a named pipe would block
+// startup.
 func (r Reader) regularFile(path string) []Connector {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return []Connector{{Path: path, Err: fmt.Errorf("%s: not a regular file", path)}}
@@ -199,20 +201,21 @@ func (r Reader) regularFile(path string) []Connector {
 	return r.File(path)
 }
 
-// takes tells by the name of a file in a folder whether it may hold connectors.
-func (r Reader) takes(path string) bool {
-	k := kindByName(path)
-	return k == inJSON || r.All && k != unknown && !strings.HasPrefix(filepath.Base(path), ".")
+// acceptsName reports whether a file's name marks it as a possible connector file.
+func (r Reader) acceptsName(path string) bool {
+	k := formatByExtension(path)
+	return k == formatJSON || r.All && k != formatUnknown && !strings.HasPrefix(filepath.Base(path), ".")
 }
 
-// isOther tells whether people may have meant a file for a connector's.
-func isOther(path, own string) bool {
+// shouldReportSkipped reports whether the user may have intended a skipped file to be a
+// connector file.
+func shouldReportSkipped(path, daemonConfig string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular() && !strings.HasPrefix(filepath.Base(path), ".") && !isSame(path, own)
+	return err == nil && info.Mode().IsRegular() && !strings.HasPrefix(filepath.Base(path), ".") && !isSameFile(path, daemonConfig)
 }
 
-func isSame(path, own string) bool {
+func isSameFile(path, other string) bool {
 	a, err1 := os.Stat(path)
-	b, err2 := os.Stat(own)
+	b, err2 := os.Stat(other)
 	return errors.Join(err1, err2) == nil && os.SameFile(a, b)
 }

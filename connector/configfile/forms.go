@@ -11,8 +11,9 @@ import (
 	"cdcd/connector/property"
 )
 
-// connect reads the one form that is always taken.
-func (f *file) connect(text []byte) error {
+// readConnectJSON parses Kafka Connect's {"name": …, "config": {…}} layout, which every
+// Reader accepts.
+func (f *file) readConnectJSON(text []byte) error {
 	const form = `not a connector in Kafka Connect's form, {"name": …, "config": {…}} with string values: %w`
 	value, err := parseJSON(text)
 	if err != nil {
@@ -20,83 +21,83 @@ func (f *file) connect(text []byte) error {
 	}
 	object, ok := value.(map[string]any)
 	if !ok {
-		return fmt.Errorf(form, wanted("an object", value))
+		return fmt.Errorf(form, typeError("an object", value))
 	}
-	name, named := field(object, "name").(string)
-	if field(object, "name") != nil && !named {
-		return fmt.Errorf(form, fmt.Errorf("name: %w", wanted("a text", field(object, "name"))))
+	name, named := lookupField(object, "name").(string)
+	if lookupField(object, "name") != nil && !named {
+		return fmt.Errorf(form, fmt.Errorf("name: %w", typeError("a string", lookupField(object, "name"))))
 	}
-	if field(object, "config") == nil || !named || name == "" {
-		f.refuse(name, errors.New(`needs "name" and "config"; other forms are read with connectors: {directory: …, formats: all}`))
+	if lookupField(object, "config") == nil || !named || name == "" {
+		f.addError(name, errors.New(`needs "name" and "config"; to accept other formats, set connectors: {directory: …, formats: all} in cdcd.yaml`))
 		return nil
 	}
-	f.named(name, field(object, "config"))
+	f.addConfig(name, lookupField(object, "config"))
 	for i := range f.found {
-		f.found[i].Repeated = repeated(text)
+		f.found[i].Repeated = duplicateKeys(text)
 	}
 	return nil
 }
 
-// document takes what one document says. Where it is about something else, it is wrong if
-// the file must be a connector's.
-func (f *file) document(value any, must bool) {
+// addDocument adds the connectors in a JSON or YAML document. If required is true, an
+// unrecognized document is an error.
+func (f *file) addDocument(value any, required bool) {
 	if list, ok := value.([]any); ok {
 		for _, one := range list {
-			f.document(one, must)
+			f.addDocument(one, required)
 		}
 		return
 	}
 	object, _ := value.(map[string]any)
-	name, _ := field(object, "name").(string)
+	name, _ := lookupField(object, "name").(string)
 	switch {
 	case object["kind"] != nil && object["apiVersion"] != nil:
-		f.resource(object)
-	case field(object, "config") != nil && field(object, "name") != nil:
-		f.named(name, field(object, "config"))
+		f.addResource(object)
+	case lookupField(object, "config") != nil && lookupField(object, "name") != nil:
+		f.addConfig(name, lookupField(object, "config"))
 	case isConnector(object):
-		if field(object, "name") == nil {
-			name = f.ownName()
+		if lookupField(object, "name") == nil {
+			name = f.defaultName()
 		}
-		f.named(name, object)
+		f.addConfig(name, object)
 	case isListing(object):
 		for _, name := range slices.Sorted(maps.Keys(object)) {
-			f.addListed(object[name].(map[string]any), must)
+			f.addListed(object[name].(map[string]any), required)
 		}
-	case must && field(object, "config") != nil:
-		f.refuse("", errors.New(`has "config", and no "name" beside it`))
-	case must:
-		f.refuse(name, errors.New(`no connector: want {"name": …, "config": {…}}, or the properties alone, "connector.class" among them`))
+	case required && lookupField(object, "config") != nil:
+		f.addError("", errors.New(`has "config" but no "name"`))
+	case required:
+		f.addError(name, errors.New(`no connector found: want {"name": …, "config": {…}}, or an object of properties that includes "connector.class"`))
 	}
 }
 
 // addListed adds the connector of one entry of a listing.
-func (f *file) addListed(entry map[string]any, must bool) {
+func (f *file) addListed(entry map[string]any, required bool) {
 	first := len(f.found)
-	f.document(entry["info"], must)
-	status, _ := field(entry, "status").(map[string]any)
-	connector, _ := field(status, "connector").(map[string]any)
+	f.addDocument(entry["info"], required)
+	status, _ := lookupField(entry, "status").(map[string]any)
+	connector, _ := lookupField(status, "connector").(map[string]any)
 	for i := first; i < len(f.found); i++ {
-		f.found[i].PluginVersion, _ = field(connector, "version").(string)
+		f.found[i].PluginVersion, _ = lookupField(connector, "version").(string)
 	}
 }
 
-// named takes a connector's properties.
-func (f *file) named(name string, config any) {
+// addConfig converts a decoded config object to properties and adds the connector.
+func (f *file) addConfig(name string, config any) {
 	object, ok := config.(map[string]any)
 	if !ok {
-		f.refuse(name, fmt.Errorf("config: %w", wanted("an object", config)))
+		f.addError(name, fmt.Errorf("config: %w", typeError("an object", config)))
 		return
 	}
-	props, err := texts(object)
+	props, err := toProperties(object)
 	if err != nil {
-		f.refuse(name, err)
+		f.addError(name, err)
 		return
 	}
 	f.add(name, props)
 }
 
-// field returns a value by its name, whose case does not matter where no other has it.
-func field(object map[string]any, name string) any {
+// lookupField returns the value for name. It prefers an exact match to a case-insensitive one.
+func lookupField(object map[string]any, name string) any {
 	if value, ok := object[name]; ok {
 		return value
 	}
@@ -108,14 +109,15 @@ func field(object map[string]any, name string) any {
 	return nil
 }
 
-// isConnector tells whether properties are a connector's, be one missing.
+// isConnector reports whether props looks like a connector configuration, even an incomplete
+// one.
 func isConnector[V any](props map[string]V) bool {
 	_, class := props["connector.class"]
 	_, host := props["database.hostname"]
 	return class || host
 }
 
-// isListing tells whether an object is the answer to GET /connectors?expand=info.
+// isListing reports whether object is a response to GET /connectors?expand=info.
 func isListing(object map[string]any) bool {
 	for _, value := range object {
 		one, _ := value.(map[string]any)
@@ -126,9 +128,9 @@ func isListing(object map[string]any) bool {
 	return len(object) > 0
 }
 
-// texts are properties as Kafka Connect takes them: numbers and truth values without quotes,
-// too; a null leaves one out.
-func texts(object map[string]any) (property.Map, error) {
+// toProperties converts decoded values to strings. Like Kafka Connect, it accepts unquoted
+// numbers and booleans, and omits nulls.
+func toProperties(object map[string]any) (property.Map, error) {
 	props := make(property.Map, len(object))
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		switch value := object[name].(type) {
@@ -138,14 +140,14 @@ func texts(object map[string]any) (property.Map, error) {
 		case bool, json.Number:
 			props[name] = fmt.Sprint(value)
 		default:
-			return nil, fmt.Errorf("%s: want a text, a number, true or false", property.PublicName(name))
+			return nil, fmt.Errorf("%s: want a string, a number, true or false", property.PublicName(name))
 		}
 	}
 	return props, nil
 }
 
-// wanted says what stands where something else has to.
-func wanted(want string, value any) error {
+// typeError returns an error with the expected type and the actual type of value.
+func typeError(want string, value any) error {
 	found := "null"
 	switch value.(type) {
 	case string:

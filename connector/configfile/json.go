@@ -12,11 +12,11 @@ import (
 	"cdcd/connector/property"
 )
 
-// parseJSON returns the value of a text, with numbers as they are written. No error has
-// more of the text than one character.
+// parseJSON decodes text and preserves the spelling of numbers. An error quotes at most one
+// character of the input.
 func parseJSON(text []byte) (value any, err error) {
-	if err := json.Unmarshal(text, &value); err != nil { // says where it is wrong
-		return nil, plainJSON(text, err)
+	if err := json.Unmarshal(text, &value); err != nil { // Unmarshal reports the offset of a syntax error
+		return nil, explainJSONError(text, err)
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -24,8 +24,8 @@ func parseJSON(text []byte) (value any, err error) {
 	return value, errors.Join(d.Decode(&value))
 }
 
-// plainJSON says where a text is no JSON, and what people often write there.
-func plainJSON(text []byte, err error) error {
+// explainJSONError adds the line and column to a syntax error, and explains common mistakes.
+func explainJSONError(text []byte, err error) error {
 	var syntax *json.SyntaxError
 	if !errors.As(err, &syntax) {
 		return err
@@ -37,37 +37,37 @@ func plainJSON(text []byte, err error) error {
 	found, _ := utf8.DecodeRune(rest)
 	switch {
 	case len(rest) == 0 || strings.HasPrefix(cause, "unexpected end"):
-		cause = "the file ends too early"
+		cause = "unexpected end of file"
 	case strings.HasSuffix(cause, "after top-level value") && (found == '{' || found == '['):
-		cause = "another value begins: several connectors stand in a list, [{…}, {…}]"
+		cause = "unexpected second value; put multiple connectors in an array: [{…}, {…}]"
 	case found == '`':
-		cause = "` belongs to the page that the text was copied from: leave the line out"
+		cause = "unexpected `, probably from a Markdown code fence; remove the line"
 	case found == '/' || found == '#':
-		cause = "JSON has no comments"
+		cause = "JSON does not allow comments"
 	case found == '}' || found == ']':
 		if bytes.HasSuffix(bytes.TrimSpace(before), []byte(",")) {
-			cause = "a comma stands before the end"
+			cause = "JSON does not allow a trailing comma"
 		}
 	case strings.ContainsRune("“”„‟‘’«»'", found):
-		cause = fmt.Sprintf("%c is no quotation mark in JSON: want \"", found)
+		cause = fmt.Sprintf("%c is not a JSON quotation mark: want \"", found)
 	case found == '\u00a0':
-		cause = "a non-breaking space (U+00A0): write an ordinary one"
+		cause = "unexpected non-breaking space (U+00A0); use a regular space"
 	}
 	return fmt.Errorf("line %d, column %d: %s", line, column, cause)
 }
 
-// relaxed blanks out what JSON does not have and people write: comments behind //, # and
-// between /* */, and a comma before the end. All else stays where it is.
-func relaxed(text []byte) []byte {
+// stripJSONExtensions replaces comments (//, # and /* */) and trailing commas with spaces. All
+// other bytes keep their offsets.
+func stripJSONExtensions(text []byte) []byte {
 	out := slices.Clone(text)
-	comma := -1 // the last thing but blanks, if that is a comma
+	comma := -1 // the index of the previous token if it is a comma
 	for i := 0; i < len(out); i++ {
 		switch c := out[i]; {
 		case c == '"':
-			i, comma = endOfText(out, i), -1
+			i, comma = endOfString(out, i), -1
 		case c == '#' || c == '/' && i+1 < len(out) && (out[i+1] == '/' || out[i+1] == '*'):
 			end := endOfComment(out, i)
-			blank(out[i:end])
+			fillWithSpaces(out[i:end])
 			i = end - 1
 		case c == ',':
 			comma = i
@@ -80,8 +80,8 @@ func relaxed(text []byte) []byte {
 	return out
 }
 
-// endOfText returns where a text between quotation marks ends that begins at i.
-func endOfText(text []byte, i int) int {
+// endOfString returns the index at which the quoted string that starts at i ends.
+func endOfString(text []byte, i int) int {
 	for i++; i < len(text) && text[i] != '"' && text[i] != '\n'; i++ {
 		if text[i] == '\\' {
 			i++
@@ -90,7 +90,7 @@ func endOfText(text []byte, i int) int {
 	return i
 }
 
-// endOfComment returns what follows a comment that begins at i.
+// endOfComment returns the index after the comment that starts at i.
 func endOfComment(text []byte, i int) int {
 	mark := []byte("\n")
 	if text[i] == '/' && text[i+1] == '*' {
@@ -103,7 +103,7 @@ func endOfComment(text []byte, i int) int {
 	return i + length + len(mark)
 }
 
-func blank(text []byte) {
+func fillWithSpaces(text []byte) {
 	for i, c := range text {
 		if c != '\n' && c != '\r' {
 			text[i] = ' '
@@ -111,28 +111,30 @@ func blank(text []byte) {
 	}
 }
 
-// nameIn finds the connector's name in a file whose other contents are wrong.
-func nameIn(text []byte) string {
+// extractName returns the connector name from an otherwise invalid file, or "" if it finds
+// none.
+func extractName(text []byte) string {
 	var named struct {
 		Name string `json:"name"`
 	}
-	if err := json.Unmarshal(text, &named); err != nil || !nameable(named.Name) || strings.ContainsRune(named.Name, utf8.RuneError) {
+	if err := json.Unmarshal(text, &named); err != nil || !isValidName(named.Name) || strings.ContainsRune(named.Name, utf8.RuneError) {
 		return ""
 	}
 	return named.Name
 }
 
-// repeated are the names that one object of a JSON text has more than once, salts hidden.
-func repeated(text []byte) []string {
+// duplicateKeys returns the keys that occur more than once in a JSON object, with salts masked.
+func duplicateKeys(text []byte) []string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	names := appendRepeated(nil, d)
+	names := appendDuplicateKeys(nil, d)
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// appendRepeated reads one value. parseJSON has checked its syntax and its depth.
-func appendRepeated(names []string, d *json.Decoder) []string {
+// appendDuplicateKeys consumes one JSON value and appends its duplicate keys. parseJSON has
+// already checked the syntax and depth.
+func appendDuplicateKeys(names []string, d *json.Decoder) []string {
 	start, _ := d.Token()
 	if _, composite := start.(json.Delim); !composite {
 		return names
@@ -147,7 +149,7 @@ func appendRepeated(names []string, d *json.Decoder) []string {
 			}
 			seen[name] = true
 		}
-		names = appendRepeated(names, d)
+		names = appendDuplicateKeys(names, d)
 	}
 	_, _ = d.Token()
 	return names

@@ -14,35 +14,35 @@ import (
 	"cdcd/textfile"
 )
 
-// javaClass finds the line that every connector has in Java's properties.
-var javaClass = regexp.MustCompile(`(?m)^[ \t\f]*connector\.class[ \t\f]*=`)
+// connectorClassLine matches the connector.class line, which identifies a Java properties file.
+var connectorClassLine = regexp.MustCompile(`(?m)^[ \t\f]*connector\.class[ \t\f]*=`)
 
-// java takes what a properties file says.
-func (f *file) java(props property.Map, repeated []string) {
+// addProperties adds the connector that a properties file defines, if any.
+func (f *file) addProperties(props property.Map, repeated []string) {
 	if _, server := props["debezium.source.connector.class"]; server {
-		f.refuse("", errors.New("this is the configuration of Debezium Server: keep the lines that begin with debezium.source., without these words"))
+		f.addError("", errors.New("this is a Debezium Server configuration; keep only the debezium.source.* properties and remove that prefix"))
 		return
 	}
 	if !isConnector(props) {
 		return
 	}
 	if strings.HasPrefix(props["connector.class"], `"`) {
-		f.refuse("", errors.New("values stand in quotation marks, which are a part of them in Java's properties: leave them out"))
+		f.addError("", errors.New("remove the quotation marks around values: a Java properties file treats them as part of the value"))
 		return
 	}
 	name, named := props["name"]
 	if !named {
-		name = f.ownName()
+		name = f.defaultName()
 	}
 	f.add(name, props)
 	f.found[len(f.found)-1].Repeated = repeated
 }
 
-// parseProperties reads Java's properties as java.util.Properties does, but for text in
-// UTF-8, which Java takes for Latin-1: people save files in it.
+// parseProperties parses text like java.util.Properties, except that valid UTF-8 is not decoded
+// as Latin-1, because most editors save UTF-8.
 func parseProperties(text []byte) (props property.Map, repeated []string, err error) {
 	if !utf8.Valid(text) {
-		if text, err = latin1(text); err != nil {
+		if text, err = decodeLatin1(text); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -54,17 +54,17 @@ func parseProperties(text []byte) (props property.Map, repeated []string, err er
 			continue
 		}
 		var joined strings.Builder
-		for continued(line) {
+		for hasContinuation(line) {
 			joined.WriteString(line[:len(line)-1])
 			if i, line = i+1, ""; i < len(lines) {
 				line = strings.TrimLeft(lines[i], " \t\f")
 			}
 		}
-		name, value := cut(joined.String() + line)
+		name, value := splitProperty(joined.String() + line)
 		name, err1 := unescape(name)
 		value, err2 := unescape(value)
 		if errors.Join(err1, err2) != nil {
-			return nil, nil, fmt.Errorf(`line %d: \u wants four hexadecimal digits; a \ that is meant is written \\`, first)
+			return nil, nil, fmt.Errorf(`line %d: \u requires four hexadecimal digits; write a literal backslash as \\`, first)
 		}
 		if _, had := props[name]; had {
 			repeated = append(repeated, property.PublicName(name))
@@ -75,8 +75,9 @@ func parseProperties(text []byte) (props property.Map, repeated []string, err er
 	return props, slices.Compact(repeated), nil
 }
 
-// latin1 decodes what Java's tools write. Other code pages have letters where it has none.
-func latin1(text []byte) ([]byte, error) {
+// decodeLatin1 converts Latin-1, which Java tools write, to UTF-8. It rejects the bytes 0x80 to
+// 0x9f, which indicate another code page.
+func decodeLatin1(text []byte) ([]byte, error) {
 	var out []byte
 	for _, b := range text {
 		if b >= 0x80 && b < 0xa0 {
@@ -87,14 +88,13 @@ func latin1(text []byte) ([]byte, error) {
 	return out, nil
 }
 
-// continued tells whether a line goes on in the next one: a backslash at its end is not
-// escaped by another.
-func continued(line string) bool {
+// hasContinuation reports whether a line ends in an unescaped backslash.
+func hasContinuation(line string) bool {
 	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
-// cut parts a line at the first =, : or blank that is not escaped.
-func cut(line string) (name, value string) {
+// splitProperty splits a line at the first unescaped =, : or whitespace.
+func splitProperty(line string) (name, value string) {
 	end := len(line)
 	for i := 0; i < len(line); i++ {
 		if line[i] == '\\' {
@@ -111,13 +111,13 @@ func cut(line string) (name, value string) {
 	return line[:end], value
 }
 
-// unescape replaces \t, \n, \r, \f and \uXXXX; of another character behind a backslash it
-// leaves the character.
+// unescape decodes \t, \n, \r, \f and \uXXXX. It drops the backslash before any other
+// character.
 func unescape(text string) (string, error) {
 	if !strings.Contains(text, `\`) {
 		return text, nil
 	}
-	var out []uint16 // as Java has text: letters beyond 16 bits are two escapes
+	var out []uint16 // UTF-16, because a surrogate pair is written as two escapes
 	for i := 0; i < len(text); {
 		r, size := utf8.DecodeRuneInString(text[i:])
 		i += size

@@ -12,11 +12,11 @@ import (
 	"cdcd/textfile"
 )
 
-// parseYAML returns the value of each document, as parseJSON would. Numbers stay as they
-// are written: a password of digits is a text to Kafka Connect.
+// parseYAML decodes each document into the same types as parseJSON. Numbers keep their
+// spelling, because Kafka Connect treats a value such as a numeric password as a string.
 func parseYAML(text []byte) (documents []any, err error) {
 	var parser textfile.YAMLParser
-	for part, skippedLines := range parts(string(text)) {
+	for part, skippedLines := range splitDocuments(string(text)) {
 		parsed, err := parser.Parse(part, skippedLines)
 		if errors.Is(err, textfile.ErrLimit) {
 			return nil, err
@@ -28,7 +28,7 @@ func parseYAML(text []byte) (documents []any, err error) {
 			if d.Body == nil {
 				continue
 			}
-			value, err := anchors{}.value(d.Body)
+			value, err := anchors{}.decodeNode(d.Body)
 			if err != nil {
 				return nil, err
 			}
@@ -38,9 +38,9 @@ func parseYAML(text []byte) (documents []any, err error) {
 	return documents, nil
 }
 
-// parts yields each document of a text and the number of lines before it. The library would
-// omit the documents after an empty one.
-func parts(text string) iter.Seq2[string, int] {
+// splitDocuments yields each YAML document and the number of lines before it. The YAML library
+// would omit the documents after an empty one.
+func splitDocuments(text string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		var part strings.Builder
 		first, line, empty := 0, 0, true
@@ -57,7 +57,7 @@ func parts(text string) iter.Seq2[string, int] {
 				more, l = end(), "\n"
 			case mark == "---" || strings.HasPrefix(l, "--- "):
 				more, l = end(), "   "+l[3:]
-			case empty && strings.HasPrefix(l, "%"): // a directive
+			case empty && strings.HasPrefix(l, "%"): // skip a directive such as %YAML
 				l = "\n"
 			}
 			if !more {
@@ -72,45 +72,45 @@ func parts(text string) iter.Seq2[string, int] {
 	}
 }
 
-// anchors are the values of a document that others may repeat, by their names.
+// anchors maps the anchor names of a YAML document to their values.
 type anchors map[string]any
 
-func (a anchors) value(node ast.Node) (any, error) {
+func (a anchors) decodeNode(node ast.Node) (any, error) {
 	switch n := node.(type) {
 	case *ast.MappingNode:
-		return a.mapping(n.Values)
+		return a.decodeMapping(n.Values)
 	case *ast.MappingValueNode:
-		return a.mapping([]*ast.MappingValueNode{n})
+		return a.decodeMapping([]*ast.MappingValueNode{n})
 	case *ast.SequenceNode:
 		list := make([]any, len(n.Values))
 		for i, item := range n.Values {
 			var err error
-			if list[i], err = a.value(item); err != nil {
+			if list[i], err = a.decodeNode(item); err != nil {
 				return nil, err
 			}
 		}
 		return list, nil
 	case *ast.AnchorNode:
-		value, err := a.value(n.Value)
+		value, err := a.decodeNode(n.Value)
 		a[n.Name.GetToken().Value] = value
 		return value, err
 	case *ast.AliasNode:
 		name := n.Value.GetToken().Value
 		value, known := a[name]
 		if !known {
-			return nil, fmt.Errorf("line %d: *%s stands for nothing: there is no &%s before it", n.GetToken().Position.Line, name, name)
+			return nil, fmt.Errorf("line %d: undefined alias *%s: no anchor &%s precedes it", n.GetToken().Position.Line, name, name)
 		}
 		return value, nil
 	case *ast.TagNode:
-		return a.value(n.Value)
+		return a.decodeNode(n.Value)
 	}
-	return scalar(node), nil
+	return decodeScalar(node), nil
 }
 
-func (a anchors) mapping(pairs []*ast.MappingValueNode) (any, error) {
+func (a anchors) decodeMapping(pairs []*ast.MappingValueNode) (any, error) {
 	object, merged := map[string]any{}, map[string]any{}
 	for _, pair := range pairs {
-		value, err := a.value(pair.Value)
+		value, err := a.decodeNode(pair.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +128,7 @@ func (a anchors) mapping(pairs []*ast.MappingValueNode) (any, error) {
 	return object, nil
 }
 
-// merge adds what << names, of several the first one's.
+// merge applies a YAML merge key (<<). If several mappings define a key, the first wins.
 func merge(into map[string]any, value any) {
 	if list, ok := value.([]any); ok {
 		for _, one := range list {
@@ -143,7 +143,7 @@ func merge(into map[string]any, value any) {
 	}
 }
 
-func scalar(node ast.Node) any {
+func decodeScalar(node ast.Node) any {
 	switch n := node.(type) {
 	case *ast.NullNode, *ast.CommentGroupNode:
 		return nil
