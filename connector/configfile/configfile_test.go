@@ -163,6 +163,7 @@ func TestFile_Several(t *testing.T) {
 	f("a.json", `[`+a+`,{"name":"c","config":{"database.hostname":["y"]}},7]`, "a:true:x c:false: :false:")
 	f("a.json", `{"a":{"info":`+a+`},"b":{"info":`+b+`,"status":{}}}`, "a:true:x b:true:y") // GET /connectors?expand=info
 	f("a.yaml", "%YAML 1.2\n---\n# none\n---\n"+a+"\n---\nkind: ConfigMap\napiVersion: v1\n---\n"+b+"\n...\n", "a:true:x b:true:y")
+	f("a.yaml", "kind: KafkaConnect\napiVersion: kafka.strimzi.io/v1beta2\nspec: {config: {group.id: g}}\n---\n"+a, "a:true:x")
 	f("a.yaml", "kind: List\napiVersion: v1\nitems:\n- kind: kafkaConnector\n  apiVersion: v1\n  metadata: {name: a}\n  spec: {class: x, config: {database.hostname: x}}\n", "a:true:x")
 	f("a.yaml", "x: &all {connector.class: c, database.hostname: x}\n---\na: 1\n", "")
 	f("a.yaml", "- &one {name: a, config: &all {connector.class: c, database.hostname: x}}\n- name: b\n  config:\n    <<: *all\n    database.hostname: y\n- name: c\n  config: *all\n", "a:true:x b:true:y c:true:x")
@@ -242,6 +243,9 @@ func TestFile_SaysWhatIsWrong(t *testing.T) {
 	f("a.yaml", "name: a\nconfig: *b\n", "", "line 2: undefined alias *b")
 	f("a.yaml", "kind: KafkaConnector\napiVersion: x\nmetadata: {name: a}\nspec: {class: c, state: paused}\n", "a", "paused or stopped")
 	f("a.yaml", "kind: KafkaConnector\napiVersion: x\nmetadata: {name: a}\n", "a", "needs metadata.name and spec")
+	f("a.yaml", strings.Replace(strimzi, "KafkaConnector", "KafkaConector", 1), "shop", `unexpected kind "KafkaConector"`)
+	f("a.yaml", "name: a\nconfig:\n  table.include.list: [b, s3cret]\n", "a", "table.include.list: want a comma-separated string")
+	f("a.json", `{"name": "a", "config": {"table.include.list": ["s3cret"]}}`, "a", "table.include.list: want a comma-separated string")
 	f("a.properties", "connector.class=c\npassword=s3cret\\u12\n", "", `line 2: \u requires four hexadecimal digits`)
 	f("a.properties", "connector.class=c\npassword=s3cret\x80\n", "", "line 2 is not in UTF-8")
 	f("a.properties", "debezium.source.connector.class=c\n", "", "Debezium Server")

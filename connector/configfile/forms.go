@@ -139,6 +139,8 @@ func toProperties(object map[string]any) (property.Map, error) {
 			props[name] = value
 		case bool, json.Number:
 			props[name] = fmt.Sprint(value)
+		case []any:
+			return nil, fmt.Errorf("%s: want a comma-separated string, not a list", property.PublicName(name))
 		default:
 			return nil, fmt.Errorf("%s: want a string, a number, true or false", property.PublicName(name))
 		}

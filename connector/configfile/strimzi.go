@@ -16,12 +16,16 @@ func (f *file) addResource(object map[string]any) {
 		}
 		return
 	}
-	if kind, _ := object["kind"].(string); !strings.EqualFold(kind, "KafkaConnector") {
-		return
-	}
 	metadata, _ := object["metadata"].(map[string]any)
 	spec, _ := object["spec"].(map[string]any)
 	name, _ := metadata["name"].(string)
+	if kind, _ := object["kind"].(string); !strings.EqualFold(kind, "KafkaConnector") {
+		// Among Strimzi's resources only KafkaConnector has spec.class, so the kind is misspelt.
+		if version, _ := object["apiVersion"].(string); strings.HasPrefix(version, "kafka.strimzi.io/") && spec["class"] != nil {
+			f.addError(name, fmt.Errorf("unexpected kind %q for a connector; want kind: KafkaConnector", kind))
+		}
+		return
+	}
 	if name == "" || spec == nil {
 		f.addError(name, errors.New("a KafkaConnector needs metadata.name and spec"))
 		return

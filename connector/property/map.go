@@ -38,7 +38,9 @@ func decodeScalar(value json.RawMessage) (text string, set bool, err error) {
 	case value[0] == '"':
 		err = json.Unmarshal(value, &text)
 		return text, true, err
-	case value[0] == '{' || value[0] == '[':
+	case value[0] == '[':
+		return "", false, errors.New("want a comma-separated string, not a list")
+	case value[0] == '{':
 		return "", false, errors.New("want a string, a number, true or false")
 	}
 	return string(value), true, nil

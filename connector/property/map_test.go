@@ -22,7 +22,7 @@ func TestMap(t *testing.T) {
 	f(`[]`, nil)
 	var m Map
 	err := json.Unmarshal([]byte(`{"column.mask.hash.MD5.with.salt.`+hidden+`": []}`), &m)
-	if want := "column.mask.hash.MD5.with.salt.********: want a string, a number, true or false"; err == nil || err.Error() != want {
+	if want := "column.mask.hash.MD5.with.salt.********: want a comma-separated string, not a list"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
