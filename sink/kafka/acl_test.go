@@ -110,7 +110,7 @@ func checkRights(t *testing.T, c *kafkatest.Cluster) {
 	f("data", topic, kmsg.ACLOperationWrite, "the principal needs the ACL Write on topic $data")
 
 	err := writeOnce(t, c, "patient", unique(t), 2*time.Minute)
-	if err == nil || !strings.Contains(err.Error(), "transaction.max.timeout.ms of the brokers") || !strings.Contains(err.Error(), "producer.override.transaction.timeout.ms") {
+	if err == nil || !strings.Contains(err.Error(), "the brokers' transaction.max.timeout.ms") || !strings.Contains(err.Error(), "producer.override.transaction.timeout.ms") {
 		t.Errorf("a timeout that the broker does not allow: %v", err)
 	}
 	setACL(t, c, kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLOperationIdempotentWrite, kmsg.ACLPermissionTypeDeny)

@@ -8,47 +8,46 @@ import (
 	"cdcd/sink/target"
 )
 
-// maxVarint is the longest length in front of a record.
+// maxVarint is the maximum size in bytes of a record's length prefix.
 const maxVarint = 5
 
-// Append copies the records of b after those appended before. It blocks while
-// Config.BufferBytes is exceeded or a backlog outruns the brokers, and while a
-// topic that it sees for the first time is looked up or made. It returns a
-// *TooLargeError for a record that its topic would not take, and whatever ended the
-// sink otherwise.
+// Append copies the records of b to the end of their partitions' queues. It blocks while
+// Config.BufferBytes is exceeded, while a backlog is far ahead of the brokers, and while it
+// looks up or creates a new topic. It returns a *TooLargeError if a record exceeds its topic's
+// limit. If the sink has stopped, it returns the cause.
 func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.held > k.cfg.BufferBytes || k.outruns() { // boundaries are not held back, what follows them is
+	for k.held > k.cfg.BufferBytes || k.aheadOfBrokers() { // Commit never blocks, so its memory is limited here
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}
 	}
-	k.discover(ctx, b.Records)
+	k.discoverTopics(ctx, b.Records)
 	for i := range b.Records {
-		if err := k.add(ctx, b, i); err != nil {
-			return retryRefusal(err)
+		if err := k.addRecord(ctx, b, i); err != nil {
+			return markRetryable(err)
 		}
 	}
 	k.cfg.Events.Queue(k.held)
-	if g := k.group; g != nil && g.gate == nil && k.ledger.open().bytes > g.limits.stream {
-		nudge(k.tell) // large enough to be streamed
+	if g := k.batcher; g != nil && g.active == nil && k.ledger.openInterval().bytes > g.limits.stream {
+		wakeUp(k.wakeCommit) // the transaction is large enough to stream
 	}
 	return context.Cause(k.ctx)
 }
 
-// outruns reports whether a backlog is so far ahead of the brokers that more would only take
-// memory: half the buffer is full, and as much waits as they can have at once. It is so at a
-// boundary only, so all that is held can be committed meanwhile.
-func (k *Kafka) outruns() bool {
-	const lanes = 2 // of a broker
-	atOnce := int64(lanes * k.cfg.MaxRequestBytes * len(k.senders))
-	return k.group != nil && k.group.more && k.ledger.tail == 0 && k.held > max(2*atOnce, k.cfg.BufferBytes/2)
+// aheadOfBrokers reports whether buffering more of a backlog would only waste memory: the
+// buffer is half full, and holds twice as much as can be in flight. It returns true only at a
+// boundary, so that all buffered records can be committed while Append waits.
+func (k *Kafka) aheadOfBrokers() bool {
+	const lanes = 2 // per broker
+	maxInFlight := int64(lanes * k.cfg.MaxRequestBytes * len(k.senders))
+	return k.batcher != nil && k.batcher.more && k.ledger.tail == 0 && k.held > max(2*maxInFlight, k.cfg.BufferBytes/2)
 }
 
-func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
+func (k *Kafka) addRecord(ctx context.Context, b *format.Batch, i int) error {
 	r := &b.Records[i]
-	t, err := k.topic(ctx, r.Topic)
+	t, err := k.topicFor(ctx, r.Topic)
 	if err != nil {
 		return err
 	}
@@ -57,37 +56,37 @@ func (k *Kafka) add(ctx context.Context, b *format.Batch, i int) error {
 		return &target.PartitionError{Topic: t.name, Partition: n, Count: len(t.partitions), Index: i}
 	}
 	p := t.partitions[n]
-	if alone(r) > t.limit {
+	if singleBatchSize(r) > t.limit {
 		return k.addLarge(ctx, p, b, i)
 	}
-	dst, err := k.room(ctx, p, r)
+	dst, err := k.awaitBatch(ctx, p, r)
 	if err != nil {
 		return err
 	}
-	dst.mark(k.ledger.boundaries)
-	k.ledger.grow(dst.add(b.Data, r))
+	dst.markBoundary(k.ledger.boundaries)
+	k.ledger.addRecord(dst.add(b.Data, r))
 	return nil
 }
 
-// alone is the size of a batch that holds nothing but r.
-func alone(r *format.Record) int {
+// singleBatchSize returns the size of a batch that contains only r.
+func singleBatchSize(r *format.Record) int {
 	body := recordBody(0, 0, r)
 	return headerSize + varintLen(int32(body)) + body
 }
 
-// addLarge appends a record that is larger than its topic's limit before
-// compression: in a batch of its own, and compressed here, so that a record that
-// is too large is refused while the caller still knows what it is.
+// addLarge appends a record whose uncompressed size exceeds its topic's limit. It compresses
+// the record immediately, in its own batch, so that an oversized record is rejected while the
+// caller can still identify it.
 func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i int) error {
 	r := &b.Records[i]
-	size := alone(r)
+	size := singleBatchSize(r)
 	if k.codec == nil {
 		return &target.TooLargeError{Topic: p.topic.name, Size: size, Limit: p.topic.limit, Index: i}
 	}
 	one := &batch{buf: k.bufs.get(size)[:headerSize], opened: time.Now()}
-	one.mark(k.ledger.boundaries)
+	one.markBoundary(k.ledger.boundaries)
 	one.add(b.Data, r)
-	one.frame(k.codec, k.dialect.attributes, one.opened, &k.bufs)
+	one.frame(k.codec, k.wire.attributes, one.opened, &k.bufs)
 	if len(one.buf) > p.topic.limit {
 		return &target.TooLargeError{Topic: p.topic.name, Size: len(one.buf), Limit: p.topic.limit, Index: i}
 	}
@@ -96,15 +95,15 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 			return err
 		}
 	}
-	k.ledger.grow(size)
+	k.ledger.addRecord(size)
 	k.push(p, one)
 	return nil
 }
 
-// room returns p's open batch, with capacity for r.
-func (k *Kafka) room(ctx context.Context, p *partition, r *format.Record) (*batch, error) {
+// awaitBatch returns p's open batch with capacity for r, waiting for buffer space if necessary.
+func (k *Kafka) awaitBatch(ctx context.Context, p *partition, r *format.Record) (*batch, error) {
 	for {
-		if b := k.fit(p, r); b != nil {
+		if b := k.tryBatch(p, r); b != nil {
 			return b, nil
 		}
 		if err := k.awaitSpace(ctx); err != nil {
@@ -113,22 +112,22 @@ func (k *Kafka) room(ctx context.Context, p *partition, r *format.Record) (*batc
 	}
 }
 
-// fit is one try of room: nil when the bound on memory is in the way.
-func (k *Kafka) fit(p *partition, r *format.Record) *batch {
-	limit := min(k.cfg.BatchSize-p.topic.less, p.topic.limit)
-	if b := p.tail(); b != nil && !b.framed && k.extends(b) && b.fits(r) {
-		switch need := len(b.buf) + maxVarint + b.body(r); {
+// tryBatch is awaitBatch without waiting. It returns nil if the buffer is full.
+func (k *Kafka) tryBatch(p *partition, r *format.Record) *batch {
+	limit := min(k.cfg.BatchSize-p.topic.batchReduction, p.topic.limit)
+	if b := p.lastBatch(); b != nil && !b.framed && k.canExtend(b) && b.acceptsTimestamp(r) {
+		switch need := len(b.buf) + maxVarint + b.bodySize(r); {
 		case need <= min(limit, cap(b.buf)):
 			return b
 		case need <= limit:
-			return k.grow(b, need)
+			return k.growBatch(b, need)
 		}
 	}
-	return k.begin(p, max(alone(r)+maxVarint, min(p.hint, limit)))
+	return k.openBatch(p, max(singleBatchSize(r)+maxVarint, min(p.hint, limit)))
 }
 
-// begin opens a batch of p with room for n bytes.
-func (k *Kafka) begin(p *partition, n int) *batch {
+// openBatch adds a batch with a capacity of n bytes to p. It returns nil if the buffer is full.
+func (k *Kafka) openBatch(p *partition, n int) *batch {
 	if !k.reserve(roundUp(n)) {
 		return nil
 	}
@@ -137,8 +136,8 @@ func (k *Kafka) begin(p *partition, n int) *batch {
 	return b
 }
 
-// grow moves b to a buffer with room for n bytes.
-func (k *Kafka) grow(b *batch, n int) *batch {
+// growBatch increases b's capacity to n bytes. It returns nil if the buffer is full.
+func (k *Kafka) growBatch(b *batch, n int) *batch {
 	if !k.reserve(roundUp(n) - cap(b.buf)) {
 		return nil
 	}
@@ -148,20 +147,20 @@ func (k *Kafka) grow(b *batch, n int) *batch {
 	return b
 }
 
-// push puts b at the end of p.
-func (k *Kafka) push(p *partition, b *batch) { k.pushInto(k.ledger.open(), p, b) }
+// push appends b to p's queue, as part of the open interval.
+func (k *Kafka) push(p *partition, b *batch) { k.pushInto(k.ledger.openInterval(), p, b) }
 
 func (k *Kafka) pushInto(in *interval, p *partition, b *batch) {
-	b.interval = k.ledger.begin(in)
-	if k.group != nil {
-		k.group.involve(in, p)
+	b.interval = k.ledger.addBatch(in)
+	if k.batcher != nil {
+		k.batcher.trackPartition(in, p)
 	}
 	p.queue = append(p.queue, b)
 	k.enqueue(p)
 }
 
-// reserve counts n bytes as held, unless that goes over the bound. Something is
-// always admitted when nothing is held, however large.
+// reserve counts n bytes against Config.BufferBytes and reports whether they fit. An empty
+// buffer accepts any size.
 func (k *Kafka) reserve(n int) bool {
 	if k.held > 0 && k.held+int64(n) > k.cfg.BufferBytes {
 		return false
@@ -170,7 +169,7 @@ func (k *Kafka) reserve(n int) bool {
 	return true
 }
 
-// release gives n bytes back.
+// release frees n reserved bytes.
 func (k *Kafka) release(n int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -185,12 +184,12 @@ func (k *Kafka) releaseLocked(n int64) {
 	}
 }
 
-// awaitSpace waits, without the lock, until something was released.
+// awaitSpace releases the lock and waits until buffer space is freed.
 func (k *Kafka) awaitSpace(ctx context.Context) error {
 	if k.space == nil {
 		k.space = make(chan struct{})
-		if k.group != nil {
-			nudge(k.tell) // a transaction that does not fit is streamed
+		if k.batcher != nil {
+			wakeUp(k.wakeCommit) // stream a transaction that does not fit in the buffer
 		}
 	}
 	return k.await(ctx, k.space)

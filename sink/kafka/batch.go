@@ -15,19 +15,19 @@ const (
 	offLength      = 8  // int32: bytes after this field
 	offLeaderEpoch = 12 // int32: -1 from a producer
 	offMagic       = 16
-	offCRC         = 17 // uint32: Castagnoli, of everything from offAttributes
+	offCRC         = 17 // uint32: CRC-32C of the bytes from offAttributes on
 	offAttributes  = 21 // int16: codec in the low three bits
 	offLastDelta   = 23 // int32: number of records - 1
 	offBaseTime    = 27 // int64: milliseconds
 	offMaxTime     = 35 // int64: milliseconds
 	offProducerID  = 43 // int64
 	offEpoch       = 51 // int16
-	offSequence    = 53 // int32: of the first record
+	offSequence    = 53 // int32: sequence number of the first record
 	offCount       = 57 // int32
 	headerSize     = 61
 )
 
-// Attributes of a batch besides its codec.
+// Bit masks for a batch's attributes field.
 const (
 	attrCodec         = 7
 	attrTransactional = 1 << 4
@@ -36,8 +36,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// producer is an identity from InitProducerID. Brokers recognise a batch that
-// is sent twice by (producer, sequence).
+// producer is an ID and epoch from InitProducerID. Brokers detect duplicate batches by producer
+// and sequence number.
 type producer struct {
 	id    int64
 	epoch int16
@@ -45,61 +45,61 @@ type producer struct {
 
 var noProducer = producer{id: -1, epoch: -1}
 
-// batch is records of one partition, framed as they go over the wire. Records
-// are appended after room for the header; frame fills that in, and from then
-// on the bytes are final: they are sent again as they are until acknowledged.
+// batch holds records for one partition in wire format. Records are appended after the space
+// for the header, which frame fills in. After that the bytes are final, and are resent
+// unchanged until they are acknowledged.
 type batch struct {
 	buf      []byte
 	records  int32
-	interval *interval // where its first record belongs
+	interval *interval // the interval that contains the first record
 	opened   time.Time
-	// base and latest are the first and the latest time of records that have one of their
-	// own, in milliseconds. 0: all have that of sending.
+	// base and latest are the first and the largest record timestamp, in milliseconds. They are
+	// 0 if the records have no explicit timestamps and use the send time.
 	base, latest int64
 
-	boundary    uint64 // the boundary that its last record is after
-	markLen     int    // len(buf) when that boundary was
+	boundary    uint64 // number of the boundary before the last record
+	markLen     int    // len(buf) at that boundary
 	markRecords int32
 
-	framed   bool // buf is final but for the stamp
+	framed   bool // buf is final except for the fields that stampHeader writes
 	owner    producer
 	sequence int32
-	renumber bool // owner and sequence are to be given
-	stamped  bool // buf has owner and sequence
-	numbered bool // has them from the batch that it is a part of
+	renumber bool // owner and sequence must be assigned before sending
+	stamped  bool // the header contains owner and sequence
+	numbered bool // owner and sequence were inherited from a split batch
 
-	attempts int
-	doubt    bool // an earlier attempt may have been appended
-	renewed  bool // was given a second owner
+	attempts     int
+	maybeWritten bool // an earlier attempt may have been written to the log
+	renewed      bool // the batch has already been retried with a new producer ID
 }
 
-// body is the length of r at the batch's next offset, without the length that is written
-// in front of it.
-func (b *batch) body(r *format.Record) int { return recordBody(b.records, b.delta(r), r) }
+// bodySize returns the encoded size of r as the batch's next record, without its length prefix.
+func (b *batch) bodySize(r *format.Record) int { return recordBody(b.records, b.timestampDelta(r), r) }
 
-// delta is how much later than the batch's first record r is.
-func (b *batch) delta(r *format.Record) int64 {
+// timestampDelta returns r's timestamp relative to the batch's first record.
+func (b *batch) timestampDelta(r *format.Record) int64 {
 	if b.base == 0 {
 		return 0
 	}
 	return r.Timestamp - b.base
 }
 
-// fits tells whether r has a time of its own as the others do, or as they do not.
-func (b *batch) fits(r *format.Record) bool {
+// acceptsTimestamp reports whether r can join b. Either all records of a batch have explicit
+// timestamps or none does.
+func (b *batch) acceptsTimestamp(r *format.Record) bool {
 	return b.records == 0 || (b.base != 0) == (r.Timestamp != 0)
 }
 
-// add frames record r, whose bytes are in data, and returns the length of its body. The caller
-// has made room for that.
+// add encodes r, whose key and value are in data, and returns its size without the length
+// prefix. The caller must have reserved the capacity.
 func (b *batch) add(data []byte, r *format.Record) int {
 	if b.records == 0 {
 		b.base = r.Timestamp
 	}
 	b.latest = max(b.latest, r.Timestamp)
-	body := b.body(r)
+	body := b.bodySize(r)
 	buf := binary.AppendVarint(b.buf, int64(body))
-	buf = binary.AppendVarint(append(buf, 0), b.delta(r)) // after the attributes
+	buf = binary.AppendVarint(append(buf, 0), b.timestampDelta(r)) // the 0 is the attributes byte
 	buf = binary.AppendVarint(buf, int64(b.records))
 	buf = binary.AppendVarint(buf, int64(r.KeyLen))
 	key := data[r.Start:]
@@ -139,24 +139,24 @@ func varintLen(x int32) int {
 	return (bits.Len32(zigzag|1) + 6) / 7
 }
 
-// frame compresses the records and fills in the header but for the stamp. A
-// codec that does not make the batch smaller is left out.
+// frame compresses the records, if that makes them smaller, and fills in the header except for
+// the fields that stampHeader writes.
 func (b *batch) frame(z compressor, attributes uint16, now time.Time, bufs *buffers) {
 	codec := b.compress(z, bufs)
 	h := b.buf[:headerSize]
-	binary.BigEndian.PutUint64(h, 0) // base offset: the broker's to give
+	binary.BigEndian.PutUint64(h, 0) // the broker assigns the base offset
 	binary.BigEndian.PutUint32(h[offLength:], uint32(len(b.buf)-offLeaderEpoch))
 	binary.BigEndian.PutUint32(h[offLeaderEpoch:], ^uint32(0))
 	h[offMagic] = 2
 	binary.BigEndian.PutUint16(h[offAttributes:], attributes|uint16(codec))
 	binary.BigEndian.PutUint32(h[offLastDelta:], uint32(b.records-1))
-	b.date(now)
+	b.setTimestamps(now)
 	binary.BigEndian.PutUint32(h[offCount:], uint32(b.records))
 	b.framed = true
 }
 
-// stamp writes the owner and sequence into the header, and the checksum.
-func (b *batch) stamp() {
+// stampHeader writes the producer, the sequence number and the checksum into the header.
+func (b *batch) stampHeader() {
 	h := b.buf[:headerSize]
 	binary.BigEndian.PutUint64(h[offProducerID:], uint64(b.owner.id))
 	binary.BigEndian.PutUint16(h[offEpoch:], uint16(b.owner.epoch))
@@ -165,8 +165,9 @@ func (b *batch) stamp() {
 	binary.BigEndian.PutUint32(h[offCRC:], crc32.Checksum(b.buf[offAttributes:], castagnoli))
 }
 
-// date gives the records another time, but for those that have their own; the batch is to be stamped again.
-func (b *batch) date(now time.Time) {
+// setTimestamps writes the header's timestamps, using now unless the records have explicit
+// ones. It invalidates the checksum, so stampHeader must be called again.
+func (b *batch) setTimestamps(now time.Time) {
 	first, latest := b.base, b.latest
 	if b.base == 0 {
 		first, latest = now.UnixMilli(), now.UnixMilli()
@@ -176,8 +177,7 @@ func (b *batch) date(now time.Time) {
 	b.stamped = false
 }
 
-// compress replaces the records by their compressed form if that is smaller,
-// and returns the codec that the batch is in.
+// compress compresses the records if that makes them smaller, and returns the codec used.
 func (b *batch) compress(z compressor, bufs *buffers) Compression {
 	if z == nil {
 		return None
@@ -193,8 +193,8 @@ func (b *batch) compress(z compressor, bufs *buffers) Compression {
 	return z.codec()
 }
 
-// nextSequence is the sequence after n records from seq; it wraps to 0 after
-// the largest int32 (Kafka's DefaultRecordBatch.incrementSequence).
+// nextSequence returns seq+n, wrapping to 0 after the largest int32 like Kafka's
+// DefaultRecordBatch.incrementSequence.
 func nextSequence(seq, n int32) int32 {
 	return int32((uint32(seq) + uint32(n)) & (1<<31 - 1))
 }

@@ -36,7 +36,7 @@ func TestBatchGolden(t *testing.T) {
 		b.add(in.Data, &in.Records[i])
 	}
 	b.frame(nil, 0, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), &buffers{})
-	b.stamp()
+	b.stampHeader()
 	if got := hex.EncodeToString(b.buf); got != goldenBatch {
 		t.Errorf("got  %s\nwant %s", got, goldenBatch)
 	}
@@ -90,12 +90,12 @@ func TestBatch_OwnTimes(t *testing.T) {
 	for i := range in.Records {
 		b.add(in.Data, &in.Records[i])
 	}
-	if b.fits(&format.Record{}) || !b.fits(&in.Records[0]) {
+	if b.acceptsTimestamp(&format.Record{}) || !b.acceptsTimestamp(&in.Records[0]) {
 		t.Error("records with and without a time of their own share a batch")
 	}
 	var bufs buffers
 	var got []int64
-	for _, half := range b.halves(b.buf[headerSize:], &bufs) {
+	for _, half := range b.splitInHalf(b.buf[headerSize:], &bufs) {
 		half.frame(nil, 0, time.UnixMilli(1), &bufs)
 		var out kmsg.RecordBatch
 		if err := out.ReadFrom(half.buf); err != nil {
@@ -127,14 +127,14 @@ func checkBatch(t rapid.TB, in *format.Batch) {
 		if b.records == 0 {
 			b.base = r.Timestamp
 		}
-		body := b.body(r)
+		body := b.bodySize(r)
 		b.add(in.Data, r)
 		if got := len(b.buf) - before; got != body+varintLen(int32(body)) {
 			t.Fatalf("record %d takes %d bytes, want %d and its length", i, got, body)
 		}
 	}
 	b.frame(nil, 0, time.UnixMilli(1), &bufs)
-	b.stamp()
+	b.stampHeader()
 	var out kmsg.RecordBatch
 	if err := out.ReadFrom(b.buf); err != nil {
 		t.Fatal(err)
@@ -182,7 +182,7 @@ func TestNextSequence(t *testing.T) {
 
 func TestBuffers(t *testing.T) {
 	var s buffers
-	for _, n := range []int{0, 1, smallest, smallest + 1, 1 << 20, 1<<20 + 1} {
+	for _, n := range []int{0, 1, minBufferSize, minBufferSize + 1, 1 << 20, 1<<20 + 1} {
 		b := s.get(n)
 		if len(b) != 0 || cap(b) != roundUp(n) || cap(b) < n {
 			t.Errorf("get(%d) has %d of %d, want %d", n, len(b), cap(b), roundUp(n))

@@ -59,7 +59,7 @@ func BenchmarkFrame(b *testing.B) {
 			for b.Loop() {
 				one := batch{buf: append(bufs.get(len(raw.buf)), raw.buf...), records: 1000}
 				one.frame(z, 0, time.Time{}, &bufs)
-				one.stamp()
+				one.stampHeader()
 				bufs.put(one.buf)
 			}
 		})

@@ -9,33 +9,33 @@ import (
 	"strings"
 )
 
-// listener is what may stand before an address, as in advertised.listeners.
-var listener = regexp.MustCompile(`^[\w%.-]*://`)
+// listenerPrefix matches an optional prefix such as PLAINTEXT://, as in advertised.listeners.
+var listenerPrefix = regexp.MustCompile(`^[\w%.-]*://`)
 
-// defaultPort is that of an address without one, which Kafka's own client refuses.
+// defaultPort is used if an address has no port. Kafka's Java client rejects such addresses.
 const defaultPort = "9092"
 
-// bootstrap reads the addresses of bootstrap.servers.
-// Source: ClientUtils.parseAndValidateAddresses.
-func bootstrap(list string) ([]string, error) {
+// parseBootstrapServers parses bootstrap.servers like Kafka's
+// ClientUtils.parseAndValidateAddresses.
+func parseBootstrapServers(list string) ([]string, error) {
 	var addresses []string
 	for text := range strings.SplitSeq(list, ",") {
 		text = strings.TrimSpace(text)
 		if text == "" {
 			continue
 		}
-		address := listener.ReplaceAllString(text, "")
+		address := listenerPrefix.ReplaceAllString(text, "")
 		if _, _, err := net.SplitHostPort(address + ":" + defaultPort); err == nil {
 			address += ":" + defaultPort
 		}
 		host, port, err := net.SplitHostPort(address)
-		if n, wrong := strconv.ParseUint(port, 10, 16); err != nil || wrong != nil || n == 0 || host == "" {
-			return nil, fmt.Errorf("%q is no address: want host:port", text[strings.LastIndexByte(text, '@')+1:]) // a password may stand before
+		if n, portErr := strconv.ParseUint(port, 10, 16); err != nil || portErr != nil || n == 0 || host == "" {
+			return nil, fmt.Errorf("invalid address %q: want host:port", text[strings.LastIndexByte(text, '@')+1:]) // the text before @ may contain a password
 		}
 		addresses = append(addresses, address)
 	}
 	if addresses == nil {
-		return nil, errors.New("names no broker: want host:port, and commas between several")
+		return nil, errors.New("no brokers listed: want a comma-separated list of host:port")
 	}
 	return addresses, nil
 }

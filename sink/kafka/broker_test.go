@@ -46,7 +46,7 @@ func checkLimit(t *testing.T, brokers []string) {
 	k := open(t, brokers, func(c *Config) { c.Topics.Configs = map[string]string{"max.message.bytes": "2000"} })
 	topic := unique(t)
 	in := batchOf(topic, "a", strings.Repeat("x", 2000))
-	in.Records[0].ValueLen -= int32(alone(&in.Records[0]) - 2000)
+	in.Records[0].ValueLen -= int32(singleBatchSize(&in.Records[0]) - 2000)
 	if err := k.Append(t.Context(), in); err != nil {
 		t.Fatal(err)
 	}

@@ -2,23 +2,23 @@ package kafka
 
 import "sync"
 
-// buffers recycles batch memory in a few sizes, each four times the one below,
-// so that growing a batch copies a third of it at most and a small batch does
-// not hold the memory of a large one.
+// buffers pools batch memory in size classes that grow by a factor of four. Growing a batch
+// therefore copies at most a third of its final capacity, and a small batch does not occupy a
+// large buffer.
 type buffers struct {
-	pools [sizes]sync.Pool
+	pools [sizeClasses]sync.Pool
 }
 
 const (
-	sizes    = 5
-	smallest = 4 << 10 // largest is 1 MiB
+	sizeClasses   = 5
+	minBufferSize = 4 << 10 // the largest size class is 1 MiB
 )
 
-// get returns an empty buffer with room for n bytes. What is larger than the
-// largest size is made to measure and not recycled.
+// get returns an empty buffer with a capacity of at least n bytes. Buffers above the largest
+// size class are allocated exactly and are not pooled.
 func (s *buffers) get(n int) []byte {
-	class, size := sizeOf(n)
-	if class == sizes {
+	class, size := sizeClass(n)
+	if class == sizeClasses {
 		return make([]byte, 0, n)
 	}
 	if b, ok := s.pools[class].Get().(*[]byte); ok {
@@ -27,26 +27,26 @@ func (s *buffers) get(n int) []byte {
 	return make([]byte, 0, size)
 }
 
-// put takes back a buffer from get; nothing may refer to it any more.
+// put returns b to the pool. The caller must not use b afterwards.
 func (s *buffers) put(b []byte) {
-	class, size := sizeOf(cap(b))
-	if class < sizes && cap(b) == size {
+	class, size := sizeClass(cap(b))
+	if class < sizeClasses && cap(b) == size {
 		s.pools[class].Put(&b)
 	}
 }
 
-// roundUp is the capacity that get gives for n bytes.
+// roundUp returns the capacity that get allocates for n bytes.
 func roundUp(n int) int {
-	class, size := sizeOf(n)
-	if class == sizes {
+	class, size := sizeClass(n)
+	if class == sizeClasses {
 		return n
 	}
 	return size
 }
 
-func sizeOf(n int) (class, size int) {
-	size = smallest
-	for class < sizes && size < n {
+func sizeClass(n int) (class, size int) {
+	size = minBufferSize
+	for class < sizeClasses && size < n {
 		class, size = class+1, size*4
 	}
 	return class, size

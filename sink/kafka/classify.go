@@ -11,41 +11,41 @@ import (
 	"cdcd/sink/target"
 )
 
-// Step is what an error interrupted: the same code calls for one thing while
-// records are written and for another while a transaction ends.
+// Step is the operation during which an error occurred. The same error code needs different
+// handling when producing records and when ending a transaction.
 type Step uint8
 
-// The steps.
+// The operations that [Classify] distinguishes.
 const (
-	Write      Step = iota // outside of transactions: lookups, topics, Produce
+	Write      Step = iota // metadata, topic and Produce requests outside a transaction
 	WriteTxn               // Produce in a transaction
 	Coordinate             // FindCoordinator, InitProducerID, AddPartitionsToTxn
 	EndTxn                 // EndTxn that was sent, transaction.version 1
 	EndTxn2                // EndTxn that was sent, transaction.version 2
 )
 
-// Class is what an error asks for.
+// Class is the way to handle an error.
 type Class uint8
 
-// The classes.
+// The error classes, in order of increasing severity.
 const (
-	Done    Class = iota // the bytes are in the log already
-	Retry                // send the same bytes again to the same broker, later
-	Refresh              // ask for the leader or coordinator at once, then send the same bytes to it
-	Once                 // as Refresh, but a second time is Fatal
-	Renew                // the broker does not know this producer any more: go on under a new id, if nothing is in doubt
-	Resolve              // whether the transaction happened, or is ours, is not known: confirm ownership and take over again
-	Fatal                // trying again cannot help
+	Done    Class = iota // the batch is already in the log
+	Retry                // resend to the same broker after a delay
+	Refresh              // look up the leader or coordinator, then resend
+	Once                 // like Refresh, but Fatal on the second attempt
+	Renew                // the broker lost the producer state: use a new ID, unless the batch may be written
+	Resolve              // the transaction's outcome or ownership is unknown: repeat the takeover
+	Fatal                // retrying cannot succeed
 )
 
 var classNames = [...]string{"done", "retry", "refresh", "once", "renew", "resolve", "fatal"}
 
-// String returns the name, for labels of metrics.
+// String returns the class name used in metric labels.
 func (c Class) String() string { return classNames[c] }
 
-func (c Class) remedy() string {
+func (c Class) messagePrefix() string {
 	if c == Renew {
-		return "Kafka lost the producer's state while a batch was in doubt, resume from the last committed position: "
+		return "Kafka lost the producer state while a batch's outcome was unknown, so the connector must resume from the last committed position: "
 	}
 	return ""
 }
@@ -53,7 +53,7 @@ func (c Class) remedy() string {
 // errAbortable is TRANSACTION_ABORTABLE, KIP-890's error, which kafka-go does not name.
 const errAbortable = kafkago.Error(120)
 
-// Classify decides what to do about any error of an exchange.
+// Classify returns how to handle an error from a request.
 func Classify(step Step, err error) Class {
 	var code kafkago.Error
 	switch {
@@ -61,86 +61,84 @@ func Classify(step Step, err error) Class {
 		errors.Is(err, ErrNoTopic), errors.Is(err, target.ErrNotOwner):
 		return Fatal
 	case errors.As(err, &code):
-		return step.classify(code)
-	case isTrust(err): // a certificate does not become valid by waiting
+		return step.classifyCode(code)
+	case isTLSError(err): // retrying cannot fix a certificate
 		return Fatal
-	case errors.Is(err, context.Canceled): // we are closing
+	case errors.Is(err, context.Canceled): // the sink is closing
 		return Fatal
-	case step.ends(): // EOF or timeout: the broker may have committed; two of two such did when it was tried
+	case step.endsTransaction(): // after an EOF or a timeout the broker may have committed, as it did in experiments
 		return Resolve
 	}
-	// EOF, reset, refused, timeout: the broker may be gone and its partitions
-	// led by another.
+	// After a network error the broker may be down, and its partitions may have new leaders.
 	return Refresh
 }
 
-// ends reports whether the step decides a transaction.
-func (s Step) ends() bool { return s == EndTxn || s == EndTxn2 }
+// endsTransaction reports whether the step commits or aborts a transaction.
+func (s Step) endsTransaction() bool { return s == EndTxn || s == EndTxn2 }
 
-func (s Step) classify(code kafkago.Error) Class {
+func (s Step) classifyCode(code kafkago.Error) Class {
 	switch code {
-	case kafkago.DuplicateSequenceNumber: // an attempt whose reply was lost did succeed
+	case kafkago.DuplicateSequenceNumber: // an earlier attempt succeeded, but its response was lost
 		return Done
 
-	case kafkago.BrokerNotAvailable: // kafka-go has not learnt of the broker yet: nothing was sent
+	case kafkago.BrokerNotAvailable: // kafka-go does not know the broker yet, so nothing was sent
 		return Refresh
 
 	case kafkago.GroupLoadInProgress, kafkago.GroupCoordinatorNotAvailable, kafkago.NotCoordinatorForGroup:
 		return s.coordinatorMoved()
 
-	case kafkago.NotLeaderForPartition, // moved, or moved while acks were awaited
-		kafkago.LeaderNotAvailable,      // new topic or election
-		kafkago.UnknownTopicOrPartition, // new topic that this broker has not heard of
+	case kafkago.NotLeaderForPartition, // the leader changed, possibly while waiting for acks
+		kafkago.LeaderNotAvailable,      // the topic is new, or a leader election is in progress
+		kafkago.UnknownTopicOrPartition, // the broker does not know a new topic yet
 		kafkago.ReplicaNotAvailable,
-		kafkago.FencedLeaderEpoch, kafkago.UnknownLeaderEpoch, // election
+		kafkago.FencedLeaderEpoch, kafkago.UnknownLeaderEpoch, // a leader election is in progress
 		kafkago.KafkaStorageError, // a disk failed: another replica will lead
 		kafkago.NetworkException,
 		kafkago.ListenerNotFound, // broker is starting
 		kafkago.OffsetOutOfRange, // the state topic was compacted while it was read
-		kafkago.NotController:    // creation of topics moved
+		kafkago.NotController:    // the controller changed
 		return s.unlessEnding(Refresh)
 
-	case kafkago.RequestTimedOut, // replicas are slow; may have been appended
-		kafkago.NotEnoughReplicas, // replicas are down; refused
+	case kafkago.RequestTimedOut, // replicas are slow; the batch may have been written
+		kafkago.NotEnoughReplicas, // replicas are down; the batch was rejected
 		kafkago.NotEnoughReplicasAfterAppend,
-		kafkago.Unknown: // the broker met an unexpected exception; sequences make resending safe
+		kafkago.Unknown: // an unexpected broker exception; sequence numbers make resending safe
 		return s.unlessEnding(Retry)
 
-	case kafkago.InvalidTimestamp: // a clock is wrong, and will be put right: the records get another time
+	case kafkago.InvalidTimestamp: // a clock is wrong; retry with new timestamps until it is fixed
 		return Retry
 
-	case kafkago.ConcurrentTransactions, // the transaction before is being finished: refused before anything was done
+	case kafkago.ConcurrentTransactions, // the previous transaction is still completing; the request had no effect
 		kafkago.ThrottlingQuotaExceeded:
 		return Retry
 
 	case kafkago.OutOfOrderSequenceNumber, // the log lost batches, or producer.id.expiration.ms passed
-		kafkago.UnknownProducerId,    // the same, older brokers
-		kafkago.InvalidProducerEpoch: // in a transaction: fenced, or timed out at the broker. Otherwise the broker's state for our id is stale
+		kafkago.UnknownProducerId,    // older brokers return this code for the same causes
+		kafkago.InvalidProducerEpoch: // the transaction was fenced or timed out, or the broker's producer state is stale
 		if s == Write {
 			return Renew
 		}
 		return Resolve
 
 	case kafkago.ProducerFenced, kafkago.TransactionCoordinatorFenced, // another owner took over
-		kafkago.InvalidTransactionState,  // fenced, or a timeout's abort met our commit (KAFKA-20785)
+		kafkago.InvalidTransactionState,  // fenced, or the commit raced with a timeout's abort (KAFKA-20785)
 		kafkago.InvalidProducerIDMapping, // transactional.id.expiration.ms passed
 		errAbortable:                     // KIP-890: abort and write again, as a takeover does
 		return Resolve
 
-	case kafkago.InvalidMessage: // checksum: once is the network, twice is our encoder
+	case kafkago.InvalidMessage: // a checksum error: network corruption if it occurs once, an encoder bug if twice
 		return Once
 	}
-	// Authorization, sizes, configuration, versions, a corrupt message: somebody
-	// has to change something. An unknown code is treated alike: what is not
-	// understood stops.
+	// Authorization, size, configuration, version and corruption errors need an operator.
+	// Unknown codes also stop the sink.
 	return Fatal
 }
 
-// coordinatorMoved is what a broker calls for that does not coordinate us, or not
-// yet. Outside of transactions any broker hands out producer ids. While a
-// transaction ends the refusal may follow a half-done write to the coordinator's
-// log: transaction.version 2 recognises a repeated EndTxn by its epoch, and
-// version 1 might end the next transaction with it (KAFKA-17754).
+// coordinatorMoved returns the class for an error from a broker that is not, or not yet, the
+// coordinator. Without transactions any broker can assign a producer ID. During EndTxn the
+// error may follow a partial write to the transaction log. With transaction.version 2 the epoch
+// identifies a repeated EndTxn, but with version 1 a retry could end the next transaction
+// (KAFKA-17754).
 func (s Step) coordinatorMoved() Class {
 	switch s {
 	case Write:
@@ -153,16 +151,16 @@ func (s Step) coordinatorMoved() Class {
 	return Fatal
 }
 
-// unlessEnding is c, but that an EndTxn which may have been carried out is not
-// repeated.
+// unlessEnding returns c, or Resolve for EndTxn, which must not be repeated if it may have been
+// executed.
 func (s Step) unlessEnding(c Class) Class {
-	if s.ends() {
+	if s.endsTransaction() {
 		return Resolve
 	}
 	return c
 }
 
-func isTrust(err error) bool {
+func isTLSError(err error) bool {
 	var (
 		verify  *tls.CertificateVerificationError
 		unknown x509.UnknownAuthorityError

@@ -15,51 +15,51 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// client exchanges requests with brokers. Connections and SASL are kafka-go's; a
-// connection carries one request at a time.
+// client sends requests to brokers, using kafka-go for connections and SASL. A connection
+// carries one request at a time.
 type client struct {
-	transport *kafkago.Transport
-	brokers   []string                 // as configured
-	bootstrap atomic.Pointer[net.Addr] // those, and what was known when it was set
-	seen      *Brokers
-	throttle  throttle
-	format    *kmsg.RequestFormatter
-	clientID  string
-	timeout   time.Duration
-	topicIDs  bool         // to be asked for: brokers tell them since Metadata v10, in 2.8
-	next      atomic.Int32 // correlation ids
-	turn      atomic.Int32 // which broker ask tries
-	known     atomic.Pointer[[]kmsg.MetadataResponseBroker]
-	forgot    atomic.Int64 // when forgetLayout last did, in nanoseconds
-	answered  atomic.Bool  // a broker has
+	transport   *kafkago.Transport
+	brokers     []string                 // the configured addresses
+	bootstrap   atomic.Pointer[net.Addr] // the configured and the discovered addresses
+	seen        *Brokers
+	throttle    throttle
+	format      *kmsg.RequestFormatter
+	clientID    string
+	timeout     time.Duration
+	topicIDs    bool         // request topic IDs, available since Metadata v10 (Kafka 2.8)
+	correlation atomic.Int32 // the last correlation ID used
+	brokerIndex atomic.Int32 // selects the broker for requestAny
+	known       atomic.Pointer[[]kmsg.MetadataResponseBroker]
+	lastReset   atomic.Int64 // time of the last resetConnections, in Unix nanoseconds
+	answered    atomic.Bool  // at least one request has succeeded
 
-	versions map[int16]int16 // the highest of each request, where brokers were asked; not changed any more
+	versions map[int16]int16 // the brokers' highest version per API key; set at most once
 }
 
-// at is the version of a request that is wanted, or the highest that brokers have. The
-// caller does without what later ones have.
-func (c *client) at(key kmsg.Key, wanted int16) int16 {
+// supportedVersion returns wanted, or the brokers' highest version of the API if that is lower.
+// The caller must not depend on fields of the later versions.
+func (c *client) supportedVersion(key kmsg.Key, wanted int16) int16 {
 	if highest, ok := c.versions[key.Int16()]; ok {
 		return min(wanted, highest)
 	}
 	return wanted
 }
 
-// layoutPause is the least time between two closings of all connections by forgetLayout.
-const layoutPause = 500 * time.Millisecond
+// minResetInterval limits how often resetConnections closes the connections.
+const minResetInterval = 500 * time.Millisecond
 
 func newClient(c Config) (*client, error) {
-	mechanism, err := c.SASL.mechanism()
+	mechanism, err := c.SASL.newMechanism()
 	if err != nil {
 		return nil, err
 	}
 	cl := &client{
 		transport: &kafkago.Transport{
-			Dial:           c.dialer(),
+			Dial:           c.newDialer(),
 			DialTimeout:    10 * time.Second,
 			IdleTimeout:    time.Minute,
-			MetadataTTL:    leaderAge,  // an idle client asks for nothing: forgetLayout has it learn what has changed
-			MetadataTopics: []string{}, // brokers only: topics are in our own table
+			MetadataTTL:    metadataMaxAge, // long, to keep an idle client quiet; resetConnections forces a refresh
+			MetadataTopics: []string{},     // brokers only: the sink caches topic metadata itself
 			ClientID:       c.ClientID,
 			SASL:           mechanism,
 		},
@@ -73,27 +73,27 @@ func newClient(c Config) (*client, error) {
 	if cl.seen == nil {
 		cl.seen = &Brokers{}
 	}
-	cl.aim()
+	cl.updateBootstrap()
 	return cl, nil
 }
 
-// aim has the next connections made to the brokers configured and those known.
-func (c *client) aim() {
-	address := kafkago.TCP(c.seen.with(c.brokers)...)
+// updateBootstrap makes new connections use both the configured and the discovered brokers.
+func (c *client) updateBootstrap() {
+	address := kafkago.TCP(c.seen.mergeWith(c.brokers)...)
 	c.bootstrap.Store(&address)
 }
 
 func (c *client) close() { c.transport.CloseIdleConnections() }
 
-// do sends req, at the version that is set in it, to a broker.
+// do sends req to a broker, using the version set in req.
 func (c *client) do(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, error) {
 	resp, _, err := c.send(ctx, broker, req)
 	return resp, err
 }
 
-// send is do, and says whether the broker may have seen the request.
+// send is like do, but also reports whether the broker may have received the request.
 func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg.Response, bool, error) {
-	id := c.next.Add(1)
+	id := c.correlation.Add(1)
 	resp := req.ResponseKind()
 	resp.SetVersion(req.GetVersion())
 	x := &exchange{
@@ -104,8 +104,8 @@ func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	return resp, sent, err
 }
 
-// run carries out x within the request timeout. When it returns, x.parts is no
-// longer read; sent says whether the broker may have seen the request.
+// run performs x within the request timeout, and reports whether the broker may have received
+// the request. The caller may reuse x.parts after it returns.
 func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 	if err := c.throttle.wait(ctx, x.broker); err != nil {
 		return false, err
@@ -115,34 +115,36 @@ func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 	if err := c.roundTrip(ctx, x); err != nil {
 		sent := x.abandon()
 		if errors.Is(err, kafkago.BrokerNotAvailable) || !sent && errors.Is(err, context.DeadlineExceeded) {
-			c.forgetLayout()
+			c.resetConnections()
 		}
-		return sent, c.advised(err)
+		return sent, c.addConnectionHint(err)
 	}
 	c.answered.Store(true)
-	c.throttle.note(x.broker, x.response, time.Now())
+	c.throttle.recordResponse(x.broker, x.response, time.Now())
 	return true, nil
 }
 
-// advised adds what to look at to errors that do not say it.
-func (c *client) advised(err error) error {
+// addConnectionHint adds the likely cause to otherwise obscure connection errors.
+func (c *client) addConnectionHint(err error) error {
 	switch {
 	case errors.Is(err, io.EOF) && !c.answered.Load():
-		return fmt.Errorf("%w: the broker closes the connection before it answers; does security.protocol say what this port speaks, TLS or SASL?", err)
-	case refusesCertificate(err):
-		return fmt.Errorf("%w: the broker wants a certificate of ours that it accepts; set ssl.keystore.location", err)
+		return fmt.Errorf("%w: the broker closed the connection without responding; check that security.protocol matches the listener's TLS and SASL settings", err)
+	case isCertificateRejected(err):
+		return fmt.Errorf("%w: the broker requires a trusted client certificate; set ssl.keystore.location", err)
 	}
 	return err
 }
 
-// refusesCertificate reports whether the other side ended TLS for our certificate, or for
-// want of one. Its alert has no type that could be asked for.
-func refusesCertificate(err error) bool {
+// isCertificateRejected reports whether the peer ended the TLS session because the client
+// certificate was missing or invalid. It matches the message because crypto/tls does not export
+// the alert's type.
+func isCertificateRejected(err error) bool {
 	alert, ok := errors.AsType[*net.OpError](err)
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
 }
 
-// roundTrip hands x to kafka-go, and once more when the connection was too old for it.
+// roundTrip passes x to kafka-go, and retries if the connection's SASL session was about to
+// expire.
 func (c *client) roundTrip(ctx context.Context, x *exchange) error {
 	for {
 		x.done = make(chan struct{})
@@ -150,74 +152,74 @@ func (c *client) roundTrip(ctx context.Context, x *exchange) error {
 		if !errors.Is(err, errExpired) {
 			return err
 		}
-		x.renew()
+		x.reset()
 	}
 }
 
-// forgetLayout has kafka-go learn the brokers at once, when ours is one that it
-// does not know yet or has moved, or when it waits for a connection that is silent.
-func (c *client) forgetLayout() {
+// resetConnections forces kafka-go to reload its broker list. This is needed if a broker is new
+// or has a new address, or if kafka-go is blocked on an unresponsive connection.
+func (c *client) resetConnections() {
 	now := time.Now().UnixNano()
-	if last := c.forgot.Load(); now-last > int64(layoutPause) && c.forgot.CompareAndSwap(last, now) {
-		c.aim()
+	if last := c.lastReset.Load(); now-last > int64(minResetInterval) && c.lastReset.CompareAndSwap(last, now) {
+		c.updateBootstrap()
 		c.transport.CloseIdleConnections()
 	}
 }
 
-// ask sends req to a broker that any of them can answer: one of those configured
-// first, and after a failure the next one known.
-func (c *client) ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+// requestAny sends a request that any broker can serve. It starts with a bootstrap broker, and
+// moves to the next known broker after each failure.
+func (c *client) requestAny(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	broker := anyBroker
 	if known := c.known.Load(); known != nil && len(*known) > 0 {
-		if i := int(c.turn.Load()) % (len(*known) + 1); i > 0 {
+		if i := int(c.brokerIndex.Load()) % (len(*known) + 1); i > 0 {
 			broker = (*known)[i-1].NodeID
 		}
 	}
 	resp, err := c.do(ctx, broker, req)
 	if err != nil {
-		c.turn.Add(1)
+		c.brokerIndex.Add(1)
 	}
 	return resp, err
 }
 
-// metadata asks for topics by name; the response has each of them.
-func (c *client) metadata(ctx context.Context, names []string) (*kmsg.MetadataResponse, error) {
+// fetchMetadata requests the named topics' metadata. The response has one entry per name.
+func (c *client) fetchMetadata(ctx context.Context, names []string) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.SetVersion(7)
 	if c.topicIDs {
-		req.SetVersion(c.at(kmsg.Metadata, 10))
+		req.SetVersion(c.supportedVersion(kmsg.Metadata, 10))
 	}
-	req.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all of them
+	req.Topics = []kmsg.MetadataRequestTopic{} // nil would request all topics
 	for _, name := range names {
 		t := kmsg.NewMetadataRequestTopic()
 		t.Topic = &name
 		req.Topics = append(req.Topics, t)
 	}
-	r, err := c.ask(ctx, req)
+	r, err := c.requestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
 	resp := r.(*kmsg.MetadataResponse)
 	if len(resp.Brokers) == 0 || len(resp.Topics) != len(names) {
-		c.turn.Add(1)
-		return nil, kafkago.NetworkException // a broker that starts knows neither brokers nor topics
+		c.brokerIndex.Add(1)
+		return nil, kafkago.NetworkException // a starting broker returns no brokers or topics
 	}
-	c.learn(resp)
+	c.recordBrokers(resp)
 	return resp, nil
 }
 
-// learn notes the brokers that may be asked when those configured are down.
-func (c *client) learn(resp *kmsg.MetadataResponse) {
+// recordBrokers saves the brokers in resp, for use if the configured ones are down.
+func (c *client) recordBrokers(resp *kmsg.MetadataResponse) {
 	brokers := resp.Brokers
 	before := c.known.Swap(&brokers)
-	c.seen.learn(resp)
-	if before != nil && moved(*before, brokers) {
-		c.forgetLayout()
+	c.seen.update(resp)
+	if before != nil && addressChanged(*before, brokers) {
+		c.resetConnections()
 	}
 }
 
-// moved tells whether a broker has another address than before.
-func moved(before, now []kmsg.MetadataResponseBroker) bool {
+// addressChanged reports whether any broker's address differs between the two lists.
+func addressChanged(before, now []kmsg.MetadataResponseBroker) bool {
 	return slices.ContainsFunc(now, func(b kmsg.MetadataResponseBroker) bool {
 		return slices.ContainsFunc(before, func(a kmsg.MetadataResponseBroker) bool {
 			return a.NodeID == b.NodeID && (a.Host != b.Host || a.Port != b.Port)
@@ -225,5 +227,5 @@ func moved(before, now []kmsg.MetadataResponseBroker) bool {
 	})
 }
 
-// brokerList prints addresses for messages.
+// brokerList formats addresses for messages.
 func brokerList(addrs []string) string { return strings.Join(addrs, ", ") }

@@ -2,8 +2,8 @@ package kafka
 
 import "context"
 
-// ClusterID returns the id of the Kafka cluster, "" where its brokers do not tell it. It
-// asks until ctx ends.
+// ClusterID returns the Kafka cluster's ID, or "" if the brokers do not report one. It returns
+// early if ctx is done.
 func ClusterID(ctx context.Context, c Config) (string, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -14,7 +14,7 @@ func ClusterID(ctx context.Context, c Config) (string, error) {
 		return "", err
 	}
 	defer cl.close()
-	resp, err := cl.metadata(ctx, []string{})
+	resp, err := cl.fetchMetadata(ctx, []string{})
 	if err != nil {
 		return "", err
 	}

@@ -12,21 +12,21 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 )
 
-// Compression is a codec of record batches, numbered as in their attributes.
+// Compression is a record batch codec. Its values match the batch attributes field.
 type Compression uint8
 
 // The codecs that every Kafka consumer reads.
 const (
 	None Compression = iota
 	Gzip
-	Snappy // framed as snappy-java does ("xerial"), which is what Kafka means by snappy
-	LZ4    // the frame format
+	Snappy // snappy-java ("xerial") framing, as Kafka requires
+	LZ4    // the LZ4 frame format
 	Zstd
 )
 
 var compressionNames = [...]string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// ParseCompression reads a name as compression.type spells it; "" is none.
+// ParseCompression parses a compression.type value. The empty string means None.
 func ParseCompression(name string) (Compression, error) {
 	if name == "" {
 		return None, nil
@@ -39,7 +39,7 @@ func ParseCompression(name string) (Compression, error) {
 	return None, fmt.Errorf("sink: compression %q is not one of %v", name, compressionNames)
 }
 
-// String returns the name that ParseCompression reads.
+// String returns the codec's name in compression.type.
 func (c Compression) String() string {
 	if int(c) < len(compressionNames) {
 		return compressionNames[c]
@@ -68,7 +68,7 @@ func newCompressor(c Compression) (compressor, error) {
 	case Zstd:
 		return newZstd()
 	}
-	return nil, fmt.Errorf("sink: %s is not a codec", c)
+	return nil, fmt.Errorf("sink: unknown codec %s", c)
 }
 
 type gzipCompressor struct{ w *gzip.Writer }
@@ -123,17 +123,17 @@ func (*zstdCompressor) codec() Compression { return Zstd }
 
 func (z *zstdCompressor) compress(dst, src []byte) []byte { return z.w.EncodeAll(src, dst) }
 
-// maxInflated bounds what a batch of somebody else may become.
+// maxInflated limits the decompressed size of a batch, which another producer may have written.
 const maxInflated = 64 << 20
 
-// decompressed returns the records of a batch.
-func decompressed(c Compression, b []byte) ([]byte, error) {
+// decompress decodes b with codec c.
+func decompress(c Compression, b []byte) ([]byte, error) {
 	if c == None {
 		return b, nil
 	}
 	codec := kafkago.Compression(c).Codec()
 	if codec == nil {
-		return nil, fmt.Errorf("%s is not a codec", c)
+		return nil, fmt.Errorf("unknown codec %s", c)
 	}
 	r := codec.NewReader(bytes.NewReader(b))
 	defer r.Close()
@@ -142,7 +142,7 @@ func decompressed(c Compression, b []byte) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("decompress %s: %w", c, err)
 	case len(out) > maxInflated:
-		return nil, fmt.Errorf("decompress %s: there is more than %d bytes of it", c, maxInflated)
+		return nil, fmt.Errorf("decompress %s: output exceeds %d bytes", c, maxInflated)
 	}
 	return out, nil
 }

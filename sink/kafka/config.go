@@ -18,59 +18,58 @@ import (
 	"cdcd/sink/login"
 )
 
-// Config says where Kafka is and how to write to it. The zero value of every
-// field but Brokers has a default.
+// Config holds the connection and producer settings. Every field except Brokers is optional.
 type Config struct {
-	Brokers  []string    // host:port of brokers to ask first
-	ClientID string      // shown in the brokers' logs and quotas; "cdcd"
-	TLS      *tls.Config // nil for plain text
-	// Trusted returns whom to trust, for each connection in TLS; nil for as TLS says.
+	Brokers  []string    // bootstrap addresses, as host:port
+	ClientID string      // used in broker logs and quotas; default "cdcd"
+	TLS      *tls.Config // nil disables TLS
+	// Trusted returns the root CAs for each new TLS connection. If it is nil, TLS.RootCAs is
+	// used.
 	Trusted func() (*x509.CertPool, error)
 	SASL    SASL
-	// Seen remembers the brokers for the sinks that are opened with it later; nil for
-	// this one only.
+	// Seen shares discovered brokers with sinks that are opened later. It may be nil.
 	Seen *Brokers
 	// Dial opens connections in place of a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	Compression     Compression
-	BatchSize       int           // bytes per partition batch, before compression; 1 MiB
+	BatchSize       int           // uncompressed bytes per batch; default 1 MiB
 	Linger          time.Duration // how long a batch waits to fill; 0 sends as soon as the broker is free
-	MaxRequestBytes int           // bytes per request, over all its partitions; 4 MiB
-	BufferBytes     int64         // bound on everything held; 32 MiB
+	MaxRequestBytes int           // bytes per Produce request; default 4 MiB
+	BufferBytes     int64         // limit on buffered bytes; default 32 MiB
 	Topics          TopicDefaults
 
-	// RequestTimeout bounds every exchange with a broker; 15 s.
+	// RequestTimeout limits each request to a broker. The default is 15 s.
 	RequestTimeout time.Duration
-	// DeliveryTimeout is how long a record may be tried before the sink fails.
-	// Zero tries for ever: an outage of Kafka is waited out.
+	// DeliveryTimeout is how long a record is retried before the sink fails. Zero means no
+	// limit, so the sink survives any Kafka outage.
 	DeliveryTimeout time.Duration
 
 	Logger *zap.Logger
 	Events Events
-	// OnCommit is told each boundary once everything before it is acknowledged,
-	// in order, from one goroutine of the sink. It must not call Flush or Close.
+	// OnCommit receives each state passed to Commit once all earlier records are acknowledged.
+	// It is called in order from one goroutine, and must not call Flush or Close.
 	OnCommit func(event.State)
 }
 
-// TopicDefaults is how a topic that does not exist is made.
+// TopicDefaults holds the settings for creating missing topics.
 type TopicDefaults struct {
 	AutoCreate  bool
-	Partitions  int32             // 0: what the broker's num.partitions says
-	Replication int16             // 0: what the broker's default.replication.factor says
-	Configs     map[string]string // topic configuration, as cleanup.policy
+	Partitions  int32             // 0 uses the broker's num.partitions
+	Replication int16             // 0 uses the broker's default.replication.factor
+	Configs     map[string]string // topic settings such as cleanup.policy
 }
 
-// SASL is how to authenticate. The zero value does not.
+// SASL holds the authentication settings. The zero value disables SASL.
 type SASL struct {
 	Mechanism string // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM
-	User      string // of the first three
+	User      string // used by PLAIN and SCRAM
 	Password  string
-	OAuth     *login.OAuth // of OAUTHBEARER
-	AWS       *login.AWS   // of AWS_MSK_IAM
+	OAuth     *login.OAuth // used by OAUTHBEARER
+	AWS       *login.AWS   // used by AWS_MSK_IAM
 }
 
-func (s SASL) mechanism() (sasl.Mechanism, error) {
+func (s SASL) newMechanism() (sasl.Mechanism, error) {
 	switch s.Mechanism {
 	case "":
 		return nil, nil
@@ -82,7 +81,7 @@ func (s SASL) mechanism() (sasl.Mechanism, error) {
 		return newScram(scram.SHA512, s.User, s.Password)
 	case "OAUTHBEARER":
 		if s.OAuth != nil {
-			return bearer(s.OAuth), nil
+			return oauthBearer(s.OAuth), nil
 		}
 	case "AWS_MSK_IAM":
 		if s.AWS != nil {
@@ -99,13 +98,13 @@ func (c Config) withDefaults() (Config, error) {
 	if _, err := newCompressor(c.Compression); err != nil {
 		return c, err
 	}
-	fallback(&c.ClientID, "cdcd")
-	fallback(&c.BatchSize, 1<<20)
-	fallback(&c.MaxRequestBytes, 4<<20)
-	fallback(&c.BufferBytes, 32<<20)
-	fallback(&c.RequestTimeout, 15*time.Second)
-	fallback(&c.Topics.Partitions, -1)
-	fallback(&c.Topics.Replication, -1)
+	setDefault(&c.ClientID, "cdcd")
+	setDefault(&c.BatchSize, 1<<20)
+	setDefault(&c.MaxRequestBytes, 4<<20)
+	setDefault(&c.BufferBytes, 32<<20)
+	setDefault(&c.RequestTimeout, 15*time.Second)
+	setDefault(&c.Topics.Partitions, -1)
+	setDefault(&c.Topics.Replication, -1)
 	if c.Logger == nil {
 		c.Logger = zap.NewNop()
 	}
@@ -116,8 +115,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// fallback sets a field that was left at its zero value.
-func fallback[T comparable](field *T, value T) {
+// setDefault sets *field to value if it is zero.
+func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
 		*field = value

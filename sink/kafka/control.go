@@ -13,57 +13,57 @@ import (
 )
 
 const (
-	// leaderAge is when leaders are asked for without a reason, which is also
-	// how added partitions come to be used (Java's metadata.max.age.ms).
-	leaderAge = 5 * time.Minute
-	// logEvery is how often an outage that lasts is logged.
-	logEvery = 10 * time.Second
+	// metadataMaxAge is the interval between periodic metadata refreshes, which also discover
+	// added partitions. It corresponds to Java's metadata.max.age.ms.
+	metadataMaxAge = 5 * time.Minute
+	// failureLogInterval is the minimum time between warnings about failed requests.
+	failureLogInterval = 10 * time.Second
 )
 
-// control is the goroutine that keeps what all senders need: the producer id
-// and the table of leaders.
-func (k *Kafka) control() {
+// controlLoop maintains the producer ID and the partition leaders for all senders.
+func (k *Kafka) controlLoop() {
 	failures := 0
 	for k.ctx.Err() == nil {
-		if err := k.tend(); err != nil {
+		if err := k.refreshProducerAndLeaders(); err != nil {
 			failures++
-			k.rest(retryDelay(failures), nil)
+			k.awaitRefresh(retryDelay(failures), nil)
 			continue
 		}
 		if failures > 0 {
-			k.reachable()
+			k.markReachable()
 		}
 		failures = 0
-		k.rest(leaderAge, k.kick)
+		k.awaitRefresh(metadataMaxAge, k.wakeControl)
 	}
 }
 
-// reachable notes that Kafka answers again. Where records wait, what becomes of
-// them tells more.
-func (k *Kafka) reachable() {
+// markReachable ends the current outage after a successful refresh. If records are queued it
+// does nothing, because their delivery is the better indicator.
+func (k *Kafka) markReachable() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range k.topics {
-		if slices.ContainsFunc(t.partitions, (*partition).pending) {
+		if slices.ContainsFunc(t.partitions, (*partition).hasPending) {
 			return
 		}
 	}
-	if !k.trouble.IsZero() {
+	if !k.failingSince.IsZero() {
 		k.cfg.Events.Connected()
-		k.recovered()
+		k.markRecovered()
 	}
 }
 
-// rest waits until control is kicked, or until the leaders are stale after d.
-func (k *Kafka) rest(d time.Duration, kick <-chan struct{}) {
-	if k.sleepOrWake(d, kick) {
+// awaitRefresh waits for a signal on wake. If d elapses first, it marks the leaders as stale.
+func (k *Kafka) awaitRefresh(d time.Duration, wake <-chan struct{}) {
+	if k.sleepOrWake(d, wake) {
 		k.mu.Lock()
 		k.stale = true
 		k.mu.Unlock()
 	}
 }
 
-// sleepOrWake waits for d, for wake, or for the end of the sink. It reports whether d has passed.
+// sleepOrWake waits until d elapses, wake is signalled or the sink stops. It reports whether d
+// elapsed.
 func (k *Kafka) sleepOrWake(d time.Duration, wake <-chan struct{}) bool {
 	select {
 	case <-time.After(d):
@@ -74,52 +74,53 @@ func (k *Kafka) sleepOrWake(d time.Duration, wake <-chan struct{}) bool {
 	return false
 }
 
-// tend gets what is missing; an error means that something still is.
-func (k *Kafka) tend() error {
+// refreshProducerAndLeaders requests a producer ID if there is none, and the leaders if they
+// are stale.
+func (k *Kafka) refreshProducerAndLeaders() error {
 	k.mu.Lock()
 	owner, stale := k.owner, k.stale
 	k.mu.Unlock()
-	if owner == noProducer && k.group == nil {
+	if owner == noProducer && k.batcher == nil {
 		if err := k.initProducer(k.ctx); err != nil {
-			return k.tolerate("producer id", err)
+			return k.handleControlError("producer id", err)
 		}
 	}
 	if stale {
-		return k.tolerate("metadata", k.refreshLeaders(k.ctx))
+		return k.handleControlError("metadata", k.refreshLeaders(k.ctx))
 	}
 	return nil
 }
 
-// tolerate tells a failure of op and ends the sink when it is fatal.
-func (k *Kafka) tolerate(op string, err error) error {
+// handleControlError reports a failure of op, and stops the sink if the error is fatal.
+func (k *Kafka) handleControlError(op string, err error) error {
 	if err == nil || k.ctx.Err() != nil {
 		return err
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	class := Classify(Write, err)
-	err = remedied(err, "")
-	k.failed(Failure{Op: op, Broker: anyBroker, Partition: -1, Class: class, Err: err})
+	err = addFixHint(err, "")
+	k.reportFailure(Failure{Op: op, Broker: anyBroker, Partition: -1, Class: class, Err: err})
 	if class == Fatal {
 		k.fail(fmt.Errorf("sink: %s: %w", op, err))
 	}
 	return err
 }
 
-// refresh has the leaders asked for at once.
-func (k *Kafka) refresh() {
+// requestRefresh makes controlLoop reload the leaders immediately.
+func (k *Kafka) requestRefresh() {
 	if !k.stale {
 		k.stale = true
-		nudge(k.kick)
+		wakeUp(k.wakeControl)
 	}
 }
 
-// initProducer gets a producer id without a transaction (KIP-98): brokers then
-// recognise a batch that is sent twice.
+// initProducer requests an idempotent, non-transactional producer ID (KIP-98), which lets
+// brokers detect duplicate batches.
 func (k *Kafka) initProducer(ctx context.Context) error {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.SetVersion(1)
-	r, err := k.client.ask(ctx, req)
+	r, err := k.client.requestAny(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -135,24 +136,24 @@ func (k *Kafka) initProducer(ctx context.Context) error {
 	return nil
 }
 
-// refreshLeaders asks for the leaders of every topic in use and hands their
-// partitions to them.
+// refreshLeaders reloads the leaders of all topics in use, and assigns each partition to its
+// leader's sender.
 func (k *Kafka) refreshLeaders(ctx context.Context) error {
 	k.mu.Lock()
 	names := make([]string, 0, len(k.topics))
 	for name := range k.topics {
 		names = append(names, name)
 	}
-	k.stale = false // what goes stale from here on is asked for again
+	k.stale = false // cleared first, so that a concurrent requestRefresh is not lost
 	k.mu.Unlock()
-	return k.readTopics(ctx, names)
+	return k.refreshTopics(ctx, names)
 }
 
-// readTopics is refreshLeaders for some of the topics.
-func (k *Kafka) readTopics(ctx context.Context, names []string) error {
-	resp, err := k.client.metadata(ctx, names)
+// refreshTopics is like refreshLeaders, but only for the named topics.
+func (k *Kafka) refreshTopics(ctx context.Context, names []string) error {
+	resp, err := k.client.fetchMetadata(ctx, names)
 	if err == nil {
-		err = k.remake(ctx, resp)
+		err = k.recreateTopics(ctx, resp)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -163,50 +164,50 @@ func (k *Kafka) readTopics(ctx context.Context, names []string) error {
 	return err
 }
 
-// remake creates topics that were deleted. One that a transaction may have records
-// in is not: their first part is gone, and the rest must not be seen without it.
-func (k *Kafka) remake(ctx context.Context, resp *kmsg.MetadataResponse) error {
+// recreateTopics recreates deleted topics. A transactional sink stops instead: the first
+// records of the open transaction may be lost, and consumers must not see only the rest.
+func (k *Kafka) recreateTopics(ctx context.Context, resp *kmsg.MetadataResponse) error {
 	var errs []error
 	for i := range resp.Topics {
 		m := &resp.Topics[i]
 		if m.ErrorCode != int16(kafkago.UnknownTopicOrPartition) {
 			continue
 		}
-		if (k.group != nil || !k.cfg.Topics.AutoCreate) && !k.gone(*m.Topic) {
-			k.client.turn.Add(1) // another broker may know better
-			continue             // applyLeaders has it asked for again
+		if (k.batcher != nil || !k.cfg.Topics.AutoCreate) && !k.confirmDeleted(*m.Topic) {
+			k.client.brokerIndex.Add(1) // another broker may have newer metadata
+			continue                    // applyLeaders returns an error, which causes a retry
 		}
-		if k.group != nil {
-			return k.group.lost(*m.Topic, fmt.Errorf("sink: topic %s: %w", *m.Topic, errRemade))
+		if k.batcher != nil {
+			return k.batcher.failDeletedTopic(*m.Topic, fmt.Errorf("sink: topic %s: %w", *m.Topic, errTopicDeleted))
 		}
-		errs = append(errs, k.createData(ctx, resp.ControllerID, *m.Topic))
+		errs = append(errs, k.createDataTopic(ctx, resp.ControllerID, *m.Topic))
 	}
 	return errors.Join(errs...)
 }
 
-// gone notes that a broker does not know a topic in use, and reports whether that is
-// to be believed.
-func (k *Kafka) gone(name string) bool {
+// confirmDeleted records that a broker reported a topic in use as unknown, and reports whether
+// this has lasted long enough to treat the topic as deleted.
+func (k *Kafka) confirmDeleted(name string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.topics[name].missing.believed(time.Now())
+	return k.topics[name].missing.confirmMissing(time.Now())
 }
 
-// applyLeaders takes over the leaders of a response. Its error says that a
-// partition with something to send has none.
+// applyLeaders updates the partition leaders from resp. It returns an error if a partition with
+// queued records has no leader.
 func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 	var missing error
 	for i := range resp.Topics {
 		m := &resp.Topics[i]
 		t := k.topics[*m.Topic]
 		if err := codeError(m.ErrorCode); err != nil {
-			missing = fmt.Errorf("topic %s: %w", t.name, lacking(err, "Describe", t.name))
+			missing = fmt.Errorf("topic %s: %w", t.name, annotateMissingACL(err, "Describe", t.name))
 			k.checkDeliveries(t)
 			continue
 		}
 		before := len(t.partitions)
-		if err := t.apply(m); errors.Is(err, errRemade) {
-			return k.lostTopic(t.name, err)
+		if err := t.applyMetadata(m); errors.Is(err, errTopicDeleted) {
+			return k.failDeletedTopic(t.name, err)
 		} else if err != nil {
 			missing = fmt.Errorf("topic %s: %w", t.name, err)
 			k.checkDeliveries(t)
@@ -217,8 +218,8 @@ func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 				zap.String("topic", t.name), zap.Int("before", before), zap.Int("partitions", len(t.partitions)))
 		}
 		for _, p := range t.partitions {
-			k.move(p, leaderOf(m, p.index))
-			if p.leader < 0 && p.pending() {
+			k.setLeader(p, leaderOf(m, p.index))
+			if p.leader < 0 && p.hasPending() {
 				missing = fmt.Errorf("partition %s-%d: %w", t.name, p.index, kafkago.LeaderNotAvailable)
 			}
 		}
@@ -227,20 +228,20 @@ func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 	return missing
 }
 
-// lostTopic ends the sink because of a topic that was deleted.
-func (k *Kafka) lostTopic(name string, err error) error {
-	if k.group != nil {
-		return k.group.lost(name, err)
+// failDeletedTopic stops the sink because a topic in use was deleted.
+func (k *Kafka) failDeletedTopic(name string, err error) error {
+	if k.batcher != nil {
+		return k.batcher.failDeletedTopic(name, err)
 	}
 	k.fail(err)
 	return err
 }
 
-// move hands p to the sender of its leader. What is queued with the one before
-// must not wait behind a request that may never be answered.
-func (k *Kafka) move(p *partition, leader int32) {
+// setLeader moves p to its leader's sender, so that p does not wait behind a request that the
+// old leader may never answer.
+func (k *Kafka) setLeader(p *partition, leader int32) {
 	if p.queued && p.leader != leader {
-		k.senders[p.leader].drop(p)
+		k.senders[p.leader].dequeue(p)
 	}
 	p.leader = leader
 	if leader >= 0 {
@@ -250,12 +251,12 @@ func (k *Kafka) move(p *partition, leader int32) {
 
 func (k *Kafka) wakeAll() {
 	for _, s := range k.senders {
-		nudge(s.main.wake)
+		wakeUp(s.main.wake)
 	}
 }
 
-// await waits for c without the lock, which the caller holds. Meanwhile senders
-// do not linger.
+// await releases the lock, which the caller holds, and waits for c. Senders ignore
+// Config.Linger during the wait.
 func (k *Kafka) await(ctx context.Context, c <-chan struct{}) error {
 	k.waiters++
 	k.wakeAll()
@@ -274,26 +275,26 @@ func (k *Kafka) await(ctx context.Context, c <-chan struct{}) error {
 	}
 }
 
-// failed tells a failure: always to the listener, to the log not too often.
-func (k *Kafka) failed(f Failure) {
+// reportFailure passes f to Events.Failed and logs a rate-limited warning.
+func (k *Kafka) reportFailure(f Failure) {
 	k.cfg.Events.Failed(f)
 	now := time.Now()
-	if k.trouble.IsZero() {
-		k.trouble = now
+	if k.failingSince.IsZero() {
+		k.failingSince = now
 	}
 	if now.Before(k.logNext) {
 		return
 	}
-	k.logNext, k.logged = now.Add(logEvery), true
+	k.logNext, k.logged = now.Add(failureLogInterval), true
 	k.log.Warn("kafka request failed", zap.String("op", f.Op), zap.Int32("broker", f.Broker),
 		zap.String("topic", f.Topic), zap.Int32("partition", f.Partition), zap.Stringer("class", f.Class),
-		zap.Duration("for", now.Sub(k.trouble)), zap.Int64("held_bytes", k.held), zap.Error(f.Err))
+		zap.Duration("for", now.Sub(k.failingSince)), zap.Int64("held_bytes", k.held), zap.Error(f.Err))
 }
 
-// recovered notes that Kafka took something.
-func (k *Kafka) recovered() {
+// markRecovered ends the current outage, and logs the recovery if the outage was logged.
+func (k *Kafka) markRecovered() {
 	if k.logged {
-		k.log.Info("kafka takes records again", zap.Duration("after", time.Since(k.trouble)))
+		k.log.Info("kafka requests are succeeding again", zap.Duration("after", time.Since(k.failingSince)))
 	}
-	k.trouble, k.logged = time.Time{}, false
+	k.failingSince, k.logged = time.Time{}, false
 }

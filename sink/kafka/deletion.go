@@ -2,21 +2,21 @@ package kafka
 
 import "time"
 
-// deletionDoubt is how long brokers have to say that a topic is gone before they are
-// believed. One that starts, or lags behind, does not know every topic yet.
-const deletionDoubt = 3 * time.Second
+// deletionGracePeriod is how long brokers must report a topic as missing before it is treated
+// as deleted. A starting or lagging broker does not know every topic yet.
+const deletionGracePeriod = 3 * time.Second
 
-// doubt is since when answers say that something is gone; the zero value while none
-// does.
-type doubt struct{ since time.Time }
+// missingTimer tracks how long brokers have reported a topic or partition as missing. The zero
+// value means that nothing is missing.
+type missingTimer struct{ since time.Time }
 
-// believed notes one more such answer, and reports whether it counts.
-func (d *doubt) believed(now time.Time) bool {
+// confirmMissing starts the timer if necessary, and reports whether the grace period has
+// elapsed.
+func (d *missingTimer) confirmMissing(now time.Time) bool {
 	if d.since.IsZero() {
 		d.since = now
 	}
-	return now.Sub(d.since) >= deletionDoubt
+	return now.Sub(d.since) >= deletionGracePeriod
 }
 
-// refuted notes an answer that says otherwise.
-func (d *doubt) refuted() { d.since = time.Time{} }
+func (d *missingTimer) reset() { d.since = time.Time{} }

@@ -43,7 +43,7 @@ func askLeaders(t *testing.T, k *Kafka, left *atomic.Int32) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); left.Load() > 0; time.Sleep(time.Millisecond) {
 		k.mu.Lock()
-		k.refresh()
+		k.requestRefresh()
 		k.mu.Unlock()
 		if time.Now().After(deadline) {
 			t.Fatal("the leaders are not asked for")

@@ -1,63 +1,64 @@
 // Package kafka writes encoded records to Kafka.
 //
-// [Kafka] is at least once and in order per partition. Records are framed as
-// they arrive into the open batch of their partition. Each broker has one request at a
-// time, or two where megabytes wait; a partition has at most one batch in one of them. A batch
-// that was framed is final: after any doubt the same bytes are sent again, and
-// the broker recognises them by producer id and sequence (KIP-98). So whatever
-// fails on the way, within the life of a sink nothing is lost, doubled or
-// overtaken; a new sink resumes from the last boundary that OnCommit was told,
-// and writes again what came after it.
+// A boundary is the point in the record stream at which Commit is called, normally the end of a
+// source transaction. An interval is the run of records between two boundaries.
 //
-//	Append ──▶ partition: [batch][batch][open] ──▶ sender of the leader ──▶ broker
-//	Commit ──▶ ledger  ◀── acknowledgements ──────────┘
-//	              └──▶ notify ──▶ OnCommit
+// [Kafka] delivers at least once, in order within each partition. Records are encoded into
+// their partition's open batch as they arrive. Each broker has one request in flight, or two if
+// megabytes are queued, and each partition has at most one batch in flight. If a batch's
+// outcome is unknown, the same bytes are resent, and the broker detects a duplicate by producer
+// ID and sequence number (KIP-98). One sink therefore never loses, duplicates or reorders
+// records. A new sink resumes from the last boundary passed to OnCommit, and writes the later
+// records again.
 //
-// Connections and SASL are kafka-go's Transport; requests are encoded with
-// kmsg at fixed versions that Kafka 2.4 and everything since understands, and
-// exchanged as protocol.RawExchanger. Leaders are in our own table, asked for at
-// once after an error.
+//	Append ──▶ partition: [batch][batch][open] ──▶ leader's sender ──▶ broker
+//	Commit ──▶ ledger ◀── acknowledgements ──────────┘
+//	             └──▶ notifyLoop ──▶ OnCommit
 //
-// What happens when:
+// kafka-go's Transport provides connections and SASL. Requests are encoded with kmsg, at fixed
+// versions that Kafka 2.4 and later support, and are sent through protocol.RawExchanger. The
+// sink caches partition leaders itself, and refreshes them immediately after an error.
 //
-//	Kafka is down                       batches wait up to Config.BufferBytes, then Append blocks; resumes by itself
-//	reply lost, connection broken       same bytes again; the broker answers DUPLICATE or appends
-//	leader moved                        metadata, then the same bytes to the new leader
-//	broker forgot the producer id       a new id, if the batch cannot be in the log; otherwise the sink ends
-//	broker silent                       the exchange ends after Config.RequestTimeout, then as a lost reply
-//	login of a connection expires       another connection, before the broker ends this one
-//	topic deleted                       made again, where that is allowed; with fewer partitions the sink ends
-//	batch above max.message.bytes       its halves, under the same sequence numbers
-//	record above max.message.bytes      Append returns a *TooLargeError, before anything is sent of it
-//	process dies                        records after the last told boundary are there in part; they are written again
+// Failures are handled as follows:
 //
-// [Transactional] is exactly once: the same engine, and each interval of the
-// ledger is a Kafka transaction of the records of whole source transactions and,
-// in the connector's state topic, the position after them. The committer opens
-// the gate for one interval at a time.
+//	Kafka is down                   buffer up to Config.BufferBytes, then block Append until Kafka is back
+//	response or connection lost     resend; the broker appends the batch or reports a duplicate
+//	leader changed                  refresh metadata and resend to the new leader
+//	broker lost the producer state  use a new ID if the batch cannot be in the log, otherwise stop
+//	broker unresponsive             treat the response as lost after Config.RequestTimeout
+//	SASL session about to expire    reconnect before the broker closes the connection
+//	topic deleted                   recreate it if allowed; stop if it has fewer partitions
+//	batch above max.message.bytes   send it in halves, with the same sequence numbers
+//	record above max.message.bytes  Append returns a *TooLargeError without sending it
+//	process crashes                 the next sink rewrites the records after the last reported boundary
 //
-//	Append ──▶ partition: [N][N][N+1] ── gate ──▶ sender of the leader ──▶ broker
-//	Commit ──▶ group: cuts N+1 after a boundary         │
-//	              └──▶ committer: join, all of N acknowledged, EndTxn(N) ──▶ OnCommit
+// [Transactional] builds exactly-once delivery on the same code. Each interval of the ledger is
+// one Kafka transaction. It contains whole source transactions, and a state record with the
+// position after them. The committer goroutine allows one interval, the active one, to be sent
+// at a time.
 //
-// There is no timer while N is away: N+1 grows, and is cut at its last boundary
-// when N is done and its markers are written. Only where CommitWithNext says that more
-// is coming does a small one wait for that. Where a batch has records from both
-// sides of the cut it is divided. What does not fit, or is so much that the source
-// is ahead of Kafka, is sent into the open transaction as it comes; that is cut at
-// a boundary when it is large or old enough, or when nothing is left to be sent.
+//	Append ──▶ partition: [N][N][N+1] ── only N ──▶ leader's sender ──▶ broker
+//	Commit ──▶ txnBatcher: closes N+1 at a boundary   │
+//	             └──▶ committer: add partitions, await all of N, EndTxn(N) ──▶ OnCommit
 //
-// What happens when:
+// No timer runs while N is in flight. N+1 grows, and is closed at its last boundary once N is
+// committed and its markers are written. A small interval waits for more records only after
+// CommitWithNext. A batch with records on both sides of the boundary is split. If an interval
+// does not fit in the buffer, or the source is ahead of Kafka, records are streamed into the
+// open transaction as they arrive. That transaction is closed at a boundary when it is large or
+// old enough, or when nothing is left to send.
 //
-//	process dies before EndTxn is sent  the next Takeover aborts; the state is N-1
-//	process dies after it               the state is N or N-1, and says which
-//	reply to EndTxn lost                *ResolveError: whoever takes over reads what happened; it is never sent again
-//	another owner took over             *ResolveError, from the next Produce, AddPartitionsToTxn or EndTxn
-//	transaction timed out at the broker as if fenced
-//	leader or coordinator moved         asked for at once; the same bytes again
-//	record too large, ACL missing       the sink ends; Close aborts the transaction
-//	topic deleted during a transaction  *ResolveError, before the commit: the next owner writes it again, whole
-//	state topic deleted, or another's   the sink ends, and says so: it is never made anew behind our back
+// Failures are handled as follows:
 //
-// [Reader] is the other direction: the topic of signals.
+//	crash before EndTxn is sent         the next Takeover aborts N and reads state N-1
+//	crash after EndTxn is sent          the next Takeover reads state N if N committed, otherwise N-1
+//	EndTxn response lost                *ResolveError without a retry; the next Takeover reads the outcome
+//	another owner took over             *ResolveError from the next Produce, AddPartitionsToTxn or EndTxn
+//	transaction timed out               the same as being fenced
+//	leader or coordinator changed       look up the new one and resend
+//	record too large, ACL missing       stop; Close aborts the transaction
+//	topic deleted during a transaction  *ResolveError before the commit; the next owner rewrites the transaction
+//	state topic deleted or foreign      stop with an error; never recreate the topic silently
+//
+// [Reader] consumes the signal topic.
 package kafka

@@ -8,26 +8,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Errors of the sink itself.
+// Errors that originate in the sink and not in a broker.
 var (
 	// ErrClosed is returned by calls on a closed sink.
 	ErrClosed = errors.New("sink: closed")
 	// ErrNoTopic means that a topic does not exist and may not be created.
 	ErrNoTopic = errors.New("topic does not exist and topic.creation is off: create it, or allow its creation")
-	// ErrDeliveryTimeout means that Kafka did not take a record in time.
-	ErrDeliveryTimeout = errors.New("not delivered in time")
+	// ErrDeliveryTimeout means that Kafka did not acknowledge a record within
+	// Config.DeliveryTimeout.
+	ErrDeliveryTimeout = errors.New("delivery timed out")
 )
 
-// ResolveError says that it is not known whether a transaction happened, or
-// whether this process still owns the connector: the sink is to be closed, and
-// another one opened and taken over with, which finds out both.
+// ResolveError means that the outcome of a transaction, or the ownership of the connector, is
+// unknown. The caller must close the sink, open a new one and call Takeover, which determines
+// both.
 type ResolveError struct {
-	Op  string // produce, commit, abort, producer id, add partitions
+	Op  string // the failed operation, such as "produce" or "commit"
 	Err error
 }
 
 func (e *ResolveError) Error() string {
-	return fmt.Sprintf("sink: transaction to be resolved by taking over again, after %s: %v", e.Op, e.Err)
+	return fmt.Sprintf("sink: a new takeover must resolve the transaction after %s: %v", e.Op, e.Err)
 }
 
 func (e *ResolveError) Unwrap() error { return e.Err }
@@ -35,7 +36,7 @@ func (e *ResolveError) Unwrap() error { return e.Err }
 // Retry implements [target.Error].
 func (*ResolveError) Retry() (string, bool) { return "takeover", true }
 
-// ProduceError is why a partition could not be written.
+// ProduceError reports a failed write to a partition.
 type ProduceError struct {
 	Topic     string
 	Partition int32
@@ -44,7 +45,7 @@ type ProduceError struct {
 }
 
 func (e *ProduceError) Error() string {
-	return fmt.Sprintf("sink: write to %s-%d: %s%v", e.Topic, e.Partition, e.Class.remedy(), e.Err)
+	return fmt.Sprintf("sink: write to %s-%d: %s%v", e.Topic, e.Partition, e.Class.messagePrefix(), e.Err)
 }
 
 func (e *ProduceError) Unwrap() error { return e.Err }
@@ -61,21 +62,21 @@ func (e *ProduceError) RejectedTopic() string {
 	return e.Topic
 }
 
-// allRights saves finding out one right after the other.
-const allRights = "; docs/guides/runbook.md lists all rights in Kafka that cdcd needs"
+// aclHint points to the full list of ACLs, so that operators do not discover them one error at
+// a time.
+const aclHint = "; docs/guides/runbook.md lists all Kafka ACLs that cdcd needs"
 
-// lacking names the right on a topic for want of which Kafka refused, where that
-// is what err says.
-func lacking(err error, operation, topic string) error {
+// annotateMissingACL adds the required ACL to a topic authorization error. It returns other
+// errors unchanged.
+func annotateMissingACL(err error, operation, topic string) error {
 	if errors.Is(err, kafkago.TopicAuthorizationFailed) {
-		return fmt.Errorf("%w: the principal needs the ACL %s on topic %s%s", err, operation, topic, allRights)
+		return fmt.Errorf("%w: the principal needs the ACL %s on topic %s%s", err, operation, topic, aclHint)
 	}
 	return err
 }
 
-// mayBeWritten reports whether a batch that was sent and met err can be in the
-// log: it cannot where the broker checks before it appends, or where there is no
-// log.
+// mayBeWritten reports whether a batch that failed with err may still be in the log. It cannot
+// be if the broker rejected it before appending, or if the partition does not exist.
 func mayBeWritten(err error) bool {
 	var code kafkago.Error
 	if !errors.As(err, &code) {
@@ -87,16 +88,16 @@ func mayBeWritten(err error) bool {
 		kafkago.OutOfOrderSequenceNumber, kafkago.UnknownProducerId, kafkago.InvalidProducerEpoch:
 		return false
 	}
-	return true // NOT_LEADER too: leadership may be lost while acks are awaited
+	return true // includes NOT_LEADER: the leader may change while waiting for acks
 }
 
-// codeError is nil for code 0.
+// codeError converts a Kafka error code to an error. It returns nil for 0.
 func codeError(code int16) error {
 	if code == 0 {
 		return nil
 	}
 	err := kafkago.Error(code)
-	if known, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(code)); ok && err.Title() == "" { // kafka-go has no text for it
+	if known, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(code)); ok && err.Title() == "" { // kafka-go has no message for this code
 		return fmt.Errorf("%w%s: %s", err, known.Message, known.Description)
 	}
 	return err

@@ -2,29 +2,28 @@ package kafka
 
 import "time"
 
-// Events are told what the sink does; metrics and logs are listeners. Each may
-// be nil. They are called from the sink's goroutines, must be quick and must
-// not call the sink.
+// Events holds optional callbacks for metrics and logs. They run on the sink's goroutines, must
+// return quickly and must not call the sink.
 type Events struct {
-	Connected func()           // Kafka gave us a producer id, or answers again
+	Connected func()           // the sink obtained a producer ID, or an outage ended
 	Produced  func(Produced)   // a request was acknowledged, wholly or in part
-	Failed    func(Failure)    // an attempt failed; the sink goes on unless Class is Fatal
-	Queue     func(held int64) // bytes held changed
+	Failed    func(Failure)    // an attempt failed; the sink continues unless Class is Fatal
+	Queue     func(held int64) // the number of buffered bytes changed
 }
 
-// Produced is what one request wrote.
+// Produced summarizes the acknowledged batches of one request.
 type Produced struct {
 	Broker  int32
 	Batches int
 	Records int
-	Bytes   int64 // as sent: framed and compressed
+	Bytes   int64 // size on the wire, after compression
 	Latency time.Duration
 }
 
-// Failure is one attempt that did not succeed.
+// Failure describes one failed attempt.
 type Failure struct {
-	Op        string // produce, metadata, create topic, producer id
-	Broker    int32  // -1 when no particular one was asked
+	Op        string // the operation, such as "produce" or "metadata"
+	Broker    int32  // -1 if the request was not for a specific broker
 	Topic     string // "" when the whole request failed
 	Partition int32
 	Class     Class

@@ -16,23 +16,22 @@ import (
 // anyBroker lets kafka-go choose one of the configured brokers.
 const anyBroker int32 = -1
 
-// maxResponse bounds what a broken peer can make us allocate.
+// maxResponse limits the memory allocated for a response from a faulty peer.
 const maxResponse = 64 << 20
 
-var errAbandoned = errors.New("sink: exchange was abandoned")
+var errAbandoned = errors.New("sink: request was canceled")
 
-// exchange is one request and its response, of any API at any version. It is
-// the message that kafka-go's Transport carries: the Transport dials,
-// authenticates and hands over a connection; the bytes are ours.
+// exchange is one request and its response, for any API and version. kafka-go's Transport dials
+// and authenticates a connection, and exchange writes and reads the raw bytes.
 type exchange struct {
 	broker      int32
 	key         int16
 	correlation int32
-	parts       [][]byte // the whole request, length included; read until done
+	parts       [][]byte // the encoded request with its length prefix; in use until done
 	response    kmsg.Response
 
-	mu      sync.Mutex // guards the following
-	conn    deadliner  // while the exchange runs
+	mu      sync.Mutex // guards the following fields
+	conn    deadliner  // the connection, once the exchange has started
 	began   bool
 	dropped bool
 	done    chan struct{} // closed when parts is no longer read
@@ -50,8 +49,8 @@ var (
 //nolint:staticcheck // kafka-go's spelling
 func (x *exchange) ApiKey() protocol.ApiKey { return protocol.ApiKey(x.key) }
 
-// Broker implements protocol.BrokerMessage: routing follows our own table, and
-// not the layout that kafka-go has cached.
+// Broker implements protocol.BrokerMessage. It routes by the sink's own metadata and ignores
+// kafka-go's cache.
 func (x *exchange) Broker(protocol.Cluster) (protocol.Broker, error) {
 	return protocol.Broker{ID: x.broker}, nil
 }
@@ -62,7 +61,7 @@ func (x *exchange) Required(map[protocol.ApiKey]int16) bool { return true }
 // RawExchange implements protocol.RawExchanger: it writes the request and reads
 // the response. An error makes kafka-go close the connection.
 func (x *exchange) RawExchange(rw io.ReadWriter) (protocol.Message, error) {
-	if err := x.begin(rw); err != nil {
+	if err := x.attachConn(rw); err != nil {
 		return nil, err
 	}
 	defer close(x.done)
@@ -72,7 +71,7 @@ func (x *exchange) RawExchange(rw io.ReadWriter) (protocol.Message, error) {
 	return x, x.read(rw)
 }
 
-func (x *exchange) begin(rw io.ReadWriter) error {
+func (x *exchange) attachConn(rw io.ReadWriter) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.dropped {
@@ -83,10 +82,9 @@ func (x *exchange) begin(rw io.ReadWriter) error {
 	return nil
 }
 
-// abandon returns when parts will not be read any more, and reports whether the
-// request may have reached the broker. kafka-go returns from a round trip when
-// the context ends while its connection still writes: without this the buffers
-// would be reused under it.
+// abandon cancels x, waits until parts is no longer in use, and reports whether the request may
+// have reached the broker. The wait is needed because kafka-go returns on context cancellation
+// while its connection may still be writing the buffers.
 func (x *exchange) abandon() (sent bool) {
 	x.mu.Lock()
 	x.dropped = true
@@ -102,8 +100,8 @@ func (x *exchange) abandon() (sent bool) {
 	return true
 }
 
-// renew has an exchange of which nothing was sent begin again.
-func (x *exchange) renew() {
+// reset prepares an unsent exchange for another attempt.
+func (x *exchange) reset() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.began, x.conn = false, nil
@@ -131,7 +129,7 @@ func (x *exchange) read(r io.Reader) error {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n < 4 || n > maxResponse {
-		return fmt.Errorf("sink: response of %d bytes from broker %d", n, x.broker)
+		return fmt.Errorf("sink: invalid response size %d from broker %d", n, x.broker)
 	}
 	body := make([]byte, n)
 	if _, err := io.ReadFull(r, body); err != nil {
@@ -144,7 +142,7 @@ func (x *exchange) read(r io.Reader) error {
 // APIs; KIP-482) and the body.
 func (x *exchange) decode(body []byte) error {
 	if got := int32(binary.BigEndian.Uint32(body)); got != x.correlation {
-		return fmt.Errorf("sink: response %d from broker %d, want %d", got, x.broker, x.correlation)
+		return fmt.Errorf("sink: response with correlation ID %d from broker %d, want %d", got, x.broker, x.correlation)
 	}
 	body = body[4:]
 	if x.response.IsFlexible() && x.key != int16(protocol.ApiVersions) {

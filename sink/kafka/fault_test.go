@@ -263,7 +263,7 @@ func TestClockAhead(t *testing.T) {
 	if got := consume(t, c.ListenAddrs(), 1, "orders"); got[0].Timestamp.Sub(start) < 30*time.Millisecond {
 		t.Errorf("the record has the time %s, of the first try at %s", got[0].Timestamp, start)
 	}
-	if text, _ := said.Load().(string); !strings.Contains(text, "clock of this machine is ahead") {
+	if text, _ := said.Load().(string); !strings.Contains(text, "this machine's clock is ahead") {
 		t.Errorf("told: %s", text)
 	}
 }

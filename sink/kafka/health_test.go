@@ -37,7 +37,7 @@ func TestHealth_IdleRecovers(t *testing.T) {
 	f(kmsg.Metadata, kerr.LeaderNotAvailable, func(x *Transactional) {
 		x.k.mu.Lock()
 		defer x.k.mu.Unlock()
-		x.k.refresh()
+		x.k.requestRefresh()
 	})
 }
 

@@ -8,34 +8,34 @@ import (
 
 const jaasConfig = "sasl.jaas.config"
 
-// jaasOption is an option of a login module: a name, and a text in quotes or a word.
-// Source: JaasConfig.
+// jaasOption matches a login module option, name=value, with a quoted or bare value. It follows
+// Kafka's JaasConfig.
 var jaasOption = regexp.MustCompile(`(?s)([\w$.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s"';=]+))(?:[\s;]|$)`)
 
 // jaasOptions returns the options of a login module line, as Kafka reads them.
 func jaasOptions(line string) map[string]string {
-	given := map[string]string{}
+	options := map[string]string{}
 	for _, m := range jaasOption.FindAllStringSubmatch(line, -1) {
-		given[m[1]] = jaasUnquoted(m[2]+m[3]) + m[4]
+		options[m[1]] = jaasUnescape(m[2]+m[3]) + m[4]
 	}
-	return given
+	return options
 }
 
-// jaasEscape is a backslash and what it stands before: up to three octal digits, or a sign.
+// jaasEscape matches a backslash followed by up to three octal digits or by one character.
 var jaasEscape = regexp.MustCompile(`(?s)\\(?:[0-3][0-7]{0,2}|[4-7][0-7]?|.)`)
 
-var jaasSigns = map[string]string{"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v"}
+var jaasControlChars = map[string]string{"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v"}
 
-// jaasUnquoted replaces the escapes that Java's StreamTokenizer knows in quotes.
-func jaasUnquoted(text string) string {
+// jaasUnescape replaces escape sequences in a quoted string, like Java's StreamTokenizer.
+func jaasUnescape(text string) string {
 	return jaasEscape.ReplaceAllStringFunc(text, func(escape string) string {
-		sign := strings.TrimPrefix(escape, `\`)
-		if n, err := strconv.ParseUint(sign, 8, 8); err == nil {
+		char := strings.TrimPrefix(escape, `\`)
+		if n, err := strconv.ParseUint(char, 8, 8); err == nil {
 			return string(rune(n))
 		}
-		if s, ok := jaasSigns[sign]; ok {
+		if s, ok := jaasControlChars[char]; ok {
 			return s
 		}
-		return sign
+		return char
 	})
 }

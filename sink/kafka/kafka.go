@@ -14,53 +14,52 @@ import (
 	"cdcd/sink/target"
 )
 
-// Kafka writes records to Kafka, at least once and in order per partition. One
-// goroutine at a time may call Append and Commit; Flush and Close may come from
-// any. After an error of Append the sink can only be closed: how much of the
-// batch was taken is not known.
+// Kafka writes records at least once, in order within each partition. Only one goroutine at a
+// time may call Append and Commit; any goroutine may call Flush and Close. If Append fails, it
+// may have accepted part of the batch, and the sink can only be closed.
 type Kafka struct {
 	cfg    Config
 	client *client
 	bufs   buffers
-	codec  compressor // of Append; each sender has its own
+	codec  compressor // used by Append; each lane has its own
 	log    *zap.Logger
 
-	dialect dialect
-	group   *group // of transactions; nil when writing without
+	wire    wireFormat
+	batcher *txnBatcher // nil if transactions are disabled
 
-	ctx  context.Context //nolint:containedctx // the life of the goroutines, ended by Close with the reason
-	stop context.CancelCauseFunc
-	wg   sync.WaitGroup
-	kick chan struct{} // control has something to do
-	tell chan struct{} // notify has something to do
+	ctx         context.Context //nolint:containedctx // the goroutines' lifetime; its cause is why the sink stopped
+	stop        context.CancelCauseFunc
+	wg          sync.WaitGroup
+	wakeControl chan struct{} // wakes controlLoop
+	wakeCommit  chan struct{} // wakes notifyLoop, or the committer of a transactional sink
 
-	mu      sync.Mutex // guards the following, and every topic, partition and sender
-	topics  map[string]*topic
-	interns map[*format.Topic]*topic
-	lastRef *format.Topic // of the record before, with its topic: saves a lookup
-	last    *topic
-	senders map[int32]*sender
-	ledger  ledger
-	reached []*interval   // for notify, in order
-	n       uint64        // commits; notify's, once Takeover is over
-	held    int64         // bytes: capacities of batches, and boundaries
-	waiters int           // calls of Append and Flush that wait: linger no longer
-	space   chan struct{} // closed and replaced when held falls; nil while nobody waits
+	mu          sync.Mutex // guards the following, and every topic, partition and sender
+	topics      map[string]*topic
+	topicsByRef map[*format.Topic]*topic
+	lastRef     *format.Topic // lastRef and last cache the previous record's topic
+	last        *topic
+	senders     map[int32]*sender
+	ledger      ledger
+	reached     []*interval   // completed intervals that are not yet reported, in order
+	n           uint64        // the last commit number; owned by notifyLoop after Takeover
+	held        int64         // buffered bytes: batch capacities plus intervalCost per boundary
+	waiters     int           // blocked Append and Flush calls, which disable lingering
+	space       chan struct{} // closed when held decreases; nil if there are no waiters
 
-	owner producer // noProducer until Kafka gave one
-	stale bool     // leaders have to be asked for
+	owner producer // noProducer until InitProducerID succeeds
+	stale bool     // the partition leaders must be refreshed
 
-	trouble time.Time // when attempts began to fail; zero while they succeed
-	logNext time.Time // when the next failure may be logged
-	logged  bool      // a failure was, since the last success
+	failingSince time.Time // start of the current outage; zero if there is none
+	logNext      time.Time // when the next failure may be logged
+	logged       bool      // the current outage has been logged
 }
 
-// intervalCost is what a boundary that is not reached counts against
+// intervalCost is the number of bytes that a pending boundary counts against
 // Config.BufferBytes.
 const intervalCost = 256
 
-// Open starts a sink. A Kafka that is down is waited for by what is appended;
-// Open fails when the configuration is wrong or Kafka refuses us.
+// Open starts a sink. It fails if the configuration is invalid or Kafka rejects the client. If
+// Kafka is only unavailable, Open succeeds and appended records wait.
 func Open(ctx context.Context, c Config) (*Kafka, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -71,73 +70,71 @@ func Open(ctx context.Context, c Config) (*Kafka, error) {
 		return nil, err
 	}
 	k := newKafka(context.WithoutCancel(ctx), c, cl)
-	if err := k.greet(ctx); err != nil {
+	if err := k.connect(ctx); err != nil {
 		cl.close()
 		return nil, err
 	}
-	k.spawn(k.control)
-	k.spawn(k.notify)
+	k.spawn(k.controlLoop)
+	k.spawn(k.notifyLoop)
 	return k, nil
 }
 
 func newKafka(ctx context.Context, c Config, cl *client) *Kafka {
 	k := &Kafka{
 		cfg: c, client: cl, log: c.Logger,
-		kick: make(chan struct{}, 1), tell: make(chan struct{}, 1),
-		topics: map[string]*topic{}, interns: map[*format.Topic]*topic{}, senders: map[int32]*sender{},
-		ledger: newLedger(), owner: noProducer, dialect: plainDialect,
+		wakeControl: make(chan struct{}, 1), wakeCommit: make(chan struct{}, 1),
+		topics: map[string]*topic{}, topicsByRef: map[*format.Topic]*topic{}, senders: map[int32]*sender{},
+		ledger: newLedger(), owner: noProducer, wire: plainFormat,
 	}
 	k.codec, _ = newCompressor(c.Compression) // checked by withDefaults
 	k.ctx, k.stop = context.WithCancelCause(ctx)
 	return k
 }
 
-// greet asks for a producer id once, so that refused credentials and the like
-// are told at once.
-func (k *Kafka) greet(ctx context.Context) error {
+// connect requests a producer ID once, so that errors such as invalid credentials are reported
+// immediately.
+func (k *Kafka) connect(ctx context.Context) error {
 	err := k.initProducer(ctx)
-	if err = k.tolerate("producer id", err); err != nil && (ctx.Err() != nil || Classify(Write, err) == Fatal) {
-		return fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), retryRefusal(err))
+	if err = k.handleControlError("producer id", err); err != nil && (ctx.Err() != nil || Classify(Write, err) == Fatal) {
+		return fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), markRetryable(err))
 	}
 	return nil
 }
 
-// Takeover asks for leave to write. It is called before anything is appended.
+// Takeover confirms ownership and opens a session. It must be called before Append.
 func (k *Kafka) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	k.n = g.N
 	return err
 }
 
-// Commit marks a boundary. Once every record appended before it is acknowledged,
-// OnCommit is told s, in the order of the boundaries. Commit waits for nothing
-// and holds nothing back. Of boundaries with no record between them only the
-// last is told when they are reached together. Commits are numbered here: s.N
-// does not count.
+// Commit marks a boundary, without blocking or delaying any records. Once all earlier records
+// are acknowledged, OnCommit receives s, in commit order. Of several pending boundaries with no
+// records between them, only the last is reported. The sink numbers commits itself and ignores
+// s.N.
 func (k *Kafka) Commit(_ context.Context, s event.State) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	held := len(k.ledger.intervals)
 	k.ledger.commit(s)
 	k.held += int64(len(k.ledger.intervals)-held) * intervalCost
-	k.advance()
+	k.collectCompleted()
 	return context.Cause(k.ctx)
 }
 
-// Flush returns when everything appended before the call is acknowledged and
-// OnCommit was told every boundary among it.
+// Flush waits until all records appended so far are acknowledged and their boundaries have been
+// passed to OnCommit.
 func (k *Kafka) Flush(ctx context.Context) error {
 	reached := make(chan struct{})
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.ledger.flush(reached)
 	k.held += intervalCost
-	k.advance()
+	k.collectCompleted()
 	return k.await(ctx, reached)
 }
 
-// Wait returns what ended the sink once something did, or nil when ctx ends
-// first.
+// Wait blocks until the sink stops and returns the cause. It returns nil if ctx is done first.
 func (k *Kafka) Wait(ctx context.Context) error {
 	select {
 	case <-k.ctx.Done():
@@ -147,9 +144,9 @@ func (k *Kafka) Wait(ctx context.Context) error {
 	}
 }
 
-// Close stops the sink and waits for its goroutines. What is not acknowledged
-// may or may not be written; boundaries that were reached are told. It may be
-// called more than once.
+// Close stops the sink and waits for its goroutines. Unacknowledged records may or may not be
+// written. Completed boundaries are still passed to OnCommit. Close may be called more than
+// once.
 func (k *Kafka) Close() error {
 	k.stop(ErrClosed)
 	k.wg.Wait()
@@ -171,49 +168,50 @@ func (k *Kafka) spawn(f func()) {
 	})
 }
 
-// unlocked calls f without the lock, which the caller holds. It locks again even if f panics:
+// withoutLock calls f without the lock, which the caller holds. It locks again even if f panics:
 // the caller's deferred Unlock would otherwise be a fatal error, which cannot be recovered.
-func (k *Kafka) unlocked(f func()) {
+func (k *Kafka) withoutLock(f func()) {
 	k.mu.Unlock()
 	defer k.mu.Lock()
 	f()
 }
 
-// fail ends the sink; the first reason counts.
-func (k *Kafka) fail(err error) { k.stop(retryRefusal(err)) }
+// fail stops the sink. Only the first error is kept.
+func (k *Kafka) fail(err error) { k.stop(markRetryable(err)) }
 
-// advance hands boundaries that are reached to notify.
-func (k *Kafka) advance() {
+// collectCompleted moves completed intervals from the ledger to k.reached and signals
+// k.wakeCommit.
+func (k *Kafka) collectCompleted() {
 	n := len(k.reached)
-	if k.reached = k.ledger.take(k.reached); len(k.reached) > n {
-		nudge(k.tell)
+	if k.reached = k.ledger.takeCompleted(k.reached); len(k.reached) > n {
+		wakeUp(k.wakeCommit)
 	}
 }
 
-// notify tells boundaries, in order, outside of the lock. What was reached when
-// the sink stops is still told: it is written.
-func (k *Kafka) notify() {
+// notifyLoop calls OnCommit for completed intervals, in order and without the lock. It also
+// reports those pending when the sink stops, because their records are written.
+func (k *Kafka) notifyLoop() {
 	for {
 		k.mu.Lock()
 		reached := k.reached
 		k.reached = nil
 		k.mu.Unlock()
 		for _, in := range reached {
-			k.announce(in)
+			k.reportInterval(in)
 		}
 		k.release(int64(len(reached)) * intervalCost)
 		if len(reached) > 0 {
 			continue
 		}
 		select {
-		case <-k.tell:
+		case <-k.wakeCommit:
 		case <-k.ctx.Done():
 			return
 		}
 	}
 }
 
-func (k *Kafka) announce(in *interval) {
+func (k *Kafka) reportInterval(in *interval) {
 	if in.state != nil {
 		k.n++
 		in.state.N = k.n
@@ -224,8 +222,8 @@ func (k *Kafka) announce(in *interval) {
 	}
 }
 
-// nudge wakes the goroutine that owns c, now or when it next looks.
-func nudge(c chan struct{}) {
+// wakeUp signals c without blocking. The signal stays pending until it is received.
+func wakeUp(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

@@ -199,7 +199,7 @@ func TestRemadeTopic(t *testing.T) {
 		records = append(records, itoa(i), "value")
 	}
 	err := k.Append(t.Context(), batchOf(orders, records...)) // may itself meet what ends the sink
-	if err = errors.Join(err, k.Flush(t.Context())); err == nil || !strings.Contains(err.Error(), "has 2 partitions and had 4") {
+	if err = errors.Join(err, k.Flush(t.Context())); err == nil || !strings.Contains(err.Error(), "has a partition count of 2, down from 4") {
 		t.Fatal(err)
 	}
 }
@@ -218,7 +218,7 @@ func TestAddedPartitions(t *testing.T) {
 	topic := kmsg.NewCreatePartitionsRequestTopic()
 	topic.Topic, topic.Count = "orders", 4
 	req.Topics, req.TimeoutMillis = append(req.Topics, topic), 1000
-	if _, err := k.client.ask(t.Context(), req); err != nil {
+	if _, err := k.client.requestAny(t.Context(), req); err != nil {
 		t.Fatal(err)
 	}
 	c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotLeaderForPartition})
@@ -363,7 +363,7 @@ func TestOpenRefuses(t *testing.T) {
 		}
 	}
 	f("no Kafka brokers", Config{})
-	f("not a codec", Config{Brokers: []string{"x"}, Compression: 9})
+	f("unknown codec", Config{Brokers: []string{"x"}, Compression: 9})
 	f("SASL mechanism", Config{Brokers: []string{"x"}, SASL: SASL{Mechanism: "MAGIC"}})
 }
 

@@ -9,18 +9,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lane is a goroutine of a sender, which has one request at a time with the broker.
+// lane is one of a sender's goroutines. It has at most one request in flight.
 type lane struct {
 	*sender
 	wake  chan struct{}
 	codec compressor
 
-	away  bool         // it has a request; guarded by Kafka.mu
-	taken []*partition // of that
-	parts produceParts
+	inFlight bool         // a request is in flight; guarded by Kafka.mu
+	taken    []*partition // the partitions in the current request
+	parts    produceParts
 }
 
-// startLane starts another lane, which waits for the lock that the caller holds.
+// startLane starts a new lane. The caller must hold Kafka.mu.
 func (s *sender) startLane() *lane {
 	l := &lane{sender: s, wake: make(chan struct{}, 1)}
 	l.codec, _ = newCompressor(s.k.cfg.Compression) // checked by withDefaults
@@ -32,7 +32,7 @@ func (s *sender) startLane() *lane {
 
 func (l *lane) run() {
 	for l.k.ctx.Err() == nil {
-		if wait := l.gather(); len(l.taken) == 0 {
+		if wait := l.selectPartitions(); len(l.taken) == 0 {
 			l.k.sleepOrWake(wait, l.wake)
 			continue
 		}
@@ -40,100 +40,101 @@ func (l *lane) run() {
 	}
 }
 
-// gather takes the partitions of the next request. When there are none it
+// selectPartitions fills l.taken with the partitions for the next request. If none is ready, it
 // returns how long to wait.
-func (l *lane) gather() time.Duration {
+func (l *lane) selectPartitions() time.Duration {
 	k := l.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	l.taken = l.taken[:0]
-	most := l.share()
-	if k.owner == noProducer || most == 0 {
-		return idle
+	limit := l.requestBudget()
+	if k.owner == noProducer || limit == 0 {
+		return idleWait
 	}
-	wait, size, now := idle, 0, time.Now()
+	wait, size, now := idleWait, 0, time.Now()
 	ready := l.ready
 	l.ready = ready[:0:0]
 	for _, p := range ready {
-		switch d := p.due(now, k.linger()); {
-		case !k.admits(p), l != l.main && !k.verified(p):
+		switch d := p.sendDelay(now, k.effectiveLinger()); {
+		case !k.canSend(p), l != l.main && !k.isVerified(p):
 			l.ready = append(l.ready, p)
 		case d > 0:
 			wait = min(wait, d)
 			l.ready = append(l.ready, p)
-		case size > 0 && size+p.size() > most:
+		case size > 0 && size+p.nextBatchSize() > limit:
 			l.ready = append(l.ready, p)
 		default:
-			size += p.size()
+			size += p.nextBatchSize()
 			p.queued, p.busy = false, true
-			p.take(k.owner)
+			p.prepareHead(k.owner)
 			l.taken = append(l.taken, p)
 		}
 	}
-	l.away = len(l.taken) > 0
+	l.inFlight = len(l.taken) > 0
 	return wait
 }
 
-// worthLane is how many bytes are worth a request of the second lane.
-const worthLane = 1 << 20
+// secondLaneMinBytes is the minimum number of ready bytes for which the second lane sends a
+// request.
+const secondLaneMinBytes = 1 << 20
 
-// share is how many bytes the lane takes at most. The main one leaves half of a large amount
-// to the second, and wakes that.
-func (l *lane) share() int {
+// requestBudget returns the maximum size of the lane's next request. If many bytes are ready,
+// the main lane takes half and wakes the second lane for the rest.
+func (l *lane) requestBudget() int {
 	bulk := 0
 	for _, p := range l.ready {
-		if l.k.verified(p) {
-			bulk += p.size()
+		if l.k.isVerified(p) {
+			bulk += p.nextBatchSize()
 		}
 	}
 	switch {
-	case l != l.main && bulk < worthLane:
+	case l != l.main && bulk < secondLaneMinBytes:
 		return 0
-	case l != l.main, bulk < 2*worthLane, l.second != nil && l.second.away:
-		return l.most
+	case l != l.main, bulk < 2*secondLaneMinBytes, l.second != nil && l.second.inFlight:
+		return l.maxBytes
 	case l.second == nil:
 		l.second = l.startLane()
 	}
-	nudge(l.second.wake)
-	return min(l.most, bulk/2)
+	wakeUp(l.second.wake)
+	return min(l.maxBytes, bulk/2)
 }
 
-func (k *Kafka) linger() time.Duration {
-	if k.waiters > 0 || k.group != nil {
+func (k *Kafka) effectiveLinger() time.Duration {
+	if k.waiters > 0 || k.batcher != nil {
 		return 0
 	}
 	return k.cfg.Linger
 }
 
-// send frames what gather took, exchanges one request, and settles each batch.
+// send writes the head batches of l.taken in one Produce request and handles the response.
 func (l *lane) send() {
 	slices.SortFunc(l.taken, func(a, b *partition) int {
 		return cmp.Or(strings.Compare(a.topic.name, b.topic.name), cmp.Compare(a.index, b.index))
 	})
 	start := time.Now()
 	for _, p := range l.taken {
-		l.frame(p, start)
+		l.finalizeHead(p, start)
 	}
-	resp, sent, err := l.exchange()
+	resp, sent, err := l.sendProduce()
 	if l.k.ctx.Err() != nil {
-		return // closing: whatever came back is not told any more
+		return // the sink is closing, so ignore the response
 	}
-	l.k.settle(l, resp, sent, err, time.Since(start))
+	l.k.handleResponse(l, resp, sent, err, time.Since(start))
 }
 
-// frame makes p's head final. The bytes of head are the sender's while p is
-// busy; what they count is put right under the lock.
-func (l *lane) frame(p *partition, now time.Time) {
+// finalizeHead frames and stamps p's head batch. The lane owns the batch while p is busy, so
+// only the buffer accounting needs the lock.
+func (l *lane) finalizeHead(p *partition, now time.Time) {
 	b := p.head
 	before := cap(b.buf)
 	if !b.framed {
-		b.frame(l.codecOf(p), l.k.dialect.attributes, now, &l.k.bufs)
+		b.frame(l.codecOf(p), l.k.wire.attributes, now, &l.k.bufs)
 	}
 	if !b.stamped {
-		b.stamp()
+		b.stampHeader()
 	}
-	if less := before - cap(b.buf); less != 0 {
-		l.k.release(int64(less))
+	if freed := before - cap(b.buf); freed != 0 {
+		l.k.release(int64(freed))
 	}
 }
 
@@ -144,12 +145,12 @@ func (l *lane) codecOf(p *partition) compressor {
 	return l.codec
 }
 
-func (l *lane) exchange() (*kmsg.ProduceResponse, bool, error) {
+func (l *lane) sendProduce() (*kmsg.ProduceResponse, bool, error) {
 	k := l.k
 	resp := kmsg.NewPtrProduceResponse()
-	resp.SetVersion(k.dialect.version)
-	x := &exchange{broker: l.broker, key: resp.Key(), correlation: k.client.next.Add(1), response: resp}
-	x.parts = l.parts.encode(k.dialect, k.client.clientID, x.correlation, k.cfg.RequestTimeout*2/3, l.taken)
+	resp.SetVersion(k.wire.version)
+	x := &exchange{broker: l.broker, key: resp.Key(), correlation: k.client.correlation.Add(1), response: resp}
+	x.parts = l.parts.encode(k.wire, k.client.clientID, x.correlation, k.cfg.RequestTimeout*2/3, l.taken)
 	sent, err := k.client.run(k.ctx, x)
 	return resp, sent, err
 }

@@ -17,29 +17,29 @@ func TestLane_Shares(t *testing.T) {
 	f := func(name string, size, verified int, want ...int) {
 		t.Helper()
 		k := newGroupModel().k
-		k.owner, k.group.gate = producer{id: 1}, k.ledger.open()
+		k.owner, k.batcher.active = producer{id: 1}, k.ledger.openInterval()
 		for i := range 4 {
-			p := &partition{topic: &topic{}, leader: 1, joined: k.group.gate}
+			p := &partition{topic: &topic{}, leader: 1, joined: k.batcher.active}
 			if i < verified {
-				p.written = k.group.gate
+				p.written = k.batcher.active
 			}
 			k.push(p, &batch{buf: make([]byte, size)})
 		}
 		s := k.senders[1]
-		s.main.gather()
+		s.main.selectPartitions()
 		started := s.second != nil
 		if !started {
 			s.second = s.startLane()
 		}
-		s.second.gather()
+		s.second.selectPartitions()
 		if got := []int{len(s.main.taken), len(s.second.taken)}; !slices.Equal(got, want) || started != (want[1] > 0) {
 			t.Errorf("%s: the lanes take %v, want %v; a second one was started: %t", name, got, want, started)
 		}
 	}
 	f("little", 100, 4, 4, 0)
-	f("much", worthLane, 4, 2, 2)
-	f("the first batches of a transaction", worthLane, 0, 4, 0)
-	f("some first batches", worthLane, 3, 1, 2)
+	f("much", secondLaneMinBytes, 4, 2, 2)
+	f("the first batches of a transaction", secondLaneMinBytes, 0, 4, 0)
+	f("some first batches", secondLaneMinBytes, 3, 1, 2)
 }
 
 // TestLane_KeepsOrder writes a backlog through both lanes, and some of their requests fail.

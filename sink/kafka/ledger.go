@@ -6,80 +6,77 @@ import (
 	"cdcd/event"
 )
 
-// interval is the records between two boundaries. It is over when every batch
-// whose first record lies in it is acknowledged.
+// interval tracks the records between two boundaries. It is complete when every batch that
+// starts in it is acknowledged.
 type interval struct {
-	pending int // batches that begin here and are not acknowledged
-	records bool
-	closed  bool
-	bytes   int64        // of its records
-	upto    uint64       // the boundary it ends at
-	joined  int          // of parts, those that are in the Kafka transaction
-	began   time.Time    // with Kafka
-	parts   []*partition // with a batch in it; only where transactions are written
-	spread  []string     // the topics that took its batches over some time
+	pending        int // number of unacknowledged batches that start in the interval
+	records        bool
+	closed         bool
+	bytes          int64        // total size of the records
+	upto           uint64       // number of the boundary that ends the interval
+	joined         int          // how many of parts have been added to the Kafka transaction
+	began          time.Time    // when the Kafka transaction began
+	parts          []*partition // the partitions with a batch in the interval; transactions only
+	topicsToVerify []string     // the topics whose IDs must be checked before the commit
 
-	state   *event.State  // what Commit gave; nil for a boundary of Flush
+	state   *event.State  // the state passed to Commit; nil if Flush closed the interval
 	reached chan struct{} // closed when Flush may return; nil for Commit
 }
 
-// ledger maps acknowledgements of batches, which come in any order, to
-// boundaries, which are reached in order. A batch may hold records of several
-// intervals, so that a boundary never cuts one: it counts where it begins, and
-// an interval further on waits for all before it. It is pure bookkeeping; the
-// caller serialises.
+// ledger turns out-of-order batch acknowledgements into in-order boundary completions. A
+// boundary does not split a batch, so a batch may span several intervals. It is counted in the
+// first one, and each interval waits for all earlier ones. A ledger is not safe for concurrent
+// use.
 type ledger struct {
-	intervals []*interval // the last one is open
+	intervals []*interval // oldest first; the last interval is open
 
-	boundaries uint64 // seen
-	tail       int64  // bytes since the last of them
+	boundaries uint64 // number of boundaries so far
+	tail       int64  // bytes appended since the last boundary
 }
 
 func newLedger() ledger { return ledger{intervals: []*interval{{}}} }
 
-func (l *ledger) open() *interval { return l.intervals[len(l.intervals)-1] }
+func (l *ledger) openInterval() *interval { return l.intervals[len(l.intervals)-1] }
 
-// grow notes a record of n bytes.
-func (l *ledger) grow(n int) {
-	in := l.open()
+// addRecord counts a record of n bytes in the open interval.
+func (l *ledger) addRecord(n int) {
+	in := l.openInterval()
 	in.records = true
 	in.bytes += int64(n)
 	l.tail += int64(n)
 }
 
-// begin notes a new batch in an interval; its acknowledgement is told with
-// settle.
-func (l *ledger) begin(in *interval) *interval {
+// addBatch counts a new batch as pending in the interval, until ackBatch is called.
+func (l *ledger) addBatch(in *interval) *interval {
 	in.pending++
 	return in
 }
 
-func (l *ledger) settle(in *interval) { in.pending-- }
+func (l *ledger) ackBatch(in *interval) { in.pending-- }
 
-// commit closes the open interval with s. Without a record since the last
-// boundary it takes that one's place, so that a long run of commits without
-// records needs no memory while an acknowledgement is awaited.
+// commit closes the open interval with s. If the interval is empty, s replaces the previous
+// boundary's state, so that empty commits use no memory while an acknowledgement is pending.
 func (l *ledger) commit(s event.State) {
-	if in := l.open(); !in.records && len(l.intervals) > 1 {
+	if in := l.openInterval(); !in.records && len(l.intervals) > 1 {
 		if last := l.intervals[len(l.intervals)-2]; last.state != nil {
 			last.state = &s
 			return
 		}
 	}
-	l.close(&s, nil)
+	l.closeInterval(&s, nil)
 }
 
-// flush closes the open interval; reached is closed when it is over.
-func (l *ledger) flush(reached chan struct{}) { l.close(nil, reached) }
+// flush closes the open interval. The channel is closed when the interval is complete.
+func (l *ledger) flush(reached chan struct{}) { l.closeInterval(nil, reached) }
 
-func (l *ledger) close(s *event.State, reached chan struct{}) {
-	in := l.open()
+func (l *ledger) closeInterval(s *event.State, reached chan struct{}) {
+	in := l.openInterval()
 	in.closed, in.state, in.reached = true, s, reached
 	l.intervals = append(l.intervals, &interval{})
 }
 
-// take appends the boundaries that are reached to dst and forgets them.
-func (l *ledger) take(dst []*interval) []*interval {
+// takeCompleted removes the leading completed intervals and appends them to dst.
+func (l *ledger) takeCompleted(dst []*interval) []*interval {
 	n := 0
 	for n < len(l.intervals) && l.intervals[n].closed && l.intervals[n].pending == 0 {
 		n++

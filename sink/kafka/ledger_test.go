@@ -18,15 +18,15 @@ func TestLedger(t *testing.T) {
 		var told uint64
 		t.Repeat(map[string]func(*rapid.T){
 			"begin": func(*rapid.T) {
-				live[m.batches] = l.begin(l.open())
-				l.open().records = true
+				live[m.batches] = l.addBatch(l.openInterval())
+				l.openInterval().records = true
 				m.begin()
 			},
 			"append": func(t *rapid.T) {
 				if len(m.alive) == 0 {
 					t.Skip("no batch takes records")
 				}
-				l.open().records = true
+				l.openInterval().records = true
 			},
 			"commit": func(*rapid.T) {
 				m.commit()
@@ -37,11 +37,11 @@ func TestLedger(t *testing.T) {
 					t.Skip("nothing is away")
 				}
 				id := rapid.SampledFrom(m.alive).Draw(t, "batch")
-				l.settle(live[id])
+				l.ackBatch(live[id])
 				m.settle(id)
 			},
 			"": func(t *rapid.T) {
-				for _, in := range l.take(nil) {
+				for _, in := range l.takeCompleted(nil) {
 					told = in.state.N
 				}
 				if want := m.take(); told != want {

@@ -10,13 +10,13 @@ import (
 )
 
 var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Transactional, ctx context.Context, o target.Owner) error {
-	ctx, cancel := t.k.bound(ctx)
+	ctx, cancel := t.k.bindContext(ctx)
 	defer cancel()
 	last, found, err := t.lastState(ctx)
 	if err != nil {
 		return err
 	}
-	owner, err := t.acquire(ctx, o.Confirm)
+	owner, err := t.acquireProducer(ctx, o.Confirm)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ var _ = mutant.Replace(mutant.EarlyState, (*Transactional).Takeover, func(t *Tra
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err == nil {
-		t.begin(owner, grant)
+		t.startSession(owner, grant)
 	}
 	return err
 })
@@ -38,10 +38,10 @@ var _ = mutant.Replace(mutant.BlindEndTxn, Classify, func(step Step, err error) 
 	return Refresh
 })
 
-var _ = mutant.Replace(mutant.MidCommit, (*group).cut, func(g *group) {
+var _ = mutant.Replace(mutant.MidCommit, (*txnBatcher).closeAtBoundary, func(g *txnBatcher) {
 	tail := g.k.ledger.tail
 	g.k.ledger.tail = 0
-	g.cut()
+	g.closeAtBoundary()
 	g.k.ledger.tail += tail
 })
 
@@ -53,12 +53,12 @@ var _ = mutant.Replace(mutant.Zombie, newTransactional, func(ctx context.Context
 	return zombie
 })
 
-var _ = mutant.Replace(mutant.Zombie, (*Kafka).setback, func(k *Kafka, p *partition, broker int32, class Class, whole bool) {
+var _ = mutant.Replace(mutant.Zombie, (*Kafka).handleFailedBatch, func(k *Kafka, p *partition, broker int32, class Class, whole bool) {
 	if class != Resolve {
-		k.setback(p, broker, class, whole)
+		k.handleFailedBatch(p, broker, class, whole)
 		return
 	}
-	k.setback(p, broker, Retry, whole)
+	k.handleFailedBatch(p, broker, Retry, whole)
 	if p.head.renumber = true; k.owner != p.head.owner {
 		return
 	}

@@ -6,54 +6,53 @@ import (
 	"cdcd/sink/target"
 )
 
-// partition is the queue of one partition: batches in the order of their
-// records. At most one is with a broker, so a batch that has to be sent again
-// overtakes nothing and nothing overtakes it. Fields are guarded by Kafka.mu;
-// the bytes of head belong to the sender while busy.
+// partition is the ordered queue of batches for one partition. At most one batch is in flight,
+// so retries cannot reorder records. Fields are guarded by Kafka.mu, but the sender owns the
+// bytes of head while busy is set.
 type partition struct {
 	topic  *topic
 	index  int32
 	leader int32 // broker id, anyBroker while not known
 
-	head  *batch   // framed or about to be: resent until acknowledged
-	queue []*batch // after head; the last one takes records
+	head  *batch   // the batch being sent; resent until acknowledged
+	queue []*batch // the batches after head; new records go to the last one
 
-	queued    bool // in a sender's ready list
-	busy      bool // head is in a request
+	queued    bool // the partition is in a sender's ready list
+	busy      bool // head is in flight
 	notBefore time.Time
-	outcome   error // of the last attempt
+	outcome   error // result of the last attempt
 
-	owner    producer // of the next sequence
+	owner    producer // the producer that sequence belongs to
 	sequence int32
 	raw      bool      // batches are not compressed
-	joined   *interval // whose Kafka transaction it is in
-	written  *interval // joined, when a batch was last acknowledged
-	involved *interval // the newest with a batch of it
-	hint     int       // bytes of the batch before, to begin the next at its size
+	joined   *interval // the last transaction that the partition was added to
+	written  *interval // the transaction of the last acknowledged batch
+	involved *interval // the newest interval with a batch for this partition
+	hint     int       // size of the previous batch, used to size the next one
 }
 
-// tail is the batch that takes records, nil when there is none.
-func (p *partition) tail() *batch {
+// lastBatch returns the newest queued batch, or nil.
+func (p *partition) lastBatch() *batch {
 	if len(p.queue) == 0 {
 		return nil
 	}
 	return p.queue[len(p.queue)-1]
 }
 
-// first is the batch that has waited longest, nil when there is none.
-func (p *partition) first() *batch {
+// firstBatch returns the oldest unacknowledged batch, or nil.
+func (p *partition) firstBatch() *batch {
 	if p.head != nil || len(p.queue) == 0 {
 		return p.head
 	}
 	return p.queue[0]
 }
 
-// pending reports whether something is to be sent.
-func (p *partition) pending() bool { return p.head != nil || len(p.queue) > 0 }
+// hasPending reports whether p has unacknowledged batches.
+func (p *partition) hasPending() bool { return p.head != nil || len(p.queue) > 0 }
 
-// due is how long the partition has to wait: a while after a failed attempt, or
-// for linger when a single batch is still filling.
-func (p *partition) due(now time.Time, linger time.Duration) time.Duration {
+// sendDelay returns the remaining retry backoff or, if the only batch is still filling, the
+// remaining linger time.
+func (p *partition) sendDelay(now time.Time, linger time.Duration) time.Duration {
 	wait := p.notBefore.Sub(now)
 	if p.head == nil && len(p.queue) == 1 {
 		wait = max(wait, p.queue[0].opened.Add(linger).Sub(now))
@@ -61,12 +60,12 @@ func (p *partition) due(now time.Time, linger time.Duration) time.Duration {
 	return wait
 }
 
-// size is the bytes that take would send.
-func (p *partition) size() int { return len(p.first().buf) }
+// nextBatchSize returns the size in bytes of the next batch to send.
+func (p *partition) nextBatchSize() int { return len(p.firstBatch().buf) }
 
-// take makes the first batch the head and gives it its sequence: once, or again
-// after the broker refused it for its owner.
-func (p *partition) take(owner producer) {
+// prepareHead makes the first batch the head and assigns its sequence number. A retried batch
+// keeps its number, unless the broker rejected its producer ID.
+func (p *partition) prepareHead(owner producer) {
 	if p.head == nil {
 		p.head, p.queue[0] = p.queue[0], nil
 		p.queue = p.queue[1:]
@@ -74,13 +73,12 @@ func (p *partition) take(owner producer) {
 		p.head.renumber = !p.head.numbered
 	}
 	if p.head.renumber {
-		p.number(p.head, owner)
+		p.assignSequence(p.head, owner)
 	}
 }
 
-// number gives b the partition's next sequence under owner. A new owner begins
-// at 0.
-func (p *partition) number(b *batch, owner producer) {
+// assignSequence assigns the partition's next sequence number to b. A new producer starts at 0.
+func (p *partition) assignSequence(b *batch, owner producer) {
 	if p.owner != owner {
 		p.owner, p.sequence = owner, 0
 	}
@@ -89,10 +87,10 @@ func (p *partition) number(b *batch, owner producer) {
 	p.sequence = nextSequence(p.sequence, b.records)
 }
 
-// refused is the error that ends the sink when head is not taken.
-func (p *partition) refused(class Class) error {
+// rejectionError returns the error that stops the sink after Kafka rejected the head batch.
+func (p *partition) rejectionError(class Class) error {
 	if tooLarge(p.outcome) {
-		records, _ := p.head.unpacked()
+		records, _ := p.head.uncompressedRecords()
 		return &target.TooLargeError{Topic: p.topic.name, Size: headerSize + len(records), Limit: p.topic.limit, Index: -1}
 	}
 	return &ProduceError{Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome}

@@ -7,29 +7,30 @@ import (
 	"github.com/segmentio/kafka-go/protocol"
 )
 
-// dialect is how Produce requests and batches are written.
-type dialect struct {
+// wireFormat holds the settings for encoding Produce requests and batches.
+type wireFormat struct {
 	version    int16
 	id         string // transactional id, "" for none
-	attributes uint16 // of every batch
+	attributes uint16 // attribute bits set on every batch
 }
 
-// plainDialect has zstd (KIP-110) and every broker since Kafka 2.1 takes it.
-var plainDialect = dialect{version: 7}
+// plainFormat is used without transactions. Produce v7 allows zstd (KIP-110) and is supported
+// since Kafka 2.1.
+var plainFormat = wireFormat{version: 7}
 
-// flexible reports whether the request has compact lengths and tags (KIP-482).
-func (d dialect) flexible() bool { return d.version >= 9 }
+// isFlexible reports whether the request has compact lengths and tags (KIP-482).
+func (d wireFormat) isFlexible() bool { return d.version >= 9 }
 
-// produceParts encodes Produce requests around the batches, which are not
-// copied. Its memory is reused: a request is valid until the next.
+// produceParts encodes Produce requests without copying the batches. It reuses its memory, so a
+// request is valid only until the next call to encode.
 type produceParts struct {
-	head  []byte // everything but batches
-	cuts  []int  // where in head a batch belongs
+	head  []byte // the request without its batches
+	cuts  []int  // offsets in head at which batches are inserted
 	parts [][]byte
 }
 
 // encode returns the request, length included, for partitions sorted by topic.
-func (e *produceParts) encode(d dialect, clientID string, correlation int32, timeout time.Duration, ps []*partition) [][]byte {
+func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, timeout time.Duration, ps []*partition) [][]byte {
 	e.cuts = e.cuts[:0]
 	e.head = d.appendHeader(e.head[:0], clientID, correlation, timeout)
 	e.head = d.appendCount(e.head, countTopics(ps))
@@ -37,7 +38,7 @@ func (e *produceParts) encode(d dialect, clientID string, correlation int32, tim
 	for i, p := range ps {
 		if i == 0 || ps[i-1].topic != p.topic {
 			e.head = d.appendString(e.head, p.topic.name)
-			e.head = d.appendCount(e.head, sameTopic(ps[i:]))
+			e.head = d.appendCount(e.head, countSameTopic(ps[i:]))
 		}
 		e.head = binary.BigEndian.AppendUint32(e.head, uint32(p.index))
 		e.head = d.appendCount(e.head, len(p.head.buf))
@@ -50,11 +51,11 @@ func (e *produceParts) encode(d dialect, clientID string, correlation int32, tim
 	}
 	e.head = d.appendTags(e.head)
 	binary.BigEndian.PutUint32(e.head, uint32(len(e.head)-4+size))
-	return e.weave(ps)
+	return e.interleaveBatches(ps)
 }
 
-// weave puts each batch after its piece of head.
-func (e *produceParts) weave(ps []*partition) [][]byte {
+// interleaveBatches returns the segments of head with the batches between them.
+func (e *produceParts) interleaveBatches(ps []*partition) [][]byte {
 	e.parts = e.parts[:0]
 	from := 0
 	for i, to := range e.cuts {
@@ -64,20 +65,19 @@ func (e *produceParts) weave(ps []*partition) [][]byte {
 	return append(e.parts, e.head[from:])
 }
 
-// appendHeader is the request header and the request up to its topics, with acks
-// of all in-sync replicas.
-func (d dialect) appendHeader(b []byte, clientID string, correlation int32, timeout time.Duration) []byte {
+// appendHeader appends the request header and the fields before the topic list, with acks=all.
+func (d wireFormat) appendHeader(b []byte, clientID string, correlation int32, timeout time.Duration) []byte {
 	b = append(b, 0, 0, 0, 0)
 	b = binary.BigEndian.AppendUint16(b, uint16(protocol.Produce))
 	b = binary.BigEndian.AppendUint16(b, uint16(d.version))
 	b = binary.BigEndian.AppendUint32(b, uint32(correlation))
-	b = binary.BigEndian.AppendUint16(b, uint16(len(clientID))) // not compact in any header
+	b = binary.BigEndian.AppendUint16(b, uint16(len(clientID))) // the client ID is never a compact string
 	b = append(b, clientID...)
 	b = d.appendTags(b)
 	switch {
 	case d.id != "":
 		b = d.appendString(b, d.id)
-	case d.flexible():
+	case d.isFlexible():
 		b = append(b, 0)
 	default:
 		b = append(b, 0xff, 0xff)
@@ -86,8 +86,8 @@ func (d dialect) appendHeader(b []byte, clientID string, correlation int32, time
 	return binary.BigEndian.AppendUint32(b, uint32(timeout.Milliseconds()))
 }
 
-func (d dialect) appendString(b []byte, s string) []byte {
-	if d.flexible() {
+func (d wireFormat) appendString(b []byte, s string) []byte {
+	if d.isFlexible() {
 		b = binary.AppendUvarint(b, uint64(len(s))+1)
 	} else {
 		b = binary.BigEndian.AppendUint16(b, uint16(len(s)))
@@ -95,17 +95,17 @@ func (d dialect) appendString(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// appendCount is the length of an array or of bytes.
-func (d dialect) appendCount(b []byte, n int) []byte {
-	if d.flexible() {
+// appendCount appends the length of an array or byte string.
+func (d wireFormat) appendCount(b []byte, n int) []byte {
+	if d.isFlexible() {
 		return binary.AppendUvarint(b, uint64(n)+1)
 	}
 	return binary.BigEndian.AppendUint32(b, uint32(n))
 }
 
-// appendTags is an empty section of tags.
-func (d dialect) appendTags(b []byte) []byte {
-	if d.flexible() {
+// appendTags appends an empty tagged-field section if the version has one.
+func (d wireFormat) appendTags(b []byte) []byte {
+	if d.isFlexible() {
 		return append(b, 0)
 	}
 	return b
@@ -121,8 +121,8 @@ func countTopics(ps []*partition) int {
 	return n
 }
 
-// sameTopic is how many partitions at the front of ps are of one topic.
-func sameTopic(ps []*partition) int {
+// countSameTopic returns the number of leading partitions in ps that share a topic.
+func countSameTopic(ps []*partition) int {
 	n := 1
 	for n < len(ps) && ps[n].topic == ps[0].topic {
 		n++

@@ -13,14 +13,14 @@ import (
 // The properties of OAUTHBEARER. Before Kafka 4.1 the last three were options in
 // sasl.jaas.config, which still works.
 const (
-	tokenURL    = "sasl.oauthbearer.token.endpoint.url"               //nolint:gosec // a name
-	tokenClient = "sasl.oauthbearer.client.credentials.client.id"     //nolint:gosec // a name
-	tokenSecret = "sasl.oauthbearer.client.credentials.client.secret" //nolint:gosec // a name
-	tokenScope  = "sasl.oauthbearer.scope"                            //nolint:gosec // a name
+	tokenURL    = "sasl.oauthbearer.token.endpoint.url"               //nolint:gosec // a property name, not a secret
+	tokenClient = "sasl.oauthbearer.client.credentials.client.id"     //nolint:gosec // a property name, not a secret
+	tokenSecret = "sasl.oauthbearer.client.credentials.client.secret" //nolint:gosec // a property name, not a secret
+	tokenScope  = "sasl.oauthbearer.scope"                            //nolint:gosec // a property name, not a secret
 )
 
-// tokenMechanisms log in with more than a password; their names lead to the classes that do
-// it in Java, which a configuration for Java names.
+// tokenMechanisms maps each token-based SASL mechanism to the Java callback handler classes
+// that cdcd emulates.
 var tokenMechanisms = map[string][]string{
 	"OAUTHBEARER": {
 		"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
@@ -29,21 +29,21 @@ var tokenMechanisms = map[string][]string{
 	"AWS_MSK_IAM": {"software.amazon.msk.auth.iam.IAMClientCallbackHandler"},
 }
 
-// callbackHandler accepts the classes that do what cdcd does. With a password there is nothing
-// to call back for.
+// callbackHandler returns a parser that accepts only the classes in tokenMechanisms. Password
+// mechanisms ignore the property.
 func callbackHandler(name string) func(*propertyParser, string) {
 	return func(k *propertyParser, class string) {
 		mechanism := k.props["sasl.mechanism"]
 		if classes, tokens := tokenMechanisms[mechanism]; tokens && !slices.Contains(classes, class) {
-			k.fail(name, ": %s is a Java class that cdcd does not have; it logs in by itself with %s", class, mechanism)
+			k.addError(name, ": Java class %s is not supported; remove the property to use cdcd's built-in %s login", class, mechanism)
 		}
 	}
 }
 
-// oauth reads where tokens come from.
-func (k *propertyParser) oauth() {
+// parseOAuth reads the token endpoint and the client credentials.
+func (k *propertyParser) parseOAuth() {
 	const extension, tlsOption = "extension_", "ssl."
-	given, ok := k.jaasGiven(k.props[jaasConfig], func(name string) bool {
+	given, ok := k.resolveJAASOptions(k.props[jaasConfig], func(name string) bool {
 		return slices.Contains([]string{"clientId", "clientSecret", "scope"}, name) || strings.HasPrefix(name, extension) || strings.HasPrefix(name, tlsOption)
 	})
 	if !ok {
@@ -67,17 +67,17 @@ func (k *propertyParser) oauth() {
 	at, err := url.Parse(o.URL)
 	switch {
 	case o.URL == "":
-		k.fail(tokenURL, ": is not set: want the https:// address that gives out tokens, or file:///path of a file with one")
+		k.addError(tokenURL, ": is not set: want the https:// URL of the token endpoint, or the file:///path of a token file")
 	case err != nil, at.User != nil, !slices.Contains([]string{"http", "https", "file"}, at.Scheme), at.Scheme != "file" && at.Host == "":
-		k.fail(tokenURL, ": want https://host/path, without a user in it, or file:///path")
+		k.addError(tokenURL, ": want https://host/path without credentials, or file:///path")
 	case at.Scheme != "file" && (o.ID == "" || o.Secret == ""):
-		k.fail(jaasConfig, `: OAUTHBEARER wants … required clientId="…" clientSecret="…"; or %s and %s`, tokenClient, tokenSecret)
+		k.addError(jaasConfig, `: OAUTHBEARER needs … required clientId="…" clientSecret="…"; or %s and %s`, tokenClient, tokenSecret)
 	}
 	o.TLS = k.tokenTLS(given, tlsOption)
 }
 
-// tokenTLS is how to connect to the token endpoint, which the options of the line say; nil
-// for as the system has it.
+// tokenTLS builds the token endpoint's TLS configuration from the JAAS options. It returns nil
+// to use the system defaults.
 func (k *propertyParser) tokenTLS(given map[string]string, prefix string) *tls.Config {
 	props := maps.Clone(given)
 	maps.DeleteFunc(props, func(name, _ string) bool { return !strings.HasPrefix(name, prefix) })
@@ -92,15 +92,15 @@ func (k *propertyParser) tokenTLS(given map[string]string, prefix string) *tls.C
 	return c.TLS
 }
 
-// aws reads whose credentials count.
-func (k *propertyParser) aws() {
-	given, ok := k.jaasGiven(k.props[jaasConfig], func(name string) bool { return strings.HasPrefix(name, "aws") })
+// parseAWS reads the AWS profile name from sasl.jaas.config.
+func (k *propertyParser) parseAWS() {
+	given, ok := k.resolveJAASOptions(k.props[jaasConfig], func(name string) bool { return strings.HasPrefix(name, "aws") })
 	if !ok {
 		return
 	}
 	for name := range given {
 		if name != "awsProfileName" && name != "awsDebugCreds" {
-			k.fail(jaasConfig, ": %s is not supported: give the role to the machine or the pod, or name a profile by awsProfileName", name)
+			k.addError(jaasConfig, ": %s is not supported; attach the role to the instance or pod, or select a profile with awsProfileName", name)
 		}
 	}
 	k.config.SASL.AWS = &login.AWS{Profile: given["awsProfileName"]}

@@ -83,7 +83,7 @@ func TestParseProperties_Refuses(t *testing.T) {
 			t.Errorf("%s=%s: %v, want %s", name, value, err, want)
 		}
 	}
-	f("isolation.level%d", "x", "is not known")
+	f("isolation.level%d", "x", "is an unknown property")
 	f("security.protocol", "TLS", `"TLS": want PLAINTEXT`)
 	f("security.protocol", "SASL_PLAINTEXT", "needs sasl.mechanism and sasl.jaas.config")
 	f("sasl.jaas.config", `password="s3cret"`, "required username")
@@ -91,7 +91,7 @@ func TestParseProperties_Refuses(t *testing.T) {
 	f("ssl.truststore.location", rubbish+".none", "no such file")
 	f("ssl.keystore.location", rubbish, "neither a PEM file nor")
 	f("ssl.truststore.type", "BKS", `"BKS": want PEM, PKCS12 or JKS`)
-	f("ssl.endpoint.identification.algorithm", "", "turning the check")
+	f("ssl.endpoint.identification.algorithm", "", "disabling hostname verification")
 	f("ssl.endpoint.identification.algorithm", "http", `"http": want https`)
 }
 
@@ -122,12 +122,12 @@ func TestParseProperties_Bootstrap(t *testing.T) {
 			t.Errorf("%q: %v", value, err)
 		}
 	}
-	f("a:1, bro:k:er", `"bro:k:er" is no address: want host:port`)
+	f("a:1, bro:k:er", `invalid address "bro:k:er": want host:port`)
 	f("broker:929291", "want host:port")
 	f("broker:0", "want host:port")
 	f(":9092", "want host:port")
-	f(" , ", "names no broker")
-	f("", "names no broker")
+	f(" , ", "no brokers listed")
+	f("", "no brokers listed")
 	c, err := ParseProperties("kafka.", map[string]string{"bootstrap.servers": "broker, [::1], PLAINTEXT://other:1"})
 	if want := []string{"broker:9092", "[::1]:9092", "other:1"}; err != nil || !slices.Equal(c.Brokers, want) {
 		t.Errorf("without ports: %q, %v", c.Brokers, err)
@@ -154,7 +154,7 @@ func TestParseProperties_RenewedStores(t *testing.T) {
 		t.Fatal(err)
 	}
 	dial := func(to *httptest.Server) error {
-		conn, err := c.dialer()(t.Context(), "tcp", to.Listener.Addr().String())
+		conn, err := c.newDialer()(t.Context(), "tcp", to.Listener.Addr().String())
 		if err == nil {
 			_ = conn.Close()
 		}

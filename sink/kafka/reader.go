@@ -11,21 +11,21 @@ import (
 	"go.uber.org/zap"
 )
 
-// ErrMissingTopic says that a topic that is to be read is not there.
+// ErrMissingTopic means that a Reader's topic does not exist.
 var ErrMissingTopic = errors.New("the topic does not exist")
 
-// Reader reads the first partition of a topic that others write, from wherever its
-// caller wants: nothing is stored in Kafka. One goroutine at a time calls Read; after an
-// error the next call looks for the leader again.
+// Reader consumes partition 0 of a topic. The caller tracks the offset; none is committed to
+// Kafka. Read must not be called concurrently. After an error, the next call looks up the
+// leader again.
 type Reader struct {
-	log    *zap.Logger
-	cfg    Config
-	topic  string
-	client *client
-	state  *stateLog // nil while the leader is not known
+	log       *zap.Logger
+	cfg       Config
+	topic     string
+	client    *client
+	partition *partitionReader // nil while the leader is not known
 }
 
-// NewReader returns a reader; it asks nobody yet.
+// NewReader returns a Reader. It does not connect until the first Read.
 func NewReader(c Config, topic string) (*Reader, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -38,41 +38,38 @@ func NewReader(c Config, topic string) (*Reader, error) {
 	return &Reader{log: c.Logger, cfg: c, topic: topic, client: cl}, nil
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (r *Reader) Close() { r.client.close() }
 
-// Read calls f with the records from an offset on, in their order, as far as a
-// read_committed consumer sees them, and returns where to go on. Where there are none
-// it waits for some, no longer than wait. An error of f ends it, and is returned as it
-// is; so it does not say where to go on.
+// Read calls f for each record starting at offset from, in order and with read_committed
+// isolation, and returns the next offset. If there are no records, it blocks for at most wait.
+// If f fails, Read returns its error unchanged and does not advance the offset.
 //
-// An offset that the topic does not have, because of its retention or since it was
-// deleted and made again, is replaced by that of its first record, as Kafka's consumers
-// do with auto.offset.reset=earliest.
+// If the offset is out of range, because of retention or because the topic was recreated, Read
+// returns the earliest offset, like auto.offset.reset=earliest.
 //
-// The error is ErrMissingTopic where there is no such topic, and any other that the
-// brokers gave.
+// Read returns ErrMissingTopic if the topic does not exist, and passes on other broker errors.
 func (r *Reader) Read(ctx context.Context, from int64, wait time.Duration, f func(offset int64, key, value []byte) error) (next int64, err error) {
 	next, err = r.read(ctx, from, min(wait, r.cfg.RequestTimeout/2), f)
 	if err == nil {
 		return next, nil
 	}
-	if r.state != nil && errors.Is(err, kafkago.OffsetOutOfRange) {
-		return r.first(ctx, from)
+	if r.partition != nil && errors.Is(err, kafkago.OffsetOutOfRange) {
+		return r.resetToEarliest(ctx, from)
 	}
-	r.state = nil
+	r.partition = nil
 	return from, err
 }
 
 func (r *Reader) read(ctx context.Context, from int64, wait time.Duration, f func(offset int64, key, value []byte) error) (int64, error) {
-	if r.state == nil {
-		state, err := r.find(ctx)
+	if r.partition == nil {
+		state, err := r.findLeader(ctx)
 		if err != nil {
 			return from, err
 		}
-		r.state = state
+		r.partition = state
 	}
-	part, err := r.state.fetch(ctx, from, wait)
+	part, err := r.partition.fetch(ctx, from, wait)
 	if err != nil {
 		return from, err
 	}
@@ -81,35 +78,34 @@ func (r *Reader) read(ctx context.Context, from int64, wait time.Duration, f fun
 	})
 }
 
-// find looks for the leader of the partition.
-func (r *Reader) find(ctx context.Context) (*stateLog, error) {
-	resp, err := r.client.metadata(ctx, []string{r.topic})
+func (r *Reader) findLeader(ctx context.Context) (*partitionReader, error) {
+	resp, err := r.client.fetchMetadata(ctx, []string{r.topic})
 	if err != nil {
-		return nil, fmt.Errorf("ask %s for topic %s: %w", brokerList(r.cfg.Brokers), r.topic, err)
+		return nil, fmt.Errorf("request metadata from %s for topic %s: %w", brokerList(r.cfg.Brokers), r.topic, err)
 	}
 	m := &resp.Topics[0]
 	switch err := codeError(m.ErrorCode); {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
 		return nil, fmt.Errorf("%w: %s", ErrMissingTopic, r.topic)
 	case err != nil:
-		return nil, lacking(err, "Describe", r.topic)
+		return nil, annotateMissingACL(err, "Describe", r.topic)
 	}
-	state := &stateLog{client: r.client, topic: r.topic, leader: leaderOf(m, 0)}
+	state := &partitionReader{client: r.client, topic: r.topic, leader: leaderOf(m, 0)}
 	if state.leader == anyBroker {
 		return nil, fmt.Errorf("topic %s: %w", r.topic, kafkago.LeaderNotAvailable)
 	}
 	return state, nil
 }
 
-// first is the offset of the first record, for one that is not there.
-func (r *Reader) first(ctx context.Context, from int64) (int64, error) {
-	first, err := r.state.offset(ctx, earliest, committed)
+// resetToEarliest returns the earliest offset, to replace the out-of-range offset from.
+func (r *Reader) resetToEarliest(ctx context.Context, from int64) (int64, error) {
+	first, err := r.partition.listOffset(ctx, earliest, committed)
 	if err != nil {
-		r.state = nil
+		r.partition = nil
 		return from, err
 	}
 	if from > 0 {
-		r.log.Warn("the topic does not have the offset to go on from: reading it from its first record",
+		r.log.Warn("offset is out of range; reading the topic from the earliest offset",
 			zap.String("topic", r.topic), zap.Int64("offset", from), zap.Int64("first", first))
 	}
 	return first, nil

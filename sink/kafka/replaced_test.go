@@ -63,7 +63,7 @@ func TestThrottled(t *testing.T) {
 	resp := kmsg.NewPtrProduceResponse()
 	resp.ThrottleMillis = 300
 	start := time.Now()
-	x.k.client.throttle.note(x.coords.broker, resp, start)
+	x.k.client.throttle.recordResponse(x.coordinator.broker, resp, start)
 	until.Store(start.Add(300 * time.Millisecond).UnixNano())
 	mustTransact(t, x, &format.Topic{Name: "orders"}, 1, 2)
 	if early.Load() > 0 || time.Since(start) < 300*time.Millisecond {
@@ -78,7 +78,7 @@ func TestThrottled_IsSaid(t *testing.T) {
 	resp := kmsg.NewPtrProduceResponse()
 	for i, millis := range []int32{300, 5000, 5000, 5000} {
 		resp.ThrottleMillis = millis
-		th.note(1, resp, now.Add(time.Duration(i/3)*throttleEvery))
+		th.recordResponse(1, resp, now.Add(time.Duration(i/3)*throttleLogInterval))
 	}
 	if logs.Len() != 2 {
 		t.Errorf("said %d times", logs.Len())

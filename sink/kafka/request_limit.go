@@ -17,7 +17,7 @@ func (s *sender) lowerLimit(size int) {
 	if size <= minRequestLimit {
 		return
 	}
-	s.most = min(s.most, max(size/2, minRequestLimit))
+	s.maxBytes = min(s.maxBytes, max(size/2, minRequestLimit))
 	s.succeeded, s.growAfter = 0, min(max(2*s.growAfter, minGrowAfter), maxGrowAfter)
 }
 
@@ -25,6 +25,6 @@ func (s *sender) lowerLimit(size int) {
 // configured one.
 func (s *sender) raiseLimit() {
 	if s.succeeded++; s.succeeded >= s.growAfter {
-		s.succeeded, s.most = 0, min(2*s.most, s.k.cfg.MaxRequestBytes)
+		s.succeeded, s.maxBytes = 0, min(2*s.maxBytes, s.k.cfg.MaxRequestBytes)
 	}
 }

@@ -8,12 +8,12 @@ import (
 // requestOf returns a lane with the limit whose request has one batch of size bytes.
 func requestOf(limit, size int) *lane {
 	k := &Kafka{cfg: Config{MaxRequestBytes: limit}}
-	return &lane{sender: &sender{k: k, most: limit}, taken: []*partition{{head: &batch{buf: make([]byte, size)}}}}
+	return &lane{sender: &sender{k: k, maxBytes: limit}, taken: []*partition{{head: &batch{buf: make([]byte, size)}}}}
 }
 
 func loseRequests(l *lane) {
 	for range 3 {
-		_ = l.weigh(true, io.EOF)
+		_ = l.adjustRequestLimit(true, io.EOF)
 	}
 }
 
@@ -21,8 +21,8 @@ func loseRequests(l *lane) {
 func TestRequestLimit_SmallLostRequests(t *testing.T) {
 	l := requestOf(4<<20, 74)
 	loseRequests(l)
-	if l.most != 4<<20 {
-		t.Errorf("the limit is %d bytes, want 4 MiB", l.most)
+	if l.maxBytes != 4<<20 {
+		t.Errorf("the limit is %d bytes, want 4 MiB", l.maxBytes)
 	}
 }
 
@@ -32,14 +32,14 @@ func TestRequestLimit_Recovers(t *testing.T) {
 	var took [2]int
 	for i := range took {
 		loseRequests(l)
-		if l.most != 64<<10 {
-			t.Fatalf("the limit is %d bytes, want 64 KiB", l.most)
+		if l.maxBytes != 64<<10 {
+			t.Fatalf("the limit is %d bytes, want 64 KiB", l.maxBytes)
 		}
-		for ; l.most != limit; took[i]++ {
+		for ; l.maxBytes != limit; took[i]++ {
 			if took[i] > 1000 {
-				t.Fatalf("the limit is still %d bytes after %d successful requests", l.most, took[i])
+				t.Fatalf("the limit is still %d bytes after %d successful requests", l.maxBytes, took[i])
 			}
-			_ = l.weigh(true, nil)
+			_ = l.adjustRequestLimit(true, nil)
 		}
 	}
 	// A broker with a real limit must not be probed at a constant rate.

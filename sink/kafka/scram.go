@@ -8,9 +8,8 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// scramMechanism logs in with SCRAM. Kafka hashes the bytes of a password as they are,
-// without the preparation that the standard has and kafka-go's own mechanism does.
-// Source: ScramFormatter.normalize.
+// scramMechanism implements SCRAM without the SASLprep normalization that the standard requires
+// and kafka-go applies. Kafka hashes the password's raw bytes (ScramFormatter.normalize).
 type scramMechanism struct {
 	name   string
 	client *scram.Client

@@ -15,67 +15,67 @@ import (
 	"cdcd/retry"
 )
 
-// sender writes the partitions that one broker leads. A partition has at most one batch in
-// at most one request, so that order holds whatever fails. While a request is away the next
-// batches fill. Fields are guarded by Kafka.mu.
+// sender writes to the partitions that one broker leads. Each partition has at most one batch
+// in flight, so failures cannot reorder records. The next batches fill while a request is in
+// flight. Fields are guarded by Kafka.mu.
 type sender struct {
 	k      *Kafka
 	broker int32
 
-	// A broker handles the requests of a connection one after the other. So the main lane sends
-	// all that is due, and a second one shares the work where there is much of it.
+	// A broker handles a connection's requests sequentially. The main lane normally sends
+	// everything, and the second lane uses another connection under heavy load.
 	main, second *lane
 
-	ready []*partition // in the order in which they became ready
-	most  int          // bytes of a request: less than configured after some have vanished
-	lost  int          // requests in a row that vanished with their connection
+	ready       []*partition // partitions with batches to send, oldest first
+	maxBytes    int          // request size limit; lowered after repeated disconnects
+	disconnects int          // consecutive requests that ended in a disconnect
 
-	succeeded int // requests since most changed
-	growAfter int // successful requests after which a lowered most doubles
+	succeeded int // successful requests since maxBytes changed
+	growAfter int // successful requests after which a lowered maxBytes doubles
 }
 
-// idle is the wait of a sender that has nothing to do until it is woken.
-const idle = time.Hour
+// idleWait is how long a goroutine without work sleeps unless it is woken.
+const idleWait = time.Hour
 
-// enqueue makes p's sender look at it, unless that does already.
+// enqueue adds p to its sender's ready list, unless it is already queued or in flight.
 func (k *Kafka) enqueue(p *partition) {
-	if p.queued || p.busy || !p.pending() {
+	if p.queued || p.busy || !p.hasPending() {
 		return
 	}
 	if p.leader < 0 {
-		k.refresh()
+		k.requestRefresh()
 		return
 	}
-	s := k.sender(p.leader)
+	s := k.senderFor(p.leader)
 	p.queued = true
 	s.ready = append(s.ready, p)
-	nudge(s.main.wake)
+	wakeUp(s.main.wake)
 }
 
-// sender returns the sender of a broker and starts it when it is new.
-func (k *Kafka) sender(broker int32) *sender {
+// senderFor returns the broker's sender, starting it on first use.
+func (k *Kafka) senderFor(broker int32) *sender {
 	if s := k.senders[broker]; s != nil {
 		return s
 	}
-	s := &sender{k: k, broker: broker, most: k.cfg.MaxRequestBytes}
+	s := &sender{k: k, broker: broker, maxBytes: k.cfg.MaxRequestBytes}
 	s.main = s.startLane()
 	k.senders[broker] = s
 	return s
 }
 
-// drop takes p out of what is ready here.
-func (s *sender) drop(p *partition) {
+// dequeue removes p from the ready list.
+func (s *sender) dequeue(p *partition) {
 	s.ready = slices.DeleteFunc(s.ready, func(q *partition) bool { return q == p })
 	p.queued = false
 }
 
-// settle applies the outcome of one request to the partitions in it.
-func (k *Kafka) settle(l *lane, resp *kmsg.ProduceResponse, sent bool, err error, took time.Duration) {
+// handleResponse applies the outcome of a Produce request to its partitions.
+func (k *Kafka) handleResponse(l *lane, resp *kmsg.ProduceResponse, sent bool, err error, took time.Duration) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	l.away, err = false, l.weigh(sent, err)
+	l.inFlight, err = false, l.adjustRequestLimit(sent, err)
 	if err != nil {
-		k.failed(Failure{Op: "produce", Broker: l.broker, Partition: -1, Class: Classify(k.step(), err), Err: err})
+		k.reportFailure(Failure{Op: "produce", Broker: l.broker, Partition: -1, Class: Classify(k.produceStep(), err), Err: err})
 	}
 	readOutcomes(k.topics, l.taken, resp, err)
 	done, now := Produced{Broker: l.broker, Latency: took}, time.Now()
@@ -83,62 +83,64 @@ func (k *Kafka) settle(l *lane, resp *kmsg.ProduceResponse, sent bool, err error
 		p.busy = false
 		class := Done
 		if p.outcome != nil {
-			class = k.classOf(p.outcome)
+			class = k.classifyOutcome(p.outcome)
 		}
 		if class == Done {
-			k.acknowledge(p, &done, now)
+			k.acknowledgeHead(p, &done, now)
 		} else {
-			p.head.doubt = p.head.doubt || sent && mayBeWritten(p.outcome)
-			k.setback(p, l.broker, class, err != nil)
+			p.head.maybeWritten = p.head.maybeWritten || sent && mayBeWritten(p.outcome)
+			k.handleFailedBatch(p, l.broker, class, err != nil)
 		}
 		k.enqueue(p)
 	}
 	if done.Batches > 0 {
-		k.produced(done)
+		k.reportProduced(done)
 	}
-	if g := k.group; g != nil && g.gate != nil && g.gate.pending == 0 {
-		nudge(k.tell) // it may be complete
+	if g := k.batcher; g != nil && g.active != nil && g.active.pending == 0 {
+		wakeUp(k.wakeCommit) // the transaction may be ready to commit
 	}
 }
 
-// patience is how many requests in a row may vanish before smaller ones are tried.
-const patience = 3
+// maxDisconnects is the number of consecutive disconnects after which the request size is
+// reduced.
+const maxDisconnects = 3
 
-// weigh notes whether a broker closes connections on our requests, as some do on large
-// ones, and has the next be half as large. One batch is always sent.
-func (l *lane) weigh(sent bool, err error) error {
+// adjustRequestLimit halves the request size after repeated disconnects, because some brokers
+// close the connection on large requests. A request always contains at least one batch. It
+// returns err, with a hint added after repeated disconnects.
+func (l *lane) adjustRequestLimit(sent bool, err error) error {
 	if err == nil {
 		l.raiseLimit()
 	}
 	if !sent || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
-		l.lost = 0
+		l.disconnects = 0
 		return err
 	}
-	if l.lost++; l.lost < patience {
+	if l.disconnects++; l.disconnects < maxDisconnects {
 		return err
 	}
 	size := 0
 	for _, p := range l.taken {
 		size += len(p.head.buf)
 	}
-	if l.lost%patience == 0 {
+	if l.disconnects%maxDisconnects == 0 {
 		l.lowerLimit(size)
 	}
-	return fmt.Errorf("%w, on a request of %d bytes for %d partitions: where the broker takes less, lower producer.override.max.request.size and producer.override.batch.size",
+	return fmt.Errorf("%w, on a request of %d bytes (partitions: %d); if the broker's limit is smaller, lower producer.override.max.request.size and producer.override.batch.size",
 		err, size, len(l.taken))
 }
 
-// classOf is Classify for the outcome of a batch. Without transactions a right is waited
-// for here: another sink would write again, at each try, what has no boundary after it.
-func (k *Kafka) classOf(outcome error) Class {
-	if k.group == nil && Unauthorized(outcome) {
+// classifyOutcome classifies a batch's error. Without transactions it retries authorization
+// errors, because each restart of the sink would duplicate the records after the last boundary.
+func (k *Kafka) classifyOutcome(outcome error) Class {
+	if k.batcher == nil && Unauthorized(outcome) {
 		return Retry
 	}
-	return Classify(k.step(), outcome)
+	return Classify(k.produceStep(), outcome)
 }
 
-// readOutcomes sets the outcome of each partition of a request. One that the
-// broker left out of its response counts as not answered.
+// readOutcomes sets the outcome of each partition in a request. A partition that is missing
+// from the response gets a network error.
 func readOutcomes(topics map[string]*topic, taken []*partition, resp *kmsg.ProduceResponse, err error) {
 	for _, p := range taken {
 		p.outcome = cmp.Or(err, error(kafkago.NetworkException))
@@ -150,84 +152,83 @@ func readOutcomes(topics map[string]*topic, taken []*partition, resp *kmsg.Produ
 		t := topics[resp.Topics[i].Topic]
 		for _, r := range resp.Topics[i].Partitions {
 			if t != nil && int(r.Partition) < len(t.partitions) {
-				t.partitions[r.Partition].outcome = lacking(explained(&r), "Write", t.name)
+				t.partitions[r.Partition].outcome = annotateMissingACL(partitionError(&r), "Write", t.name)
 			}
 		}
 	}
 }
 
-func (k *Kafka) produced(done Produced) {
+func (k *Kafka) reportProduced(done Produced) {
 	k.cfg.Events.Produced(done)
 	k.cfg.Events.Queue(k.held)
-	k.recovered()
-	k.advance()
+	k.markRecovered()
+	k.collectCompleted()
 }
 
-// acknowledge forgets p's head, which is in the log.
-func (k *Kafka) acknowledge(p *partition, done *Produced, now time.Time) {
+// acknowledgeHead releases p's head batch after Kafka has written it.
+func (k *Kafka) acknowledgeHead(p *partition, done *Produced, now time.Time) {
 	b := p.head
 	p.head, p.notBefore, p.written = nil, time.Time{}, p.joined
 	done.Batches++
 	done.Records += int(b.records)
 	done.Bytes += int64(len(b.buf))
-	if k.group != nil {
-		k.group.wrote(p.topic, now)
+	if k.batcher != nil {
+		k.batcher.recordWrite(p.topic, now)
 	}
-	k.ledger.settle(b.interval)
+	k.ledger.ackBatch(b.interval)
 	k.releaseLocked(int64(cap(b.buf)))
 	k.bufs.put(b.buf)
 }
 
-// setback decides what becomes of p's head after an attempt that failed; whole
-// says that the failure was of the request, and has been told.
-func (k *Kafka) setback(p *partition, broker int32, class Class, whole bool) {
+// handleFailedBatch retries or splits p's head batch, or stops the sink. If reported is true,
+// the whole request failed and the caller has already reported the error.
+func (k *Kafka) handleFailedBatch(p *partition, broker int32, class Class, reported bool) {
 	b := p.head
-	if tooLarge(p.outcome) && b.records > 1 && k.halve(p) == nil {
-		k.failed(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: Retry, Err: p.outcome})
+	if tooLarge(p.outcome) && b.records > 1 && k.halveHead(p) == nil {
+		k.reportFailure(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: Retry, Err: p.outcome})
 		return
 	}
 	if errors.Is(p.outcome, kafkago.InvalidTimestamp) {
-		b.date(time.Now())
+		b.setTimestamps(time.Now())
 	}
 	b.attempts++
 	p.notBefore = time.Now().Add(retryDelay(b.attempts))
-	if !whole {
-		k.failed(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome})
+	if !reported {
+		k.reportFailure(Failure{Op: "produce", Broker: broker, Topic: p.topic.name, Partition: p.index, Class: class, Err: p.outcome})
 	}
 	switch class {
 	case Done, Retry:
 	case Refresh:
 		p.leader = anyBroker
-		k.refresh()
+		k.requestRefresh()
 	case Once:
 		if b.attempts > 1 {
-			k.fail(p.refused(Fatal))
+			k.fail(p.rejectionError(Fatal))
 		}
 	case Renew:
-		k.renew(p)
+		k.renewProducer(p)
 	case Resolve:
-		k.fail(&ResolveError{Op: "produce", Err: p.refused(class)})
+		k.fail(&ResolveError{Op: "produce", Err: p.rejectionError(class)})
 	case Fatal:
-		k.fail(p.refused(class))
+		k.fail(p.rejectionError(class))
 	}
 	k.checkDelivery(p)
 }
 
-// renew goes on under a new producer id, after the broker refused p's head for
-// the old one. That is safe only when no earlier attempt of the same batch is in
-// doubt: then it is not in the log, and all before it is. Otherwise it might be
-// written twice around what others wrote, and the sink stops, to be resumed from
-// the last boundary.
-func (k *Kafka) renew(p *partition) {
+// renewProducer switches to a new producer ID after the broker rejected p's head for the old
+// one. This is safe only if no earlier attempt may have been written: the batch is then not in
+// the log, and all earlier batches are. Otherwise it could be written twice with other records
+// in between, so the sink stops and the connector resumes from the last boundary.
+func (k *Kafka) renewProducer(p *partition) {
 	b := p.head
-	if b.doubt || b.renewed {
-		k.fail(p.refused(Renew))
+	if b.maybeWritten || b.renewed {
+		k.fail(p.rejectionError(Renew))
 		return
 	}
 	b.renewed, b.renumber = true, true
 	if k.owner == b.owner {
 		k.owner = noProducer
-		nudge(k.kick)
+		wakeUp(k.wakeControl)
 	}
 }
 
@@ -237,13 +238,13 @@ func (k *Kafka) checkDeliveries(t *topic) {
 	}
 }
 
-// checkDelivery ends the sink when p's first batch was tried for too long.
+// checkDelivery stops the sink if p's oldest batch has exceeded Config.DeliveryTimeout.
 func (k *Kafka) checkDelivery(p *partition) {
 	limit := k.cfg.DeliveryTimeout
-	if b := p.first(); limit > 0 && b != nil && time.Since(b.opened) > limit {
+	if b := p.firstBatch(); limit > 0 && b != nil && time.Since(b.opened) > limit {
 		k.fail(&ProduceError{
 			Topic: p.topic.name, Partition: p.index, Class: Fatal,
-			Err: fmt.Errorf("%w (%s); last: %w", ErrDeliveryTimeout, limit, cmp.Or(p.outcome, error(kafkago.LeaderNotAvailable))),
+			Err: fmt.Errorf("%w (%s); last error: %w", ErrDeliveryTimeout, limit, cmp.Or(p.outcome, error(kafkago.LeaderNotAvailable))),
 		})
 	}
 }

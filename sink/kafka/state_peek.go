@@ -12,9 +12,8 @@ import (
 	"cdcd/sink/target"
 )
 
-// Peek reads the last committed state of a connector without taking over. It
-// changes nothing, and fences nobody. It tries until ctx ends, or an error that
-// trying again cannot mend.
+// Peek reads a connector's last committed state without modifying anything or fencing the
+// owner. It retries until ctx is done or an error is fatal.
 func Peek(ctx context.Context, c TxnConfig) (target.Peeked, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -27,23 +26,23 @@ func Peek(ctx context.Context, c TxnConfig) (target.Peeked, error) {
 	defer cl.close()
 	var last error
 	for n := 1; ; n++ {
-		p, err := peek(ctx, cl, c)
+		p, err := peekOnce(ctx, cl, c)
 		if err == nil {
 			return p, nil
 		}
 		if last == nil || ctx.Err() == nil {
-			last = err // what the end of ctx interrupts says less
+			last = err // prefer a real error to one caused by cancellation
 		}
 		if ctx.Err() != nil || Classify(Write, err) == Fatal {
-			return p, fmt.Errorf("sink: read %s in Kafka at %s: %w", target.StateTopic(c.Connector), brokerList(c.Brokers), remedied(last, c.TransactionalID()))
+			return p, fmt.Errorf("sink: read %s in Kafka at %s: %w", target.StateTopic(c.Connector), brokerList(c.Brokers), addFixHint(last, c.TransactionalID()))
 		}
 		_ = retry.Sleep(ctx, retryDelay(n))
 	}
 }
 
-func peek(ctx context.Context, cl *client, c TxnConfig) (target.Peeked, error) {
+func peekOnce(ctx context.Context, cl *client, c TxnConfig) (target.Peeked, error) {
 	name := target.StateTopic(c.Connector)
-	resp, err := cl.metadata(ctx, []string{name})
+	resp, err := cl.fetchMetadata(ctx, []string{name})
 	if err != nil {
 		return target.Peeked{}, err
 	}
@@ -52,33 +51,33 @@ func peek(ctx context.Context, cl *client, c TxnConfig) (target.Peeked, error) {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
 		return target.Peeked{}, nil
 	case err != nil:
-		return target.Peeked{}, lacking(err, "Describe", name)
+		return target.Peeked{}, annotateMissingACL(err, "Describe", name)
 	}
-	l := &stateLog{client: cl, topic: name, leader: leaderOf(m, 0)}
+	l := &partitionReader{client: cl, topic: name, leader: leaderOf(m, 0)}
 	if l.leader == anyBroker {
 		return target.Peeked{}, kafkago.LeaderNotAvailable
 	}
-	p, err := l.peek(ctx)
+	p, err := l.peekState(ctx)
 	if p.Last != nil {
 		p.Foreign = checkOrigin(*p.Last, c, clusterID(resp))
 	}
 	return p, err
 }
 
-func (l *stateLog) peek(ctx context.Context) (target.Peeked, error) {
-	start, end, err := l.bounds(ctx)
-	p := target.Peeked{Open: errors.Is(err, errUndecided)}
+func (l *partitionReader) peekState(ctx context.Context) (target.Peeked, error) {
+	start, end, err := l.offsetRange(ctx)
+	p := target.Peeked{Open: errors.Is(err, errOpenTransaction)}
 	if err != nil && !p.Open {
 		return p, err
 	}
-	r, found, err := l.lastIn(ctx, start, end)
+	r, found, err := l.lastStateIn(ctx, start, end)
 	if found {
 		p.Last = &r
 	}
 	return p, err
 }
 
-// clusterID is that of the Kafka cluster, "" where brokers do not tell it.
+// clusterID returns the Kafka cluster ID in resp, or "" if there is none.
 func clusterID(resp *kmsg.MetadataResponse) string {
 	if resp.ClusterID == nil {
 		return ""

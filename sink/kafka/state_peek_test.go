@@ -30,7 +30,7 @@ func TestPeek(t *testing.T) {
 	f("an empty topic", 0, false, "")
 	mustTransact(t, x, shop, 0, 3)
 	f("a state", 3, false, "")
-	x.level = neverEnds{x.level}
+	x.protocol = neverEnds{x.protocol}
 	if err := transact(t.Context(), x, shop, 3, 4); err != nil {
 		t.Fatal(err)
 	}

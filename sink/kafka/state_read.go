@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	readStep  = 64 // offsets from the end that are looked at first
+	readStep  = 64 // number of trailing offsets to search first
 	readBytes = 8 << 20
 )
 
@@ -27,13 +27,13 @@ const (
 	latest, earliest            = -1, -2
 )
 
-// errUndecided is met while somebody else's transaction is open in the state
-// topic: the last state may be after it.
-var errUndecided = errors.New("a transaction of another producer is open in it; it ends with its timeout, or, where a broker was killed while it committed, only with kafka-transactions --abort")
+// errOpenTransaction means that another producer has an open transaction in the state topic,
+// which may hide a later state record.
+var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; wait for it to time out or, if a broker was killed during the commit, run kafka-transactions --abort")
 
-// stateLog reads a topic's first partition from its leader: that of the state topic,
-// which has no other.
-type stateLog struct {
+// partitionReader reads partition 0 of a topic from its leader. The state topic has no other
+// partition.
+type partitionReader struct {
 	client *client
 	topic  string
 	leader int32
@@ -45,19 +45,19 @@ type record struct {
 	key, value []byte
 }
 
-// lastState reads the last committed state from the end of the topic, in steps
-// that grow: after it there are control records, aborted transactions and what
-// compaction left.
-func (l *stateLog) lastState(ctx context.Context) (target.StateRecord, bool, error) {
-	start, end, err := l.bounds(ctx)
+// lastState returns the last committed state record. It searches backwards in growing steps,
+// because control records, aborted transactions and compaction leftovers may follow that
+// record.
+func (l *partitionReader) lastState(ctx context.Context) (target.StateRecord, bool, error) {
+	start, end, err := l.offsetRange(ctx)
 	if err != nil {
 		return target.StateRecord{}, false, err
 	}
-	return l.lastIn(ctx, start, end)
+	return l.lastStateIn(ctx, start, end)
 }
 
-// lastIn reads the last state of [start, end).
-func (l *stateLog) lastIn(ctx context.Context, start, end int64) (target.StateRecord, bool, error) {
+// lastStateIn returns the last state record in the offset range [start, end).
+func (l *partitionReader) lastStateIn(ctx context.Context, start, end int64) (target.StateRecord, bool, error) {
 	for to, step := end, int64(readStep); to > start; step *= 4 {
 		from := max(start, to-step)
 		var last []byte
@@ -79,10 +79,10 @@ func (l *stateLog) lastIn(ctx context.Context, start, end int64) (target.StateRe
 	return target.StateRecord{}, false, nil
 }
 
-// tables reads every table version that is in the topic, in the order of the
-// topic: of two of one version the later one counts.
-func (l *stateLog) tables(ctx context.Context) ([]target.TableRecord, error) {
-	start, end, err := l.bounds(ctx)
+// readTables returns all table versions in offset order. If a version appears twice, the later
+// record takes precedence.
+func (l *partitionReader) readTables(ctx context.Context) ([]target.TableRecord, error) {
+	start, end, err := l.offsetRange(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -98,23 +98,23 @@ func (l *stateLog) tables(ctx context.Context) ([]target.TableRecord, error) {
 	return all, err
 }
 
-// bounds returns where the log begins and where what is decided ends, once that
-// is all there is.
-func (l *stateLog) bounds(ctx context.Context) (start, end int64, err error) {
-	if start, err = l.offset(ctx, earliest, uncommitted); err != nil {
+// offsetRange returns the log start offset and the last stable offset. It also returns
+// errOpenTransaction if the latter is below the high watermark.
+func (l *partitionReader) offsetRange(ctx context.Context) (start, end int64, err error) {
+	if start, err = l.listOffset(ctx, earliest, uncommitted); err != nil {
 		return 0, 0, err
 	}
-	high, err := l.offset(ctx, latest, uncommitted)
+	high, err := l.listOffset(ctx, latest, uncommitted)
 	if err != nil {
 		return 0, 0, err
 	}
-	if end, err = l.offset(ctx, latest, committed); err == nil && end < high {
-		err = errUndecided
+	if end, err = l.listOffset(ctx, latest, committed); err == nil && end < high {
+		err = errOpenTransaction
 	}
 	return start, end, err
 }
 
-func (l *stateLog) offset(ctx context.Context, timestamp int64, isolation int8) (int64, error) {
+func (l *partitionReader) listOffset(ctx context.Context, timestamp int64, isolation int8) (int64, error) {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.SetVersion(4)
 	req.ReplicaID, req.IsolationLevel = -1, isolation
@@ -130,12 +130,12 @@ func (l *stateLog) offset(ctx context.Context, timestamp int64, isolation int8) 
 		return 0, kafkago.NetworkException
 	}
 	found := &resp.Topics[0].Partitions[0]
-	return found.Offset, lacking(codeError(found.ErrorCode), "Describe", l.topic)
+	return found.Offset, annotateMissingACL(codeError(found.ErrorCode), "Describe", l.topic)
 }
 
-// read calls f with each committed record of [from, to).
-func (l *stateLog) read(ctx context.Context, from, to int64, f func(record) error) error {
-	for barren := 0; from < to; {
+// read calls f for each committed record in the offset range [from, to).
+func (l *partitionReader) read(ctx context.Context, from, to int64, f func(record) error) error {
+	for emptyFetches := 0; from < to; {
 		part, err := l.fetch(ctx, from, stateWait)
 		if err != nil {
 			return err
@@ -145,19 +145,20 @@ func (l *stateLog) read(ctx context.Context, from, to int64, f func(record) erro
 			return fmt.Errorf("sink: topic %s: %w", l.topic, err)
 		}
 		if next > from {
-			from, barren = next, 0
-		} else if barren++; barren > 3 {
-			return fmt.Errorf("sink: topic %s: nothing comes at offset %d, below its end at %d: %w", l.topic, from, to, kafkago.NetworkException)
+			from, emptyFetches = next, 0
+		} else if emptyFetches++; emptyFetches > 3 {
+			return fmt.Errorf("sink: topic %s: fetch returned no records at offset %d, before the end offset %d: %w", l.topic, from, to, kafkago.NetworkException)
 		}
 	}
 	return nil
 }
 
-// stateWait is how long a broker may wait for records that it should have.
+// stateWait is the maximum wait time for Fetch requests on the state topic.
 const stateWait = 100 * time.Millisecond
 
-// fetch asks for the records from an offset on. A broker that has none waits for some.
-func (l *stateLog) fetch(ctx context.Context, from int64, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
+// fetch requests the records starting at offset from. If there are none, the broker blocks for
+// at most wait.
+func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
 	req.ReplicaID, req.IsolationLevel, req.SessionEpoch = -1, committed, -1
@@ -179,51 +180,50 @@ func (l *stateLog) fetch(ctx context.Context, from int64, wait time.Duration) (*
 		return nil, kafkago.NetworkException
 	}
 	part := &resp.Topics[0].Partitions[0]
-	return part, lacking(codeError(part.ErrorCode), "Read", l.topic)
+	return part, annotateMissingACL(codeError(part.ErrorCode), "Read", l.topic)
 }
 
-// readBatches calls f with the committed records of [from, to) in what a Fetch
-// returned, and returns where to go on. Brokers send the records of aborted
-// transactions too, with a list that says from which offset on a producer's
-// batches are dropped; an abort marker ends that.
+// readBatches calls f for the committed records in [from, to) of a Fetch response, and returns
+// the next offset. Brokers also return aborted records, and list each aborted transaction's
+// producer and first offset. That producer's batches are skipped until its abort marker.
 func readBatches(b []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, from, to int64, f func(record) error) (int64, error) {
 	next, dropped := from, map[int64]bool{}
 	pending := append([]kmsg.FetchResponseTopicPartitionAbortedTransaction(nil), aborted...)
 	for {
 		h, rest, ok := cutBatch(b)
 		if !ok {
-			return next, nil // the last one is cut off
+			return next, nil // the last batch may be truncated
 		}
-		if err := h.check(); err != nil {
+		if err := h.validate(); err != nil {
 			return next, err
 		}
 		b = rest
 		for i := range pending {
-			if pending[i].FirstOffset <= h.last() {
+			if pending[i].FirstOffset <= h.lastOffset() {
 				dropped[pending[i].ProducerID] = true
 				pending[i].FirstOffset = 1<<63 - 1
 			}
 		}
 		switch {
 		case h.attributes()&attrControl != 0:
-			if h.aborts() {
-				delete(dropped, h.producer())
+			if h.isAbortMarker() {
+				delete(dropped, h.producerID())
 			}
-		case h.attributes()&attrTransactional != 0 && dropped[h.producer()]:
+		case h.attributes()&attrTransactional != 0 && dropped[h.producerID()]:
 		default:
-			if err := h.records(from, to, f); err != nil {
+			if err := h.forEachRecord(from, to, f); err != nil {
 				return next, err
 			}
 		}
-		next = max(next, h.last()+1)
+		next = max(next, h.lastOffset()+1)
 	}
 }
 
-// stored is a batch as a broker returns it.
-type stored []byte
+// fetchedBatch is a record batch from a Fetch response.
+type fetchedBatch []byte
 
 // cutBatch takes a whole batch off the front of b.
-func cutBatch(b []byte) (h stored, rest []byte, ok bool) {
+func cutBatch(b []byte) (h fetchedBatch, rest []byte, ok bool) {
 	if len(b) < headerSize {
 		return nil, b, false
 	}
@@ -231,52 +231,54 @@ func cutBatch(b []byte) (h stored, rest []byte, ok bool) {
 	if n < headerSize || n > len(b) {
 		return nil, b, false
 	}
-	return stored(b[:n]), b[n:], true
+	return fetchedBatch(b[:n]), b[n:], true
 }
 
-func (h stored) check() error {
+func (h fetchedBatch) validate() error {
 	if h[offMagic] != 2 {
-		return fmt.Errorf("record batch at offset %d of magic %d: the topic's message format is too old", h.base(), h[offMagic])
+		return fmt.Errorf("record batch at offset %d has magic %d: the topic's message format is too old", h.baseOffset(), h[offMagic])
 	}
 	if crc32.Checksum(h[offAttributes:], castagnoli) != binary.BigEndian.Uint32(h[offCRC:]) {
-		return fmt.Errorf("record batch at offset %d: checksum: %w", h.base(), kafkago.InvalidMessage)
+		return fmt.Errorf("record batch at offset %d: checksum: %w", h.baseOffset(), kafkago.InvalidMessage)
 	}
 	return nil
 }
 
-func (h stored) base() int64        { return int64(binary.BigEndian.Uint64(h)) }
-func (h stored) last() int64        { return h.base() + int64(binary.BigEndian.Uint32(h[offLastDelta:])) }
-func (h stored) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
-func (h stored) producer() int64    { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
+func (h fetchedBatch) baseOffset() int64 { return int64(binary.BigEndian.Uint64(h)) }
+func (h fetchedBatch) lastOffset() int64 {
+	return h.baseOffset() + int64(binary.BigEndian.Uint32(h[offLastDelta:]))
+}
+func (h fetchedBatch) attributes() uint16 { return binary.BigEndian.Uint16(h[offAttributes:]) }
+func (h fetchedBatch) producerID() int64  { return int64(binary.BigEndian.Uint64(h[offProducerID:])) }
 
-// aborts reports whether a control batch is an abort marker: its one record has
-// the key (version int16, type int16), and type 0 aborts.
-func (h stored) aborts() bool {
+// isAbortMarker reports whether a control batch is an abort marker. Its single record has the
+// key (version int16, type int16), and type 0 means abort.
+func (h fetchedBatch) isAbortMarker() bool {
 	abort := false
-	err := h.records(0, 1<<63-1, func(r record) error {
+	err := h.forEachRecord(0, 1<<63-1, func(r record) error {
 		abort = len(r.key) >= 4 && binary.BigEndian.Uint16(r.key[2:]) == 0
 		return nil
 	})
 	return err == nil && abort
 }
 
-// records calls f with the records of the batch that are in [from, to).
-func (h stored) records(from, to int64, f func(record) error) error {
-	b, err := decompressed(Compression(h.attributes()&attrCodec), h[headerSize:])
+// forEachRecord calls f with the records of the batch that are in [from, to).
+func (h fetchedBatch) forEachRecord(from, to int64, f func(record) error) error {
+	b, err := decompress(Compression(h.attributes()&attrCodec), h[headerSize:])
 	if err != nil {
-		return fmt.Errorf("record batch at offset %d: %w", h.base(), err)
+		return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 	}
 	for range binary.BigEndian.Uint32(h[offCount:]) {
 		body, rest, err := cutBytes(b)
 		if err != nil {
-			return fmt.Errorf("record batch at offset %d: %w", h.base(), err)
+			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 		}
 		b = rest
 		r, err := parseRecord(body)
 		if err != nil {
-			return fmt.Errorf("record batch at offset %d: %w", h.base(), err)
+			return fmt.Errorf("record batch at offset %d: %w", h.baseOffset(), err)
 		}
-		r.offset += h.base()
+		r.offset += h.baseOffset()
 		if r.offset < from || r.offset >= to {
 			continue
 		}
@@ -287,14 +289,13 @@ func (h stored) records(from, to int64, f func(record) error) error {
 	return nil
 }
 
-// parseRecord reads a record, whose offset counts from its batch's. Headers are
-// not read.
+// parseRecord parses a record, ignoring its headers. The offset is relative to the batch.
 func parseRecord(b []byte) (r record, err error) {
 	if len(b) < 1 {
 		return r, io.ErrUnexpectedEOF
 	}
-	b = b[1:]                                 // attributes
-	if _, b, err = cutVarint(b); err != nil { // timestamp
+	b = b[1:]                                 // skip the attributes
+	if _, b, err = cutVarint(b); err != nil { // skip the timestamp
 		return r, err
 	}
 	if r.offset, b, err = cutVarint(b); err != nil {
@@ -315,7 +316,7 @@ func cutVarint(b []byte) (int64, []byte, error) {
 	return v, b[n:], nil
 }
 
-// cutBytes reads a length and as many bytes; nil for -1.
+// cutBytes reads a length-prefixed byte string. It returns nil for length -1.
 func cutBytes(b []byte) (value, rest []byte, err error) {
 	n, b, err := cutVarint(b)
 	switch {

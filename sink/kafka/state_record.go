@@ -16,28 +16,29 @@ import (
 	"cdcd/sink/target"
 )
 
-// stateFormat is the version of the stored form. A later one is refused.
+// stateFormat is the version of the state record format. Later versions are rejected.
 const stateFormat = 1
 
 // stateKey is the key of state records; compaction keeps the last one.
 const stateKey = "state"
 
-// ModeExactlyOnce is what a transactional sink writes into StateRecord.Mode.
+// ModeExactlyOnce is the StateRecord.Mode that a transactional sink writes.
 const ModeExactlyOnce = "exactly_once"
 
-// envelope is the stored form: a checksum and the bytes it is of. It is written
-// by hand: encoding/json would go through all of data once more.
+// envelope is a stored state record with its checksum. marshalState builds it manually, because
+// encoding/json would scan Data a second time.
 type envelope struct {
 	CRC  string          `json:"crc"`
 	Data json.RawMessage `json:"data"`
 }
 
-// packedFrom is the size of an envelope that is stored compressed: while thousands of
-// tables are copied a state names them all, and would be larger than a topic's limit.
-// The first byte tells: of so many bytes it has the highest bit, and is no brace.
-const packedFrom = 16 << 10
+// compressThreshold is the size from which an envelope is stored compressed. During a snapshot
+// the state lists every table, and with thousands of them could exceed max.message.bytes. A
+// compressed value starts with a varint length whose high bit is set at this size, so it cannot
+// be confused with the '{' of JSON.
+const compressThreshold = 16 << 10
 
-// maxState bounds a state when it is unpacked.
+// maxState limits the decompressed size of a state record.
 const maxState = 64 << 20
 
 func checksum(b []byte) string { return fmt.Sprintf("%08x", crc32.Checksum(b, castagnoli)) }
@@ -48,7 +49,7 @@ func marshalState(r target.StateRecord) ([]byte, error) {
 		return nil, err
 	}
 	value := slices.Concat([]byte(`{"crc":"`), []byte(checksum(data)), []byte(`","data":`), data, []byte("}"))
-	if len(value) >= packedFrom {
+	if len(value) >= compressThreshold {
 		return s2.EncodeBetter(nil, value), nil
 	}
 	return value, nil
@@ -60,7 +61,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 		r target.StateRecord
 	)
 	if len(value) > 0 && value[0]&0x80 != 0 {
-		plain, err := unpack(value, maxState)
+		plain, err := decompressValue(value, maxState)
 		if err != nil {
 			return r, fmt.Errorf("state record: %w", err)
 		}
@@ -70,7 +71,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 		return r, fmt.Errorf("state record: %w", err)
 	}
 	if got := checksum(e.Data); got != e.CRC {
-		return r, fmt.Errorf("state record: checksum is %s and should be %s: somebody else wrote or changed it", got, e.CRC)
+		return r, fmt.Errorf("state record: checksum is %s and should be %s: another program wrote or modified the record", got, e.CRC)
 	}
 	var format struct {
 		V int `json:"v"`
@@ -87,62 +88,64 @@ func parseState(value []byte) (target.StateRecord, error) {
 	return r, nil
 }
 
-// tableKey has the content's checksum in it: a version that was given up and
-// defined anew is a record of its own.
+// tableKey returns the record key for t. It includes a checksum, so that a version number that
+// was discarded and reused gets a different key.
 func tableKey(t target.TableRecord) string {
 	return "table/" + strconv.FormatUint(uint64(t.Version), 10) + "/" + checksum(t.Data)
 }
 
-func packTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.Data) }
+func compressTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.Data) }
 
-// maxTable bounds a table version before it is compressed.
+// maxTable limits the decompressed size of a table version.
 const maxTable = 16 << 20
 
 func parseTable(key string, value []byte) (target.TableRecord, error) {
 	version, sum, ok := strings.Cut(strings.TrimPrefix(key, "table/"), "/")
 	n, err := strconv.ParseUint(version, 10, 64)
 	if !ok || err != nil {
-		return target.TableRecord{}, fmt.Errorf("table record: key %q", key)
+		return target.TableRecord{}, fmt.Errorf("table record: invalid key %q", key)
 	}
 	t := target.TableRecord{Version: event.TableVersion(n)}
-	if t.Data, err = unpack(value, maxTable); err != nil {
+	if t.Data, err = decompressValue(value, maxTable); err != nil {
 		return t, fmt.Errorf("table record %s: %w", key, err)
 	}
 	if checksum(t.Data) != sum {
-		return t, fmt.Errorf("table record %s: checksum is %s: somebody else wrote or changed it", key, checksum(t.Data))
+		return t, fmt.Errorf("table record %s: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))
 	}
 	return t, nil
 }
 
-var errSize = errors.New("more than such a record has")
+var errSize = errors.New("exceeds the size limit")
 
-// unpack decompresses what is at most so large.
-func unpack(packed []byte, most int) ([]byte, error) {
-	if size, err := s2.DecodedLen(packed); err != nil || size > most {
-		return nil, fmt.Errorf("%d bytes, %w", size, cmp.Or(err, errSize))
+// decompressValue decompresses an S2 block. It fails if the result would exceed limit bytes.
+func decompressValue(packed []byte, limit int) ([]byte, error) {
+	if size, err := s2.DecodedLen(packed); err != nil || size > limit {
+		return nil, fmt.Errorf("decompress %d bytes: %w", size, cmp.Or(err, errSize))
 	}
 	return s2.Decode(nil, packed)
 }
 
-// Errors of what is found in a state topic.
+// Errors about the state topic.
 var (
-	// ErrForeignState means that the last state record is of another cluster.
+	// ErrForeignState means that the last state record was written by another cdcd cluster or
+	// in another Kafka cluster.
 	ErrForeignState = errors.New("sink: the state topic belongs to another cluster")
-	// ErrStateTopic means that the state topic is not as it has to be.
-	ErrStateTopic = target.Permanent(errors.New("sink: the state topic is not as it has to be"))
+	// ErrStateTopic means that the state topic is misconfigured, was deleted or cannot be
+	// created.
+	ErrStateTopic = target.Permanent(errors.New("sink: invalid state topic"))
 )
 
-// checkOrigin reports whether a record that was found was written by the deployment that
-// c describes, in the Kafka cluster of the given id.
+// checkOrigin returns ErrForeignState unless r was written by c's cdcd cluster, in the Kafka
+// cluster kafkaID.
 func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	adopt := target.ResetCommand(c.Connector, "kafka")
 	switch {
 	case r.Cluster != c.Cluster:
-		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Two deployments must not share a state topic: rename one of the connectors, or if %q is gone for good, go on from its position with %s",
+		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Two deployments must not share a state topic: rename one of the connectors or, if %q no longer exists, resume from its position with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
 	case r.Kafka != kafkaID:
-		return fmt.Errorf("%w: %s was written in Kafka cluster %s, and this is %s: a copied topic does not say what is in the other topics here. "+
-			"If the records were copied as far as the position, go on from it with %s; otherwise with --to last from what raft knows, or --to now",
+		return fmt.Errorf("%w: %s was written in Kafka cluster %s, and this is %s: a copied state topic may not match the data topics. "+
+			"If all records up to its position were copied, resume from it with %s; otherwise use --to last for the position in the raft log, or --to now",
 			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, adopt)
 	}
 	return nil

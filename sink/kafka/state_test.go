@@ -140,7 +140,7 @@ func (l *logOf) add(pid int64, attributes uint16, keys ...string) {
 	}
 	b.frame(nil, attributes, time.UnixMilli(1), nil)
 	b.owner = producer{id: pid}
-	b.stamp()
+	b.stampHeader()
 	for i := range 8 {
 		b.buf[i] = byte(l.next >> (56 - 8*i))
 	}
@@ -197,8 +197,8 @@ func FuzzReadBatches(f *testing.F) {
 	f.Add(l.bytes)
 	f.Fuzz(func(_ *testing.T, b []byte) {
 		for h, rest, ok := cutBatch(b); ok; h, rest, ok = cutBatch(rest) { // after the checksum
-			_ = h.aborts()
-			_ = h.records(0, 100, func(record) error { return nil })
+			_ = h.isAbortMarker()
+			_ = h.forEachRecord(0, 100, func(record) error { return nil })
 		}
 	})
 }

@@ -17,64 +17,65 @@ import (
 	"cdcd/sink/target"
 )
 
-// openStateTopic finds the state topic, or makes it, and refuses one that could
-// lose a state: the sink's first topic, so that a wrong one costs nothing.
+// openStateTopic finds or creates the state topic, and rejects one whose settings could lose
+// the state. It runs before any other topic is used, so a failure has no side effects.
 func (t *Transactional) openStateTopic(ctx context.Context) error {
-	return t.insist(ctx, "state topic", Write, func(ctx context.Context) (bool, error) {
-		resp, err := t.k.client.metadata(ctx, []string{t.stateTopic})
+	return t.retryRequest(ctx, "state topic", Write, func(ctx context.Context) (bool, error) {
+		resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
 		if err != nil {
 			return true, err
 		}
 		if err := codeError(resp.Topics[0].ErrorCode); errors.Is(err, kafkago.UnknownTopicOrPartition) {
-			return true, t.collides(t.makeStateTopic(ctx, resp.ControllerID))
+			return true, t.annotateNameCollision(t.createStateTopic(ctx, resp.ControllerID))
 		} else if err != nil {
-			return true, lacking(err, "Describe", t.stateTopic)
+			return true, annotateMissingACL(err, "Describe", t.stateTopic)
 		}
 		t.kafkaID = clusterID(resp)
-		return true, t.adopt(ctx, &resp.Topics[0])
+		return true, t.registerStateTopic(ctx, &resp.Topics[0])
 	})
 }
 
-// makeStateTopic makes the topic with the settings that are wished, or where Kafka does
-// not take these without them.
-func (t *Transactional) makeStateTopic(ctx context.Context, controller int32) error {
+// createStateTopic creates the state topic. If Kafka rejects the optional settings, it retries
+// without them.
+func (t *Transactional) createStateTopic(ctx context.Context, controller int32) error {
 	r := newStateTopic(t.stateTopic, t.k.cfg.Topics)
 	needed := r.Configs
-	for _, s := range stateWishes {
+	for _, s := range optionalStateSettings {
 		r.Configs = append(r.Configs, topicConfig(s.name, s.value))
 	}
-	err := t.k.create(ctx, controller, r)
+	err := t.k.createTopic(ctx, controller, r)
 	if !errors.Is(err, kafkago.InvalidConfiguration) && !errors.Is(err, kafkago.PolicyViolation) {
 		return err
 	}
 	r.Configs = needed
-	return t.k.create(ctx, controller, r)
+	return t.k.createTopic(ctx, controller, r)
 }
 
-// collides explains why Kafka does not take the name: it can be nothing else.
-func (t *Transactional) collides(err error) error {
+// annotateNameCollision explains an InvalidTopic error. State topic names are always legal, so
+// the cause must be a collision.
+func (t *Transactional) annotateNameCollision(err error) error {
 	if !errors.Is(err, kafkago.InvalidTopic) {
 		return err
 	}
-	return fmt.Errorf("%w: %s: %w; Kafka has no two topics whose names differ only in . and _, so name this connector or the other one otherwise",
+	return fmt.Errorf("%w: %s: %w; Kafka does not allow topic names that differ only in . and _, so rename one of the two connectors",
 		ErrStateTopic, t.stateTopic, err)
 }
 
-// adopt checks the state topic and enters it among the topics.
-func (t *Transactional) adopt(ctx context.Context, m *kmsg.MetadataResponseTopic) error {
+// registerStateTopic validates the state topic and adds it to the sink's topics.
+func (t *Transactional) registerStateTopic(ctx context.Context, m *kmsg.MetadataResponseTopic) error {
 	if n := len(m.Partitions); n > 1 {
-		return fmt.Errorf("%w: %s has %d partitions instead of one; delete it, if no position in it is needed, and have it made again",
+		return fmt.Errorf("%w: %s has %d partitions instead of one; if you do not need its position, delete it so that cdcd recreates it",
 			ErrStateTopic, t.stateTopic, n)
 	}
 	if err := t.checkSettings(ctx); err != nil {
 		return err
 	}
-	limit, err := t.k.limit(ctx, t.stateTopic)
+	limit, err := t.k.fetchLimit(ctx, t.stateTopic)
 	if err != nil {
 		return err
 	}
 	topic := &topic{name: t.stateTopic, limit: limit}
-	if err := topic.apply(m); err != nil {
+	if err := topic.applyMetadata(m); err != nil {
 		return err
 	}
 	t.k.mu.Lock()
@@ -84,19 +85,20 @@ func (t *Transactional) adopt(ctx context.Context, m *kmsg.MetadataResponseTopic
 	return nil
 }
 
-// stateSettings are what keeps a last state for ever, and readable by us. The last one is
-// Kafka's own default.
-var stateSettings = []struct{ name, value, why string }{
+// stateSettings are required to keep the last state record indefinitely and readable. The
+// compression.type value is Kafka's default.
+var stateSettings = []struct{ name, value, reason string }{
 	{"cleanup.policy", "compact", "the last position must be kept however old it is"},
 	{"retention.ms", "-1", "nothing may be deleted by age if compaction is ever switched off"},
-	{compressionType, "producer", "it is read back as it was written"},
+	{compressionType, "producer", "records must be read back as they were written"},
 }
 
 const compressionType = "compression.type"
 
-// stateWishes are what managed services may refuse to have set. Segments save space: each
-// commit adds a record, and Kafka cleans only those that are closed, by default at 1 GiB.
-var stateWishes = []struct{ name, value string }{
+// optionalStateSettings are settings that managed services may reject. Small segments save
+// space: each commit adds a record, and Kafka compacts only closed segments, which are 1 GiB by
+// default.
+var optionalStateSettings = []struct{ name, value string }{
 	{compressionType, "producer"},
 	{"segment.bytes", "104857600"},
 }
@@ -121,12 +123,12 @@ func newStateTopic(name string, d TopicDefaults) kmsg.CreateTopicsRequestTopic {
 	return r
 }
 
-// checkSettings names every setting of the state topic that is wrong, and how to
-// put it right.
+// checkSettings returns an error that lists the state topic's invalid settings and the command
+// that fixes them.
 func (t *Transactional) checkSettings(ctx context.Context) error {
 	values, err := t.k.client.topicConfigs(ctx, t.stateTopic)
 	if errors.Is(err, kafkago.TopicAuthorizationFailed) || errors.Is(err, kafkago.ClusterAuthorizationFailed) {
-		t.k.log.Warn("may not describe the state topic's configuration, and cannot check that it keeps the position",
+		t.k.log.Warn("not authorized to describe the state topic's configuration; cannot verify that it retains the position",
 			zap.String("topic", t.stateTopic))
 		return nil
 	}
@@ -137,35 +139,38 @@ func (t *Transactional) checkSettings(ctx context.Context) error {
 	if wrong == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s: %s; run %s", ErrStateTopic, t.stateTopic, strings.Join(wrong, ", "), remediesFor(t.k.cfg).configure(t.stateTopic, set...))
+	return fmt.Errorf("%w: %s: %s; run %s", ErrStateTopic, t.stateTopic, strings.Join(wrong, ", "), newFixCommands(t.k.cfg).alterTopic(t.stateTopic, set...))
 }
 
-// wrongSettings says what is wrong with the configuration of a state topic, and what mends it.
+// wrongSettings returns a description of each invalid state topic setting, and the name=value
+// pairs that fix them.
 func wrongSettings(values map[string]string) (wrong, set []string) {
 	for _, s := range stateSettings {
 		if got, ok := values[s.name]; ok && got != s.value {
-			wrong = append(wrong, fmt.Sprintf("%s is %q (%s)", s.name, got, s.why))
+			wrong = append(wrong, fmt.Sprintf("%s is %q (%s)", s.name, got, s.reason))
 			set = append(set, s.name+"="+s.value)
 		}
 	}
 	return wrong, set
 }
 
-// topicConfigs asks for a topic's configuration.
+// topicConfigs fetches a topic's configuration.
 func (c *client) topicConfigs(ctx context.Context, name string) (map[string]string, error) {
-	return c.configs(ctx, anyBroker, kmsg.ConfigResourceTypeTopic, name)
+	return c.resourceConfigs(ctx, anyBroker, kmsg.ConfigResourceTypeTopic, name)
 }
 
-// configs asks for the configuration of a topic, or of the broker that is asked.
-func (c *client) configs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, name string) (map[string]string, error) {
+// resourceConfigs fetches the configuration of a topic, or of the broker that receives the
+// request.
+func (c *client) resourceConfigs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, name string) (map[string]string, error) {
 	all, err := c.describeConfigs(ctx, broker, kind, name)
 	if err != nil {
 		return nil, err
 	}
-	return valuesOf(&all[0]), codeError(all[0].ErrorCode)
+	return configValues(&all[0]), codeError(all[0].ErrorCode)
 }
 
-// describeConfigs asks for the configurations of several, and returns one for each name.
+// describeConfigs fetches the configurations of several resources, and returns one entry per
+// name.
 func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.ConfigResourceType, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.SetVersion(1)
@@ -175,11 +180,11 @@ func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.Co
 		resource.ResourceName = name
 		req.Resources = append(req.Resources, resource)
 	}
-	ask := c.ask
+	send := c.requestAny
 	if broker != anyBroker {
-		ask = func(ctx context.Context, req kmsg.Request) (kmsg.Response, error) { return c.do(ctx, broker, req) }
+		send = func(ctx context.Context, req kmsg.Request) (kmsg.Response, error) { return c.do(ctx, broker, req) }
 	}
-	r, err := ask(ctx, req)
+	r, err := send(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +195,7 @@ func (c *client) describeConfigs(ctx context.Context, broker int32, kind kmsg.Co
 	return resp.Resources, nil
 }
 
-func valuesOf(r *kmsg.DescribeConfigsResponseResource) map[string]string {
+func configValues(r *kmsg.DescribeConfigsResponseResource) map[string]string {
 	values := map[string]string{}
 	for _, v := range r.Configs {
 		if v.Value != nil {
@@ -200,26 +205,27 @@ func valuesOf(r *kmsg.DescribeConfigsResponseResource) map[string]string {
 	return values
 }
 
-// lost ends the sink when a topic was deleted. The next one writes the open
-// transaction again, whole. Made anew, the state topic would not know the position.
-func (g *group) lost(topic string, err error) error {
+// failDeletedTopic stops the sink because a topic was deleted. For a data topic, the next sink
+// rewrites the whole open transaction. For the state topic the error is permanent, because a
+// recreated topic would not contain the position.
+func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 	if topic != g.stateTopic {
 		err = &ResolveError{Op: "metadata", Err: err}
 		g.k.fail(err)
 		return err
 	}
-	err = fmt.Errorf("%w: %s was deleted while in use, and the position in it is lost. Every commit is in raft unless cdcd is killed now: stop it, and go on with %s",
+	err = fmt.Errorf("%w: %s was deleted while in use, and its position is lost. The raft log has every commit unless cdcd is killed now: stop it gracefully, and resume with %s",
 		ErrStateTopic, g.stateTopic, target.ResetCommand(g.connector, "last"))
 	g.k.fail(err)
 	return err
 }
 
-// writeState puts the table versions and the state of an interval that was just
-// closed after its records.
-func (g *group) writeState(in *interval) {
+// writeState queues the new table versions and the state record for an interval that was just
+// closed.
+func (g *txnBatcher) writeState(in *interval) {
 	b := g.stateBatch()
 	for _, t := range g.tables {
-		b.addPlain([]byte(tableKey(t)), packTable(t))
+		b.addPlain([]byte(tableKey(t)), compressTable(t))
 		if len(b.buf) > maxStateBatch {
 			g.pushState(in, b)
 			b = g.stateBatch()
@@ -231,15 +237,15 @@ func (g *group) writeState(in *interval) {
 	g.pushState(in, b)
 }
 
-// maxStateBatch is where a batch of table versions is full: the first load of a
-// server has thousands. One version alone is smaller than a topic's limit.
+// maxStateBatch is the size at which a new batch of table versions is started. The initial
+// schema load can produce thousands of versions, each smaller than the topic's limit.
 const maxStateBatch = 256 << 10
 
-func (g *group) stateBatch() *batch {
-	return &batch{buf: g.k.bufs.get(smallest)[:headerSize], opened: time.Now()}
+func (g *txnBatcher) stateBatch() *batch {
+	return &batch{buf: g.k.bufs.get(minBufferSize)[:headerSize], opened: time.Now()}
 }
 
-func (g *group) pushState(in *interval, b *batch) {
+func (g *txnBatcher) pushState(in *interval, b *batch) {
 	g.k.held += int64(cap(b.buf))
 	g.k.pushInto(in, g.k.topics[g.stateTopic].partitions[0], b)
 }
@@ -250,8 +256,8 @@ func (b *batch) addPlain(key, value []byte) {
 	b.add(slices.Concat(key, value), &r)
 }
 
-// record is the state record of s in this session.
-func (t *Transactional) record(s event.State) target.StateRecord {
+// stateRecord returns the state record for s in the current session.
+func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 	return target.StateRecord{
 		Format: stateFormat, State: s, Session: t.session,
 		Cluster: t.cfg.Cluster, Kafka: t.kafkaID, Mode: ModeExactlyOnce,
@@ -259,9 +265,9 @@ func (t *Transactional) record(s event.State) target.StateRecord {
 }
 
 func (t *Transactional) encodeState(s event.State) (key, value []byte) {
-	value, err := marshalState(t.record(s))
+	value, err := marshalState(t.stateRecord(s))
 	if err != nil {
-		t.k.fail(fmt.Errorf("sink: state record: %w", err)) // a position that cannot be written
+		t.k.fail(fmt.Errorf("sink: state record: %w", err)) // the position cannot be encoded
 	}
 	return []byte(stateKey), value
 }

@@ -26,7 +26,7 @@ func (Target) Name() string { return "kafka" }
 // Open returns a [Transactional] or a [Kafka].
 func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	if t.Clusters != nil {
-		t.Seen = t.Clusters.brokers(t.Brokers)
+		t.Seen = t.Clusters.brokersFor(t.Brokers)
 	}
 	t.ClientID = cmp.Or(t.ClientID, "cdcd-"+t.Connector) // identifies the connector in quotas and broker metrics
 	t.OnCommit = h.Committed

@@ -9,24 +9,25 @@ import (
 	"go.uber.org/zap"
 )
 
-// throttle is until when brokers want nothing from us, because a quota is used up. They
-// answer at once, and then do not read from the connection for so long (KIP-219): what is
-// sent meanwhile would count as lost.
+// throttle tracks how long each broker throttles the client for exceeding a quota. A broker
+// responds immediately and then stops reading from the connection (KIP-219), so a request sent
+// during that time could time out.
 type throttle struct {
 	log *zap.Logger
 
-	mu    sync.Mutex // guards what follows
-	until map[int32]time.Time
-	said  time.Time
+	mu         sync.Mutex // guards the following fields
+	until      map[int32]time.Time
+	lastLogged time.Time
 }
 
-// A pause is worth a warning from worthSaying on, once in throttleEvery.
+// Throttle times of at least minLoggedThrottle are logged, at most once per
+// throttleLogInterval.
 const (
-	worthSaying   = time.Second
-	throttleEvery = time.Minute
+	minLoggedThrottle   = time.Second
+	throttleLogInterval = time.Minute
 )
 
-func (t *throttle) note(broker int32, resp kmsg.Response, now time.Time) {
+func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Time) {
 	r, ok := resp.(kmsg.ThrottleResponse)
 	if !ok {
 		return
@@ -42,13 +43,13 @@ func (t *throttle) note(broker int32, resp kmsg.Response, now time.Time) {
 	}
 	pause := time.Duration(millis) * time.Millisecond
 	t.until[broker] = now.Add(pause)
-	if pause >= worthSaying && now.Sub(t.said) >= throttleEvery {
-		t.said = now
-		t.log.Warn("Kafka throttles this client, whose quota is used up", zap.Int32("broker", broker), zap.Duration("pause", pause))
+	if pause >= minLoggedThrottle && now.Sub(t.lastLogged) >= throttleLogInterval {
+		t.lastLogged = now
+		t.log.Warn("Kafka is throttling this client because it exceeded its quota", zap.Int32("broker", broker), zap.Duration("pause", pause))
 	}
 }
 
-// wait returns when the broker may be written to.
+// wait blocks until the broker's throttle time has elapsed.
 func (t *throttle) wait(ctx context.Context, broker int32) error {
 	t.mu.Lock()
 	d := time.Until(t.until[broker])

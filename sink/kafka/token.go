@@ -19,8 +19,7 @@ import (
 	"cdcd/sink/login"
 )
 
-// tokenMechanism has franz-go's mechanisms, of which kafka-go has no counterpart, log in for
-// kafka-go.
+// tokenMechanism adapts franz-go's token-based SASL mechanisms to kafka-go, which lacks them.
 type tokenMechanism struct {
 	name  string
 	start func(ctx context.Context, host string) (franz.Session, []byte, error)
@@ -45,22 +44,22 @@ type tokenSession struct{ franz.Session }
 func (s tokenSession) Next(_ context.Context, challenge []byte) (bool, []byte, error) {
 	done, answer, err := s.Challenge(challenge)
 	if err != nil {
-		err = fmt.Errorf("%w: the broker does not accept it%s", kafkago.SASLAuthenticationFailed, refusedFor(challenge))
+		err = fmt.Errorf("%w: the broker rejected the token%s", kafkago.SASLAuthenticationFailed, rejectionStatus(challenge))
 	}
 	return done, answer, err
 }
 
-// refusedFor is why a broker does not accept a token, as RFC 7628 has it.
-func refusedFor(challenge []byte) string {
-	var told struct{ Status string }
-	if json.Unmarshal(challenge, &told) != nil || told.Status == "" {
+// rejectionStatus returns the status of an RFC 7628 error response as a message suffix, or "".
+func rejectionStatus(challenge []byte) string {
+	var response struct{ Status string }
+	if json.Unmarshal(challenge, &response) != nil || response.Status == "" {
 		return ""
 	}
-	return ": " + told.Status
+	return ": " + response.Status
 }
 
-// bearer logs in with a token.
-func bearer(from *login.OAuth) sasl.Mechanism {
+// oauthBearer returns the OAUTHBEARER mechanism.
+func oauthBearer(from *login.OAuth) sasl.Mechanism {
 	m := oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 		token, err := from.Token(ctx)
 		return oauth.Auth{Token: token, Extensions: from.Extensions}, err
@@ -68,7 +67,7 @@ func bearer(from *login.OAuth) sasl.Mechanism {
 	return tokenMechanism{m.Name(), m.Authenticate}
 }
 
-// mskIAM logs in with a request that is signed for the broker.
+// mskIAM returns the AWS_MSK_IAM mechanism, which signs a request for each broker.
 func mskIAM(from *login.AWS) sasl.Mechanism {
 	start := func(ctx context.Context, host string) (franz.Session, []byte, error) {
 		return aws.ManagedStreamingIAM(func(ctx context.Context) (aws.Auth, error) {
@@ -79,7 +78,8 @@ func mskIAM(from *login.AWS) sasl.Mechanism {
 	return tokenMechanism{"AWS_MSK_IAM", start}
 }
 
-// regionOf reads the region from a broker's name, as b-1.name.id.c2.kafka.REGION.amazonaws.com:9098.
+// regionOf extracts the region from a broker address such as
+// b-1.name.id.c2.kafka.REGION.amazonaws.com:9098.
 func regionOf(host string) string {
 	_, region, _ := strings.Cut(host, ".kafka.")
 	region, _, _ = strings.Cut(region, ".")

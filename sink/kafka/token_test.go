@@ -99,7 +99,7 @@ func TestOAuthBearer(t *testing.T) {
 		}
 	}
 	want = "another"
-	refused("the broker does not accept it: invalid_token")
+	refused("the broker rejected the token: invalid_token")
 	props[jaasConfig] = module + `clientId="me" clientSecret="s3cret-old";`
 	refused("401 invalid_client")
 }
@@ -164,8 +164,8 @@ func TestParseProperties_RefusesLogins(t *testing.T) {
 	f(tokenURL+": is not set", "sasl.mechanism", "OAUTHBEARER")
 	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "https://me:s3cret@id.example/token")
 	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "id.example/token")
-	f(`OAUTHBEARER wants … required clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
+	f(`OAUTHBEARER needs … required clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
 	f("kafka.sasl.jaas.config: ssl.truststore.location: open /none", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, jaasConfig, `x required clientId="a" clientSecret="s3cret" ssl.truststore.location="/none";`)
 	f("awsRoleArn is not supported", "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, `x required awsRoleArn="arn:1";`)
-	f("com.example.Mine is a Java class", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")
+	f("Java class com.example.Mine is not supported", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")
 }

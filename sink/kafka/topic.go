@@ -19,107 +19,107 @@ import (
 // offset and length.
 const defaultLimit = 1<<20 + 12
 
-// topic is one topic's partitions and limit. Fields are guarded by Kafka.mu.
+// topic holds a topic's partitions and size limit. Fields are guarded by Kafka.mu.
 type topic struct {
-	name       string
-	id         [16]byte // zero while not known
-	limit      int      // bytes a batch may have: max.message.bytes
-	less       int      // bytes that a batch stays below Config.BatchSize, since Kafka refused a larger one
-	partitions []*partition
-	missing    doubt // that it was deleted
-	writing    writing
+	name           string
+	id             [16]byte // the topic ID; zero if unknown
+	limit          int      // the topic's max.message.bytes
+	batchReduction int      // bytes subtracted from Config.BatchSize after Kafka rejected a batch
+	partitions     []*partition
+	missing        missingTimer // runs while brokers report the topic or some partitions as missing
+	span           writeSpan
 }
 
-// topic returns the topic of a record. A new one is looked up without the lock.
-func (k *Kafka) topic(ctx context.Context, ref *format.Topic) (*topic, error) {
+// topicFor returns the topic for ref. It releases the lock while it looks up a new topic.
+func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error) {
 	if ref == k.lastRef {
 		return k.last, nil
 	}
-	t := k.interns[ref]
+	t := k.topicsByRef[ref]
 	if t == nil {
 		t = k.topics[ref.Name]
 	}
 	if t == nil {
 		var err error
-		k.unlocked(func() { t, err = k.lookup(ctx, ref.Name) })
+		k.withoutLock(func() { t, err = k.lookupTopic(ctx, ref.Name) })
 		if err != nil {
 			return nil, err
 		}
 		k.topics[ref.Name] = t
 	}
-	k.interns[ref], k.lastRef, k.last = t, ref, t
+	k.topicsByRef[ref], k.lastRef, k.last = t, ref, t
 	return t, nil
 }
 
-// lookup asks Kafka for a topic until there is an answer, and makes it when it
-// does not exist.
-func (k *Kafka) lookup(ctx context.Context, name string) (*topic, error) {
-	ctx, cancel := k.bound(ctx)
+// lookupTopic fetches a topic's metadata, creating the topic if necessary. It retries until an
+// error is fatal.
+func (k *Kafka) lookupTopic(ctx context.Context, name string) (*topic, error) {
+	ctx, cancel := k.bindContext(ctx)
 	defer cancel()
-	var missing doubt
+	var missing missingTimer
 	for n := 1; ; n++ {
-		t, err := k.find(ctx, name)
+		t, err := k.lookupTopicOnce(ctx, name)
 		if err == nil {
 			return t, nil
 		}
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if errors.Is(err, ErrNoTopic) && !missing.believed(time.Now()) {
-			k.client.turn.Add(1) // another broker may know better
+		if errors.Is(err, ErrNoTopic) && !missing.confirmMissing(time.Now()) {
+			k.client.brokerIndex.Add(1) // another broker may have newer metadata
 			err = kafkago.LeaderNotAvailable
 		}
-		if k.tolerateTopic(name, err) == Fatal {
+		if k.reportLookupError(name, err) == Fatal {
 			return nil, fmt.Errorf("sink: topic %s: %w", name, err)
 		}
-		_ = retry.Sleep(ctx, retryDelay(min(n, 4))) // a topic that was just made is there soon
+		_ = retry.Sleep(ctx, retryDelay(min(n, 4))) // keep the delay short: a new topic appears quickly
 	}
 }
 
-// find is one try of lookup. After it made the topic it says LeaderNotAvailable:
-// the broker that is asked next may not know of it yet.
-func (k *Kafka) find(ctx context.Context, name string) (*topic, error) {
-	resp, err := k.client.metadata(ctx, []string{name})
+// lookupTopicOnce is one attempt of lookupTopic. After creating the topic it returns
+// LeaderNotAvailable, because other brokers may not know the topic yet.
+func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error) {
+	resp, err := k.client.fetchMetadata(ctx, []string{name})
 	if err != nil {
 		return nil, err
 	}
 	m := &resp.Topics[0]
 	switch err := codeError(m.ErrorCode); {
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
-		return nil, k.createData(ctx, resp.ControllerID, name)
+		return nil, k.createDataTopic(ctx, resp.ControllerID, name)
 	case err != nil:
-		return nil, lacking(err, "Describe", name)
+		return nil, annotateMissingACL(err, "Describe", name)
 	}
 	t := &topic{name: name}
-	if t.limit, err = k.limit(ctx, name); err != nil {
+	if t.limit, err = k.fetchLimit(ctx, name); err != nil {
 		return nil, err
 	}
-	return t, t.apply(m)
+	return t, t.applyMetadata(m)
 }
 
-// errRemade means that a topic in use was deleted: what was written to it is gone,
-// and what is queued has lost its place. It is read again from the last committed
+// errTopicDeleted means that a topic in use was deleted. Its written records are lost and its
+// queued batches are no longer valid, so the connector must resume from the last committed
 // position.
-var errRemade = errors.New("it was deleted while in use")
+var errTopicDeleted = errors.New("the topic was deleted while in use")
 
-// apply takes over the partitions of a response. Another id, or fewer of them than
-// before, means that the topic was deleted and made again. Fewer of them under the same
-// id are what a broker says that lags behind.
-func (t *topic) apply(m *kmsg.MetadataResponseTopic) error {
+// applyMetadata updates t's ID and partitions. A new ID or a lower partition count means that
+// the topic was recreated, except that a lower count with the same ID comes from a lagging
+// broker.
+func (t *topic) applyMetadata(m *kmsg.MetadataResponseTopic) error {
 	none := [16]byte{}
 	switch {
 	case len(m.Partitions) == 0:
 		return kafkago.LeaderNotAvailable
 	case t.id != none && m.TopicID != none && t.id != m.TopicID:
-		return fmt.Errorf("sink: topic %s: %w, and made again", t.name, errRemade)
-	case len(m.Partitions) < len(t.partitions) && (t.id != none && t.id == m.TopicID || !t.missing.believed(time.Now())):
+		return fmt.Errorf("sink: topic %s: %w, and recreated", t.name, errTopicDeleted)
+	case len(m.Partitions) < len(t.partitions) && (t.id != none && t.id == m.TopicID || !t.missing.confirmMissing(time.Now())):
 		return kafkago.LeaderNotAvailable
 	case len(m.Partitions) < len(t.partitions):
-		return fmt.Errorf("sink: topic %s has %d partitions and had %d: %w, and made again; restart the connector to read again from the last committed position",
-			t.name, len(m.Partitions), len(t.partitions), errRemade)
+		return fmt.Errorf("sink: topic %s has a partition count of %d, down from %d: %w, and recreated; restart the connector to resume from the last committed position",
+			t.name, len(m.Partitions), len(t.partitions), errTopicDeleted)
 	}
 	t.id = m.TopicID
-	t.missing.refuted()
+	t.missing.reset()
 	for i := len(t.partitions); i < len(m.Partitions); i++ {
 		t.partitions = append(t.partitions, &partition{
 			topic: t, index: int32(i), leader: leaderOf(m, int32(i)), owner: noProducer,
@@ -128,11 +128,11 @@ func (t *topic) apply(m *kmsg.MetadataResponseTopic) error {
 	return nil
 }
 
-// leaderOf is anyBroker while a partition has no leader.
+// leaderOf returns a partition's leader, or anyBroker if it has none.
 func leaderOf(m *kmsg.MetadataResponseTopic, index int32) int32 {
 	for i := range m.Partitions {
 		p := &m.Partitions[i]
-		// A missing replica (9) does not make the leader less of one.
+		// The leader is still valid if a replica is unavailable.
 		if p.Partition == index && (p.ErrorCode == 0 || p.ErrorCode == int16(kafkago.ReplicaNotAvailable)) {
 			return max(p.Leader, anyBroker)
 		}
@@ -140,31 +140,32 @@ func leaderOf(m *kmsg.MetadataResponseTopic, index int32) int32 {
 	return anyBroker
 }
 
-// createData makes a topic of records as configured.
-func (k *Kafka) createData(ctx context.Context, controller int32, name string) error {
+// createDataTopic creates a topic with the settings in Config.Topics.
+func (k *Kafka) createDataTopic(ctx context.Context, controller int32, name string) error {
 	if !k.cfg.Topics.AutoCreate {
 		return ErrNoTopic
 	}
-	return k.create(ctx, controller, k.cfg.Topics.newTopic(name))
+	return k.createTopic(ctx, controller, k.cfg.Topics.newTopic(name))
 }
 
-// create makes a topic. Somebody else may do so at the same time. It never
-// returns nil: the topic is there when metadata has it.
-func (k *Kafka) create(ctx context.Context, controller int32, t kmsg.CreateTopicsRequestTopic) error {
-	answers, err := k.askCreate(ctx, controller, t)
+// createTopic creates a topic, tolerating concurrent creation. On success it returns
+// LeaderNotAvailable instead of nil, so that the caller retries until the topic appears in the
+// metadata.
+func (k *Kafka) createTopic(ctx context.Context, controller int32, t kmsg.CreateTopicsRequestTopic) error {
+	results, err := k.sendCreateTopics(ctx, controller, t)
 	if err != nil {
 		return err
 	}
-	if err := k.created(&answers[0]); err != nil {
+	if err := k.checkCreated(&results[0]); err != nil {
 		return err
 	}
 	return kafkago.LeaderNotAvailable
 }
 
-// askCreate returns an answer for each topic.
-func (k *Kafka) askCreate(ctx context.Context, controller int32, topics ...kmsg.CreateTopicsRequestTopic) ([]kmsg.CreateTopicsResponseTopic, error) {
+// sendCreateTopics returns one result per topic.
+func (k *Kafka) sendCreateTopics(ctx context.Context, controller int32, topics ...kmsg.CreateTopicsRequestTopic) ([]kmsg.CreateTopicsResponseTopic, error) {
 	req := kmsg.NewPtrCreateTopicsRequest()
-	req.SetVersion(4) // -1 for the broker's defaults (KIP-464)
+	req.SetVersion(4) // v4 accepts -1 for the broker's defaults (KIP-464)
 	req.TimeoutMillis = int32(k.cfg.RequestTimeout.Milliseconds() * 2 / 3)
 	req.Topics = topics
 	r, err := k.client.do(ctx, controller, req)
@@ -178,13 +179,13 @@ func (k *Kafka) askCreate(ctx context.Context, controller int32, topics ...kmsg.
 	return resp.Topics, nil
 }
 
-// created returns nil for a topic that was made, by us or by somebody else.
-func (k *Kafka) created(t *kmsg.CreateTopicsResponseTopic) error {
+// checkCreated returns nil if the topic was created or already exists.
+func (k *Kafka) checkCreated(t *kmsg.CreateTopicsResponseTopic) error {
 	switch err := codeError(t.ErrorCode); {
 	case err == nil:
 		k.log.Info("topic created", zap.String("topic", t.Topic))
 	case !errors.Is(err, kafkago.TopicAlreadyExists):
-		return fmt.Errorf("create: %w%s", lacking(err, "Create", t.Topic), detail(t.ErrorMessage))
+		return fmt.Errorf("create: %w%s", annotateMissingACL(err, "Create", t.Topic), messageSuffix(t.ErrorMessage))
 	}
 	return nil
 }
@@ -202,18 +203,18 @@ func (d TopicDefaults) newTopic(name string) kmsg.CreateTopicsRequestTopic {
 	return t
 }
 
-// limit asks for max.message.bytes. Where we may not see it, Kafka's default
-// stands in.
-func (k *Kafka) limit(ctx context.Context, name string) (int, error) {
-	answers, err := k.askLimits(ctx, name)
+// fetchLimit returns the topic's max.message.bytes, or Kafka's default if the principal may not
+// describe the topic.
+func (k *Kafka) fetchLimit(ctx context.Context, name string) (int, error) {
+	results, err := k.describeLimits(ctx, name)
 	if err != nil {
 		return 0, err
 	}
-	return k.readLimit(name, &answers[0])
+	return k.readLimit(name, &results[0])
 }
 
-// askLimits returns an answer for each topic.
-func (k *Kafka) askLimits(ctx context.Context, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
+// describeLimits requests max.message.bytes and returns one result per topic.
+func (k *Kafka) describeLimits(ctx context.Context, names ...string) ([]kmsg.DescribeConfigsResponseResource, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.SetVersion(1)
 	for _, name := range names {
@@ -223,7 +224,7 @@ func (k *Kafka) askLimits(ctx context.Context, names ...string) ([]kmsg.Describe
 		resource.ConfigNames = []string{"max.message.bytes"}
 		req.Resources = append(req.Resources, resource)
 	}
-	r, err := k.client.ask(ctx, req)
+	r, err := k.client.requestAny(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +239,7 @@ func (k *Kafka) readLimit(name string, r *kmsg.DescribeConfigsResponseResource) 
 	err := codeError(r.ErrorCode)
 	switch {
 	case errors.Is(err, kafkago.TopicAuthorizationFailed), errors.Is(err, kafkago.ClusterAuthorizationFailed):
-		k.log.Warn("may not describe the topic's configuration, assuming the default max.message.bytes",
+		k.log.Warn("not authorized to describe the topic's configuration; assuming the default max.message.bytes",
 			zap.String("topic", name), zap.Int("limit", defaultLimit))
 		return defaultLimit, nil
 	case err != nil:
@@ -255,19 +256,19 @@ func (k *Kafka) readLimit(name string, r *kmsg.DescribeConfigsResponseResource) 
 	return defaultLimit, nil
 }
 
-// tolerateTopic tells a failed lookup and what it calls for.
-func (k *Kafka) tolerateTopic(name string, err error) Class {
+// reportLookupError reports a failed topic lookup and returns the error's class.
+func (k *Kafka) reportLookupError(name string, err error) Class {
 	class := Classify(Write, err)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !errors.Is(err, kafkago.LeaderNotAvailable) { // a new topic is no failure
-		k.failed(Failure{Op: "topic", Broker: anyBroker, Topic: name, Partition: -1, Class: class, Err: err})
+	if !errors.Is(err, kafkago.LeaderNotAvailable) { // LeaderNotAvailable is normal for a new topic
+		k.reportFailure(Failure{Op: "topic", Broker: anyBroker, Topic: name, Partition: -1, Class: class, Err: err})
 	}
 	return class
 }
 
-// bound is ctx, ended also by the end of the sink.
-func (k *Kafka) bound(ctx context.Context) (context.Context, func()) {
+// bindContext returns a child of ctx that is also canceled when the sink stops.
+func (k *Kafka) bindContext(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(k.ctx, func() { cancel(context.Cause(k.ctx)) })
 	return ctx, func() {
@@ -276,7 +277,7 @@ func (k *Kafka) bound(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-func detail(message *string) string {
+func messageSuffix(message *string) string {
 	if message == nil {
 		return ""
 	}

@@ -12,24 +12,24 @@ import (
 	"cdcd/sink/format"
 )
 
-// Topics that are new to the sink are looked up and made together: a request takes some tens
-// of milliseconds whatever is in it, and a database may have thousands of tables. Nothing is
-// judged here. A topic that is not found so is left to lookup, which waits, or says what is
-// wrong with it.
+// New topics are looked up and created in bulk, because a request takes tens of milliseconds
+// regardless of its size and a database may have thousands of tables. The bulk path ignores
+// errors. Any remaining topic goes through lookupTopic, which retries or reports the error.
 const (
-	// partitionsTogether stays far below the 10,000 records that a controller takes at once.
-	partitionsTogether = 1000
-	triesTogether      = 8
+	// maxBulkPartitions is far below the controller's limit of 10,000 metadata records per
+	// request.
+	maxBulkPartitions = 1000
+	maxBulkAttempts   = 8
 )
 
-// discover looks up the topics of records that are not known. The lock is held, and is not
-// while Kafka is asked.
-func (k *Kafka) discover(ctx context.Context, records []format.Record) {
+// discoverTopics looks up the records' unknown topics in bulk. The caller holds the lock, which
+// is released during requests.
+func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 	var names []string
 	last := k.lastRef
 	for i := range records {
 		if ref := records[i].Topic; ref != last {
-			if last = ref; k.interns[ref] == nil && k.topics[ref.Name] == nil {
+			if last = ref; k.topicsByRef[ref] == nil && k.topics[ref.Name] == nil {
 				names = append(names, ref.Name)
 			}
 		}
@@ -38,9 +38,9 @@ func (k *Kafka) discover(ctx context.Context, records []format.Record) {
 	if names = slices.Compact(names); len(names) < 2 {
 		return
 	}
-	for some := range slices.Chunk(names, max(1, partitionsTogether/max(1, int(k.cfg.Topics.Partitions)))) {
+	for chunk := range slices.Chunk(names, max(1, maxBulkPartitions/max(1, int(k.cfg.Topics.Partitions)))) {
 		var found []*topic
-		k.unlocked(func() { found = k.lookupTogether(ctx, some) })
+		k.withoutLock(func() { found = k.bulkLookup(ctx, chunk) })
 		for _, t := range found {
 			k.topics[t.name] = t
 		}
@@ -50,20 +50,20 @@ func (k *Kafka) discover(ctx context.Context, records []format.Record) {
 	}
 }
 
-// lookupTogether returns those of the topics that are there, or could be made.
-func (k *Kafka) lookupTogether(ctx context.Context, names []string) (found []*topic) {
-	ctx, cancel := k.bound(ctx)
+// bulkLookup returns the named topics that exist or could be created.
+func (k *Kafka) bulkLookup(ctx context.Context, names []string) (found []*topic) {
+	ctx, cancel := k.bindContext(ctx)
 	defer cancel()
-	for try := 1; len(names) > 0 && try <= triesTogether; try++ {
-		resp, err := k.client.metadata(ctx, names)
+	for try := 1; len(names) > 0 && try <= maxBulkAttempts; try++ {
+		resp, err := k.client.fetchMetadata(ctx, names)
 		if err != nil {
 			break
 		}
-		var there []*topic
-		there, names = sortOut(resp)
-		found = append(found, there...)
+		var existing []*topic
+		existing, names = splitByReadiness(resp)
+		found = append(found, existing...)
 		if try == 1 {
-			names = k.createTogether(ctx, resp.ControllerID, names)
+			names = k.bulkCreate(ctx, resp.ControllerID, names)
 		} else if len(names) > 0 {
 			_ = retry.Sleep(ctx, retryDelay(try-1))
 		}
@@ -71,26 +71,27 @@ func (k *Kafka) lookupTogether(ctx context.Context, names []string) (found []*to
 	return k.withLimits(ctx, found)
 }
 
-// sortOut tells the topics of a response that can be written to from those that are not there yet.
-func sortOut(resp *kmsg.MetadataResponse) (there []*topic, missing []string) {
+// splitByReadiness separates the writable topics in resp from those that do not exist yet.
+func splitByReadiness(resp *kmsg.MetadataResponse) (existing []*topic, missing []string) {
 	for i := range resp.Topics {
 		m := &resp.Topics[i]
 		t, err := &topic{name: *m.Topic}, codeError(m.ErrorCode)
 		if err == nil {
-			err = t.apply(m)
+			err = t.applyMetadata(m)
 		}
 		switch {
 		case err == nil:
-			there = append(there, t)
+			existing = append(existing, t)
 		case errors.Is(err, kafkago.UnknownTopicOrPartition), errors.Is(err, kafkago.LeaderNotAvailable):
 			missing = append(missing, t.name)
 		}
 	}
-	return there, missing
+	return existing, missing
 }
 
-// createTogether makes topics, where that is allowed, and returns those that will be there soon.
-func (k *Kafka) createTogether(ctx context.Context, controller int32, names []string) (made []string) {
+// bulkCreate creates topics if auto-creation is enabled, and returns the names for which it
+// succeeded.
+func (k *Kafka) bulkCreate(ctx context.Context, controller int32, names []string) (created []string) {
 	if !k.cfg.Topics.AutoCreate || len(names) == 0 {
 		return nil
 	}
@@ -98,16 +99,17 @@ func (k *Kafka) createTogether(ctx context.Context, controller int32, names []st
 	for i, name := range names {
 		topics[i] = k.cfg.Topics.newTopic(name)
 	}
-	answers, _ := k.askCreate(ctx, controller, topics...)
-	for i := range answers {
-		if k.created(&answers[i]) == nil {
-			made = append(made, answers[i].Topic)
+	results, _ := k.sendCreateTopics(ctx, controller, topics...)
+	for i := range results {
+		if k.checkCreated(&results[i]) == nil {
+			created = append(created, results[i].Topic)
 		}
 	}
-	return made
+	return created
 }
 
-// withLimits returns those of the topics whose limit Kafka tells.
+// withLimits sets each topic's size limit, and drops the topics whose limit could not be
+// fetched.
 func (k *Kafka) withLimits(ctx context.Context, topics []*topic) []*topic {
 	if len(topics) == 0 {
 		return nil
@@ -116,10 +118,10 @@ func (k *Kafka) withLimits(ctx context.Context, topics []*topic) []*topic {
 	for i, t := range topics {
 		names[i] = t.name
 	}
-	answers, _ := k.askLimits(ctx, names...)
+	results, _ := k.describeLimits(ctx, names...)
 	limits := map[string]int{}
-	for i := range answers {
-		a := &answers[i]
+	for i := range results {
+		a := &results[i]
 		limits[a.ResourceName], _ = k.readLimit(a.ResourceName, a)
 	}
 	for _, t := range topics {

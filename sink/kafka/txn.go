@@ -15,32 +15,32 @@ import (
 	"cdcd/sink/target"
 )
 
-// TxnConfig is what a transactional sink needs besides Config.
+// TxnConfig extends Config with the settings of a transactional sink.
 type TxnConfig struct {
 	Config
 	Connector string
 	Cluster   string // cluster.name, the same for all nodes of the cdcd cluster
 
-	// Timeout is transaction.timeout.ms: how long an open transaction may hold
-	// back readers once its owner is gone for good; 60 s. A transaction may last
-	// 0.8 of it.
+	// Timeout is transaction.timeout.ms, the time for which a crashed owner's open transaction
+	// can block consumers. The default is 60 s. The sink limits a transaction to 80% of it.
 	Timeout time.Duration
-	// Age and Size cut a Kafka transaction at the next boundary; 200 ms and 64
-	// MiB. Of what is larger than half of BufferBytes the first part is sent before
-	// the rest is there.
+	// A Kafka transaction that exceeds Age or Size ends at the next boundary. The defaults are
+	// 200 ms and 64 MiB. A transaction larger than half of BufferBytes is streamed before it is
+	// complete.
 	Age  time.Duration
 	Size int64
-	// Split has a source transaction that takes longer than that divided where
-	// Offer tells, instead of failing.
+	// Split lets Offer split a source transaction that would exceed Timeout. Otherwise the sink
+	// fails with ErrOversize.
 	Split bool
-	// Quiet is how long a position waits for records to be committed with; 5 s.
+	// Quiet is the interval between commits that only advance the position and contain no
+	// records. The default is 5 s.
 	Quiet time.Duration
-	// Classic has the first protocol spoken whatever the brokers show: for those that
-	// are not Kafka, and refuse late writes in their own way.
+	// Classic forces the original transaction protocol (KIP-98) and skips the version check. It
+	// is for Kafka-compatible brokers that have their own protection against late writes.
 	Classic bool
 }
 
-// TransactionalID is the id that one owner at a time of a connector holds.
+// TransactionalID returns the connector's transactional.id, which one owner holds at a time.
 func (c TxnConfig) TransactionalID() string { return "cdcd-" + c.Cluster + "-" + c.Connector }
 
 func (c TxnConfig) withDefaults() (TxnConfig, error) {
@@ -49,53 +49,53 @@ func (c TxnConfig) withDefaults() (TxnConfig, error) {
 		return c, err
 	}
 	if c.Cluster == "" || c.Connector == "" {
-		return c, errors.New("sink: exactly once needs cluster.name and the connector's name")
+		return c, errors.New("sink: exactly-once delivery requires cluster.name and a connector name")
 	}
-	fallback(&c.Timeout, time.Minute)
-	fallback(&c.Age, 200*time.Millisecond)
-	fallback(&c.Size, 64<<20)
-	fallback(&c.Quiet, 5*time.Second)
+	setDefault(&c.Timeout, time.Minute)
+	setDefault(&c.Age, 200*time.Millisecond)
+	setDefault(&c.Size, 64<<20)
+	setDefault(&c.Quiet, 5*time.Second)
 	return c, nil
 }
 
 // Errors of a transactional sink.
 var (
-	// ErrTooOld means that the brokers cannot do exactly once.
-	ErrTooOld = errors.New("sink: the brokers do not show that they can do exactly-once delivery, as Kafka does since 3.6")
-	// ErrOversize means that a source transaction outlasts the Kafka transaction.
-	ErrOversize = errors.New("sink: a source transaction takes longer than a Kafka transaction may; raise producer.override.transaction.timeout.ms, and transaction.max.timeout.ms of the brokers if need be, or set cdcd.transaction.oversize=split, which has readers see such a transaction in parts")
-	errPaused   = errors.New("its next part came too late for the Kafka transaction that holds the part before")
-	// ErrAborted is returned by calls on a sink that Abort ended.
+	// ErrTooOld means that the brokers do not support exactly-once delivery.
+	ErrTooOld = errors.New("sink: the brokers do not advertise the features required for exactly-once delivery (Kafka 3.6 or later)")
+	// ErrOversize means that a source transaction cannot be written within the Kafka
+	// transaction timeout.
+	ErrOversize = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to let consumers see such transactions in parts")
+	errPaused   = errors.New("the remaining rows did not arrive within the Kafka transaction timeout")
+	// ErrAborted is returned by calls after Abort.
 	ErrAborted = errors.New("sink: aborted")
-	// ErrUnfinished is returned by Flush: what it waits for is in one Kafka
-	// transaction with the beginning of a source transaction that is not over.
-	ErrUnfinished = errors.New("sink: the Kafka transaction holds a part of a source transaction, and cannot be committed")
+	// ErrUnfinished is returned by Flush if the records to flush share a Kafka transaction with
+	// an incomplete source transaction.
+	ErrUnfinished = errors.New("sink: cannot commit a Kafka transaction that contains an incomplete source transaction")
 )
 
-// Transactional writes records and the position after them in Kafka
-// transactions: readers with isolation.level=read_committed see a source
-// transaction once, and whole. Takeover comes first, and once. After that it is
-// used as Kafka is; any error ends it, and after a *ResolveError another one is
-// opened and taken over with.
+// Transactional writes records and the following position in Kafka transactions, so that
+// consumers with isolation.level=read_committed see each source transaction atomically and
+// exactly once. Call Takeover once, then use it like [Kafka]. Any error stops the sink. After a
+// *ResolveError, open a new sink and call Takeover again.
 type Transactional struct {
-	k        *Kafka
-	g        *group
-	cfg      TxnConfig
-	level    level
-	settling settling // the committer's
-	coords   coordinators
-	id       string
-	kafkaID  string
-	session  uint64
+	k           *Kafka
+	batcher     *txnBatcher
+	cfg         TxnConfig
+	protocol    txnProtocol
+	markerWait  markerWait // owned by the committer
+	coordinator coordinatorCache
+	id          string
+	kafkaID     string
+	session     uint64
 
-	stateTopic string
-	open       bool // Kafka may have an open transaction of ours; owned by the committer, then by whoever waited for it
-	ending     sync.Once
-	end        error
+	stateTopic   string
+	open         bool // a transaction may be open; owned by the committer, then by shutdown
+	shutdownOnce sync.Once
+	shutdownErr  error
 }
 
-// OpenTransactional connects, learns which protocol the cluster speaks, and
-// opens or makes the state topic. It writes nothing.
+// OpenTransactional connects, selects the transaction protocol, and opens or creates the state
+// topic. It writes no records.
 func OpenTransactional(ctx context.Context, c TxnConfig) (*Transactional, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -106,105 +106,105 @@ func OpenTransactional(ctx context.Context, c TxnConfig) (*Transactional, error)
 		return nil, err
 	}
 	t := newTransactional(context.WithoutCancel(ctx), c, cl)
-	if err := t.greet(ctx); err != nil {
+	if err := t.connect(ctx); err != nil {
 		t.k.stop(err)
 		cl.close()
-		return nil, fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), retryRefusal(err))
+		return nil, fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), markRetryable(err))
 	}
-	t.k.spawn(t.k.control)
+	t.k.spawn(t.k.controlLoop)
 	return t, nil
 }
 
 func newTransactional(ctx context.Context, c TxnConfig, cl *client) *Transactional {
 	k := newKafka(ctx, c.Config, cl)
 	t := &Transactional{
-		settling: settling{patience: firstPatience},
-		k:        k, cfg: c, id: c.TransactionalID(), stateTopic: target.StateTopic(c.Connector),
-		coords: coordinators{client: cl, id: c.TransactionalID(), broker: anyBroker},
+		markerWait: markerWait{delay: initialPollDelay},
+		k:          k, cfg: c, id: c.TransactionalID(), stateTopic: target.StateTopic(c.Connector),
+		coordinator: coordinatorCache{client: cl, id: c.TransactionalID(), broker: anyBroker},
 	}
-	t.g = &group{
+	t.batcher = &txnBatcher{
 		k: k, limits: limits{age: c.Age, quiet: c.Quiet, bytes: c.Size, stream: min(c.Size, c.BufferBytes/2)},
 		stateTopic: t.stateTopic, connector: c.Connector, encode: t.encodeState, committed: time.Now(),
 	}
-	k.group = t.g
+	k.batcher = t.batcher
 	return t
 }
 
-// greet asks once each for what Open promises.
-func (t *Transactional) greet(ctx context.Context) error {
-	level, err := t.chooseLevel(ctx)
+// connect selects the transaction protocol and opens the state topic.
+func (t *Transactional) connect(ctx context.Context) error {
+	protocol, err := t.chooseProtocol(ctx)
 	if err != nil {
 		return err
 	}
-	t.level, t.k.client.topicIDs = level, true
-	t.k.dialect = level.dialect(t.id)
-	t.k.dialect.version = t.k.client.at(kmsg.Produce, t.k.dialect.version)
+	t.protocol, t.k.client.topicIDs = protocol, true
+	t.k.wire = protocol.produceFormat(t.id)
+	t.k.wire.version = t.k.client.supportedVersion(kmsg.Produce, t.k.wire.version)
 	return t.openStateTopic(ctx)
 }
 
-// Append is as Kafka.Append. What it takes is in the transaction of the next
-// Commit.
+// Append is like [Kafka.Append]. The records belong to the transaction of the next Commit.
 func (t *Transactional) Append(ctx context.Context, b *format.Batch) error { return t.k.Append(ctx, b) }
 
-// Commit marks the end of a source transaction. OnCommit is told s, or a later
-// state in its place, once everything before it is committed in Kafka. It waits
-// for nothing. Kafka transactions are numbered here: s.N does not count.
-func (t *Transactional) Commit(_ context.Context, s event.State) error { return t.boundary(s, false) }
-
-// CommitWithNext is Commit for a boundary that another one is about to follow, as in a
-// backlog. The Kafka transaction waits for that one, up to TxnConfig.Age.
-func (t *Transactional) CommitWithNext(_ context.Context, s event.State) error {
-	return t.boundary(s, true)
+// Commit marks the end of a source transaction, without blocking. OnCommit receives s, or a
+// later state, once all earlier records are committed in Kafka. The sink numbers Kafka
+// transactions itself and ignores s.N.
+func (t *Transactional) Commit(_ context.Context, s event.State) error {
+	return t.addBoundary(s, false)
 }
 
-func (t *Transactional) boundary(s event.State, more bool) error {
+// CommitWithNext is like Commit, but signals that another commit follows soon, as in a backlog.
+// The Kafka transaction waits for it for up to TxnConfig.Age.
+func (t *Transactional) CommitWithNext(_ context.Context, s event.State) error {
+	return t.addBoundary(s, true)
+}
+
+func (t *Transactional) addBoundary(s event.State, more bool) error {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	t.g.more = more
-	t.g.boundary(s, time.Now())
+	t.batcher.more = more
+	t.batcher.addBoundary(s, time.Now())
 	return context.Cause(t.k.ctx)
 }
 
-// Wait returns what ended the sink once something did, or nil when ctx ends
-// first.
+// Wait blocks until the sink stops and returns the cause. It returns nil if ctx is done first.
 func (t *Transactional) Wait(ctx context.Context) error { return t.k.Wait(ctx) }
 
 // PutTables adds table versions to the transaction of the next Commit.
 func (t *Transactional) PutTables(tables []target.TableRecord) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	t.g.tables = append(t.g.tables, tables...)
+	t.batcher.tables = append(t.batcher.tables, tables...)
 }
 
-// Offer tells a place inside of a source transaction, after everything appended
-// so far, where it may be divided: s goes on from there. It reports whether it
-// was, which is only when the transaction takes too long for Kafka.
+// Offer proposes to split the current source transaction after the appended records, with s as
+// the state to resume from. It reports whether it split, which it does only to avoid the Kafka
+// transaction timeout.
 func (t *Transactional) Offer(s event.State) bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
 	now := time.Now()
-	if !t.cfg.Split || !t.g.overdue(now, t.cfg.Timeout*4/5) {
+	if !t.cfg.Split || !t.batcher.shouldSplit(now, t.cfg.Timeout*4/5) {
 		return false
 	}
-	t.g.boundary(s, now)
-	if !t.g.gate.closed {
-		t.g.cut()
+	t.batcher.addBoundary(s, now)
+	if !t.batcher.active.closed {
+		t.batcher.closeAtBoundary()
 	}
 	return true
 }
 
-// Flush returns when every boundary before the call is committed in Kafka and
-// told. It fails with ErrUnfinished when that depends on more to be appended: under
-// load, when source and sink are stopped in the middle of a source transaction.
+// Flush waits until all earlier boundaries are committed in Kafka and passed to OnCommit. It
+// returns ErrUnfinished if that requires more records, which happens under load if the source
+// stops in the middle of a transaction.
 func (t *Transactional) Flush(ctx context.Context) error {
-	k, g := t.k, t.g
+	k, g := t.k, t.batcher
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	g.hurry++
-	defer func() { g.hurry-- }()
-	nudge(k.tell)
+	g.flushWaiters++
+	defer func() { g.flushWaiters-- }()
+	wakeUp(k.wakeCommit)
 	for last := k.ledger.boundaries; g.durable < last; {
-		if g.unfinished() {
+		if g.hasPartialTransaction() {
 			return ErrUnfinished
 		}
 		if g.progress == nil {
@@ -217,36 +217,36 @@ func (t *Transactional) Flush(ctx context.Context) error {
 	return context.Cause(k.ctx)
 }
 
-// Abort ends the sink and the open Kafka transaction, so that readers do not
-// wait for it: nothing after the last committed state happened. A commit that
-// was sent is waited for.
-func (t *Transactional) Abort(ctx context.Context) error { return t.shut(ctx, ErrAborted) }
+// Abort stops the sink and aborts the open Kafka transaction, so that it does not block
+// consumers. All records after the last committed state are discarded. Abort waits for a commit
+// that is in flight.
+func (t *Transactional) Abort(ctx context.Context) error { return t.shutdown(ctx, ErrAborted) }
 
-// closeTime bounds how long Close waits for Kafka.
-const closeTime = time.Second
+// closeTimeout limits how long Close waits for Kafka.
+const closeTimeout = time.Second
 
-// Close is Abort, as far as Kafka answers soon. What was not committed is
-// written again by the next owner.
+// Close is like Abort with a short timeout. The next owner writes the uncommitted records
+// again.
 func (t *Transactional) Close() error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.k.ctx), closeTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.k.ctx), closeTimeout)
 	defer cancel()
-	if err := t.shut(ctx, ErrClosed); err != nil {
-		t.k.log.Info("an open transaction is left to the next owner to abort", zap.Error(err))
+	if err := t.shutdown(ctx, ErrClosed); err != nil {
+		t.k.log.Info("could not abort the open transaction; the next owner will abort it", zap.Error(err))
 	}
 	return nil
 }
 
-func (t *Transactional) shut(ctx context.Context, why error) error {
-	t.ending.Do(func() {
+func (t *Transactional) shutdown(ctx context.Context, cause error) error {
+	t.shutdownOnce.Do(func() {
 		resolved := context.Cause(t.k.ctx) == nil || !needsTakeover(context.Cause(t.k.ctx))
-		t.k.stop(why)
+		t.k.stop(cause)
 		t.k.wg.Wait()
-		if t.open && resolved && !needsTakeover(t.end) {
-			t.end = t.abort(ctx)
+		if t.open && resolved && !needsTakeover(t.shutdownErr) {
+			t.shutdownErr = t.abortTransaction(ctx)
 		}
 		t.k.client.close()
 	})
-	return t.end
+	return t.shutdownErr
 }
 
 func needsTakeover(err error) bool {
@@ -254,9 +254,8 @@ func needsTakeover(err error) bool {
 	return errors.As(err, &resolve)
 }
 
-// abort ends the open transaction without its records.
-func (t *Transactional) abort(ctx context.Context) error {
-	_, err := t.level.end(ctx, t, t.k.owner, false)
+func (t *Transactional) abortTransaction(ctx context.Context) error {
+	_, err := t.protocol.endTransaction(ctx, t, t.k.owner, false)
 	t.open = err != nil
 	return err
 }

@@ -156,7 +156,7 @@ func abortState(t *testing.T, brokers []string, r *raft, topic *format.Topic, i 
 	if last != 3 {
 		t.Fatalf("abort %d: taken over at %d", i, last)
 	}
-	x.level = neverEnds{x.level}
+	x.protocol = neverEnds{x.protocol}
 	if err := transact(t.Context(), x, topic, 3, 4); err != nil {
 		t.Fatal(err)
 	}
@@ -165,9 +165,9 @@ func abortState(t *testing.T, brokers []string, r *raft, topic *format.Topic, i 
 }
 
 // neverEnds is a level whose EndTxn is never sent.
-type neverEnds struct{ level }
+type neverEnds struct{ txnProtocol }
 
-func (neverEnds) end(context.Context, *Transactional, producer, bool) (producer, error) {
+func (neverEnds) endTransaction(context.Context, *Transactional, producer, bool) (producer, error) {
 	return noProducer, &ResolveError{Op: "commit", Err: errors.New("not sent")}
 }
 
@@ -207,8 +207,8 @@ func countStates(t *testing.T, x *Transactional) int {
 	n := 0
 	y := openTxn(t, x.cfg.Brokers, nil)
 	defer func() { _ = y.Close() }()
-	err := y.reading(t.Context(), func(ctx context.Context, l *stateLog) error {
-		start, end, err := l.bounds(ctx)
+	err := y.withStateReader(t.Context(), func(ctx context.Context, l *partitionReader) error {
+		start, end, err := l.offsetRange(ctx)
 		if err != nil {
 			return err
 		}
@@ -273,19 +273,19 @@ func checkManyTables(t *testing.T, brokers []string) {
 // markers: Kafka 4.3.1 may come up without them, and such a transaction hangs for
 // ever (KAFKA-20734).
 type decided struct {
-	level
+	txnProtocol
 	markers *sync.RWMutex
 }
 
-func (d decided) end(ctx context.Context, t *Transactional, owner producer, commit bool) (producer, error) {
+func (d decided) endTransaction(ctx context.Context, t *Transactional, owner producer, commit bool) (producer, error) {
 	d.markers.RLock()
 	defer d.markers.RUnlock()
-	next, err := d.level.end(ctx, t, owner, commit)
+	next, err := d.txnProtocol.endTransaction(ctx, t, owner, commit)
 	if err != nil {
 		return next, err
 	}
 	for {
-		if over, err := t.settled(ctx); over || err != nil {
+		if over, err := t.markersWritten(ctx); over || err != nil {
 			return next, nil
 		}
 	}
@@ -317,7 +317,7 @@ func checkKilled(t *testing.T, c *kafkatest.Cluster) {
 		default:
 		}
 		n += 200
-		times, err := persist(t, c.Brokers(), r, topic, n, func(l level) level { return decided{l, markers} })
+		times, err := persist(t, c.Brokers(), r, topic, n, func(l txnProtocol) txnProtocol { return decided{l, markers} })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TxnError is why Kafka refuses to have our transactions.
+// TxnError reports that Kafka rejected a request from a transactional sink.
 type TxnError struct {
 	Op  string
 	ID  string // transactional id
@@ -18,78 +18,78 @@ type TxnError struct {
 }
 
 func (e *TxnError) Error() string {
-	return fmt.Sprintf("sink: %s of transactional id %s: %v", e.Op, e.ID, e.Err)
+	return fmt.Sprintf("sink: %s request for transactional id %s: %v", e.Op, e.ID, e.Err)
 }
 
 func (e *TxnError) Unwrap() error { return e.Err }
 
-// As makes a refusal a [target.Error], without hiding the broker's code in Err.
-func (e *TxnError) As(to any) bool { return errors.As(retryRefusal(e.Err), to) }
+// As exposes a broker error as a [target.Error], without hiding the error code in Err.
+func (e *TxnError) As(to any) bool { return errors.As(markRetryable(e.Err), to) }
 
-// coordinators is our own table of the coordinator: one entry, asked for at once
-// after an error. One goroutine at a time uses it.
-type coordinators struct {
+// coordinatorCache caches the transaction coordinator's broker ID until an error invalidates
+// it. It is not safe for concurrent use.
+type coordinatorCache struct {
 	client *client
 	id     string
 	broker int32 // anyBroker while not known
 
-	unavailable time.Time // since when Kafka has none; zero while it has
+	unavailable time.Time // when the coordinator became unavailable; zero if it is available
 }
 
-// slowCoordinator is when it is likely that Kafka will not have a coordinator by itself.
-const slowCoordinator = 5 * time.Second
+// coordinatorHintDelay is how long the coordinator must be unavailable before the error
+// suggests a broker misconfiguration.
+const coordinatorHintDelay = 5 * time.Second
 
-func (c *coordinators) forget() { c.broker = anyBroker }
+func (c *coordinatorCache) invalidate() { c.broker = anyBroker }
 
-// ask sends a request to the coordinator.
-func (c *coordinators) ask(ctx context.Context, req kmsg.Request) (kmsg.Response, bool, error) {
+// send sends req to the coordinator, and reports whether it may have been received.
+func (c *coordinatorCache) send(ctx context.Context, req kmsg.Request) (kmsg.Response, bool, error) {
 	if c.broker == anyBroker {
-		if err := c.find(ctx); err != nil {
+		if err := c.findCoordinator(ctx); err != nil {
 			return nil, false, err
 		}
 	}
 	return c.client.send(ctx, c.broker, req)
 }
 
-func (c *coordinators) find(ctx context.Context) error {
+func (c *coordinatorCache) findCoordinator(ctx context.Context) error {
 	req := kmsg.NewPtrFindCoordinatorRequest()
 	req.SetVersion(3)
 	req.CoordinatorKey, req.CoordinatorType = c.id, 1
-	r, err := c.client.ask(ctx, req)
+	r, err := c.client.requestAny(ctx, req)
 	if err != nil {
 		return err
 	}
 	resp := r.(*kmsg.FindCoordinatorResponse)
 	if err := codeError(resp.ErrorCode); err != nil {
-		return c.missing(err, time.Now())
+		return c.annotateUnavailable(err, time.Now())
 	}
 	c.broker, c.unavailable = resp.NodeID, time.Time{}
 	return nil
 }
 
-// missing says what to look at when Kafka goes on having no coordinator.
-func (c *coordinators) missing(err error, now time.Time) error {
+// annotateUnavailable adds the likely cause to err if the coordinator stays unavailable.
+func (c *coordinatorCache) annotateUnavailable(err error, now time.Time) error {
 	if !errors.Is(err, kafkago.GroupCoordinatorNotAvailable) {
 		return err
 	}
 	if c.unavailable.IsZero() {
 		c.unavailable = now
 	}
-	if now.Sub(c.unavailable) < slowCoordinator {
+	if now.Sub(c.unavailable) < coordinatorHintDelay {
 		return err
 	}
-	return fmt.Errorf("%w: Kafka cannot make or load the topic __transaction_state. Are there as many brokers as their transaction.state.log.replication.factor, 3 by default? The log of the broker has the reason", err)
+	return fmt.Errorf("%w: Kafka cannot create or load the topic __transaction_state; check that the broker count is at least transaction.state.log.replication.factor (default 3), and see the broker log for the cause", err)
 }
 
-// initProducer is one try to become the owner in Kafka: the transaction of the
-// one before is aborted, unless it is committed already, and what that one still
-// sends is refused.
+// initProducer makes one attempt to acquire the transactional ID. Kafka aborts the previous
+// owner's uncommitted transaction and rejects its later requests.
 func (t *Transactional) initProducer(ctx context.Context) (producer, bool, error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
-	req.SetVersion(t.k.client.at(kmsg.InitProducerID, 4))
+	req.SetVersion(t.k.client.supportedVersion(kmsg.InitProducerID, 4))
 	req.TransactionalID, req.TransactionTimeoutMillis = &t.id, int32(t.cfg.Timeout.Milliseconds())
 	req.ProducerID, req.ProducerEpoch = -1, -1
-	r, sent, err := t.coords.ask(ctx, req)
+	r, sent, err := t.coordinator.send(ctx, req)
 	if err != nil {
 		return noProducer, sent, err
 	}
@@ -97,8 +97,8 @@ func (t *Transactional) initProducer(ctx context.Context) (producer, bool, error
 	return producer{id: resp.ProducerID, epoch: resp.ProducerEpoch}, true, codeError(resp.ErrorCode)
 }
 
-// endTxn commits or aborts. The caller knows that there is a transaction: an
-// empty one must not be ended.
+// endTxn commits or aborts the open transaction. It must not be called for an empty
+// transaction.
 func (t *Transactional) endTxn(ctx context.Context, step Step, version int16, owner producer, commit bool, done func(*kmsg.EndTxnResponse)) error {
 	req := kmsg.NewPtrEndTxnRequest()
 	req.SetVersion(version)
@@ -107,8 +107,8 @@ func (t *Transactional) endTxn(ctx context.Context, step Step, version int16, ow
 	if commit {
 		op = "commit"
 	}
-	return t.insist(ctx, op, step, func(ctx context.Context) (bool, error) {
-		r, sent, err := t.coords.ask(ctx, req)
+	return t.retryRequest(ctx, op, step, func(ctx context.Context) (bool, error) {
+		r, sent, err := t.coordinator.send(ctx, req)
 		if err != nil {
 			return sent, err
 		}

@@ -22,8 +22,8 @@ func TestTxnRotation(t *testing.T) {
 	}
 	c := kafkatest.Start(t, kafkatest.Config{TransactionVersion: 2})
 	x, _ := owned(t, c.Brokers(), &raft{}, quietly)
-	w := &rotation{level: x.level, t: t}
-	x.level = w
+	w := &rotation{txnProtocol: x.protocol, t: t}
+	x.protocol = w
 	topic := unique(t)
 	var took []time.Duration
 	began := time.Now()
@@ -60,18 +60,18 @@ func middle(d []time.Duration) time.Duration {
 // rotation is a level that notes who commits. Its fields are the committer's
 // until a Flush has returned.
 type rotation struct {
-	level
+	txnProtocol
 
 	t      *testing.T
 	owners []producer // of each transaction
 	next   producer   // what the last reply said
 }
 
-func (w *rotation) end(ctx context.Context, x *Transactional, owner producer, commit bool) (producer, error) {
+func (w *rotation) endTransaction(ctx context.Context, x *Transactional, owner producer, commit bool) (producer, error) {
 	if len(w.owners) > 0 && owner != w.next {
 		w.t.Errorf("transaction %d is %v's, and the reply said %v", len(w.owners), owner, w.next)
 	}
-	next, err := w.level.end(ctx, x, owner, commit)
+	next, err := w.txnProtocol.endTransaction(ctx, x, owner, commit)
 	renewed := producer{id: next.id}
 	if err == nil && next != (producer{id: owner.id, epoch: owner.epoch + 1}) && (next != renewed || next.id == owner.id) {
 		w.t.Errorf("transaction %d: %v after %v", len(w.owners), next, owner)

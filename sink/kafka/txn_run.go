@@ -10,64 +10,65 @@ import (
 	"cdcd/retry"
 )
 
-// run is the committer: it writes one Kafka transaction after the other.
+// run is the committer goroutine. It writes Kafka transactions one at a time.
 func (t *Transactional) run() {
 	for {
-		in := t.next()
+		in := t.awaitTransaction()
 		if in == nil {
 			return
 		}
-		if err := t.transact(in); err != nil {
+		if err := t.writeTransaction(in); err != nil {
 			if needsTakeover(err) {
-				t.end = err
+				t.shutdownErr = err
 			}
 			t.k.fail(err)
 			return
 		}
-		t.settle()
+		t.awaitMarkers()
 	}
 }
 
-// next waits until there is a transaction to be written; nil when the sink ends.
-func (t *Transactional) next() *interval {
+// awaitTransaction waits until a transaction is due. It returns nil if the sink stops.
+func (t *Transactional) awaitTransaction() *interval {
 	for t.k.ctx.Err() == nil {
-		in, wait := t.poll(time.Now())
+		in, wait := t.pollTransaction(time.Now())
 		if in != nil {
 			return in
 		}
-		t.k.sleepOrWake(wait, t.k.tell)
+		t.k.sleepOrWake(wait, t.k.wakeCommit)
 	}
 	return nil
 }
 
-// poll returns the transaction, or how long to wait unless told earlier.
-func (t *Transactional) poll(now time.Time) (*interval, time.Duration) {
+// pollTransaction activates and returns the next interval if it is due. Otherwise it returns
+// how long to wait.
+func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	if d := t.g.wait(now); d > 0 {
+	if d := t.batcher.nextTransactionDelay(now); d > 0 {
 		return nil, d
 	}
-	return t.g.begin(), 0
+	return t.batcher.activateNext(), 0
 }
 
-// transact writes one transaction: partitions are let into it as they come, and
-// when the interval is closed and all of it acknowledged, it is committed.
-func (t *Transactional) transact(in *interval) error {
-	limit := time.NewTimer(t.oversize())
+// writeTransaction adds partitions to the transaction as they receive records, and commits once
+// the interval is closed and fully acknowledged.
+func (t *Transactional) writeTransaction(in *interval) error {
+	limit := time.NewTimer(t.streamTimeout())
 	defer limit.Stop()
 	for {
-		over, err := t.admit(in)
+		complete, err := t.addNewPartitions(in)
 		if err != nil {
 			return err
 		}
-		if over {
+		if complete {
 			return t.commit(in)
 		}
 		select {
-		case <-t.k.tell:
+		case <-t.k.wakeCommit:
 		case <-limit.C:
-			if t.streams() {
-				return t.outlasted()
+			if t.isStreaming() {
+				return t.timeoutError()
 			}
 		case <-t.k.ctx.Done():
 			return context.Cause(t.k.ctx)
@@ -75,40 +76,41 @@ func (t *Transactional) transact(in *interval) error {
 	}
 }
 
-// outlasted is why a source transaction is not whole when the one of Kafka has to end.
-// One that may be divided was not, because no more of it came: that passes.
-func (t *Transactional) outlasted() error {
+// timeoutError returns the error for a source transaction that is still incomplete at the time
+// limit. If splitting is enabled, the cause must be a stalled source, so the error is
+// retryable.
+func (t *Transactional) timeoutError() error {
 	if t.cfg.Split {
 		return &ResolveError{Op: "a pause in the middle of a source transaction", Err: errPaused}
 	}
 	return ErrOversize
 }
 
-// oversize is how long a source transaction may be streamed into one of Kafka;
-// where it may be divided, that is due before.
-func (t *Transactional) oversize() time.Duration {
+// streamTimeout returns how long a source transaction may be streamed into one Kafka
+// transaction. If splitting is enabled, the limit is higher so that Offer splits first.
+func (t *Transactional) streamTimeout() time.Duration {
 	if t.cfg.Split {
 		return t.cfg.Timeout * 19 / 20
 	}
 	return t.cfg.Timeout * 4 / 5
 }
 
-func (t *Transactional) streams() bool {
+func (t *Transactional) isStreaming() bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	return t.g.streams()
+	return t.batcher.isStreaming()
 }
 
-// admit lets partitions of the interval into the Kafka transaction and has them
-// sent. It reports whether everything of the interval is acknowledged.
-func (t *Transactional) admit(in *interval) (over bool, err error) {
+// addNewPartitions adds the interval's new partitions to the Kafka transaction and queues them
+// for sending. It reports whether the interval is complete.
+func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error) {
 	k := t.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	fresh := in.parts[in.joined:]
 	if len(fresh) > 0 {
 		t.open = true
-		k.unlocked(func() { err = t.level.join(k.ctx, t, fresh) })
+		k.withoutLock(func() { err = t.protocol.addPartitions(k.ctx, t, fresh) })
 		if err != nil {
 			return false, err
 		}
@@ -119,20 +121,20 @@ func (t *Transactional) admit(in *interval) (over bool, err error) {
 		}
 		k.wakeAll()
 	}
-	t.g.rest()
-	over = len(k.reached) > 0
+	t.batcher.closeIfDrained()
+	complete = len(k.reached) > 0
 	k.reached = k.reached[:0]
-	return over, nil
+	return complete, nil
 }
 
-// commit ends the transaction and tells its state.
+// commit commits the transaction and passes its state to OnCommit.
 func (t *Transactional) commit(in *interval) error {
-	if err := t.sameTopics(in); err != nil {
+	if err := t.verifyTopicIDs(in); err != nil {
 		return err
 	}
-	ctx, cancel := t.lasting()
+	ctx, cancel := t.commitContext()
 	defer cancel()
-	owner, err := t.level.end(ctx, t, t.k.owner, true)
+	owner, err := t.protocol.endTransaction(ctx, t, t.k.owner, true)
 	if err != nil {
 		return err
 	}
@@ -143,16 +145,16 @@ func (t *Transactional) commit(in *interval) error {
 	defer k.mu.Unlock()
 	k.owner = owner
 	k.releaseLocked(intervalCost)
-	t.g.finish(in, time.Now())
+	t.batcher.markCommitted(in, time.Now())
 	return nil
 }
 
-// lasting is a context that outlives the sink's by a moment: a commit that was
-// sent is better waited for than doubted.
-func (t *Transactional) lasting() (context.Context, context.CancelFunc) {
+// commitContext returns a context that briefly outlives the sink, so that closing the sink does
+// not leave the outcome of an in-flight commit unknown.
+func (t *Transactional) commitContext() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.k.ctx), t.cfg.Timeout)
 	stop := context.AfterFunc(t.k.ctx, func() {
-		timer := time.AfterFunc(closeTime/2, cancel)
+		timer := time.AfterFunc(closeTimeout/2, cancel)
 		context.AfterFunc(ctx, func() { timer.Stop() })
 	})
 	return ctx, func() {
@@ -161,53 +163,53 @@ func (t *Transactional) lasting() (context.Context, context.CancelFunc) {
 	}
 }
 
-// leaderless is how long a topic may be without a leader before that counts as a failure:
-// one that was just made has none for a moment.
-const leaderless = 3 * time.Second
+// leaderGracePeriod is how long LeaderNotAvailable is not reported as a failure. A new topic
+// briefly has no leader.
+const leaderGracePeriod = 3 * time.Second
 
-// insist calls f until it succeeds, its error is one that trying again cannot
-// mend, or time is up. f reports whether Kafka may have seen the request.
-func (t *Transactional) insist(ctx context.Context, op string, step Step, f func(context.Context) (sent bool, err error)) error {
+// retryRequest calls f until it succeeds, fails with a non-retryable error or exceeds the
+// transaction timeout. f reports whether Kafka may have received the request.
+func (t *Transactional) retryRequest(ctx context.Context, op string, step Step, f func(context.Context) (sent bool, err error)) error {
 	begun := time.Now()
 	deadline := begun.Add(t.cfg.Timeout)
 	backoff := retry.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond} // most causes last milliseconds
-	var last error                                                                   // that was not the end of ctx: it says why there was no success until then
+	var last error                                                                   // the last error that was not caused by cancellation
 	for n := 1; ; n++ {
 		sent, err := f(ctx)
 		if err == nil {
-			t.recovered(n)
+			t.reportSuccess(n)
 			return nil
 		}
 		if ctx.Err() == nil || last == nil {
 			last = err
 		}
-		class := t.judge(step, sent, n, err)
+		class := t.classifyAttempt(step, sent, n, err)
 		if class == Fatal {
-			err = remedied(err, t.id)
+			err = addFixHint(err, t.id)
 		}
-		if !errors.Is(err, kafkago.LeaderNotAvailable) || time.Since(begun) > leaderless {
-			t.tell(op, class, err)
+		if !errors.Is(err, kafkago.LeaderNotAvailable) || time.Since(begun) > leaderGracePeriod {
+			t.reportFailure(op, class, err)
 		}
 		switch {
 		case class == Done:
 			return nil
-		case ctx.Err() != nil && !step.ends():
+		case ctx.Err() != nil && !step.endsTransaction():
 			return context.Cause(ctx)
 		case class == Fatal:
 			return &TxnError{Op: op, ID: t.id, Err: err}
-		case class == Resolve, step.ends() && ctx.Err() != nil, time.Now().After(deadline):
+		case class == Resolve, step.endsTransaction() && ctx.Err() != nil, time.Now().After(deadline):
 			return &ResolveError{Op: op, Err: last}
 		case class == Refresh:
-			t.coords.forget()
+			t.coordinator.invalidate()
 		}
 		_ = retry.Sleep(ctx, backoff.Delay(n))
 	}
 }
 
-// judge is Classify, for a request that Kafka may not have seen: what was not
-// sent cannot have done anything.
-func (t *Transactional) judge(step Step, sent bool, n int, err error) Class {
-	if step.ends() && !sent {
+// classifyAttempt classifies the error of attempt n. Unlike Classify, it allows retrying an
+// EndTxn request that was never sent.
+func (t *Transactional) classifyAttempt(step Step, sent bool, n int, err error) Class {
+	if step.endsTransaction() && !sent {
 		step = Coordinate
 	}
 	class := Classify(step, err)
@@ -217,27 +219,27 @@ func (t *Transactional) judge(step Step, sent bool, n int, err error) Class {
 			class = Fatal
 		}
 	}
-	if step.ends() && class == Fatal && errors.Is(err, context.Canceled) {
+	if step.endsTransaction() && class == Fatal && errors.Is(err, context.Canceled) {
 		return Resolve
 	}
 	return class
 }
 
-// recovered notes that the n-th try succeeded.
-func (t *Transactional) recovered(n int) {
+// reportSuccess ends the current outage if the successful attempt n was a retry.
+func (t *Transactional) reportSuccess(n int) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	if n > 1 && !t.k.trouble.IsZero() {
+	if n > 1 && !t.k.failingSince.IsZero() {
 		t.k.cfg.Events.Connected()
-		t.k.recovered()
+		t.k.markRecovered()
 	}
 }
 
-// tell tells a failure, unless it is one of every busy stream.
-func (t *Transactional) tell(op string, class Class, err error) {
+// reportFailure reports a failed attempt, except for class Retry, which is normal under load.
+func (t *Transactional) reportFailure(op string, class Class, err error) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
 	if class != Retry {
-		t.k.failed(Failure{Op: op, Broker: anyBroker, Partition: -1, Class: class, Err: err})
+		t.k.reportFailure(Failure{Op: op, Broker: anyBroker, Partition: -1, Class: class, Err: err})
 	}
 }

@@ -10,20 +10,19 @@ import (
 	"cdcd/sink/target"
 )
 
-// Takeover makes this sink the connector's owner in Kafka. It is called once,
-// before anything is appended.
+// Takeover makes this sink the connector's owner in Kafka. It must be called once, before
+// Append. Its steps are:
 //
-//  1. o.Confirm, before every InitProducerID.
-//  2. InitProducerID, until the transaction of the owner before is decided.
-//  3. The last state is read from the end of the state topic. Nobody can write
-//     a later one any more without fencing this sink.
-//  4. o.Begin, with what was found.
+//  1. Call o.Confirm before every InitProducerID request.
+//  2. Retry InitProducerID until the previous owner's transaction has ended.
+//  3. Read the last state record. Writing a later one now requires fencing this sink.
+//  4. Call o.Begin with the result.
 //
 // After an error the sink can only be closed.
 func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
-	ctx, cancel := t.k.bound(ctx)
+	ctx, cancel := t.k.bindContext(ctx)
 	defer cancel()
-	owner, err := t.acquire(ctx, o.Confirm)
+	owner, err := t.acquireProducer(ctx, o.Confirm)
 	if err != nil {
 		return err
 	}
@@ -37,27 +36,27 @@ func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err != nil {
-		return fmt.Errorf("sink: session of transactional id %s: %w", t.id, err)
+		return fmt.Errorf("sink: begin session for transactional id %s: %w", t.id, err)
 	}
-	t.begin(owner, grant)
+	t.startSession(owner, grant)
 	return nil
 }
 
-// begin opens the sink for records.
-func (t *Transactional) begin(owner producer, grant target.Grant) {
+// startSession stores the producer and the session number, and starts the committer.
+func (t *Transactional) startSession(owner producer, grant target.Grant) {
 	k := t.k
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.owner, t.session = owner, grant.Session
-	t.g.n, t.g.committed = grant.N, time.Now()
+	t.batcher.n, t.batcher.committed = grant.N, time.Now()
 	k.cfg.Events.Connected()
 	k.spawn(t.run)
 }
 
-// acquire is steps 1 and 2.
-func (t *Transactional) acquire(ctx context.Context, confirm func(context.Context) error) (producer, error) {
+// acquireProducer confirms ownership and fences the previous owner (steps 1 and 2 of Takeover).
+func (t *Transactional) acquireProducer(ctx context.Context, confirm func(context.Context) error) (producer, error) {
 	owner := noProducer
-	err := t.insist(ctx, "producer id", Coordinate, func(ctx context.Context) (sent bool, err error) {
+	err := t.retryRequest(ctx, "producer id", Coordinate, func(ctx context.Context) (sent bool, err error) {
 		if err := confirm(ctx); err != nil {
 			return false, fmt.Errorf("%w: %w", target.ErrNotOwner, err)
 		}
@@ -67,38 +66,39 @@ func (t *Transactional) acquire(ctx context.Context, confirm func(context.Contex
 	return owner, err
 }
 
-// lastState is step 3.
+// lastState reads the last committed state record (step 3 of Takeover).
 func (t *Transactional) lastState(ctx context.Context) (r target.StateRecord, found bool, err error) {
-	err = t.reading(ctx, func(ctx context.Context, l *stateLog) error {
+	err = t.withStateReader(ctx, func(ctx context.Context, l *partitionReader) error {
 		r, found, err = l.lastState(ctx)
 		return err
 	})
 	return r, found, err
 }
 
-// Tables reads the table versions that are in the state topic, in the order in
-// which they were committed: for a cluster that lost all its disks. Of two of
-// one version the later one counts, and of those above the state's none.
+// Tables returns the table versions in the state topic in commit order, to rebuild a cluster
+// that lost all its disks. If a version appears twice, the later record takes precedence. The
+// caller must ignore versions newer than the last state's.
 func (t *Transactional) Tables(ctx context.Context) (tables []target.TableRecord, err error) {
-	err = t.reading(ctx, func(ctx context.Context, l *stateLog) error {
-		tables, err = l.tables(ctx)
+	err = t.withStateReader(ctx, func(ctx context.Context, l *partitionReader) error {
+		tables, err = l.readTables(ctx)
 		return err
 	})
 	return tables, err
 }
 
-// reading calls f with the state partition's leader, asked for anew each time.
-func (t *Transactional) reading(ctx context.Context, f func(context.Context, *stateLog) error) error {
-	return t.insist(ctx, "read state", Write, func(ctx context.Context) (bool, error) {
-		resp, err := t.k.client.metadata(ctx, []string{t.stateTopic})
+// withStateReader calls f with a reader for the state topic, and retries on errors. It looks up
+// the leader for each attempt.
+func (t *Transactional) withStateReader(ctx context.Context, f func(context.Context, *partitionReader) error) error {
+	return t.retryRequest(ctx, "read state", Write, func(ctx context.Context) (bool, error) {
+		resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
 		if err != nil {
 			return true, err
 		}
 		m := &resp.Topics[0]
 		if err := codeError(m.ErrorCode); err != nil {
-			return true, lacking(err, "Describe", t.stateTopic)
+			return true, annotateMissingACL(err, "Describe", t.stateTopic)
 		}
-		l := &stateLog{client: t.k.client, topic: t.stateTopic, leader: leaderOf(m, 0)}
+		l := &partitionReader{client: t.k.client, topic: t.stateTopic, leader: leaderOf(m, 0)}
 		if l.leader == anyBroker {
 			return true, kafkago.LeaderNotAvailable
 		}

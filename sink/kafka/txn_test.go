@@ -51,15 +51,15 @@ func TestTxn(t *testing.T) {
 
 // TestTxnLevel speaks the protocol that the cluster has finalized.
 func TestTxnLevel(t *testing.T) {
-	f := func(version int, want level) {
+	f := func(version int, want txnProtocol) {
 		t.Helper()
 		c := fakeCluster(t, levelOpts(version)...)
-		if got := openTxn(t, c.ListenAddrs(), nil).level; got != want {
+		if got := openTxn(t, c.ListenAddrs(), nil).protocol; got != want {
 			t.Errorf("level %T at transaction.version %d", got, version)
 		}
 	}
-	f(1, level1{})
-	f(2, level2{})
+	f(1, protocolV1{})
+	f(2, protocolV2{})
 }
 
 // TestTxnFenced lets a second owner take over while the first has a transaction
@@ -309,7 +309,7 @@ func TestBatchSplit(t *testing.T) {
 		second := &batch{buf: make([]byte, headerSize)}
 		for i := range all.Records {
 			r := &all.Records[i]
-			whole.mark(side(i >= at))
+			whole.markBoundary(side(i >= at))
 			whole.add(all.Data, r)
 			half := first
 			if i >= at {
@@ -317,10 +317,10 @@ func TestBatchSplit(t *testing.T) {
 			}
 			half.add(all.Data, r)
 		}
-		if !whole.straddles(2) {
+		if !whole.spansBoundary(2) {
 			t.Fatalf("mark at %d is lost", at)
 		}
-		rest := whole.split(&bufs)
+		rest := whole.splitAtBoundary(&bufs)
 		if d := cmp.Diff(first.buf, whole.buf); d != "" || whole.records != first.records {
 			t.Errorf("first %d: %s", at, d)
 		}

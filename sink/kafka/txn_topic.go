@@ -5,39 +5,41 @@ import (
 	"time"
 )
 
-// A broker takes the rest of a transaction into a topic that was deleted and made again
-// meanwhile: Produce names topics, and a new log knows no sequence. Readers would see that
-// rest without its beginning. So the ids of topics that were written for some time are
-// compared before the commit. A small transaction is written at once, and asks nothing.
+// If a topic is deleted and recreated during a transaction, the broker accepts the remaining
+// batches, because Produce identifies topics by name and a new log has no sequence state.
+// Consumers would see only the end of the transaction. The sink therefore checks the topic IDs
+// before the commit. It skips topics that were written too quickly to be affected, so small
+// transactions need no extra request.
 
-// remaking is less than Kafka needs to delete a topic, make it again and take a batch.
-const remaking = 5 * time.Millisecond
+// minRecreateTime is a lower bound on the time that Kafka needs to delete a topic, recreate it
+// and accept a batch.
+const minRecreateTime = 5 * time.Millisecond
 
-// writing is since when a topic takes batches of a Kafka transaction.
-type writing struct {
+// writeSpan records when a topic acknowledged the first batch of a transaction.
+type writeSpan struct {
 	in     *interval
 	since  time.Time
-	spread bool // the topic is in the interval's list
+	listed bool // the topic is in in.topicsToVerify
 }
 
-// wrote notes that t took a batch of the interval that is with Kafka.
-func (g *group) wrote(t *topic, now time.Time) {
-	switch w := &t.writing; {
-	case w.in != g.gate:
-		*w = writing{in: g.gate, since: now}
-	case !w.spread && now.Sub(w.since) >= remaking:
-		w.spread = true
-		g.gate.spread = append(g.gate.spread, t.name)
+// recordWrite records that a batch of the active interval was written to t.
+func (g *txnBatcher) recordWrite(t *topic, now time.Time) {
+	switch w := &t.span; {
+	case w.in != g.active:
+		*w = writeSpan{in: g.active, since: now}
+	case !w.listed && now.Sub(w.since) >= minRecreateTime:
+		w.listed = true
+		g.active.topicsToVerify = append(g.active.topicsToVerify, t.name)
 	}
 }
 
-// sameTopics ends the sink unless the topics that took the batches of in, which are all
-// acknowledged, are still those that it knows.
-func (t *Transactional) sameTopics(in *interval) error {
-	if len(in.spread) == 0 {
+// verifyTopicIDs stops the sink if a topic was recreated while the interval was written. All of
+// the interval's batches must be acknowledged.
+func (t *Transactional) verifyTopicIDs(in *interval) error {
+	if len(in.topicsToVerify) == 0 {
 		return nil
 	}
-	return t.insist(t.k.ctx, "metadata", Coordinate, func(ctx context.Context) (bool, error) {
-		return true, t.k.readTopics(ctx, in.spread)
+	return t.retryRequest(t.k.ctx, "metadata", Coordinate, func(ctx context.Context) (bool, error) {
+		return true, t.k.refreshTopics(ctx, in.topicsToVerify)
 	})
 }

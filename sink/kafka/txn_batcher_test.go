@@ -44,7 +44,7 @@ func newGroupModel() *groupModel {
 	c, _ := Config{Brokers: []string{"none"}, BatchSize: 500}.withDefaults()
 	m := &groupModel{k: newKafka(context.Background(), c, nil)}
 	m.k.stop(ErrClosed) // nothing is sent
-	m.k.group = &group{
+	m.k.batcher = &txnBatcher{
 		k: m.k, limits: limits{age: time.Hour, bytes: 2000}, stateTopic: "state",
 		encode: func(s event.State) (key, value []byte) { return []byte(stateKey), []byte(itoa(int(s.Position.Offset))) },
 	}
@@ -62,7 +62,7 @@ func (m *groupModel) append(t *rapid.T, topic, size int) {
 	m.next++
 	m.k.mu.Lock()
 	defer m.k.mu.Unlock()
-	if err := m.k.add(context.Background(), b, 0); err != nil {
+	if err := m.k.addRecord(context.Background(), b, 0); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -71,17 +71,17 @@ func (m *groupModel) commit() {
 	m.k.mu.Lock()
 	defer m.k.mu.Unlock()
 	m.ends = append(m.ends, m.next)
-	m.k.group.boundary(at(len(m.ends)), time.Now())
+	m.k.batcher.addBoundary(at(len(m.ends)), time.Now())
 }
 
 // begin is the committer's: it cuts, or begins to stream.
 func (m *groupModel) begin(t *rapid.T) {
 	m.k.mu.Lock()
 	defer m.k.mu.Unlock()
-	if m.begun != nil || m.k.group.wait(time.Now()) > 0 {
+	if m.begun != nil || m.k.batcher.nextTransactionDelay(time.Now()) > 0 {
 		t.Skip("nothing to begin")
 	}
-	m.begun = m.k.group.begin()
+	m.begun = m.k.batcher.activateNext()
 }
 
 // finish acknowledges a transaction and checks what was in it.
@@ -104,10 +104,10 @@ func (m *groupModel) finish(t *rapid.T) {
 	if !slices.Equal(all, want) {
 		t.Fatalf("transaction up to boundary %d holds %v, want %v", m.begun.upto, all, want)
 	}
-	if got := m.k.ledger.take(nil); len(got) != 1 || got[0] != m.begun || got[0].state.Position.Offset != m.begun.upto {
+	if got := m.k.ledger.takeCompleted(nil); len(got) != 1 || got[0] != m.begun || got[0].state.Position.Offset != m.begun.upto {
 		t.Fatalf("reached %v", got)
 	}
-	m.k.group.finish(m.begun, time.Now())
+	m.k.batcher.markCommitted(m.begun, time.Now())
 	m.done, m.begun = end, nil
 }
 
@@ -117,9 +117,9 @@ func (m *groupModel) drain(t *rapid.T, p *partition) []int {
 	for len(p.queue) > 0 && p.queue[0].interval == m.begun {
 		b := p.queue[0]
 		p.queue = p.queue[1:]
-		m.k.ledger.settle(b.interval)
+		m.k.ledger.ackBatch(b.interval)
 		b.frame(nil, 0, time.Now(), &m.k.bufs)
-		err := stored(b.buf).records(0, 1<<62, func(r record) error {
+		err := fetchedBatch(b.buf).forEachRecord(0, 1<<62, func(r record) error {
 			if r.key == nil {
 				n, err := strconv.Atoi(string(r.value))
 				ns = append(ns, n)
@@ -140,17 +140,17 @@ func (m *groupModel) drain(t *rapid.T, p *partition) []int {
 // TestGroup_Outage gathers what comes, however slowly, while a transaction is with Kafka.
 func TestGroup_Outage(t *testing.T) {
 	m := newGroupModel()
-	g := m.k.group
+	g := m.k.batcher
 	g.limits.age = time.Millisecond
 	m.k.mu.Lock()
 	defer m.k.mu.Unlock()
 	for i := range 100 {
-		if err := m.k.add(t.Context(), batchOf(m.topics[0], "-", "1"), 0); err != nil {
+		if err := m.k.addRecord(t.Context(), batchOf(m.topics[0], "-", "1"), 0); err != nil {
 			t.Fatal(err)
 		}
-		g.boundary(at(i+1), time.Now().Add(time.Duration(i)*time.Second))
+		g.addBoundary(at(i+1), time.Now().Add(time.Duration(i)*time.Second))
 		if i == 0 {
-			g.begin()
+			g.activateNext()
 		}
 	}
 	if n := len(m.k.ledger.intervals); n != 2 {
@@ -165,16 +165,16 @@ func TestGroup_WaitsForWhatFollows(t *testing.T) {
 	f := func(name string, want time.Duration, size, hurry int, more ...bool) {
 		t.Helper()
 		m, now := newGroupModel(), time.Now()
-		g := m.k.group
-		g.limits, g.hurry = limits{age: age, bytes: 1 << 30, stream: 1 << 30}, hurry
+		g := m.k.batcher
+		g.limits, g.flushWaiters = limits{age: age, bytes: 1 << 30, stream: 1 << 30}, hurry
 		m.k.mu.Lock()
 		defer m.k.mu.Unlock()
 		for i := range more {
-			m.k.ledger.grow(size)
+			m.k.ledger.addRecord(size)
 			now, g.more = now.Add(age/4), more[i]
-			g.boundary(at(i+1), now)
+			g.addBoundary(at(i+1), now)
 		}
-		if got := max(0, g.wait(now)); got != want {
+		if got := max(0, g.nextTransactionDelay(now)); got != want {
 			t.Errorf("%s: waits for %s, want %s", name, got, want)
 		}
 	}
@@ -183,7 +183,7 @@ func TestGroup_WaitsForWhatFollows(t *testing.T) {
 	f("counted from the first", age/2, 100, 0, true, true, true)
 	f("the last one", 0, 100, 0, true, false)
 	f("too old", 0, 100, 0, true, true, true, true, true)
-	f("enough", 0, worthCommit, 0, true)
+	f("enough", 0, minCommitBytes, 0, true)
 	f("flushed", 0, 100, 1, true)
 }
 
@@ -196,18 +196,18 @@ func TestGroup_Outruns(t *testing.T) {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		for broker := range int32(brokers) {
-			k.sender(broker)
+			k.senderFor(broker)
 		}
-		k.group.limits, k.group.more, k.held = limits{age: time.Hour, bytes: 1 << 30, stream: 1 << 30}, more, held
-		k.ledger.grow(100)
-		if k.group.boundary(at(1), time.Now()); inside {
-			k.ledger.grow(100)
+		k.batcher.limits, k.batcher.more, k.held = limits{age: time.Hour, bytes: 1 << 30, stream: 1 << 30}, more, held
+		k.ledger.addRecord(100)
+		if k.batcher.addBoundary(at(1), time.Now()); inside {
+			k.ledger.addRecord(100)
 		}
-		if got := k.outruns(); got != want {
+		if got := k.aheadOfBrokers(); got != want {
 			t.Errorf("%s: outruns is %t", name, got)
 		}
 		k.space = make(chan struct{})
-		if wait := k.group.wait(time.Now()); wait > 0 {
+		if wait := k.batcher.nextTransactionDelay(time.Now()); wait > 0 {
 			t.Errorf("%s: the transaction waits for %s while Append does", name, wait)
 		}
 	}

@@ -9,26 +9,26 @@ import (
 	"cdcd/internal/message"
 )
 
-// remedies writes the commands of Kafka's own tools that mend a cluster.
-type remedies struct {
+// fixCommands builds the Kafka CLI commands that findings and errors suggest.
+type fixCommands struct {
 	brokers string
-	login   bool   // the tools need a file that says how to log in
-	account string // of the ACLs
+	login   bool   // the commands need --command-config for TLS or SASL
+	account string // the principal to grant ACLs to
 }
 
-func remediesFor(c Config) remedies {
-	r := remedies{brokers: strings.Join(c.Brokers, ","), login: c.TLS != nil || c.SASL.Mechanism != "", account: "ANONYMOUS"}
+func newFixCommands(c Config) fixCommands {
+	r := fixCommands{brokers: strings.Join(c.Brokers, ","), login: c.TLS != nil || c.SASL.Mechanism != "", account: "ANONYMOUS"}
 	switch {
 	case c.SASL.User != "":
 		r.account = c.SASL.User
 	case r.login:
-		r.account = "NAME" // Kafka makes it of a certificate or a token
+		r.account = "NAME" // a placeholder: Kafka derives the principal from a certificate or token
 	}
 	return r
 }
 
-// tool is how each command begins.
-func (r remedies) tool(name string, arguments ...string) string {
+// commandLine returns a command with the connection flags and the quoted arguments.
+func (r fixCommands) commandLine(name string, arguments ...string) string {
 	command := []string{name, "--bootstrap-server", r.brokers}
 	if r.login {
 		command = append(command, "--command-config", "client.properties")
@@ -39,7 +39,7 @@ func (r remedies) tool(name string, arguments ...string) string {
 	return strings.Join(command, " ")
 }
 
-// shellWord quotes what a shell would take for something else.
+// shellWord quotes s if it is empty or contains shell metacharacters.
 func shellWord(s string) string {
 	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:=/-") == "" {
 		return s
@@ -47,8 +47,8 @@ func shellWord(s string) string {
 	return message.ShellQuote(s)
 }
 
-// configure sets configuration of a topic, each as name=value.
-func (r remedies) configure(topic string, settings ...string) string {
+// alterTopic returns a command that applies name=value settings to a topic.
+func (r fixCommands) alterTopic(topic string, settings ...string) string {
 	var list []string
 	for _, s := range settings {
 		if name, value, _ := strings.Cut(s, "="); strings.Contains(value, ",") {
@@ -56,11 +56,11 @@ func (r remedies) configure(topic string, settings ...string) string {
 		}
 		list = append(list, s)
 	}
-	return r.tool("kafka-configs", "--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", strings.Join(list, ","))
+	return r.commandLine("kafka-configs", "--alter", "--entity-type", "topics", "--entity-name", topic, "--add-config", strings.Join(list, ","))
 }
 
-// create makes a topic as the connector would.
-func (r remedies) create(topic string, d TopicDefaults) string {
+// createTopic returns a command that creates a topic with the connector's settings.
+func (r fixCommands) createTopic(topic string, d TopicDefaults) string {
 	arguments := []string{"--create", "--topic", topic}
 	if d.Partitions > 0 {
 		arguments = append(arguments, "--partitions", fmt.Sprint(d.Partitions))
@@ -71,11 +71,12 @@ func (r remedies) create(topic string, d TopicDefaults) string {
 	for _, name := range slices.Sorted(maps.Keys(d.Configs)) {
 		arguments = append(arguments, "--config", name+"="+d.Configs[name])
 	}
-	return r.tool("kafka-topics", arguments...)
+	return r.commandLine("kafka-topics", arguments...)
 }
 
-// allow grants operations on resources of a kind: topic or transactional-id.
-func (r remedies) allow(operations []string, kind string, names ...string) string {
+// grantACLs returns a command that allows operations on the named resources. kind is "topic" or
+// "transactional-id".
+func (r fixCommands) grantACLs(operations []string, kind string, names ...string) string {
 	arguments := []string{"--add", "--allow-principal", "User:" + r.account}
 	for _, o := range operations {
 		arguments = append(arguments, "--operation", o)
@@ -83,5 +84,5 @@ func (r remedies) allow(operations []string, kind string, names ...string) strin
 	for _, name := range names {
 		arguments = append(arguments, "--"+kind, name)
 	}
-	return r.tool("kafka-acls", arguments...)
+	return r.commandLine("kafka-acls", arguments...)
 }

@@ -13,16 +13,16 @@ func TestRemedies(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
-	r := remediesFor(Config{Brokers: []string{"a:1", "b:2"}})
-	f(r.configure("t", "cleanup.policy=compact,delete", "retention.ms=-1"),
+	r := newFixCommands(Config{Brokers: []string{"a:1", "b:2"}})
+	f(r.alterTopic("t", "cleanup.policy=compact,delete", "retention.ms=-1"),
 		"kafka-configs --bootstrap-server a:1,b:2 --alter --entity-type topics --entity-name t --add-config 'cleanup.policy=[compact,delete],retention.ms=-1'")
-	f(r.create("t", TopicDefaults{Partitions: -1, Replication: 3, Configs: map[string]string{"retention.ms": "1", "a": "b"}}),
+	f(r.createTopic("t", TopicDefaults{Partitions: -1, Replication: 3, Configs: map[string]string{"retention.ms": "1", "a": "b"}}),
 		"kafka-topics --bootstrap-server a:1,b:2 --create --topic t --replication-factor 3 --config a=b --config retention.ms=1")
-	f(r.allow([]string{"Write"}, "transactional-id", "cdcd-it's-ü"),
+	f(r.grantACLs([]string{"Write"}, "transactional-id", "cdcd-it's-ü"),
 		`kafka-acls --bootstrap-server a:1,b:2 --add --allow-principal User:ANONYMOUS --operation Write --transactional-id 'cdcd-it'\''s-ü'`)
-	r = remediesFor(Config{Brokers: []string{"a:1"}, SASL: SASL{Mechanism: "PLAIN", User: "cdcd", Password: "secret"}})
-	f(r.allow([]string{"Read", "Write"}, "topic", "a", "b"),
+	r = newFixCommands(Config{Brokers: []string{"a:1"}, SASL: SASL{Mechanism: "PLAIN", User: "cdcd", Password: "secret"}})
+	f(r.grantACLs([]string{"Read", "Write"}, "topic", "a", "b"),
 		"kafka-acls --bootstrap-server a:1 --command-config client.properties --add --allow-principal User:cdcd --operation Read --operation Write --topic a --topic b")
-	r = remediesFor(Config{Brokers: []string{"a:1"}, TLS: &tls.Config{MinVersion: tls.VersionTLS12}})
-	f(r.allow([]string{"Read"}, "topic", "a"), "kafka-acls --bootstrap-server a:1 --command-config client.properties --add --allow-principal User:NAME --operation Read --topic a")
+	r = newFixCommands(Config{Brokers: []string{"a:1"}, TLS: &tls.Config{MinVersion: tls.VersionTLS12}})
+	f(r.grantACLs([]string{"Read"}, "topic", "a"), "kafka-acls --bootstrap-server a:1 --command-config client.properties --add --allow-principal User:NAME --operation Read --topic a")
 }

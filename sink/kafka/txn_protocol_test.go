@@ -33,14 +33,14 @@ func hidden(v *kversion.Versions) *kversion.Versions {
 // TestTxnLevel_Shown: what proves that brokers can do exactly once, and what is said of
 // those that do not show it.
 func TestTxnLevel_Shown(t *testing.T) {
-	f := func(what string, v *kversion.Versions, classic bool, want level, says ...string) {
+	f := func(what string, v *kversion.Versions, classic bool, want txnProtocol, says ...string) {
 		t.Helper()
 		c := fakeCluster(t, kfake.MaxVersions(v))
 		x, err := OpenTransactional(t.Context(), TxnConfig{Config: Config{Brokers: c.ListenAddrs()}, Connector: "a", Cluster: "b", Classic: classic})
 		if err == nil {
 			defer x.Close()
-			if x.level != want {
-				t.Errorf("%s: level %T, want %T", what, x.level, want)
+			if x.protocol != want {
+				t.Errorf("%s: level %T, want %T", what, x.protocol, want)
 			}
 			return
 		}
@@ -53,12 +53,12 @@ func TestTxnLevel_Shown(t *testing.T) {
 			}
 		}
 	}
-	f("Kafka 3.4", kversion.V3_4_0(), false, nil, "AddPartitionsToTxn goes up to version 3", "upgrade Kafka")
-	f("Kafka 3.6", kversion.V3_6_0(), false, level1{})
-	f("Kafka 4.3 that hides its versions", hidden(kversion.V4_3_0()), false, level2{})
+	f("Kafka 3.4", kversion.V3_4_0(), false, nil, "highest AddPartitionsToTxn version is 3", "upgrade Kafka")
+	f("Kafka 3.6", kversion.V3_6_0(), false, protocolV1{})
+	f("Kafka 4.3 that hides its versions", hidden(kversion.V4_3_0()), false, protocolV2{})
 	f("Redpanda", redpanda(), false, nil, "metadata.version is 0", "cdcd.transaction.protocol=classic")
-	f("Redpanda, by name", redpanda(), true, level1{})
-	f("Kafka 4.3, by name", kversion.V4_3_0(), true, level1{})
+	f("Redpanda, by name", redpanda(), true, protocolV1{})
+	f("Kafka 4.3, by name", kversion.V4_3_0(), true, protocolV1{})
 }
 
 // TestTxn_Redpanda writes in transactions, and goes on where another sink stopped, with no

@@ -22,7 +22,7 @@ func TestRefusedID(t *testing.T) {
 	var told atomic.Value
 	x := openTxn(t, c.ListenAddrs(), func(c *TxnConfig) { c.Events.Failed = func(f Failure) { told.Store(f.Err.Error()) } })
 	err := x.Takeover(t.Context(), &raft{})
-	want := "the principal needs the ACLs Write and Describe on transactional id " + x.id + allRights
+	want := "the principal needs the ACLs Write and Describe on transactional id " + x.id + aclHint
 	if err == nil || strings.Count(err.Error(), want) != 1 || !Refused(err) || !Unauthorized(err) {
 		t.Errorf("got %v", err)
 	}
@@ -43,11 +43,11 @@ func TestCodeError(t *testing.T) {
 
 // TestNoCoordinator says after a while why there may be none.
 func TestNoCoordinator(t *testing.T) {
-	c, now := &coordinators{}, time.Now()
-	if err := c.missing(kafkago.GroupCoordinatorNotAvailable, now); err != error(kafkago.GroupCoordinatorNotAvailable) { //nolint:errorlint // nothing is added
+	c, now := &coordinatorCache{}, time.Now()
+	if err := c.annotateUnavailable(kafkago.GroupCoordinatorNotAvailable, now); err != error(kafkago.GroupCoordinatorNotAvailable) { //nolint:errorlint // nothing is added
 		t.Errorf("at first: %v", err)
 	}
-	err := c.missing(kafkago.GroupCoordinatorNotAvailable, now.Add(slowCoordinator))
+	err := c.annotateUnavailable(kafkago.GroupCoordinatorNotAvailable, now.Add(coordinatorHintDelay))
 	if !errors.Is(err, kafkago.GroupCoordinatorNotAvailable) || !strings.Contains(err.Error(), "transaction.state.log.replication.factor") {
 		t.Errorf("later: %v", err)
 	}

@@ -12,21 +12,23 @@ import (
 	"github.com/segmentio/kafka-go/protocol"
 )
 
-// errExpired means that a connection is near the end of its login. Nothing was sent.
-var errExpired = errors.New("sink: the login of the connection expires")
+// errExpired means that the connection's SASL session is about to expire. The request was not
+// sent.
+var errExpired = errors.New("sink: the connection's SASL session is about to expire")
 
-// session is a connection that ends by itself before its login does
-// (connections.max.reauth.ms, KIP-368): a broker would close it at the next request, and
-// leave open whether that was carried out. One goroutine at a time uses it.
-type session struct {
+// saslConn is a connection that rejects new requests shortly before its SASL session
+// expires (connections.max.reauth.ms, KIP-368). Otherwise the broker would close it during a
+// request, whose outcome would be unknown. It is not safe for concurrent use.
+type saslConn struct {
 	net.Conn
-	expires time.Time // zero for never
-	sending bool      // a request has begun, and nothing of its response was read
-	login   []byte    // the response to SaslAuthenticate so far; nil when none is awaited
+	expires time.Time // zero if the session never expires
+	sending bool      // a request has started, and its response has not
+	login   []byte    // the partial SaslAuthenticate response; nil if none is expected
 }
 
-// dialer opens connections as configured, with TLS, so that session sees what is said.
-func (c Config) dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
+// newDialer returns a dial function that performs the TLS handshake itself, so that
+// saslConn sees the plaintext.
+func (c Config) newDialer() func(ctx context.Context, network, address string) (net.Conn, error) {
 	dial := c.Dial
 	if dial == nil {
 		dial = (&net.Dialer{Timeout: 3 * time.Second}).DialContext
@@ -34,7 +36,7 @@ func (c Config) dialer() func(ctx context.Context, network, address string) (net
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if err != nil || c.TLS == nil {
-			return &session{Conn: conn}, err
+			return &saslConn{Conn: conn}, err
 		}
 		config, err := c.tlsFor(address)
 		if err != nil {
@@ -46,7 +48,7 @@ func (c Config) dialer() func(ctx context.Context, network, address string) (net
 			_ = conn.Close()
 			return nil, err
 		}
-		return &session{Conn: secure}, nil
+		return &saslConn{Conn: secure}, nil
 	}
 }
 
@@ -63,8 +65,8 @@ func (c Config) tlsFor(address string) (t *tls.Config, err error) {
 	return t, nil
 }
 
-// Write refuses to begin a request when the login expires.
-func (s *session) Write(b []byte) (int, error) {
+// Write returns errExpired at the start of a request if the SASL session is about to expire.
+func (s *saslConn) Write(b []byte) (int, error) {
 	if !s.sending {
 		if !s.expires.IsZero() && time.Now().After(s.expires) {
 			return 0, errExpired
@@ -77,20 +79,20 @@ func (s *session) Write(b []byte) (int, error) {
 	return s.Conn.Write(b)
 }
 
-func (s *session) Read(b []byte) (int, error) {
+func (s *saslConn) Read(b []byte) (int, error) {
 	n, err := s.Conn.Read(b)
 	if n > 0 {
 		s.sending = false
 	}
 	if s.login != nil {
-		s.learn(b[:n])
+		s.readLifetime(b[:n])
 	}
 	return n, err
 }
 
-// learn reads how long the login holds: the last field of the response, in milliseconds.
-// A fifth of that is left for what is under way.
-func (s *session) learn(b []byte) {
+// readLifetime buffers the SaslAuthenticate response and reads its last field, the session
+// lifetime in milliseconds. It reserves a fifth of the lifetime for requests in flight.
+func (s *saslConn) readLifetime(b []byte) {
 	s.login = append(s.login, b...)
 	if len(s.login) < 4 || len(s.login) < 4+int(binary.BigEndian.Uint32(s.login)) {
 		return

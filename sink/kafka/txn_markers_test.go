@@ -12,16 +12,16 @@ import (
 func TestSettling(t *testing.T) {
 	f := func(markers time.Duration) {
 		t.Helper()
-		s, early := settling{patience: firstPatience}, 0
+		s, early := markerWait{delay: initialPollDelay}, 0
 		for range 5000 {
-			over := s.patience >= markers
-			s.answered(over)
+			over := s.delay >= markers
+			s.adjustDelay(over)
 			if !over {
 				early++
 			}
 		}
-		if s.patience < markers*3/4 || s.patience > markers*5/4 || early > 5000/4 {
-			t.Errorf("markers that take %s: asks after %s, %d times too early", markers, s.patience, early)
+		if s.delay < markers*3/4 || s.delay > markers*5/4 || early > 5000/4 {
+			t.Errorf("markers that take %s: asks after %s, %d times too early", markers, s.delay, early)
 		}
 	}
 	f(300 * time.Microsecond)
@@ -42,7 +42,7 @@ func TestTxnTooEarly(t *testing.T) {
 		})
 	}
 	control(kmsg.EndTxn, func(kmsg.Request) kmsg.Response {
-		busy.Store(eager + 2)
+		busy.Store(immediatePolls + 2)
 		return nil
 	})
 	control(kmsg.DescribeTransactions, func(req kmsg.Request) kmsg.Response {

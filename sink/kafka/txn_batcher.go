@@ -1,0 +1,264 @@
+package kafka
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"cdcd/event"
+	"cdcd/sink/target"
+)
+
+// txnBatcher groups records into Kafka transactions, one per ledger interval. The first
+// interval is being sent, later closed ones wait for it, and the last one receives new records.
+// An interval is closed only at a boundary. Fields are guarded by Kafka.mu.
+type txnBatcher struct {
+	k          *Kafka
+	limits     limits
+	stateTopic string
+	connector  string
+	encode     func(event.State) (key, value []byte)
+
+	active *interval    // the interval whose batches may be sent, or nil
+	state  *event.State // the state at the open interval's last boundary, or nil
+	since  time.Time    // time of the open interval's first boundary
+	more   bool         // another boundary is about to follow the last one
+	tables []target.TableRecord
+	n      uint64 // commit number of the last closed interval
+
+	committed    time.Time     // time of the last commit
+	durable      uint64        // number of committed boundaries
+	flushWaiters int           // number of blocked Flush calls
+	progress     chan struct{} // closed when durable increases; nil if there are no waiters
+}
+
+// limits holds the transaction thresholds derived from TxnConfig.
+type limits struct {
+	age, quiet time.Duration
+	bytes      int64
+	stream     int64 // an interval with more bytes is sent before it is complete
+}
+
+// canExtend reports whether the open interval's records may be added to b.
+func (k *Kafka) canExtend(b *batch) bool {
+	return k.batcher == nil || b.interval == k.ledger.openInterval()
+}
+
+// canSend reports whether p's first batch may be sent.
+func (k *Kafka) canSend(p *partition) bool {
+	g := k.batcher
+	return g == nil || g.active != nil && p.firstBatch().interval == g.active && p.joined == g.active
+}
+
+// isVerified reports whether p's leader has verified that p is in the active transaction. Until
+// then the leader checks with the coordinator, and rejects one of two concurrent requests
+// (Kafka's AddPartitionsToTxnManager).
+func (k *Kafka) isVerified(p *partition) bool {
+	return k.batcher == nil || k.canSend(p) && p.written == k.batcher.active
+}
+
+// produceStep returns the Step for classifying Produce errors.
+func (k *Kafka) produceStep() Step {
+	if k.batcher == nil {
+		return Write
+	}
+	return WriteTxn
+}
+
+// trackPartition records that the interval contains a batch for p.
+func (g *txnBatcher) trackPartition(in *interval, p *partition) {
+	if p.involved == in {
+		return
+	}
+	p.involved = in
+	in.parts = append(in.parts, p)
+	if g.active == in {
+		wakeUp(g.k.wakeCommit)
+	}
+}
+
+// addBoundary records the end of a source transaction. It closes the open interval if that has
+// reached the size limit, or is active and has reached the age limit. The age of a waiting
+// interval is ignored, because a backlog is cheaper to commit in one transaction.
+func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
+	l := &g.k.ledger
+	if g.state == nil {
+		g.since = now
+	}
+	g.state = &s
+	l.boundaries++
+	l.tail = 0
+	if in := l.openInterval(); in.records && (in.bytes >= g.limits.bytes || in == g.active && now.Sub(g.since) >= g.limits.age) {
+		g.closeAtBoundary()
+	}
+	wakeUp(g.k.wakeCommit)
+}
+
+// minCommitBytes is the size from which a transaction no longer waits for more of a backlog.
+const minCommitBytes = 2 << 20
+
+// nextTransactionDelay returns the time until the next transaction is due: zero or less if it
+// is due now, and idleWait if there is nothing to commit.
+func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
+	l := &g.k.ledger
+	in := l.intervals[0]
+	switch {
+	case in.closed:
+		return 0
+	case in.bytes > g.limits.stream, in.records && g.k.space != nil:
+		return 0 // too large to buffer, so start streaming
+	case g.state == nil:
+		return idleWait
+	case in.bytes > l.tail && g.more && g.flushWaiters == 0 && in.bytes < minCommitBytes:
+		return g.since.Add(g.limits.age).Sub(now)
+	case in.bytes > l.tail, len(g.tables) > 0, g.flushWaiters > 0:
+		return 0
+	}
+	return g.committed.Add(g.limits.quiet).Sub(now)
+}
+
+// activateNext makes the first interval, which must be due, the active one. A small interval is
+// closed at its last boundary. A large one stays open and grows while it is sent, because each
+// commit costs Kafka and cdcd about 10 ms of CPU time regardless of its size.
+func (g *txnBatcher) activateNext() *interval {
+	in := g.k.ledger.intervals[0]
+	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 {
+		g.closeAtBoundary()
+	}
+	g.active, in.began = in, time.Now()
+	return in
+}
+
+// closeIfDrained closes the active interval if it is fully acknowledged and ends at a boundary,
+// which means that the source has no more records ready.
+func (g *txnBatcher) closeIfDrained() {
+	if in := g.active; !in.closed && in.pending == 0 && g.state != nil && g.k.ledger.tail == 0 {
+		g.closeAtBoundary()
+	}
+}
+
+// hasPartialTransaction reports whether the active interval cannot be committed until the
+// current source transaction ends.
+func (g *txnBatcher) hasPartialTransaction() bool {
+	return g.active != nil && !g.active.closed && g.state != nil && g.k.ledger.tail > 0
+}
+
+// isStreaming reports whether the active interval is waiting for the end of a large source
+// transaction, and not just for acknowledgements.
+func (g *txnBatcher) isStreaming() bool {
+	in := g.active
+	return in != nil && !in.closed && (g.state == nil || g.k.ledger.tail > g.limits.stream)
+}
+
+// shouldSplit reports whether the streamed source transaction must be split now for its
+// buffered records to be sent within limit, at the throughput so far. It returns false during
+// the first half of limit, while the estimate is unreliable.
+func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
+	if !g.isStreaming() {
+		return false
+	}
+	in := g.active
+	elapsed := now.Sub(in.began)
+	sent := max(1, in.bytes-g.k.held)
+	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
+}
+
+// closeAtBoundary closes the open interval at its last boundary and queues that boundary's
+// state record.
+func (g *txnBatcher) closeAtBoundary() {
+	l := &g.k.ledger
+	in := l.openInterval()
+	in.upto = l.boundaries
+	g.n++
+	g.state.N = g.n
+	l.closeInterval(g.state, nil)
+	g.k.held += intervalCost
+	next := l.openInterval()
+	if l.tail > 0 {
+		in.parts = slices.DeleteFunc(in.parts, func(p *partition) bool {
+			g.moveTail(p, in, next)
+			return len(p.queue) > 0 && p.queue[0].interval == next && p.head == nil
+		})
+		in.bytes -= l.tail
+		next.bytes, next.records = l.tail, true
+	}
+	g.writeState(in)
+	g.state = nil
+}
+
+// moveTail moves p's records after the last boundary to the next interval.
+func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
+	at, last := len(p.queue), g.k.ledger.boundaries
+	for at > 0 && p.queue[at-1].interval == in && p.queue[at-1].followsBoundary(last) {
+		at--
+		in.pending--
+		p.queue[at].interval = next
+		next.pending++
+	}
+	if at > 0 && p.queue[at-1].interval == in && p.queue[at-1].spansBoundary(last) {
+		rest := p.queue[at-1].splitAtBoundary(&g.k.bufs)
+		g.k.held += int64(cap(rest.buf))
+		rest.interval = next
+		next.pending++
+		p.queue = append(p.queue, nil)
+		copy(p.queue[at+1:], p.queue[at:])
+		p.queue[at] = rest
+	}
+	if n := len(p.queue); n > 0 && p.queue[n-1].interval == next {
+		g.trackPartition(next, p)
+	}
+}
+
+// markBoundary saves the batch's size at a boundary. It must be called before adding each
+// record.
+func (b *batch) markBoundary(boundary uint64) {
+	if b.boundary != boundary || b.records == 0 {
+		b.boundary, b.markLen, b.markRecords = boundary, len(b.buf), b.records
+	}
+}
+
+// followsBoundary reports whether all of b is after the last boundary.
+func (b *batch) followsBoundary(last uint64) bool { return b.boundary == last && b.markRecords == 0 }
+
+// spansBoundary reports whether b has records on both sides of the last boundary.
+func (b *batch) spansBoundary(last uint64) bool { return b.boundary == last && b.markRecords > 0 }
+
+// splitAtBoundary moves the records after the marked boundary into a new batch.
+func (b *batch) splitAtBoundary(bufs *buffers) *batch {
+	from := b.buf[b.markLen:]
+	rest := &batch{buf: bufs.get(headerSize + len(from))[:headerSize], opened: b.opened, base: b.base, latest: b.latest}
+	rest.markBoundary(b.boundary)
+	for len(from) > 0 {
+		from = rest.moveRecord(from)
+	}
+	b.buf, b.records = b.buf[:b.markLen], b.markRecords
+	return rest
+}
+
+// moveRecord appends the first encoded record in from to b, and returns the remaining records.
+func (b *batch) moveRecord(from []byte) (rest []byte) {
+	size, n := binary.Varint(from)
+	record := from[n : n+int(size)]
+	_, delta := binary.Varint(record[1:])
+	_, offset := binary.Varint(record[1+delta:])
+	b.addFramed(record[:1+delta], record[1+delta+offset:])
+	return from[n+int(size):]
+}
+
+// addFramed appends an encoded record, inserting its new offset delta between head and tail.
+func (b *batch) addFramed(head, tail []byte) {
+	b.buf = binary.AppendVarint(b.buf, int64(len(head)+varintLen(b.records)+len(tail)))
+	b.buf = append(b.buf, head...)
+	b.buf = binary.AppendVarint(b.buf, int64(b.records))
+	b.buf = append(b.buf, tail...)
+	b.records++
+}
+
+// markCommitted records that the interval's transaction is committed, and wakes Flush.
+func (g *txnBatcher) markCommitted(in *interval, now time.Time) {
+	g.active, g.committed, g.durable = nil, now, in.upto
+	if g.progress != nil {
+		close(g.progress)
+		g.progress = nil
+	}
+}

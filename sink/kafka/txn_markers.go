@@ -1,0 +1,100 @@
+package kafka
+
+import (
+	"context"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/retry"
+)
+
+// markerWait controls how the committer waits for a transaction's commit markers. EndTxn
+// returns before they are written, and the broker delays an early request by 20 ms
+// (transaction.version 2) or rejects it (version 1). A fixed pause would usually be too long
+// and sometimes too short, so the committer polls the coordinator, starting when the markers
+// are likely to be written.
+type markerWait struct {
+	delay           time.Duration // delay before the first poll
+	pollingDisabled bool          // the coordinator rejects DescribeTransactions
+}
+
+const (
+	initialPollDelay = 500 * time.Microsecond
+	minPollDelayStep = 50 * time.Microsecond // the smallest increase of the delay
+	maxPollDelay     = 5 * time.Millisecond
+	// fallbackPause is the fixed wait that is used if polling fails.
+	fallbackPause = 2 * time.Millisecond
+	// immediatePolls is the number of polls repeated without a pause, because even the shortest
+	// sleep takes a millisecond.
+	immediatePolls = 4
+	// maxMarkerWait limits the wait. The next transaction then starts anyway, and retries its
+	// errors as usual.
+	maxMarkerWait = time.Second
+)
+
+// adjustDelay adapts the delay to the first poll's result, so that about one first poll in five
+// is too early.
+func (s *markerWait) adjustDelay(complete bool) {
+	if complete {
+		s.delay -= s.delay / 32
+	} else {
+		s.delay = min(s.delay+max(s.delay/8, minPollDelayStep), maxPollDelay)
+	}
+}
+
+// awaitMarkers waits, on a best-effort basis, until the last transaction's commit markers are
+// written. The next transaction accumulates records in the meantime.
+func (t *Transactional) awaitMarkers() {
+	ctx, cancel := context.WithTimeout(t.k.ctx, maxMarkerWait)
+	defer cancel()
+	if t.markerWait.pollingDisabled {
+		_ = retry.Sleep(ctx, fallbackPause)
+		return
+	}
+	_ = retry.Sleep(ctx, t.markerWait.delay)
+	for n := 0; ctx.Err() == nil; n++ {
+		complete, err := t.markersWritten(ctx)
+		switch {
+		case err != nil:
+			t.handlePollError(ctx, err)
+			return
+		case n == 0:
+			t.markerWait.adjustDelay(complete)
+		case n >= immediatePolls:
+			_ = retry.Sleep(ctx, time.Millisecond)
+		}
+		if complete {
+			return
+		}
+	}
+}
+
+// handlePollError falls back to a fixed pause. Polling resumes with the next transaction,
+// unless the error is fatal, such as a missing ACL.
+func (t *Transactional) handlePollError(ctx context.Context, err error) {
+	class := Classify(Coordinate, err)
+	t.markerWait.pollingDisabled = class == Fatal
+	if class == Refresh {
+		t.coordinator.invalidate()
+	}
+	_ = retry.Sleep(ctx, fallbackPause)
+}
+
+// markersWritten asks the coordinator whether the markers of our last transaction are
+// written.
+func (t *Transactional) markersWritten(ctx context.Context) (bool, error) {
+	req := kmsg.NewPtrDescribeTransactionsRequest()
+	req.TransactionalIDs = []string{t.id}
+	r, _, err := t.coordinator.send(ctx, req)
+	if err != nil {
+		return false, err
+	}
+	resp := r.(*kmsg.DescribeTransactionsResponse)
+	if len(resp.TransactionStates) != 1 {
+		return false, kafkago.NetworkException
+	}
+	one := &resp.TransactionStates[0]
+	return one.State != "PrepareCommit", codeError(one.ErrorCode)
+}
