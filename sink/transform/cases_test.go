@@ -41,10 +41,10 @@ var without = map[string]string{
 // connector writes records of, and each of its options is turned once.
 func TestClasses_HaveCases(t *testing.T) {
 	classes := map[string]*recorded{}
-	for name := range sidedClasses() {
+	for name := range keyValueClasses() {
 		classes[name] = &recorded{turned: map[string]bool{}, known: map[string]string{}}
 	}
-	for name := range wholeClasses() {
+	for name := range recordClasses() {
 		classes[name] = &recorded{turned: map[string]bool{}, known: map[string]string{}}
 	}
 	cases, err := filepath.Glob("../../testdata/parity/*/connector.json")

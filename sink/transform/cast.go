@@ -19,7 +19,7 @@ type castTypes struct {
 	side
 
 	fields      map[string]shape.Kind
-	whole       shape.Kind // 0 if fields are cast
+	whole       shape.Kind // target type of the whole key or value; 0 if fields are cast
 	replaceNull bool
 	legacy      bool
 }
@@ -40,11 +40,11 @@ func newCast(o *Options, s side) Transform {
 		to, ok := castKinds[strings.ToLower(strings.TrimSpace(kind))]
 		switch {
 		case !ok:
-			o.fail("spec", "%q: want field:type, and a type of int8, int16, int32, int64, float32, float64, boolean and string", item)
+			o.addError("spec", "%q: want field:type, where type is int8, int16, int32, int64, float32, float64, boolean or string", item)
 		case named:
 			t.fields[strings.TrimSpace(field)] = to
 		case len(spec) > 1:
-			o.fail("spec", "a type without a field applies to the whole key or value, and must be the only item")
+			o.addError("spec", "a type without a field applies to the whole key or value, and must be the only item")
 		default:
 			t.whole = to
 		}
@@ -56,7 +56,7 @@ func newCast(o *Options, s side) Transform {
 }
 
 func (t *castTypes) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
@@ -65,10 +65,10 @@ func (t *castTypes) Apply(_ *Context, r *Record) (bool, error) {
 		if err == nil && !t.legacy && !isConnectType(n.Schema) {
 			whole.Schema.Name, whole.Schema.Version, whole.Schema.Doc, whole.Schema.Params = n.Schema.Name, n.Schema.Version, n.Schema.Doc, n.Schema.Params
 		}
-		*t.of(r) = whole
+		*t.nodePtr(r) = whole
 		return true, err
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
@@ -79,13 +79,14 @@ func (t *castTypes) Apply(_ *Context, r *Record) (bool, error) {
 			}
 		}
 	}
-	result := f.closed()
+	result := f.buildStruct()
 	result.Schema.Optional = n.Schema.Optional
-	*t.of(r) = result
+	*t.nodePtr(r) = result
 	return true, nil
 }
 
-// isConnectType reports whether Java has a BigDecimal or a Date for the schema.
+// isConnectType reports whether Kafka Connect represents the schema's values as a BigDecimal or
+// a Date.
 func isConnectType(s *shape.Schema) bool {
 	switch s.Name {
 	case shape.DecimalName, shape.DateName, shape.TimeName, shape.TimestampName:
@@ -96,7 +97,7 @@ func isConnectType(s *shape.Schema) bool {
 
 // castNode returns a node of another type, with a new schema that is optional if n's is.
 func (t *castTypes) castNode(n *shape.Node, to shape.Kind) (*shape.Node, error) {
-	from, convert := n.Schema, cast
+	from, convert := n.Schema, castValue
 	if t.legacy {
 		convert = castAs02
 	}
@@ -104,15 +105,15 @@ func (t *castTypes) castNode(n *shape.Node, to shape.Kind) (*shape.Node, error) 
 	if from.Default != nil {
 		def, err := convert(*from.Default, from, to)
 		if err != nil {
-			return nil, fmt.Errorf("its default: %w", err)
+			return nil, fmt.Errorf("default value: %w", err)
 		}
 		s.Default = &def
 	}
-	return computed(s, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) { return convert(v, from, to) }), nil
+	return computedNode(s, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) { return convert(v, from, to) }), nil
 }
 
-// cast converts a value of schema s.
-func cast(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
+// castValue converts a value of schema s.
+func castValue(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
 	switch {
 	case v.Null():
 		return v, nil
@@ -121,13 +122,13 @@ func cast(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
 	case to == shape.String:
 		return shape.Value{Kind: shape.String, Bytes: castText(v, s)}, nil
 	case v.Kind == shape.String:
-		return ofString(string(v.Bytes), to)
+		return castString(string(v.Bytes), to)
 	case v.Kind == shape.Bytes:
-		return ofDecimal(java.NewDecimal(v.Bytes, s.Scale()), to), nil
+		return castDecimal(java.NewDecimal(v.Bytes, s.Scale()), to), nil
 	case v.Kind == shape.Float32, v.Kind == shape.Float64:
-		return ofFloat(v.Float(), to), nil
+		return castFloat(v.Float(), to), nil
 	}
-	return ofInt(v.Int64(), to), nil
+	return castInt(v.Int64(), to), nil
 }
 
 // castText returns a value as Java prints it. Bytes are in base64.
@@ -142,8 +143,8 @@ func castText(v shape.Value, s *shape.Schema) []byte {
 	return write(nil, &v)
 }
 
-// ofInt converts an integer, and keeps the low bits for a narrower one.
-func ofInt(n int64, to shape.Kind) shape.Value {
+// castInt converts an integer. Narrowing keeps the low bits.
+func castInt(n int64, to shape.Kind) shape.Value {
 	switch to {
 	case shape.Int8:
 		n = int64(int8(n))
@@ -161,26 +162,26 @@ func ofInt(n int64, to shape.Kind) shape.Value {
 	return shape.Integer(to, n)
 }
 
-// ofFloat converts a floating-point number. Like Java, it saturates at 32 or 64 bits.
-func ofFloat(f float64, to shape.Kind) shape.Value {
+// castFloat converts a floating-point number. Like Java, it saturates at 32 or 64 bits.
+func castFloat(f float64, to shape.Kind) shape.Value {
 	switch to {
 	case shape.Float32, shape.Float64:
 		return shape.Real(to, f)
 	case shape.Int64, shape.Boolean:
-		return ofInt(java.Saturate(f, math.MinInt64, math.MaxInt64), to)
+		return castInt(java.Saturate(f, math.MinInt64, math.MaxInt64), to)
 	}
-	return ofInt(java.Saturate(f, math.MinInt32, math.MaxInt32), to)
+	return castInt(java.Saturate(f, math.MinInt32, math.MaxInt32), to)
 }
 
-func ofDecimal(d java.Decimal, to shape.Kind) shape.Value {
+func castDecimal(d java.Decimal, to shape.Kind) shape.Value {
 	if to == shape.Float32 || to == shape.Float64 {
 		return shape.Real(to, d.Float(bitSize(to)))
 	}
-	return ofInt(d.Int64(), to)
+	return castInt(d.Int64(), to)
 }
 
-// ofString parses a string. The error does not contain it, because it is a row value.
-func ofString(text string, to shape.Kind) (shape.Value, error) {
+// castString parses a string. The error does not contain it, because it is a row value.
+func castString(text string, to shape.Kind) (shape.Value, error) {
 	switch to {
 	case shape.Boolean:
 		return shape.Flag(strings.EqualFold(text, "true")), nil

@@ -19,7 +19,7 @@ func (readToInsert) Apply(_ *Context, r *Record) (bool, error) {
 	if r.IsTombstone() || !r.IsEnvelope() {
 		return true, nil
 	}
-	change, err := open(r.Value, false)
+	change, err := copyFields(r.Value, false)
 	if err != nil {
 		return false, err
 	}
@@ -28,7 +28,7 @@ func (readToInsert) Apply(_ *Context, r *Record) (bool, error) {
 		return false, err
 	}
 	if knownText(op) == "r" {
-		change.parts[slices.Index(change.names, "op")] = constant(op.Schema, shape.Text("c"))
+		change.parts[slices.Index(change.names, "op")] = constantNode(op.Schema, shape.Text("c"))
 		r.Value = &shape.Node{Schema: r.Value.Schema, Parts: change.parts}
 	}
 	return true, nil
@@ -41,11 +41,11 @@ type schemaChangeFilter struct{ dropped []string }
 func newSchemaChangeFilter(o *Options) Transform {
 	t := &schemaChangeFilter{dropped: o.debeziumList("schema.change.event.exclude.list")}
 	if len(t.dropped) == 0 {
-		o.fail("schema.change.event.exclude.list", "is required")
+		o.addError("schema.change.event.exclude.list", "is required")
 	}
 	for _, kind := range t.dropped {
 		if !slices.Contains([]string{"CREATE", "ALTER", "DROP", "TRUNCATE", "DATABASE"}, kind) {
-			o.fail("schema.change.event.exclude.list", "%q: want CREATE, ALTER, DROP, TRUNCATE or DATABASE", kind)
+			o.addError("schema.change.event.exclude.list", "%q: want CREATE, ALTER, DROP, TRUNCATE or DATABASE", kind)
 		}
 	}
 	return t
@@ -77,7 +77,7 @@ func (t *schemaChangeFilter) Apply(c *Context, r *Record) (bool, error) {
 type sourceSchema struct{ adjust string }
 
 func newSourceSchema(o *Options) Transform {
-	return &sourceSchema{adjust: o.choice("schema.name.adjustment.mode", "none", "avro", "avro_unicode")}
+	return &sourceSchema{adjust: o.readEnum("schema.name.adjustment.mode", "none", "avro", "avro_unicode")}
 }
 
 func (t *sourceSchema) Apply(_ *Context, r *Record) (bool, error) {
@@ -97,7 +97,7 @@ func (t *sourceSchema) Apply(_ *Context, r *Record) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	change, err := open(r.Value, true)
+	change, err := copyFields(r.Value, true)
 	if err != nil {
 		return false, err
 	}
@@ -109,11 +109,11 @@ func (t *sourceSchema) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		columns.Items = append(columns.Items, column)
 	}
-	s := t.schema()
+	s := t.buildSchema()
 	change.add("sourceSchema", &shape.Node{Schema: s, Parts: []*shape.Node{
-		with(source, s.Fields[0].Schema), constant(s.Fields[1].Schema, shape.Fields(columns)),
+		withSchema(source, s.Fields[0].Schema), constantNode(s.Fields[1].Schema, shape.Fields(columns)),
 	}})
-	closed := change.closed()
+	closed := change.buildStruct()
 	closed.Schema.Optional = r.Value.Schema.Optional
 	r.Value = closed
 	return true, nil
@@ -139,7 +139,7 @@ func describeColumn(f shape.Field) (shape.Value, error) {
 	return shape.Fields(params["name"], params["type"], params["length"], params["scale"], params["comment"]), nil
 }
 
-func (t *sourceSchema) schema() *shape.Schema {
+func (t *sourceSchema) buildSchema() *shape.Schema {
 	const prefix = "io.debezium.connector.source.schema."
 	text, number := shape.Plain(shape.String), shape.Plain(shape.Int32).Maybe()
 	column := shape.StructOf(shape.AdjustSchemaName(t.adjust, prefix+"Column"),

@@ -5,29 +5,29 @@ import (
 	"strings"
 )
 
-// New returns the transform of a class, which has its options. What is wrong with those is
-// in [Options.Errors]. Classes may be named
-// without their package.
+// New returns the transform for a Java class name, whose package may be omitted. Invalid
+// options are reported by [Options.Errors].
 func New(class string, o *Options) (Transform, error) {
-	name, part, parted := strings.Cut(class[strings.LastIndexByte(class, '.')+1:], "$")
+	name, part, hasSuffix := strings.Cut(class[strings.LastIndexByte(class, '.')+1:], "$")
 	s := side(part == "Key")
-	if sided := sidedClasses()[name]; sided != nil {
+	if sided := keyValueClasses()[name]; sided != nil {
 		if part != "Key" && part != "Value" {
-			return nil, fmt.Errorf("%s: name %s$Key or %s$Value", class, name, name)
+			return nil, fmt.Errorf("%s: use %s$Key or %s$Value", class, name, name)
 		}
 		return withLegacyVariant(o, s, func(o *Options) Transform { return sided(o, s) }), nil
 	}
-	if name == "Filter" && strings.HasPrefix(class, "org.apache.kafka.") { // both have one
+	if name == "Filter" && strings.HasPrefix(class, "org.apache.kafka.") { // Kafka Connect and Debezium both have a class Filter
 		name = kafkaFilter
 	}
-	if whole := wholeClasses()[name]; whole != nil && !parted {
-		return withLegacyVariant(o, ofValue, whole), nil
+	if whole := recordClasses()[name]; whole != nil && !hasSuffix {
+		return withLegacyVariant(o, valueSide, whole), nil
 	}
-	return nil, unknown(class, name)
+	return nil, unsupportedClassError(class, name)
 }
 
-// sidedClasses are the transforms of Kafka Connect for keys or values.
-func sidedClasses() map[string]func(*Options, side) Transform {
+// keyValueClasses returns the constructors of the transforms that have $Key and $Value
+// variants.
+func keyValueClasses() map[string]func(*Options, side) Transform {
 	return map[string]func(*Options, side) Transform{
 		"ReplaceField": newReplaceField, "InsertField": newInsertField, "HoistField": newHoistField,
 		"ExtractField": newExtractField, "HeaderFrom": newHeaderFrom, "SetSchemaMetadata": newSetSchemaMetadata,
@@ -35,11 +35,11 @@ func sidedClasses() map[string]func(*Options, side) Transform {
 	}
 }
 
-// kafkaFilter is the Filter of Kafka Connect, which has no condition.
+// kafkaFilter names Kafka Connect's Filter, which unlike Debezium's has no condition option.
 const kafkaFilter = "transforms.Filter"
 
-// wholeClasses are the transforms for whole records.
-func wholeClasses() map[string]func(*Options) Transform {
+// recordClasses returns the constructors of the transforms that apply to whole records.
+func recordClasses() map[string]func(*Options) Transform {
 	return map[string]func(*Options) Transform{
 		"RegexRouter": newRegexRouter, "TimestampRouter": newTimestampRouter, "ValueToKey": newValueToKey,
 		"InsertHeader": newInsertHeader, "DropHeaders": newDropHeaders, kafkaFilter: newDrop,
@@ -68,16 +68,16 @@ func wholeClasses() map[string]func(*Options) Transform {
 	}
 }
 
-// unknown says why there is no transform of a class.
-func unknown(class, name string) error {
+// unsupportedClassError explains why a transform class is not supported.
+func unsupportedClassError(class, name string) error {
 	switch name {
 	case "ExtractNewDocumentState", "MongoEventRouter", "MongoDataConverter":
-		return fmt.Errorf("%q is for MongoDB: for MySQL and MariaDB there are ExtractNewRecordState and EventRouter", class)
+		return fmt.Errorf("%q is for MongoDB; use ExtractNewRecordState or EventRouter for MySQL and MariaDB", class)
 	case "DecodeLogicalDecodingMessageContent", "TimescaleDb":
 		return fmt.Errorf("%q is for PostgreSQL: MySQL and MariaDB have no such events", class)
 	case "OpenLineage":
-		return fmt.Errorf("%q is not there: cdcd tells no OpenLineage server of its data", class)
+		return fmt.Errorf("%q is not supported: cdcd does not emit OpenLineage events", class)
 	}
-	return fmt.Errorf("%q is not known. Those of Kafka Connect are, and of Debezium those for MySQL (transforms.md lists them). "+
-		"A Filter or a ContentBasedRouter with an expression may take its place", class)
+	return fmt.Errorf("unknown transform %q; cdcd supports Kafka Connect's transforms and Debezium's MySQL transforms (see transforms.md). "+
+		"A Filter or ContentBasedRouter expression may be able to replace it", class)
 }

@@ -26,12 +26,12 @@ func newHeaderToValue(o *Options) Transform {
 	t := &headerToValue{fields: o.debeziumList("fields"), headers: o.debeziumList("headers")}
 	switch {
 	case len(t.fields) == 0:
-		o.fail("fields", "is required")
+		o.addError("fields", "is required")
 	case len(t.headers) != len(t.fields):
-		o.fail("headers", "has %d names, and fields has %d", len(t.headers), len(t.fields))
+		o.addError("headers", "must list as many names as the option fields: got %d, want %d", len(t.headers), len(t.fields))
 	}
-	t.move = o.choice("operation", "move", "copy") == "move"
-	o.required("operation")
+	t.move = o.readEnum("operation", "move", "copy") == "move"
+	o.requiredString("operation")
 	return t
 }
 
@@ -42,7 +42,7 @@ func (t *headerToValue) Apply(c *Context, r *Record) (_ bool, err error) {
 	}
 	if r.IsTombstone() {
 		if t.move {
-			r.Deleted = nil // the delete has got a copy of the headers
+			r.Deleted = nil // the tombstone no longer shares headers with its delete event
 		}
 		return true, nil
 	}
@@ -73,7 +73,7 @@ func (t *headerToValue) listedHeaders(r *Record) (list []headerField) {
 // creates if necessary. If keepSchemas is set, an overwritten field keeps its schema if the
 // new value fits it.
 func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.Node, error) {
-	f, err := open(n, true)
+	f, err := copyFields(n, true)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.N
 			continue
 		}
 		if i := slices.Index(f.names, name); i >= 0 && keepSchemas && sameScalarType(f.parts[i].Schema, value.Schema) {
-			value = with(value, f.parts[i].Schema)
+			value = withSchema(value, f.parts[i].Schema)
 		}
 		f.set(name, value)
 	}
@@ -104,7 +104,7 @@ func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.N
 		filled.Schema.Optional = parent.Schema.Optional
 		f.set(name, filled)
 	}
-	return f.closed(), nil
+	return f.buildStruct(), nil
 }
 
 // sameScalarType reports whether the values of two schemas are scalars of the same Java class.
@@ -123,13 +123,13 @@ func sameScalarType(a, b *shape.Schema) bool {
 type changedFields struct{ changedHeader, unchangedHeader string }
 
 func newChanged(o *Options) Transform {
-	return &changedFields{changedHeader: o.text("header.changed.name", ""), unchangedHeader: o.text("header.unchanged.name", "")}
+	return &changedFields{changedHeader: o.readString("header.changed.name", ""), unchangedHeader: o.readString("header.unchanged.name", "")}
 }
 
 func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 	var before, after *shape.Node
 	switch {
-	case r.IsTombstone() && r.Deleted != nil: // it shares the headers of its delete
+	case r.IsTombstone() && r.Deleted != nil: // the tombstone shares headers with its delete event
 	case r.IsTombstone() || !r.IsEnvelope():
 		return true, nil
 	default:
@@ -145,7 +145,7 @@ func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 			continue
 		}
 		s := &shape.Schema{Kind: shape.Array, Name: name, Optional: true, Items: shape.Plain(shape.String).Maybe()}
-		list := constant(s, shape.List())
+		list := constantNode(s, shape.List())
 		if before != nil && !before.IsNull() && !after.IsNull() {
 			if list.Source, err = compareImages(before, after, i == 0); err != nil {
 				return false, err

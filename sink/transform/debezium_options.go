@@ -12,7 +12,7 @@ func (o *Options) debezium37() bool { return o.ignoreRemoved }
 // debeziumList returns the trimmed items of a list. Trailing commas are ignored.
 // Source: io.debezium.config.Configuration.getList.
 func (o *Options) debeziumList(name string) []string {
-	if text := o.text(name, ""); java.Trim(text) != "" {
+	if text := o.readString(name, ""); java.Trim(text) != "" {
 		return splitTrimmed(text, ",")
 	}
 	return nil

@@ -15,38 +15,40 @@ import (
 func changeRow() *shape.Node {
 	nullWithDefault := func(s *shape.Schema, def shape.Value) *shape.Node {
 		s.Optional, s.Default = true, &def
-		return constant(s, shape.Value{})
+		return constantNode(s, shape.Value{})
 	}
 	f := fields{schema: &shape.Schema{Kind: shape.Struct, Name: "p.shop.t.Value", Optional: true}}
-	f.add("id", constant(shape.Plain(shape.Int32), shape.Integer(shape.Int32, -1)))
-	f.add("full name", text("5"))
-	f.add("aggregatetype", text("order"))
+	f.add("id", constantNode(shape.Plain(shape.Int32), shape.Integer(shape.Int32, -1)))
+	f.add("full name", stringNode("5"))
+	f.add("aggregatetype", stringNode("order"))
 	f.add("aggregateid", &shape.Node{Schema: shape.Plain(shape.String).Maybe(), Source: shape.Word(func(*shape.Event) (string, bool) { return "", false })})
-	f.add("payload", text("[1]"))
+	f.add("payload", stringNode("[1]"))
 	f.add("note", nullWithDefault(shape.Plain(shape.String), shape.Text("dflt")))
 	f.add("part", nullWithDefault(shape.Plain(shape.Int32), shape.Integer(shape.Int32, 3)))
-	f.add("day", constant(shape.Logical(shape.Int32, shape.DateName), shape.Integer(shape.Int32, 19792)))
-	f.add("stamp", constant(shape.Logical(shape.String, "io.debezium.time.ZonedTimestamp"), shape.Text("2024-01-01T10:00:00Z")))
+	f.add("day", constantNode(shape.Logical(shape.Int32, shape.DateName), shape.Integer(shape.Int32, 19792)))
+	f.add("stamp", constantNode(shape.Logical(shape.String, "io.debezium.time.ZonedTimestamp"), shape.Text("2024-01-01T10:00:00Z")))
 	f.add("created", nullWithDefault(shape.Logical(shape.Int64, "io.debezium.time.Timestamp"), shape.Integer(shape.Int64, 7_200_000)))
 	return f.schema.Struct(f.names, f.parts)
 }
 
 // changeRecord returns the create (c), an update without a change (u) or the delete (d) of changeRow.
 func changeRecord(op string) *Record {
-	number := func(n int64) *shape.Node { return constant(shape.Plain(shape.Int64), shape.Integer(shape.Int64, n)) }
+	number := func(n int64) *shape.Node {
+		return constantNode(shape.Plain(shape.Int64), shape.Integer(shape.Int64, n))
+	}
 	row := changeRow()
-	before, after := constant(row.Schema, shape.Value{}), row
+	before, after := constantNode(row.Schema, shape.Value{}), row
 	switch op {
 	case "u":
 		before = row
 	case "d":
 		before, after = after, before
 	}
-	source := shape.StructOf("Source").Struct([]string{"table", "ts_ms", "ts_us"}, []*shape.Node{text("t"), number(0), number(0)})
+	source := shape.StructOf("Source").Struct([]string{"table", "ts_ms", "ts_us"}, []*shape.Node{stringNode("t"), number(0), number(0)})
 	return &Record{
 		Topic: "p.shop.t",
 		Key:   shape.StructOf("Key").Struct([]string{"id", "note"}, []*shape.Node{row.Field("id"), row.Field("note")}),
-		Value: shape.StructOf("p.shop.t.Envelope").Struct([]string{"before", "after", "source", "op", "ts_ms"}, []*shape.Node{before, after, source, text(op), number(5)}),
+		Value: shape.StructOf("p.shop.t.Envelope").Struct([]string{"before", "after", "source", "op", "ts_ms"}, []*shape.Node{before, after, source, stringNode(op), number(5)}),
 	}
 }
 

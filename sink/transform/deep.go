@@ -16,7 +16,7 @@ import (
 type fieldMapper func(field *shape.Node) *shape.Node
 
 func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
-	n := ofValue.present(r)
+	n := valueSide.nonNullNode(r)
 	if n == nil || n.Schema.Kind != shape.Struct {
 		return true, nil
 	}
@@ -31,7 +31,7 @@ func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
 func (fieldMapper) differsFrom02() bool { return true }
 
 func (t fieldMapper) mapStruct(n *shape.Node, replaceNull bool) *shape.Node {
-	f, _ := open(n, false) // n is a struct
+	f, _ := copyFields(n, false) // n is a struct
 	s, changed := *n.Schema, false
 	s.Fields = slices.Clone(s.Fields)
 	for i, part := range f.parts {
@@ -40,7 +40,7 @@ func (t fieldMapper) mapStruct(n *shape.Node, replaceNull bool) *shape.Node {
 		case mapped != nil:
 		case isStruct(part):
 			mapped = t.mapStruct(part, replaceNull)
-		case replaceNull && !f.none:
+		case replaceNull && !f.isNull:
 			mapped = part.Defaulted()
 		default:
 			continue
@@ -50,8 +50,8 @@ func (t fieldMapper) mapStruct(n *shape.Node, replaceNull bool) *shape.Node {
 	switch {
 	case !changed:
 		return n
-	case f.none:
-		return constant(&s, shape.Value{})
+	case f.isNull:
+		return constantNode(&s, shape.Value{})
 	}
 	return &shape.Node{Schema: &s, Parts: f.parts}
 }
@@ -70,7 +70,7 @@ func newVectorToJSON(*Options) Transform {
 		if n.Schema.Items.Kind == shape.Float32 {
 			size = 32
 		}
-		return computed(s, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		return computedNode(s, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 			if v.Null() {
 				return v, nil
 			}

@@ -1,11 +1,11 @@
-// Package transform has the transforms of Kafka Connect and of Debezium, a file each, by
-// the class names that people configure.
+// Package transform implements the single message transforms of Kafka Connect and Debezium,
+// selected by their Java class names.
 //
-// A transform changes the shape of a record when it is compiled, and not each row: a
-// [Record] says for one kind of change what its key, value and headers are, and where
-// their values come from. A chain that renames or drops fields costs a row nothing. What
-// has to be made of a value is a shape.Computed part.
+// Transforms run when a record's shape is compiled, not for each row. A [Record] describes the
+// key, value and headers for one kind of change, and the source of each value. Renaming or
+// dropping fields therefore has no per-row cost. Per-row conversions become shape.Computed
+// nodes.
 //
-// Where a value decides the shape itself, as a column that names the topic does, the
-// transform asks for it ([Context.Ask]). The shape is then compiled once for each answer.
+// If the shape depends on a row value, such as a column that names the topic, the transform
+// requests it with [Context.Ask]. The shape is then compiled once for each distinct value.
 package transform

@@ -25,26 +25,26 @@ type expansion struct {
 
 func newExpansion(o *Options) *expansion {
 	e := &expansion{
-		nullAsBytes:    o.choice("table.json.payload.null.behavior", "ignore", "optional_bytes") != "ignore",
-		emptyAsStrings: o.choice("table.json.payload.empty.array.behavior", "ignore", "optional_string") != "ignore",
+		nullAsBytes:    o.readEnum("table.json.payload.null.behavior", "ignore", "optional_bytes") != "ignore",
+		emptyAsStrings: o.readEnum("table.json.payload.empty.array.behavior", "ignore", "optional_string") != "ignore",
 		objectsOnly:    o.debezium37(), // Debezium 3.6 fails on an array
-		adjustNames:    o.choice("field.name.adjustment.mode", "none", "avro", "avro_unicode"),
+		adjustNames:    o.readEnum("field.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
-	if !o.bool("table.expand.json.payload", false) {
+	if !o.readBool("table.expand.json.payload", false) {
 		return nil
 	}
 	return e
 }
 
-// of returns the column with its JSON expanded. The column stays a string if it is not a
+// expandColumn returns the column with its JSON expanded. The column stays a string if it is not a
 // JSON object or array, has values that fit no schema, or exceeds a limit.
-func (e *expansion) of(c *Context, name string, column *shape.Node) (*shape.Node, error) {
+func (e *expansion) expandColumn(c *Context, name string, column *shape.Node) (*shape.Node, error) {
 	answer, err := c.Ask(func(r *shape.Row) (shape.Value, error) {
 		v, err := column.Value(r)
 		if err != nil || v.Kind != shape.String {
 			return shape.Value{}, err
 		}
-		return e.classify(name, v.Bytes), nil
+		return e.classifyPayload(name, v.Bytes), nil
 	})
 	if answer.Kind == shape.String {
 		c.log.Warn("an outbox payload exceeds a limit and is published as a string",
@@ -62,17 +62,17 @@ func (e *expansion) of(c *Context, name string, column *shape.Node) (*shape.Node
 		}
 		doc, err := parseJSONDocument(v.Bytes)
 		if err != nil {
-			return shape.Value{}, errNotExpandable // classify has accepted this text
+			return shape.Value{}, errNotExpandable // unreachable: classifyPayload has parsed this text
 		}
 		x := expander{expansion: e, doc: doc}
-		return x.value(0, s), nil
+		return x.convertValue(0, s), nil
 	})}
 	return expanded.Cached(), nil
 }
 
-// classify returns the encoded schema of a payload, a string that names an exceeded limit,
+// classifyPayload returns the encoded schema of a payload, a string that names an exceeded limit,
 // or null if the payload has no schema.
-func (e *expansion) classify(name string, text []byte) shape.Value {
+func (e *expansion) classifyPayload(name string, text []byte) shape.Value {
 	encoded, err := e.inferEncodedSchema(name, text)
 	if limit, ok := errors.AsType[payloadLimitError](err); ok {
 		return shape.Text(string(limit))
@@ -96,7 +96,7 @@ func (e *expansion) inferEncodedSchema(name string, text []byte) (shape.Value, e
 	if err != nil || s == nil {
 		return shape.Value{}, err
 	}
-	if err := x.fit(0, s); err != nil {
+	if err := x.fitValue(0, s); err != nil {
 		return shape.Value{}, err
 	}
 	if err := x.checkRecordSize(0, s); err != nil {
@@ -153,7 +153,7 @@ func (x *expander) scalarSchema(kind shape.Kind) *shape.Schema {
 
 // kindOf returns the kind of a value, or 0 for null and for an integer of more than 64 bits.
 func (x *expander) kindOf(i int32) shape.Kind {
-	switch x.doc.first(i) {
+	switch x.doc.firstByte(i) {
 	case '{':
 		return shape.Struct
 	case '[':
@@ -165,7 +165,7 @@ func (x *expander) kindOf(i int32) shape.Kind {
 	case 'n':
 		return 0
 	}
-	number := x.doc.raw(i)
+	number := x.doc.rawText(i)
 	if slices.ContainsFunc(number, func(c byte) bool { return c == '.' || c == 'e' || c == 'E' }) {
 		return shape.Float64
 	}
@@ -178,10 +178,10 @@ func (x *expander) kindOf(i int32) shape.Kind {
 	return shape.Int64
 }
 
-func (x *expander) isNull(i int32) bool { return x.doc.first(i) == 'n' }
+func (x *expander) isNull(i int32) bool { return x.doc.firstByte(i) == 'n' }
 
-// inferSchema returns the schema of a value, without struct names. It returns nil if the
-// value is omitted. Not every item of an array may fit the schema: see [expander.fit].
+// inferSchema returns the schema of a value, without struct names. It returns nil if the value
+// is omitted. Some items of an array may not match the schema: see [expander.fitValue].
 func (x *expander) inferSchema(i int32) (*shape.Schema, error) {
 	switch kind := x.kindOf(i); {
 	case kind == shape.Struct:
@@ -245,7 +245,7 @@ func (x *expander) inferArray(i int32) (*shape.Schema, error) {
 		return nil, cmp.Or(err, errNotExpandable)
 	}
 	for item := range x.doc.items(i) {
-		if items.Kind != shape.Struct || item == sample || x.doc.first(item) != '{' {
+		if items.Kind != shape.Struct || item == sample || x.doc.firstByte(item) != '{' {
 			continue
 		}
 		other, err := x.inferStruct(item)
@@ -281,9 +281,9 @@ func (x *expander) mergeFields(into, from *shape.Schema) {
 	}
 }
 
-// fit returns an error if a value does not have the type of schema s. It adds the nested fields
+// fitValue returns an error if a value does not have the type of schema s. It adds the nested fields
 // that only later items of an array have, which Debezium drops.
-func (x *expander) fit(i int32, s *shape.Schema) error {
+func (x *expander) fitValue(i int32, s *shape.Schema) error {
 	switch {
 	case x.isNull(i) && s.Optional:
 		return nil
@@ -293,7 +293,7 @@ func (x *expander) fit(i int32, s *shape.Schema) error {
 		return x.fitStruct(i, s)
 	case s.Kind == shape.Array:
 		for item := range x.doc.items(i) {
-			if err := x.fit(item, s.Items); err != nil {
+			if err := x.fitValue(item, s.Items); err != nil {
 				return err
 			}
 		}
@@ -313,7 +313,7 @@ func (x *expander) fitStruct(i int32, s *shape.Schema) error {
 			}
 		}
 		if field := x.findField(s, name); field >= 0 {
-			if err := x.fit(value, s.Fields[field].Schema); err != nil {
+			if err := x.fitValue(value, s.Fields[field].Schema); err != nil {
 				return err
 			}
 		}
@@ -335,9 +335,9 @@ func (x *expander) hasCollidingKeys(i int32) bool {
 	return false
 }
 
-// members returns the token of each item or field that a value has under schema s. It is 0
+// memberTokens returns the token of each item or field that a value has under schema s. It is 0
 // for a missing field.
-func (x *expander) members(i int32, s *shape.Schema) []int32 {
+func (x *expander) memberTokens(i int32, s *shape.Schema) []int32 {
 	if s.Kind == shape.Array {
 		return slices.AppendSeq(make([]int32, 0, x.doc.countItems(i)), x.doc.items(i))
 	}
@@ -361,15 +361,15 @@ func memberSchema(s *shape.Schema, k int) *shape.Schema {
 // checkRecordSize counts the values and names that the record would have. Each object of an
 // array gets the fields of all the others, so this can be the square of the payload's size.
 func (x *expander) checkRecordSize(i int32, s *shape.Schema) error {
-	if first := x.doc.first(i); first != '{' && first != '[' {
+	if first := x.doc.firstByte(i); first != '{' && first != '[' {
 		return nil
 	}
-	members := x.members(i, s)
+	members := x.memberTokens(i, s)
 	for _, f := range s.Fields {
 		x.nameBytes += len(f.Name)
 	}
 	switch x.values += len(members); {
-	case x.values >= maxPayloadValues: // the payload itself is one more
+	case x.values >= maxPayloadValues: // >= because the payload itself also counts as a value
 		return errPayloadValues
 	case x.nameBytes > maxPayloadNameBytes:
 		return errPayloadNames
@@ -385,9 +385,9 @@ func (x *expander) checkRecordSize(i int32, s *shape.Schema) error {
 	return nil
 }
 
-// value converts a value to schema s.
-func (x *expander) value(i int32, s *shape.Schema) shape.Value {
-	switch first := x.doc.first(i); first {
+// convertValue converts a value to schema s.
+func (x *expander) convertValue(i int32, s *shape.Schema) shape.Value {
+	switch first := x.doc.firstByte(i); first {
 	case '{', '[':
 		return x.compositeValue(i, s)
 	case '"':
@@ -398,19 +398,19 @@ func (x *expander) value(i int32, s *shape.Schema) shape.Value {
 		return shape.Value{}
 	}
 	if s.Kind == shape.Float64 {
-		f, _ := strconv.ParseFloat(string(x.doc.raw(i)), 64)
+		f, _ := strconv.ParseFloat(string(x.doc.rawText(i)), 64)
 		return shape.Real(shape.Float64, f)
 	}
-	n, _ := strconv.ParseInt(string(x.doc.raw(i)), 10, 64)
+	n, _ := strconv.ParseInt(string(x.doc.rawText(i)), 10, 64)
 	return shape.Integer(s.Kind, n)
 }
 
 func (x *expander) compositeValue(i int32, s *shape.Schema) shape.Value {
-	members := x.members(i, s)
+	members := x.memberTokens(i, s)
 	items := make([]shape.Value, len(members))
 	for k, member := range members {
 		if member != 0 {
-			items[k] = x.value(member, memberSchema(s, k))
+			items[k] = x.convertValue(member, memberSchema(s, k))
 		}
 	}
 	if s.Kind == shape.Array {

@@ -18,15 +18,15 @@ import (
 func expandPayload(t testing.TB, payload string) (s *shape.Schema, v shape.Value, limit string) {
 	t.Helper()
 	core, logs := observer.New(zap.WarnLevel)
-	e, column := &expansion{adjustNames: "none"}, text(payload)
+	e, column := &expansion{adjustNames: "none"}, stringNode(payload)
 	c := &Context{log: zap.New(core)}
-	_, _ = e.of(c, "payload", column) // it asks for the schema
+	_, _ = e.expandColumn(c, "payload", column) // it asks for the schema
 	answer, err := c.Asked(new(shape.Row))
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Answers = []shape.Value{answer}
-	node, err := e.of(c, "payload", column)
+	node, err := e.expandColumn(c, "payload", column)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,10 +23,10 @@ type replaceField struct {
 func newReplaceField(o *Options, s side) Transform {
 	t := &replaceField{side: s, renames: map[string]string{}, replaceNull: o.replacesNull()}
 	t.exclude, t.include = renamedList(o, "exclude", "blacklist"), renamedList(o, "include", "whitelist")
-	for _, pair := range o.list("renames") {
+	for _, pair := range o.readList("renames") {
 		from, to, ok := strings.Cut(pair, ":")
 		if !ok || to == "" || strings.Contains(to, ":") {
-			o.fail("renames", "%q: want old:new", pair)
+			o.addError("renames", "%q: want old:new", pair)
 		}
 		t.renames[from] = to
 	}
@@ -35,29 +35,29 @@ func newReplaceField(o *Options, s side) Transform {
 
 // renamedList reads a list that had another name until Kafka 4. The new name takes precedence.
 func renamedList(o *Options, name, oldName string) []string {
-	list, old := o.list(name), o.list(oldName)
+	list, old := o.readList(name), o.readList(oldName)
 	if len(old) == 0 {
 		return list
 	}
-	if !o.has(name) {
+	if !o.isSet(name) {
 		return old
 	}
 	if slices.Equal(list, old) {
 		return list
 	}
-	if o.likeKey = true; o.changedSince02() { // an upgrade must not publish a field that is excluded
+	if o.affectsKey = true; o.changedSince02() { // an upgrade must not publish a field that is excluded
 		return append(list, old...)
 	}
-	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect beside " + name + ", as in Kafka Connect"})
+	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect if " + name + " is set, as in Kafka Connect"})
 	return list
 }
 
 func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
@@ -71,11 +71,11 @@ func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		kept.names, kept.parts = append(kept.names, name), append(kept.parts, f.parts[i])
 	}
-	*t.of(r) = kept.closed()
+	*t.nodePtr(r) = kept.buildStruct()
 	return true, nil
 }
 
-// insertField adds what is known of the record, or a text.
+// insertField adds the record's topic, partition or timestamp, or a static string, as a field.
 type insertField struct {
 	side
 
@@ -84,21 +84,21 @@ type insertField struct {
 	replaceNull                        bool
 }
 
-// insertion is the name of a field that is added, with "?" after it where it is optional
-// and "!" where it is not.
+// insertion is the name of an inserted field. The suffix "?" makes the field optional, and "!"
+// makes it required.
 type insertion string
 
 func readInsertion(o *Options, name string) insertion {
-	i := insertion(o.trimmed(name, ""))
-	if i != "" && (i.name() == "" || len(i.name()) < len(i)-1) {
-		o.fail(name, "%q: want a field name, and at most one ? or ! after it", i)
+	i := insertion(o.readTrimmed(name, ""))
+	if i != "" && (i.fieldName() == "" || len(i.fieldName()) < len(i)-1) {
+		o.addError(name, "%q: want a field name, and at most one ? or ! after it", i)
 	}
 	return i
 }
 
-func (i insertion) name() string { return strings.TrimRight(string(i), "?!") }
+func (i insertion) fieldName() string { return strings.TrimRight(string(i), "?!") }
 
-func (i insertion) schema(s *shape.Schema) *shape.Schema {
+func (i insertion) fieldSchema(s *shape.Schema) *shape.Schema {
 	if strings.HasSuffix(string(i), "!") {
 		return s
 	}
@@ -109,53 +109,53 @@ func newInsertField(o *Options, s side) Transform {
 	t := &insertField{
 		side: s, topic: readInsertion(o, "topic.field"), partition: readInsertion(o, "partition.field"),
 		timestamp: readInsertion(o, "timestamp.field"), fixed: readInsertion(o, "static.field"),
-		value: o.trimmed("static.value", ""), replaceNull: o.replacesNull(),
+		value: o.readTrimmed("static.value", ""), replaceNull: o.replacesNull(),
 	}
 	switch {
-	case o.has("offset.field"):
-		o.fail("offset.field", "is for sinks: a record has no offset before it is written")
+	case o.isSet("offset.field"):
+		o.addError("offset.field", "applies only to sink connectors: a record has no offset before it is written")
 	case t.topic+t.partition+t.timestamp+t.fixed == "":
-		o.fail("static.field", "none of topic.field, partition.field, timestamp.field and static.field is set")
-	case t.fixed != "" && !o.has("static.value"):
-		o.fail("static.value", "is required by static.field")
+		o.addError("static.field", "none of topic.field, partition.field, timestamp.field and static.field is set")
+	case t.fixed != "" && !o.isSet("static.value"):
+		o.addError("static.value", "is required by static.field")
 	}
 	return t
 }
 
 func (t *insertField) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
 	if t.topic != "" {
-		f.add(t.topic.name(), constant(t.topic.schema(shape.Plain(shape.String)), shape.Text(r.Topic)))
+		f.add(t.topic.fieldName(), constantNode(t.topic.fieldSchema(shape.Plain(shape.String)), shape.Text(r.Topic)))
 	}
 	if t.partition != "" {
-		f.add(t.partition.name(), orNull(t.partition.schema(shape.Plain(shape.Int32)), r.Partition))
+		f.add(t.partition.fieldName(), orNull(t.partition.fieldSchema(shape.Plain(shape.Int32)), r.Partition))
 	}
 	if t.timestamp != "" {
-		f.add(t.timestamp.name(), orNull(t.timestamp.schema(shape.Logical(shape.Int64, shape.TimestampName)), r.Timestamp))
+		f.add(t.timestamp.fieldName(), orNull(t.timestamp.fieldSchema(shape.Logical(shape.Int64, shape.TimestampName)), r.Timestamp))
 	}
 	if t.fixed != "" {
-		f.add(t.fixed.name(), constant(t.fixed.schema(shape.Plain(shape.String)), shape.Text(t.value)))
+		f.add(t.fixed.fieldName(), constantNode(t.fixed.fieldSchema(shape.Plain(shape.String)), shape.Text(t.value)))
 	}
-	*t.of(r) = f.closed()
+	*t.nodePtr(r) = f.buildStruct()
 	return true, nil
 }
 
-// orNull is a part that a record may not have.
+// orNull returns n with schema s, or a null constant if n is nil.
 func orNull(s *shape.Schema, n *shape.Node) *shape.Node {
 	if n == nil {
-		return constant(s, shape.Value{})
+		return constantNode(s, shape.Value{})
 	}
-	return with(n, s)
+	return withSchema(n, s)
 }
 
-// extractField takes a field for the whole.
+// extractField replaces the key or value with one of its fields.
 type extractField struct {
 	side
 
@@ -170,16 +170,17 @@ func newExtractField(o *Options, s side) Transform {
 	return t
 }
 
-// fieldPath reads a path to a field. In version 2 of the syntax dots lead into structs, and
-// backticks hold together what has dots itself.
+// fieldPath parses an option as a field path. In syntax V2, dots separate nested fields, and
+// backticks quote names that contain dots.
+//
 // Source: FieldSyntaxVersion, SingleFieldPath.
 func fieldPath(o *Options, name string) (path []string) {
 	text := o.requiredTrimmed(name)
-	if o.choice("field.syntax.version", "V1", "V2") == "V1" {
+	if o.readEnum("field.syntax.version", "V1", "V2") == "V1" {
 		return []string{text}
 	}
 	if strings.Contains(text, "\\`") {
-		o.fail(name, "%q: an escaped backtick is not supported", text)
+		o.addError(name, "%q: an escaped backtick is not supported", text)
 	}
 	for {
 		part, rest, more := strings.Cut(text, ".")
@@ -191,7 +192,7 @@ func fieldPath(o *Options, name string) (path []string) {
 			case len(text) > 1 && strings.HasSuffix(text, "`"):
 				part, rest, more = text[1:len(text)-1], "", false
 			default:
-				o.fail(name, "%q: a backtick is not closed", text)
+				o.addError(name, "%q: a backtick is not closed", text)
 				return nil
 			}
 		}
@@ -204,7 +205,7 @@ func fieldPath(o *Options, name string) (path []string) {
 }
 
 func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
-	n := *t.of(r)
+	n := *t.nodePtr(r)
 	if n == nil {
 		return true, nil
 	}
@@ -219,11 +220,11 @@ func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
 	if t.replaceNull && !inNull {
 		n = n.Defaulted()
 	}
-	*t.of(r) = n
+	*t.nodePtr(r) = n
 	return true, nil
 }
 
-// valueToKey makes the key of fields of the value.
+// valueToKey builds the key from fields of the value.
 type valueToKey struct {
 	fields      []string
 	replaceNull bool
@@ -234,7 +235,7 @@ func newValueToKey(o *Options) Transform {
 }
 
 func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
-	n := ofValue.present(r)
+	n := valueSide.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
@@ -249,55 +250,55 @@ func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		key.set(name, field) // a field may be listed twice
 	}
-	r.Key = key.closed()
+	r.Key = key.buildStruct()
 	return true, nil
 }
 
-// setSchemaMetadata gives a schema another name or version.
+// setSchemaMetadata sets a schema's name or version.
 type setSchemaMetadata struct {
 	side
 
-	name        string
-	version     int
-	named, has  bool
-	replaceNull bool
-	legacy      bool
+	name                string
+	version             int
+	hasName, hasVersion bool
+	replaceNull         bool
+	legacy              bool
 }
 
 func newSetSchemaMetadata(o *Options, s side) Transform {
 	t := &setSchemaMetadata{
-		side: s, name: o.trimmed("schema.name", ""), version: o.int("schema.version", 0),
-		named: o.has("schema.name"), has: o.has("schema.version"), replaceNull: o.replacesNull(),
+		side: s, name: o.readTrimmed("schema.name", ""), version: o.readInt("schema.version", 0),
+		hasName: o.isSet("schema.name"), hasVersion: o.isSet("schema.version"), replaceNull: o.replacesNull(),
 	}
-	if !t.named && !t.has {
-		o.fail("schema.name", "neither schema.name nor schema.version is set")
+	if !t.hasName && !t.hasVersion {
+		o.addError("schema.name", "neither schema.name nor schema.version is set")
 	}
-	t.legacy = (t.replaceNull || t.has && t.version == 0) && o.changedSince02()
+	t.legacy = (t.replaceNull || t.hasVersion && t.version == 0) && o.changedSince02()
 	return t
 }
 
 func (t *setSchemaMetadata) Apply(_ *Context, r *Record) (bool, error) {
-	n := *t.of(r)
+	n := *t.nodePtr(r)
 	if n == nil {
 		return true, nil
 	}
 	s := *n.Schema
-	if t.named {
+	if t.hasName {
 		s.Name = t.name
 	}
-	if t.has {
+	if t.hasVersion {
 		s.Version, s.ZeroVersion = t.version, t.version == 0 && !t.legacy
 	}
 	hasDefault := slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return f.Schema.Default != nil })
 	if t.replaceNull && !t.legacy && hasDefault && !n.IsNull() {
-		f, _ := open(n, true) // only a struct has fields
+		f, _ := copyFields(n, true) // cannot fail: n has fields, so it is a struct
 		n = &shape.Node{Parts: f.parts}
 	}
-	*t.of(r) = with(n, &s)
+	*t.nodePtr(r) = withSchema(n, &s)
 	return true, nil
 }
 
-// flatten takes the fields of structs within a struct to the top.
+// flatten moves the fields of nested structs to the top level.
 type flatten struct {
 	side
 
@@ -306,11 +307,11 @@ type flatten struct {
 }
 
 func newFlatten(o *Options, s side) Transform {
-	return &flatten{side: s, delimiter: o.trimmed("delimiter", "."), legacy: s == ofValue && o.changedSince02()}
+	return &flatten{side: s, delimiter: o.readTrimmed("delimiter", "."), legacy: s == valueSide && o.changedSince02()}
 }
 
 func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
@@ -318,24 +319,24 @@ func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
 		return false, fmt.Errorf("want a struct, not %s", n.Schema)
 	}
 	flat := fields{schema: n.Schema}
-	if err := t.collect(&flat, "", n, n.Schema.Optional); err != nil {
+	if err := t.collectFields(&flat, "", n, n.Schema.Optional); err != nil {
 		return false, err
 	}
-	*t.of(r) = flat.closed()
+	*t.nodePtr(r) = flat.buildStruct()
 	return true, nil
 }
 
-func (t *flatten) collect(into *fields, prefix string, n *shape.Node, optional bool) error {
+func (t *flatten) collectFields(into *fields, prefix string, n *shape.Node, optional bool) error {
 	parts := n.Open()
 	for i, field := range n.Schema.Fields {
-		name, part := prefix+field.Name, constant(field.Schema, shape.Value{})
+		name, part := prefix+field.Name, constantNode(field.Schema, shape.Value{})
 		if parts != nil {
 			part = parts[i]
 		}
-		may := optional || field.Schema.Optional
+		nullable := optional || field.Schema.Optional
 		switch field.Schema.Kind {
 		case shape.Struct:
-			if err := t.collect(into, name+t.delimiter, part, may); err != nil {
+			if err := t.collectFields(into, name+t.delimiter, part, nullable); err != nil {
 				return err
 			}
 			continue
@@ -343,10 +344,10 @@ func (t *flatten) collect(into *fields, prefix string, n *shape.Node, optional b
 			return fmt.Errorf("field %s: cannot flatten a MAP", name)
 		}
 		s := *n.Schema.Fields[i].Schema
-		if s.Optional = may; !n.IsNull() || t.legacy { // a null struct has no defaults
+		if s.Optional = nullable; !n.IsNull() || t.legacy { // a null struct has no defaults
 			part = part.Defaulted()
 		}
-		into.names, into.parts = append(into.names, name), append(into.parts, with(part, &s))
+		into.names, into.parts = append(into.names, name), append(into.parts, withSchema(part, &s))
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func mapGeometries(convert func(wkb []byte, srid *shape.Value, version int) ([]b
 		if f := n.Schema.Fields; n.Schema.Name != "io.debezium.data.geometry.Geometry" || len(f) < 2 || f[0].Name != "wkb" || f[1].Name != "srid" {
 			return nil
 		}
-		return computed(n.Schema, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		return computedNode(n.Schema, n, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 			if v.Null() {
 				return v, nil
 			}
@@ -43,12 +43,12 @@ func mapGeometries(convert func(wkb []byte, srid *shape.Value, version int) ([]b
 // Source: io.debezium.transforms.SwapGeometryCoordinates.
 func newSwapGeometry(o *Options) Transform {
 	srids := []int64{4326, 3857, 4269}
-	if o.has("srids") {
+	if o.isSet("srids") {
 		srids = nil
 		for _, item := range o.debeziumList("srids") {
 			srid, err := strconv.ParseInt(item, 10, 32)
 			if err != nil {
-				o.fail("srids", "%q: want a number", item)
+				o.addError("srids", "%q: want a number", item)
 			}
 			srids = append(srids, srid)
 		}
@@ -128,7 +128,7 @@ func repeatStep(b []byte, order binary.ByteOrder, step wkbStep) (rest []byte, ok
 // in Debezium 3.7, whose geometry schema has version 2, and the source format in Debezium 3.6.
 // Source: io.debezium.transforms.GeometryFormatTransformer.
 func newGeometryFormat(o *Options) Transform {
-	ewkb := o.choice("format", "wkb", "ewkb") == "ewkb"
+	ewkb := o.readEnum("format", "wkb", "ewkb") == "ewkb"
 	return mapGeometries(func(wkb []byte, srid *shape.Value, version int) ([]byte, error) {
 		if len(wkb) < wkbHeaderSize+4 {
 			return nil, errGeometry

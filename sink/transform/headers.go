@@ -18,11 +18,11 @@ type insertHeader struct {
 func newInsertHeader(o *Options) Transform {
 	name, literal := o.requiredTrimmed("header"), o.requiredTrimmed("value.literal")
 	value, err := parseLiteral(literal)
-	if old := text(literalAs02(literal)); !reflect.DeepEqual(value, old) && o.changedSince02() {
+	if old := stringNode(literalAs02(literal)); !reflect.DeepEqual(value, old) && o.changedSince02() {
 		value, err = old, nil
 	}
 	if err != nil {
-		o.fail("value.literal", "%v", err)
+		o.addError("value.literal", "%v", err)
 	}
 	return &insertHeader{name: name, value: value}
 }
@@ -55,27 +55,28 @@ type headerFrom struct {
 
 func newHeaderFrom(o *Options, s side) Transform {
 	t := &headerFrom{side: s, replaceNull: o.replacesNull()}
-	t.fields, t.headers, t.moves = pairs(o)
+	t.fields, t.headers, t.moves = parseFieldHeaders(o)
 	return t
 }
 
-// pairs reads fields and headers that belong together, and whether they are moved.
-func pairs(o *Options) (fields, headers []string, moves bool) {
+// parseFieldHeaders reads the parallel lists fields and headers, and reports whether the
+// operation is move.
+func parseFieldHeaders(o *Options) (fields, headers []string, moves bool) {
 	fields, headers = o.requiredList("fields"), o.requiredList("headers")
 	if len(fields) != len(headers) {
-		o.fail("headers", "has %d names, and fields has %d", len(headers), len(fields))
+		o.addError("headers", "must list as many names as the option fields: got %d, want %d", len(headers), len(fields))
 	}
-	moves = o.choice("operation", "move", "copy") == "move"
-	o.required("operation")
+	moves = o.readEnum("operation", "move", "copy") == "move"
+	o.requiredString("operation")
 	return fields, headers, moves
 }
 
 func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
@@ -90,7 +91,7 @@ func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
 		for _, name := range t.fields {
 			f.remove(name)
 		}
-		*t.of(r) = f.closed()
+		*t.nodePtr(r) = f.buildStruct()
 	}
 	return true, nil
 }

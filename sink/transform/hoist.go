@@ -12,24 +12,24 @@ type hoistField struct {
 }
 
 func newHoistField(o *Options, s side) Transform {
-	return &hoistField{side: s, field: o.requiredTrimmed("field"), legacy: s == ofKey && o.changedSince02()}
+	return &hoistField{side: s, field: o.requiredTrimmed("field"), legacy: s == keySide && o.changedSince02()}
 }
 
 func (t *hoistField) Apply(_ *Context, r *Record) (bool, error) {
-	n := *t.of(r)
+	n := *t.nodePtr(r)
 	if n == nil && t.legacy {
 		return true, nil
 	}
 	schemaless := n == nil || n.Schema.Schemaless
 	if n == nil {
-		n = constant(shape.Plain(shape.String).Maybe(), shape.Value{})
+		n = constantNode(shape.Plain(shape.String).Maybe(), shape.Value{})
 	}
 	if !schemaless {
-		*t.of(r) = (&shape.Schema{Kind: shape.Struct}).Struct([]string{t.field}, []*shape.Node{n})
+		*t.nodePtr(r) = (&shape.Schema{Kind: shape.Struct}).Struct([]string{t.field}, []*shape.Node{n})
 		return true, nil
 	}
 	inner, _ := n.Known()
 	s := &shape.Schema{Kind: shape.Map, Keys: shape.Plain(shape.String), Items: n.Schema, Schemaless: true}
-	*t.of(r) = constant(s, shape.Value{Kind: shape.Map, Items: []shape.Value{shape.Text(t.field), inner}})
+	*t.nodePtr(r) = constantNode(s, shape.Value{Kind: shape.Map, Items: []shape.Value{shape.Text(t.field), inner}})
 	return true, nil
 }

@@ -65,7 +65,7 @@ func printKey(chain Chain, r Record, schemas bool) string {
 // release 0.2 wrote.
 func TestKafkaTransforms_CurrentAndLegacyKeys(t *testing.T) {
 	row := computedRow()
-	absent := (&shape.Schema{Kind: shape.Struct}).Struct([]string{"before"}, []*shape.Node{constant(row.Schema.Maybe(), shape.Value{})})
+	absent := (&shape.Schema{Kind: shape.Struct}).Struct([]string{"before"}, []*shape.Node{constantNode(row.Schema.Maybe(), shape.Value{})})
 	keyed, keyless := Record{Key: row, Value: row}, Record{Value: absent}
 	f := func(r Record, want, want02 string, lines ...string) {
 		t.Helper()

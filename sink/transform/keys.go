@@ -5,7 +5,7 @@ import "slices"
 // KeysFromValues reports whether a step derives a record's key or partition from its value.
 func (chain Chain) KeysFromValues() bool {
 	return slices.ContainsFunc(chain, func(s Step) bool {
-		switch s.current().(type) {
+		switch s.currentTransform().(type) {
 		case *valueToKey, *outbox, *partitionRouting:
 			return true
 		}

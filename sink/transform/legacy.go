@@ -2,18 +2,19 @@ package transform
 
 import "slices"
 
-// legacyTransform is a transform that may write other bytes than in release 0.2. It reproduces
-// that release if Context.legacyKeys is set.
+// legacyTransform is a transform whose output may differ from release 0.2. It reproduces that
+// release if Context.legacyKeys is set.
 type legacyTransform interface {
-	// differsFrom02 reports whether the options allow a difference.
+	// differsFrom02 reports whether the output can differ from release 0.2 with the configured
+	// options.
 	differsFrom02() bool
 }
 
 // keyWriter is a transform that may change the key without reading the value.
 type keyWriter interface{ writesKey() bool }
 
-// KeepLegacyKeys calls keep for each step that may give other keys or partitions than in
-// release 0.2. If keep returns true, the step behaves as in that release.
+// KeepLegacyKeys calls keep for each step whose keys or partitions may differ from release 0.2.
+// If keep returns true, the step behaves as in that release.
 func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 	reachesKey := false
 	for i, s := range slices.Backward(chain) {
@@ -28,9 +29,9 @@ func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 	}
 }
 
-// changedSince02 is an alternative to differsFrom02, for constructors. It notes that the options
-// may give other bytes than in release 0.2, so the transform is built a second time. It returns
-// true in that second build, which must reproduce the release.
+// changedSince02 is an alternative to differsFrom02 for constructors. It records that the
+// output may differ from release 0.2, which causes the transform to be built a second time. It
+// returns true in that second build, which must reproduce the release.
 func (o *Options) changedSince02() (legacy bool) {
 	o.changed = true
 	return o.as02
@@ -55,8 +56,8 @@ func withLegacyVariant(o *Options, s side, build func(*Options) Transform) Trans
 	if len(old.errs) > 0 {
 		return t // release 0.2 refused these options
 	}
-	if o.likeKey {
-		s = ofKey
+	if o.affectsKey {
+		s = keySide
 	}
 	return &legacyPair{side: s, current: t, legacy: legacy}
 }
@@ -70,8 +71,8 @@ func (t *legacyPair) Apply(c *Context, r *Record) (bool, error) {
 	return t.current.Apply(c, r)
 }
 
-// current returns the step's transform without its variant for release 0.2.
-func (s *Step) current() Transform {
+// currentTransform returns the step's transform without its variant for release 0.2.
+func (s *Step) currentTransform() Transform {
 	if pair, ok := s.Transform.(*legacyPair); ok {
 		return pair.current
 	}

@@ -8,8 +8,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// castAs02 is cast in release 0.2. It converted a decimal as a string, trimmed strings, and
-// rounded to 64 bits before it rounded to 32.
+// castAs02 reproduces castValue of release 0.2, which converted a decimal as a string, trimmed
+// strings, and rounded to 64 bits before rounding to 32.
 func castAs02(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
 	switch {
 	case v.Null():
@@ -18,13 +18,13 @@ func castAs02(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error
 	case to == shape.Boolean && v.Kind == shape.String:
 		v.Bytes = bytes.TrimSpace(v.Bytes)
 	case to == shape.Float32:
-		wide, err := cast(v, s, shape.Float64)
+		wide, err := castValue(v, s, shape.Float64)
 		return shape.Real(to, wide.Float()), err
 	}
-	return cast(v, s, to)
+	return castValue(v, s, to)
 }
 
-// literalAs02 is the string that release 0.2 made of a header literal.
+// literalAs02 returns the string that release 0.2 produced for a header literal.
 func literalAs02(literal string) string {
 	var unquoted string
 	if json.Unmarshal([]byte(literal), &unquoted) == nil {

@@ -46,7 +46,7 @@ func (t *timestampConverter) legacyConversions() timeConversions {
 		if at, err := time.Parse(string(layout), string(text)); err == nil {
 			return at.UnixMilli(), nil
 		}
-		return t.format.Parse(text) // release 0.2 stopped
+		return t.format.Parse(text) // release 0.2 failed here, so there is no output to preserve
 	}
 	c.format = t.appendLegacy
 	return c

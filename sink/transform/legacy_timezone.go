@@ -11,8 +11,8 @@ import (
 // the columns.
 func (*timezone) differsFrom02() bool { return true }
 
-// selectFields02 converts a table that exclude.list excludes as a whole, and the fields of source
-// that it names. It accepts a scope only in lower case.
+// selectFields02 reproduces release 0.2, which converted whole tables and source fields even if
+// exclude.list named them, and accepted only lower-case scopes.
 func (t *timezone) selectFields02(r *Record) fieldSelector {
 	listed, matched := listedFields(parseZoneRules(t.items, func(word string) bool { return word == envelopeSource || word == "topic" }), r)
 	return func(parent, field string) bool {
@@ -27,7 +27,8 @@ func (t *timezone) selectFields02(r *Record) fieldSelector {
 	}
 }
 
-// convertZoned02 looks up the offset by the time in UTC, and omits the seconds of an offset.
+// convertZoned02 reproduces release 0.2, which looked up the offset by UTC time and omitted the
+// offset's seconds.
 func (t *timezone) convertZoned02(v shape.Value) shape.Value {
 	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
 	if err != nil {

@@ -17,8 +17,9 @@ func (u *unwrap) differsFrom02() bool {
 	})
 }
 
-// dropHeader02 returns the last header of the trimmed name, if it is a list that depends on the
-// row. The literal of InsertHeader was a string, and had no effect.
+// dropHeader02 returns the header that release 0.2 used for drop.fields.header.name: the last
+// one with the trimmed name, if it is a row-dependent list. An InsertHeader literal was a
+// string in that release, and had no effect.
 func (u *unwrap) dropHeader02(r *Record) *shape.Node {
 	header := r.Header(strings.TrimSpace(u.dropHeader))
 	if header == nil || header.Schema.Kind != shape.Array {

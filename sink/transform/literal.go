@@ -21,7 +21,7 @@ const maxLiteralDepth = 100
 
 var (
 	errNotTyped    = errors.New("the literal is a string")
-	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would read as another one")
+	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would silently change")
 	errLiteralSize = errors.New("the literal is nested too deeply, or has too large a number")
 	errLiteralMix  = errors.New("the literal mixes dates or times with numbers, which Kafka Connect would convert")
 )
@@ -42,13 +42,13 @@ func parseLiteral(literal string) (*shape.Node, error) {
 	l, err := p.parse(0)
 	switch {
 	case errors.Is(err, errNotTyped):
-		return text(literal), nil
+		return stringNode(literal), nil
 	case err != nil || l.schema == nil:
 		return nil, err
 	case l.text != "":
-		return text(l.text), nil
+		return stringNode(l.text), nil
 	}
-	return constant(l.schema, l.value), nil
+	return constantNode(l.schema, l.value), nil
 }
 
 var literalToken = regexp.MustCompile(`(?s)[:,{}\[\]"]|(?:\\.?|[^:,{}\[\]"\\])+`)
@@ -165,7 +165,7 @@ func (p *literalParser) parseMap(depth int) (typedLiteral, error) {
 	if keySchema != nil {
 		valueSchema, err = alignLiterals(values)
 	}
-	var entries []typedLiteral // keys and values in turn; the last value of a key applies
+	var entries []typedLiteral // alternating keys and values; a repeated key keeps its last value
 	positions := map[string]int{}
 	for i, key := range keys {
 		if at, ok := positions[key.String()]; ok {
@@ -208,14 +208,14 @@ func alignLiterals(list []typedLiteral) (*shape.Schema, error) {
 		uniform = uniform && l.text == ""
 	}
 	switch {
-	case common != nil && hasNull: // the common schema is required
+	case common != nil && hasNull: // the common schema is not optional, so it cannot hold a null
 		return nil, errNotTyped
 	case common == nil || !uniform:
 		return nil, nil
 	}
 	for i, l := range list {
 		if l.schema.Kind != common.Kind {
-			list[i].value, _ = cast(l.value, l.schema, common.Kind) // between numbers
+			list[i].value, _ = castValue(l.value, l.schema, common.Kind) // casts between numbers cannot fail
 			list[i].schema = common
 		}
 	}
@@ -259,7 +259,7 @@ func parseNumber(token string) (typedLiteral, error) {
 	}
 	if whole, exact := d.Rescale(0); exact && whole.Unscaled.IsInt64() {
 		for kind := shape.Int8; ; kind++ {
-			if v := ofInt(d.Int64(), kind); v.Int64() == d.Int64() {
+			if v := castInt(d.Int64(), kind); v.Int64() == d.Int64() {
 				return scalarLiteral(v), nil
 			}
 		}
@@ -275,13 +275,14 @@ func parseNumber(token string) (typedLiteral, error) {
 	return typedLiteral{schema: shape.Logical(shape.Bytes, shape.DecimalName, shape.Param{Key: shape.DecimalScale, Value: "0"}), value: shape.Raw(d.Bytes())}, nil
 }
 
-// The beginnings that SimpleDateFormat may accept for a date and for a time.
+// These patterns match strings that SimpleDateFormat may accept as a date or a time.
 var (
 	lenientDate = regexp.MustCompile(`^\s*-?\pN+(E-?\d+)?-\s*-?\pN+(E-?\d+)?-\s*-?\pN`)
 	lenientTime = regexp.MustCompile(`\pN:.*\pN:.*\pN\..*\pNZ`)
 )
 
-// parseTemporal reads a date, a time or a timestamp, which Kafka Connect tells apart by length.
+// parseTemporal parses a date, a time or a timestamp, which Kafka Connect distinguishes by
+// length.
 func parseTemporal(token string) (typedLiteral, error) {
 	const date, clock, dayMillis = "2006-01-02", "15:04:05.000Z", event.MicrosPerDay / 1000
 	token = strings.ReplaceAll(token, `\:`, ":")
@@ -296,7 +297,7 @@ func parseTemporal(token string) (typedLiteral, error) {
 		return typedLiteral{}, errNotTyped
 	}
 	at, err := time.Parse(date+"T"+clock, token)
-	if err != nil || at.Year() < 1583 { // Java has the Julian calendar before
+	if err != nil || at.Year() < 1583 { // Java uses the Julian calendar before 1583
 		return typedLiteral{}, errLiteralDate
 	}
 	return typedLiteral{schema: s, value: shape.Integer(s.Kind, at.UnixMilli()/unit)}, nil

@@ -15,15 +15,15 @@ type maskField struct {
 	side
 
 	fields      []string
-	replacement string // "" for none
+	replacement string // "" masks with the zero value
 	replaceNull bool
 	legacy      bool
 }
 
 func newMaskField(o *Options, s side) Transform {
-	t := &maskField{side: s, fields: o.requiredList("fields"), replacement: o.trimmed("replacement", ""), replaceNull: o.replacesNull()}
-	if o.has("replacement") && t.replacement == "" {
-		o.fail("replacement", "must not be empty")
+	t := &maskField{side: s, fields: o.requiredList("fields"), replacement: o.readTrimmed("replacement", ""), replaceNull: o.replacesNull()}
+	if o.isSet("replacement") && t.replacement == "" {
+		o.addError("replacement", "must not be empty")
 	}
 	if _, isNumber := java.ParseDecimal(java.Trim(t.replacement)); isNumber {
 		t.legacy = o.changedSince02()
@@ -32,11 +32,11 @@ func newMaskField(o *Options, s side) Transform {
 }
 
 func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
-	n := t.present(r)
+	n := t.nonNullNode(r)
 	if n == nil {
 		return true, nil
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
@@ -45,27 +45,27 @@ func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
 			continue
 		}
 		part := f.parts[i]
-		mask, err := t.mask(part.Schema)
-		if _, late := part.Source.(shape.Late); late { // it is not null, but cannot be read yet
+		mask, err := t.maskValue(part.Schema)
+		if _, late := part.Source.(shape.Late); late { // a late value is never null, but cannot be read yet
 			if err != nil {
 				return false, fmt.Errorf("field %s: %w", name, err)
 			}
-			f.parts[i] = constant(part.Schema, mask)
+			f.parts[i] = constantNode(part.Schema, mask)
 			continue
 		}
-		f.parts[i] = computed(part.Schema, part, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		f.parts[i] = computedNode(part.Schema, part, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 			if v.Null() {
 				return v, nil
 			}
 			return mask, err
 		})
 	}
-	*t.of(r) = &shape.Node{Schema: n.Schema, Parts: f.parts}
+	*t.nodePtr(r) = &shape.Node{Schema: n.Schema, Parts: f.parts}
 	return true, nil
 }
 
-// mask returns the value that replaces those of a schema.
-func (t *maskField) mask(s *shape.Schema) (shape.Value, error) {
+// maskValue returns the replacement for values of schema s.
+func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	switch {
 	case s.Kind == shape.Struct, s.Kind == shape.Bytes && s.Name != shape.DecimalName:
 		return shape.Value{}, fmt.Errorf("cannot mask the type %s", s)
@@ -87,7 +87,7 @@ func (t *maskField) mask(s *shape.Schema) (shape.Value, error) {
 	case s.Kind == shape.Float32:
 		return shape.Real(s.Kind, number.Float(64)), nil
 	case s.Kind != shape.Bytes:
-		return ofDecimal(number, s.Kind), nil
+		return castDecimal(number, s.Kind), nil
 	}
 	number, exact := number.Rescale(s.Scale())
 	if !exact || len(number.Bytes()) > maxDecimalBytes {

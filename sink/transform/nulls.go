@@ -7,9 +7,9 @@ func (s *Step) prepareNulls(c *Context, r *Record) error {
 	if r.Deleted != nil && s.copiesHeadersOfDelete(r) {
 		r.Deleted = nil
 	}
-	for _, side := range []side{ofKey, ofValue} {
-		n := side.of(r)
-		if *n == nil || s.legacyKeys || !s.readsFields(side) && (s.Predicate == nil || side == ofKey) {
+	for _, side := range []side{keySide, valueSide} {
+		n := side.nodePtr(r)
+		if *n == nil || s.legacyKeys || !s.readsFields(side) && (s.Predicate == nil || side == keySide) {
 			continue
 		}
 		var err error
@@ -36,7 +36,7 @@ func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 		return shape.Flag(v.Null()), err
 	})
 	if isNull.Num != 0 {
-		n = constant(n.Schema, shape.Value{})
+		n = constantNode(n.Schema, shape.Value{})
 	}
 	return n, err
 }
@@ -44,8 +44,8 @@ func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 // unhoistNulls undoes HoistField on a tombstone or a null key, if the step would read the result.
 // Kafka Connect has separate code for values without a schema, which cdcd does not reproduce.
 func (s *Step) unhoistNulls(r *Record) {
-	for _, side := range []side{ofKey, ofValue} {
-		if n := side.of(r); *n != nil && (*n).Schema.Schemaless && s.readsFields(side) {
+	for _, side := range []side{keySide, valueSide} {
+		if n := side.nodePtr(r); *n != nil && (*n).Schema.Schemaless && s.readsFields(side) {
 			*n = nil
 		}
 	}
@@ -53,7 +53,7 @@ func (s *Step) unhoistNulls(r *Record) {
 
 // readsFields reports whether the transform may read the fields of the key or of the value.
 func (s *Step) readsFields(of side) bool {
-	switch t := s.current().(type) {
+	switch t := s.currentTransform().(type) {
 	case *hoistField, *regexRouter, *timestampRouter, *insertHeader, *dropHeaders, drop:
 		return false
 	case interface{ operand() side }:
@@ -61,12 +61,13 @@ func (s *Step) readsFields(of side) bool {
 	case *logicalRouter, *unwrap, *filter, *contentRouter, *recordSize:
 		return true
 	}
-	return of == ofValue
+	return of == valueSide
 }
 
-// copiesHeadersOfDelete reports whether one of Kafka Connect's transforms has given the delete
-// before tombstone r a copy of their shared headers. The tombstone then lacks the headers that
-// later steps add to the delete.
+// copiesHeadersOfDelete reports whether Kafka Connect would copy the headers of the delete
+// event before tombstone r in this step. The two records then stop sharing headers, so the
+// tombstone lacks those that later steps add to the delete event.
+//
 // Source: SourceRecord.newRecord.
 func (s *Step) copiesHeadersOfDelete(r *Record) bool {
 	deleted := *r
@@ -74,14 +75,14 @@ func (s *Step) copiesHeadersOfDelete(r *Record) bool {
 	if s.Predicate != nil && s.Predicate(&deleted) == s.Negate {
 		return false
 	}
-	switch t := s.current().(type) {
+	switch t := s.currentTransform().(type) {
 	case *regexRouter:
-		matches, _ := t.topic.TryMatches(r.Topic) // an error has stopped the delete
+		matches, _ := t.topic.TryMatches(r.Topic) // an error would already have failed the delete event
 		return matches
 	case *hoistField, *extractField, *valueToKey, *timestampRouter, *insertHeader, *dropHeaders:
 		return true
 	case interface{ operand() side }:
-		return t.operand() == ofValue || r.Key != nil
+		return t.operand() == valueSide || r.Key != nil
 	}
 	return false
 }

@@ -9,29 +9,29 @@ import (
 	"cdcd/internal/java"
 )
 
-// Options are those of one transform, by their names after transforms.<name>. What is
-// wrong with them is kept until it is asked for.
+// Options holds one transform's options, keyed by the property name after "transforms.<name>.".
+// It collects validation errors for [Options.Errors].
 type Options struct {
 	set   map[string]string
-	known map[string]string // the defaults of those that were asked for
+	known map[string]string // the options that the transform has read, with their defaults
 	errs  []OptionError
 
 	changed, as02 bool // see changedSince02
-	likeKey       bool // such a change counts as one of the key, wherever the step is
+	affectsKey    bool // treat a difference from release 0.2 as affecting the key
 	ignoreRemoved bool
 	warnings      []OptionError
 	patterns      *java.PatternBudget
 }
 
-// OptionError is about an option of a transform.
+// OptionError describes a problem with one transform option.
 type OptionError struct{ Name, Text string }
 
-// NewOptions returns options as they are given.
+// NewOptions returns Options with the given values.
 func NewOptions(set map[string]string) *Options {
 	return &Options{set: set, known: map[string]string{"type": "", "predicate": "", "negate": "false"}, patterns: new(java.PatternBudget)}
 }
 
-// Errors are what is wrong with the options.
+// Errors returns the validation errors.
 func (o *Options) Errors() []OptionError { return o.errs }
 
 // IgnoreRemoved selects the behavior of Debezium 3.7, which ignores the options that were removed.
@@ -40,10 +40,10 @@ func (o *Options) IgnoreRemoved() { o.ignoreRemoved = true }
 // UsePatternBudget makes the regular expressions of the options count against a shared budget.
 func (o *Options) UsePatternBudget(b *java.PatternBudget) { o.patterns = b }
 
-// Warnings name the options that are ignored for that reason.
+// Warnings describes the recognized options that are set but have no effect.
 func (o *Options) Warnings() []OptionError { return o.warnings }
 
-// Unknown are the names that nobody asked for, which have no effect.
+// Unknown returns the sorted names of the options that the transform never read.
 func (o *Options) Unknown() (names []string) {
 	for name := range o.set {
 		if _, ok := o.known[name]; !ok {
@@ -54,12 +54,12 @@ func (o *Options) Unknown() (names []string) {
 	return names
 }
 
-func (o *Options) fail(name, format string, args ...any) {
+func (o *Options) addError(name, format string, args ...any) {
 	o.errs = append(o.errs, OptionError{Name: name, Text: fmt.Sprintf(format, args...)})
 }
 
-// has tells whether an option is set.
-func (o *Options) has(name string) bool {
+// isSet reports whether an option is set, and marks it as known.
+func (o *Options) isSet(name string) bool {
 	if _, ok := o.known[name]; !ok {
 		o.known[name] = ""
 	}
@@ -67,20 +67,21 @@ func (o *Options) has(name string) bool {
 	return ok
 }
 
-// text returns an option, def where it is not set.
-func (o *Options) text(name, def string) string {
+// readString returns an option's value, or def if it is not set.
+func (o *Options) readString(name, def string) string {
 	o.known[name] = def
-	if o.has(name) {
+	if o.isSet(name) {
 		return o.set[name]
 	}
 	return def
 }
 
-// trimmed is text for Kafka Connect's own classes, whose ConfigDef trims every string.
-func (o *Options) trimmed(name, def string) string { return o.trim(o.text(name, def)) }
+// readTrimmed is like readString, but trims the value as Kafka Connect's ConfigDef does.
+func (o *Options) readTrimmed(name, def string) string { return o.trim(o.readString(name, def)) }
 
-// requiredTrimmed is required for Kafka Connect's own classes.
-func (o *Options) requiredTrimmed(name string) string { return o.trim(o.required(name)) }
+// requiredTrimmed is like requiredString, but trims the value as Kafka Connect's ConfigDef
+// does.
+func (o *Options) requiredTrimmed(name string) string { return o.trim(o.requiredString(name)) }
 
 func (o *Options) trim(text string) string {
 	if trimmed := java.Trim(text); trimmed != text && !o.changedSince02() {
@@ -89,51 +90,52 @@ func (o *Options) trim(text string) string {
 	return text
 }
 
-// required returns an option that must be set.
-func (o *Options) required(name string) string {
-	if !o.has(name) {
-		o.fail(name, "is required")
+// requiredString returns an option that must be set.
+func (o *Options) requiredString(name string) string {
+	if !o.isSet(name) {
+		o.addError(name, "is required")
 	}
 	o.known[name] = ""
 	return o.set[name]
 }
 
-func (o *Options) bool(name string, def bool) bool {
-	switch text := strings.ToLower(strings.TrimSpace(o.text(name, strconv.FormatBool(def)))); text {
+func (o *Options) readBool(name string, def bool) bool {
+	switch text := strings.ToLower(strings.TrimSpace(o.readString(name, strconv.FormatBool(def)))); text {
 	case "true", "false":
 		return text == "true"
 	}
-	o.fail(name, "want true or false")
+	o.addError(name, "want true or false")
 	return def
 }
 
-func (o *Options) int(name string, def int) int {
+func (o *Options) readInt(name string, def int) int {
 	o.known[name] = strconv.Itoa(def)
-	if !o.has(name) {
+	if !o.isSet(name) {
 		return def
 	}
 	n, err := strconv.Atoi(strings.TrimSpace(o.set[name]))
 	if err != nil {
-		o.fail(name, "want a number")
+		o.addError(name, "want a number")
 	}
 	return n
 }
 
-// choice returns one of the values, the first where the option is not set.
-func (o *Options) choice(name string, values ...string) string {
-	text := o.text(name, values[0])
+// readEnum returns the element of values that matches the option, ignoring case. The first
+// element is the default.
+func (o *Options) readEnum(name string, values ...string) string {
+	text := o.readString(name, values[0])
 	for _, v := range values {
 		if strings.EqualFold(v, strings.TrimSpace(text)) {
 			return v
 		}
 	}
-	o.fail(name, "%q: want one of %s", text, strings.Join(values, ", "))
+	o.addError(name, "%q: want one of %s", text, strings.Join(values, ", "))
 	return values[0]
 }
 
-// list returns the items of a list, without the blanks around them.
-func (o *Options) list(name string) (items []string) {
-	text := o.text(name, "")
+// readList returns the trimmed items of a comma-separated list.
+func (o *Options) readList(name string) (items []string) {
+	text := o.readString(name, "")
 	if strings.TrimSpace(text) == "" {
 		return nil
 	}
@@ -143,23 +145,24 @@ func (o *Options) list(name string) (items []string) {
 	return items
 }
 
-// requiredList is a list with one item at least.
+// requiredList is like readList, but records an error if the list is empty.
 func (o *Options) requiredList(name string) []string {
-	list := o.list(name)
+	list := o.readList(name)
 	if len(list) == 0 {
-		o.fail(name, "is required")
+		o.addError(name, "is required")
 	}
 	return list
 }
 
-// rewrite returns a regular expression with its replacement.
-func (o *Options) rewrite(regex, ofRegex, ofReplacement string) *java.Rewrite {
-	r, err := o.patterns.ParseRewrite(ofRegex, ofReplacement)
+// compileRewrite compiles a regular expression and its replacement. It records errors under the
+// given option.
+func (o *Options) compileRewrite(option, pattern, replacement string) *java.Rewrite {
+	r, err := o.patterns.ParseRewrite(pattern, replacement)
 	if err != nil {
-		o.fail(regex, "%v", err)
+		o.addError(option, "%v", err)
 	}
 	return r
 }
 
-// replacesNull reads replace.null.with.default, which all transforms of fields have.
-func (o *Options) replacesNull() bool { return o.bool("replace.null.with.default", true) }
+// replacesNull reads replace.null.with.default, which all field transforms support.
+func (o *Options) replacesNull() bool { return o.readBool("replace.null.with.default", true) }

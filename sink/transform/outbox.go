@@ -41,26 +41,26 @@ const placementOption = "table.fields.additional.placement"
 
 func newOutbox(o *Options) Transform {
 	t := &outbox{
-		id: o.text("table.field.event.id", "id"), key: o.text("table.field.event.key", "aggregateid"),
-		payload: o.text("table.field.event.payload", "payload"), timestamp: o.text("table.field.event.timestamp", ""),
-		version: o.text("table.field.event.schema.version", ""), routeBy: o.text("route.by.field", "aggregatetype"),
-		topic: o.rewrite("route.topic.regex", // Debezium passes both options to Kafka's RegexRouter
-			o.trimmed("route.topic.regex", "(?<routedByValue>.*)"), o.trimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
-		ignoreMissing:    o.choice("table.field.additional.missing", "error", "ignore") == "ignore",
-		tombstoneOnEmpty: o.bool("route.tombstone.on.empty.payload", false),
-		onUpdate:         o.choice("table.op.invalid.behavior", "warn", "error", "fatal"),
+		id: o.readString("table.field.event.id", "id"), key: o.readString("table.field.event.key", "aggregateid"),
+		payload: o.readString("table.field.event.payload", "payload"), timestamp: o.readString("table.field.event.timestamp", ""),
+		version: o.readString("table.field.event.schema.version", ""), routeBy: o.readString("route.by.field", "aggregatetype"),
+		topic: o.compileRewrite("route.topic.regex", // Debezium passes both options to Kafka's RegexRouter
+			o.readTrimmed("route.topic.regex", "(?<routedByValue>.*)"), o.readTrimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
+		ignoreMissing:    o.readEnum("table.field.additional.missing", "error", "ignore") == "ignore",
+		tombstoneOnEmpty: o.readBool("route.tombstone.on.empty.payload", false),
+		onUpdate:         o.readEnum("table.op.invalid.behavior", "warn", "error", "fatal"),
 		expand:           newExpansion(o),
 		tracing:          newTracing(o),
 	}
-	o.text("table.field.event.type", "type") // Debezium does not read it either
-	items := javaSplit(o.text(placementOption, ""), ",")
+	o.readString("table.field.event.type", "type") // accepted and ignored, as in Debezium
+	items := javaSplit(o.readString(placementOption, ""), ",")
 	if len(items) == 1 && java.Trim(items[0]) == "" {
 		return t
 	}
 	for _, item := range items {
 		parts := splitTrimmed(item, ":")
 		if len(parts) < 2 || len(parts) > 3 || !slices.Contains([]string{toHeader, toEnvelope, toPartition}, strings.ToLower(parts[1])) {
-			o.fail(placementOption, "%q: want column:header, column:envelope or column:partition, optionally followed by :name", item)
+			o.addError(placementOption, "%q: want column:header, column:envelope or column:partition, optionally followed by :name", item)
 			continue
 		}
 		p := placement{column: parts[0], target: strings.ToLower(parts[1]), name: parts[0]}
@@ -68,7 +68,7 @@ func newOutbox(o *Options) Transform {
 			p.name = parts[2]
 		}
 		if p.name == "" && p.target == toEnvelope {
-			o.fail(placementOption, "%q: the field name is empty", item)
+			o.addError(placementOption, "%q: the field name is empty", item)
 		}
 		t.placements = append(t.placements, p)
 	}
@@ -95,7 +95,7 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 	r.Headers = append(r.Headers, Header{Name: "id", Value: row.Field(t.id).Defaulted()})
 	payload := row.Field(t.payload).Defaulted()
 	if t.expand != nil {
-		if payload, err = t.expand.of(c, t.payload, payload); err != nil {
+		if payload, err = t.expand.expandColumn(c, t.payload, payload); err != nil {
 			return false, err
 		}
 	}
@@ -106,7 +106,7 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 	if route.Null() {
 		return false, fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic", t.routeBy)
 	}
-	r.Timestamp, r.Key = t.eventTime(r.Value, row), constant(shape.Plain(shape.String), shape.Value{})
+	r.Timestamp, r.Key = t.eventTime(r.Value, row), constantNode(shape.Plain(shape.String), shape.Value{})
 	if t.key != "" {
 		r.Key = row.Field(t.key).Defaulted()
 	}
@@ -114,8 +114,8 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 		return false, err
 	}
 	t.placeHeadersAndPartition(c, r, row)
-	if r.Value = payload; t.places(toEnvelope) {
-		if r.Value, err = t.envelope(c, row, payload, string(route.Bytes)); err != nil {
+	if r.Value = payload; t.hasPlacement(toEnvelope) {
+		if r.Value, err = t.buildEnvelope(c, row, payload, string(route.Bytes)); err != nil {
 			return false, err
 		}
 	}
@@ -148,7 +148,7 @@ func (t *outbox) reportUpdate(c *Context, r *Record) error {
 	case "error":
 		level = zap.ErrorLevel
 	}
-	c.log.Log(level, "rows of an outbox are updated: these changes are left out, as events are inserted only", zap.String("topic", r.Topic))
+	c.log.Log(level, "skipping updates to outbox rows; only inserts produce events", zap.String("topic", r.Topic))
 	return nil
 }
 
@@ -172,7 +172,7 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	if t.timestamp != "" {
 		check("table.field.event.timestamp", t.timestamp, shape.Int64)
 	}
-	if t.version != "" && t.places(toEnvelope) {
+	if t.version != "" && t.hasPlacement(toEnvelope) {
 		check("table.field.event.schema.version", t.version, shape.Int32, shape.Int8, shape.Int16, shape.Int64)
 	}
 	for _, p := range t.placements {
@@ -187,8 +187,8 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	return cmp.Or(errs...)
 }
 
-// places reports whether any placement has the target.
-func (t *outbox) places(target string) bool {
+// hasPlacement reports whether any placement has the target.
+func (t *outbox) hasPlacement(target string) bool {
 	return slices.ContainsFunc(t.placements, func(p placement) bool { return p.target == target })
 }
 
@@ -220,10 +220,10 @@ func (t *outbox) placeHeadersAndPartition(c *Context, r *Record, row *shape.Node
 
 // differsFrom02 reports whether a column chooses the partition. Release 0.2 used its default
 // for a NULL.
-func (t *outbox) differsFrom02() bool { return t.places(toPartition) }
+func (t *outbox) differsFrom02() bool { return t.hasPlacement(toPartition) }
 
 func partitionFromColumn(name string, column *shape.Node) *shape.Node {
-	return computed(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+	return computedNode(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 		if v.Int64() < 0 {
 			return v, fmt.Errorf("a transform chose a negative partition from column %s", name)
 		}
@@ -231,8 +231,8 @@ func partitionFromColumn(name string, column *shape.Node) *shape.Node {
 	})
 }
 
-// envelope returns a struct with the payload and the columns that are placed beside it.
-func (t *outbox) envelope(c *Context, row, payload *shape.Node, route string) (*shape.Node, error) {
+// buildEnvelope returns a struct with the payload and the columns that are placed beside it.
+func (t *outbox) buildEnvelope(c *Context, row, payload *shape.Node, route string) (*shape.Node, error) {
 	name := row.Schema.Name
 	dot := strings.LastIndexByte(name, '.') + 1
 	f := fields{schema: &shape.Schema{Kind: shape.Struct, Name: name[:dot] + route + "." + name[dot:]}}
@@ -249,7 +249,7 @@ func (t *outbox) envelope(c *Context, row, payload *shape.Node, route string) (*
 		}
 		f.schema.Version, f.schema.ZeroVersion = int(version.Int64()), !version.Null() && version.Int64() == 0
 	}
-	return f.closed(), nil
+	return f.buildStruct(), nil
 }
 
 // eventTime returns the record's timestamp: that of the column, or else the envelope's ts_ms.

@@ -8,53 +8,53 @@ import (
 	"cdcd/sink/shape"
 )
 
-// side is the part of a record that a transform is for, by the end of its class name.
+// side selects the key or the value of a record, according to the transform's class name.
 type side bool
 
 const (
-	ofKey   side = true  // …$Key
-	ofValue side = false // …$Value
+	keySide   side = true  // the class name ends in $Key
+	valueSide side = false // the class name ends in $Value
 )
 
 // writesKey implements [keyWriter] for the transforms that embed a side.
-func (s side) writesKey() bool { return s == ofKey }
+func (s side) writesKey() bool { return s == keySide }
 
 func (s side) operand() side { return s }
 
-func (s side) of(r *Record) **shape.Node {
-	if s == ofKey {
+func (s side) nodePtr(r *Record) **shape.Node {
+	if s == keySide {
 		return &r.Key
 	}
 	return &r.Value
 }
 
-// present returns the part, nil where it is null. Kafka's own transforms end the task at
-// some of those; a tombstone passes here.
-func (s side) present(r *Record) *shape.Node {
-	if n := *s.of(r); n != nil && !n.IsNull() {
+// nonNullNode returns the key or value, or nil if it is null. Some Kafka Connect transforms
+// fail the task on a null, whereas cdcd passes tombstones through.
+func (s side) nonNullNode(r *Record) *shape.Node {
+	if n := *s.nodePtr(r); n != nil && !n.IsNull() {
 		return n
 	}
 	return nil
 }
 
-// fields are those of a struct, to be changed.
+// fields is a mutable copy of a struct's fields.
 type fields struct {
 	schema *shape.Schema
 	names  []string
 	parts  []*shape.Node
-	none   bool // the struct is null: only its schema changes
+	isNull bool // the struct is null: only its schema changes
 }
 
-// open returns the fields of a struct, with defaults in place of nulls where that is asked
-// for.
-func open(n *shape.Node, replaceNull bool) (f fields, err error) {
+// copyFields returns the fields of struct n. If replaceNull is set, nulls are replaced with
+// defaults.
+func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	if n.Schema.Kind != shape.Struct {
 		return f, fmt.Errorf("want a struct, not %s", n.Schema)
 	}
-	f.schema, f.parts, f.none = n.Schema, slices.Clone(n.Open()), n.IsNull()
+	f.schema, f.parts, f.isNull = n.Schema, slices.Clone(n.Open()), n.IsNull()
 	for i, field := range n.Schema.Fields {
-		if f.names = append(f.names, field.Name); f.none {
-			f.parts = append(f.parts, constant(field.Schema, shape.Value{}))
+		if f.names = append(f.names, field.Name); f.isNull {
+			f.parts = append(f.parts, constantNode(field.Schema, shape.Value{}))
 		}
 		if replaceNull {
 			f.parts[i] = f.parts[i].Defaulted()
@@ -92,60 +92,61 @@ func (f *fields) set(name string, part *shape.Node) {
 	f.add(name, part)
 }
 
-// remove leaves out a field.
+// remove deletes the named field if it exists.
 func (f *fields) remove(name string) {
 	if i := slices.Index(f.names, name); i >= 0 {
 		f.names, f.parts = slices.Delete(f.names, i, i+1), slices.Delete(f.parts, i, i+1)
 	}
 }
 
-// closed returns the struct, which is neither optional nor has a default.
-// Source: org.apache.kafka.connect.transforms.util.SchemaUtil.copySchemaBasics.
-func (f *fields) closed() *shape.Node {
-	n := basics(f.schema).Struct(f.names, f.parts)
-	if f.none {
-		return constant(n.Schema, shape.Value{})
+// buildStruct returns the fields as a required struct without a default, like Kafka Connect's
+// SchemaUtil.copySchemaBasics.
+func (f *fields) buildStruct() *shape.Node {
+	n := copySchemaBasics(f.schema).Struct(f.names, f.parts)
+	if f.isNull {
+		return constantNode(n.Schema, shape.Value{})
 	}
 	return n
 }
 
-// basics is what a schema keeps when a transform makes a new one of it.
-func basics(s *shape.Schema) *shape.Schema {
+// copySchemaBasics returns a copy of s that is required and has no default.
+func copySchemaBasics(s *shape.Schema) *shape.Schema {
 	kept := *s
 	kept.Optional, kept.Default = false, nil
 	return &kept
 }
 
-// constant is a part that every record has.
-func constant(s *shape.Schema, v shape.Value) *shape.Node {
+// constantNode returns a node whose value is the same for every row.
+func constantNode(s *shape.Schema, v shape.Value) *shape.Node {
 	return &shape.Node{Schema: s, Source: shape.Constant{Value: v}}
 }
 
-// text is a String that every record has.
-func text(s string) *shape.Node { return constant(shape.Plain(shape.String), shape.Text(s)) }
+// stringNode returns a constant string node.
+func stringNode(s string) *shape.Node { return constantNode(shape.Plain(shape.String), shape.Text(s)) }
 
-// optionalText is a String that every record has, in a field that may be null.
-func optionalText(s string) *shape.Node {
-	return constant(shape.Plain(shape.String).Maybe(), shape.Text(s))
+// optionalStringNode returns a constant string node with an optional schema.
+func optionalStringNode(s string) *shape.Node {
+	return constantNode(shape.Plain(shape.String).Maybe(), shape.Text(s))
 }
 
-// with returns the node with another schema. The values stay.
-func with(n *shape.Node, s *shape.Schema) *shape.Node {
+// withSchema returns a copy of n with schema s and the same values.
+func withSchema(n *shape.Node, s *shape.Schema) *shape.Node {
 	return &shape.Node{Schema: s, Source: n.Source, Parts: n.Parts}
 }
 
-// computed is a part that is made of the value of another one.
-func computed(s *shape.Schema, of *shape.Node, change func(v shape.Value, r *shape.Row) (shape.Value, error)) *shape.Node {
-	if v, ok := of.Known(); ok {
-		if made, err := change(v, nil); err == nil {
-			return constant(s, made)
+// computedNode returns a node that applies convert to the value of input. A constant input is
+// converted immediately.
+func computedNode(s *shape.Schema, input *shape.Node, convert func(v shape.Value, r *shape.Row) (shape.Value, error)) *shape.Node {
+	if v, ok := input.Known(); ok {
+		if converted, err := convert(v, nil); err == nil {
+			return constantNode(s, converted)
 		}
 	}
 	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
-		v, err := of.Value(r)
+		v, err := input.Value(r)
 		if err != nil {
 			return v, err
 		}
-		return change(v, r)
+		return convert(v, r)
 	})}
 }

@@ -23,14 +23,14 @@ type hashedField struct {
 }
 
 func newPartitionRouting(o *Options) Transform {
-	t := &partitionRouting{count: o.int("partition.topic.num", 0)}
+	t := &partitionRouting{count: o.readInt("partition.topic.num", 0)}
 	for _, field := range o.requiredList("partition.payload.fields") {
 		t.paths = append(t.paths, splitTrimmed(field, "."))
 	}
 	if t.count <= 0 || t.count > math.MaxInt32 {
-		o.fail("partition.topic.num", "want the number of the topic's partitions")
+		o.addError("partition.topic.num", "want the number of the topic's partitions")
 	}
-	t.murmur = isOption(o.text("partition.hash.function", "java"), "murmur") // Debezium reads any other value as java
+	t.murmur = isOption(o.readString("partition.hash.function", "java"), "murmur") // Debezium reads any other value as java
 	return t
 }
 
@@ -60,7 +60,7 @@ func (t *partitionRouting) Apply(c *Context, r *Record) (bool, error) {
 		s.Name, previous = partition02, nil
 	}
 	if previous == nil {
-		previous = constant(s, shape.Value{})
+		previous = constantNode(s, shape.Value{})
 	}
 	r.Partition = &shape.Node{Schema: s, Source: shape.Computed(func(row *shape.Row) (shape.Value, error) {
 		var sum int32
@@ -145,7 +145,7 @@ func hashCode(v *shape.Value, s *shape.Schema) int32 {
 		}
 		return 1237
 	case shape.Int32:
-		switch s.Name { // a java.util.Date
+		switch s.Name { // Java hashes these types as a java.util.Date
 		case shape.DateName:
 			return java.LongHash(v.Int64() * 86_400_000)
 		case shape.TimeName:

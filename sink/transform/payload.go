@@ -15,10 +15,10 @@ import (
 
 // Limits of an outbox payload that is expanded. docs/reference/limits.md lists them.
 const (
-	maxPayloadDepth     = 1000     // Jackson's limit, and so Debezium's
-	maxPayloadValues    = 1 << 20  // in the text, and in the record with its missing fields
-	maxPayloadFields    = 100_000  // in the schema
-	maxPayloadNameBytes = 16 << 20 // for the schema's paths, and again for the record's field names
+	maxPayloadDepth     = 1000     // Jackson's limit, which also applies to Debezium
+	maxPayloadValues    = 1 << 20  // values in the JSON text, and in the record including missing fields
+	maxPayloadFields    = 100_000  // fields in the inferred schema
+	maxPayloadNameBytes = 16 << 20 // applies separately to schema paths and to record field names
 )
 
 // payloadLimitError names the limit that a payload exceeds.
@@ -97,7 +97,7 @@ func parseJSONDocument(text []byte) (jsonDocument, error) {
 func (d *jsonDocument) check() error {
 	const maxNumberDigits, maxKeyLength, maxStringLength = 1000, 50_000, 20_000_000
 	for i := range int32(len(d.tokens)) {
-		switch d.first(i) {
+		switch d.firstByte(i) {
 		case '{':
 			for key := i + 1; key < d.next(i); key = d.next(key + 1) {
 				if d.isLongerThan(key, maxKeyLength) {
@@ -110,7 +110,7 @@ func (d *jsonDocument) check() error {
 				return errNotExpandable
 			}
 		default:
-			if raw := d.raw(i); len(raw) > maxNumberDigits && countDigits(raw) > maxNumberDigits {
+			if raw := d.rawText(i); len(raw) > maxNumberDigits && countDigits(raw) > maxNumberDigits {
 				return errNotExpandable
 			}
 		}
@@ -120,7 +120,7 @@ func (d *jsonDocument) check() error {
 
 // isLongerThan reports whether string token i has more than limit UTF-16 units.
 func (d *jsonDocument) isLongerThan(i int32, limit int) bool {
-	return len(d.raw(i)) > limit && java.StringLength(d.unquote(i)) > limit
+	return len(d.rawText(i)) > limit && java.StringLength(d.unquote(i)) > limit
 }
 
 func countDigits(number []byte) (n int) {
@@ -136,7 +136,7 @@ func (d *jsonDocument) findRepeatedKeys(object int32) {
 	const maxScanned = 16
 	var names [maxScanned][]byte
 	var keys [maxScanned]int32
-	var index map[string]int32 // of the keys after the scanned ones
+	var index map[string]int32 // holds the keys after the first maxScanned
 	scanned := 0
 	for key := object + 1; key < d.next(object); key = d.next(key + 1) {
 		name := d.unquote(key)
@@ -212,19 +212,19 @@ func endOfToken(text []byte, start int) int {
 	return len(text)
 }
 
-// first returns the first byte of token i, which identifies its type.
-func (d *jsonDocument) first(i int32) byte { return d.text[d.tokens[i].start] }
+// firstByte returns the first byte of token i, which identifies its type.
+func (d *jsonDocument) firstByte(i int32) byte { return d.text[d.tokens[i].start] }
 
 // next returns the index of the token after token i and its members.
 func (d *jsonDocument) next(i int32) int32 { return d.tokens[i].next }
 
-// raw returns the text of scalar token i.
-func (d *jsonDocument) raw(i int32) []byte { return d.text[d.tokens[i].start:d.tokens[i].end] }
+// rawText returns the text of scalar token i.
+func (d *jsonDocument) rawText(i int32) []byte { return d.text[d.tokens[i].start:d.tokens[i].end] }
 
 // unquote returns the value of string token i. The result may share memory with the text.
 // Unlike encoding/json, it keeps an unpaired surrogate.
 func (d *jsonDocument) unquote(i int32) []byte {
-	raw := d.raw(i)
+	raw := d.rawText(i)
 	raw = raw[1 : len(raw)-1 : len(raw)-1]
 	if bytes.IndexByte(raw, '\\') < 0 && utf8.Valid(raw) {
 		return raw

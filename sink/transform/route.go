@@ -8,13 +8,14 @@ import (
 	"cdcd/sink/shape"
 )
 
-// regexRouter names the topic by that which the record would go to.
+// regexRouter rewrites the topic name with a regular expression.
+//
 // Source: org.apache.kafka.connect.transforms.RegexRouter.
 type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
-	o.likeKey = true // the topic may be copied into the key
-	return &regexRouter{topic: o.rewrite("regex", o.requiredTrimmed("regex"), o.requiredTrimmed("replacement"))}
+	o.affectsKey = true // the topic may be copied into the key
+	return &regexRouter{topic: o.compileRewrite("regex", o.requiredTrimmed("regex"), o.requiredTrimmed("replacement"))}
 }
 
 func (t *regexRouter) Apply(_ *Context, r *Record) (keep bool, err error) {
@@ -29,7 +30,7 @@ type logicalRouter struct {
 	topic    *java.Rewrite
 	unique   bool
 	field    string
-	identity *java.Rewrite // nil: the original topic
+	identity *java.Rewrite // derives the key field from the original topic; nil uses it unchanged
 	adjust   string        // schema.name.adjustment.mode
 
 	// identity02 is set if key.field.regex has surrounding blanks, which release 0.2 removed.
@@ -42,23 +43,23 @@ func (t *logicalRouter) differsFrom02() bool { return t.identity02 != nil }
 
 func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 	t := &logicalRouter{
-		topic:  o.rewrite("topic.regex", o.required("topic.regex"), o.required("topic.replacement")),
-		unique: o.bool("key.enforce.uniqueness", true), field: o.text("key.field.name", field),
-		adjust: o.choice("schema.name.adjustment.mode", "none", "avro", "avro_unicode"),
+		topic:  o.compileRewrite("topic.regex", o.requiredString("topic.regex"), o.requiredString("topic.replacement")),
+		unique: o.readBool("key.enforce.uniqueness", true), field: o.readString("key.field.name", field),
+		adjust: o.readEnum("schema.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
-	for _, size := range caches { // cdcd needs no cache
-		o.int(size, 16)
+	for _, size := range caches { // accepted and ignored: cdcd needs no cache
+		o.readInt(size, 16)
 	}
-	regex, replacement := o.text("key.field.regex", ""), o.text("key.field.replacement", "")
+	regex, replacement := o.readString("key.field.regex", ""), o.readString("key.field.replacement", "")
 	if java.Trim(regex) == "" {
 		return t
 	}
 	if java.Trim(replacement) == "" {
-		o.fail("key.field.replacement", "must not be empty if key.field.regex is set")
+		o.addError("key.field.replacement", "must not be empty if key.field.regex is set")
 	}
-	t.identity = o.rewrite("key.field.regex", regex, replacement)
+	t.identity = o.compileRewrite("key.field.regex", regex, replacement)
 	if trimmed := strings.TrimSpace(regex); trimmed != regex {
-		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // after an error, release 0.2 did not run
+		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // release 0.2 would not have started with an invalid pattern
 	}
 	return t
 }
@@ -72,8 +73,8 @@ func (t *logicalRouter) Apply(c *Context, r *Record) (bool, error) {
 	if err != nil || topic == "" {
 		return true, err
 	}
-	r.Topic, r.Deleted = topic, nil // the delete has got a copy of the headers
-	if r.Key, err = t.routeKey(c, ofKey.present(r), old, topic); err != nil {
+	r.Topic, r.Deleted = topic, nil // a tombstone no longer shares headers with its delete event
+	if r.Key, err = t.routeKey(c, keySide.nonNullNode(r), old, topic); err != nil {
 		return false, err
 	}
 	if !r.IsTombstone() && r.IsEnvelope() {
@@ -86,7 +87,7 @@ func (t *logicalRouter) routeKey(c *Context, n *shape.Node, oldTopic, topic stri
 	if n == nil {
 		return nil, nil
 	}
-	key, err := open(n, false)
+	key, err := copyFields(n, false)
 	if err != nil {
 		return nil, fmt.Errorf("key: %w", err)
 	}
@@ -100,20 +101,20 @@ func (t *logicalRouter) routeKey(c *Context, n *shape.Node, oldTopic, topic stri
 				return nil, err
 			}
 		}
-		key.add(t.field, text(identity))
+		key.add(t.field, stringNode(identity))
 	}
-	return t.renamed(&key, topic+".Key"), nil
+	return t.renameStruct(&key, topic+".Key"), nil
 }
 
-// renamed returns the struct with another schema name. It stays optional or required.
-func (t *logicalRouter) renamed(f *fields, name string) *shape.Node {
-	n := f.closed()
+// renameStruct returns the struct with another schema name. It stays optional or required.
+func (t *logicalRouter) renameStruct(f *fields, name string) *shape.Node {
+	n := f.buildStruct()
 	n.Schema.Name, n.Schema.Optional = shape.AdjustSchemaName(t.adjust, name), f.schema.Optional
 	return n
 }
 
 func (t *logicalRouter) renameEnvelope(r *Record, topic string) error {
-	change, err := open(r.Value, true)
+	change, err := copyFields(r.Value, true)
 	if err != nil {
 		return err
 	}
@@ -124,8 +125,8 @@ func (t *logicalRouter) renameEnvelope(r *Record, topic string) error {
 		part := change.parts[i]
 		s := *part.Schema
 		s.Name = shape.AdjustSchemaName(t.adjust, topic+".Value")
-		change.parts[i] = with(part, &s)
+		change.parts[i] = withSchema(part, &s)
 	}
-	r.Value = t.renamed(&change, topic+".Envelope")
+	r.Value = t.renameStruct(&change, topic+".Envelope")
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"cdcd/sink/shape"
 )
 
-// rowErrors makes the computed fields of a record name their step and themselves in errors.
+// rowErrors adds the step and field names to the errors of a record's computed fields.
 type rowErrors struct {
 	step string
 	// annotated maps each node that was seen to its replacement. A replacement maps to itself,
@@ -16,8 +16,9 @@ type rowErrors struct {
 	annotated map[*shape.Node]*shape.Node
 }
 
-// begin starts a step. The nodes that exist before the first step belong to none.
-func (e *rowErrors) begin(step string, r *Record) {
+// beginStep attributes subsequently created nodes to step. Nodes that exist before the first
+// step are not annotated.
+func (e *rowErrors) beginStep(step string, r *Record) {
 	if e.annotated == nil {
 		e.annotated = map[*shape.Node]*shape.Node{}
 		e.annotateRecord(r)
@@ -35,8 +36,8 @@ func (e *rowErrors) annotateRecord(r *Record) {
 	}
 }
 
-// annotateNode returns n, or a copy whose new computed parts annotate their errors. path is
-// the field's within a key, a value or a header, and "" for the whole.
+// annotateNode returns n, or a copy whose new computed parts annotate their errors. path
+// locates n within the key, value or header, and is "" at the top level.
 func (e *rowErrors) annotateNode(n *shape.Node, whole, path string) *shape.Node {
 	if n == nil {
 		return nil
@@ -50,7 +51,7 @@ func (e *rowErrors) annotateNode(n *shape.Node, whole, path string) *shape.Node 
 	}
 	result := n
 	if isComputed && e.step != "" {
-		result = &shape.Node{Schema: n.Schema, Source: annotate(compute, e.step, describePath(whole, path))}
+		result = &shape.Node{Schema: n.Schema, Source: annotateErrors(compute, e.step, describePath(whole, path))}
 	}
 	for i, part := range n.Parts {
 		if part = e.annotateNode(part, whole, path+"."+n.Schema.Fields[i].Name); part == n.Parts[i] {
@@ -75,8 +76,8 @@ func describePath(whole, path string) string {
 	return whole + " field " + path[1:]
 }
 
-// annotate wraps the errors of compute in a [StepError], unless an earlier step caused them.
-func annotate(compute shape.Computed, step, field string) shape.Computed {
+// annotateErrors wraps the errors of compute in a [StepError], unless an earlier step caused them.
+func annotateErrors(compute shape.Computed, step, field string) shape.Computed {
 	return func(r *shape.Row) (shape.Value, error) {
 		v, err := compute(r)
 		if err == nil {

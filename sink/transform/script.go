@@ -26,37 +26,37 @@ var scriptLanguages = map[string]expression.Language{
 type script struct {
 	option       string // the name of the option that contains the expression
 	expression   *expression.Expression
-	topics       *java.Regexp // nil: all
+	topics       *java.Regexp // topic.regex; nil matches all topics
 	nullHandling string
 }
 
 func newScript(o *Options, option string, result shape.Kind) script {
-	t := script{option: option, nullHandling: o.choice("null.handling.mode", "keep", "drop", "evaluate")}
+	t := script{option: option, nullHandling: o.readEnum("null.handling.mode", "keep", "drop", "evaluate")}
 	var err error
-	if regex := o.text("topic.regex", ""); regex != "" {
+	if regex := o.readString("topic.regex", ""); regex != "" {
 		if t.topics, err = o.patterns.CompileRegexp(regex); err != nil {
-			o.fail("topic.regex", "%v", err)
+			o.addError("topic.regex", "%v", err)
 		}
 	}
-	name, source := o.required("language"), o.required(option)
+	name, source := o.requiredString("language"), o.requiredString(option)
 	engine, isJSR223 := strings.CutPrefix(name, "jsr223.")
 	switch language, known := scriptLanguages[engine]; {
-	case !o.has("language") || !o.has(option):
+	case !o.isSet("language") || !o.isSet(option):
 	case strings.HasPrefix(name, "wasm."):
-		o.fail("language", "WebAssembly modules are not supported; write an expression with jsr223.groovy")
+		o.addError("language", "WebAssembly modules are not supported; write an expression with jsr223.groovy")
 	case !isJSR223 || !known:
-		o.fail("language", "unknown language %q; use jsr223.groovy or jsr223.graal.js", name)
+		o.addError("language", "unknown language %q; use jsr223.groovy or jsr223.graal.js", name)
 	default:
 		if t.expression, err = expression.Parse(source, language, result, o.patterns); err != nil {
-			o.fail(option, "%v", err)
+			o.addError(option, "%v", err)
 		}
 	}
 	return t
 }
 
-// applies reports whether the expression is evaluated for a record. If not, keep reports whether
+// shouldEvaluate reports whether the expression is evaluated for a record. If not, keep reports whether
 // the record passes unchanged or is dropped.
-func (t *script) applies(r *Record) (applies, keep bool, err error) {
+func (t *script) shouldEvaluate(r *Record) (applies, keep bool, err error) {
 	if t.topics != nil {
 		if matches, err := t.topics.Matches(r.Topic); !matches {
 			return false, true, err
@@ -76,15 +76,15 @@ func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
 	}
 	plan := t.expression.Plan(&expression.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: headers})
 	if v, constant, err := plan.Constant(); constant {
-		return v, t.annotate(err)
+		return v, t.annotateError(err)
 	}
 	return c.Ask(func(row *shape.Row) (shape.Value, error) {
 		v, err := plan.Evaluate(row)
-		return v, t.annotate(err)
+		return v, t.annotateError(err)
 	})
 }
 
-func (t *script) annotate(err error) error {
+func (t *script) annotateError(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -98,7 +98,7 @@ type filter struct{ script }
 func newFilter(o *Options) Transform { return &filter{newScript(o, "condition", shape.Boolean)} }
 
 func (t *filter) Apply(c *Context, r *Record) (bool, error) {
-	if applies, keep, err := t.applies(r); !applies {
+	if applies, keep, err := t.shouldEvaluate(r); !applies {
 		return keep, err
 	}
 	v, err := t.evaluate(c, r)
@@ -114,7 +114,7 @@ func newContentRouter(o *Options) Transform {
 }
 
 func (t *contentRouter) Apply(c *Context, r *Record) (bool, error) {
-	if applies, keep, err := t.applies(r); !applies {
+	if applies, keep, err := t.shouldEvaluate(r); !applies {
 		return keep, err
 	}
 	v, err := t.evaluate(c, r)

@@ -18,16 +18,16 @@ type recordSize struct {
 }
 
 func newRecordSize(o *Options) Transform {
-	t := &recordSize{maxBytes: o.int("max.bytes", 0), minFieldSize: o.int("min.field.size", 25000)}
+	t := &recordSize{maxBytes: o.readInt("max.bytes", 0), minFieldSize: o.readInt("min.field.size", 25000)}
 	var err error
-	if t.ratio, err = strconv.ParseFloat(java.Trim(o.text("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
-		o.fail("compression.ratio", "want a number above 0")
+	if t.ratio, err = strconv.ParseFloat(java.Trim(o.readString("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
+		o.addError("compression.ratio", "want a number above 0")
 	}
 	if t.maxBytes <= 0 {
-		o.fail("max.bytes", "want a number above 0")
+		o.addError("max.bytes", "want a number above 0")
 	}
 	if t.minFieldSize < 0 {
-		o.fail("min.field.size", "want a number that is not negative")
+		o.addError("min.field.size", "want a number that is not negative")
 	}
 	return t
 }
@@ -44,11 +44,11 @@ func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
 	if !isStruct(before) && !isStruct(after) || c.legacyKeys && isStruct(before) != isStruct(after) {
 		return true, nil
 	}
-	envelope, err := open(r.Value, false)
+	envelope, err := copyFields(r.Value, false)
 	if err != nil {
 		return false, err
 	}
-	excess := t.excess(r)
+	excess := t.excessBytes(r)
 	inBefore, inAfter := truncatableColumns(c, before), truncatableColumns(c, after)
 	for i, name := range envelope.names {
 		switch name {
@@ -62,8 +62,8 @@ func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// excess returns a node with the bytes by which the record's estimated size exceeds max.bytes.
-func (t *recordSize) excess(r *Record) *shape.Node {
+// excessBytes returns a node with the bytes by which the record's estimated size exceeds max.bytes.
+func (t *recordSize) excessBytes(r *Record) *shape.Node {
 	fixed := int64(len(r.Topic)+8) + 100*int64(len(r.Headers))
 	key, value := r.Key, r.Value
 	n := &shape.Node{Schema: shape.Plain(shape.Int64), Source: shape.Computed(func(row *shape.Row) (shape.Value, error) {
@@ -83,19 +83,20 @@ func (t *recordSize) excess(r *Record) *shape.Node {
 	return n.Cached()
 }
 
-// offsetSize returns what Debezium counts for the source partition and offset: 100 bytes per
-// entry. For a snapshot row it assumes that the server has GTIDs.
+// offsetSize returns Debezium's size estimate for the source partition and offset: 100 bytes
+// per entry. For a snapshot row it assumes that the server has GTIDs.
+//
 // Source: BinlogOffsetContext.getOffset.
 func offsetSize(m *event.Meta) int64 {
 	switch {
-	case m.Snapshot == event.LastRow: // server; gtids, file, pos, ts_sec
+	case m.Snapshot == event.LastRow: // entries: server, gtids, file, pos, ts_sec
 		return 500
-	case m.Snapshot != "": // and snapshot
+	case m.Snapshot != "": // the same entries, plus snapshot
 		return 600
 	case m.Txn != nil && m.Txn.GTID != "":
 		return 800
 	}
-	return 700 // server; file, pos, ts_sec, server_id, event, row
+	return 700 // entries: server, file, pos, ts_sec, server_id, event, row
 }
 
 // truncatableColumns returns the string and binary fields of a row, with their defaults. The
@@ -133,7 +134,7 @@ func (t *recordSize) truncateRow(row *shape.Node, columns, otherImage []*shape.N
 			if err != nil {
 				return v, err
 			}
-			switch length, err := t.truncatedLength(r, t.length(&v), columns, otherImage, excess); {
+			switch length, err := t.truncatedLength(r, t.truncatableLength(&v), columns, otherImage, excess); {
 			case err != nil:
 				return v, err
 			case length >= 0 && v.Kind == shape.String:
@@ -176,13 +177,13 @@ func (t *recordSize) totalLength(r *shape.Row, columns []*shape.Node) (sum float
 		if err != nil {
 			return 0, err
 		}
-		sum += float64(t.length(&v))
+		sum += float64(t.truncatableLength(&v))
 	}
 	return sum, nil
 }
 
-// length returns the length of a value, or 0 if it does not exceed min.field.size.
-func (t *recordSize) length(v *shape.Value) int {
+// truncatableLength returns the length of a value, or 0 if it does not exceed min.field.size.
+func (t *recordSize) truncatableLength(v *shape.Value) int {
 	n := len(v.Bytes)
 	if v.Kind == shape.String && n > t.minFieldSize {
 		n = java.StringLength(v.Bytes)

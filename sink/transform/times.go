@@ -24,7 +24,7 @@ type timestampConverter struct {
 	target      string
 	pattern     string
 	format      *java.DateFormat // nil without a pattern
-	unit        time.Duration    // of Unix times
+	unit        time.Duration    // the unit of Unix times, from unix.precision
 	replaceNull bool
 }
 
@@ -33,17 +33,17 @@ func newTimestampConverter(o *Options, s side) Transform {
 		"seconds": time.Second, "milliseconds": time.Millisecond, "microseconds": time.Microsecond, "nanoseconds": time.Nanosecond,
 	}
 	t := &timestampConverter{
-		side: s, field: o.trimmed("field", ""), target: o.trimmed("target.type", ""), pattern: o.trimmed("format", ""),
-		unit:        units[o.choice("unix.precision", "milliseconds", "seconds", "microseconds", "nanoseconds")],
+		side: s, field: o.readTrimmed("field", ""), target: o.readTrimmed("target.type", ""), pattern: o.readTrimmed("format", ""),
+		unit:        units[o.readEnum("unix.precision", "milliseconds", "seconds", "microseconds", "nanoseconds")],
 		replaceNull: o.replacesNull(),
 	}
 	if t.targetSchema() == nil {
-		o.fail("target.type", "%q: want one of string, unix, Date, Time, Timestamp", t.target)
+		o.addError("target.type", "%q: want one of string, unix, Date, Time, Timestamp", t.target)
 	}
 	if strings.TrimSpace(t.pattern) != "" {
 		t.format = compileDateFormat(o, "format", t.pattern)
 	} else if t.target == "string" {
-		o.fail("format", "is required by target.type=string")
+		o.addError("format", "is required by target.type=string")
 	}
 	return t
 }
@@ -51,7 +51,7 @@ func newTimestampConverter(o *Options, s side) Transform {
 func compileDateFormat(o *Options, name, pattern string) *java.DateFormat {
 	f, err := java.CompileDateFormat(pattern, time.Now())
 	if err != nil {
-		o.fail(name, "%q: %v", pattern, err)
+		o.addError(name, "%q: %v", pattern, err)
 	}
 	return f
 }
@@ -80,7 +80,7 @@ type timeConversions struct {
 	days     func(millis int64) (int64, error)
 }
 
-func (t *timestampConverter) conversions() timeConversions {
+func (t *timestampConverter) currentConversions() timeConversions {
 	c := timeConversions{multiply: saturatedProduct, days: connectDays}
 	if t.format != nil {
 		c.parse, c.format = t.format.Parse, t.format.Append
@@ -97,7 +97,7 @@ func connectDays(millis int64) (int64, error) {
 	return int64(int32(days)), nil
 }
 
-// Source: java.util.concurrent.TimeUnit.convert.
+// saturatedProduct returns n*factor, clamped to the int64 range like Java's TimeUnit.convert.
 func saturatedProduct(n, factor int64) int64 {
 	switch limit := math.MaxInt64 / factor; {
 	case n > limit:
@@ -116,33 +116,33 @@ func (c *timeConversions) convertUnit(n int64, from, to time.Duration) int64 {
 }
 
 func (t *timestampConverter) Apply(c *Context, r *Record) (keep bool, err error) {
-	n, conversions := *t.of(r), t.conversions()
+	n, conversions := *t.nodePtr(r), t.currentConversions()
 	if c.legacyKeys {
-		n, conversions = t.present(r), t.legacyConversions()
+		n, conversions = t.nonNullNode(r), t.legacyConversions()
 	}
 	if n == nil {
 		return true, nil
 	}
 	if t.field == "" {
-		*t.of(r), err = t.convert(n, &conversions)
+		*t.nodePtr(r), err = t.convertNode(n, &conversions)
 		return true, err
 	}
-	f, err := open(n, t.replaceNull)
+	f, err := copyFields(n, t.replaceNull)
 	if err != nil {
 		return false, err
 	}
 	switch i := slices.Index(f.names, t.field); {
 	case i < 0:
 	case n.IsNull(): // the field may have any type
-		f.parts[i] = constant(t.schemaFor(f.parts[i]), shape.Value{})
+		f.parts[i] = constantNode(t.schemaFor(f.parts[i]), shape.Value{})
 	default:
-		if f.parts[i], err = t.convert(f.parts[i], &conversions); err != nil {
+		if f.parts[i], err = t.convertNode(f.parts[i], &conversions); err != nil {
 			return false, fmt.Errorf("field %s: %w", t.field, err)
 		}
 	}
-	converted := f.closed()
+	converted := f.buildStruct()
 	converted.Schema.Optional = n.Schema.Optional
-	*t.of(r) = converted
+	*t.nodePtr(r) = converted
 	return true, nil
 }
 
@@ -154,13 +154,13 @@ func (t *timestampConverter) schemaFor(n *shape.Node) *shape.Schema {
 	return t.targetSchema()
 }
 
-// convert returns n with the target type.
-func (t *timestampConverter) convert(n *shape.Node, c *timeConversions) (*shape.Node, error) {
-	toMillis, err := t.reader(n.Schema, c)
+// convertNode returns n with the target type.
+func (t *timestampConverter) convertNode(n *shape.Node, c *timeConversions) (*shape.Node, error) {
+	toMillis, err := t.millisReader(n.Schema, c)
 	if err != nil {
 		return nil, err
 	}
-	return computed(t.schemaFor(n), n, func(v shape.Value, row *shape.Row) (shape.Value, error) {
+	return computedNode(t.schemaFor(n), n, func(v shape.Value, row *shape.Row) (shape.Value, error) {
 		if v.Null() {
 			return v, nil
 		}
@@ -172,8 +172,8 @@ func (t *timestampConverter) convert(n *shape.Node, c *timeConversions) (*shape.
 	}), nil
 }
 
-// reader returns the function that converts a value of the schema to milliseconds since the epoch.
-func (t *timestampConverter) reader(s *shape.Schema, c *timeConversions) (func(shape.Value) (int64, error), error) {
+// millisReader returns the function that converts a value of the schema to milliseconds since the epoch.
+func (t *timestampConverter) millisReader(s *shape.Schema, c *timeConversions) (func(shape.Value) (int64, error), error) {
 	switch {
 	case s.Name == shape.DateName:
 		return func(v shape.Value) (int64, error) { return v.Int64() * millisPerDay, nil }, nil
@@ -226,8 +226,8 @@ var errNoTimestamp = errors.New("the record has no timestamp; an earlier transfo
 
 func newTimestampRouter(o *Options) Transform {
 	return &timestampRouter{
-		topic:  o.trimmed("topic.format", "${topic}-${timestamp}"),
-		format: compileDateFormat(o, "timestamp.format", o.trimmed("timestamp.format", "yyyyMMdd")),
+		topic:  o.readTrimmed("topic.format", "${topic}-${timestamp}"),
+		format: compileDateFormat(o, "timestamp.format", o.readTrimmed("timestamp.format", "yyyyMMdd")),
 	}
 }
 

@@ -19,7 +19,7 @@ func TestTimestampConverter_LegacyKeys(t *testing.T) {
 			}
 			chain := Chain{{Name: "t", Transform: converter}}
 			chain.KeepLegacyKeys(func(string) bool { return legacy })
-			r := Record{Key: constant(shape.Plain(in.Kind), in)}
+			r := Record{Key: constantNode(shape.Plain(in.Kind), in)}
 			if _, err := chain.Apply(&Context{}, &r); err != nil {
 				t.Fatal(err)
 			}

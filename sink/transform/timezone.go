@@ -16,7 +16,7 @@ import (
 // Source: io.debezium.transforms.TimezoneConverter.
 type timezone struct {
 	zone    *time.Location
-	items   []string // of include.list or exclude.list
+	items   []string // the items of include.list or exclude.list
 	include bool
 	// convertDefaults replaces a NULL with the converted default, as Debezium 3.6 does.
 	convertDefaults bool
@@ -35,16 +35,16 @@ var zoneOffset = regexp.MustCompile(`^([+-])(\d{2}):(\d{2})(?::(\d{2}))?$`)
 
 func newTimezone(o *Options) Transform {
 	t := &timezone{convertDefaults: !o.debezium37()}
-	name := o.required("converted.timezone")
+	name := o.requiredString("converted.timezone")
 	if m := zoneOffset.FindStringSubmatch(name); m != nil {
 		at, err := time.Parse("-07:00:00", m[1]+m[2]+":"+m[3]+":"+cmp.Or(m[4], "00"))
 		_, seconds := at.Zone()
 		if err != nil || max(seconds, -seconds) > 18*3600 {
-			o.fail("converted.timezone", "%q: want an offset from -18:00 to +18:00", name)
+			o.addError("converted.timezone", "%q: want an offset from -18:00 to +18:00", name)
 		}
 		t.zone = time.FixedZone(name, seconds)
 	} else if zone, err := time.LoadLocation(name); err != nil || name == "" || name == "Local" {
-		o.fail("converted.timezone", "%q: want a zone such as America/Los_Angeles, or an offset such as +08:00", name)
+		o.addError("converted.timezone", "%q: want a zone such as America/Los_Angeles, or an offset such as +08:00", name)
 	} else {
 		t.zone = zone
 	}
@@ -52,13 +52,13 @@ func newTimezone(o *Options) Transform {
 	t.items = o.debeziumList(option)
 	if include := o.debeziumList("include.list"); len(include) > 0 {
 		if len(t.items) > 0 {
-			o.fail(option, "may not be set together with include.list")
+			o.addError(option, "may not be set together with include.list")
 		}
 		option, t.items, t.include = "include.list", include, true
 	}
 	for _, item := range t.items {
 		if parts := javaSplit(item, ":"); parts[0] == "" || len(parts) > 3 || len(parts) == 3 && !isZoneScope(parts[0]) {
-			o.fail(option, "%q: want source:table, source:table:field, topic:topic, topic:topic:field or name:field", item)
+			o.addError(option, "%q: want source:table, source:table:field, topic:topic, topic:topic:field or name:field", item)
 		}
 	}
 	return t
@@ -136,7 +136,7 @@ func (t *timezone) Apply(c *Context, r *Record) (bool, error) {
 	if r.IsTombstone() || !r.IsEnvelope() {
 		return true, nil
 	}
-	envelope, err := open(r.Value, false)
+	envelope, err := copyFields(r.Value, false)
 	if err != nil {
 		return false, err
 	}
@@ -156,14 +156,14 @@ func (t *timezone) Apply(c *Context, r *Record) (bool, error) {
 func (t *timezone) convertStruct(c *Context, n *shape.Node, name string, selected fieldSelector) *shape.Node {
 	parts := slices.Clone(n.Open())
 	for i, f := range n.Schema.Fields {
-		convert := t.converter(c, name, f)
+		convert := t.converterFor(c, name, f)
 		if convert == nil || !selected(name, f.Name) {
 			continue
 		}
 		if t.convertDefaults && !c.legacyKeys {
 			parts[i] = parts[i].Defaulted()
 		}
-		parts[i] = computed(f.Schema, parts[i], func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		parts[i] = computedNode(f.Schema, parts[i], func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 			if v.Null() {
 				return v, nil
 			}
@@ -173,8 +173,8 @@ func (t *timezone) convertStruct(c *Context, n *shape.Node, name string, selecte
 	return &shape.Node{Schema: n.Schema, Parts: parts}
 }
 
-// converter returns the conversion of a field, or nil if the field is not a timestamp.
-func (t *timezone) converter(c *Context, parent string, f shape.Field) func(shape.Value) shape.Value {
+// converterFor returns the conversion of a field, or nil if the field is not a timestamp.
+func (t *timezone) converterFor(c *Context, parent string, f shape.Field) func(shape.Value) shape.Value {
 	if f.Schema.Name == "io.debezium.time.ZonedTimestamp" {
 		if c.legacyKeys {
 			return t.convertZoned02
@@ -214,7 +214,7 @@ func (t *timezone) convertZoned(v shape.Value) shape.Value {
 	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
 	if err != nil {
 		if at, err = time.Parse(withOffsetSeconds, string(v.Bytes)); err != nil {
-			return v // unavailable.value.placeholder
+			return v // the value is the unavailable.value.placeholder
 		}
 	}
 	_, own := at.Zone()

@@ -14,9 +14,9 @@ import (
 type tracing struct{ column string }
 
 func newTracing(o *Options) Transform {
-	t := &tracing{column: o.text("tracing.span.context.field", "tracingspancontext")}
-	o.text("tracing.operation.name", "debezium-read") // only names a span
-	o.bool("tracing.with.context.field.only", false)  // cdcd never starts a trace
+	t := &tracing{column: o.readString("tracing.span.context.field", "tracingspancontext")}
+	o.readString("tracing.operation.name", "debezium-read") // ignored: cdcd creates no spans
+	o.readBool("tracing.with.context.field.only", false)    // ignored: cdcd never starts a trace
 	return t
 }
 
@@ -44,7 +44,7 @@ func (t *tracing) Apply(c *Context, r *Record) (bool, error) {
 			continue
 		}
 		r.Headers = slices.DeleteFunc(r.Headers, func(h Header) bool { return h.Name == name })
-		r.Headers = append(r.Headers, Header{Name: name, Value: computed(shape.Plain(shape.String), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
+		r.Headers = append(r.Headers, Header{Name: name, Value: computedNode(shape.Plain(shape.String), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 			return shape.Text(traceContext(string(v.Bytes))[i]), nil
 		})})
 	}

@@ -11,16 +11,16 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Record is a record of one kind, before there is a row.
+// Record is the template for all records of one kind of change, independent of any row.
 type Record struct {
 	Topic      string
-	Key, Value *shape.Node // nil: null, without a schema
+	Key, Value *shape.Node // nil means null without a schema
 	Headers    []Header
-	Partition  *shape.Node // an Int32; nil, or null in a row: the key decides
-	Timestamp  *shape.Node // an Int64 in milliseconds; nil: the time of sending
-	Deleted    *shape.Node // the delete that a tombstone follows; nil where its headers are its own
+	Partition  *shape.Node // an Int32; if nil or null, the key selects the partition
+	Timestamp  *shape.Node // an Int64 in milliseconds; nil uses the send time
+	Deleted    *shape.Node // a tombstone's delete event, as long as the two share headers
 
-	predicateErr error // set by a Predicate that failed, which has no error result
+	predicateErr error // set by a failed Predicate, which cannot return an error
 }
 
 // Header is a header of a record.
@@ -29,7 +29,7 @@ type Header struct {
 	Value *shape.Node
 }
 
-// Header returns the last header of that name, nil where there is none.
+// Header returns the value of the last header with the given name, or nil.
 func (r *Record) Header(name string) *shape.Node {
 	for _, h := range slices.Backward(r.Headers) {
 		if h.Name == name {
@@ -39,50 +39,52 @@ func (r *Record) Header(name string) *shape.Node {
 	return nil
 }
 
-// IsTombstone tells whether the record has no value.
+// IsTombstone reports whether the record's value is null.
 func (r *Record) IsTombstone() bool { return r.Value == nil || r.Value.IsNull() }
 
-// IsEnvelope tells whether the value is a change as Debezium writes it.
-// Source: Envelope.isEnvelopeSchema.
+// IsEnvelope reports whether the value is a Debezium change event, like Debezium's
+// Envelope.isEnvelopeSchema.
 func (r *Record) IsEnvelope() bool {
 	return r.Value != nil && strings.HasSuffix(r.Value.Schema.Name, ".Envelope")
 }
 
-// Transform is a step of a chain. It may change the record, but not the nodes that it
-// finds there: other kinds of records have them, too.
+// Transform is one step of a chain. It may modify the record but not its existing nodes, which
+// other records share.
 type Transform interface {
 	// Apply returns false for a record that is dropped.
 	Apply(c *Context, r *Record) (keep bool, err error)
 }
 
-// Context has the answers to what a chain asks of a row.
+// Context holds the state of one run of a chain. Answers contains the row values that
+// successive calls to [Context.Ask] return.
 type Context struct {
 	Answers []shape.Value
-	// Asked is the first question without an answer.
+	// Asked computes the first requested row value that was missing from Answers.
 	Asked shape.Computed
 	// RoutedBy is the name of the last step that changed the topic.
 	RoutedBy string
 
 	log        *zap.Logger // the step's logger
-	legacyKeys bool        // the step must give the keys and partitions of release 0.2
+	legacyKeys bool        // the step must produce the keys and partitions of release 0.2
 }
 
-// errAsked ends a chain that waits for an answer.
-var errAsked = errors.New("a transform asks for a value of the row")
+// errNeedsRowValue interrupts a chain until the caller supplies a row value.
+var errNeedsRowValue = errors.New("a transform needs a row value")
 
-// Ask returns what a row has. The record is compiled for each answer that rows give, so
-// there should be few of them.
+// Ask returns a row value on which the record's shape depends. If Answers is exhausted, it sets
+// Asked and returns an error. The record is compiled once per distinct value, so there should
+// be few of them.
 func (c *Context) Ask(question shape.Computed) (shape.Value, error) {
 	if len(c.Answers) == 0 {
 		c.Asked = question
-		return shape.Value{}, errAsked
+		return shape.Value{}, errNeedsRowValue
 	}
 	answer := c.Answers[0]
 	c.Answers = c.Answers[1:]
 	return answer, nil
 }
 
-// AskNode is Ask for the value of a node, which is not asked where it is known.
+// AskNode is like Ask for the value of n, but returns a constant directly.
 func (c *Context) AskNode(n *shape.Node) (shape.Value, error) {
 	if v, ok := n.Known(); ok {
 		return v, nil
@@ -90,25 +92,25 @@ func (c *Context) AskNode(n *shape.Node) (shape.Value, error) {
 	return c.Ask(n.Value)
 }
 
-// Step is a transform and when it applies.
+// Step is a transform with its predicate.
 type Step struct {
-	Name      string // of the property transforms, for errors
+	Name      string // the alias in the transforms property, used in errors
 	Transform Transform
-	Predicate Predicate // nil: always
+	Predicate Predicate // nil applies the step to every record
 	Negate    bool
 
 	log        *zap.Logger
 	legacyKeys bool // see [Chain.KeepLegacyKeys]
 }
 
-// Predicate tells whether a step applies to a record.
+// Predicate reports whether a step applies to a record.
 type Predicate func(r *Record) bool
 
-// Chain is transforms in their order.
+// Chain is an ordered list of transforms.
 type Chain []Step
 
-// Logged returns the chain with a place for what its steps have to say. They say it when a
-// kind of records is compiled, and not for each row.
+// Logged returns a copy of the chain whose steps write to log. Steps log when a record is
+// compiled, not for each row.
 func (chain Chain) Logged(log *zap.Logger) Chain {
 	logged := slices.Clone(chain)
 	for i := range logged {
@@ -117,19 +119,20 @@ func (chain Chain) Logged(log *zap.Logger) Chain {
 	return logged
 }
 
-// Apply runs the chain. The record is dropped when keep is false. When c.Asked is set
-// nothing is decided yet.
+// Apply runs the chain and reports whether to keep the record. If c.Asked is set afterwards,
+// the result is not final, and the caller must run the chain again with that value.
 //
-// An error that a row causes later, in a computed field or in c.Asked, is a [StepError] too. It
-// names the output field, so a transform adds only the cause, and any other field that it read.
+// Later per-row errors, from a computed field or from c.Asked, are also wrapped in a
+// [StepError] that names the output field. A transform therefore adds only the cause and any
+// other field that it read.
 func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 	var errs rowErrors
 	for i := range chain {
 		s := &chain[i]
-		errs.begin(s.Name, r)
+		errs.beginStep(s.Name, r)
 		switch keep, err = s.apply(c, r); {
 		case c.Asked != nil:
-			c.Asked = annotate(c.Asked, s.Name, "")
+			c.Asked = annotateErrors(c.Asked, s.Name, "")
 			return false, nil
 		case err != nil:
 			return false, &StepError{Name: s.Name, Err: err}
@@ -160,7 +163,7 @@ func (s *Step) apply(c *Context, r *Record) (keep bool, err error) {
 	return true, checkFieldNames(&input, r)
 }
 
-// StepError is about a record that a transform does not take.
+// StepError reports that a transform failed on a record.
 type StepError struct {
 	Name string
 	Err  error

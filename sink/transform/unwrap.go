@@ -37,13 +37,13 @@ func newUnwrap(o *Options) Transform {
 	u := &unwrap{
 		fields:         parseReferences(o, "add.fields"),
 		headers:        parseReferences(o, "add.headers"),
-		routeBy:        o.text("route.by.field", ""),
-		dropHeader:     o.text("drop.fields.header.name", ""),
-		dropFromKey:    o.bool("drop.fields.from.key", false),
-		keepCompatible: o.bool("drop.fields.keep.schema.compatible", true),
+		routeBy:        o.readString("route.by.field", ""),
+		dropHeader:     o.readString("drop.fields.header.name", ""),
+		dropFromKey:    o.readBool("drop.fields.from.key", false),
+		keepCompatible: o.readBool("drop.fields.keep.schema.compatible", true),
 		replaceNull:    o.replacesNull(),
 	}
-	switch mode := o.choice("delete.tombstone.handling.mode", "tombstone", "drop", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"); mode {
+	switch mode := o.readEnum("delete.tombstone.handling.mode", "tombstone", "drop", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"); mode {
 	case "tombstone":
 		u.onDelete = deleteToNull
 	case "rewrite-with-tombstone":
@@ -61,16 +61,16 @@ func newUnwrap(o *Options) Transform {
 func (u *unwrap) readRemovedOptions(o *Options) {
 	if o.ignoreRemoved {
 		for _, name := range []string{"delete.handling.mode", "drop.tombstones"} {
-			if o.has(name) {
-				o.warnings = append(o.warnings, OptionError{Name: name, Text: "has no effect, as in Debezium since 3.2: delete.tombstone.handling.mode alone decides about deletes, and makes tombstones of them unless it is set"})
+			if o.isSet(name) {
+				o.warnings = append(o.warnings, OptionError{Name: name, Text: "has no effect, as in Debezium since 3.2; use delete.tombstone.handling.mode, which by default converts deletes to tombstones"})
 			}
 		}
 		return
 	}
-	drops, mode := o.bool("drop.tombstones", true), o.choice("delete.handling.mode", "drop", "none", "rewrite")
-	if o.has("drop.tombstones") || o.has("delete.handling.mode") {
-		if o.has("delete.tombstone.handling.mode") {
-			o.fail("delete.tombstone.handling.mode", "replaces drop.tombstones and delete.handling.mode; remove them")
+	drops, mode := o.readBool("drop.tombstones", true), o.readEnum("delete.handling.mode", "drop", "none", "rewrite")
+	if o.isSet("drop.tombstones") || o.isSet("delete.handling.mode") {
+		if o.isSet("delete.tombstone.handling.mode") {
+			o.addError("delete.tombstone.handling.mode", "replaces drop.tombstones and delete.handling.mode; remove them")
 		}
 		u.keepTombstones = !drops
 		if u.onDelete = mode; mode == "none" {
@@ -115,7 +115,7 @@ func (u *unwrap) addTombstoneHeaders(c *Context, r *Record) error {
 	r.Deleted = nil // the unwrapped delete has a copy of the headers
 	for _, h := range u.headers {
 		if h.field == "op" {
-			r.Headers = append(r.Headers, Header{Name: h.name, Value: text("d")})
+			r.Headers = append(r.Headers, Header{Name: h.name, Value: stringNode("d")})
 		}
 	}
 	return nil
@@ -140,7 +140,7 @@ func (u *unwrap) unwrapUpsert(c *Context, r *Record, envelope, after *shape.Node
 			return err
 		}
 	}
-	if err := u.route(c, r, r.Value); err != nil {
+	if err := u.routeByField(c, r, r.Value); err != nil {
 		return err
 	}
 	if err := u.addFields(c, r, envelope); err != nil {
@@ -151,7 +151,7 @@ func (u *unwrap) unwrapUpsert(c *Context, r *Record, envelope, after *shape.Node
 
 // unwrapDelete drops fields before it adds fields, unlike unwrapUpsert.
 func (u *unwrap) unwrapDelete(c *Context, r *Record, envelope, before *shape.Node) (err error) {
-	if err := u.route(c, r, before); err != nil {
+	if err := u.routeByField(c, r, before); err != nil {
 		return err
 	}
 	switch u.onDelete {
@@ -171,16 +171,16 @@ func (u *unwrap) unwrapDelete(c *Context, r *Record, envelope, before *shape.Nod
 }
 
 func (u *unwrap) markDeleted(row *shape.Node, deleted string) (*shape.Node, error) {
-	f, err := open(row, u.replaceNull)
+	f, err := copyFields(row, u.replaceNull)
 	if err != nil {
 		return nil, err
 	}
-	f.add("__deleted", optionalText(deleted))
-	return f.closed(), nil
+	f.add("__deleted", optionalStringNode(deleted))
+	return f.buildStruct(), nil
 }
 
 func (u *unwrap) addFields(c *Context, r *Record, envelope *shape.Node) error {
-	f, err := open(r.Value, false)
+	f, err := copyFields(r.Value, false)
 	if err != nil {
 		return err
 	}
@@ -193,12 +193,12 @@ func (u *unwrap) addFields(c *Context, r *Record, envelope *shape.Node) error {
 			f.add(ref.name, value)
 		}
 	}
-	r.Value = f.closed()
+	r.Value = f.buildStruct()
 	return nil
 }
 
-// route sends the record to the topic that a column names.
-func (u *unwrap) route(c *Context, r *Record, row *shape.Node) error {
+// routeByField sends the record to the topic that a column names.
+func (u *unwrap) routeByField(c *Context, r *Record, row *shape.Node) error {
 	if u.routeBy == "" {
 		return nil
 	}
@@ -234,9 +234,9 @@ func (u *unwrap) dropFields(c *Context, r *Record) error {
 	if err != nil || len(list.Items) == 0 {
 		return err
 	}
-	for _, s := range []side{ofKey, ofValue} {
-		if n := s.present(r); n != nil && (s == ofValue || u.dropFromKey) {
-			if *s.of(r), err = u.withoutFields(c, n, list.Items); err != nil {
+	for _, s := range []side{keySide, valueSide} {
+		if n := s.nonNullNode(r); n != nil && (s == valueSide || u.dropFromKey) {
+			if *s.nodePtr(r), err = u.withoutFields(c, n, list.Items); err != nil {
 				return err
 			}
 		}
@@ -246,7 +246,7 @@ func (u *unwrap) dropFields(c *Context, r *Record) error {
 
 // withoutFields removes fields as ReplaceField does, which also replaces nulls with defaults.
 func (u *unwrap) withoutFields(c *Context, n *shape.Node, names []shape.Value) (*shape.Node, error) {
-	f, err := open(n, !c.legacyKeys)
+	f, err := copyFields(n, !c.legacyKeys)
 	if err != nil {
 		return nil, err
 	}
@@ -259,7 +259,7 @@ func (u *unwrap) withoutFields(c *Context, n *shape.Node, names []shape.Value) (
 	if len(f.names) == len(n.Schema.Fields) && (u.keepCompatible || c.legacyKeys) {
 		return n, nil
 	}
-	return f.closed(), nil
+	return f.buildStruct(), nil
 }
 
 // reference is an item of add.fields or add.headers.
@@ -267,7 +267,7 @@ type reference struct{ parent, field, name string }
 
 // parseReferences reads a list of "field" or "struct.field", each with an optional ":name".
 func parseReferences(o *Options, option string) (list []reference) {
-	prefix := o.text(option+".prefix", "__")
+	prefix := o.readString(option+".prefix", "__")
 	for _, item := range o.debeziumList(option) {
 		path, alias, _ := strings.Cut(item, ":")
 		parent, field, nested := strings.Cut(path, ".")
@@ -308,10 +308,10 @@ func (ref reference) resolve(c *Context, envelope *shape.Node) (*shape.Node, err
 			return nil, nil
 		}
 	}
-	s := basics(field.Schema)
+	s := copySchemaBasics(field.Schema)
 	s.Optional = true
 	if parent.IsNull() && !c.legacyKeys {
-		return constant(s, shape.Value{}), nil
+		return constantNode(s, shape.Value{}), nil
 	}
-	return with(field, s), nil
+	return withSchema(field, s), nil
 }

@@ -10,7 +10,7 @@ import (
 func TestCast(t *testing.T) {
 	f := func(v shape.Value, to shape.Kind, want string) {
 		t.Helper()
-		got, err := cast(v, shape.Plain(v.Kind), to)
+		got, err := castValue(v, shape.Plain(v.Kind), to)
 		text := string(castText(got, shape.Plain(to)))
 		if err != nil {
 			text = err.Error()

@@ -12,34 +12,34 @@ var errDivisionByZero = errors.New("division by zero")
 // and at least Integer or Double. Integers and Longs overflow, and their quotient is a BigDecimal.
 // Source: org.codehaus.groovy.runtime.typehandling.NumberMath.
 func (f *frame) calculate(operator byte, a, b *value) (value, error) {
-	if err := f.spendOnDecimals(a, b); err != nil {
+	if err := f.chargeDecimalWork(a, b); err != nil {
 		return value{}, err
 	}
 	wider := max(a.class, b.class, classInteger)
 	switch {
 	case wider >= classFloat:
-		return double(calculateFloats(operator, a.toFloat(), b.toFloat())), nil
+		return doubleValue(calculateFloats(operator, a.toFloat(), b.toFloat())), nil
 	case (operator == '/' || operator == '%') && !groovyTruth(b):
 		return value{}, errDivisionByZero
 	case operator == '/':
-		return divideDecimals(a, b).check(classBigDecimal)
-	case wider == classBigInteger && operator == '%': // BigInteger.mod
-		if b.decimal().Unscaled.Sign() < 0 {
+		return divideDecimals(a, b).toValue(classBigDecimal)
+	case wider == classBigInteger && operator == '%': // Groovy uses BigInteger.mod here
+		if b.toDecimal().Unscaled.Sign() < 0 {
 			return value{}, errors.New("the modulus is negative")
 		}
-		return bigNumber(wider, new(big.Int).Mod(a.decimal().Unscaled, b.decimal().Unscaled), 0), nil
+		return bigNumber(wider, new(big.Int).Mod(a.toDecimal().Unscaled, b.toDecimal().Unscaled), 0), nil
 	case wider >= classBigInteger:
-		return calculateDecimals(operator, a.decimal(), b.decimal()).check(wider)
+		return calculateDecimals(operator, a.toDecimal(), b.toDecimal()).toValue(wider)
 	}
 	switch operator {
 	case '+':
-		return integer(wider, a.num+b.num), nil
+		return integralValue(wider, a.num+b.num), nil
 	case '-':
-		return integer(wider, a.num-b.num), nil
+		return integralValue(wider, a.num-b.num), nil
 	case '*':
-		return integer(wider, a.num*b.num), nil
+		return integralValue(wider, a.num*b.num), nil
 	}
-	return integer(wider, a.num%b.num), nil
+	return integralValue(wider, a.num%b.num), nil
 }
 
 func calculateFloats(operator byte, x, y float64) float64 {
@@ -60,13 +60,13 @@ func calculateFloats(operator byte, x, y float64) float64 {
 func groovyNegate(_ *frame, args []value) (value, error) {
 	switch v := &args[0]; {
 	case v.isIntegral():
-		return integer(v.class, -v.num), nil
+		return integralValue(v.class, -v.num), nil
 	case v.isFloating():
-		return floating(v.class, -v.toFloat()), nil
+		return floatingValue(v.class, -v.toFloat()), nil
 	case v.isNumber():
-		return bigNumber(v.class, new(big.Int).Neg(v.decimal().Unscaled), int(v.scale)), nil
+		return bigNumber(v.class, new(big.Int).Neg(v.toDecimal().Unscaled), int(v.scale)), nil
 	case v.class == classList:
-		return value{}, unsupported(*v)
+		return value{}, unsupportedFor(*v)
 	}
 	return value{}, undefinedFor(args...)
 }
@@ -89,11 +89,11 @@ func intdivMethod(_ *frame, args []value) (value, error) {
 	a, b := &args[0], &args[1]
 	switch {
 	case max(a.class, b.class) == classBigInteger:
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	case !a.isIntegral() || !b.isIntegral():
 		return value{}, undefinedFor(args...)
 	case b.num == 0:
 		return value{}, errDivisionByZero
 	}
-	return integer(max(a.class, b.class, classInteger), a.num/b.num), nil
+	return integralValue(max(a.class, b.class, classInteger), a.num/b.num), nil
 }

@@ -30,7 +30,7 @@ func (f *frame) equal(a, b *value) (bool, error) {
 }
 
 func (f *frame) equalBytes(a, b []byte) (bool, error) {
-	return bytes.Equal(a, b), f.spend(min(len(a), len(b)))
+	return bytes.Equal(a, b), f.chargeWork(min(len(a), len(b)))
 }
 
 func (f *frame) equalItems(a, b *value, equal func(f *frame, a, b *value) (bool, error)) (bool, error) {
@@ -54,7 +54,7 @@ func (f *frame) equalItems(a, b *value, equal func(f *frame, a, b *value) (bool,
 		} else {
 			item = &a.items[i]
 		}
-		if err := f.spend(valueSize); err != nil {
+		if err := f.chargeWork(valueSize); err != nil {
 			return false, err
 		}
 		if same, err := equal(f, item, &b.items[i]); err != nil || !same {
@@ -68,7 +68,7 @@ func (f *frame) equalItems(a, b *value, equal func(f *frame, a, b *value) (bool,
 func (f *frame) javaEquals(a, b *value) (bool, error) {
 	if a.class != b.class {
 		if a.class == classRange && b.isSequence() || b.class == classRange && a.isSequence() {
-			return false, unsupported(*a, *b)
+			return false, unsupportedFor(*a, *b)
 		}
 		return false, nil
 	}
@@ -87,9 +87,9 @@ func (f *frame) javaEquals(a, b *value) (bool, error) {
 	case classStruct:
 		return f.equalStructs(a, b)
 	case classSchema:
-		return equalSchemas(refOf[shape.Schema](a), refOf[shape.Schema](b)), f.spend(workPerClockCheck / 64)
+		return equalSchemas(refOf[shape.Schema](a), refOf[shape.Schema](b)), f.chargeWork(workPerClockCheck / 64)
 	}
-	return false, unsupported(*a, *b) // most of these compare identities
+	return false, unsupportedFor(*a, *b) // Java compares most other classes by identity
 }
 
 // equalStructs compares the schemas, and the fields without their defaults.
@@ -134,7 +134,7 @@ func (f *frame) identical(a, b *value) (bool, error) {
 	if a.class <= classBoolean || a.isIntegral() && a.num == int64(int8(a.num)) || a.class == classString && a.flag && b.flag {
 		return true, nil
 	}
-	return false, fmt.Errorf("%w; === compares identities in Groovy, so write ==", unsupported(*a, *b))
+	return false, fmt.Errorf("%w; === compares identities in Groovy, so write ==", unsupportedFor(*a, *b))
 }
 
 // isIn implements Groovy's in.
@@ -156,12 +156,12 @@ func (f *frame) isIn(v, container *value) (bool, error) {
 		s, err := f.toString(v)
 		return bytes.Equal(s, container.bytes), err
 	}
-	return false, unsupported(*v, *container)
+	return false, unsupportedFor(*v, *container)
 }
 
 // indexOfItem returns the position of the first item that equals v, or -1.
 func (f *frame) indexOfItem(list, v *value, equal func(f *frame, a, b *value) (bool, error)) (int, error) {
-	if err := f.spend(len(list.items) * valueSize); err != nil {
+	if err := f.chargeWork(len(list.items) * valueSize); err != nil {
 		return -1, err
 	}
 	for i := range list.items {
@@ -186,9 +186,9 @@ func (f *frame) rangeContains(r, v *value) (bool, error) {
 	case v.isNull():
 		return false, nil
 	case !v.isNumber() || v.isFloating():
-		return false, unsupported(*v, *r)
+		return false, unsupportedFor(*v, *r)
 	default:
-		n = integer(classLong, v.toLong())
+		n = integralValue(classLong, v.toLong())
 		if order, err := f.compareNumbers(&n, v); err != nil || order != 0 {
 			return false, err
 		}
@@ -203,7 +203,7 @@ func (f *frame) compare(a, b *value) (int, error) {
 	case a.isNull() || b.isNull():
 		return compareBooleans(!a.isNull(), !b.isNull()), nil
 	case a.isText() && b.isText():
-		return compareStrings(a.bytes, b.bytes), f.spend(min(len(a.bytes), len(b.bytes)))
+		return compareStrings(a.bytes, b.bytes), f.chargeWork(min(len(a.bytes), len(b.bytes)))
 	case a.isFloating() && a.class == b.class:
 		return compareFloats(a.toFloat(), b.toFloat()), nil
 	case a.isNumber() || b.isNumber():
@@ -216,10 +216,10 @@ func (f *frame) compare(a, b *value) (int, error) {
 	case a.class == classDate:
 		return cmp.Compare(a.num, b.num), nil
 	default:
-		return 0, unsupported(*a, *b)
+		return 0, unsupportedFor(*a, *b)
 	}
-	if a.class == classGString { // it compares itself with the string form of any object
-		return 0, unsupported(*a, *b)
+	if a.class == classGString { // a GString compares itself with the string form of any object
+		return 0, unsupportedFor(*a, *b)
 	}
 	return 0, undefinedFor(*a, *b)
 }
@@ -250,7 +250,7 @@ func asNumber(v *value) value {
 	}
 	if v.isText() && len(v.bytes) > 0 {
 		if r, size := java.DecodeRune(v.bytes); size == len(v.bytes) && r <= math.MaxUint16 {
-			return count(int(r))
+			return intValue(int(r))
 		}
 	}
 	return value{}
@@ -263,7 +263,7 @@ func (f *frame) compareNumbers(a, b *value) (int, error) {
 	if a.isIntegral() && b.isIntegral() {
 		return cmp.Compare(a.num, b.num), nil
 	}
-	if err := f.spendOnDecimals(a, b); err != nil {
+	if err := f.chargeDecimalWork(a, b); err != nil {
 		return 0, err
 	}
 	if !a.isFloating() && !b.isFloating() {

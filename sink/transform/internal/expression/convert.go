@@ -22,7 +22,7 @@ func (v *value) toFloat() float64 {
 	case v.ref == nil && v.num < maxExactInteger && v.num > -maxExactInteger && v.scale > 0 && v.scale <= maxExactPower:
 		return float64(v.num) / math.Pow10(int(v.scale))
 	}
-	return java.Decimal(v.decimal()).Float(64)
+	return java.Decimal(v.toDecimal()).Float(64)
 }
 
 // toLong implements Number.longValue: a Float or Double saturates, and other numbers overflow.
@@ -33,7 +33,7 @@ func (v *value) toLong() int64 {
 	case v.isFloating():
 		return java.Saturate(v.toFloat(), math.MinInt64, math.MaxInt64)
 	}
-	return java.Decimal(v.decimal()).Int64()
+	return java.Decimal(v.toDecimal()).Int64()
 }
 
 // convertNumber converts a number to another class.
@@ -43,15 +43,15 @@ func convertNumber(v *value, to class) (value, error) {
 	case v.class == to:
 		return *v, nil
 	case v.isFloating() && to < classLong:
-		return integer(to, java.Saturate(v.toFloat(), math.MinInt32, math.MaxInt32)), nil
+		return integralValue(to, java.Saturate(v.toFloat(), math.MinInt32, math.MaxInt32)), nil
 	case to <= classLong:
-		return integer(to, v.toLong()), nil
+		return integralValue(to, v.toLong()), nil
 	case to == classBigDecimal && !v.isFloating():
 		return value{class: to, num: v.num, scale: v.scale, ref: v.ref}, nil
 	case to == classFloat && v.isIntegral():
-		return floating(to, float64(float32(v.num))), nil
+		return floatingValue(to, float64(float32(v.num))), nil
 	case to == classFloat && v.isFloating(), to == classDouble && v.class != classFloat:
-		return floating(to, v.toFloat()), nil
+		return floatingValue(to, v.toFloat()), nil
 	}
 	return parseNumber(appendNumber(nil, v), to) // 0.1f becomes 0.1d, not 0.10000000149011612d
 }
@@ -63,7 +63,7 @@ func appendNumber(dst []byte, v *value) []byte {
 	case classDouble:
 		return java.AppendFloat(dst, v.toFloat(), 64)
 	case classBigInteger, classBigDecimal:
-		return v.decimal().appendTo(dst)
+		return v.toDecimal().appendTo(dst)
 	}
 	return strconv.AppendInt(dst, v.num, 10)
 }
@@ -76,7 +76,7 @@ func parseNumber(s []byte, to class) (value, error) {
 		if !ok {
 			return value{}, errNotANumber
 		}
-		return floating(to, x), nil
+		return floatingValue(to, x), nil
 	}
 	if to == classBigDecimal {
 		return parseDecimal(strings.Map(java.ASCIIDigit, text))
@@ -85,14 +85,14 @@ func parseNumber(s []byte, to class) (value, error) {
 	if !ok {
 		return value{}, errNotANumber
 	}
-	return integer(to, n), nil
+	return integralValue(to, n), nil
 }
 
 // toNumber returns a method such as toInteger, which converts a number or parses a string.
 func toNumber(to class) function {
 	return func(f *frame, args []value) (value, error) {
 		v := &args[0]
-		if err := cmp.Or(f.spendOnDecimals(v, v), f.spend(64*len(v.bytes))); err != nil {
+		if err := cmp.Or(f.chargeDecimalWork(v, v), f.chargeWork(64*len(v.bytes))); err != nil {
 			return value{}, err
 		}
 		switch {
@@ -113,7 +113,7 @@ func numberValue(to class) function {
 		case !v.isNumber():
 			return value{}, undefinedFor(*v)
 		case v.isFloating() && to == classDouble:
-			return double(v.toFloat()), nil
+			return doubleValue(v.toFloat()), nil
 		}
 		return convert(f, args)
 	}
@@ -125,9 +125,9 @@ func isNumberMethod(c class) function {
 	return onText(func(f *frame, args []value) (value, error) {
 		_, err := convert(f, args)
 		if errors.Is(err, errNotANumber) {
-			return boolean(false), nil
+			return booleanValue(false), nil
 		}
-		return boolean(true), err
+		return booleanValue(true), err
 	})
 }
 
@@ -137,7 +137,7 @@ func toBooleanMethod(_ *frame, args []value) (value, error) {
 		return *v, nil
 	case v.isText():
 		s := trim(v.bytes)
-		return boolean(bytes.EqualFold(s, []byte("true")) || bytes.EqualFold(s, []byte("y")) || string(s) == "1"), nil
+		return booleanValue(bytes.EqualFold(s, []byte("true")) || bytes.EqualFold(s, []byte("y")) || string(s) == "1"), nil
 	}
 	return value{}, undefinedFor(args...)
 }
@@ -160,7 +160,7 @@ func conversionTo(typeName string) function {
 	case typeName == "String":
 		convert = toStringMethod
 	case typeName == "boolean" || typeName == "Boolean":
-		convert = func(_ *frame, args []value) (value, error) { return boolean(groovyTruth(&args[0])), nil }
+		convert = func(_ *frame, args []value) (value, error) { return booleanValue(groovyTruth(&args[0])), nil }
 	default:
 		return nil
 	}
@@ -189,8 +189,8 @@ func declarationOf(typeName string) function {
 		return convert
 	case "int", "long", "Integer", "Long":
 		return func(f *frame, args []value) (value, error) {
-			if args[0].isText() { // unlike as, an assignment takes the code of a single character
-				return value{}, unsupported(args...)
+			if args[0].isText() { // unlike the "as" operator, an assignment converts a single character to its code
+				return value{}, unsupportedFor(args...)
 			}
 			return convert(f, args)
 		}

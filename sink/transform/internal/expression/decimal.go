@@ -28,8 +28,8 @@ func bigNumber(c class, unscaled *big.Int, scale int) value {
 	return value{class: c, ref: unscaled, scale: int32(scale)}
 }
 
-// check returns d as a value if it is within maxDigits.
-func (d decimal) check(c class) (value, error) {
+// toValue returns d as a value if it is within maxDigits.
+func (d decimal) toValue(c class) (value, error) {
 	const maxBits = maxDigits * 3322 / 1000
 	if d.Unscaled.BitLen() > maxBits || d.Scale > maxDigits || d.Scale < -maxDigits {
 		return value{}, errTooManyDigits()
@@ -39,16 +39,16 @@ func (d decimal) check(c class) (value, error) {
 
 func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
 
-// spendOnDecimals accounts for an operation on two numbers that may be long.
-func (f *frame) spendOnDecimals(a, b *value) error {
+// chargeDecimalWork accounts for an operation on two numbers that may be long.
+func (f *frame) chargeDecimalWork(a, b *value) error {
 	if a.ref == nil && b.ref == nil && max(a.scale, -a.scale, b.scale, -b.scale) < 100 {
 		return nil
 	}
-	return f.spend(workPerClockCheck / 64)
+	return f.chargeWork(workPerClockCheck / 64)
 }
 
-// decimal converts a number that is not a Float or a Double.
-func (v *value) decimal() decimal {
+// toDecimal converts a number that is not a Float or a Double.
+func (v *value) toDecimal() decimal {
 	if n := refOf[big.Int](v); n != nil {
 		return decimal{n, int(v.scale)}
 	}
@@ -83,7 +83,7 @@ func parseDecimal(text string) (value, error) {
 	}
 	whole, fraction, _ := strings.Cut(m[1], ".")
 	unscaled, _ := new(big.Int).SetString(whole+fraction, 10)
-	return decimal{unscaled, len(fraction) - int(exponent)}.check(classBigDecimal)
+	return decimal{unscaled, len(fraction) - int(exponent)}.toValue(classBigDecimal)
 }
 
 // appendTo implements BigDecimal.toString.
@@ -94,16 +94,16 @@ func (d decimal) appendTo(dst []byte) []byte {
 
 func (d decimal) precision() int { return len(new(big.Int).Abs(d.Unscaled).Text(10)) }
 
-// shifted returns n × 10^digits.
-func shifted(n *big.Int, digits int) *big.Int {
+// mulPow10 returns n × 10^digits.
+func mulPow10(n *big.Int, digits int) *big.Int {
 	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil)
 	return power.Mul(power, n)
 }
 
-// align returns the unscaled values at the larger scale. The caller may modify them.
-func align(a, b decimal) (x, y *big.Int, scale int) {
+// alignScales returns the unscaled values at the larger scale. The caller may modify them.
+func alignScales(a, b decimal) (x, y *big.Int, scale int) {
 	scale = max(a.Scale, b.Scale)
-	return shifted(a.Unscaled, scale-a.Scale), shifted(b.Unscaled, scale-b.Scale), scale
+	return mulPow10(a.Unscaled, scale-a.Scale), mulPow10(b.Unscaled, scale-b.Scale), scale
 }
 
 // compareDecimals compares numbers that are not Floats or Doubles. It does not allocate if both
@@ -123,7 +123,7 @@ func compareDecimals(a, b *value) int {
 		}
 		return sign * cmp.Compare(low, uint64(b.num*int64(sign)))
 	}
-	x, y, _ := align(a.decimal(), b.decimal())
+	x, y, _ := alignScales(a.toDecimal(), b.toDecimal())
 	return x.Cmp(y)
 }
 
@@ -132,7 +132,7 @@ func calculateDecimals(operator byte, a, b decimal) decimal {
 	if operator == '*' {
 		return decimal{new(big.Int).Mul(a.Unscaled, b.Unscaled), a.Scale + b.Scale}
 	}
-	x, y, scale := align(a, b)
+	x, y, scale := alignScales(a, b)
 	switch operator {
 	case '+':
 		return decimal{x.Add(x, y), scale}
@@ -147,17 +147,17 @@ func calculateDecimals(operator byte, a, b decimal) decimal {
 // towardScale adds or removes trailing zeros to get as close to the preferred scale as possible.
 func (d decimal) towardScale(preferred int) decimal {
 	if d.Scale <= preferred || d.Unscaled.Sign() == 0 {
-		return decimal{shifted(d.Unscaled, preferred-d.Scale), preferred}
+		return decimal{mulPow10(d.Unscaled, preferred-d.Scale), preferred}
 	}
 	digits := d.Unscaled.Text(10)
 	zeros := min(len(digits)-len(strings.TrimRight(digits, "0")), d.Scale-preferred)
-	return decimal{new(big.Int).Quo(d.Unscaled, shifted(big.NewInt(1), zeros)), d.Scale - zeros}
+	return decimal{new(big.Int).Quo(d.Unscaled, mulPow10(big.NewInt(1), zeros)), d.Scale - zeros}
 }
 
 // truncatedQuotient returns a/b at the given scale, and whether it is exact.
 func truncatedQuotient(a, b decimal, scale int) (quotient decimal, exact bool) {
 	shift := scale - a.Scale + b.Scale
-	x, y := shifted(a.Unscaled, max(shift, 0)), shifted(b.Unscaled, max(-shift, 0))
+	x, y := mulPow10(a.Unscaled, max(shift, 0)), mulPow10(b.Unscaled, max(-shift, 0))
 	_, remainder := x.QuoRem(x, y, new(big.Int))
 	return decimal{x, scale}, remainder.Sign() == 0
 }
@@ -167,8 +167,8 @@ func (d decimal) round(digits int) decimal {
 	if digits <= 0 {
 		return d
 	}
-	n := shifted(big.NewInt(5*int64(d.Unscaled.Sign())), digits-1)
-	return decimal{n.Quo(n.Add(n, d.Unscaled), shifted(big.NewInt(1), digits)), d.Scale - digits}
+	n := mulPow10(big.NewInt(5*int64(d.Unscaled.Sign())), digits-1)
+	return decimal{n.Quo(n.Add(n, d.Unscaled), mulPow10(big.NewInt(1), digits)), d.Scale - digits}
 }
 
 // divideDecimals returns the exact quotient if there is one. Otherwise it rounds twice: to ten
@@ -176,7 +176,7 @@ func (d decimal) round(digits int) decimal {
 // Source: BigDecimalMath.divideImpl.
 func divideDecimals(dividend, divisor *value) decimal {
 	const extraPrecision, minScale = 10, 10
-	a, b := dividend.decimal(), divisor.decimal()
+	a, b := dividend.toDecimal(), divisor.toDecimal()
 	preferred := a.Scale - b.Scale
 	// A terminating quotient needs at most one more digit for each factor 2 or 5 of the divisor.
 	if q, exact := truncatedQuotient(a, b, preferred+b.Unscaled.BitLen()); exact {

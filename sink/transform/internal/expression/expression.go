@@ -41,7 +41,7 @@ type Expression struct {
 // Record is the shape of the records to which a plan applies.
 type Record struct {
 	Topic      string
-	Key, Value *shape.Node            // nil: null, without a schema
+	Key, Value *shape.Node            // nil means null without a schema
 	Headers    map[string]*shape.Node // the last header of each name
 }
 

@@ -33,7 +33,7 @@ func describe(source string, language Language, r *Record) (string, error) {
 	case v.isNull():
 		return "null", nil
 	case language != Groovy && v.isJSNumber():
-		v = double(v.toFloat())
+		v = doubleValue(v.toFloat())
 	}
 	s, _ := f.toString(&v) // some classes have no string
 	return v.class.String() + " " + string(s), nil

@@ -15,7 +15,7 @@ func toStringMethod(f *frame, args []value) (value, error) {
 		return args[0], nil
 	}
 	s, err := f.toString(&args[0])
-	return str(s), err
+	return stringValue(s), err
 }
 
 // appendText appends a string within the memory limit.
@@ -46,7 +46,7 @@ func (f *frame) appendValue(dst []byte, v *value) ([]byte, error) {
 	case v.class == classStruct:
 		return f.appendStruct(dst, v)
 	}
-	return nil, unsupported(*v)
+	return nil, unsupportedFor(*v)
 }
 
 func (f *frame) appendItems(dst []byte, sequence *value, separator []byte) ([]byte, error) {
@@ -76,7 +76,7 @@ func (f *frame) appendStruct(dst []byte, v *value) ([]byte, error) {
 		case classNull:
 			continue
 		case classByteArray: // Java prints its address
-			return nil, unsupported(fields[i])
+			return nil, unsupportedFor(fields[i])
 		}
 		if dst, err = f.appendText(dst, []byte(separator+structSchema(v).Fields[i].Name+"=")); err != nil {
 			return nil, err

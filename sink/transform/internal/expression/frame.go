@@ -38,7 +38,7 @@ type frame struct {
 type usage struct {
 	allocated     int
 	largestColumn int
-	work          int // since the clock was read
+	work          int // bytes processed since the clock was last read
 	deadline      time.Time
 }
 
@@ -70,11 +70,12 @@ func (f *frame) allocate(size int) error {
 	if f.allocated += size; f.allocated > f.memoryLimit() {
 		return errMemoryLimit()
 	}
-	return f.spend(size)
+	return f.chargeWork(size)
 }
 
-// checkWorstCase is for a result whose size is known only afterwards. The upper bound is rarely
-// reached, so it may be a multiple of the limit.
+// checkWorstCase checks an upper bound on a result's size, for operations whose exact size is
+// not known in advance. The bound is rarely reached, so it may be several times the memory
+// limit.
 func (f *frame) checkWorstCase(size float64) error {
 	if size > 8*float64(f.memoryLimit()) {
 		return errMemoryLimit()
@@ -86,8 +87,8 @@ func errMemoryLimit() error {
 	return fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20)
 }
 
-// spend accounts for the time that it takes to process size bytes.
-func (f *frame) spend(size int) error {
+// chargeWork accounts for the time that it takes to process size bytes.
+func (f *frame) chargeWork(size int) error {
 	if f.work += size; f.work < workPerClockCheck {
 		return nil
 	}

@@ -39,11 +39,11 @@ func (f *frame) toJSPrimitives(args []value) (err error) {
 	for i := range args {
 		switch v := &args[i]; {
 		case v.class == classBigDecimal:
-			*v = str(appendNumber(nil, v))
+			*v = stringValue(appendNumber(nil, v))
 		case !v.isJSPrimitive():
-			return unsupported(args...)
+			return unsupportedFor(args...)
 		}
-		if err = f.spend(64 * len(args[i].bytes)); err != nil {
+		if err = f.chargeWork(64 * len(args[i].bytes)); err != nil {
 			break
 		}
 	}
@@ -63,14 +63,14 @@ func jsNumber(v *value) float64 {
 		return 1
 	}
 	s := bytes.TrimFunc(v.bytes, isJSWhitespace)
-	if len(s) == 0 { // also null and false
+	if len(s) == 0 { // null and false also convert to 0
 		return 0
 	}
 	switch m := jsNumberSyntax.FindSubmatch(s); {
 	case m == nil:
 		return math.NaN()
 	case m[1] != nil:
-		x, _ := strconv.ParseFloat(string(s), 64) // an overflow is infinite
+		x, _ := strconv.ParseFloat(string(s), 64) // an overflow returns infinity, as in JavaScript
 		return x
 	}
 	const maxFiniteDigits = 1024
@@ -112,11 +112,11 @@ func jsString(v *value) []byte {
 func jsOperator(operator string) function {
 	switch operator {
 	case "==", "!=":
-		return predicate((*frame).jsLooselyEqual, operator == "==")
+		return predicateOperator((*frame).jsLooselyEqual, operator == "==")
 	case "===", "!==":
-		return predicate((*frame).jsStrictlyEqual, operator == "===")
+		return predicateOperator((*frame).jsStrictlyEqual, operator == "===")
 	}
-	holds := relation(operator)
+	holds := relationTable(operator)
 	return func(f *frame, args []value) (value, error) {
 		if err := f.toJSPrimitives(args); err != nil {
 			return value{}, err
@@ -124,13 +124,13 @@ func jsOperator(operator string) function {
 		a, b := &args[0], &args[1]
 		switch relational := operator[0] == '<' || operator[0] == '>'; {
 		case relational && a.isText() && b.isText():
-			return boolean(holds[compareStrings(a.bytes, b.bytes)+1]), nil
+			return booleanValue(holds[compareStrings(a.bytes, b.bytes)+1]), nil
 		case relational:
-			return boolean(holds[compareFloats(jsNumber(a), jsNumber(b))+1]), nil
+			return booleanValue(holds[compareFloats(jsNumber(a), jsNumber(b))+1]), nil
 		case operator == "+" && (a.isText() || b.isText()):
 			return jsTemplate(f, args)
 		}
-		return double(calculateFloats(operator[0], jsNumber(a), jsNumber(b))), nil
+		return doubleValue(calculateFloats(operator[0], jsNumber(a), jsNumber(b))), nil
 	}
 }
 
@@ -147,7 +147,7 @@ func (f *frame) jsStrictlyEqual(a, b *value) (bool, error) {
 	case a.class == classStruct && a.items == nil && b.items == nil && a.ref != b.ref:
 		return false, nil
 	}
-	return false, unsupported(*a, *b) // objects are compared by identity
+	return false, unsupportedFor(*a, *b) // objects are compared by identity
 }
 
 func (f *frame) jsLooselyEqual(a, b *value) (bool, error) {
@@ -161,7 +161,7 @@ func (f *frame) jsLooselyEqual(a, b *value) (bool, error) {
 	pair[0], pair[1] = *a, *b
 	for i := range pair {
 		if pair[i].class == classStruct {
-			pair[i] = str([]byte("[object Object]"))
+			pair[i] = stringValue([]byte("[object Object]"))
 		}
 	}
 	if err := f.toJSPrimitives(pair); err != nil {
@@ -177,7 +177,7 @@ func jsNegate(f *frame, args []value) (value, error) {
 	if err := f.toJSPrimitives(args); err != nil {
 		return value{}, err
 	}
-	return double(-jsNumber(&args[0])), nil
+	return doubleValue(-jsNumber(&args[0])), nil
 }
 
 // jsTemplate joins the strings of its operands.
@@ -187,13 +187,13 @@ func jsTemplate(f *frame, args []value) (value, error) {
 	for i := 0; i < len(args) && err == nil; i++ {
 		s, err = f.appendText(s, jsString(&args[i]))
 	}
-	return str(s), err
+	return stringValue(s), err
 }
 
 // jsToString is the method toString. Unlike concatenation, it rounds a BIGINT to a double.
 func jsToString(f *frame, args []value) (value, error) {
 	if args[0].isIntegral() {
-		return str(strconv.AppendFloat(nil, args[0].toFloat(), 'f', -1, 64)), nil
+		return stringValue(strconv.AppendFloat(nil, args[0].toFloat(), 'f', -1, 64)), nil
 	}
 	return jsTemplate(f, args)
 }
@@ -228,14 +228,14 @@ func jsProperty(f *frame, args []value) (value, error) {
 			return value{class: classUndefined}, nil
 		}
 	}
-	return value{}, unsupported(args...)
+	return value{}, unsupportedFor(args...)
 }
 
 func (f *frame) jsItem(v *value, index float64) (value, error) {
 	length := len(v.items) + java.StringLength(v.bytes)
 	switch {
 	case index < 0 || index >= float64(length) || index != math.Trunc(index):
-		return value{class: classUndefined}, f.spend(len(v.bytes))
+		return value{class: classUndefined}, f.chargeWork(len(v.bytes))
 	case v.isText():
 		return f.substring(v.bytes, int(index), int(index)+1)
 	case v.items[int(index)].isSkipped():
@@ -250,13 +250,13 @@ func jsOnStrings(apply function) function {
 		if err := f.toJSPrimitives(args); err != nil {
 			return value{}, err
 		}
-		args[1] = str(jsString(&args[1]))
+		args[1] = stringValue(jsString(&args[1]))
 		return apply(f, args)
 	})
 }
 
 var (
-	jsStringIncludes = jsOnStrings(search(bytes.Contains))
+	jsStringIncludes = jsOnStrings(searchMethod(bytes.Contains))
 	jsStringIndexOf  = jsOnStrings(indexOfMethod)
 )
 
@@ -265,12 +265,12 @@ func jsIncludes(f *frame, args []value) (value, error) {
 		return jsStringIncludes(f, args)
 	}
 	i, err := f.indexOfItem(&args[0], &args[1], func(f *frame, a, b *value) (bool, error) {
-		if a.isFloating() && b.isFloating() && a.num == b.num { // includes finds NaN
+		if a.isFloating() && b.isFloating() && a.num == b.num { // unlike ===, includes treats NaN as equal to NaN
 			return true, nil
 		}
 		return f.jsStrictlyEqual(a, b)
 	})
-	return boolean(i >= 0), err
+	return booleanValue(i >= 0), err
 }
 
 func jsIndexOf(f *frame, args []value) (value, error) {
@@ -278,11 +278,11 @@ func jsIndexOf(f *frame, args []value) (value, error) {
 		return jsStringIndexOf(f, args)
 	}
 	i, err := f.indexOfItem(&args[0], &args[1], (*frame).jsStrictlyEqual)
-	return count(i), err
+	return intValue(i), err
 }
 
 func jsTrim(_ *frame, args []value) (value, error) {
-	return str(bytes.TrimFunc(args[0].bytes, isJSWhitespace)), nil
+	return stringValue(bytes.TrimFunc(args[0].bytes, isJSWhitespace)), nil
 }
 
 // jsSubstring returns the method substring or slice. Both clamp their bounds; slice counts negative
@@ -315,7 +315,7 @@ func jsSubstring(slice bool) function {
 func jsSplit(f *frame, args []value) (value, error) {
 	s, separator := args[0].bytes, args[1].bytes
 	if len(separator) == 0 || !args[1].isText() || hasSurrogate(separator) {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	if err := f.allocate(bytes.Count(s, separator) * valueSize / 2); err != nil {
 		return value{}, err

@@ -52,7 +52,7 @@ type lexer struct {
 	source   string
 	language Language
 	token        // the current token
-	previous int // the end of the token before it
+	previous int // end offset of the previous token
 	brackets int // open parentheses and brackets, within which a line break has no meaning
 	tokens   int
 }

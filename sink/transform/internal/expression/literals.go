@@ -13,7 +13,7 @@ import (
 var (
 	integerLiteral = regexp.MustCompile(`^(0[xX][[:xdigit:]](?:_*[[:xdigit:]])*|0[bB][01](?:_*[01])*|0(?:_*[0-7])*|[1-9](?:_*\d)*)([iIlLgG]?)$`)
 	decimalLiteral = regexp.MustCompile(`^((?:0|[1-9](?:_*\d)*)?(?:\.\d(?:_*\d)*)?(?:[eE][-+]?\d+)?)([fFdDgG]?)$`)
-	// interpolatedName is what follows the dollar sign in "$name".
+	// interpolatedName matches the name after the dollar sign in "$name".
 	interpolatedName = regexp.MustCompile(`^[A-Za-z_]\w*`)
 )
 
@@ -35,7 +35,7 @@ func (p *parser) parseNumber(sign string) value {
 		if suffix != "" || strings.Contains(p.text, "_") {
 			p.fail("invalid number")
 		}
-		v = double(v.toFloat())
+		v = doubleValue(v.toFloat())
 	}
 	p.next()
 	return v
@@ -45,9 +45,9 @@ func (p *parser) integerOf(n *big.Int, suffix string) value {
 	fitsInteger := n.IsInt64() && n.Int64() >= math.MinInt32 && n.Int64() <= math.MaxInt32
 	switch {
 	case fitsInteger && (suffix == "" || suffix == "i"):
-		return integer(classInteger, n.Int64())
+		return integralValue(classInteger, n.Int64())
 	case n.IsInt64() && (suffix == "" || suffix == "l"):
-		return integer(classLong, n.Int64())
+		return integralValue(classLong, n.Int64())
 	case suffix != "" && suffix != "g":
 		p.fail("the number is out of range")
 	}
@@ -64,7 +64,7 @@ func (p *parser) fractionOf(text, suffix string) value {
 		if err != nil {
 			p.fail("the number is out of range")
 		}
-		return floating(c, x)
+		return floatingValue(c, x)
 	}
 	v, err := parseDecimal(text)
 	if err != nil {
@@ -90,7 +90,7 @@ func (p *parser) parseString() node {
 		case c == '\\':
 			text, at = p.appendEscape(text, at)
 		case c == '$' && interpolates && p.startsInterpolation(at, quote):
-			parts = append(parts, &literal{str(text)}, p.parseInterpolation(at))
+			parts = append(parts, &literal{stringValue(text)}, p.parseInterpolation(at))
 			text, at = nil, p.end-1
 		default:
 			text = append(text, c)
@@ -98,15 +98,15 @@ func (p *parser) parseString() node {
 	}
 	p.token = token{kind: tokenQuote, start: start, end: at + 1}
 	p.next()
-	last := str(text)
+	last := stringValue(text)
 	if parts == nil {
 		last.flag = true // Java interns literals
 		return &literal{last}
 	}
 	if p.language != Groovy {
-		return p.operation(start, jsTemplate, append(parts, &literal{last})...)
+		return p.newOperation(start, jsTemplate, append(parts, &literal{last})...)
 	}
-	template := p.operation(start, interpolate, append(parts, &literal{last})...)
+	template := p.newOperation(start, interpolate, append(parts, &literal{last})...)
 	template.opaque = classGString
 	return template
 }
@@ -197,10 +197,10 @@ func (p *parser) parseInterpolation(at int) node {
 		p.end += 1 + len(name)
 		p.previous = p.end
 		p.checkProperty(n, name, at)
-		n = p.operation(at, groovyProperty, n, &literal{str([]byte(name))})
+		n = p.newOperation(at, groovyProperty, n, &literal{stringValue([]byte(name))})
 	}
 	if rest := strings.TrimPrefix(p.source[p.end:], "."); rest != "" && rest[0] >= 0x80 {
-		p.failAt(at, "write ${…} before a character that is not ASCII") // it may continue the name
+		p.failAt(at, "write ${…} before a character that is not ASCII") // the character could be part of the name
 	}
 	return n
 }

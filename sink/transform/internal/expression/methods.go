@@ -24,7 +24,7 @@ var methods = []method{
 	{"equals", Groovy, 1, 1, equalsMethod},
 	{"toString", Groovy, 0, 0, toStringMethod},
 
-	// Strings, lists and headers.
+	// Methods of strings, lists and headers.
 	{"size", Groovy, 0, 0, sizeMethod},
 	{"isEmpty", Groovy, 0, 0, isEmptyMethod},
 	{"contains", Groovy, 1, 1, containsMethod},
@@ -34,11 +34,11 @@ var methods = []method{
 	{"join", Groovy, 1, 1, joinMethod},
 	{"containsKey", Groovy, 1, 1, containsKeyMethod},
 
-	// Strings.
+	// Methods of strings.
 	{"length", Groovy, 0, 0, onText(sizeMethod)},
 	{"isBlank", Groovy, 0, 0, onText(isBlankMethod)},
-	{"startsWith", Groovy, 1, 1, onTexts(search(bytes.HasPrefix))},
-	{"endsWith", Groovy, 1, 1, onTexts(search(bytes.HasSuffix))},
+	{"startsWith", Groovy, 1, 1, onTexts(searchMethod(bytes.HasPrefix))},
+	{"endsWith", Groovy, 1, 1, onTexts(searchMethod(bytes.HasSuffix))},
 	{"equalsIgnoreCase", Groovy, 1, 1, onText(equalsIgnoreCaseMethod)},
 	{"lastIndexOf", Groovy, 1, 1, lastIndexOfMethod},
 	{"toLowerCase", anyLanguage, 0, 0, onText(caseMethod(false))},
@@ -54,7 +54,7 @@ var methods = []method{
 	{"isNumber", Groovy, 0, 0, isNumberMethod(classBigDecimal)},
 	{"toBoolean", Groovy, 0, 0, toBooleanMethod},
 
-	// Numbers and dates.
+	// Methods of numbers and dates.
 	{"toInteger", Groovy, 0, 0, toNumber(classInteger)},
 	{"toLong", Groovy, 0, 0, toNumber(classLong)},
 	{"toDouble", Groovy, 0, 0, toNumber(classDouble)},
@@ -67,7 +67,7 @@ var methods = []method{
 	{"getTime", Groovy, 0, 0, getTimeMethod},
 	{"matches", Groovy, 0, 0, matcherMatches},
 
-	// Structs and schemas.
+	// Methods of structs and schemas.
 	{"get", javaStructs, 1, 1, getMethod},
 	{"getWithoutDefault", javaStructs, 1, 1, getWithoutDefaultMethod},
 	{"getInt8", javaStructs, 1, 1, typedGetter(shape.Int8)},
@@ -86,12 +86,12 @@ var methods = []method{
 	{"isOptional", anyLanguage, 0, 0, schemaGetter("optional")},
 	{"field", anyLanguage, 1, 1, schemaField},
 
-	// JavaScript.
+	// JavaScript methods.
 	{"toString", anyJavaScript, 0, 0, jsToString},
 	{"includes", anyJavaScript, 1, 1, jsIncludes},
 	{"indexOf", anyJavaScript, 1, 1, jsIndexOf},
-	{"startsWith", anyJavaScript, 1, 1, jsOnStrings(search(bytes.HasPrefix))},
-	{"endsWith", anyJavaScript, 1, 1, jsOnStrings(search(bytes.HasSuffix))},
+	{"startsWith", anyJavaScript, 1, 1, jsOnStrings(searchMethod(bytes.HasPrefix))},
+	{"endsWith", anyJavaScript, 1, 1, jsOnStrings(searchMethod(bytes.HasSuffix))},
 	{"trim", anyJavaScript, 0, 0, onText(jsTrim)},
 	{"substring", anyJavaScript, 1, 2, jsSubstring(false)},
 	{"slice", anyJavaScript, 1, 2, jsSubstring(true)},
@@ -103,7 +103,7 @@ func (m method) call(f *frame, args []value) (value, error) {
 	if args[0].isNull() && (m.languages != Groovy || m.name != "equals" && m.name != "toString") {
 		return value{}, errNullReceiver
 	}
-	if err := f.spend(len(args[0].bytes)); err != nil {
+	if err := f.chargeWork(len(args[0].bytes)); err != nil {
 		return value{}, err
 	}
 	return m.apply(f, args)
@@ -118,7 +118,7 @@ func onText(apply function) function {
 		case v.isNull():
 			return value{}, errNullReceiver
 		case v.isSequence():
-			return value{}, unsupported(*v)
+			return value{}, unsupportedFor(*v)
 		}
 		return value{}, undefinedFor(args[0])
 	}
@@ -132,7 +132,7 @@ func onTexts(apply function) function {
 				return value{}, errNullOperand
 			}
 			if !args[i].isText() {
-				return value{}, unsupported(args...)
+				return value{}, unsupportedFor(args...)
 			}
 		}
 		return apply(f, args)
@@ -147,22 +147,22 @@ func equalsMethod(f *frame, args []value) (value, error) {
 	case a.class == classList && b.class == classList:
 		equal = f.equal
 	case a.isSequence() && b.isSequence():
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	result, err := equal(a, b)
-	return boolean(result), err
+	return booleanValue(result), err
 }
 
 func sizeMethod(_ *frame, args []value) (value, error) {
 	switch v := &args[0]; {
 	case v.isText():
-		return count(java.StringLength(v.bytes)), nil
+		return intValue(java.StringLength(v.bytes)), nil
 	case v.isSequence():
-		return count(v.length()), nil
+		return intValue(v.length()), nil
 	case v.class == classHeaders:
-		return count(len(refOf[Record](v).Headers)), nil
+		return intValue(len(refOf[Record](v).Headers)), nil
 	case v.class == classMap || v.class == classRange || v.class == classMatcher:
-		return value{}, unsupported(*v)
+		return value{}, unsupportedFor(*v)
 	}
 	return value{}, undefinedFor(args...)
 }
@@ -170,27 +170,27 @@ func sizeMethod(_ *frame, args []value) (value, error) {
 func isEmptyMethod(_ *frame, args []value) (value, error) {
 	switch v := &args[0]; v.class {
 	case classString, classGString, classList, classRange, classMap, classHeaders:
-		return boolean(!groovyTruth(v)), nil
+		return booleanValue(!groovyTruth(v)), nil
 	}
 	return value{}, undefinedFor(args...)
 }
 
-func search(find func(s, part []byte) bool) function {
+func searchMethod(find func(s, part []byte) bool) function {
 	return func(_ *frame, args []value) (value, error) {
-		return boolean(find(searchable(args[0].bytes, args[1].bytes))), nil
+		return booleanValue(find(prepareSearch(args[0].bytes, args[1].bytes))), nil
 	}
 }
 
-var containsText = onTexts(search(bytes.Contains))
+var containsText = onTexts(searchMethod(bytes.Contains))
 
 func containsMethod(f *frame, args []value) (value, error) {
 	switch args[0].class {
 	case classList, classRange:
 		found, err := f.isIn(&args[1], &args[0])
-		return boolean(found), err
+		return booleanValue(found), err
 	case classStringArray:
 		i, err := f.indexOfItem(&args[0], &args[1], (*frame).equal)
-		return boolean(i >= 0), err
+		return booleanValue(i >= 0), err
 	}
 	return containsText(f, args)
 }
@@ -200,32 +200,32 @@ func indexOfMethod(f *frame, args []value) (value, error) {
 	switch {
 	case v.class == classList && len(args) == 2:
 		i, err := f.indexOfItem(v, part, (*frame).javaEquals)
-		return count(i), err
+		return intValue(i), err
 	case !v.isText() || !part.isText():
 	case len(args) == 2:
-		return count(indexOf(v.bytes, part.bytes, 0)), nil
+		return intValue(indexOf(v.bytes, part.bytes, 0)), nil
 	case args[2].isInt():
-		return count(indexOf(v.bytes, part.bytes, int(args[2].num))), nil
+		return intValue(indexOf(v.bytes, part.bytes, int(args[2].num))), nil
 	}
-	return value{}, unsupported(args...)
+	return value{}, unsupportedFor(args...)
 }
 
 func lastIndexOfMethod(_ *frame, args []value) (value, error) {
 	if !args[0].isText() || !args[1].isText() {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
-	s, part := searchable(args[0].bytes, args[1].bytes)
+	s, part := prepareSearch(args[0].bytes, args[1].bytes)
 	if i := bytes.LastIndex(s, part); i >= 0 {
-		return count(java.StringLength(s[:i])), nil
+		return intValue(java.StringLength(s[:i])), nil
 	}
-	return count(-1), nil
+	return intValue(-1), nil
 }
 
-// endItem returns the method first for the index 0, and last for -1.
+// endItem implements first() if index is 0, and last() if it is -1.
 func endItem(index int64) function {
 	return func(_ *frame, args []value) (value, error) {
 		if args[0].class != classList && args[0].class != classStringArray {
-			return value{}, unsupported(args...)
+			return value{}, unsupportedFor(args...)
 		}
 		if i, ok := normalizeIndex(index, len(args[0].items)); ok {
 			return args[0].items[i], nil
@@ -236,29 +236,29 @@ func endItem(index int64) function {
 
 func joinMethod(f *frame, args []value) (value, error) {
 	if !args[0].isSequence() || !args[1].isText() {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	s, err := f.appendItems(nil, &args[0], args[1].bytes)
-	return str(s), err
+	return stringValue(s), err
 }
 
 func containsKeyMethod(f *frame, args []value) (value, error) {
 	if args[0].class != classHeaders {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	found, err := f.isIn(&args[1], &args[0])
-	return boolean(found), err
+	return booleanValue(found), err
 }
 
 func isBlankMethod(_ *frame, args []value) (value, error) {
-	return boolean(len(bytes.TrimLeftFunc(args[0].bytes, isWhitespace)) == 0), nil
+	return booleanValue(len(bytes.TrimLeftFunc(args[0].bytes, isWhitespace)) == 0), nil
 }
 
 func equalsIgnoreCaseMethod(_ *frame, args []value) (value, error) {
 	if !args[1].isText() && !args[1].isNull() {
 		return value{}, undefinedFor(args...)
 	}
-	return boolean(args[1].isText() && equalIgnoringCase(args[0].bytes, args[1].bytes)), nil
+	return booleanValue(args[1].isText() && equalIgnoringCase(args[0].bytes, args[1].bytes)), nil
 }
 
 func caseMethod(upper bool) function {
@@ -266,11 +266,11 @@ func caseMethod(upper bool) function {
 		if err := f.allocate(len(args[0].bytes)); err != nil {
 			return value{}, err
 		}
-		return str(changeCase(args[0].bytes, upper)), nil
+		return stringValue(changeCase(args[0].bytes, upper)), nil
 	}
 }
 
-func trimMethod(_ *frame, args []value) (value, error) { return str(trim(args[0].bytes)), nil }
+func trimMethod(_ *frame, args []value) (value, error) { return stringValue(trim(args[0].bytes)), nil }
 
 func substringMethod(f *frame, args []value) (value, error) {
 	s, last := args[0].bytes, &args[len(args)-1]
@@ -283,11 +283,11 @@ func substringMethod(f *frame, args []value) (value, error) {
 	return f.substring(s, int(args[1].num), int(last.num))
 }
 
-// cutMethod returns the method take or drop.
+// cutMethod implements Groovy's take() or drop().
 func cutMethod(take bool) function {
 	return func(f *frame, args []value) (value, error) {
 		if !args[0].isText() || !args[1].isInt() {
-			return value{}, unsupported(args...)
+			return value{}, unsupportedFor(args...)
 		}
 		length := java.StringLength(args[0].bytes)
 		cut := min(max(int(args[1].num), 0), length)
@@ -310,11 +310,11 @@ func tokenizeMethod(f *frame, args []value) (value, error) {
 		delimiters = args[1].bytes
 	}
 	if hasSurrogate(delimiters) {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	var parts [][]byte
 	for part := range bytes.FieldsFuncSeq(s, func(r rune) bool { return bytes.ContainsRune(delimiters, r) }) {
-		if err := cmp.Or(f.allocate(valueSize/2), f.spend(len(part)*len(delimiters))); err != nil {
+		if err := cmp.Or(f.allocate(valueSize/2), f.chargeWork(len(part)*len(delimiters))); err != nil {
 			return value{}, err
 		}
 		parts = append(parts, part)
@@ -326,7 +326,7 @@ func getTimeMethod(_ *frame, args []value) (value, error) {
 	if args[0].class != classDate {
 		return value{}, undefinedFor(args...)
 	}
-	return integer(classLong, args[0].num), nil
+	return integralValue(classLong, args[0].num), nil
 }
 
 func getMethod(f *frame, args []value) (value, error) {
@@ -336,7 +336,7 @@ func getMethod(f *frame, args []value) (value, error) {
 	case v.class == classHeaders && key.class == classString:
 		return lookUpHeader(v, key.bytes), nil
 	case v.class != classList || key.class != classInteger:
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	case key.num < 0 || int(key.num) >= len(v.items):
 		return value{}, errOutOfRange
 	default:

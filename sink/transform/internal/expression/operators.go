@@ -12,21 +12,21 @@ import (
 func groovyOperator(operator string) function {
 	switch operator {
 	case "==", "!=":
-		return predicate((*frame).equal, operator == "==")
+		return predicateOperator((*frame).equal, operator == "==")
 	case "===", "!==":
-		return predicate((*frame).identical, operator == "===")
+		return predicateOperator((*frame).identical, operator == "===")
 	case "in", "!in":
-		return predicate((*frame).isIn, operator == "in")
+		return predicateOperator((*frame).isIn, operator == "in")
 	case "<", "<=", ">", ">=":
-		holds := relation(operator)
+		holds := relationTable(operator)
 		return func(f *frame, args []value) (value, error) {
 			order, err := f.compare(&args[0], &args[1])
-			return boolean(holds[order+1]), err
+			return booleanValue(holds[order+1]), err
 		}
 	case "..", "..<":
 		return func(_ *frame, args []value) (value, error) {
 			if !args[0].isIntegral() || !args[1].isIntegral() {
-				return value{}, unsupported(args...)
+				return value{}, unsupportedFor(args...)
 			}
 			return value{class: classRange, items: args, flag: operator == "..<"}, nil
 		}
@@ -35,28 +35,28 @@ func groovyOperator(operator string) function {
 		if args[0].isNumber() && args[1].isNumber() {
 			return f.calculate(operator[0], &args[0], &args[1])
 		}
-		return f.combine(operator[0], args)
+		return f.calculateNonNumeric(operator[0], args)
 	}
 }
 
-// predicate returns a function that reports whether the result of test is want.
-func predicate(test func(f *frame, a, b *value) (bool, error), want bool) function {
+// predicateOperator returns a function that reports whether the result of test is want.
+func predicateOperator(test func(f *frame, a, b *value) (bool, error), want bool) function {
 	return func(f *frame, args []value) (value, error) {
 		result, err := test(f, &args[0], &args[1])
-		return boolean(result == want), err
+		return booleanValue(result == want), err
 	}
 }
 
 // unordered is the order of two numbers if one is NaN. The other orders are -1, 0 and 1.
 const unordered = 2
 
-// relation returns the result of a relational operator for each order, at the index order+1.
-func relation(operator string) [4]bool {
+// relationTable returns the result of a relational operator for each order, at the index order+1.
+func relationTable(operator string) [4]bool {
 	return [4]bool{operator[0] == '<', len(operator) == 2, operator[0] == '>', false}
 }
 
-// combine applies an arithmetic operator to operands that are not both numbers.
-func (f *frame) combine(operator byte, args []value) (value, error) {
+// calculateNonNumeric applies an arithmetic operator to operands that are not both numbers.
+func (f *frame) calculateNonNumeric(operator byte, args []value) (value, error) {
 	a, b := &args[0], &args[1]
 	switch {
 	case operator == '+' && (a.isText() || b.isText() && (a.isNull() || a.isNumber())):
@@ -85,11 +85,11 @@ func (f *frame) combine(operator byte, args []value) (value, error) {
 		if err := f.allocate(len(a.bytes) * int(b.num)); err != nil {
 			return value{}, err
 		}
-		return str(joinSurrogates(bytes.Repeat(a.bytes, int(b.num)))), nil
+		return stringValue(joinSurrogates(bytes.Repeat(a.bytes, int(b.num)))), nil
 	case a.isNumber() || a.class == classBoolean || a.class == classStruct || a.isText() && (operator == '/' || operator == '%'):
 		return value{}, undefinedFor(args...)
 	}
-	return value{}, unsupported(args...)
+	return value{}, unsupportedFor(args...)
 }
 
 // interpolate joins its operands to a GString.
@@ -119,21 +119,21 @@ func groovyProperty(f *frame, args []value) (value, error) {
 		return f.headerProperty(args)
 	case v.class == classStruct && string(name) != "schema":
 		if slices.ContainsFunc(reflectedProperties, func(p string) bool { return p == string(name) }) {
-			return value{}, unsupported(*v)
+			return value{}, unsupportedFor(*v)
 		}
 		return f.readField(v, name, true)
 	case string(name) == "length" && (v.class == classByteArray || v.class == classStringArray):
-		return count(v.length()), nil
+		return intValue(v.length()), nil
 	case string(name) == "length" && v.isText():
 		return value{}, undefinedFor(*v)
 	case string(name) == "empty" && (v.isText() || v.class == classList && len(v.items) == 0):
-		return boolean(v.length() == 0), nil
+		return booleanValue(v.length() == 0), nil
 	case string(name) == "time" && v.class == classDate:
-		return integer(classLong, v.num), nil
+		return integralValue(classLong, v.num), nil
 	case v.class == classStruct || v.class == classSchema || v.class == classField:
 		return schemaProperty(v, string(name))
 	}
-	return value{}, unsupported(*v)
+	return value{}, unsupportedFor(*v)
 }
 
 // groovySubscript implements receiver[index].
@@ -165,7 +165,7 @@ func groovySubscript(f *frame, args []value) (value, error) {
 		}
 		return value{}, errOutOfRange
 	}
-	return value{}, unsupported(args...)
+	return value{}, unsupportedFor(args...)
 }
 
 // normalizeIndex counts a negative index from the end, and reports whether the result is in range.
@@ -182,10 +182,10 @@ func normalizeIndex(index int64, length int) (int, bool) {
 func (f *frame) sliceByRange(s []byte, r *value) (value, error) {
 	first, last := &r.items[0], &r.items[1]
 	if first.class != classInteger || last.class != classInteger {
-		return value{}, unsupported(*first, *last)
+		return value{}, unsupportedFor(*first, *last)
 	}
 	if r.flag && first.num == last.num {
-		return str(nil), nil
+		return stringValue(nil), nil
 	}
 	length, included := java.StringLength(s), 1
 	if r.flag {
@@ -212,5 +212,5 @@ func (f *frame) sliceByRange(s []byte, r *value) (value, error) {
 		copy(reversed[len(rest)-size:], rest[:size])
 		rest = rest[size:]
 	}
-	return str(joinSurrogates(reversed)), nil
+	return stringValue(joinSurrogates(reversed)), nil
 }

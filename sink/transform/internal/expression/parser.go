@@ -16,7 +16,7 @@ type parser struct {
 	depth, arithmeticOperators int
 
 	scope     map[string]*variable // the visible variables
-	declared  []string             // their names, in the order of declaration
+	declared  []string             // the names in scope, in declaration order
 	variables int
 }
 
@@ -49,8 +49,8 @@ func (e *Expression) parse(patterns *java.PatternBudget) (err error) {
 	return nil
 }
 
-// nested calls parse one level of nesting deeper.
-func (p *parser) nested(parse func() node) node {
+// parseNested calls parse one level of nesting deeper.
+func (p *parser) parseNested(parse func() node) node {
 	p.checkLimit(p.depth, maxDepth, "levels of nesting")
 	p.depth++
 	n := parse()
@@ -58,12 +58,12 @@ func (p *parser) nested(parse func() node) node {
 	return n
 }
 
-// operation returns a node for the source from start to the previous token.
-func (p *parser) operation(start int, apply function, operands ...node) *operation {
+// newOperation returns a node for the source from start to the previous token.
+func (p *parser) newOperation(start int, apply function, operands ...node) *operation {
 	return &operation{apply: apply, operands: operands, start: start, end: p.previous}
 }
 
-func (p *parser) parseExpression() node { return p.nested(p.parseConditional) }
+func (p *parser) parseExpression() node { return p.parseNested(p.parseConditional) }
 
 func (p *parser) parseConditional() node {
 	start := p.start
@@ -71,7 +71,7 @@ func (p *parser) parseConditional() node {
 	switch {
 	case p.language == Groovy && p.accept("?:"):
 		right := p.parseExpression()
-		return p.widen(start, &fallback{left: n, right: right, keepsLeft: groovyTruth}, widening(n, right))
+		return p.applyWidening(start, &fallback{left: n, right: right, keepsLeft: groovyTruth}, wideningConversion(n, right))
 	case p.language != Groovy && p.is("??"):
 		if left, ok := n.(*fallback); ok && !left.parenthesized {
 			p.fail("use parentheses to combine ?? with && or ||")
@@ -86,7 +86,7 @@ func (p *parser) parseConditional() node {
 	then := p.parseExpression()
 	p.expect(":")
 	otherwise := p.parseExpression()
-	return p.widen(start, &conditional{condition: n, then: then, otherwise: otherwise}, widening(then, otherwise))
+	return p.applyWidening(start, &conditional{condition: n, then: then, otherwise: otherwise}, wideningConversion(then, otherwise))
 }
 
 // The precedence of binary operators, from the lowest to the highest.
@@ -118,7 +118,7 @@ func (p *parser) precedence() int {
 	case p.is("*", "/", "%"):
 		return precedenceProduct
 	case p.language != Groovy && p.is("in"):
-		p.fail("in tests for a property in JavaScript; write [a, b].includes(x) to test for a value")
+		p.fail("JavaScript's in operator tests for a property; write [a, b].includes(x) to test for a value")
 	case p.language != Groovy:
 	case p.is("=~", "==~"):
 		return precedenceMatch
@@ -158,15 +158,15 @@ func (p *parser) parseOperator(left node, start, precedence int) node {
 		}
 	case "as":
 		target := staticTypeNamed(p.text)
-		n := p.operation(start, p.parseConversion(), left)
+		n := p.newOperation(start, p.parseConversion(), left)
 		n.staticType = target
 		return n
 	case "instanceof", "!instanceof":
-		return p.operation(start, p.parseInstanceOf(operator == "instanceof"), left)
+		return p.newOperation(start, p.parseInstanceOf(operator == "instanceof"), left)
 	case "==~":
-		return p.operation(start, matchOperator(p.parsePattern(precedence+1)), left)
+		return p.newOperation(start, matchOperator(p.parsePattern(precedence+1)), left)
 	case "=~":
-		n := p.operation(start, findOperator(p.parsePattern(precedence+1)), left)
+		n := p.newOperation(start, findOperator(p.parsePattern(precedence+1)), left)
 		n.opaque = classMatcher
 		return n
 	}
@@ -177,11 +177,11 @@ func (p *parser) parseOperator(left node, start, precedence int) node {
 	right := p.parseBinary(precedence + 1)
 	switch {
 	case p.language != Groovy:
-		return p.operation(start, jsOperator(operator), left, right)
+		return p.newOperation(start, jsOperator(operator), left, right)
 	case staticTypeOf(left).primitive && staticTypeOf(right).primitive:
-		return p.operation(start, primitiveOperator(operator), left, right)
+		return p.newOperation(start, primitiveOperator(operator), left, right)
 	}
-	return p.operation(start, groovyOperator(operator), left, right)
+	return p.newOperation(start, groovyOperator(operator), left, right)
 }
 
 // parsePattern reads and compiles the right operand of =~ or ==~.
@@ -226,7 +226,7 @@ func (p *parser) parseInstanceOf(want bool) function {
 		p.failAt(start, "unsupported type")
 	}
 	return func(_ *frame, args []value) (value, error) {
-		return boolean(slices.Contains(classes, args[0].class) == want), nil
+		return booleanValue(slices.Contains(classes, args[0].class) == want), nil
 	}
 }
 
@@ -235,12 +235,12 @@ func (p *parser) parseUnary() node {
 	switch {
 	case p.accept("!"):
 		truth := truthOf(p.language)
-		not := func(_ *frame, args []value) (value, error) { return boolean(!truth(&args[0])), nil }
-		return p.operation(start, not, p.nested(p.parseUnary))
+		not := func(_ *frame, args []value) (value, error) { return booleanValue(!truth(&args[0])), nil }
+		return p.newOperation(start, not, p.parseNested(p.parseUnary))
 	case !p.accept("-"):
 		return p.parsePostfix(p.parsePrimary(), start)
 	case !groovy:
-		return p.operation(start, jsNegate, p.nested(p.parseUnary))
+		return p.newOperation(start, jsNegate, p.parseNested(p.parseUnary))
 	case p.kind == tokenNumber:
 		before := p.lexer
 		if n := p.parseNumber("-"); !p.is(".", "?.", "[", "?[") {
@@ -248,7 +248,7 @@ func (p *parser) parseUnary() node {
 		}
 		p.lexer = before // -1.abs() negates the result of the method
 	}
-	n := p.operation(start, groovyNegate, p.nested(p.parseUnary))
+	n := p.newOperation(start, groovyNegate, p.parseNested(p.parseUnary))
 	n.staticType = staticTypeOf(n.operands[0])
 	return n
 }
@@ -264,14 +264,14 @@ func (p *parser) parsePrimary() node {
 		return p.parseParentheses()
 	case p.is("["):
 		items := p.parseList("[", "]")
-		return p.operation(start, makeList, items...)
+		return p.newOperation(start, makeList, items...)
 	case p.kind != tokenName:
 		p.fail("expected a value")
 	}
 	var n node
 	switch {
 	case p.is("true", "false"):
-		n = &literal{boolean(p.text == "true")}
+		n = &literal{booleanValue(p.text == "true")}
 	case p.is("null"):
 		n = &literal{}
 	case p.is("undefined") && p.language != Groovy:

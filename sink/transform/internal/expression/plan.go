@@ -12,17 +12,17 @@ import (
 // evaluator computes a node for the row of a frame.
 type evaluator func(f *frame) (value, error)
 
-// planned is a node for one shape of record.
+// planned is a syntax node compiled for one record shape.
 type planned struct {
 	evaluate evaluator
 	constant *value // nil if the node depends on the row, has a side effect or fails
 }
 
-func constant(v value) planned {
+func planConstant(v value) planned {
 	return planned{constant: &v, evaluate: func(*frame) (value, error) { return v, nil }}
 }
 
-func failing(err error) planned {
+func planError(err error) planned {
 	return planned{evaluate: func(*frame) (value, error) { return value{}, err }}
 }
 
@@ -52,12 +52,12 @@ func newPlanner(e *Expression, r *Record) *planner {
 func (p *planner) plan(n node) planned {
 	switch n := n.(type) {
 	case *literal:
-		return constant(n.value)
+		return planConstant(n.value)
 	case *binding:
 		return p.planBinding(n.name)
 	case *variable:
 		if v := p.constants[n]; v != nil {
-			return constant(*v)
+			return planConstant(*v)
 		}
 		return planned{evaluate: func(f *frame) (value, error) { return f.variables[n.slot], nil }}
 	case *assignment:
@@ -109,13 +109,13 @@ func (p *planner) planOperation(n *operation) planned {
 	}
 	switch {
 	case err == nil:
-		return constant(v)
+		return planConstant(v)
 	case errors.Is(err, errNeedsRow):
 		return planned{evaluate: evaluate}
 	case p.unsupported == nil && (errors.Is(err, ErrUnsupported) || errors.Is(err, errLimit)):
 		p.unsupported = err
 	}
-	return failing(err)
+	return planError(err)
 }
 
 func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator {
@@ -162,18 +162,18 @@ func abbreviate(source string) string {
 func (p *planner) planFallback(n *fallback) planned {
 	finish := func(v value) value {
 		if n.toBoolean {
-			return boolean(groovyTruth(&v))
+			return booleanValue(groovyTruth(&v))
 		}
 		return v
 	}
 	left := p.plan(n.left)
 	if left.constant != nil && n.keepsLeft(left.constant) {
-		return constant(finish(*left.constant))
+		return planConstant(finish(*left.constant))
 	}
 	right := p.plan(n.right)
 	switch {
 	case left.constant != nil && right.constant != nil:
-		return constant(finish(*right.constant))
+		return planConstant(finish(*right.constant))
 	case left.constant != nil:
 		return planned{evaluate: func(f *frame) (value, error) {
 			v, err := right.evaluate(f)
@@ -213,7 +213,7 @@ func (p *planner) planConditional(n *conditional) planned {
 
 func (p *planner) planBlock(n *block) planned {
 	var steps []evaluator
-	last := constant(value{})
+	last := planConstant(value{})
 	for _, statement := range n.statements {
 		if last.constant == nil {
 			steps = append(steps, last.evaluate)

@@ -32,12 +32,12 @@ func (p *parser) parseSubscript(receiver node, start int) *operation {
 	index := p.parseExpression()
 	p.closeBracket("]")
 	if p.language != Groovy {
-		return p.operation(start, jsProperty, receiver, index)
+		return p.newOperation(start, jsProperty, receiver, index)
 	}
 	if name, ok := index.(*literal); ok {
 		p.checkProperty(receiver, string(name.value.bytes), position)
 	}
-	return p.operation(start, groovySubscript, receiver, index)
+	return p.newOperation(start, groovySubscript, receiver, index)
 }
 
 // parseMember reads the property or the method call after a dot.
@@ -58,12 +58,12 @@ func (p *parser) parseMember(receiver node, start int) *operation {
 	switch {
 	case p.is("(") && !p.startsLine:
 		operands := append([]node{receiver}, p.parseList("(", ")")...)
-		return p.operation(start, p.resolveMethod(name, operands, position), operands...)
+		return p.newOperation(start, p.resolveMethod(name, operands, position), operands...)
 	case p.language != Groovy:
-		return p.operation(start, jsProperty, receiver, &literal{str([]byte(name))})
+		return p.newOperation(start, jsProperty, receiver, &literal{stringValue([]byte(name))})
 	}
 	p.checkProperty(receiver, name, position)
-	return p.operation(start, groovyProperty, receiver, &literal{str([]byte(name))})
+	return p.newOperation(start, groovyProperty, receiver, &literal{stringValue([]byte(name))})
 }
 
 // checkProperty rejects a name that Groovy resolves by reflection instead of as a field.
@@ -115,11 +115,12 @@ func (p *parser) resolveRegexpMethod(name string, operands []node, position int)
 		}
 		return replaceMethod(rewrite, pattern, replacement, name == "replaceAll")
 	case name == "find" && arguments == 0:
-		// A Matcher in a variable continues after its previous match, which values here cannot do.
+		// A stored Matcher would continue after its previous match, but values in this package
+		// are immutable.
 		if receiver, ok := operands[0].(*operation); !ok || receiver.opaque != classMatcher {
 			p.failAt(position, "find() is supported only as (a =~ b).find()")
 		}
-		return func(_ *frame, args []value) (value, error) { return boolean(args[0].flag), nil }
+		return func(_ *frame, args []value) (value, error) { return booleanValue(args[0].flag), nil }
 	}
 	return nil
 }

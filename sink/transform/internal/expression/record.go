@@ -18,11 +18,11 @@ var errNoField = errors.New("the record has no such field")
 func (p *planner) planBinding(name string) planned {
 	switch {
 	case p.record == nil:
-		return failing(errNeedsRow)
+		return planError(errNeedsRow)
 	case name == "topic":
-		return constant(str([]byte(p.record.Topic)))
+		return planConstant(stringValue([]byte(p.record.Topic)))
 	case name == "header":
-		return constant(value{class: classHeaders, ref: p.record})
+		return planConstant(value{class: classHeaders, ref: p.record})
 	}
 	n := p.record.Value
 	if strings.HasPrefix(name, "key") {
@@ -30,14 +30,14 @@ func (p *planner) planBinding(name string) planned {
 	}
 	switch isSchema := strings.HasSuffix(name, "Schema"); {
 	case !isSchema && p.expression.language == GraalJS && (n == nil || n.IsNull()):
-		return constant(value{class: classNullProxy})
+		return planConstant(value{class: classNullProxy})
 	case n == nil:
-		return constant(value{})
+		return planConstant(value{})
 	case isSchema:
-		return constant(value{class: classSchema, ref: n.Schema})
+		return planConstant(value{class: classSchema, ref: n.Schema})
 	}
 	if v, err := p.frame.read(n); err == nil {
-		return constant(v)
+		return planConstant(v)
 	}
 	return p.planRead(n)
 }
@@ -82,8 +82,8 @@ func (f *frame) read(n *shape.Node) (value, error) {
 type javaType struct {
 	schema *shape.Schema
 	class  class
-	scale  int32 // of a decimal
-	unit   int64 // of a date, in milliseconds
+	scale  int32 // the scale, if class is classBigDecimal
+	unit   int64 // milliseconds per unit, if class is classDate
 }
 
 func typeOf(s *shape.Schema) javaType {
@@ -117,9 +117,9 @@ func (f *frame) convert(v *shape.Value, t javaType) (value, error) {
 	}
 	switch t.class {
 	case classBoolean:
-		return boolean(v.Num != 0), nil
+		return booleanValue(v.Num != 0), nil
 	case classFloat, classDouble:
-		return floating(t.class, v.Float()), nil
+		return floatingValue(t.class, v.Float()), nil
 	case classBigDecimal:
 		return decimalFromBytes(v.Bytes, t.scale), nil
 	case classDate:
@@ -185,7 +185,7 @@ func (f *frame) readField(v *value, name []byte, withDefault bool) (value, error
 		}
 		result, err := f.read(field)
 		if result.class == classString && string(name) == "op" && strings.HasSuffix(s.Name, ".Envelope") {
-			result.flag = true // a constant of Envelope.Operation
+			result.flag = true // the string is interned, because it is a constant in Envelope.Operation
 		}
 		return result, err
 	}
@@ -249,7 +249,7 @@ func (f *frame) headerProperty(args []value) (value, error) {
 	case name == "value":
 		return f.read(n)
 	case name != "schema":
-		return value{}, unsupported(args[0])
+		return value{}, unsupportedFor(args[0])
 	case n != nil:
 		return value{class: classSchema, ref: n.Schema}, nil
 	}
@@ -265,18 +265,18 @@ func schemaProperty(v *value, name string) (value, error) {
 	case v.class == classField && name == "schema":
 		return value{class: classSchema, ref: field.Schema}, nil
 	case v.class == classField && name == "name":
-		return str([]byte(field.Name)), nil
+		return stringValue([]byte(field.Name)), nil
 	case v.class != classSchema:
 	case name == "name" && s.Name == "", name == "version" && s.Version == 0:
 		return value{}, nil
 	case name == "name":
-		return str([]byte(s.Name)), nil
+		return stringValue([]byte(s.Name)), nil
 	case name == "version":
-		return count(s.Version), nil
+		return intValue(s.Version), nil
 	case name == "optional":
-		return boolean(s.Optional), nil
+		return booleanValue(s.Optional), nil
 	}
-	return value{}, unsupported(*v)
+	return value{}, unsupportedFor(*v)
 }
 
 func schemaGetter(name string) function {
@@ -287,10 +287,10 @@ func schemaGetter(name string) function {
 func schemaField(_ *frame, args []value) (value, error) {
 	s := refOf[shape.Schema](&args[0])
 	if args[0].class != classSchema || !args[1].isText() {
-		return value{}, unsupported(args...)
+		return value{}, unsupportedFor(args...)
 	}
 	if s.Kind != shape.Struct {
-		return value{}, errors.New("the schema is not that of a struct")
+		return value{}, errors.New("the schema is not a struct schema")
 	}
 	if i := fieldIndex(s, args[1].bytes); i >= 0 {
 		return value{class: classField, ref: &s.Fields[i]}, nil

@@ -18,7 +18,7 @@ func (f *frame) prepareMatch(subject []byte) error {
 	if hasSurrogate(subject) {
 		return fmt.Errorf("%w for a string that contains half of a surrogate pair", ErrUnsupported)
 	}
-	return f.spend(workPerClockCheck/4 + 64*len(subject))
+	return f.chargeWork(workPerClockCheck/4 + 64*len(subject))
 }
 
 func (f *frame) matches(re *java.Regexp, subject []byte) (value, error) {
@@ -26,7 +26,7 @@ func (f *frame) matches(re *java.Regexp, subject []byte) (value, error) {
 		return value{}, err
 	}
 	matches, err := re.Matches(string(subject))
-	return boolean(matches), err
+	return booleanValue(matches), err
 }
 
 // matchOperator implements ==~, which matches the whole string form of any value but null.
@@ -34,7 +34,7 @@ func matchOperator(re *java.Regexp) function {
 	return func(f *frame, args []value) (value, error) {
 		subject, err := f.toString(&args[0])
 		if err != nil || args[0].isNull() {
-			return boolean(false), err
+			return booleanValue(false), err
 		}
 		return f.matches(re, subject)
 	}
@@ -73,7 +73,7 @@ func (f *frame) firstMatch(matcher *value) (value, error) {
 	groups := f.reserve(len(offsets) / 2)
 	for i := range groups {
 		if start, end := offsets[2*i], offsets[2*i+1]; start >= 0 {
-			groups[i] = str(matcher.bytes[start:end:end])
+			groups[i] = stringValue(matcher.bytes[start:end:end])
 		}
 	}
 	if len(groups) == 1 {
@@ -121,7 +121,7 @@ func makeStrings[S string | []byte](f *frame, c class, parts []S) (value, error)
 	}
 	items := make([]value, len(parts))
 	for i, part := range parts {
-		items[i] = str([]byte(part))
+		items[i] = stringValue([]byte(part))
 	}
 	return value{class: c, items: items}, nil
 }
@@ -151,6 +151,6 @@ func replaceMethod(rewrite *java.Rewrite, pattern, replacement string, all bool)
 		if err != nil {
 			return value{}, err
 		}
-		return str([]byte(result)), nil
+		return stringValue([]byte(result)), nil
 	})
 }

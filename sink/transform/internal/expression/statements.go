@@ -21,7 +21,7 @@ func (p *parser) parseStatements() node {
 	}
 }
 
-// leaveScope hides all variables but the first count.
+// leaveScope removes all variables from the scope except the count earliest ones.
 func (p *parser) leaveScope(count int) {
 	for _, name := range p.declared[count:] {
 		delete(p.scope, name)
@@ -57,7 +57,7 @@ func (p *parser) parseStatement() node {
 		return p.assign(target, start, p.parseExpression())
 	}
 	p.next()
-	return p.assign(target, start, p.operation(start, groovyOperator("+"), target, p.parseExpression()))
+	return p.assign(target, start, p.newOperation(start, groovyOperator("+"), target, p.parseExpression()))
 }
 
 func (p *parser) endsStatement() bool { return p.kind == tokenEnd || p.startsLine || p.is(";", "}") }
@@ -66,14 +66,14 @@ func (p *parser) parseIf() node {
 	p.openBracket("(")
 	n := &conditional{condition: p.parseExpression(), otherwise: &literal{}}
 	p.closeBracket(")")
-	n.then = p.nested(p.parseBranch)
+	n.then = p.parseNested(p.parseBranch)
 	before := p.lexer
 	p.accept(";")
 	if !p.accept("else") {
 		p.lexer = before
 		return n
 	}
-	n.otherwise = p.nested(p.parseBranch)
+	n.otherwise = p.parseNested(p.parseBranch)
 	return n
 }
 
@@ -116,7 +116,7 @@ func (p *parser) parseDeclaration() node {
 
 func (p *parser) assign(target *variable, start int, n node) node {
 	if target.declaredAs != nil {
-		n = p.operation(start, target.declaredAs, n)
+		n = p.newOperation(start, target.declaredAs, n)
 	}
 	return &assignment{target: target, value: n}
 }

@@ -31,10 +31,10 @@ func staticTypeOf(n node) staticType {
 	return staticType{}
 }
 
-// widening returns the conversion of both results of a conditional expression to the wider of their
+// wideningConversion returns the conversion of both results of a conditional expression to the wider of their
 // types, or nil. The result of true ? 1 : 2L is a Long.
 // Source: WideningCategories.lowestUpperBound.
-func widening(a, b node) function {
+func wideningConversion(a, b node) function {
 	x, y := staticTypeOf(a).class, staticTypeOf(b).class
 	if x == y || x == classNull || y == classNull {
 		return nil
@@ -42,18 +42,18 @@ func widening(a, b node) function {
 	return keepingNull(numberValue(max(x, y)))
 }
 
-// widen applies the result of widening to a conditional expression.
-func (p *parser) widen(start int, n node, convert function) node {
+// applyWidening wraps a conditional expression in convert, unless that is nil.
+func (p *parser) applyWidening(start int, n node, convert function) node {
 	if convert == nil {
 		return n
 	}
-	return p.operation(start, convert, n)
+	return p.newOperation(start, convert, n)
 }
 
 // primitiveOperator is groovyOperator for two operands of primitive types. Groovy compiles their
 // comparison to other bytecode, for which -0.0 equals 0.0, and NaN is greater than any operand.
 func primitiveOperator(operator string) function {
-	apply, holds := groovyOperator(operator), relation(operator)
+	apply, holds := groovyOperator(operator), relationTable(operator)
 	switch operator {
 	case "==", "!=":
 		holds = [4]bool{operator == "!=", operator == "==", operator == "!="}
@@ -66,6 +66,6 @@ func primitiveOperator(operator string) function {
 		if !a.isNumber() || !b.isNumber() || !a.isFloating() && !b.isFloating() {
 			return apply(f, args)
 		}
-		return boolean(holds[min(compareFloats(a.toFloat(), b.toFloat()), 1)+1]), nil
+		return booleanValue(holds[min(compareFloats(a.toFloat(), b.toFloat()), 1)+1]), nil
 	}
 }

@@ -29,13 +29,13 @@ type (
 	operation struct {
 		apply      function
 		operands   []node
-		start, end int // in the source
+		start, end int // byte offsets in the source text
 		// opaque is the class of the result if that is always a GString or a Matcher, which
 		// Debezium rejects as the result of an expression.
 		opaque     class
 		staticType staticType
-		// shortCircuits is set behind ?. in JavaScript: if the receiver is skipped, so is the
-		// operation.
+		// shortCircuits is set for the operations after ?. in a JavaScript chain. If the
+		// receiver is skipped, so is the operation.
 		shortCircuits bool
 		safe          bool // the operator is ?. in JavaScript
 	}

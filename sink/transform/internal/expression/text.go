@@ -72,8 +72,8 @@ func appendString(dst, s []byte) []byte {
 	return append(dst, s...)
 }
 
-// searchable returns s and part in a form in which a byte search finds half of a surrogate pair.
-func searchable(s, part []byte) (_, _ []byte) {
+// prepareSearch returns s and part in a form in which a byte search finds half of a surrogate pair.
+func prepareSearch(s, part []byte) (_, _ []byte) {
 	if hasSurrogate(part) {
 		return splitSurrogates(s), splitSurrogates(part)
 	}
@@ -116,18 +116,18 @@ func (f *frame) substring(s []byte, from, to int) (value, error) {
 	start, splitsFirst := byteOffset(s, from)
 	end, splitsLast := byteOffset(s, to)
 	if !splitsFirst && !splitsLast {
-		return str(s[start:end:end]), f.spend(len(s))
+		return stringValue(s[start:end:end]), f.chargeWork(len(s))
 	}
 	if err := f.allocate(2 * len(s)); err != nil {
 		return value{}, err
 	}
 	part, err := f.substring(splitSurrogates(s), from, to)
-	return str(joinSurrogates(part.bytes)), err
+	return stringValue(joinSurrogates(part.bytes)), err
 }
 
 // indexOf implements String.indexOf.
 func indexOf(s, part []byte, from int) int {
-	s, part = searchable(s, part)
+	s, part = prepareSearch(s, part)
 	start, splitsPair := byteOffset(s, from)
 	if splitsPair {
 		return indexOf(splitSurrogates(s), splitSurrogates(part), from)
@@ -141,7 +141,7 @@ func indexOf(s, part []byte, from int) int {
 
 // replace replaces the first n occurrences of old, or all if n is negative.
 func (f *frame) replace(s, old, replacement []byte, n int) (value, error) {
-	if s, old = searchable(s, old); len(old) == 0 {
+	if s, old = prepareSearch(s, old); len(old) == 0 {
 		s = splitSurrogates(s)
 	}
 	occurrences := bytes.Count(s, old)
@@ -149,20 +149,20 @@ func (f *frame) replace(s, old, replacement []byte, n int) (value, error) {
 		occurrences = min(occurrences, n)
 	}
 	if occurrences == 0 {
-		return str(joinSurrogates(s)), f.spend(len(s))
+		return stringValue(joinSurrogates(s)), f.chargeWork(len(s))
 	}
 	if err := f.allocate(len(s) + occurrences*len(replacement)); err != nil {
 		return value{}, err
 	}
 	if len(old) > 0 || n >= 0 {
-		return str(joinSurrogates(bytes.Replace(s, old, replacement, n))), nil
+		return stringValue(joinSurrogates(bytes.Replace(s, old, replacement, n))), nil
 	}
 	result := bytes.Clone(replacement) // bytes.Replace would split the bytes of a surrogate
 	for len(s) > 0 {
 		_, size := java.DecodeRune(s)
 		result, s = append(append(result, s[:size]...), replacement...), s[size:]
 	}
-	return str(joinSurrogates(result)), nil
+	return stringValue(joinSurrogates(result)), nil
 }
 
 // trim implements String.trim, which removes control characters, but no Unicode spaces.

@@ -10,38 +10,38 @@ import (
 // class is the Java class of a value. It decides the result of most operations.
 type class uint8
 
-// The comments name the fields of value that a class uses.
+// The supported classes. Each comment lists the fields of value that hold the data.
 const (
 	classNull      class = iota
-	classUndefined       // JavaScript only; flag: the result of ?. on null
-	classBoolean         // flag
+	classUndefined       // JavaScript only; flag is set if ?. produced the value
+	classBoolean         // stored in flag
 
-	classByte       // num
-	classShort      // num
-	classInteger    // num
-	classLong       // num
-	classBigInteger // num, or ref: *big.Int if it does not fit
-	classBigDecimal // the unscaled value as in classBigInteger, and scale
-	classFloat      // num: the bits of a float64
-	classDouble     // as classFloat
+	classByte       // stored in num
+	classShort      // stored in num
+	classInteger    // stored in num
+	classLong       // stored in num
+	classBigInteger // stored in num, or in ref as a *big.Int if it does not fit
+	classBigDecimal // stored like classBigInteger, with scale
+	classFloat      // num holds the bits of a float64
+	classDouble     // num holds the bits of a float64
 
-	classString      // bytes; flag: Java has interned it
-	classGString     // bytes
-	classDate        // num: milliseconds since the epoch
-	classByteBuffer  // bytes
-	classByteArray   // bytes
-	classList        // items
-	classStringArray // items
-	classRange       // items: the two bounds; flag: the second is excluded
-	classMap         // num: the number of entries
-	classStruct      // ref: *shape.Node; or ref: *shape.Schema, and items: the fields without defaults
-	classSchema      // ref: *shape.Schema
-	classField       // ref: *shape.Field
-	classHeaders     // ref: *Record
-	classHeader      // ref: *shape.Node
-	classMatcher     // bytes: the subject; ref: *java.Regexp; flag: the subject contains a match
-	// classNullProxy is what Debezium passes to GraalJS for a null key or value. It is not null, but
-	// reading a property of it fails.
+	classString      // stored in bytes; flag is set if Java would intern the string
+	classGString     // stored in bytes
+	classDate        // num holds milliseconds since the epoch
+	classByteBuffer  // stored in bytes
+	classByteArray   // stored in bytes
+	classList        // stored in items
+	classStringArray // stored in items
+	classRange       // items holds the two bounds; flag is set if the second is excluded
+	classMap         // num holds the number of entries
+	classStruct      // ref is a *shape.Node, or a *shape.Schema with the raw field values in items
+	classSchema      // ref is a *shape.Schema
+	classField       // ref is a *shape.Field
+	classHeaders     // ref is a *Record
+	classHeader      // ref is a *shape.Node
+	classMatcher     // bytes holds the input and ref the *java.Regexp; flag is set on a match
+	// classNullProxy is the proxy object that Debezium passes to GraalJS for a null key or
+	// value. It is not null, but reading any of its properties fails.
 	classNullProxy
 )
 
@@ -76,18 +76,18 @@ type value struct {
 	ref   any
 }
 
-func boolean(b bool) value   { return value{class: classBoolean, flag: b} }
-func str(s []byte) value     { return value{class: classString, bytes: s} }
-func double(x float64) value { return floating(classDouble, x) }
-func count(n int) value      { return value{class: classInteger, num: int64(n)} }
+func booleanValue(b bool) value   { return value{class: classBoolean, flag: b} }
+func stringValue(s []byte) value  { return value{class: classString, bytes: s} }
+func doubleValue(x float64) value { return floatingValue(classDouble, x) }
+func intValue(n int) value        { return value{class: classInteger, num: int64(n)} }
 
-// integer narrows n to a class from classByte to classLong, as a Java cast does.
-func integer(c class, n int64) value {
+// integralValue narrows n to a class from classByte to classLong, as a Java cast does.
+func integralValue(c class, n int64) value {
 	unused := 64 - 8<<(c-classByte)
 	return value{class: c, num: n << unused >> unused}
 }
 
-func floating(c class, x float64) value {
+func floatingValue(c class, x float64) value {
 	switch {
 	case math.IsNaN(x):
 		x = math.NaN() // one bit pattern, as in Double.equals
@@ -124,7 +124,7 @@ func (v *value) length() int { return len(v.items) + len(v.bytes) }
 // item returns an item of a sequence.
 func (v *value) item(i int) value {
 	if v.class == classByteArray {
-		return integer(classByte, int64(v.bytes[i]))
+		return integralValue(classByte, int64(v.bytes[i]))
 	}
 	return v.items[i]
 }
@@ -164,8 +164,8 @@ var (
 	errOutOfRange   = errors.New("the index is out of range")
 )
 
-// unsupported returns ErrUnsupported with the classes of the operands.
-func unsupported(operands ...value) error {
+// unsupportedFor returns ErrUnsupported with the classes of the operands.
+func unsupportedFor(operands ...value) error {
 	return fmt.Errorf("%w for %s", ErrUnsupported, classNames(operands))
 }
 
