@@ -14,111 +14,111 @@ import (
 	"time"
 )
 
-// AWS gets credentials for the mechanism AWS_MSK_IAM, from the places that AWS's own
-// libraries look at, in their order: the environment, a web identity, the shared files, the
-// container, the instance. It may be used concurrently.
+// AWS provides credentials for AWS_MSK_IAM. It tries the same sources as the AWS SDKs, in
+// order: the environment, a web identity, the shared files, the container and the instance. It
+// is safe for concurrent use.
 type AWS struct {
-	// Profile is the section of the shared files to use, and no other place then.
+	// Profile selects a profile in the shared files. If it is set, no other source is tried.
 	Profile string
 
-	getenv func(string) string // nil for os.Getenv
-	by     http.RoundTripper   // nil for one of its own
+	getenv    func(string) string // nil for os.Getenv
+	transport http.RoundTripper   // nil uses a new http.Transport
 
-	mu    sync.Mutex  // held while credentials are fetched: others need the same ones
-	known Credentials // guarded by mu
-	renew time.Time   // when to fetch others; guarded by mu
+	mu        sync.Mutex  // held during a fetch, so that concurrent callers share the result
+	cached    Credentials // guarded by mu
+	refreshAt time.Time   // when to refresh the credentials; guarded by mu
 }
 
-// Credentials sign requests. They print as the id of the key, which is not secret.
+// Credentials are AWS signing credentials. Formatting them prints only the access key ID, which
+// is not secret.
 type Credentials struct {
 	ID, Secret string
-	Session    string    // the token of temporary ones
-	Until      time.Time // when they expire; zero for never
+	Session    string    // the session token of temporary credentials
+	Until      time.Time // the expiry time; zero if they never expire
 }
 
-// Format prints the id of the key for every verb and flag.
+// Format prints the access key ID for every verb and flag.
 func (c Credentials) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, c.ID) }
 
-// errElsewhere: a place has no credentials, and the next one is asked.
-var errElsewhere = errors.New("no credentials here")
+// errTryNextSource means that one source has no credentials.
+var errTryNextSource = errors.New("no credentials in this source")
 
-// errNoCredentials is the error of all places together.
-var errNoCredentials = errors.New("there are no credentials of AWS: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name a profile of the shared file by awsProfileName in sasl.jaas.config, or give the machine or the pod a role")
+// errNoCredentials means that no source has credentials.
+var errNoCredentials = errors.New("no AWS credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, select a profile with awsProfileName in sasl.jaas.config, or attach a role to the instance or pod")
 
-// aLittle is how long before they expire temporary credentials are fetched again.
-const aLittle = 5 * time.Minute
+// refreshMargin is how long before their expiry temporary credentials are refreshed.
+const refreshMargin = 5 * time.Minute
 
-// Credentials returns credentials that have not expired. Region is where the brokers are,
-// "" where that is not known. No error has a secret in it.
+// Credentials returns unexpired credentials. region is the brokers' region, or "" if it is
+// unknown. Errors never contain secrets.
 func (a *AWS) Credentials(ctx context.Context, region string) (Credentials, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if time.Now().Before(a.renew) {
-		return a.known, nil
+	if time.Now().Before(a.refreshAt) {
+		return a.cached, nil
 	}
-	c, err := a.find(ctx, region)
+	c, err := a.findCredentials(ctx, region)
 	switch {
 	case err == nil:
-		a.known, a.renew = c, c.Until.Add(-aLittle)
-	case time.Now().Before(a.known.Until):
+		a.cached, a.refreshAt = c, c.Until.Add(-refreshMargin)
+	case time.Now().Before(a.cached.Until):
 	default:
 		return Credentials{}, err
 	}
-	return a.known, nil
+	return a.cached, nil
 }
 
-func (a *AWS) find(ctx context.Context, region string) (Credentials, error) {
+func (a *AWS) findCredentials(ctx context.Context, region string) (Credentials, error) {
 	if a.Profile != "" {
-		c, err := a.shared(a.Profile)
-		if errors.Is(err, errElsewhere) {
-			err = fmt.Errorf("the shared files of AWS have no profile %s with aws_access_key_id and aws_secret_access_key", a.Profile)
+		c, err := a.fromSharedFiles(a.Profile)
+		if errors.Is(err, errTryNextSource) {
+			err = fmt.Errorf("the AWS shared files have no profile %s with aws_access_key_id and aws_secret_access_key", a.Profile)
 		}
 		return c, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	for _, place := range []func() (Credentials, error){
-		a.environment,
-		func() (Credentials, error) { return a.webIdentity(ctx, region) },
-		func() (Credentials, error) { return a.shared(cmp.Or(a.env("AWS_PROFILE"), "default")) },
-		func() (Credentials, error) { return a.container(ctx) },
-		func() (Credentials, error) { return a.instance(ctx) },
+	for _, source := range []func() (Credentials, error){
+		a.fromEnvironment,
+		func() (Credentials, error) { return a.fromWebIdentity(ctx, region) },
+		func() (Credentials, error) { return a.fromSharedFiles(cmp.Or(a.lookupEnv("AWS_PROFILE"), "default")) },
+		func() (Credentials, error) { return a.fromContainer(ctx) },
+		func() (Credentials, error) { return a.fromInstance(ctx) },
 	} {
-		if c, err := place(); !errors.Is(err, errElsewhere) {
+		if c, err := source(); !errors.Is(err, errTryNextSource) {
 			return c, err
 		}
 	}
 	return Credentials{}, errNoCredentials
 }
 
-func (a *AWS) env(name string) string {
+func (a *AWS) lookupEnv(name string) string {
 	if a.getenv != nil {
 		return a.getenv(name)
 	}
 	return os.Getenv(name)
 }
 
-func (a *AWS) environment() (Credentials, error) {
-	c := Credentials{ID: a.env("AWS_ACCESS_KEY_ID"), Secret: a.env("AWS_SECRET_ACCESS_KEY"), Session: a.env("AWS_SESSION_TOKEN")}
+func (a *AWS) fromEnvironment() (Credentials, error) {
+	c := Credentials{ID: a.lookupEnv("AWS_ACCESS_KEY_ID"), Secret: a.lookupEnv("AWS_SECRET_ACCESS_KEY"), Session: a.lookupEnv("AWS_SESSION_TOKEN")}
 	if c.ID == "" || c.Secret == "" {
-		return c, errElsewhere
+		return c, errTryNextSource
 	}
 	return c, nil
 }
 
-// send asks a service of AWS.
 func (a *AWS) send(r *http.Request) (status int, body []byte, err error) {
-	by := a.by
-	if by == nil {
-		by = &http.Transport{Proxy: proxy, DisableKeepAlives: true}
+	transport := a.transport
+	if transport == nil {
+		transport = &http.Transport{Proxy: selectProxy, DisableKeepAlives: true}
 	}
-	return exchange(by, r)
+	return roundTrip(transport, r)
 }
 
-// proxy leaves out what is on the machine or beside it, which has no name.
-func proxy(r *http.Request) (*url.URL, error) {
+// selectProxy bypasses the proxy for IP addresses, which the local metadata services use.
+func selectProxy(r *http.Request) (*url.URL, error) {
 	if net.ParseIP(r.URL.Hostname()) != nil {
-		return nil, nil //nolint:nilnil // as http.Transport wants it
+		return nil, nil //nolint:nilnil // http.Transport treats nil, nil as no proxy
 	}
 	return http.ProxyFromEnvironment(r)
 }

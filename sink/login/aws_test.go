@@ -55,7 +55,7 @@ func (p *place) aws(profile string) *AWS {
 		}
 		return (&net.Dialer{}).DialContext(ctx, network, address)
 	}
-	return &AWS{Profile: profile, getenv: func(name string) string { return p.env[name] }, by: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+	return &AWS{Profile: profile, getenv: func(name string) string { return p.env[name] }, transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
 }
 
 func (p *place) has(t *testing.T, profile, id string) Credentials {
@@ -105,10 +105,10 @@ func TestAWS_Refuses(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	f("", "there are no credentials of AWS: set AWS_ACCESS_KEY_ID", false)
+	f("", "no AWS credentials found; set AWS_ACCESS_KEY_ID", false)
 	f("none", "have no profile none", false)
 	p.env["AWS_WEB_IDENTITY_TOKEN_FILE"], p.env["AWS_ROLE_ARN"] = p.write(t, "jwt", "s3cret"), "arn:r"
-	f("", "does the role trust it?", true)
+	f("", "check the role's trust policy", true)
 	delete(p.env, "AWS_ENDPOINT_URL_STS")
 	f("", "AWS_REGION is not set", false)
 	p.env["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/none"
@@ -131,10 +131,10 @@ func TestAWS_Renews(t *testing.T) {
 	f("first")
 	answers["GET /container"] = strings.ReplaceAll(role, "ID", "second")
 	f("first")
-	a.renew = time.Now()
+	a.refreshAt = time.Now()
 	f("second")
 	delete(answers, "GET /container")
-	a.renew = time.Now()
+	a.refreshAt = time.Now()
 	f("second")
 }
 
@@ -149,7 +149,7 @@ func TestCredentials_PrintNoSecret(t *testing.T) {
 func TestProxy(t *testing.T) {
 	for _, at := range []string{"http://127.0.0.1:1/latest/", "http://[::1]:1/container"} {
 		r := httptest.NewRequest(http.MethodGet, at, http.NoBody)
-		if to, err := proxy(r); to != nil || err != nil {
+		if to, err := selectProxy(r); to != nil || err != nil {
 			t.Errorf("%s goes to %v, %v", at, to, err)
 		}
 	}

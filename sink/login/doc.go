@@ -1,4 +1,4 @@
-// Package login gets what cdcd logs in to Kafka with where that is no password: tokens of
-// OAuth 2, and credentials of AWS. Each is fetched when a connection needs it and again
-// before it expires. What is sent to the broker is package sink's.
+// Package login obtains OAuth 2 tokens and AWS credentials for authenticating to Kafka. They
+// are fetched when a connection needs them, and refreshed before they expire. Package kafka
+// performs the SASL exchange.
 package login

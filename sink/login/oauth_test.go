@@ -63,20 +63,20 @@ func TestOAuth_Renews(t *testing.T) {
 	if a, b := token(t, o), token(t, o); a != "t1" || b != "t1" {
 		t.Errorf("%s, then %s", a, b)
 	}
-	if left := time.Until(o.renew); left > 49*time.Minute || left < 47*time.Minute {
+	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
 		t.Errorf("a token of an hour is renewed in %s", left)
 	}
-	o.renew = time.Now()
+	o.refreshAt = time.Now()
 	if got := token(t, o); got != "t2" {
 		t.Errorf("renewed: %s", got)
 	}
 	e.answer.Store("503")
-	o.renew = time.Now()
+	o.refreshAt = time.Now()
 	if got := token(t, o); got != "t2" {
 		t.Errorf("while the endpoint is away: %s", got)
 	}
-	o.until = time.Now()
-	if _, err := o.Token(t.Context()); err == nil || errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "it answers 503") {
+	o.expiresAt = time.Now()
+	if _, err := o.Token(t.Context()); err == nil || errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "HTTP status 503") {
 		t.Errorf("an expired token: %v", err)
 	}
 }
@@ -86,7 +86,7 @@ func TestOAuth_Expiry(t *testing.T) {
 	claims := base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, time.Now().Add(time.Hour).Unix()))
 	o := newEndpoint(t, `{"access_token":"e30.`+claims+`.x"}`).client()
 	token(t, o)
-	if left := time.Until(o.renew); left > 49*time.Minute || left < 47*time.Minute {
+	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
 		t.Errorf("renewed in %s", left)
 	}
 	unknown := newEndpoint(t, `{"id_token":"t#"}`)
@@ -100,7 +100,7 @@ func TestOAuth_Expiry(t *testing.T) {
 func TestOAuth_ExpiresInAsString(t *testing.T) {
 	o := newEndpoint(t, `{"access_token":"t#","expires_in":"3599"}`).client()
 	token(t, o)
-	if left := time.Until(o.renew); left > 49*time.Minute || left < 47*time.Minute {
+	if left := time.Until(o.refreshAt); left > 49*time.Minute || left < 47*time.Minute {
 		t.Errorf("renewed in %s", left)
 	}
 	if got := token(t, newEndpoint(t, `{"access_token":"t#","expires_in":{}}`).client()); got != "t1" {
@@ -117,8 +117,8 @@ func TestOAuth_Refuses(t *testing.T) {
 		}
 	}
 	f(`401{"error":"invalid_client"}`, "401 invalid_client; check the client's id, secret and scope", true)
-	f(`429`, "it answers 429", false)
-	f(`302`, "it answers 302", false)
+	f(`429`, "HTTP status 429", false)
+	f(`302`, "HTTP status 302", false)
 	f(`<html>`, "has no access_token", false)
 	f(`{}`, "has no access_token", false)
 }

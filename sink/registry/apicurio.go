@@ -8,10 +8,10 @@ import (
 	"net/url"
 )
 
-// findApicurio asks over Apicurio's own API, version 2. A subject is an artifact there.
-// Source: DefaultSchemaResolver.
+// findApicurio resolves a schema ID with Apicurio's v2 API, in which subjects are called
+// artifacts. It follows Apicurio's DefaultSchemaResolver.
 func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
-	artifacts := c.artifacts(s)
+	artifacts := c.artifactsPath(s)
 	artifact := artifacts + "/" + url.PathEscape(s.Subject)
 	r := request{method: http.MethodPost, body: []byte(s.Text), header: http.Header{"Content-Type": {"application/json"}, "Accept": {"application/json"}}}
 	switch c.cfg.Find {
@@ -24,41 +24,41 @@ func (c *Client) findApicurio(ctx context.Context, s Schema) (int64, error) {
 		r.header.Set("X-Registry-ArtifactId", s.Subject)
 		r.header.Set("X-Registry-ArtifactType", cmp.Or(c.cfg.Artifact, "AVRO"))
 	}
-	var answer meta
-	err := c.ask(ctx, s, r, &answer)
-	return c.told(s, c.idOf(answer), err)
+	var result versionMetadata
+	err := c.retryRequest(ctx, s, r, &result)
+	return c.requireID(s, c.idOf(result), err)
 }
 
-// artifacts returns the path of the artifacts in a schema's group.
-func (c *Client) artifacts(s Schema) string {
+// artifactsPath returns the path of the artifacts in a schema's group.
+func (c *Client) artifactsPath(s Schema) string {
 	return "/groups/" + url.PathEscape(cmp.Or(c.cfg.Group, s.Group, "default")) + "/artifacts"
 }
 
-// meta is what the registry says of a version.
-type meta struct{ GlobalID, ContentID *int64 }
+// versionMetadata holds the IDs of an artifact version.
+type versionMetadata struct{ GlobalID, ContentID *int64 }
 
-func (c *Client) idOf(m meta) *int64 {
+func (c *Client) idOf(m versionMetadata) *int64 {
 	if c.cfg.GlobalID {
 		return m.GlobalID
 	}
 	return m.ContentID
 }
 
-// latestArtifact returns the id of the latest version, if values of s are written as its
-// values are.
+// latestArtifact returns the ID of the artifact's latest version, which must have the same
+// encoding as s.
 func (c *Client) latestArtifact(ctx context.Context, s Schema, artifact string) (int64, error) {
 	get := request{method: http.MethodGet, path: artifact + "/meta", header: http.Header{"Accept": {"application/json"}}}
-	var version meta
-	if err := c.ask(ctx, s, get, &version); err != nil {
+	var version versionMetadata
+	if err := c.retryRequest(ctx, s, get, &version); err != nil {
 		return 0, err
 	}
-	id, err := c.told(s, c.idOf(version), nil)
+	id, err := c.requireID(s, c.idOf(version), nil)
 	if err != nil {
 		return 0, err
 	}
 	var schema json.RawMessage
 	get.path = artifact
-	if err := c.ask(ctx, s, get, &schema); err != nil {
+	if err := c.retryRequest(ctx, s, get, &schema); err != nil {
 		return 0, err
 	}
 	return id, c.checkForm(s, string(schema), id)

@@ -27,12 +27,12 @@ func parseAvro(text string) (*avro.Schema, error) {
 		return s, nil
 	}
 	if !json.Valid([]byte(text)) {
-		return nil, errors.New("the schema is no JSON")
+		return nil, errors.New("the schema is not valid JSON")
 	}
 	if m := unknownType.FindStringSubmatch(err.Error()); m != nil {
-		return nil, fmt.Errorf("the schema has no type %s", m[1])
+		return nil, fmt.Errorf("the schema refers to unknown type %s", m[1])
 	}
-	return nil, errors.New("the schema is none of Avro")
+	return nil, errors.New("the schema is not valid Avro")
 }
 
 func allowAnyName() avro.SchemaOpt { return avro.WithLaxNames(func(string) error { return nil }) }

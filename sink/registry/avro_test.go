@@ -41,11 +41,11 @@ func TestBreaks(t *testing.T) {
 	f("", number, "before.c: it is new, NOT NULL, and has no default (READER_FIELD_MISSING_DEFAULT_VALUE)")
 	f(maybe, number, "before.c: NULL cannot be read as int (TYPE_MISMATCH)")
 	f(wide, number, "before.c: long cannot be read as int (TYPE_MISMATCH)")
-	f(wide, maybe, "before.c: long cannot be read any more (MISSING_UNION_BRANCH)")
+	f(wide, maybe, "before.c: long can no longer be read (MISSING_UNION_BRANCH)")
 	f(number, text, "before.c: int cannot be read as string (TYPE_MISMATCH)")
 	f(`,{"name":"g","type":{"type":"record","name":"P","fields":[{"name":"x","type":"double"}]}}`,
 		`,{"name":"g","type":{"type":"record","name":"P","fields":[{"name":"x","type":"int"}]}}`, "before.g.x: double cannot be read as int (TYPE_MISMATCH)")
-	if got := Breaks(`{"type":"record","name":"a.K","fields":[]}`, `{"type":"record","name":"a.L","fields":[]}`); len(got) != 1 || got[0].Rule != otherName {
+	if got := Breaks(`{"type":"record","name":"a.K","fields":[]}`, `{"type":"record","name":"a.L","fields":[]}`); len(got) != 1 || got[0].Rule != ruleNameMismatch {
 		t.Error(got)
 	}
 	if got := Breaks("no schema", rowOf(id)); got != nil {
@@ -123,10 +123,10 @@ func TestReader_JSON(t *testing.T) {
 	f(`["null",{"type":"bytes","logicalType":"decimal","scale":-2}]`, "0202ff", `"/w=="`)
 	f(`{"type":"record","name":"r","fields":[{"name":"default","type":"int","default":"x"}]}`, "02", `{"default":1}`)
 
-	f(`{`, "", "the schema is no JSON")
-	f(`3`, "", "the schema is none of Avro")
-	f(`"a.B"`, "", "the schema has no type a.B")
-	f(`["null","B"]`, "", "the schema has no type B")
+	f(`{`, "", "the schema is not valid JSON")
+	f(`3`, "", "the schema is not valid Avro")
+	f(`"a.B"`, "", "the schema refers to unknown type a.B")
+	f(`["null","B"]`, "", "the schema refers to unknown type B")
 }
 
 // TestReader_Strange: what has no id is left as it is, and what does not fit is an error

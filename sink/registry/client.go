@@ -20,16 +20,15 @@ import (
 	"cdcd/retry"
 )
 
-// Client asks one registry. It remembers the ids of schemas, and may be used by several
-// goroutines.
+// Client is a schema registry client that caches schema IDs. It is safe for concurrent use.
 type Client struct {
-	cfg  Config
-	http *http.Client
-	now  atomic.Uint32 // the number of the URL that has answered last
+	cfg      Config
+	http     *http.Client
+	urlIndex atomic.Uint32 // selects the current URL; incremented after each failure
 
-	away atomic.Pointer[AwayError] // ends the client
+	unavailable atomic.Pointer[AwayError] // once set, all uncached lookups fail with this error
 
-	asking sync.Mutex // held while a schema is asked for: others may need the same one
+	lookupMu sync.Mutex // held during a lookup, so that concurrent callers share the result
 
 	mu    sync.Mutex
 	known map[Schema]int64 // guarded by mu
@@ -46,25 +45,25 @@ type Schema struct {
 
 // New returns a client. It opens no connection.
 func New(cfg Config) *Client {
-	cfg.Patience = cmp.Or(cfg.Patience, patience)
+	cfg.Patience = cmp.Or(cfg.Patience, defaultTimeout)
 	transport := &http.Transport{TLSClientConfig: cfg.TLS, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true}
 	if cfg.Trusted != nil {
 		transport.DialTLSContext = cfg.dialTLS
 	}
 	return &Client{cfg: cfg, known: map[Schema]int64{}, http: &http.Client{
 		Transport: transport,
-		// Credentials are for the host that was named.
+		// Do not follow redirects: credentials must go only to the configured host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// dialTLS connects with the certificates to trust as they are now.
+// dialTLS reloads the trusted certificates and connects.
 func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
 	roots, err := c.Trusted()
 	if err != nil {
 		return nil, err
 	}
-	t := c.TLS.Clone() // nil, too
+	t := c.TLS.Clone() // Clone returns nil for a nil config
 	if t == nil {
 		t = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
@@ -75,38 +74,38 @@ func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn,
 // Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// ID returns the id of a schema under its subject, as the configuration says. It blocks
-// until the registry has answered, ctx ends, or patience does. An [AwayError] is the end of
-// the client: others would wait as long, one after the other.
+// ID returns the ID of s, resolved according to Config.Find. It blocks until the registry
+// responds, ctx is done or Config.Patience elapses. After an [AwayError] all uncached lookups
+// fail immediately, so that queued callers do not each wait for the timeout.
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
-	as := s
+	key := s
 	if c.cfg.API == Apicurio && c.cfg.Find != Latest {
-		as.Subject, as.Group = "", "" // its client knows schemas by their text, and asks under the first subject only
+		key.Subject, key.Group = "", "" // Apicurio's client caches by schema text, so it uses only the first subject
 	}
-	if id, ok := c.knows(as); ok {
+	if id, ok := c.cachedID(key); ok {
 		return id, nil
 	}
-	c.asking.Lock()
-	defer c.asking.Unlock()
-	if id, ok := c.knows(as); ok {
+	c.lookupMu.Lock()
+	defer c.lookupMu.Unlock()
+	if id, ok := c.cachedID(key); ok {
 		return id, nil
 	}
-	if away := c.away.Load(); away != nil {
-		return 0, away
+	if unavailable := c.unavailable.Load(); unavailable != nil {
+		return 0, unavailable
 	}
-	id, err := c.find(ctx, s)
+	id, err := c.resolveID(ctx, s)
 	if err == nil && id < 0 {
 		return 0, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf("the registry returned the negative id %d", id)}
 	}
 	if err != nil {
-		err = c.explained(ctx, s, err)
-		if away, ok := errors.AsType[*AwayError](err); ok {
-			c.away.Store(away)
+		err = c.annotateConflict(ctx, s, err)
+		if unavailable, ok := errors.AsType[*AwayError](err); ok {
+			c.unavailable.Store(unavailable)
 		}
 		return 0, err
 	}
 	c.mu.Lock()
-	c.known[as] = id
+	c.known[key] = id
 	if id >= c.highestID {
 		c.highest, c.highestID = s, id
 	}
@@ -114,60 +113,61 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	return id, nil
 }
 
-func (c *Client) knows(s Schema) (id int64, ok bool) {
+func (c *Client) cachedID(s Schema) (id int64, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	id, ok = c.known[s]
 	return id, ok
 }
 
-func (c *Client) find(ctx context.Context, s Schema) (int64, error) {
+func (c *Client) resolveID(ctx context.Context, s Schema) (int64, error) {
 	if c.cfg.API == Apicurio {
 		return c.findApicurio(ctx, s)
 	}
 	return c.findConfluent(ctx, s)
 }
 
-// request is what is asked of whichever server answers.
+// request is an HTTP request that can be sent to any of the registry's URLs.
 type request struct {
 	method, path string
 	header       http.Header
 	body         []byte
 }
 
-// get asks for what is at a path. Errors name s.
-func (c *Client) get(ctx context.Context, s Schema, path string, answer any) error {
-	return c.ask(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {mediaType + ", application/json"}}}, answer)
+// get sends a GET request and decodes the response into result. s is used only in errors.
+func (c *Client) get(ctx context.Context, s Schema, path string, result any) error {
+	return c.retryRequest(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {mediaType + ", application/json"}}}, result)
 }
 
-// ask sends a request until it is answered, and reads the answer.
-func (c *Client) ask(ctx context.Context, s Schema, r request, answer any) error {
-	until, cancel := context.WithTimeout(ctx, c.cfg.Patience)
+// retryRequest sends r, retrying until Config.Patience elapses, and decodes the response into
+// result.
+func (c *Client) retryRequest(ctx context.Context, s Schema, r request, result any) error {
+	retryCtx, cancel := context.WithTimeout(ctx, c.cfg.Patience)
 	defer cancel()
-	var why error // what a server has said, rather than that the last try had no time left
-	again := true
+	var lastErr error // prefer a server's error to the last attempt's timeout
+	retryable := true
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: c.cfg.Patience}
-	err := backoff.Do(until, func() (_ bool, err error) {
+	err := backoff.Do(retryCtx, func() (_ bool, err error) {
 		for range c.cfg.URLs {
-			if again, err = c.try(until, s, r, answer); !again {
+			if retryable, err = c.sendOnce(retryCtx, s, r, result); !retryable {
 				return false, err
 			}
-			if why == nil || until.Err() == nil {
-				why = err
+			if lastErr == nil || retryCtx.Err() == nil {
+				lastErr = err
 			}
-			c.now.Add(1)
+			c.urlIndex.Add(1)
 		}
-		return true, why
+		return true, lastErr
 	})
-	if !again {
+	if !retryable {
 		return err
 	}
-	return cmp.Or[error](context.Cause(ctx), &AwayError{Name: c.cfg.Name, Schema: s, Err: why})
+	return cmp.Or[error](context.Cause(ctx), &AwayError{Name: c.cfg.Name, Schema: s, Err: lastErr})
 }
 
-// try sends a request to one server. It tells whether another try may get further.
-func (c *Client) try(ctx context.Context, s Schema, r request, answer any) (again bool, err error) {
-	address := c.cfg.URLs[int(c.now.Load())%len(c.cfg.URLs)]
+// sendOnce sends r to the current URL, and reports whether a failure is retryable.
+func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) (retryable bool, err error) {
+	address := c.cfg.URLs[int(c.urlIndex.Load())%len(c.cfg.URLs)]
 	base := RedactURL(address)
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Patience/time.Duration(len(c.cfg.URLs)))
 	defer cancel()
@@ -180,38 +180,39 @@ func (c *Client) try(ctx context.Context, s Schema, r request, answer any) (agai
 	}
 	response, err := c.http.Do(q)
 	if err != nil {
-		if told, ok := errors.AsType[*url.Error](err); ok {
-			err = told.Err // the rest of it is a long path
+		if urlErr, ok := errors.AsType[*url.Error](err); ok {
+			err = urlErr.Err // omit the long URL from the message
 		}
 		if isAmbiguous(address) {
 			err = ambiguousURLError(err)
 		}
-		return true, fmt.Errorf("%s does not answer: %w", base, err)
+		return true, fmt.Errorf("%s is unreachable: %w", base, err)
 	}
 	defer response.Body.Close()
-	const enough = 32 << 20
-	body, err := io.ReadAll(io.LimitReader(response.Body, enough))
+	const maxBodySize = 32 << 20
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBodySize))
 	switch {
 	case err != nil:
-		return true, fmt.Errorf("%s broke off its answer: %w", base, err)
-	case passes(response.StatusCode):
-		return true, fmt.Errorf("%s answers %s%s", base, response.Status, reason(body, ": "))
+		return true, fmt.Errorf("read response from %s: %w", base, err)
+	case isTransient(response.StatusCode):
+		return true, fmt.Errorf("%s returned %s%s", base, response.Status, errorMessage(body, ": "))
 	case response.StatusCode != http.StatusOK:
 		return false, &RefusedError{
-			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, Reason: reason(body, ""), remedy: c.remedyFor(body),
+			Name: c.cfg.Name, Subject: s.Subject, Status: response.StatusCode, Reason: errorMessage(body, ""), hint: c.hintFor(body),
 		}
 	}
-	if err := json.Unmarshal(body, answer); err != nil {
-		return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: base + " does not answer as a schema registry: check the URL"}
+	if err := json.Unmarshal(body, result); err != nil {
+		return false, &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: base + " did not return a schema registry response; check the URL"}
 	}
 	return false, nil
 }
 
-// reason is what the body of an error says, after a text.
-func reason(body []byte, behind string) string {
-	var told struct{ Message string }
-	if json.Unmarshal(body, &told) != nil || told.Message == "" {
+// errorMessage returns prefix and the message of an error response, or "" if there is no
+// message.
+func errorMessage(body []byte, prefix string) string {
+	var response struct{ Message string }
+	if json.Unmarshal(body, &response) != nil || response.Message == "" {
 		return ""
 	}
-	return behind + withoutSchemas(told.Message)
+	return prefix + withoutSchemas(response.Message)
 }

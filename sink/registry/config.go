@@ -11,24 +11,25 @@ import (
 	"time"
 )
 
-// Config says where a registry is, and what is asked of it.
+// Config holds a registry's connection settings and selects how schema IDs are resolved.
 type Config struct {
-	Name string   // of the converter that the registry is for, in errors
-	URLs []string // of servers that stand for each other, without user and password
+	Name string   // the converter's name, used in errors
+	URLs []string // interchangeable servers, without credentials
 	API  API
 
-	Header http.Header // of each request; it may hold secrets
-	TLS    *tls.Config // nil for the system's certificates
-	// Trusted returns whom to trust, for each connection; nil for as TLS says.
+	Header http.Header // sent with each request; may contain secrets
+	TLS    *tls.Config // nil trusts the system roots
+	// Trusted returns the root CAs for each new connection. If it is nil, TLS.RootCAs is used.
 	Trusted func() (*x509.CertPool, error)
 
-	// Patience bounds how long a request is tried; 0 for the default.
+	// Patience is the timeout for a request, including retries. The default is 10 s.
 	Patience time.Duration
 
-	// Type is what the schemas are, as JSON and PROTOBUF; "" for Avro.
+	// Type is the schema type, such as JSON or PROTOBUF. It is "" for Avro.
 	Type string
-	// Same tells whether values of two schemas of that type are written alike. Avro needs none.
-	Same func(ours, there string) bool
+	// Same reports whether two schemas of that type have the same encoding. It may be nil for
+	// Avro.
+	Same func(local, registered string) bool
 
 	// OtherSpelling returns an equivalent text under which a schema may already be registered.
 	// It may be nil.
@@ -38,40 +39,40 @@ type Config struct {
 	DisabledRules map[string]bool
 
 	Find      Find
-	ID        int64 // of the schema, with [Fixed]
+	ID        int64 // the schema ID to use with [Fixed]
 	Normalize bool  // normalize.schemas
-	// GlobalID has Apicurio tell the id of a version, and not that of its content.
+	// GlobalID selects Apicurio's global ID instead of its content ID.
 	GlobalID bool
-	Group    string // of Apicurio's artifacts; "" for the default
-	Artifact string // the type of those; "" for AVRO
+	Group    string // the Apicurio artifact group; "" for the default
+	Artifact string // the Apicurio artifact type; "" for AVRO
 }
 
-// API is what a registry speaks.
+// API identifies a registry's REST API.
 type API uint8
 
-// The APIs.
+// The supported registry APIs.
 const (
 	Confluent API = iota
-	Apicurio      // version 2
+	Apicurio      // Apicurio's native API, version 2
 )
 
-// Find says how the schema of a subject is found.
+// Find is a strategy for resolving a schema's ID.
 type Find uint8
 
-// The ways to find a schema.
+// The strategies for resolving a schema's ID.
 const (
-	Register Find = iota // where it is not there yet, it is registered
-	LookUp               // it must be there
-	Latest               // the subject's latest one, which must have the same form
-	Fixed                // that of a given id, likewise
+	Register Find = iota // register the schema if it is new
+	LookUp               // the schema must already be registered
+	Latest               // use the subject's latest schema, which must have the same encoding
+	Fixed                // use the schema Config.ID, which must have the same encoding
 )
 
-// patience is short against the time that a transaction of Kafka may take: one may be open
-// while a new table's schema is registered.
-const patience = 10 * time.Second
+// defaultTimeout is much shorter than the Kafka transaction timeout, because a transaction may
+// be open while a new table's schema is registered.
+const defaultTimeout = 10 * time.Second
 
-// ParseURLs reads a list of addresses. User and password, which one of them may have, are
-// returned apart; no error has them.
+// ParseURLs validates registry URLs. It removes any credentials and returns them separately.
+// Errors never contain them.
 func ParseURLs(list []string) (urls []string, user *url.Userinfo, err error) {
 	for _, text := range list {
 		u, err := url.Parse(strings.TrimSpace(text))

@@ -1,11 +1,8 @@
-// Package registry asks a schema registry for the id of a schema: one that speaks
-// Confluent's API, or Apicurio's own.
+// Package registry resolves schema IDs with Confluent's or Apicurio's schema registry API.
 //
-// What may pass, such as a registry that starts again, is tried again for as long as
-// [Config.Patience] says and ends in an [AwayError]; what does not pass is a
-// [RefusedError].
+// Transient failures, such as a registry restart, are retried for [Config.Patience] and then
+// reported as an [AwayError]. Permanent failures are reported as a [RefusedError].
 //
-// What is read of schemas besides: [Breaks] says which changes the default compatibility
-// does not allow, and [Reader] what a value is, for people. [Memory] is a registry in the
-// process.
+// [Breaks] lists the schema changes that violate backward compatibility. [Reader] decodes
+// values for display. [Memory] is an in-process registry.
 package registry

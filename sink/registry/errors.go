@@ -9,35 +9,35 @@ import (
 	"strings"
 )
 
-// AwayError says that a registry does not answer, or not now.
+// AwayError reports that a registry is unavailable.
 type AwayError struct {
-	Name   string // of the converter
-	Schema Schema // that was asked for
-	Err    error  // the last try's
+	Name   string // the converter's name
+	Schema Schema // the requested schema
+	Err    error  // the last attempt's error
 }
 
 // Error returns the subject and the reason.
 func (e *AwayError) Error() string {
-	return fmt.Sprintf("the schema registry of %s has no answer for subject %s now: %v", e.Name, e.Schema.Subject, e.Err)
+	return fmt.Sprintf("the schema registry of %s is unavailable for subject %s: %v", e.Name, e.Schema.Subject, e.Err)
 }
 
-// Unwrap returns the last try's error.
+// Unwrap returns the last attempt's error.
 func (e *AwayError) Unwrap() error { return e.Err }
 
-// RefusedError is an answer that another try does not change.
+// RefusedError reports a registry failure that retrying cannot fix.
 type RefusedError struct {
-	Name    string // of the converter
+	Name    string // the converter's name
 	Subject string
-	Status  int    // of HTTP; 0 where cdcd does not accept what it found
-	Reason  string // in the registry's words, without schemas
-	// Breaks are what the subject's latest schema has otherwise, where its compatibility is
-	// the reason.
+	Status  int    // the HTTP status; 0 if cdcd rejected a successful response
+	Reason  string // the registry's message, with schemas removed
+	// Breaks lists the incompatibilities with the subject's latest schema, if a compatibility
+	// check failed.
 	Breaks []Break
 
-	remedy string // for the registry's error code; it replaces that for the status
+	hint string // the fix for the registry's error code; overrides statusHints
 }
 
-// Error returns the subject, the reason and what to do.
+// Error returns the subject, the reason and the suggested fix.
 func (e *RefusedError) Error() string {
 	reason := e.Reason
 	if e.Status != 0 {
@@ -46,22 +46,22 @@ func (e *RefusedError) Error() string {
 	for _, b := range e.Breaks {
 		reason += fmt.Sprintf("; column %s: %s", b.Column(), b)
 	}
-	if what := cmp.Or(e.remedy, remedies[e.Status]); what != "" {
-		reason += "; " + what
+	if hint := cmp.Or(e.hint, statusHints[e.Status]); hint != "" {
+		reason += "; " + hint
 	}
-	return fmt.Sprintf("the schema of subject %s has no id in the schema registry of %s: %s", e.Subject, e.Name, reason)
+	return fmt.Sprintf("cannot get a schema id for subject %s from the schema registry of %s: %s", e.Subject, e.Name, reason)
 }
 
-var remedies = map[int]string{
+var statusHints = map[int]string{
 	http.StatusUnauthorized: "check the credentials",
-	http.StatusForbidden:    "grant the right to register schemas, or register them yourself and turn registration off",
-	http.StatusNotFound:     "register the schema, have the connector register it, or check the URL",
+	http.StatusForbidden:    "grant permission to register schemas, or register them yourself and disable auto-registration",
+	http.StatusNotFound:     "register the schema, enable auto-registration, or check the URL",
 	http.StatusConflict:     "the subject's compatibility does not allow the change: relax it for this change",
 }
 
-// remedyFor returns the advice for the error code in a response, or "". Several unrelated
+// hintFor returns the advice for the error code in a response, or "". Several unrelated
 // errors share the status 422.
-func (c *Client) remedyFor(body []byte) string {
+func (c *Client) hintFor(body []byte) string {
 	var response struct {
 		Code int `json:"error_code"`
 	}
@@ -77,23 +77,23 @@ func (c *Client) remedyFor(body []byte) string {
 	return ""
 }
 
-// passes tells whether a status may be another one soon.
-func passes(status int) bool {
+// isTransient reports whether a request that failed with this HTTP status should be retried.
+func isTransient(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500
 }
 
-// longest is how much of a registry's words an error has.
-const longest = 1000
+// maxMessageLength limits the characters of a registry's message that an error includes.
+const maxMessageLength = 1000
 
-// object is how a schema begins, as it is or within a string.
-var object = regexp.MustCompile(`\{\s*\\?"`)
+// schemaStart matches the start of a JSON schema, which may be escaped inside a string.
+var schemaStart = regexp.MustCompile(`\{\s*\\?"`)
 
-// withoutSchemas leaves the schemas out of a message: their defaults are literals of
-// statements. After one whose end cannot be told nothing is left.
+// withoutSchemas removes schemas from a message, because their defaults are literals from SQL
+// statements. If a schema's end cannot be found, the rest of the message is dropped.
 func withoutSchemas(text string) string {
 	var b strings.Builder
 	for {
-		at := object.FindStringIndex(text)
+		at := schemaStart.FindStringIndex(text)
 		if at == nil {
 			b.WriteString(text)
 			break
@@ -108,8 +108,8 @@ func withoutSchemas(text string) string {
 		text = text[d.InputOffset():]
 	}
 	out := []rune(strings.Join(strings.Fields(b.String()), " "))
-	if len(out) > longest {
-		return string(out[:longest]) + "…"
+	if len(out) > maxMessageLength {
+		return string(out[:maxMessageLength]) + "…"
 	}
 	return string(out)
 }

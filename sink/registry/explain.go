@@ -8,9 +8,9 @@ import (
 	"net/url"
 )
 
-// explained adds to an error that a subject's compatibility does not allow a schema what it
-// is that broke: registries say it in words of their own, or not at all.
-func (c *Client) explained(ctx context.Context, s Schema, err error) error {
+// annotateConflict adds the incompatible fields to a compatibility error. Registries describe
+// them in different formats, or not at all.
+func (c *Client) annotateConflict(ctx context.Context, s Schema, err error) error {
 	refused, ok := errors.AsType[*RefusedError](err)
 	if !ok || refused.Status != http.StatusConflict {
 		return err
@@ -18,7 +18,7 @@ func (c *Client) explained(ctx context.Context, s Schema, err error) error {
 	var latest string
 	if c.cfg.API == Apicurio {
 		var schema json.RawMessage
-		err = c.get(ctx, s, c.artifacts(s)+"/"+url.PathEscape(s.Subject), &schema)
+		err = c.get(ctx, s, c.artifactsPath(s)+"/"+url.PathEscape(s.Subject), &schema)
 		latest = string(schema)
 	} else {
 		var version struct{ Schema string }

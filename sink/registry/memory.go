@@ -7,31 +7,31 @@ import (
 	"sync"
 )
 
-// Memory is a registry that takes every schema and keeps it in memory, for trying things.
-// It answers what [Client] asks over Confluent's API.
+// Memory is an in-memory registry for development that accepts every schema. It implements
+// registration and lookup by ID from Confluent's API.
 type Memory struct {
 	mux http.ServeMux
 
-	mu      sync.Mutex        // guards what follows
-	schemas []json.RawMessage // by id - 1, as they were sent
-	ids     map[string]int    // by the same
+	mu      sync.Mutex        // guards the following fields
+	schemas []json.RawMessage // registration request bodies, indexed by ID - 1
+	ids     map[string]int    // maps a request body to its ID
 }
 
 // NewMemory returns an empty registry.
 func NewMemory() *Memory {
 	m := &Memory{ids: map[string]int{}}
-	m.mux.HandleFunc("POST /subjects/{subject}/versions", m.register)
-	m.mux.HandleFunc("GET /schemas/ids/{id}", m.show)
+	m.mux.HandleFunc("POST /subjects/{subject}/versions", m.handleRegister)
+	m.mux.HandleFunc("GET /schemas/ids/{id}", m.handleGet)
 	return m
 }
 
 // ServeHTTP implements [http.Handler].
 func (m *Memory) ServeHTTP(w http.ResponseWriter, r *http.Request) { m.mux.ServeHTTP(w, r) }
 
-func (m *Memory) register(w http.ResponseWriter, r *http.Request) {
+func (m *Memory) handleRegister(w http.ResponseWriter, r *http.Request) {
 	var schema json.RawMessage
 	if err := json.NewDecoder(r.Body).Decode(&schema); err != nil {
-		http.Error(w, `{"message":"the schema is no JSON"}`, http.StatusUnprocessableEntity)
+		http.Error(w, `{"message":"the schema is not valid JSON"}`, http.StatusUnprocessableEntity)
 		return
 	}
 	m.mu.Lock()
@@ -45,7 +45,7 @@ func (m *Memory) register(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprintf(w, `{"id":%d}`, id)
 }
 
-func (m *Memory) show(w http.ResponseWriter, r *http.Request) {
+func (m *Memory) handleGet(w http.ResponseWriter, r *http.Request) {
 	var id int
 	_, err := fmt.Sscan(r.PathValue("id"), &id)
 	m.mu.Lock()

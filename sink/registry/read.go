@@ -14,56 +14,56 @@ import (
 	"cdcd/internal/java"
 )
 
-// Reader reads keys and values that begin with the id of a schema. One goroutine at a time
-// may use it.
+// Reader decodes keys and values that start with a schema ID. It is not safe for concurrent
+// use.
 type Reader struct {
 	client *Client
-	known  map[uint32]*avro.Schema // by id; nil if the schema is not Avro
+	known  map[uint32]*avro.Schema // cached schemas by ID; nil for a schema that is not Avro
 }
 
-// NewReader returns a reader that asks a client's registry for schemas.
+// NewReader returns a Reader that fetches schemas with c.
 func NewReader(c *Client) *Reader { return &Reader{client: c, known: map[uint32]*avro.Schema{}} }
 
-// JSON returns what a key or a value says, as JSON: bytes in base64, and decimals as
-// numbers. What has no id is returned as it is, and so is what is after an id of another
-// schema than Avro's.
+// JSON decodes an Avro key or value to JSON, with bytes in base64 and decimals as numbers. Data
+// without a schema ID is returned unchanged. For other schema types, only the ID prefix is
+// removed.
 func (r *Reader) JSON(ctx context.Context, data []byte) ([]byte, error) {
-	const front = 5
-	if len(data) < front || data[0] != 0 {
+	const prefixSize = 5
+	if len(data) < prefixSize || data[0] != 0 {
 		return data, nil
 	}
 	id := binary.BigEndian.Uint32(data[1:])
 	t, known := r.known[id]
 	if !known {
 		var err error
-		if t, err = r.client.schema(ctx, id); err != nil {
+		if t, err = r.client.fetchSchema(ctx, id); err != nil {
 			return nil, err
 		}
 		r.known[id] = t
 	}
 	if t == nil {
-		return data[front:], nil
+		return data[prefixSize:], nil
 	}
-	if t.String() == `"bytes"` { // which stand without their length
-		return json.Marshal(data[front:])
+	if t.String() == `"bytes"` { // top-level bytes have no length prefix
+		return json.Marshal(data[prefixSize:])
 	}
 	var v any
-	if rest, err := t.Decode(data[front:], &v); err != nil || len(rest) > 0 {
+	if rest, err := t.Decode(data[prefixSize:], &v); err != nil || len(rest) > 0 {
 		return nil, fmt.Errorf("the value does not fit schema %d", id)
 	}
 	return appendJSON(nil, v), nil
 }
 
-// schema returns the schema with an id, nil where it is none of Avro.
-func (c *Client) schema(ctx context.Context, id uint32) (*avro.Schema, error) {
-	var answer struct{ SchemaType, Schema string }
-	if err := c.get(ctx, Schema{Subject: fmt.Sprintf("with the id %d", id)}, fmt.Sprintf("/schemas/ids/%d", id), &answer); err != nil {
+// fetchSchema returns the schema with the given ID, or nil if it is not Avro.
+func (c *Client) fetchSchema(ctx context.Context, id uint32) (*avro.Schema, error) {
+	var result struct{ SchemaType, Schema string }
+	if err := c.get(ctx, Schema{Subject: fmt.Sprintf("with the id %d", id)}, fmt.Sprintf("/schemas/ids/%d", id), &result); err != nil {
 		return nil, err
 	}
-	if !slices.Contains([]string{"", "AVRO"}, answer.SchemaType) {
+	if !slices.Contains([]string{"", "AVRO"}, result.SchemaType) {
 		return nil, nil
 	}
-	return compileDecoder(answer.Schema)
+	return compileDecoder(result.Schema)
 }
 
 // entriesField is the only field of a record that replaces a map. It is not a valid Avro name.
@@ -121,7 +121,7 @@ func decodeRecord(v any, n *avro.SchemaNode) (any, error) {
 	return members, nil
 }
 
-// maxScale is more than any database has.
+// maxScale exceeds the decimal scale of any supported database.
 const maxScale = 1000
 
 // decodeDecimal converts a decimal to a JSON number. It skips other bytes.

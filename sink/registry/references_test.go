@@ -12,7 +12,7 @@ func TestAvro_RecordNamedLikeAType(t *testing.T) {
 			return `{"type":"record","name":"p.V","fields":[{"name":"a","type":` + record(name) + `},{"name":"b","type":` + b + `}]}`
 		}
 		text := with(`"` + name + `"`)
-		if same, renamed := Breaks(text, text), Breaks(text, with(record("other"))); len(same) > 0 || len(renamed) != 1 || renamed[0].Rule != otherName {
+		if same, renamed := Breaks(text, text), Breaks(text, with(record("other"))); len(same) > 0 || len(renamed) != 1 || renamed[0].Rule != ruleNameMismatch {
 			t.Errorf("%s: breaks %v without a change, and %v after a rename", name, same, renamed)
 		}
 		var v any

@@ -81,7 +81,7 @@ func TestRequests(t *testing.T) {
 func TestLatest_AnotherForm(t *testing.T) {
 	other := `{"type":"record","name":"Key","namespace":"a.b","fields":[{"name":"id","type":"long"}]}`
 	c := New(Config{Name: "key.converter", Find: Latest, URLs: []string{server(t, answers(200, `{"id":9,"schema":"`+strings.ReplaceAll(other, `"`, `\"`)+`"}`))}})
-	if _, err := c.ID(t.Context(), key); err == nil || !strings.Contains(err.Error(), "other fields or types") {
+	if _, err := c.ID(t.Context(), key); err == nil || !strings.Contains(err.Error(), "differ from those of the records") {
 		t.Error(err)
 	}
 	same := `{"namespace":"a.b","name":"Key","doc":"x","type":"record","fields":[{"type":{"type":"int"},"name":"id","default":3}]}`
@@ -122,7 +122,7 @@ func TestRefused(t *testing.T) {
 		"{errorType:'MISSING'}", "{oldSchema: '{…}'}", "BACKWARD", "compatibility does not allow")
 	f(409, `{"message":"Unable to read schema:\n {\n \"type\" : \"}\", \"default\" : \"s3cret\" } at /"}`, "Unable to read schema: {…} at /")
 	f(422, `{"error_code":42201,"message":"Invalid schema {\\\"default\\\":\"s3cret"}`, "Invalid schema {…}", "schema.name.adjustment.mode")
-	f(200, `<html>`, "does not answer as a schema registry")
+	f(200, `<html>`, "did not return a schema registry response")
 	f(200, `{}`, "no id")
 	f(307, ``, "307")
 }
@@ -261,8 +261,8 @@ func TestAway(t *testing.T) {
 		_, _ = io.Copy(io.Discard, r.Body) // only then the end of the connection is seen
 		<-r.Context().Done()
 	})
-	f("does not answer", nobody(t))
-	f("does not answer", hanging)
+	f("is unreachable", nobody(t))
+	f("is unreachable", hanging)
 	unknown := httptest.NewTLSServer(answers(200, `{"id":1}`))
 	t.Cleanup(unknown.Close)
 	f("certificate", unknown.URL)

@@ -7,34 +7,35 @@ import (
 	"slices"
 )
 
-// Settings are what a registry says of itself; "" where it does not tell.
+// Settings holds a registry's global configuration. A field is "" if the registry does not
+// report it.
 type Settings struct {
-	Compatibility string // of subjects that have none of their own
-	Mode          string // READWRITE, or what it is instead
+	Compatibility string // the default compatibility level for subjects
+	Mode          string // the registry mode, such as READWRITE
 }
 
-// Settings asks a registry for them. An error means that it does not answer, or does not
-// take the login.
+// Settings fetches the registry's global configuration. It fails if the registry is unavailable
+// or rejects the credentials.
 func (c *Client) Settings(ctx context.Context) (s Settings, err error) {
 	var level struct{ CompatibilityLevel, Config string }
 	if c.cfg.API == Apicurio {
 		var artifacts struct{}
-		if err := c.get(ctx, Schema{}, c.artifacts(Schema{})+"?limit=1", &artifacts); err != nil {
+		if err := c.get(ctx, Schema{}, c.artifactsPath(Schema{})+"?limit=1", &artifacts); err != nil {
 			return s, err
 		}
 		err = c.get(ctx, Schema{}, "/admin/rules/COMPATIBILITY", &level)
-		return Settings{Compatibility: level.Config}, untold(err, http.StatusForbidden, http.StatusNotFound)
+		return Settings{Compatibility: level.Config}, ignoreStatus(err, http.StatusForbidden, http.StatusNotFound)
 	}
 	if err := c.get(ctx, Schema{}, "/config", &level); err != nil {
 		return s, err
 	}
-	var is struct{ Mode string }
-	err = c.get(ctx, Schema{}, "/mode", &is)
-	return Settings{Compatibility: level.CompatibilityLevel, Mode: is.Mode}, untold(err, http.StatusForbidden, http.StatusNotFound)
+	var mode struct{ Mode string }
+	err = c.get(ctx, Schema{}, "/mode", &mode)
+	return Settings{Compatibility: level.CompatibilityLevel, Mode: mode.Mode}, ignoreStatus(err, http.StatusForbidden, http.StatusNotFound)
 }
 
-// untold passes over a refusal with one of these codes.
-func untold(err error, codes ...int) error {
+// ignoreStatus returns nil if err is a RefusedError with one of the given HTTP status codes.
+func ignoreStatus(err error, codes ...int) error {
 	if refused, ok := errors.AsType[*RefusedError](err); ok && slices.Contains(codes, refused.Status) {
 		return nil
 	}

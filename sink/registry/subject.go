@@ -2,7 +2,7 @@ package registry
 
 import "errors"
 
-// Naming says what the subject of a schema is.
+// Naming is a subject name strategy.
 type Naming uint8
 
 // The strategies of Confluent's serializers.
@@ -12,14 +12,14 @@ const (
 	ByTopicAndRecord               // TopicRecordNameStrategy
 )
 
-// Subject is the subject of a schema: of the keys or the values of a topic, whose records
-// have that name. The name is empty for what is no record.
+// Subject returns the subject name for a schema. side is "key" or "value". record is the
+// schema's record name, or "" if the schema is not a record.
 func (n Naming) Subject(topic, side, record string) (string, error) {
 	switch {
 	case n == ByTopic:
 		return topic + "-" + side, nil
 	case record == "":
-		return "", errors.New("the subject is named after the record, and the " + side + " is none: name it after the topic, with TopicNameStrategy")
+		return "", errors.New("the subject name strategy requires a record, but the " + side + " is not a record; use TopicNameStrategy")
 	case n == ByRecord:
 		return record, nil
 	}

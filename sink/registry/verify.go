@@ -29,7 +29,7 @@ func (c *Client) Verify(ctx context.Context) (lost string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// Kafka Connect schemas, the only other artifact type, have no comparison.
+	// Kafka Connect schemas, the only other artifact type, cannot be compared.
 	if c.cfg.Artifact == "" && text != s.Text && c.checkForm(s, text, id) != nil {
 		lost = fmt.Sprintf("%s: id %d of subject %s belongs to another schema", c.cfg.Name, id, s.Subject)
 	}
@@ -38,15 +38,15 @@ func (c *Client) Verify(ctx context.Context) (lost string, err error) {
 
 func (c *Client) schemaByID(ctx context.Context, s Schema, id int64) (string, error) {
 	if c.cfg.API == Confluent {
-		var answer struct{ Schema string }
-		err := c.get(ctx, s, fmt.Sprintf("/schemas/ids/%d?subject=%s", id, url.QueryEscape(s.Subject)), &answer)
-		return answer.Schema, err
+		var result struct{ Schema string }
+		err := c.get(ctx, s, fmt.Sprintf("/schemas/ids/%d?subject=%s", id, url.QueryEscape(s.Subject)), &result)
+		return result.Schema, err
 	}
 	path := fmt.Sprintf("/ids/contentIds/%d/", id)
 	if c.cfg.GlobalID {
 		path = fmt.Sprintf("/ids/globalIds/%d", id)
 	}
 	var text json.RawMessage
-	err := c.ask(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {"application/json"}}}, &text)
+	err := c.retryRequest(ctx, s, request{method: http.MethodGet, path: path, header: http.Header{"Accept": {"application/json"}}}, &text)
 	return string(text), err
 }

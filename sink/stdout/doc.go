@@ -1,2 +1,3 @@
-// Package stdout prints records, as JSON lines or for people. It is the sink of cdcd tail.
+// Package stdout prints records as JSON lines or as human-readable text. It is the sink for
+// cdcd tail.
 package stdout

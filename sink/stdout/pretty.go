@@ -10,24 +10,23 @@ import (
 	"cdcd/event"
 )
 
-// field is a member of a JSON object; members keep their order, which is that
-// of the columns.
+// field is a member of a JSON object. Fields are kept in slices to preserve the column order.
 type field struct {
 	name  string
 	value json.RawMessage
 }
 
-// opNames are Debezium's operations as people say them.
+// opNames maps Debezium's operation codes to display names.
 var opNames = map[string]string{
 	`"c"`: "INSERT", `"u"`: "UPDATE", `"d"`: "DELETE", `"r"`: "READ", `"t"`: "TRUNCATE", `"m"`: "MESSAGE",
 }
 
-// appendPretty prints a change as a line of what happened to which row, and a
-// line for each column that says something: for an update, what changed. Names and
-// values say nothing to the terminal.
+// appendPretty formats a change as one line with the operation, table and key, and one line per
+// column. For an update it lists only changed columns. Terminal control characters are
+// replaced.
 func appendPretty(dst []byte, topic string, key, value []byte) []byte {
-	envelope := payload(value)
-	op := opNames[string(member(envelope, "op"))]
+	envelope := payloadFields(value)
+	op := opNames[string(fieldValue(envelope, "op"))]
 	if op == "" {
 		return appendPlain(dst, topic, key, value)
 	}
@@ -36,31 +35,30 @@ func appendPretty(dst []byte, topic string, key, value []byte) []byte {
 	dst = append(dst, tableOf(envelope, topic)...)
 	if key != nil {
 		dst = append(dst, ' ')
-		dst = appendValue(dst, bare(key))
+		dst = appendValue(dst, stripSchema(key))
 	}
 	dst = append(dst, '\n')
-	before, _ := members(member(envelope, "before"))
-	after, _ := members(member(envelope, "after"))
+	before, _ := parseObject(fieldValue(envelope, "before"))
+	after, _ := parseObject(fieldValue(envelope, "after"))
 	return appendColumns(dst, before, after)
 }
 
-// appendPlain prints what is not a change: a tombstone, a heartbeat, a format
-// that is not JSON.
+// appendPlain formats any other record, such as a tombstone, a heartbeat or a non-JSON value.
 func appendPlain(dst []byte, topic string, key, value []byte) []byte {
 	if value == nil {
 		dst = append(dst, "TOMBSTONE "...)
 	}
 	dst = append(dst, event.Printable(topic)...)
 	dst = append(dst, ' ')
-	dst = appendValue(dst, appendJSON(nil, bare(key)))
+	dst = appendValue(dst, appendJSON(nil, stripSchema(key)))
 	if value != nil {
 		dst = append(dst, ' ')
-		dst = appendValue(dst, appendJSON(nil, bare(value)))
+		dst = appendValue(dst, appendJSON(nil, stripSchema(value)))
 	}
 	return append(dst, '\n')
 }
 
-// appendValue appends JSON, in which most control characters are escaped already.
+// appendValue appends JSON, replacing any control characters that are not already escaped.
 func appendValue(dst, text []byte) []byte {
 	return append(dst, bytes.Map(func(r rune) rune {
 		if affectsTerminal(r) {
@@ -74,7 +72,7 @@ func appendValue(dst, text []byte) []byte {
 func affectsTerminal(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
 func appendColumns(dst []byte, before, after []field) []byte {
-	rows := diff(before, after)
+	rows := diffColumns(before, after)
 	width := 0
 	for i := range rows {
 		rows[i].name = event.Printable(rows[i].name)
@@ -90,9 +88,9 @@ func appendColumns(dst []byte, before, after []field) []byte {
 	return dst
 }
 
-// diff is the columns of the only image there is, or those that differ between
-// two, as "old -> new".
-func diff(before, after []field) []field {
+// diffColumns returns the changed columns as "old -> new", or all columns if there is only one
+// row image.
+func diffColumns(before, after []field) []field {
 	if before == nil {
 		return after
 	}
@@ -112,41 +110,39 @@ func diff(before, after []field) []field {
 	return rows
 }
 
-// tableOf is the table as database.table, or the topic when the source block
-// does not say.
+// tableOf returns database.table from the source block, or the topic if either is missing.
 func tableOf(envelope []field, topic string) string {
-	source, err := members(member(envelope, "source"))
+	source, err := parseObject(fieldValue(envelope, "source"))
 	if err != nil {
 		return event.Printable(topic)
 	}
 	var db, table string
-	_ = json.Unmarshal(member(source, "db"), &db)
-	_ = json.Unmarshal(member(source, "table"), &table)
+	_ = json.Unmarshal(fieldValue(source, "db"), &db)
+	_ = json.Unmarshal(fieldValue(source, "table"), &table)
 	if db == "" || table == "" {
 		return event.Printable(topic)
 	}
 	return event.Printable(db + "." + table)
 }
 
-// payload returns the members of a change, out of its schema wrapper if there
-// is one.
-func payload(value []byte) []field {
-	fields, _ := members(bare(value))
+// payloadFields returns the fields of a change event, removing any schema wrapper.
+func payloadFields(value []byte) []field {
+	fields, _ := parseObject(stripSchema(value))
 	return fields
 }
 
-// bare is the JSON without the wrapper of schema and payload.
-func bare(b []byte) []byte {
-	fields, err := members(b)
-	if err == nil && len(fields) == 2 && member(fields, "schema") != nil {
-		if p := member(fields, "payload"); p != nil {
+// stripSchema returns the payload of a {schema, payload} wrapper, or b if it is not wrapped.
+func stripSchema(b []byte) []byte {
+	fields, err := parseObject(b)
+	if err == nil && len(fields) == 2 && fieldValue(fields, "schema") != nil {
+		if p := fieldValue(fields, "payload"); p != nil {
 			return p
 		}
 	}
 	return b
 }
 
-func member(fields []field, name string) json.RawMessage {
+func fieldValue(fields []field, name string) json.RawMessage {
 	for _, f := range fields {
 		if f.name == name {
 			return f.value
@@ -155,8 +151,8 @@ func member(fields []field, name string) json.RawMessage {
 	return nil
 }
 
-// members reads a JSON object; nil for null.
-func members(b []byte) ([]field, error) {
+// parseObject returns the fields of a JSON object, or nil for null.
+func parseObject(b []byte) ([]field, error) {
 	d := json.NewDecoder(bytes.NewReader(b))
 	if open, err := d.Token(); err != nil || open != json.Delim('{') {
 		return nil, err

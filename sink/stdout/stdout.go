@@ -13,24 +13,23 @@ import (
 	"cdcd/sink/target"
 )
 
-// Options say how a Stdout prints.
+// Options configures a Stdout.
 type Options struct {
-	Pretty   bool // for people, not one JSON document a line
+	Pretty   bool // print human-readable text instead of JSON lines
 	Max      int  // records to print; 0 for all
 	OnCommit func(event.State)
 }
 
-// Stdout prints records: to a terminal, a pipe or a file. One goroutine at a
-// time may call it.
+// Stdout prints records to a terminal, pipe or file. It is not safe for concurrent use.
 type Stdout struct {
 	w       *bufio.Writer
 	opts    Options
 	printed int
-	n       uint64 // commits
+	n       uint64 // the last commit number
 	line    []byte
 }
 
-// New prints to w, which stays the caller's to close.
+// New returns a sink that prints to w. The caller is responsible for closing w.
 func New(w io.Writer, o Options) *Stdout {
 	if o.OnCommit == nil {
 		o.OnCommit = func(event.State) {}
@@ -38,17 +37,17 @@ func New(w io.Writer, o Options) *Stdout {
 	return &Stdout{w: bufio.NewWriter(w), opts: o}
 }
 
-// Takeover asks for leave to print.
+// Takeover confirms ownership and opens a session.
 func (s *Stdout) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	s.n = g.N
 	return err
 }
 
-// Append prints the records of b. It returns ErrMax once Options.Max are out.
+// Append prints the records of b. It returns ErrMax once Options.Max records have been printed.
 func (s *Stdout) Append(_ context.Context, b *format.Batch) error {
 	for i := range b.Records {
-		if s.full() {
+		if s.reachedMax() {
 			break
 		}
 		s.line = s.appendRecord(s.line[:0], b, i)
@@ -60,15 +59,15 @@ func (s *Stdout) Append(_ context.Context, b *format.Batch) error {
 	if err := s.w.Flush(); err != nil {
 		return err
 	}
-	if s.full() {
+	if s.reachedMax() {
 		return target.ErrMax
 	}
 	return nil
 }
 
-func (s *Stdout) full() bool { return s.opts.Max > 0 && s.printed >= s.opts.Max }
+func (s *Stdout) reachedMax() bool { return s.opts.Max > 0 && s.printed >= s.opts.Max }
 
-// Commit tells s at once: what was appended is printed.
+// Commit calls OnCommit immediately, because Append has already printed the records.
 func (s *Stdout) Commit(_ context.Context, state event.State) error {
 	s.n++
 	state.N = s.n
@@ -76,7 +75,7 @@ func (s *Stdout) Commit(_ context.Context, state event.State) error {
 	return nil
 }
 
-// Flush has nothing to wait for.
+// Flush flushes the output buffer.
 func (s *Stdout) Flush(context.Context) error { return s.w.Flush() }
 
 // Wait returns when ctx ends: nothing runs in the background.
@@ -88,7 +87,7 @@ func (*Stdout) Wait(ctx context.Context) error {
 // Examine returns an empty report.
 func (*Stdout) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
 
-// Close leaves the writer open.
+// Close flushes the output buffer. It does not close the underlying writer.
 func (s *Stdout) Close() error { return s.w.Flush() }
 
 func (s *Stdout) appendRecord(dst []byte, b *format.Batch, i int) []byte {
@@ -105,14 +104,14 @@ func (s *Stdout) appendRecord(dst []byte, b *format.Batch, i int) []byte {
 	return append(dst, "}\n"...)
 }
 
-// appendJSON appends JSON as it is, other text as a string, and anything else
-// as a string of base64.
+// appendJSON appends b as a JSON value. Text that is not JSON becomes a string, and binary data
+// becomes a base64 string.
 func appendJSON(dst, b []byte) []byte {
 	switch {
 	case b == nil:
 		return append(dst, "null"...)
 	case !utf8.Valid(b):
-		quoted, _ := json.Marshal(b) // of bytes: does not fail
+		quoted, _ := json.Marshal(b) // marshaling bytes cannot fail
 		return append(dst, quoted...)
 	case json.Valid(b):
 		return appendEscaped(dst, b)
@@ -144,6 +143,6 @@ func appendEscaped(dst, text []byte) []byte {
 }
 
 func appendQuoted(dst []byte, s string) []byte {
-	quoted, _ := json.Marshal(s) // of a string: does not fail
+	quoted, _ := json.Marshal(s) // marshaling a string cannot fail
 	return appendEscaped(dst, quoted)
 }

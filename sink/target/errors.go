@@ -39,7 +39,7 @@ var (
 	ErrNotOwner = Retryable("owner", errors.New("ownership is not confirmed"))
 	// ErrMax means that a sink has written the requested number of records. The connector stops
 	// without failing.
-	ErrMax = errors.New("sink: printed the records asked for")
+	ErrMax = errors.New("sink: printed the requested number of records")
 )
 
 // PartitionError reports a record that a transform sent to a partition that does not exist.
@@ -51,21 +51,21 @@ type PartitionError struct {
 
 // Error omits the partition, which may be the value of a column.
 func (e *PartitionError) Error() string {
-	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has %d; add partitions, or correct the transform", e.Topic, e.Count)
+	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has a partition count of %d; add partitions, or correct the transform", e.Topic, e.Count)
 }
 
-// TooLargeError is a record that the topic does not take. The record was not
-// written; what came before it was.
+// TooLargeError reports a record that exceeds its topic's size limit. The record was not
+// written, but earlier records were.
 type TooLargeError struct {
 	Topic       string
-	Size, Limit int // bytes, framed and compressed; the topic's max.message.bytes
-	Index       int // of the record in the format.Batch, -1 if Kafka refused it later
+	Size, Limit int // the compressed batch size in bytes, and the topic's max.message.bytes
+	Index       int // the record's index in the format.Batch; -1 if the broker rejected it
 }
 
 func (e *TooLargeError) Error() string {
 	if e.Index < 0 {
-		return fmt.Sprintf("sink: Kafka refused a record of %d bytes, before compression, for topic %s as too large: raise max.message.bytes there. It counts after the broker has packed the record anew, where the topic's compression.type is not producer",
+		return fmt.Sprintf("sink: Kafka rejected a record of %d bytes, before compression, for topic %s as too large; raise the topic's max.message.bytes. Unless the topic's compression.type is producer, the limit applies after the broker recompresses the record",
 			e.Size, e.Topic)
 	}
-	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise it there", e.Size, e.Limit, e.Topic)
+	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise the topic's limit", e.Size, e.Limit, e.Topic)
 }

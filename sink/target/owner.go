@@ -5,32 +5,30 @@ import (
 	"fmt"
 )
 
-// Owner is on whose behalf a sink writes: it knows who else might, and how far
-// the connector has got elsewhere than in Kafka. Takeover calls it.
+// Owner represents the node for which a sink writes. Takeover uses it to confirm ownership and
+// to reconcile Kafka's position with the one stored outside Kafka.
 type Owner interface {
-	// Confirm returns nil while the connector is this process's to write, at the
-	// moment of the call. It is asked before every InitProducerID: even one that
-	// Kafka refuses would abort the transaction of the rightful owner.
+	// Confirm returns nil if this process currently owns the connector. It is called before
+	// every InitProducerID request, because even a rejected one would abort the real owner's
+	// transaction.
 	Confirm(ctx context.Context) error
-	// Begin makes the producer known to whoever could be the owner, and decides
-	// where to go on. It returns when both are durable: without that an owner
-	// that was paused would wake up, fence its successor, and write what that
-	// wrote already.
+	// Begin records the producer for all potential owners and chooses the position to resume
+	// from. It returns once both are durable. Otherwise a paused owner could wake up, fence its
+	// successor and duplicate the successor's records.
 	Begin(ctx context.Context, c Claim) (Grant, error)
 }
 
-// Claim is what a sink found in Kafka when it took over.
+// Claim holds the producer and the state that a sink obtained during a takeover.
 type Claim struct {
 	// AtLeastOnce is true if the sink uses no Kafka transactions. Read it with [Claim.Transactional].
 	AtLeastOnce bool
 	// ProducerID and Epoch identify the transactional producer. Without one, both are -1.
 	ProducerID int64
 	Epoch      int16
-	// Last is the last committed state, nil when there is none. Nobody can
-	// commit another one without fencing this sink.
+	// Last is the last committed state, or nil. No other producer can commit a later one
+	// without fencing this sink.
 	Last *StateRecord
-	// Foreign is why Last is not this deployment's, an ErrForeignState; nil when
-	// it is.
+	// Foreign wraps ErrForeignState if another deployment wrote Last, and is nil otherwise.
 	Foreign error
 }
 
@@ -38,9 +36,9 @@ type Claim struct {
 // before AtLeastOnce existed sets only a negative ProducerID.
 func (c Claim) Transactional() bool { return !c.AtLeastOnce && c.ProducerID >= 0 }
 
-// Grant is what an owner may write.
+// Grant holds the session and commit numbers with which a sink starts writing.
 type Grant struct {
-	Session uint64 // its number; never decreases along the state topic
+	Session uint64 // the session number; never decreases within the state topic
 	N       uint64 // number of the last commit; the next one is N+1
 }
 

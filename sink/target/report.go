@@ -2,23 +2,23 @@ package target
 
 import "cdcd/event"
 
-// Report is what came of looking at something.
+// Report is the result of checking a target.
 type Report struct {
-	Facts []string // what is as it should be
+	Facts []string // descriptions of the checks that passed
 	Found []event.Finding
 }
 
-// Needs is what a connector asks of a Kafka cluster.
+// Needs describes a connector's requirements for a Kafka cluster.
 type Needs struct {
-	// Plain says that it writes without transactions, and Requested that it would where the
-	// brokers have none.
+	// Plain means that the connector writes without transactions. Requested means that it falls
+	// back to that if the brokers do not support them.
 	Plain, Requested bool
-	Tombstones       bool // a deleted row leaves a record without a value
+	Tombstones       bool // the connector writes tombstones for deleted rows
 	Topics           []Destination
 }
 
 // Destination is a topic that a connector writes to.
 type Destination struct {
 	Name    string
-	Keyless string // a table without a key whose records go there; "" for none
+	Keyless string // a keyless table that is written to the topic, or ""
 }

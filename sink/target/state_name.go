@@ -9,8 +9,8 @@ import (
 
 const (
 	statePrefix = "__cdcd-state-"
-	maxTopic    = 249 // characters in the name of a topic
-	maxReadable = 100 // of a connector's name in that of its state topic, where not all of it fits
+	maxTopic    = 249 // Kafka's maximum topic name length
+	maxReadable = 100 // characters of the connector name kept in a hashed topic name
 )
 
 var (
@@ -18,8 +18,8 @@ var (
 	notInNames = regexp.MustCompile(`[^a-zA-Z0-9]+`)
 )
 
-// StateTopic is the name of a connector's state topic. A connector may have a name that
-// a topic cannot have: then it is what is readable of it, and a hash of the whole.
+// StateTopic returns the name of a connector's state topic. If the connector name is too long
+// or has illegal characters, the topic name contains a sanitized prefix and a hash of it.
 func StateTopic(connector string) string {
 	if name := statePrefix + connector; topicName.MatchString(connector) && len(name) <= maxTopic {
 		return name
