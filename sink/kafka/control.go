@@ -275,12 +275,16 @@ func (k *Kafka) await(ctx context.Context, c <-chan struct{}) error {
 	}
 }
 
-// reportFailure passes f to Events.Failed and logs a rate-limited warning.
+// reportFailure passes f to Events.Failed and logs a rate-limited warning. A transient
+// error is logged only if it persists.
 func (k *Kafka) reportFailure(f Failure) {
 	k.cfg.Events.Failed(f)
 	now := time.Now()
 	if k.failingSince.IsZero() {
 		k.failingSince = now
+	}
+	if f.isTransient() && max(k.streaks.extend(f, now), now.Sub(k.failingSince)) < transientGracePeriod {
+		return
 	}
 	if now.Before(k.logNext) {
 		return

@@ -52,6 +52,7 @@ type Kafka struct {
 	failingSince time.Time // start of the current outage; zero if there is none
 	logNext      time.Time // when the next failure may be logged
 	logged       bool      // the current outage has been logged
+	streaks      failureStreaks
 }
 
 // intervalCost is the number of bytes that a pending boundary counts against
@@ -84,7 +85,7 @@ func newKafka(ctx context.Context, c Config, cl *client) *Kafka {
 		cfg: c, client: cl, log: c.Logger,
 		wakeControl: make(chan struct{}, 1), wakeCommit: make(chan struct{}, 1),
 		topics: map[string]*topic{}, topicsByRef: map[*format.Topic]*topic{}, senders: map[int32]*sender{},
-		ledger: newLedger(), owner: noProducer, wire: plainFormat,
+		ledger: newLedger(), owner: noProducer, wire: plainFormat, streaks: failureStreaks{},
 	}
 	k.codec, _ = newCompressor(c.Compression) // checked by withDefaults
 	k.ctx, k.stop = context.WithCancelCause(ctx)

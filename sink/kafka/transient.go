@@ -1,0 +1,47 @@
+package kafka
+
+import (
+	"errors"
+	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
+)
+
+const (
+	// transientGracePeriod is how long a transient error must last before it is logged.
+	transientGracePeriod = time.Second
+	// maxStreakGap is the longest pause between two failures of one streak. It is well above the
+	// maximum retry delay.
+	maxStreakGap = 2 * time.Second
+)
+
+// isTransient reports whether f is a retryable broker error that usually clears quickly, as
+// after the creation of a topic. ACL and size errors need an operator's attention, and a request
+// that timed out has already been failing for seconds.
+func (f Failure) isTransient() bool {
+	if Unauthorized(f.Err) || tooLarge(f.Err) || errors.Is(f.Err, kafkago.RequestTimedOut) {
+		return false
+	}
+	return Refused(f.Err) && (f.Class == Retry || f.Class == Refresh)
+}
+
+// failureStreaks tracks repeated failures per operation and partition. Kafka.failingSince alone
+// would miss one failing partition, because a success on any other partition resets it.
+type failureStreaks map[streakKey]struct{ first, last time.Time }
+
+type streakKey struct {
+	op, topic string
+	partition int32
+}
+
+// extend adds f to its streak and returns the streak's duration.
+func (s failureStreaks) extend(f Failure, now time.Time) time.Duration {
+	key := streakKey{f.Op, f.Topic, f.Partition}
+	streak := s[key]
+	if now.Sub(streak.last) > maxStreakGap {
+		streak.first = now
+	}
+	streak.last = now
+	s[key] = streak
+	return now.Sub(streak.first)
+}
