@@ -108,7 +108,11 @@ func (c *checker) describeBrokers(ctx context.Context) error {
 		return err
 	}
 	c.brokers, c.controller = len(resp.Brokers), resp.ControllerID
-	c.addFact("%d brokers answer at %s", c.brokers, brokerList(c.cfg.Brokers))
+	if c.brokers == 1 {
+		c.addFact("found 1 broker at %s", brokerList(c.cfg.Brokers))
+	} else {
+		c.addFact("found %d brokers at %s", c.brokers, brokerList(c.cfg.Brokers))
+	}
 	if c.caps, err = c.client.fetchCapabilities(ctx); err != nil {
 		return err
 	}

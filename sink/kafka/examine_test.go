@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kfake"
+
 	"cdcd/sink/target"
 )
 
@@ -48,5 +50,15 @@ func TestExamine_Position(t *testing.T) {
 	}
 	if _, found := look("another"); !strings.HasPrefix(found, "the state topic belongs to another cluster") {
 		t.Errorf("another deployment: %s", found)
+	}
+}
+
+func TestExamine_BrokerCount(t *testing.T) {
+	for brokers, want := range map[int]string{1: "found 1 broker at ", 3: "found 3 brokers at "} {
+		c := fakeCluster(t, kfake.NumBrokers(brokers))
+		r := Examine(t.Context(), txnConfig(t, c.ListenAddrs()), target.Needs{})
+		if facts := strings.Join(r.Facts, "\n"); !strings.Contains(facts, want) {
+			t.Errorf("got %q, want %q", facts, want)
+		}
 	}
 }
