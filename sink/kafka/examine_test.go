@@ -48,7 +48,8 @@ func TestExamine_Position(t *testing.T) {
 			t.Errorf("beside a connector that runs: %s, %s", facts, found)
 		}
 	}
-	if _, found := look("another"); !strings.HasPrefix(found, "the state topic belongs to another cluster") {
+	if _, found := look("another"); !strings.HasPrefix(found, "the state topic belongs to another cluster") ||
+		!strings.Contains(found, "Connector names must be unique per Kafka cluster: rename this connector") {
 		t.Errorf("another deployment: %s", found)
 	}
 }

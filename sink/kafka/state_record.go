@@ -141,7 +141,7 @@ func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	adopt := target.ResetCommand(c.Connector, "kafka")
 	switch {
 	case r.Cluster != c.Cluster:
-		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Two deployments must not share a state topic: rename one of the connectors or, if %q no longer exists, resume from its position with %s",
+		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Connector names must be unique per Kafka cluster: rename this connector or, if %q no longer exists, resume from its position with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
 	case r.Kafka != kafkaID:
 		return fmt.Errorf("%w: %s was written in Kafka cluster %s, and this is %s: a copied state topic may not match the data topics. "+
