@@ -6,55 +6,59 @@ import (
 	"cdcd/digits"
 )
 
-// Builder puts a program together.
+// Builder assembles a [Program].
 type Builder struct {
-	text   []byte // after all steps and facts
-	late   *Gap   // in that text
-	facts  []fact // after all steps
-	steps  []step
-	shared []fact // of the steps
-	ends   []int
+	text    []byte       // literal text that belongs to no step or event field yet
+	late    *Gap         // the gap in text, if any
+	pending []eventField // event fields that belong to no step yet
+	steps   []step
+	shared  []eventField // the event fields of all steps
+	ends    []int
 }
 
-// Text adds what every record has.
+// Text adds literal text that is the same in every record.
 func (b *Builder) Text(text ...byte) { b.text = append(b.text, text...) }
 
-// Begin begins with text that other programs have, too. It is not copied.
+// Begin starts the program with text that other programs share. It does not copy the text.
 func (b *Builder) Begin(text []byte) {
 	if len(text) > 0 {
 		b.steps = append(b.steps, step{text: text})
 	}
 }
 
-// FactNumber adds an integer that all rows of an event have. Null is written where it is
-// not known.
+// FactNumber adds an integer that all rows of an event share. If the integer is unknown, the
+// program writes null.
 func (b *Builder) FactNumber(from Number, null []byte, write func(dst []byte, n int64) []byte) {
-	b.addFact(fact{number: from, null: null, digits: write})
+	b.addEventField(eventField{number: from, null: null, digits: write})
 }
 
-// FactDecimal is FactNumber for one that is written in decimal digits.
+// FactDecimal is like FactNumber, but writes the integer in decimal digits.
 func (b *Builder) FactDecimal(from Number, null []byte) {
-	b.addFact(fact{number: from, null: null, digits: digits.AppendInt, decimal: true})
+	b.addEventField(eventField{number: from, null: null, digits: digits.AppendInt, decimal: true})
 }
 
-// FactWord adds such a text.
+// FactWord is like FactNumber, but adds a string.
 func (b *Builder) FactWord(from Word, null []byte, write func(dst []byte, text string) []byte) {
-	b.addFact(fact{word: from, null: null, quoted: write})
+	b.addEventField(eventField{word: from, null: null, quoted: write})
 }
 
-// Cells adds columns of an image.
-func (b *Builder) Cells(of Image, cells []Cell) { b.add(step{kind: ofImage, image: of, cells: cells}) }
+// Cells adds columns of a row image.
+func (b *Builder) Cells(of Image, cells []Cell) {
+	b.addStep(step{kind: stepCells, image: of, cells: cells})
+}
 
-// Number adds the number of the row.
-func (b *Builder) Number(f func(dst []byte, n int64) []byte) { b.add(step{kind: ofNumber, number: f}) }
+// Number adds the row's index within its event.
+func (b *Builder) Number(f func(dst []byte, n int64) []byte) {
+	b.addStep(step{kind: stepRowNumber, number: f})
+}
 
-// Whole adds what is made of a whole row at once. Where a value is missing that is known
-// late, f says so in the row.
+// Whole adds a step that calls f with the whole row. If f writes a placeholder for a [Late]
+// value, it must record the offset in [Row].Late.
 func (b *Builder) Whole(f func(dst []byte, r *Row) ([]byte, error)) {
-	b.add(step{kind: ofWholeRow, whole: f})
+	b.addStep(step{kind: stepWholeRow, whole: f})
 }
 
-// Computed adds what a function makes of a row.
+// Computed adds a value that is computed from the row.
 func (b *Builder) Computed(from Computed, write Writer) {
 	b.Whole(func(dst []byte, r *Row) (_ []byte, err error) {
 		if r.Whole, err = from(r); err != nil {
@@ -64,61 +68,61 @@ func (b *Builder) Computed(from Computed, write Writer) {
 	})
 }
 
-// Late adds the text that stands for a value that is known late.
+// Late adds the placeholder text for a [Late] value.
 func (b *Builder) Late(text []byte, of Late) {
 	if b.late != nil {
-		b.addFact(fact{})
+		b.addEventField(eventField{})
 	}
 	b.late = &Gap{At: len(b.text), Field: of.Field}
 	b.text = append(b.text, text...)
 }
 
-func (b *Builder) addFact(f fact) {
-	if b.facts == nil {
-		b.facts = make([]fact, 0, 12) // enough for an envelope
+func (b *Builder) addEventField(f eventField) {
+	if b.pending == nil {
+		b.pending = make([]eventField, 0, 12) // enough for an envelope
 	}
-	f.text, f.late = b.take(), b.late
-	b.facts, b.late = append(b.facts, f), nil
+	f.text, f.late = b.takeText(), b.late
+	b.pending, b.late = append(b.pending, f), nil
 }
 
-// Program returns what was put together.
+// Program returns the assembled program.
 func (b *Builder) Program() *Program {
-	b.end()
-	return &Program{steps: slices.Clip(b.steps), facts: slices.Clip(b.shared), ends: slices.Clip(b.ends)}
+	b.flush()
+	return &Program{steps: slices.Clip(b.steps), eventFields: slices.Clip(b.shared), ends: slices.Clip(b.ends)}
 }
 
-func (b *Builder) add(t step) {
-	b.group()
-	t.text = b.take()
+func (b *Builder) addStep(t step) {
+	b.flushFields()
+	t.text = b.takeText()
 	b.steps = append(b.steps, t)
 }
 
-// end puts the text that is left behind the last step.
-func (b *Builder) end() {
-	if b.group(); len(b.text) == 0 {
+// flush attaches the pending event fields and text to the last step.
+func (b *Builder) flush() {
+	if b.flushFields(); len(b.text) == 0 {
 		return
 	}
 	if len(b.steps) == 0 {
-		b.add(step{})
+		b.addStep(step{})
 		return
 	}
-	b.steps[len(b.steps)-1].end = b.take()
+	b.steps[len(b.steps)-1].end = b.takeText()
 }
 
-// copied is how long a text may be that is written for each event, and with its facts for
-// each row: a longer one, as a schema, is a step of its own.
-const copied = 256
+// maxSharedText limits the leading text that is stored with the event fields. That text is
+// copied once per event and again per row, so longer text, such as a schema, gets its own step.
+const maxSharedText = 256
 
-// group puts the facts after the last step.
-func (b *Builder) group() {
-	if len(b.facts) == 0 && b.late == nil {
+// flushFields attaches the pending event fields to the last step, or to a new one.
+func (b *Builder) flushFields() {
+	if len(b.pending) == 0 && b.late == nil {
 		return
 	}
 	if len(b.text) > 0 || b.late != nil {
-		b.addFact(fact{})
+		b.addEventField(eventField{})
 	}
-	first := &b.facts[0]
-	long := len(first.text) > copied && first.late == nil
+	first := &b.pending[0]
+	long := len(first.text) > maxSharedText && first.late == nil
 	if long || len(b.steps) == 0 || b.steps[len(b.steps)-1].shared > 0 {
 		b.steps = append(b.steps, step{})
 	}
@@ -126,14 +130,14 @@ func (b *Builder) group() {
 	if last.shared = len(b.ends) + 1; long {
 		last.text, first.text = first.text, nil
 	}
-	b.shared = append(b.shared, b.facts...)
-	b.facts, b.ends = b.facts[:0], append(b.ends, len(b.shared))
+	b.shared = append(b.shared, b.pending...)
+	b.pending, b.ends = b.pending[:0], append(b.ends, len(b.shared))
 }
 
-// take returns the text, padded, without the room that was made for more of it: there may be
-// thousands of programs.
-func (b *Builder) take() []byte {
-	text := padded(b.text)
+// takeText returns a padded copy of the pending text and clears it. The copy drops the buffer's
+// spare capacity, because there may be thousands of programs.
+func (b *Builder) takeText() []byte {
+	text := clonePadded(b.text)
 	b.text = b.text[:0]
 	return text
 }

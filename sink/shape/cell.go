@@ -6,37 +6,38 @@ import (
 	"cdcd/event"
 )
 
-// Cell is a column that a printer has compiled. It is small, as every value of every row
-// comes by one.
+// Cell is a column that a printer has compiled. It is kept small, because it is accessed for
+// every value of every row.
 type Cell struct {
-	text    []byte // what stands in front
-	encode  Encoder
-	index   int32
-	accepts Kinds
-	rare    *rare
+	text     []byte // literal text before the value
+	encode   Encoder
+	index    int32
+	accepts  Kinds
+	fallback *cellFallback
 }
 
-// rare is what a cell needs for a value that it does not encode.
-type rare struct {
-	null, given, lost []byte // the column's values of that name, printed; nil as there
-	name              string
-	misfit            error
+// cellFallback holds the rarely used data for values that a cell's encoder does not handle.
+type cellFallback struct {
+	null, serverDefault, placeholder []byte // the encoded Null, Given and Lost of the [Column]; nil if unset
+	name                             string
+	errInvalid                       error
 }
 
-// NewCell compiles a column, whose Null is written as null. Write appends another value as
-// it stands in that place; one that is null stays so, whatever the default is.
+// NewCell compiles a column. null is the encoding of c.Null. write encodes c.Given and c.Lost,
+// and must not replace a null with the schema's default.
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
-	r := &rare{null: null, name: c.Name, misfit: c.Misfit}
+	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit}
 	if c.Given != nil {
-		r.given = write(nil, c.Given)
+		r.serverDefault = write(nil, c.Given)
 	}
 	if c.Lost != nil {
-		r.lost = write(nil, c.Lost)
+		r.placeholder = write(nil, c.Lost)
 	}
-	return Cell{text: padded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, rare: r}
+	return Cell{text: clonePadded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, fallback: r}
 }
 
-// appendCells notes in starts, unless that is nil, where each cell begins.
+// appendCells appends the cells of a row. If starts is not nil, it receives the offset of each
+// cell.
 func appendCells(dst []byte, cells []Cell, row []event.Value, starts []int) ([]byte, error) {
 	for i := range cells {
 		c := &cells[i]
@@ -48,7 +49,7 @@ func appendCells(dst []byte, cells []Cell, row []event.Value, starts []int) ([]b
 		}
 		v := &row[c.index]
 		if !c.accepts.Has(v.Kind) {
-			text, err := c.other(v.Kind)
+			text, err := c.fallbackText(v.Kind)
 			if err != nil {
 				return dst, err
 			}
@@ -58,30 +59,30 @@ func appendCells(dst []byte, cells []Cell, row []event.Value, starts []int) ([]b
 		switch out := c.encode(dst, v); {
 		case out != nil:
 			dst = out
-		case c.rare.misfit != nil:
-			return dst, fmt.Errorf("column %s: %w", c.rare.name, c.rare.misfit)
+		case c.fallback.errInvalid != nil:
+			return dst, fmt.Errorf("column %s: %w", c.fallback.name, c.fallback.errInvalid)
 		default:
-			dst = append(dst, c.rare.null...)
+			dst = append(dst, c.fallback.null...)
 		}
 	}
 	return dst, nil
 }
 
-func (c *Cell) other(kind event.Kind) ([]byte, error) {
-	r := c.rare
-	switch stands, err := standIn(kind, r.given != nil, r.lost != nil); {
+func (c *Cell) fallbackText(kind event.Kind) ([]byte, error) {
+	r := c.fallback
+	switch sub, err := chooseSubstitute(kind, r.serverDefault != nil, r.placeholder != nil); {
 	case err != nil:
-		return nil, explained(err, int(c.index), r.name)
-	case stands == given:
-		return r.given, nil
-	case stands == lost:
-		return r.lost, nil
+		return nil, annotateColumn(err, int(c.index), r.name)
+	case sub == useServerDefault:
+		return r.serverDefault, nil
+	case sub == usePlaceholder:
+		return r.placeholder, nil
 	}
 	return r.null, nil
 }
 
-// LeadingColumns is how many of the parts, from the first on, are columns of one image. Their
-// cells can be one step of a program.
+// LeadingColumns returns the number of leading parts that are columns of the same image. Their
+// cells can form one step of a program.
 func LeadingColumns(parts []*Node) (n int) {
 	var image Image
 	for _, part := range parts {

@@ -10,12 +10,12 @@ import (
 	"cdcd/internal/java"
 )
 
-// DecimalReading is a DECIMAL of that precision and scale. To Kafka Connect it is the
-// unscaled number in two's complement, in the kind Bytes.
+// DecimalReading reads a DECIMAL with the given precision and scale. Kafka Connect represents
+// it as Bytes that hold the unscaled number in two's complement.
 type DecimalReading struct{ Precision, Scale int }
 
-// DecimalName is the name that Kafka Connect's schema of a decimal has, and DecimalScale
-// its parameter.
+// DecimalName is the name of Kafka Connect's decimal schema, and DecimalScale is the name of
+// its scale parameter.
 const (
 	DecimalName  = "org.apache.kafka.connect.data.Decimal"
 	DecimalScale = "scale"
@@ -26,7 +26,7 @@ func (l DecimalReading) Read(v *event.Value, room *Room) Value {
 	return MadeReading{Kind: Bytes, Append: l.AppendUnscaled}.Read(v, room)
 }
 
-// AppendUnscaled appends the unscaled number in as few bytes as keep its sign.
+// AppendUnscaled appends the unscaled number in its shortest two's complement form.
 // Source: BigInteger.toByteArray.
 func (l DecimalReading) AppendUnscaled(dst []byte, v *event.Value) ([]byte, bool) {
 	var b [40]byte
@@ -34,7 +34,8 @@ func (l DecimalReading) AppendUnscaled(dst []byte, v *event.Value) ([]byte, bool
 	return append(dst, unscaled...), ok
 }
 
-// Unscaled is the unscaled number in as few bytes as keep its sign; they are in b.
+// Unscaled returns the unscaled number in its shortest two's complement form. The result is a
+// slice of b.
 func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
 	switch v.Kind {
 	case event.BigDecimal:
@@ -43,31 +44,30 @@ func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
 			return nil, false
 		}
 		layout.TwosComplement(b, v.Bytes)
-		return shortest(b[:]), true
+		return trimSignExtension(b[:]), true
 	case event.Decimal:
 		binary.BigEndian.PutUint64(b[:8], v.Num)
-		return shortest(b[:8]), true
-	default: // a BIGINT UNSIGNED: in front of its top bit there is a zero
+		return trimSignExtension(b[:8]), true
+	default: // a BIGINT UNSIGNED needs a leading zero to stay positive
 		b[0] = 0
 		binary.BigEndian.PutUint64(b[1:9], v.Num)
-		return shortest(b[:9]), true
+		return trimSignExtension(b[:9]), true
 	}
 }
 
-// shortest leaves out leading bytes that only repeat the sign.
-func shortest(b []byte) []byte {
+// trimSignExtension removes leading bytes that only repeat the sign.
+func trimSignExtension(b []byte) []byte {
 	for len(b) > 1 && (b[0] == 0 && b[1] < 0x80 || b[0] == 0xff && b[1] >= 0x80) {
 		b = b[1:]
 	}
 	return b
 }
 
-// AppendPlain appends the number with exactly as many digits after the point as the
-// scale has.
+// AppendPlain appends the number with exactly Scale digits after the decimal point.
 // Source: BigDecimal.toPlainString.
 func (l DecimalReading) AppendPlain(dst []byte, v *event.Value) ([]byte, bool) {
 	var buf [80]byte
-	digits, negative, ok := l.digits(buf[:0], v)
+	digits, negative, ok := l.appendDigits(buf[:0], v)
 	if !ok {
 		return dst, false
 	}
@@ -77,14 +77,14 @@ func (l DecimalReading) AppendPlain(dst []byte, v *event.Value) ([]byte, bool) {
 // AppendNumber appends the number as BigDecimal.toString does.
 func (l DecimalReading) AppendNumber(dst []byte, v *event.Value) ([]byte, bool) {
 	var buf [80]byte
-	digits, negative, ok := l.digits(buf[:0], v)
+	digits, negative, ok := l.appendDigits(buf[:0], v)
 	if !ok {
 		return dst, false
 	}
 	return java.AppendDecimalDigits(dst, digits, negative, l.Scale), true
 }
 
-// Float is the nearest double.
+// Float returns the nearest float64.
 func (l DecimalReading) Float(v *event.Value) (float64, bool) {
 	var buf [96]byte
 	text, ok := l.AppendPlain(buf[:0], v)
@@ -95,8 +95,8 @@ func (l DecimalReading) Float(v *event.Value) (float64, bool) {
 	return f, err == nil
 }
 
-// digits appends the digits of the unscaled value, without leading zeros.
-func (l DecimalReading) digits(dst []byte, v *event.Value) (digits []byte, negative, ok bool) {
+// appendDigits appends the digits of the unscaled value, without leading zeros.
+func (l DecimalReading) appendDigits(dst []byte, v *event.Value) (digits []byte, negative, ok bool) {
 	switch v.Kind {
 	case event.BigDecimal:
 		var layout decimal.Layout
@@ -116,7 +116,8 @@ func (l DecimalReading) digits(dst []byte, v *event.Value) (digits []byte, negat
 	}
 }
 
-// Pack writes a number as MySQL packs it: the default that exceeds 64 bits.
+// Pack encodes an unscaled number in MySQL's packed DECIMAL format. It is used for defaults
+// that exceed 64 bits.
 func (l DecimalReading) Pack(n *big.Int) []byte {
 	text := new(big.Int).Abs(n).String()
 	for len(text) < l.Precision {

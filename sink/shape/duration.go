@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 )
 
-// AppendDuration appends [-]hh:mm:ss, where hours have as many digits as they need, and
-// the first digits of the microseconds.
+// AppendDuration appends [-]hh:mm:ss and the given number of fractional digits. The hours may
+// have more than two digits.
 func AppendDuration(dst []byte, us int64, digits int) []byte {
 	if us < 0 {
 		dst, us = append(dst, '-'), -us

@@ -22,13 +22,13 @@ func (n *Node) Known() (Value, bool) {
 	return v, true
 }
 
-// IsNull tells whether the node is null in every row.
+// IsNull reports whether the node is null in every row.
 func (n *Node) IsNull() bool {
 	v, ok := n.Known()
 	return ok && v.Null()
 }
 
-// Open returns the fields of a struct, none of one that is null in every row.
+// Open returns the fields of a struct. It returns none if the struct is null in every row.
 func (n *Node) Open() []*Node {
 	if n.Source == nil || n.IsNull() {
 		return n.Parts
@@ -68,7 +68,7 @@ func (n *Node) Cached() *Node {
 	})}
 }
 
-// Field returns a field of a struct, nil where there is none.
+// Field returns the named field of a struct, or nil if there is none.
 func (n *Node) Field(name string) *Node {
 	if n.Schema == nil || n.Schema.Kind != Struct {
 		return nil
@@ -85,7 +85,8 @@ func (n *Node) Field(name string) *Node {
 	return nil
 }
 
-// Struct returns a struct with the schema's name and other fields.
+// Struct returns a struct node whose schema is a copy of s with the given fields and no
+// default.
 func (s *Schema) Struct(names []string, parts []*Node) *Node {
 	made := *s
 	made.Fields, made.Default = make([]Field, len(names)), nil
@@ -95,7 +96,7 @@ func (s *Schema) Struct(names []string, parts []*Node) *Node {
 	return &Node{Schema: &made, Parts: parts}
 }
 
-// Defaulted is the node with its schema's default where it is null.
+// Defaulted returns a node that replaces null with the default of n's schema.
 // Source: org.apache.kafka.connect.data.Struct.get.
 func (n *Node) Defaulted() *Node {
 	def := n.Schema.Default
@@ -120,8 +121,8 @@ func (n *Node) Defaulted() *Node {
 	})}
 }
 
-// Append appends the value in a form of its own, in which two values are the same only if
-// they are equal.
+// Append appends an internal encoding of v. Two values have the same encoding only if they are
+// equal.
 func (v *Value) Append(dst []byte) []byte {
 	dst = append(dst, byte(v.Kind))
 	dst = binary.BigEndian.AppendUint64(dst, v.Num)

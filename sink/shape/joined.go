@@ -2,8 +2,8 @@ package shape
 
 import "strconv"
 
-// Joined is the text of several values, one after the other. A whole number is its
-// digits, and null the word, as Java's String.valueOf has them.
+// Joined returns a String node that concatenates the values of parts. Like Java's
+// String.valueOf, it writes integers in decimal and null as "null".
 func Joined(parts ...*Node) *Node {
 	s := Plain(String)
 	known := true
@@ -12,12 +12,12 @@ func Joined(parts ...*Node) *Node {
 		known = known && is
 	}
 	if known {
-		return &Node{Schema: s, Source: Constant{Value: joined(parts)}}
+		return &Node{Schema: s, Source: Constant{Value: joinConstants(parts)}}
 	}
-	return &Node{Schema: s, Source: Computed(func(r *Row) (Value, error) { return join(parts, r) })}
+	return &Node{Schema: s, Source: Computed(func(r *Row) (Value, error) { return joinRowValues(parts, r) })}
 }
 
-func joined(parts []*Node) Value {
+func joinConstants(parts []*Node) Value {
 	var text []byte
 	for _, p := range parts {
 		v, _ := p.Known()
@@ -26,8 +26,9 @@ func joined(parts []*Node) Value {
 	return Value{Kind: String, Bytes: text}
 }
 
-// join reads all values first: they may need the room that their text goes to.
-func join(parts []*Node, r *Row) (Value, error) {
+// joinRowValues concatenates the values of parts for a row. It evaluates all of them first,
+// because they may append to the same buffer as the result.
+func joinRowValues(parts []*Node, r *Row) (Value, error) {
 	list := r.Room.Values(len(parts))
 	for i, p := range parts {
 		var err error
@@ -39,7 +40,7 @@ func join(parts []*Node, r *Row) (Value, error) {
 	for i := range list {
 		text = appendJoined(text, &list[i])
 	}
-	return Value{Kind: String, Bytes: r.Room.take(text, start)}, nil
+	return Value{Kind: String, Bytes: r.Room.keepBytes(text, start)}, nil
 }
 
 func appendJoined(dst []byte, v *Value) []byte {
@@ -54,14 +55,14 @@ func appendJoined(dst []byte, v *Value) []byte {
 
 func appendDigits(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) }
 
-// Number returns the text that write makes of a number.
+// Number returns a String that holds n, formatted by write.
 func (r *Room) Number(n int64, write func(dst []byte, n int64) []byte) Value {
 	start := len(r.bytes)
-	return Value{Kind: String, Bytes: r.take(write(r.bytes, n), start)}
+	return Value{Kind: String, Bytes: r.keepBytes(write(r.bytes, n), start)}
 }
 
-// Written returns what w writes of a value, as bytes.
+// Written returns a Bytes value that holds v, encoded by w.
 func (r *Room) Written(v *Value, w Writer) Value {
 	start := len(r.bytes)
-	return Value{Kind: Bytes, Bytes: r.take(w(r.bytes, v), start)}
+	return Value{Kind: Bytes, Bytes: r.keepBytes(w(r.bytes, v), start)}
 }

@@ -6,8 +6,8 @@ import (
 	"unicode/utf16"
 )
 
-// The modes of names, as schema.name.adjustment.mode and field.name.adjustment.mode have
-// them. Any other leaves names as they are.
+// Values of schema.name.adjustment.mode and field.name.adjustment.mode. Any other value leaves
+// names unchanged.
 const (
 	namesAvro        = "avro"
 	namesAvroUnicode = "avro_unicode"
@@ -18,9 +18,9 @@ const (
 func AdjustSchemaName(mode, name string) string {
 	switch mode {
 	case namesAvro:
-		return leadingLetter(adjustUnits(name, isFullNameUnit, underscore))
+		return prefixLeadingDigit(adjustUnits(name, isFullNameUnit, replaceWithUnderscore))
 	case namesAvroUnicode:
-		return escapedDigit(adjustUnits(name, isUnicodeFullNameUnit, unicodeEscape))
+		return escapeLeadingDigit(adjustUnits(name, isUnicodeFullNameUnit, unicodeEscape))
 	}
 	return name
 }
@@ -30,16 +30,17 @@ func AdjustSchemaName(mode, name string) string {
 func AdjustFieldName(mode, name string) string {
 	switch mode {
 	case namesAvro:
-		return leadingLetter(adjustUnits(name, isFieldUnit, underscore))
+		return prefixLeadingDigit(adjustUnits(name, isFieldUnit, replaceWithUnderscore))
 	case namesAvroUnicode:
-		return escapedDigit(adjustUnits(name, isAlphanumeric, unicodeEscape))
+		return escapeLeadingDigit(adjustUnits(name, isAlphanumeric, unicodeEscape))
 	}
 	return name
 }
 
-// AdjustTopic replaces what a topic's name cannot have by '_', or escapes it, and '_' too.
+// AdjustTopic replaces characters that are invalid in a topic name with '_'. If escape is true,
+// it escapes them instead, and also escapes '_'.
 func AdjustTopic(name string, escape bool) string {
-	valid, replace := isTopicUnit, underscore
+	valid, replace := isTopicUnit, replaceWithUnderscore
 	if escape {
 		valid, replace = isUnicodeTopicUnit, unicodeEscape
 	}
@@ -62,16 +63,16 @@ func adjustUnits(s string, valid func(uint16) bool, replace func(uint16) string)
 	return b.String()
 }
 
-// leadingLetter puts '_' in front of a name that begins with a digit.
-func leadingLetter(s string) string {
+// prefixLeadingDigit puts '_' in front of a name that begins with a digit.
+func prefixLeadingDigit(s string) string {
 	if startsWithDigit(s) {
 		return "_" + s
 	}
 	return s
 }
 
-// escapedDigit escapes the digit that a name begins with.
-func escapedDigit(s string) string {
+// escapeLeadingDigit escapes the digit that a name begins with.
+func escapeLeadingDigit(s string) string {
 	if startsWithDigit(s) {
 		return unicodeEscape(uint16(s[0])) + s[1:]
 	}
@@ -80,10 +81,10 @@ func escapedDigit(s string) string {
 
 func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
 
-func underscore(uint16) string { return "_" }
+func replaceWithUnderscore(uint16) string { return "_" }
 
-// unicodeEscape prints as many digits as there are, and two zeros in front of two
-// or one.
+// unicodeEscape returns "_u" followed by u in hex. Like Debezium, it prepends two zeros to one
+// or two digits, and does not pad three.
 // Source: UnicodeReplacementFunction.
 func unicodeEscape(u uint16) string {
 	digits := strconv.FormatUint(uint64(u), 16)

@@ -7,39 +7,39 @@ import (
 	"cdcd/event"
 )
 
-// Node is a part of a record: what it is, and where its value comes from.
+// Node describes a part of a record: its schema and the source of its value.
 type Node struct {
 	Schema *Schema
-	Source Source // nil for a struct that is made of its parts
+	Source Source // nil for a struct that consists of Parts
 	Parts  []*Node
 }
 
 // Source is where the value of a node comes from.
 //
 //sumtype:decl
-type Source interface{ source() }
+type Source interface{ isSource() }
 
-// Event is what all rows of an event share.
+// Event holds the data that all rows of an event share.
 type Event struct {
 	Meta *event.Meta
-	Time int64 // when it is processed, in nanoseconds since the epoch
+	Time int64 // processing time, in nanoseconds since the epoch
 }
 
 type (
-	// Constant is a value that every record has.
+	// Constant is a value that is the same in every record.
 	Constant struct{ Value Value }
-	// Number is an integer that all rows of an event share; false for null. To a schema of
-	// the kind String it is its digits.
+	// Number returns an integer that all rows of an event share, or false for null. If the
+	// node's schema is a String, the integer is written in decimal.
 	Number func(e *Event) (int64, bool)
-	// Word is a text that all rows of an event share; false for null.
+	// Word returns a string that all rows of an event share, or false for null.
 	Word func(e *Event) (string, bool)
-	// Computed is what a function makes of a row.
+	// Computed computes a value from a row.
 	Computed func(r *Row) (Value, error)
 	// RowNumber is the number of the row within its event.
 	RowNumber struct{}
-	// Late is known only when the records are put in order: the block that says where in
-	// its transaction a change stands. Until then the value is null.
-	// Field is 1 + the index of a field of that block, or 0 for all of it.
+	// Late is the transaction block, which holds the order of a change within its transaction.
+	// It is null until the records are put in order. Field is 1 + the index of a field of the
+	// block, or 0 for the whole block.
 	Late struct{ Field int }
 )
 
@@ -47,47 +47,48 @@ type (
 var ErrLate = errors.New("cannot use the transaction block here, because it is filled in after the transforms; " +
 	"copy it unchanged to a header, or to a field of a JSON, Avro or Protobuf value")
 
-func (*Column) source()   {}
-func (Constant) source()  {}
-func (Number) source()    {}
-func (Word) source()      {}
-func (Computed) source()  {}
-func (RowNumber) source() {}
-func (Late) source()      {}
+func (*Column) isSource()   {}
+func (Constant) isSource()  {}
+func (Number) isSource()    {}
+func (Word) isSource()      {}
+func (Computed) isSource()  {}
+func (RowNumber) isSource() {}
+func (Late) isSource()      {}
 
-// Image is one of the rows that a change has.
+// Image selects one of the row images of a change.
 type Image uint8
 
-// The images.
+// Row images.
 const (
-	After  Image = iota // the row as it is now
-	Before              // the row as it was
-	Key                 // the one that the record's key is of
-	Other               // where the key has changed: the one with the other key
-	images
+	After  Image = iota // the row after the change
+	Before              // the row before the change
+	Key                 // the image that provides the record's key
+	Other               // if an update changes the key, the image with the other key
+	imageCount
 )
 
 // Column is a column of a row.
 type Column struct {
 	Image   Image
-	Index   int    // into the table's columns
-	Name    string // of the field, for errors
-	Accepts Kinds  // the stored values that Reading can read
+	Index   int    // index into the table's columns
+	Name    string // field name, for error messages
+	Accepts Kinds  // the kinds of row values that Reading supports
 	Reading Reading
-	// Null stands for NULL, and for a value that has no meaning to Kafka Connect.
+	// Null is published for SQL NULL and for values that Kafka Connect cannot represent.
 	Null Value
-	// Misfit is the error about such a value in a column that cannot be NULL; nil: it is
-	// Null.
+	// Misfit is the error for a value that Kafka Connect cannot represent in a NOT NULL column.
+	// If Misfit is nil, Null is published instead.
 	Misfit error
-	// Given is what the server gave a created row that did not name the column, and Lost
-	// what stands for a value that the row's image leaves out. Nil: such a row is refused.
+	// Given is the default that the server stores if an INSERT omits the column. Lost is the
+	// placeholder for an unknown value that the row image omits. A row is rejected if it needs
+	// Lost and Lost is nil.
 	Given, Lost *Value
 }
 
-// Kinds is a set of kinds of stored values.
+// Kinds is a set of [event.Kind] values.
 type Kinds uint32
 
-// KindsOf is the set of the kinds that are listed.
+// KindsOf returns the set of the listed kinds.
 func KindsOf(list ...event.Kind) (k Kinds) {
 	for _, kind := range list {
 		k |= 1 << kind
@@ -95,13 +96,13 @@ func KindsOf(list ...event.Kind) (k Kinds) {
 	return k
 }
 
-// Has tells whether the kind is in the set.
+// Has reports whether kind is in the set.
 func (k Kinds) Has(kind event.Kind) bool { return k&(1<<(kind&31)) != 0 }
 
-// Omits tells whether v is left out by the row's image, and its value not known.
-func (c *Column) Omits(v *event.Value) bool { return omits(v.Kind, c.Given != nil) }
+// Omits reports whether the row image omits v and its value is unknown.
+func (c *Column) Omits(v *event.Value) bool { return isUnknown(v.Kind, c.Given != nil) }
 
-// Value is what the column has in a row.
+// Value returns the column's value in a row.
 func (c *Column) Value(row []event.Value, room *Room) (Value, error) {
 	v := &row[c.Index]
 	if c.Accepts.Has(v.Kind) {
@@ -113,18 +114,18 @@ func (c *Column) Value(row []event.Value, room *Room) (Value, error) {
 		}
 		return c.Null, nil
 	}
-	switch stands, err := standIn(v.Kind, c.Given != nil, c.Lost != nil); {
+	switch sub, err := chooseSubstitute(v.Kind, c.Given != nil, c.Lost != nil); {
 	case err != nil:
-		return Value{}, explained(err, c.Index, c.Name)
-	case stands == given:
+		return Value{}, annotateColumn(err, c.Index, c.Name)
+	case sub == useServerDefault:
 		return *c.Given, nil
-	case stands == lost:
+	case sub == usePlaceholder:
 		return *c.Lost, nil
 	}
 	return c.Null, nil
 }
 
-// Value is what the node has in a row.
+// Value evaluates the node for a row.
 func (n *Node) Value(r *Row) (Value, error) {
 	switch from := n.Source.(type) {
 	case *Column:

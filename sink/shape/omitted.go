@@ -7,51 +7,50 @@ import (
 	"cdcd/event"
 )
 
-// standsFor is what stands for a value that a reading does not read.
-type standsFor uint8
+// substitute selects the replacement for a value that a [Reading] does not read.
+type substitute uint8
 
 const (
-	null standsFor = iota
-	given
-	lost
+	useNull substitute = iota
+	useServerDefault
+	usePlaceholder
 )
 
-// standIn is what stands for a value of the kind: NULL, and what a row image leaves out.
-// It is the one place that decides about the latter. A column may have what the server
-// gave it, and what stands for a value that nobody knows.
-func standIn(kind event.Kind, hasGiven, hasLost bool) (standsFor, error) {
+// chooseSubstitute returns the replacement for NULL or for a value that the row image omits. It
+// is the only function that makes this decision for omitted values.
+func chooseSubstitute(kind event.Kind, hasServerDefault, hasPlaceholder bool) (substitute, error) {
 	switch {
 	case kind == event.Null:
-		return null, nil
-	case kind == event.Default && hasGiven:
-		return given, nil
-	case !omits(kind, hasGiven):
+		return useNull, nil
+	case kind == event.Default && hasServerDefault:
+		return useServerDefault, nil
+	case !isUnknown(kind, hasServerDefault):
 		return 0, errKind
-	case hasLost:
-		return lost, nil
+	case hasPlaceholder:
+		return usePlaceholder, nil
 	}
 	return 0, errMissing
 }
 
-// omits tells whether a row leaves a value out that is not known.
-func omits(kind event.Kind, hasGiven bool) bool {
-	return kind == event.Absent || kind == event.Default && !hasGiven
+// isUnknown reports whether the row image omits a value and no server default determines it.
+func isUnknown(kind event.Kind, hasServerDefault bool) bool {
+	return kind == event.Absent || kind == event.Default && !hasServerDefault
 }
 
 var (
-	errKind    = errors.New("a value does not fit its type")
+	errKind    = errors.New("the value does not match the column type")
 	errMissing = errors.New("is not in the row image")
 )
 
-// explained names the column that an error of standIn is about.
-func explained(err error, column int, name string) error {
+// annotateColumn adds the column to an error from chooseSubstitute.
+func annotateColumn(err error, column int, name string) error {
 	if errors.Is(err, errMissing) {
 		return &MissingError{Column: column, Name: name}
 	}
 	return fmt.Errorf("column %s: %w", name, err)
 }
 
-// MissingError is about a column that a record needs and no image has.
+// MissingError reports that a record needs a column that no row image contains.
 type MissingError struct {
 	Column int // index into the table's columns
 	Name   string

@@ -2,7 +2,7 @@ package shape
 
 import "slices"
 
-// WithPrefix is the program with text that stands in front of all that it writes.
+// WithPrefix returns a program that writes text before the output of p.
 func (p *Program) WithPrefix(text []byte) *Program {
 	if len(text) == 0 {
 		return p

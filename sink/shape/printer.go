@@ -4,49 +4,50 @@ import (
 	"cdcd/event"
 )
 
-// Printer writes shapes in one format.
+// Printer encodes keys and values in one format, like a Kafka Connect converter.
 type Printer interface {
-	// Compile returns the program of each node, a whole key or a whole value of the topic.
-	// Nodes of one call may share what they have in common.
+	// Compile returns a program for each node. Each node is a whole key or value of the topic.
+	// The programs of one call may share common parts.
 	Compile(topic string, nodes ...*Node) ([]*Program, error)
-	// Writer returns what writes whole keys or values of the topic, of one schema.
+	// Writer returns a writer for the topic's keys or values that have schema s.
 	Writer(topic string, s *Schema) (Writer, error)
-	// Gap is how many bytes of a value stand where a field does not have its value yet that
-	// is [Late], and what writes that in their place.
+	// Gap returns the size in bytes of the placeholder for a [Late] field, and the writer of
+	// the value that replaces it.
 	Gap(f Field) (size int, w Writer)
 }
 
-// Labeler is a [Printer] that says in headers of a record what its key or its value is.
+// Labeler is a [Printer] that adds record headers to describe the key or value.
 type Labeler interface {
-	// Labels are the headers of keys or values of the topic, of one schema.
+	// Labels returns the headers for the topic's keys or values that have schema s.
 	Labels(topic string, s *Schema) ([]Label, error)
 }
 
-// Label is such a header.
+// Label is a record header that a [Labeler] adds.
 type Label struct {
 	Name  string
 	Value []byte
 }
 
-// Enveloper is a [Printer] that writes another value than the record's, which it makes of
-// the whole record.
+// Enveloper is a [Printer] that replaces the record's value with one built from the whole
+// record.
 type Enveloper interface {
-	// Envelop returns that value, nil for null. Header returns the last header of a name, nil
-	// where there is none.
+	// Envelop returns the new value, or nil for null. header returns the last header with the
+	// given name, or nil if there is none.
 	Envelop(topic string, value *Node, header func(name string) *Node) (*Envelope, error)
 }
 
-// Envelope is such a value.
+// Envelope is the value that an [Enveloper] builds.
 type Envelope struct {
 	Value *Node
-	// Complete puts the block of a transaction into what was written after start, and returns
-	// all of it. It is for blocks within bytes, where no [Late] can be; nil: there are none.
+	// Complete inserts the transaction block into the encoded value in dst[start:], and returns
+	// the updated dst. It handles blocks inside a Bytes value, which cannot contain a [Late]
+	// node. It is nil if there are no such blocks.
 	Complete func(dst []byte, start int, block *Value) []byte
 }
 
 // Writer appends a value to dst.
 type Writer func(dst []byte, v *Value) []byte
 
-// Encoder appends a stored value to dst. It returns nil where that has no meaning to
-// Kafka Connect.
+// Encoder appends a row value to dst. It returns nil if Kafka Connect cannot represent the
+// value.
 type Encoder func(dst []byte, v *event.Value) []byte

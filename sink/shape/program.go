@@ -2,64 +2,63 @@ package shape
 
 import "cdcd/event"
 
-// Program is a node that a printer has compiled: what is left to do for an event, and for
-// a row. It is immutable.
+// Program is a node that a printer has compiled into per-event and per-row work. It is
+// immutable.
 type Program struct {
-	steps []step
-	facts []fact // what is the same for all rows of an event
-	ends  []int  // of the facts of each step that has some
+	steps       []step
+	eventFields []eventField // values that are the same for all rows of an event
+	ends        []int        // end index in eventFields, for each step that has event fields
 }
 
-// step is a piece of what a program writes: text, what its kind says, what all rows of an
-// event share, and the text that ends the program.
+// step is one instruction of a program. It writes, in order: literal text, the output that kind
+// selects, its event fields, and the program's trailing text.
 type step struct {
 	text   []byte
 	kind   stepKind
-	image  Image  // of the cells
-	cells  []Cell // columns of the image
+	image  Image // the row image that cells read
+	cells  []Cell
 	number func(dst []byte, n int64) []byte
 	whole  func(dst []byte, r *Row) ([]byte, error)
-	shared int // 1 + the index into Program.ends; 0 for nothing
+	shared int // 1 + the index into Program.ends; 0 if the step has no event fields
 	end    []byte
 }
 
 type stepKind uint8
 
 const (
-	onlyText   stepKind = iota
-	ofImage             // the cells
-	ofBefore            // the cells, which the next kind copies from
-	ofAfter             // the cells, of which those are copied that did not change
-	ofNumber            // the row's number
-	ofWholeRow          // what is made of the row at once
-	opens               // bytes with their length in front
-	closes              // which end there
+	stepText      stepKind = iota
+	stepCells              // writes the cells
+	stepBefore             // writes the cells and records their offsets for stepAfter
+	stepAfter              // writes the cells, copying unchanged ones from stepBefore
+	stepRowNumber          // writes the row number
+	stepWholeRow           // calls step.whole
+	stepOpen               // starts a length-prefixed section
+	stepClose              // ends a length-prefixed section
 )
 
-// Row is a row with all that a program reads. A change has no image before or after it
-// that its program does not read.
+// Row is the input of a program. Only the images that the program reads need to be set.
 type Row struct {
-	Images [images][]event.Value
+	Images [imageCount][]event.Value
 	Number int64
 	Event  *Event
 	Room   *Room
-	// Given are the key and the value of a record that is of no row.
+	// Given holds the key and value of a record that has no table row, such as a heartbeat.
 	Given [2]Value
-	// Whole is the value of what writes a whole row at once, and Late is where in the memory
-	// that it writes to a value is missing that is known late; 0 for nowhere.
+	// Whole holds the value that a [Builder.Whole] step is writing. Late is the output offset
+	// of the placeholder for the transaction block, or 0 if there is none.
 	Whole Value
 	Late  int
-	// Gaps are where fields of that value are missing, by themselves.
+	// Gaps are the placeholders for individual fields of the transaction block.
 	Gaps []Gap
-	// Null tells that a whole key or value is null to Kafka, too. What writes it sets it.
+	// Null is set by the program if the whole key or value is a Kafka null.
 	Null bool
 }
 
-// Gap is where in the memory that a program writes to a field of a [Late] is missing.
+// Gap locates the placeholder for a [Late] field in a program's output.
 type Gap struct{ At, Field int }
 
-// Append writes a row, for an event whose share is s. It also returns where in dst the
-// value is missing that is known late, 0 for nowhere.
+// Append appends a row to dst. [Program.Share] must have prepared s for the row's event. late
+// is the offset in dst of the placeholder for the transaction block, or 0 if there is none.
 func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, err error) {
 	r.Late = 0
 	steps := p.steps
@@ -69,21 +68,21 @@ func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, e
 			dst = appendText(dst, t.text)
 		}
 		switch t.kind {
-		case onlyText:
-		case ofImage:
+		case stepText:
+		case stepCells:
 			dst, err = appendCells(dst, t.cells, r.Images[t.image], nil)
-		case ofBefore:
+		case stepBefore:
 			dst, err = r.appendBefore(dst, t.cells)
-		case ofAfter:
+		case stepAfter:
 			dst, err = r.appendAfter(dst, t.cells)
-		case ofNumber:
+		case stepRowNumber:
 			dst = t.number(dst, r.Number)
-		case ofWholeRow:
+		case stepWholeRow:
 			dst, err = t.whole(dst, r)
-		case opens:
-			dst = r.Room.open(dst)
-		case closes:
-			dst = r.Room.close(dst)
+		case stepOpen:
+			dst = r.Room.openSection(dst)
+		case stepClose:
+			dst = r.Room.closeSection(dst)
 		}
 		if err != nil {
 			return dst, 0, err
@@ -94,7 +93,7 @@ func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, e
 				r.Late = len(dst) + s.late
 			}
 			if len(s.fields) > 0 {
-				s.missing(part, len(dst), r)
+				s.recordGaps(part, len(dst), r)
 			}
 			dst = append(dst, s.parts[part]...)
 		}
@@ -105,28 +104,29 @@ func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, e
 	return dst, r.Late, nil
 }
 
-// word is how many bytes a processor copies at once.
-const word = 16
+// copyWidth is the number of bytes that the CPU copies in one instruction.
+const copyWidth = 16
 
-// padded returns a copy of a text, with room behind a short one for appendText to read.
-func padded(text []byte) []byte {
+// clonePadded returns a copy of text with a capacity of at least copyWidth, so that appendText
+// can read past its end.
+func clonePadded(text []byte) []byte {
 	if len(text) == 0 {
 		return nil
 	}
-	return append(make([]byte, 0, max(len(text), word)), text...)
+	return append(make([]byte, 0, max(len(text), copyWidth)), text...)
 }
 
-// appendText appends a text. A short one that is padded takes no call.
+// appendText appends text to dst. It avoids a memmove call for short text from clonePadded.
 func appendText(dst, text []byte) []byte {
-	if n := len(dst); cap(text) == word && cap(dst)-n >= word {
-		*(*[word]byte)(dst[n : n+word]) = [word]byte(text[:word])
+	if n := len(dst); cap(text) == copyWidth && cap(dst)-n >= copyWidth {
+		*(*[copyWidth]byte)(dst[n : n+copyWidth]) = [copyWidth]byte(text[:copyWidth])
 		return dst[:n+len(text)]
 	}
 	return append(dst, text...)
 }
 
-// Unknown appends the names of the fields, with commas between them, whose values an image
-// leaves out and nobody knows.
+// Unknown appends the comma-separated names of the fields that an image omits and whose values
+// are unknown.
 //
 // Deprecated: It finds nothing in a program that writes whole values. Use [Column.Omits].
 func (p *Program) Unknown(dst []byte, image Image, row []event.Value) []byte {
@@ -135,11 +135,11 @@ func (p *Program) Unknown(dst []byte, image Image, row []event.Value) []byte {
 			continue
 		}
 		for k := range p.steps[i].cells {
-			if c := &p.steps[i].cells[k]; omits(row[c.index].Kind, c.rare.given != nil) {
+			if c := &p.steps[i].cells[k]; isUnknown(row[c.index].Kind, c.fallback.serverDefault != nil) {
 				if len(dst) > 0 {
 					dst = append(dst, ',')
 				}
-				dst = append(dst, c.rare.name...)
+				dst = append(dst, c.fallback.name...)
 			}
 		}
 	}

@@ -7,19 +7,19 @@ import (
 	"cdcd/event"
 )
 
-// Reading says what a stored value is to Kafka Connect.
+// Reading converts a row value to a Kafka Connect value.
 type Reading interface {
-	// Read returns the value, null where it has no meaning. It may refer to the row's
-	// memory, and to room for what the row does not hold as it is.
+	// Read returns the converted value, or null if Kafka Connect cannot represent v. The result
+	// may refer to the memory of the row or of room.
 	Read(v *event.Value, room *Room) Value
 }
 
-// Room is memory for the values of a row. The zero value is ready to use.
+// Room is an arena for the values of one row. The zero value is ready to use.
 type Room struct {
 	bytes  []byte
 	items  []Value
-	opened []int // where the bytes begin whose length is not known yet
-	starts []int // where the cells of the image before an update begin
+	opened []int // start offsets of the open length-prefixed sections
+	starts []int // offsets of the cells of an update's before image
 	cached []cachedValue
 }
 
@@ -29,7 +29,7 @@ type cachedValue struct {
 	value Value
 }
 
-// Reset frees the room for another row.
+// Reset empties r for the next row and keeps its memory.
 func (r *Room) Reset() {
 	r.bytes, r.items, r.opened = r.bytes[:0], r.items[:0], r.opened[:0]
 	if len(r.cached) > 0 {
@@ -38,22 +38,22 @@ func (r *Room) Reset() {
 	}
 }
 
-// take keeps what was appended to the bytes from start on.
-func (r *Room) take(bytes []byte, start int) []byte {
+// keepBytes stores the extended buffer in r and returns the part that begins at start.
+func (r *Room) keepBytes(bytes []byte, start int) []byte {
 	r.bytes = bytes
 	return bytes[start:len(bytes):len(bytes)]
 }
 
-// Text returns a String.
+// Text returns a String that holds a copy of s.
 func (r *Room) Text(s string) Value {
 	start := len(r.bytes)
-	return Value{Kind: String, Bytes: r.take(append(r.bytes, s...), start)}
+	return Value{Kind: String, Bytes: r.keepBytes(append(r.bytes, s...), start)}
 }
 
 // Fields returns a Struct of n fields, which are null.
 func (r *Room) Fields(n int) Value { return Value{Kind: Struct, Items: r.Values(n)} }
 
-// Values returns room for n values.
+// Values allocates n null values.
 func (r *Room) Values(n int) []Value {
 	start := len(r.items)
 	for range n {
@@ -62,51 +62,55 @@ func (r *Room) Values(n int) []Value {
 	return r.items[start : start+n : start+n]
 }
 
-// Appender appends the text or the bytes of a value to dst; false where it has none.
+// Appender appends a row value to dst as a string or bytes. It returns false if it cannot
+// convert the value.
 type Appender func(dst []byte, v *event.Value) ([]byte, bool)
 
 type (
-	// IntegerReading is a whole number or a Boolean. Without Get it is as the row has it.
+	// IntegerReading reads an integer or a Boolean. If Get is nil, it uses the row value
+	// unchanged.
 	IntegerReading struct {
 		Kind Kind
 		Get  func(v *event.Value) (n int64, ok bool)
 	}
-	// FloatReading is a Float32 or Float64. Without Get it is as the row has it.
+	// FloatReading reads a Float32 or Float64. If Get is nil, it uses the row value unchanged.
 	FloatReading struct {
 		Kind Kind
 		Get  func(v *event.Value) (f float64, ok bool)
 	}
-	// StoredReading is text or bytes as the row has them.
+	// StoredReading reads a string or bytes from the row unchanged.
 	StoredReading struct {
 		Kind Kind
-		// Document is JSON, which has a quote every few bytes. An empty one has no meaning.
+		// Document marks a JSON document, which has many quotes to escape. An empty document is
+		// read as null.
 		Document bool
 	}
-	// MadeReading is text or bytes that are made of what the row has.
+	// MadeReading computes a string or bytes from the row value.
 	MadeReading struct {
 		Kind Kind
-		// Append appends them to dst; false where the value has no meaning.
+		// Append appends the result to dst. It returns false if it cannot convert the value.
 		Append Appender
-		// Plain tells that the text has letters, digits and marks of ASCII only, and neither
-		// quotes nor backslashes.
+		// Plain is true if the result needs no escaping: it is printable ASCII without quotes
+		// or backslashes.
 		Plain bool
 	}
-	// PaddedReading is bytes, filled with zeros up to a size of MaxPadded at most: the server
-	// strips those of BINARY(n).
+	// PaddedReading reads bytes and pads them with zeros to Size, because the server strips the
+	// trailing zeros of BINARY(n). Size must not exceed MaxPadded.
 	PaddedReading struct{ Size int }
-	// LabelReading is the label of an ENUM. Index 0 is the empty label of an invalid value.
+	// LabelReading reads the label of an ENUM. Index 0 marks an invalid value, whose label is
+	// empty.
 	LabelReading struct{ Members []string }
-	// LabelsReading is the labels of a SET, with commas between them.
+	// LabelsReading reads the comma-separated labels of a SET.
 	LabelsReading struct{ Members []string }
-	// VectorReading is an array of the kind Float32.
+	// VectorReading reads a VECTOR as an array of Float32.
 	VectorReading struct{}
-	// StructReading is a struct of which each field is read from the same value. Where that
-	// is shorter than Least it has no meaning.
+	// StructReading reads all fields of a struct from the same row value. A value shorter than
+	// Least bytes is read as null.
 	StructReading struct {
 		Fields []Reading
 		Least  int
 	}
-	// ConstantReading is the same whatever the row has.
+	// ConstantReading returns Value regardless of the row value.
 	ConstantReading struct{ Value Value }
 )
 
@@ -155,7 +159,7 @@ func (r MadeReading) Read(v *event.Value, room *Room) Value {
 	if !ok {
 		return Value{}
 	}
-	return Value{Kind: r.Kind, Bytes: room.take(out, start)}
+	return Value{Kind: r.Kind, Bytes: room.keepBytes(out, start)}
 }
 
 // Read implements [Reading].
@@ -223,7 +227,7 @@ func (VectorReading) Read(v *event.Value, room *Room) Value {
 	return Value{Kind: Array, Items: list}
 }
 
-// FloatAt is the number i of a vector.
+// FloatAt returns element i of a vector.
 func FloatAt(b []byte, i int) float64 {
 	return float64(math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:])))
 }

@@ -5,34 +5,34 @@ import (
 	"slices"
 )
 
-// Repeating returns a program for updates that writes what p does. It prints the columns that
-// did not change once, and copies them. The caller vouches that a column is read alike in both
-// images. Where p does not write the two alike, it is p.
+// Repeating returns a program for updates with the same output as p. It encodes unchanged
+// columns once and copies them to the after image. The caller must ensure that each column has
+// the same reading in both images. Repeating returns p if p encodes the two images differently.
 func (p *Program) Repeating() *Program {
 	var before, after []int
 	for i := range p.steps {
 		switch t := &p.steps[i]; {
-		case t.kind == closes: // it moves what was written
+		case t.kind == stepClose: // inserting a length prefix may invalidate the cell offsets
 			return p
-		case t.kind == ofImage && t.image == Before:
+		case t.kind == stepCells && t.image == Before:
 			before = append(before, i)
-		case t.kind == ofImage && t.image == After:
+		case t.kind == stepCells && t.image == After:
 			after = append(after, i)
 		}
 	}
-	alike := func(a, b Cell) bool {
+	sameCell := func(a, b Cell) bool {
 		return a.index == b.index && a.accepts == b.accepts && bytes.Equal(a.text, b.text)
 	}
-	if len(before) != 1 || len(after) != 1 || after[0] < before[0] || !slices.EqualFunc(p.steps[before[0]].cells, p.steps[after[0]].cells, alike) {
+	if len(before) != 1 || len(after) != 1 || after[0] < before[0] || !slices.EqualFunc(p.steps[before[0]].cells, p.steps[after[0]].cells, sameCell) {
 		return p
 	}
 	repeating := *p
 	repeating.steps = slices.Clone(p.steps)
-	repeating.steps[before[0]].kind, repeating.steps[after[0]].kind = ofBefore, ofAfter
+	repeating.steps[before[0]].kind, repeating.steps[after[0]].kind = stepBefore, stepAfter
 	return &repeating
 }
 
-// appendBefore writes the image before an update, and notes where each cell begins.
+// appendBefore appends the before image of an update and records the offset of each cell.
 func (r *Row) appendBefore(dst []byte, cells []Cell) ([]byte, error) {
 	starts := slices.Grow(r.Room.starts[:0], len(cells)+1)[:len(cells)+1]
 	dst, err := appendCells(dst, cells, r.Images[Before], starts)
@@ -40,7 +40,8 @@ func (r *Row) appendBefore(dst []byte, cells []Cell) ([]byte, error) {
 	return dst, err
 }
 
-// appendAfter writes the image after it: each run of cells that did not change is one copy.
+// appendAfter appends the after image of an update. It copies each run of unchanged cells from
+// the before image in one operation.
 func (r *Row) appendAfter(dst []byte, cells []Cell) (_ []byte, err error) {
 	before, after, starts := r.Images[Before], r.Images[After], r.Room.starts
 	run := 0

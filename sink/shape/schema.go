@@ -2,10 +2,10 @@ package shape
 
 import "strconv"
 
-// Kind is a type of Kafka Connect.
+// Kind is a Kafka Connect schema type.
 type Kind uint8
 
-// The kinds. The zero Kind is that of null.
+// Schema types. A null value has the zero Kind.
 const (
 	Int8 Kind = iota + 1
 	Int16
@@ -19,35 +19,35 @@ const (
 	Array
 	Map
 	Struct
-	// Pending is the kind of a value that is known late, and of nothing else.
+	// Pending marks a [Late] value that is not known yet.
 	Pending
 )
 
-// Names of Kafka Connect's own schemas, whose values Java has as a Date.
+// Names of the Kafka Connect logical types whose values are a java.util.Date.
 const (
 	DateName      = "org.apache.kafka.connect.data.Date"
 	TimeName      = "org.apache.kafka.connect.data.Time"
 	TimestampName = "org.apache.kafka.connect.data.Timestamp"
 )
 
-// Schema is a schema of Kafka Connect. It is not changed once a record has it.
+// Schema is a Kafka Connect schema. It must not be modified once a record uses it.
 type Schema struct {
 	Kind     Kind
 	Optional bool
-	Name     string // what the value means; "" for nothing but its kind
-	Version  int    // 0 for none
+	Name     string // name of the logical type or struct; may be empty
+	Version  int    // 0 if there is no version
 	Doc      *string
 	Params   []Param
-	Default  *Value  // nil for none
-	Fields   []Field // of a Struct
-	Items    *Schema // of an Array; the values of a Map
-	Keys     *Schema // of a Map
-	// Array tells that Java has these Bytes in an array, and not in a buffer: what has a
-	// name is so anyway. StringConverter writes them otherwise.
+	Default  *Value  // nil if there is no default
+	Fields   []Field // set only for a Struct
+	Items    *Schema // schema of Array elements or Map values
+	Keys     *Schema // schema of Map keys
+	// Array is true if Java holds these Bytes in a byte[] instead of a ByteBuffer, as it always
+	// does for a named schema. StringConverter writes the two differently.
 	Array bool
 	// ZeroVersion reports that the version is set although it is 0.
 	ZeroVersion bool
-	// Schemaless reports that Kafka Connect has the value without a schema.
+	// Schemaless is true if the value has no schema in Kafka Connect.
 	Schemaless bool
 }
 
@@ -55,40 +55,40 @@ type Schema struct {
 type Field struct {
 	Name   string
 	Schema *Schema
-	// Path is where a field is that [Printer.Gap] gets by itself: the index in each struct on
-	// the way from the whole value. Others have none.
+	// Path holds the field's index in each enclosing struct, outermost first. It is set only in
+	// the argument of [Printer.Gap].
 	Path []int
 }
 
 // Param is a parameter of a schema.
 type Param struct{ Key, Value string }
 
-// Plain is a schema of a kind that means nothing else.
+// Plain returns an unnamed, required schema of the given kind.
 func Plain(kind Kind) *Schema { return &Schema{Kind: kind} }
 
-// Logical is a schema with a name, of version 1.
+// Logical returns a named schema with version 1.
 func Logical(kind Kind, name string, params ...Param) *Schema {
 	return &Schema{Kind: kind, Name: name, Version: 1, Params: params}
 }
 
-// StructOf is a struct with a name, of version 1.
+// StructOf returns a named struct schema with version 1.
 func StructOf(name string, fields ...Field) *Schema {
 	s := Logical(Struct, name)
 	s.Fields = fields
 	return s
 }
 
-// ArrayOf is an array.
+// ArrayOf returns an array schema.
 func ArrayOf(items *Schema) *Schema { return &Schema{Kind: Array, Items: items} }
 
-// Maybe is the schema of a value that may be null.
+// Maybe returns an optional copy of s.
 func (s *Schema) Maybe() *Schema {
 	optional := *s
 	optional.Optional = true
 	return &optional
 }
 
-// Or is the value that stands where v is null: the default, if there is one.
+// Or returns the schema's default if v is null and there is a default, and v otherwise.
 // Source: org.apache.kafka.connect.data.Struct.get.
 func (s *Schema) Or(v *Value) *Value {
 	if v.Kind == 0 && s.Default != nil {
@@ -97,7 +97,7 @@ func (s *Schema) Or(v *Value) *Value {
 	return v
 }
 
-// Scale is the scale of a decimal.
+// Scale returns the scale of a decimal schema.
 func (s *Schema) Scale() int {
 	for _, p := range s.Params {
 		if p.Key == DecimalScale {
@@ -108,7 +108,7 @@ func (s *Schema) Scale() int {
 	return 0
 }
 
-// String names the type for people.
+// String returns the type's name for use in messages.
 func (s *Schema) String() string {
 	names := [...]string{
 		Int8: "INT8", Int16: "INT16", Int32: "INT32", Int64: "INT64", Float32: "FLOAT32", Float64: "FLOAT64",
@@ -120,7 +120,7 @@ func (s *Schema) String() string {
 	return names[s.Kind] + " " + s.Name
 }
 
-// Field returns the schema of a field, nil where there is none.
+// Field returns the schema of the named field, or nil if there is none.
 func (s *Schema) Field(name string) *Schema {
 	for _, f := range s.Fields {
 		if f.Name == name {

@@ -2,57 +2,57 @@ package shape
 
 import "cdcd/digits"
 
-// fact is text, and a value after it that all rows of an event share.
-type fact struct {
+// eventField is literal text followed by a value that all rows of an event share.
+type eventField struct {
 	text    []byte
-	number  Number // one of these two, or nothing
+	number  Number // at most one of number and word is set
 	word    Word
 	null    []byte
 	digits  func(dst []byte, n int64) []byte
 	decimal bool // digits writes only decimal digits, which [digits.Replace] can update
 	quoted  func(dst []byte, text string) []byte
-	late    *Gap // where in the text a [Late] is missing
+	late    *Gap // the placeholder for a [Late] value in text, if any
 }
 
-// said is what a fact was for an event, and where it stands.
-type said struct {
+// fieldValue is the value of an eventField for one event, with its offsets in Shared.text.
+type fieldValue struct {
 	known   bool
 	number  int64
 	word    string
 	at, end int
 }
 
-func (f *fact) of(e *Event) (now said) {
+func (f *eventField) readValue(e *Event) (value fieldValue) {
 	switch {
 	case f.number != nil:
-		now.number, now.known = f.number(e)
+		value.number, value.known = f.number(e)
 	case f.word != nil:
-		now.word, now.known = f.word(e)
+		value.word, value.known = f.word(e)
 	}
-	return now
+	return value
 }
 
-func (f *fact) append(dst []byte, now *said) []byte {
+func (f *eventField) appendValue(dst []byte, value *fieldValue) []byte {
 	switch {
-	case !now.known:
+	case !value.known:
 		return append(dst, f.null...)
 	case f.number != nil:
-		return f.digits(dst, now.number)
+		return f.digits(dst, value.number)
 	}
-	return f.quoted(dst, now.word)
+	return f.quoted(dst, value.word)
 }
 
-// Shared is what a program writes for all rows of an event. It keeps its memory, and what
-// it has written: of the next event it writes only what is new.
+// Shared caches the output of a program that is the same for all rows of an event. When it is
+// reused for the next event, only the changed values are rewritten.
 type Shared struct {
-	of    *Program
-	text  []byte
-	parts [][]byte // of the text, for each step
-	facts []said   // of all steps
-	next  []byte   // what is new of one of them
+	program *Program
+	text    []byte
+	parts   [][]byte     // slices of text, one for each step that has event fields
+	values  []fieldValue // one for each of Program.eventFields
+	next    []byte       // scratch buffer for encoding a changed value
 
-	// late is where in its part a [Late] is missing, which the step of that index writes.
-	// There are fields by themselves only after transforms.
+	// late is the offset of the transaction block's placeholder in parts[lateStep]. fields are
+	// the placeholders for individual fields of the block, which only transforms produce.
 	late, lateStep int
 	fields         []lateField
 }
@@ -62,8 +62,9 @@ type lateField struct {
 	step int
 }
 
-// missing tells a row where the fields are that a step leaves out, whose part begins there.
-func (s *Shared) missing(step, start int, r *Row) {
+// recordGaps adds the placeholders of a step to r.Gaps. start is the output offset of the
+// step's shared text.
+func (s *Shared) recordGaps(step, start int, r *Row) {
 	for _, f := range s.fields {
 		if f.step == step {
 			r.Gaps = append(r.Gaps, Gap{At: start + f.At, Field: f.Field})
@@ -71,28 +72,28 @@ func (s *Shared) missing(step, start int, r *Row) {
 	}
 }
 
-// Share writes what all rows of an event share.
+// Share encodes into s the values that all rows of e share.
 func (p *Program) Share(s *Shared, e *Event) {
-	if s.of == p && p.renew(s, e) {
+	if s.program == p && p.updateShared(s, e) {
 		return
 	}
 	dst := s.text[:0]
-	s.of, s.facts = p, s.facts[:0]
+	s.program, s.values = p, s.values[:0]
 	s.parts, s.fields, s.lateStep = s.parts[:0], s.fields[:0], -1
 	begin := 0
 	for step, end := range p.ends {
 		start := len(dst)
 		for i := begin; i < end; i++ {
-			f := &p.facts[i]
+			f := &p.eventFields[i]
 			if f.late != nil {
-				s.leave(step, Gap{At: len(dst) - start + f.late.At, Field: f.late.Field})
+				s.addGap(step, Gap{At: len(dst) - start + f.late.At, Field: f.late.Field})
 			}
 			dst = append(dst, f.text...)
-			now := f.of(e)
-			now.at = len(dst)
-			dst = f.append(dst, &now)
-			now.end = len(dst)
-			s.facts = append(s.facts, now)
+			value := f.readValue(e)
+			value.at = len(dst)
+			dst = f.appendValue(dst, &value)
+			value.end = len(dst)
+			s.values = append(s.values, value)
 		}
 		begin = end
 		s.parts = append(s.parts, dst[start:])
@@ -104,12 +105,12 @@ func (p *Program) Share(s *Shared, e *Event) {
 	}
 }
 
-// renew writes what is new into what was written for another event. It returns false where
-// that does not have the room.
-func (p *Program) renew(s *Shared, e *Event) bool {
-	facts, known := p.facts, s.facts[:len(p.facts)]
-	for i := range facts {
-		f, old := &facts[i], &known[i]
+// updateShared overwrites the values in s that changed since the previous event. It returns
+// false if a new value has a different length.
+func (p *Program) updateShared(s *Shared, e *Event) bool {
+	fields, values := p.eventFields, s.values[:len(p.eventFields)]
+	for i := range fields {
+		f, old := &fields[i], &values[i]
 		switch {
 		case f.number != nil:
 			n, ok := f.number(e)
@@ -132,7 +133,7 @@ func (p *Program) renew(s *Shared, e *Event) bool {
 		default:
 			continue
 		}
-		if s.next = f.append(s.next[:0], old); len(s.next) != old.end-old.at {
+		if s.next = f.appendValue(s.next[:0], old); len(s.next) != old.end-old.at {
 			return false
 		}
 		copy(s.text[old.at:old.end], s.next)
@@ -140,8 +141,8 @@ func (p *Program) renew(s *Shared, e *Event) bool {
 	return true
 }
 
-// leave keeps what the text of a step leaves out.
-func (s *Shared) leave(step int, g Gap) {
+// addGap records a placeholder in the shared text of a step.
+func (s *Shared) addGap(step int, g Gap) {
 	if g.Field > 0 {
 		s.fields = append(s.fields, lateField{Gap: g, step: step})
 		return

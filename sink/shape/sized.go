@@ -5,27 +5,27 @@ import (
 	"slices"
 )
 
-// Open begins bytes that have their length in front of them, as a varint. They end with
-// Close. No [Late] can be within them: what fills it makes them longer.
-func (b *Builder) Open() { b.add(step{kind: opens}) }
+// Open starts a section that is prefixed with its length as a varint. The section must not
+// contain a [Late] value, because filling that in would change the length.
+func (b *Builder) Open() { b.addStep(step{kind: stepOpen}) }
 
-// Close ends what Open has begun.
-func (b *Builder) Close() { b.add(step{kind: closes}) }
+// Close ends the section that Open started.
+func (b *Builder) Close() { b.addStep(step{kind: stepClose}) }
 
-func (r *Room) open(dst []byte) []byte {
+func (r *Room) openSection(dst []byte) []byte {
 	r.opened = append(r.opened, len(dst))
 	return append(dst, 0)
 }
 
-func (r *Room) close(dst []byte) []byte {
+func (r *Room) closeSection(dst []byte) []byte {
 	last := len(r.opened) - 1
 	start := r.opened[last]
 	r.opened = r.opened[:last]
 	return Sized(dst, start)
 }
 
-// Sized puts the length of what begins after start in front of it, as a varint. There is a
-// byte for it already.
+// Sized writes the length of dst[start+1:] as a varint at start, where the caller has reserved
+// one byte. It moves the data if the varint is longer.
 func Sized(dst []byte, start int) []byte {
 	n := len(dst) - start - 1
 	if n < 0x80 {

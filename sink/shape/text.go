@@ -4,10 +4,10 @@ import (
 	"cdcd/event"
 )
 
-// Rewritten is a text or bytes that are changed after they were read. Change gets the
-// memory in which they stand from start on, and returns it with what they became.
+// Rewritten returns a reading that modifies the string or bytes that r reads. change must
+// rewrite dst[start:] and return the updated dst.
 func Rewritten(r Reading, change func(dst []byte, start int) []byte) MadeReading {
-	kind, read := appending(r)
+	kind, read := appenderFor(r)
 	return MadeReading{Kind: kind, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		start := len(dst)
 		dst, ok := read(dst, v)
@@ -18,8 +18,8 @@ func Rewritten(r Reading, change func(dst []byte, start int) []byte) MadeReading
 	}}
 }
 
-// appending is how the text or the bytes of a reading are appended.
-func appending(r Reading) (Kind, Appender) {
+// appenderFor returns the kind and the Appender of a string or bytes reading.
+func appenderFor(r Reading) (Kind, Appender) {
 	switch r := r.(type) {
 	case StoredReading:
 		return r.Kind, func(dst []byte, v *event.Value) ([]byte, bool) {
@@ -36,5 +36,5 @@ func appending(r Reading) (Kind, Appender) {
 	case ConstantReading:
 		return r.Value.Kind, func(dst []byte, _ *event.Value) ([]byte, bool) { return append(dst, r.Value.Bytes...), true }
 	}
-	return 0, func(dst []byte, _ *event.Value) ([]byte, bool) { return dst, false } // it has no text
+	return 0, func(dst []byte, _ *event.Value) ([]byte, bool) { return dst, false } // r reads neither a string nor bytes
 }

@@ -5,23 +5,24 @@ import (
 	"math"
 )
 
-// Value is a value of Kafka Connect. The zero Value is null.
+// Value is a Kafka Connect value. The zero Value is null.
 type Value struct {
 	Kind Kind
-	// Num is an integer, 1 for true, or the bits of a float64, which a Float32 has too.
+	// Num holds an integer, a Boolean (1 for true), or the bits of a float64. A Float32 is also
+	// stored as a float64.
 	Num uint64
-	// Bytes are those of a Bytes value, or the text of a String in UTF-8, where half of a
-	// surrogate pair may stand alone, in three bytes.
+	// Bytes holds a Bytes value, or a String in UTF-8. A String may contain unpaired
+	// surrogates, which take three bytes each.
 	Bytes []byte
-	// Items are the items of an Array, the fields of a Struct in their order, or the
-	// entries of a Map: each key, and its value after it.
+	// Items holds the elements of an Array, the fields of a Struct in order, or the alternating
+	// keys and values of a Map.
 	Items []Value
 }
 
-// Integer is a whole number of the kind.
+// Integer returns an integer value of the given kind.
 func Integer(kind Kind, n int64) Value { return Value{Kind: kind, Num: uint64(n)} }
 
-// Flag is a Boolean.
+// Flag returns a Boolean value.
 func Flag(set bool) Value {
 	if set {
 		return Value{Kind: Boolean, Num: 1}
@@ -29,7 +30,7 @@ func Flag(set bool) Value {
 	return Value{Kind: Boolean}
 }
 
-// Real is a number of the kind Float32 or Float64.
+// Real returns a Float32 or Float64 value.
 func Real(kind Kind, f float64) Value {
 	if kind == Float32 {
 		f = float64(float32(f))
@@ -37,10 +38,10 @@ func Real(kind Kind, f float64) Value {
 	return Value{Kind: kind, Num: math.Float64bits(f)}
 }
 
-// Text is a String.
+// Text returns a String value.
 func Text(s string) Value { return Value{Kind: String, Bytes: []byte(s)} }
 
-// TextOrNull is a String, null for an empty one.
+// TextOrNull returns a String value, or null if s is empty.
 func TextOrNull(s string) Value {
 	if s == "" {
 		return Value{}
@@ -48,25 +49,25 @@ func TextOrNull(s string) Value {
 	return Text(s)
 }
 
-// Raw is a Bytes value.
+// Raw returns a Bytes value.
 func Raw(b []byte) Value { return Value{Kind: Bytes, Bytes: b} }
 
-// Fields is a Struct.
+// Fields returns a Struct value.
 func Fields(fields ...Value) Value { return Value{Kind: Struct, Items: fields} }
 
-// List is an Array.
+// List returns an Array value.
 func List(items ...Value) Value { return Value{Kind: Array, Items: items} }
 
 // Int64 returns Num as a signed number.
 func (v *Value) Int64() int64 { return int64(v.Num) }
 
-// Float returns the number of a Float32 or Float64.
+// Float returns the value of a Float32 or Float64.
 func (v *Value) Float() float64 { return math.Float64frombits(v.Num) }
 
-// Null tells whether the value is null.
+// Null reports whether v is null.
 func (v *Value) Null() bool { return v.Kind == 0 }
 
-// Clone returns the value with memory of its own.
+// Clone returns a deep copy of v.
 func (v *Value) Clone() Value {
 	c := Value{Kind: v.Kind, Num: v.Num, Bytes: bytes.Clone(v.Bytes)}
 	for i := range v.Items {
@@ -75,7 +76,7 @@ func (v *Value) Clone() Value {
 	return c
 }
 
-// Equal tells whether two values are the same.
+// Equal reports whether v and w are equal.
 func (v *Value) Equal(w *Value) bool {
 	if v.Kind != w.Kind || v.Num != w.Num || !bytes.Equal(v.Bytes, w.Bytes) || len(v.Items) != len(w.Items) {
 		return false
