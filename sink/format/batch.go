@@ -27,12 +27,13 @@ type Record struct {
 	// count, then per header varint length, name, varint length (-1 for null),
 	// value. Shared between records; never written to.
 	Headers []byte
-	// Hash is toPositive(murmur2(key)), or that of the topic name for a null key, so that a
-	// table without a key stays in order. Use [Record.Partition]: Hash is no hash if Pinned is set.
+	// Hash is toPositive(murmur2(key)). For a null key it hashes the topic name, so that a
+	// table without a key stays in order. If Pinned is set, it encodes the partition instead;
+	// use [Record.Partition].
 	Hash uint32
 	// Row is the index of the record's row in its rows event.
 	Row int32
-	// Timestamp is the record's time in milliseconds; 0 is that of sending.
+	// Timestamp is the record's time in milliseconds. If it is 0, the send time is used.
 	Timestamp int64
 	// Pinned is true if the record goes to the partition PinnedTo, whatever its key.
 	Pinned    bool
@@ -64,9 +65,10 @@ type Batch struct {
 	// [Plan.Append], after the last change that they kept. It is 0 without [Config.Counted].
 	// [Batch.Take] counts the earlier ones; pass these to [Counts.Add].
 	Dropped int
-	// BeforeCompile, unless nil, is called before a record is compiled whose shape only its
-	// row tells, as after transforms. That registers its schemas: who fills several batches at
-	// once waits here for the earlier ones, so that a registry gets versions in order.
+	// BeforeCompile, if not nil, is called before compiling a record whose structure depends on
+	// the row, as it may after transforms. Compiling registers schemas. A caller that fills
+	// batches concurrently waits here for the earlier batches, so that the registry receives
+	// schema versions in order.
 	BeforeCompile func()
 
 	late    []lateRecord
@@ -79,21 +81,22 @@ type scratch struct {
 	event         shape.Event
 	clock         clock
 	row           shape.Row
-	room          shape.Room // of the row
+	room          shape.Room // memory for the values of the current row
 
-	// A feed's key and value may be in room, so its row has another.
+	// feedRoom is separate from room, which may hold the key and value that are passed to a
+	// feed.
 	feedRoom shape.Room
 	feedMeta event.Meta // always zero
 
-	states     [feedRecord + 1][]formState // by kind
-	statesUsed [feedRecord + 1]int32       // how many of them belong to the current event
+	states     [feedRecord + 1][]formState // indexed by recordKind
+	statesUsed [feedRecord + 1]int32       // number of states that the current event uses
 
 	// The headers that were last encoded for the whole event.
 	lastList    *headerList
 	lastHeaders []byte
 
 	tag     shape.Value
-	answer  []byte // to a [decisionNode]
+	answer  []byte // the encoded row value that selects a [decisionNode] child
 	header  []byte // the value of one header
 	headers []byte // headers that records of the batch refer to
 }
@@ -114,21 +117,21 @@ func (b *Batch) Reset() {
 	b.scratch.room.Reset() // releases the values cached for the last row
 }
 
-// Identity tells the records of one rows event from all others, in every replay.
+// Identity uniquely identifies the records of one rows event. It stays the same if the event is
+// replayed.
 type Identity struct {
-	GTID  string // of the source transaction, or file:pos; "" leaves both ids out
-	Seq   int64  // rows of the transaction before the event
-	Split int    // which part of the transaction, 0 unless it was split
+	GTID  string // the source transaction's GTID or file:pos; "" omits cdcd.gtid and cdcd.seq
+	Seq   int64  // number of rows in the transaction before this event
+	Split int    // part number if the transaction was split, otherwise 0
 
-	Stream   string // that counts revisions; "" leaves them out
-	Revision int64  // of the first record
-	Copied   bool   // all records have that revision
+	Stream   string // ID of the revision sequence; "" omits cdcd.stream and cdcd.revision
+	Revision int64  // revision of the first record
+	Copied   bool   // true for snapshot rows, which all have the same revision
 }
 
-// Identify puts the headers that id has values for in front of those that the records
-// from..to-1 have. Records of one row share cdcd.gtid and cdcd.seq. A tombstone shares
-// cdcd.revision with its delete. The halves of a changed key do not: a transform may give
-// both the same key.
+// Identify prepends the headers for id to b.Records[from:to]. Records of one row share
+// cdcd.gtid and cdcd.seq. A tombstone shares cdcd.revision with its delete. The delete and
+// create of a key change do not, because a transform may give both the same key.
 func (b *Batch) Identify(from, to int, id Identity) {
 	s, first := &b.scratch, id.Revision
 	for i := from; i < to; i++ {
@@ -136,11 +139,11 @@ func (b *Batch) Identify(from, to int, id Identity) {
 		if tombstone := r.ValueLen < 0 && i > from && b.Records[i-1].Row == r.Row; !id.Copied && !tombstone {
 			id.Revision = first + int64(i-from)
 		}
-		r.Headers = s.keepHeaders(id.prepend(s.headers, id.Seq+int64(r.Row), r.Headers))
+		r.Headers = s.keepHeaders(id.prependHeaders(s.headers, id.Seq+int64(r.Row), r.Headers))
 	}
 }
 
-func (id *Identity) prepend(dst []byte, seq int64, others []byte) []byte {
+func (id *Identity) prependHeaders(dst []byte, seq int64, others []byte) []byte {
 	count, n := int64(0), 0
 	if len(others) > 0 {
 		count, n = binary.Varint(others)

@@ -9,10 +9,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// binary maps BINARY, VARBINARY and the BLOB types by binary.handling.mode.
-// The server strips the trailing zeros of BINARY(n); they are put back.
+// binaryColumn maps BINARY, VARBINARY and the BLOB types according to binary.handling.mode. It
+// restores the trailing zeros that the server strips from BINARY(n).
 // Source: JdbcValueConverters.convertBinary, BinlogValueConverters.
-func (j *JSON) binary(c *schema.Column) column {
+func (j *JSON) binaryColumn(c *schema.Column) column {
 	placeholder := shape.Raw([]byte(j.cfg.Placeholder))
 	col := column{
 		schema:   shape.Schema{Kind: shape.Bytes},
@@ -21,22 +21,23 @@ func (j *JSON) binary(c *schema.Column) column {
 		literal: func(d schema.Default) (event.Value, bool) {
 			return event.Value{Kind: event.Binary, Bytes: binaryLiteral(d)}, true
 		},
-		zero:   shape.Raw(nil),
-		absent: &placeholder,
+		zero:        shape.Raw(nil),
+		placeholder: &placeholder,
 	}
 	if c.Type == schema.TypeBinary {
 		col.streamed = shape.PaddedReading{Size: min(max(c.Length, 1), shape.MaxPadded)}
 	}
-	if spell := j.spelling(); spell != nil {
+	if encode := j.binaryEncoder(); encode != nil {
 		col.schema.Kind, col.zero = shape.String, shape.Text("")
-		placeholder = shape.Value{Kind: shape.String, Bytes: spell(nil, placeholder.Bytes)}
-		col.streamed = spelled(col.streamed, spell)
+		placeholder = shape.Value{Kind: shape.String, Bytes: encode(nil, placeholder.Bytes)}
+		col.streamed = encodedReading(col.streamed, encode)
 	}
 	return col
 }
 
-// spelling is how bytes are written as text, nil where they stay bytes.
-func (j *JSON) spelling() func(dst, b []byte) []byte {
+// binaryEncoder returns the hex or base64 encoder for binary.handling.mode, or nil in bytes
+// mode.
+func (j *JSON) binaryEncoder() func(dst, b []byte) []byte {
 	switch j.cfg.BinaryMode {
 	case BinaryHex:
 		return hex.AppendEncode
@@ -49,19 +50,19 @@ func (j *JSON) spelling() func(dst, b []byte) []byte {
 	return nil
 }
 
-// spelled reads bytes as text.
-func spelled(r shape.Reading, spell func(dst, b []byte) []byte) shape.Reading {
+// encodedReading returns a reading that encodes the bytes of r as a string.
+func encodedReading(r shape.Reading, encode func(dst, b []byte) []byte) shape.Reading {
 	size := 0
 	if padded, ok := r.(shape.PaddedReading); ok {
 		size = padded.Size
 	}
 	return shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		if len(v.Bytes) >= size {
-			return spell(dst, v.Bytes), true
+			return encode(dst, v.Bytes), true
 		}
 		var b [shape.MaxPadded]byte
 		copy(b[:], v.Bytes)
-		return spell(dst, b[:size]), true
+		return encode(dst, b[:size]), true
 	}}
 }
 

@@ -11,11 +11,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// bit maps BIT(1) to a boolean and BIT(n) to bytes, least significant first.
+// bitColumn maps BIT(1) to a boolean and BIT(n) to bytes, least significant first.
 // Source: io.debezium.data.Bits, JdbcValueConverters.convertBits.
-func bit(c *schema.Column) column {
+func bitColumn(c *schema.Column) column {
 	if c.Length <= 1 {
-		col := boolean()
+		col := booleanColumn()
 		col.literal = bitsLiteral
 		return col
 	}

@@ -2,19 +2,19 @@ package format
 
 import "time"
 
-// clock tells the system's time for less than time.Now, which reads the wall clock and the
-// monotonic one. It reads the first once a millisecond at most. The zero value is ready to use.
+// clock is a cheaper time.Now, which reads both the wall clock and the monotonic clock. clock
+// reads the wall clock at most once per millisecond. The zero value is ready to use.
 type clock struct {
-	read  time.Time
-	nanos int64 // of read
+	lastRead time.Time
+	nanos    int64 // lastRead in nanoseconds since the epoch
 }
 
-// now is in nanoseconds since the epoch.
+// now returns the time in nanoseconds since the epoch.
 func (c *clock) now() int64 {
-	if since := time.Since(c.read); since >= 0 && since < time.Millisecond {
+	if since := time.Since(c.lastRead); since >= 0 && since < time.Millisecond {
 		return c.nanos + int64(since)
 	}
-	c.read = time.Now()
-	c.nanos = c.read.UnixNano()
+	c.lastRead = time.Now()
+	c.nanos = c.lastRead.UnixNano()
 	return c.nanos
 }

@@ -8,46 +8,47 @@ import (
 	"cdcd/sink/shape"
 )
 
-// column is what one column is to Kafka Connect. The constructor of each type family
-// fills what the family has; [JSON.column] completes it from the column's nullability
-// and DEFAULT clause.
+// column maps a table column to a Kafka Connect field. The constructor for each type family
+// sets the type-specific fields, and [JSON.compileColumn] applies the nullability and the
+// DEFAULT clause.
 type column struct {
 	schema  shape.Schema
 	field   string
-	accepts shape.Kinds // the stored values that the readings can read
+	accepts shape.Kinds // the kinds of row values that the readings support
 
 	streamed shape.Reading
-	copied   shape.Reading // the same of a snapshot or a DEFAULT clause, where Debezium has another value; nil: streamed
-	// restreamed writes a snapshot value as the stream would, if the binlog stores the
-	// value differently; nil: streamed.
+	snapshot shape.Reading // reads snapshot values and defaults; nil means streamed
+	// restreamed converts a snapshot value to its streamed form, if the binlog stores the value
+	// differently. If it is nil, streamed is used.
 	restreamed shape.Reading
 
-	required shape.Reading // of both in a column that cannot be NULL; nil: as in any other
-	misfit   error         // there, about a value without a meaning; nil: it is as NULL
+	required   shape.Reading // if set, replaces streamed and snapshot in a NOT NULL column
+	errInvalid error         // rejects invalid values in a NOT NULL column; nil treats them as NULL
 
-	// literal reads the text of a DEFAULT clause; false when it means nothing.
-	// A nil literal means that Debezium drops the defaults of this type.
-	literal  func(d schema.Default) (event.Value, bool)
-	exact    func(d schema.Default) (event.Value, bool) // the same as the server reads it; nil: literal
-	zero     shape.Value                                // stands for NULL in a column that cannot be NULL and has no default
-	absent   *shape.Value                               // stands for a value that the row image leaves out; nil: the type has no such value
-	null     shape.Value                                // stands for NULL and for values without a meaning
-	fallback *shape.Value                               // what a conversion has for NULL; nil: what is usual
+	// literal parses a DEFAULT clause, and returns false if it is invalid. literal is nil if
+	// Debezium drops the defaults of this type.
+	literal      func(d schema.Default) (event.Value, bool)
+	exactLiteral func(d schema.Default) (event.Value, bool) // parses a default as the server does; nil means literal
+	zero         shape.Value                                // replaces NULL in a NOT NULL column without a default
+	placeholder  *shape.Value                               // placeholder for a value that the row image omits; nil if the type has none
+	null         shape.Value                                // published for NULL and for values that cannot be converted
+	fallback     *shape.Value                               // a custom converter's replacement for NULL, if any
 }
 
-// require has the column tell what it cannot tell as NULL.
-func (col *column) require(c *schema.Column) {
+// applyNotNull selects the reading for a NOT NULL column, which cannot publish invalid values
+// as NULL.
+func (col *column) applyNotNull(c *schema.Column) {
 	if c.Nullable || col.required == nil {
-		col.misfit = nil
+		col.errInvalid = nil
 		return
 	}
-	col.streamed, col.copied = col.required, col.required
+	col.streamed, col.snapshot = col.required, col.required
 }
 
-// column compiles one column. An error names the column.
+// compileColumn compiles one column. An error names the column.
 // Source: BinlogValueConverters.schemaBuilder, TableSchemaBuilder.addField.
-func (j *JSON) column(id schema.ID, c *schema.Column) (column, error) {
-	col, err := j.family(id, c)
+func (j *JSON) compileColumn(id schema.ID, c *schema.Column) (column, error) {
+	col, err := j.columnForType(id, c)
 	if err != nil {
 		return column{}, err
 	}
@@ -56,22 +57,22 @@ func (j *JSON) column(id schema.ID, c *schema.Column) (column, error) {
 	if j.comments && c.Commented() {
 		col.schema.Doc = &c.Comment
 	}
-	if col.copied == nil {
-		col.copied = col.streamed
+	if col.snapshot == nil {
+		col.snapshot = col.streamed
 	}
 	if err := col.setDefault(c); err != nil {
 		return column{}, err
 	}
-	col.require(c)
+	col.applyNotNull(c)
 	col.setNull(c)
 	return col, nil
 }
 
-// read is what a reading makes of a value that no row holds.
-func read(r shape.Reading, v event.Value) shape.Value { return r.Read(&v, new(shape.Room)) }
+// readValue converts a value that is not part of a row, such as a default.
+func readValue(r shape.Reading, v event.Value) shape.Value { return r.Read(&v, new(shape.Room)) }
 
-// setDefault reads the DEFAULT clause. It goes through the converter of values; one that
-// comes out as null is dropped from a nullable column and is the type's zero elsewhere.
+// setDefault converts the DEFAULT clause like a snapshot value. If the result is null, a
+// nullable column gets no default, and a NOT NULL column gets the type's zero value.
 // Source: BinlogDefaultValueConverter, TableSchemaBuilder.
 func (col *column) setDefault(c *schema.Column) error {
 	if col.literal == nil {
@@ -87,9 +88,9 @@ func (col *column) setDefault(c *schema.Column) error {
 	}
 	v, ok := col.literal(d)
 	if !ok {
-		return fmt.Errorf("column %s: its DEFAULT does not fit the type %s", c.Name, c.TypeText)
+		return fmt.Errorf("column %s: invalid DEFAULT for type %s", c.Name, c.TypeText)
 	}
-	def := read(col.copied, v)
+	def := readValue(col.snapshot, v)
 	if def.Null() && !c.Nullable {
 		def = col.zero
 	}
@@ -99,7 +100,8 @@ func (col *column) setDefault(c *schema.Column) error {
 	return nil
 }
 
-// setNull decides what NULL is, after what a conversion has for it.
+// setNull chooses the value that is published for NULL. A custom converter's fallback takes
+// precedence.
 // Source: JdbcValueConverters.convertValue.
 func (col *column) setNull(c *schema.Column) {
 	switch {
@@ -117,16 +119,17 @@ func (col *column) setNull(c *schema.Column) {
 	}
 }
 
-// of returns the column as a part of an image.
-func (col *column) of(image shape.Image, index int, r shape.Reading, o omitted) *shape.Node {
+// newNode returns a node that reads the column from a row image.
+func (col *column) newNode(image shape.Image, index int, r shape.Reading, o substitutes) *shape.Node {
 	return &shape.Node{Schema: &col.schema, Source: &shape.Column{
 		Image: image, Index: index, Name: col.field, Accepts: col.accepts, Reading: r,
-		Null: col.null, Misfit: col.misfit, Given: o.given, Lost: o.lost,
+		Null: col.null, Misfit: col.errInvalid, Given: o.serverDefault, Lost: o.placeholder,
 	}}
 }
 
-// family hands the column to the file of its type.
-func (j *JSON) family(id schema.ID, c *schema.Column) (column, error) {
+// columnForType maps a column with its custom converter, or else with the constructor for its
+// type.
+func (j *JSON) columnForType(id schema.ID, c *schema.Column) (column, error) {
 	if j.cfg.Convert != nil {
 		conversion, err := j.cfg.Convert(id, c)
 		if err != nil {
@@ -138,48 +141,48 @@ func (j *JSON) family(id schema.ID, c *schema.Column) (column, error) {
 	}
 	switch c.Type {
 	case schema.TypeBool:
-		return boolean(), nil
+		return booleanColumn(), nil
 	case schema.TypeTinyInt, schema.TypeSmallInt, schema.TypeMediumInt, schema.TypeInt, schema.TypeBigInt:
-		return j.integer(id, c), nil
+		return j.integerColumn(id, c), nil
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
-		return float(c), nil
+		return floatColumn(c), nil
 	case schema.TypeDecimal:
-		return j.decimal(c), nil
+		return j.decimalColumn(c), nil
 	case schema.TypeBit:
-		return bit(c), nil
+		return bitColumn(c), nil
 	case schema.TypeYear:
-		return j.year(), nil
+		return j.yearColumn(), nil
 	case schema.TypeDate:
-		return j.date(), nil
+		return j.dateColumn(), nil
 	case schema.TypeTime:
-		return j.time(c), nil
+		return j.timeColumn(c), nil
 	case schema.TypeDatetime:
-		return j.datetime(c), nil
+		return j.datetimeColumn(c), nil
 	case schema.TypeTimestamp:
-		return j.timestamp(c), nil
+		return j.timestampColumn(c), nil
 	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:
-		return j.text(), nil
+		return j.textColumn(), nil
 	case schema.TypeBinary, schema.TypeVarbinary, schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob:
-		return j.binary(c), nil
+		return j.binaryColumn(c), nil
 	case schema.TypeEnum:
-		return j.enum(c), nil
+		return j.enumColumn(c), nil
 	case schema.TypeSet:
-		return j.set(c), nil
+		return j.setColumn(c), nil
 	case schema.TypeJSON:
-		return j.document(), nil
+		return j.jsonColumn(), nil
 	case schema.TypePoint:
-		return point(), nil
+		return pointColumn(), nil
 	case schema.TypeGeometry, schema.TypeLineString, schema.TypePolygon, schema.TypeMultiPoint,
 		schema.TypeMultiLineString, schema.TypeMultiPolygon, schema.TypeGeometryCollection:
-		return j.geometry(), nil
+		return j.geometryColumn(), nil
 	case schema.TypeVector:
-		return vector(), nil
+		return vectorColumn(), nil
 	case schema.TypeUUID:
-		return uuid(), nil
+		return uuidColumn(), nil
 	case schema.TypeInet4:
-		return inet(4), nil
+		return inetColumn(4), nil
 	case schema.TypeInet6:
-		return inet(16), nil
+		return inetColumn(16), nil
 	case schema.TypeUnknown:
 	}
 	return column{}, fmt.Errorf("column %s: type %s has no Kafka Connect type", c.Name, c.TypeText)

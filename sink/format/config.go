@@ -12,23 +12,23 @@ import (
 	"cdcd/sink/transform"
 )
 
-// Config says how rows are printed. The zero value of a mode is Debezium's
-// default; names in parentheses are the Debezium properties.
+// Config controls how rows are encoded. The zero value of a mode is Debezium's default. The
+// field comments name the corresponding connector properties.
 // Source: RelationalDatabaseConnectorConfig, BinlogConnectorConfig, JsonConverterConfig.
 type Config struct {
 	TopicPrefix    string // topic.prefix
 	TopicDelimiter string // topic.delimiter, "." when empty
-	Naming         Naming // of the topics of tables
+	Naming         Naming // topic.naming.strategy
 	Connector      string // "mysql" or "mariadb"
 	Version        string // source.version
 
 	Release Release // debezium.version, 3.6 when empty
-	// KeepInt16 tells whether a TINYINT column keeps the type that it has in Debezium 3.6;
-	// nil for none (cdcd.tinyint.int16.columns).
+	// KeepInt16 reports whether a TINYINT column remains INT16, as in Debezium 3.6
+	// (cdcd.tinyint.int16.columns). A nil function matches no column.
 	KeepInt16 func(id schema.ID, column string) bool
 
-	// KeyPrinter and ValuePrinter write keys and values (key.converter, value.converter);
-	// nil is JSON, which the next three are about.
+	// KeyPrinter and ValuePrinter encode keys and values (key.converter, value.converter). nil
+	// selects JSON, configured by KeySchemas, ValueSchemas, KeepNulls and DecimalNumeric.
 	KeyPrinter, ValuePrinter shape.Printer
 
 	// HeaderPrinter writes headers (header.converter); nil is SimpleHeaderConverter.
@@ -51,24 +51,23 @@ type Config struct {
 	TimeAdjuster       bool     // enable.time.adjuster
 	Query              bool     // include.query
 	Comments           bool     // include.schema.comments
-	// Tags are the names, in the order of [event.Meta].Tags, whose values are headers
-	// (cdcd.context.headers).
+	// Tags are the names of the statement tags that are published as headers, in the order of
+	// [event.Meta].Tags (cdcd.context.headers).
 	Tags        []string
 	Placeholder string // unavailable.value.placeholder
 
-	// Skip are the operations that give no records (skipped.operations). Their
-	// rows count as others do, so that the setting may change at any time.
+	// Skip lists the operations that produce no records (skipped.operations). Their rows are
+	// still counted, so the setting can be changed at any time.
 	Skip []event.Op
-	// SkipUnchanged leaves out updates that change nothing in the value's columns,
-	// though they may change the key (skip.messages.without.change).
+	// SkipUnchanged skips updates that change none of the value's columns, even if they change
+	// the key (skip.messages.without.change).
 	SkipUnchanged bool
 
-	// CaptureColumn tells whether a column is part of the value; nil captures
-	// all. Keys keep their columns.
+	// CaptureColumn reports whether a column is included in the value. A nil function includes
+	// all columns. Keys are not affected.
 	CaptureColumn func(id schema.ID, column string) bool
-	// KeyColumns returns the columns of the record key, as indexes in the order of
-	// the key; none for those of the table's own key, as a nil function
-	// (message.key.columns).
+	// KeyColumns returns the indexes of the record key's columns, in key order
+	// (message.key.columns). If it is nil or returns none, the table's own key is used.
 	KeyColumns func(t *schema.Table) []int
 	// KeysAsStreamed makes snapshot records write key columns as streamed records do
 	// (cdcd.snapshot.keys.as.streamed).
@@ -80,23 +79,21 @@ type Config struct {
 	DecodeText func(charset string, text []byte) (string, bool)
 
 	// Mappers change columns (column.truncate.to.N.chars, column.mask.*,
-	// column.propagate.source.type, datatype.propagate.source.type). The first
-	// that matches a column is the only one that it has.
+	// column.propagate.source.type, datatype.propagate.source.type). Only the first mapper that
+	// matches a column applies.
 	Mappers []Mapper
-	// Counted tells that changes are counted, transaction by transaction
-	// (provide.transaction.metadata).
+	// Counted enables counting the changes of each transaction (provide.transaction.metadata).
 	Counted bool
 	// Transforms change the records before they are written (transforms).
 	Transforms transform.Chain
-	// Convert returns what a custom converter makes of a column (converters); nil
-	// for none.
+	// Convert returns the custom conversion for a column (converters). It may be nil.
 	Convert func(id schema.ID, c *schema.Column) (Conversion, error)
-	// Clock is the time of the envelopes in nanoseconds since the epoch; nil is
-	// the system's.
+	// Clock returns the envelope timestamp in nanoseconds since the epoch. If it is nil, the
+	// system clock is used.
 	Clock func() int64
 }
 
-// Masks tells whether there are mappers that keep values from being read.
+// Masks reports whether any mapper masks or hashes values.
 func (c *Config) Masks() bool {
 	return slices.ContainsFunc(c.Mappers, func(m Mapper) bool { return m.Action.masks })
 }
@@ -154,13 +151,13 @@ const (
 	NamesAvroUnicode NameMode = "avro_unicode"
 )
 
-// validPrefix is what Debezium accepts as topic.prefix.
+// validPrefix matches the values of topic.prefix that Debezium accepts.
 var validPrefix = regexp.MustCompile(`^[a-zA-Z0-9_.\-]+$`)
 
-// complete fills in defaults and refuses what cannot be meant.
-func (c *Config) complete() error {
-	c.TopicDelimiter = or(c.TopicDelimiter, ".")
-	c.Placeholder = or(c.Placeholder, "__debezium_unavailable_value")
+// setDefaultsAndValidate fills in the defaults and rejects invalid settings.
+func (c *Config) setDefaultsAndValidate() error {
+	c.TopicDelimiter = orDefault(c.TopicDelimiter, ".")
+	c.Placeholder = orDefault(c.Placeholder, "__debezium_unavailable_value")
 	if c.Clock == nil {
 		c.Clock = func() int64 { return time.Now().UnixNano() }
 	}
@@ -170,18 +167,18 @@ func (c *Config) complete() error {
 	if c.Connector != "mysql" && c.Connector != "mariadb" {
 		return fmt.Errorf("connector %q: want mysql or mariadb", c.Connector)
 	}
-	return c.completeModes()
+	return c.resolveModes()
 }
 
-func (c *Config) completeModes() error {
+func (c *Config) resolveModes() error {
 	for _, err := range []error{
-		mode("debezium.version", &c.Release, Debezium36, Debezium37),
-		mode("decimal.handling.mode", &c.DecimalMode, DecimalPrecise, DecimalDouble, DecimalString),
-		mode("time.precision.mode", &c.TimeMode, TimeAdaptive, TimeConnect, TimeISOString, TimeMicroseconds, TimeNanoseconds, TimeStructured),
-		mode("binary.handling.mode", &c.BinaryMode, BinaryBytes, BinaryBase64, BinaryBase64URL, BinaryHex),
-		mode("bigint.unsigned.handling.mode", &c.BigintUnsignedMode, BigintUnsignedLong, BigintUnsignedPrecise),
-		mode("schema.name.adjustment.mode", &c.SchemaNames, NamesAsTheyAre, NamesAvro, NamesAvroUnicode),
-		mode("field.name.adjustment.mode", &c.FieldNames, NamesAsTheyAre, NamesAvro, NamesAvroUnicode),
+		resolveMode("debezium.version", &c.Release, Debezium36, Debezium37),
+		resolveMode("decimal.handling.mode", &c.DecimalMode, DecimalPrecise, DecimalDouble, DecimalString),
+		resolveMode("time.precision.mode", &c.TimeMode, TimeAdaptive, TimeConnect, TimeISOString, TimeMicroseconds, TimeNanoseconds, TimeStructured),
+		resolveMode("binary.handling.mode", &c.BinaryMode, BinaryBytes, BinaryBase64, BinaryBase64URL, BinaryHex),
+		resolveMode("bigint.unsigned.handling.mode", &c.BigintUnsignedMode, BigintUnsignedLong, BigintUnsignedPrecise),
+		resolveMode("schema.name.adjustment.mode", &c.SchemaNames, NamesAsTheyAre, NamesAvro, NamesAvroUnicode),
+		resolveMode("field.name.adjustment.mode", &c.FieldNames, NamesAsTheyAre, NamesAvro, NamesAvroUnicode),
 	} {
 		if err != nil {
 			return err
@@ -190,17 +187,17 @@ func (c *Config) completeModes() error {
 	return nil
 }
 
-// mode sets *m to the first choice when it is empty and refuses any value that
-// is not one of the choices.
-func mode[T ~string](property string, m *T, choices ...T) error {
-	*m = or(*m, choices[0])
+// resolveMode sets *m to the first choice if it is empty. It returns an error if *m is not one
+// of the choices.
+func resolveMode[T ~string](property string, m *T, choices ...T) error {
+	*m = orDefault(*m, choices[0])
 	if !slices.Contains(choices, *m) {
 		return fmt.Errorf("%s %q: want one of %q", property, *m, choices)
 	}
 	return nil
 }
 
-func or[T ~string](a, b T) T {
+func orDefault[T ~string](a, b T) T {
 	if a == "" {
 		return b
 	}

@@ -87,14 +87,14 @@ func TestConversion_Refuses(t *testing.T) {
 	f := func(conversion format.Conversion, typ schema.Type, want string) {
 		t.Helper()
 		c := schema.Column{Type: typ, TypeText: "XTYPE", Length: -1, Scale: -1, Members: []string{"a"}}
-		if got := errorOr(t, converted(conversion), c, integer(1)); got != "table d.t: column c: JdbcSinkDataTypesConverter."+want+", and not the type XTYPE" {
+		if got := errorOr(t, converted(conversion), c, integer(1)); got != "table d.t: column c: JdbcSinkDataTypesConverter."+want+", not type XTYPE" {
 			t.Errorf("type %d: %s", typ, got)
 		}
 	}
-	f(format.BooleanToInt16(), schema.TypeBit, "selector.boolean takes TINYINT and BOOLEAN")
-	f(format.RealToFloat(64), schema.TypeDecimal, "selector.real takes FLOAT, DOUBLE and REAL")
-	f(format.StringWithCharset(), schema.TypeEnum, "selector.string takes CHAR, VARCHAR and TEXT")
-	f(format.StringWithCharset(), schema.TypeJSON, "selector.string takes CHAR, VARCHAR and TEXT")
+	f(format.BooleanToInt16(), schema.TypeBit, "selector.boolean supports only TINYINT and BOOLEAN")
+	f(format.RealToFloat(64), schema.TypeDecimal, "selector.real supports only FLOAT, DOUBLE and REAL")
+	f(format.StringWithCharset(), schema.TypeEnum, "selector.string supports only CHAR, VARCHAR and TEXT")
+	f(format.StringWithCharset(), schema.TypeJSON, "selector.string supports only CHAR, VARCHAR and TEXT")
 }
 
 // TestConversion_Inherits: a key is converted as a value is, and a mapper comes after.

@@ -9,12 +9,12 @@ import (
 	"cdcd/sink/shape"
 )
 
-// date maps DATE: days since the epoch, or text in isostring mode.
+// dateColumn maps DATE: days since the epoch, or text in isostring mode.
 // Source: io.debezium.time.Date, IsoDate.
-func (j *JSON) date() column {
+func (j *JSON) dateColumn() column {
 	col := column{
 		accepts:  shape.KindsOf(event.Date, event.Datetime),
-		streamed: shape.IntegerReading{Kind: shape.Int32, Get: j.days},
+		streamed: shape.IntegerReading{Kind: shape.Int32, Get: j.epochDays},
 		literal:  dateLiteral,
 		zero:     shape.Integer(shape.Int32, 0),
 	}
@@ -32,12 +32,12 @@ func (j *JSON) date() column {
 	return col
 }
 
-func (j *JSON) days(v *event.Value) (int64, bool) {
+func (j *JSON) epochDays(v *event.Value) (int64, bool) {
 	c := event.UnpackCivil(v.Num)
 	if !c.IsDate() {
 		return 0, false
 	}
-	c.Year = j.adjust(c.Year)
+	c.Year = j.adjustYear(c.Year)
 	return c.Days(), true
 }
 
@@ -46,13 +46,13 @@ func (j *JSON) appendISODate(dst []byte, v *event.Value) ([]byte, bool) {
 	if !c.IsDate() {
 		return dst, false
 	}
-	c.Year = j.adjust(c.Year)
+	c.Year = j.adjustYear(c.Year)
 	return append(c.AppendDate(dst), 'Z'), true
 }
 
-// adjust turns a year of two digits into one of four, where that is asked for.
+// adjustYear expands a two-digit year to four digits if enable.time.adjuster is set.
 // Source: BinlogValueConverters.adjustTemporal.
-func (j *JSON) adjust(year int) int {
+func (j *JSON) adjustYear(year int) int {
 	switch {
 	case !j.cfg.TimeAdjuster || year < 0 || year > 99:
 		return year
@@ -70,13 +70,12 @@ func dateLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.Date, Num: event.Civil{Year: c.Year, Month: c.Month, Day: c.Day}.Pack()}, ok
 }
 
-// datetimeLiteral reads year, month, day and, as far as they are there, hour,
-// minute, second and fraction, separated by anything. What is no such text is
-// the zero date, as Debezium takes it.
+// datetimeLiteral parses year, month and day, and optionally hour, minute, second and fraction,
+// with any separators. Like Debezium, it treats other input as the zero date.
 // Source: BinlogDefaultValueConverter.
 func datetimeLiteral(d schema.Default) (event.Value, bool) {
 	whole, fraction, _ := strings.Cut(d.Text, ".")
-	n := numbers(whole)
+	n := parseNumbers(whole)
 	if len(n) < 3 {
 		return event.Value{Kind: event.Datetime}, true
 	}
@@ -85,8 +84,8 @@ func datetimeLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.Datetime, Num: c.Pack()}, true
 }
 
-// numbers returns the runs of digits in s.
-func numbers(s string) (list []int) {
+// parseNumbers returns the runs of digits in s.
+func parseNumbers(s string) (list []int) {
 	for _, f := range strings.FieldsFunc(s, func(r rune) bool { return r < '0' || r > '9' }) {
 		n, _ := strconv.Atoi(f)
 		list = append(list, n)

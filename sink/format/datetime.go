@@ -8,9 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// datetime maps DATETIME, read as if it were UTC.
+// datetimeColumn maps DATETIME, read as if it were UTC.
 // Source: io.debezium.time.Timestamp, MicroTimestamp, NanoTimestamp, IsoTimestamp.
-func (j *JSON) datetime(c *schema.Column) column {
+func (j *JSON) datetimeColumn(c *schema.Column) column {
 	col := column{
 		accepts: shape.KindsOf(event.Datetime, event.Date),
 		literal: datetimeLiteral,
@@ -24,7 +24,7 @@ func (j *JSON) datetime(c *schema.Column) column {
 		col.schema, unit = *shape.Logical(shape.Int64, shape.TimestampName), inMillis
 	case TimeISOString:
 		col.schema, col.zero = *shape.Logical(shape.String, "io.debezium.time.IsoTimestamp"), shape.Text("1970-01-01T00:00:00Z")
-		col.streamed, col.copied = j.instants(streamedDatetime), j.instants(jdbcDatetime)
+		col.streamed, col.snapshot = j.isoReading(streamedDatetime), j.isoReading(jdbcDatetime)
 		return col
 	case TimeNanoseconds:
 		col.schema, unit = *shape.Logical(shape.Int64, "io.debezium.time.NanoTimestamp"), inNanos
@@ -36,39 +36,40 @@ func (j *JSON) datetime(c *schema.Column) column {
 			col.schema, unit = *shape.Logical(shape.Int64, "io.debezium.time.Timestamp"), inMillis
 		}
 	}
-	col.streamed, col.copied = j.moments(streamedDatetime, unit), j.moments(jdbcDatetime, unit)
+	col.streamed, col.snapshot = j.epochReading(streamedDatetime, unit), j.epochReading(jdbcDatetime, unit)
 	return col
 }
 
-// moments reads what the calendar makes of a value, in a unit.
-func (j *JSON) moments(calendar func(*event.Civil) bool, unit func(us int64) (int64, bool)) shape.Reading {
+// epochReading reads a DATETIME as the time since the epoch. calendar validates and may adjust
+// the date, and unit converts from microseconds.
+func (j *JSON) epochReading(calendar func(*event.Civil) bool, unit func(us int64) (int64, bool)) shape.Reading {
 	return shape.IntegerReading{Kind: shape.Int64, Get: func(v *event.Value) (int64, bool) {
 		c := event.UnpackCivil(v.Num)
 		if !calendar(&c) {
 			return 0, false
 		}
-		c.Year = j.adjust(c.Year)
+		c.Year = j.adjustYear(c.Year)
 		return unit(c.Micros())
 	}}
 }
 
-// instants reads it as text of ISO 8601.
-func (j *JSON) instants(calendar func(*event.Civil) bool) shape.Reading {
+// isoReading is like epochReading, but produces an ISO 8601 string.
+func (j *JSON) isoReading(calendar func(*event.Civil) bool) shape.Reading {
 	return shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		c := event.UnpackCivil(v.Num)
 		if !calendar(&c) {
 			return dst, false
 		}
-		c.Year = j.adjust(c.Year)
+		c.Year = j.adjustYear(c.Year)
 		return appendInstant(dst, c.Micros()), true
 	}}
 }
 
 func streamedDatetime(c *event.Civil) bool { return c.IsDate() }
 
-// jdbcDatetime is what java.sql.Timestamp makes of a DATETIME: the days that
-// the Gregorian reform left out are ten days later, and the year 0 is 1 BC,
-// whose number Java takes for 1.
+// jdbcDatetime adjusts c as java.sql.Timestamp does, and reports whether it is a valid date.
+// Days that the Gregorian reform skipped move ten days ahead. Year 0 is 1 BC, which Java
+// reports as year 1.
 func jdbcDatetime(c *event.Civil) bool {
 	if c.Year == 0 && c.Month > 0 && c.Day > 0 {
 		c.Year = 1
@@ -82,13 +83,13 @@ func jdbcDatetime(c *event.Civil) bool {
 func inMicros(us int64) (int64, bool) { return us, true }
 func inMillis(us int64) (int64, bool) { return event.FloorDiv(us, 1000), true }
 
-// inNanos has nothing for what 64 bits of nanoseconds cannot hold: the years before
-// 1677 and after 2262.
+// inNanos returns false if the time overflows 64 bits of nanoseconds, as it does before 1677
+// and after 2262.
 func inNanos(us int64) (int64, bool) {
 	return us * 1000, us <= math.MaxInt64/1000 && us >= math.MinInt64/1000
 }
 
-// appendInstant appends a moment with as many fraction digits as it needs.
+// appendInstant appends an ISO 8601 instant with only as many fractional digits as it needs.
 func appendInstant(dst []byte, us int64) []byte {
 	c := event.CivilAt(us)
 	return c.AppendInstant(dst, c.FractionDigits())

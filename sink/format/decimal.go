@@ -10,11 +10,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// decimal maps DECIMAL by decimal.handling.mode.
+// decimalColumn maps DECIMAL by decimal.handling.mode.
 // Source: JdbcValueConverters.decimalBuilder, SpecialValueDecimal.
-func (j *JSON) decimal(c *schema.Column) column {
+func (j *JSON) decimalColumn(c *schema.Column) column {
 	layout := shape.DecimalReading{Precision: c.Length, Scale: max(c.Scale, 0)}
-	if c.Length <= 0 { // as MySQL takes DECIMAL and DECIMAL(0)
+	if c.Length <= 0 { // MySQL treats DECIMAL and DECIMAL(0) as DECIMAL(10)
 		layout.Precision = 10
 	}
 	col := column{

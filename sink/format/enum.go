@@ -8,15 +8,15 @@ import (
 	"cdcd/sink/shape"
 )
 
-// enum maps ENUM to its label, as the server has it.
+// enumColumn maps an ENUM to its label, as stored by the server.
 // Source: io.debezium.data.Enum, BinlogValueConverters.convertEnumToString.
-func (j *JSON) enum(c *schema.Column) column {
+func (j *JSON) enumColumn(c *schema.Column) column {
 	return column{
-		schema:   j.labelled("io.debezium.data.Enum", c.Members),
+		schema:   j.enumSchema("io.debezium.data.Enum", c.Members),
 		accepts:  shape.KindsOf(event.Enum, event.String),
 		streamed: shape.LabelReading{Members: c.Members},
 		literal:  textLiteral,
-		exact: func(d schema.Default) (event.Value, bool) {
+		exactLiteral: func(d schema.Default) (event.Value, bool) {
 			i := memberIndex(c.Members, d.Text)
 			return event.Value{Kind: event.Enum, Num: uint64(i + 1)}, i >= 0
 		},
@@ -24,15 +24,15 @@ func (j *JSON) enum(c *schema.Column) column {
 	}
 }
 
-// set maps SET to its chosen labels, joined by commas.
+// setColumn maps SET to its chosen labels, joined by commas.
 // Source: io.debezium.data.EnumSet, BinlogValueConverters.convertSetToString.
-func (j *JSON) set(c *schema.Column) column {
+func (j *JSON) setColumn(c *schema.Column) column {
 	return column{
-		schema:   j.labelled("io.debezium.data.EnumSet", c.Members),
+		schema:   j.enumSchema("io.debezium.data.EnumSet", c.Members),
 		accepts:  shape.KindsOf(event.Set, event.String),
 		streamed: shape.LabelsReading{Members: c.Members},
 		literal:  textLiteral,
-		exact: func(d schema.Default) (event.Value, bool) {
+		exactLiteral: func(d schema.Default) (event.Value, bool) {
 			bits, ok := memberBits(c.Members, d.Text)
 			return event.Value{Kind: event.Set, Num: bits}, ok
 		},
@@ -40,13 +40,13 @@ func (j *JSON) set(c *schema.Column) column {
 	}
 }
 
-func (j *JSON) labelled(name string, members []string) shape.Schema {
-	return *shape.Logical(shape.String, name, shape.Param{Key: "allowed", Value: j.allowed(members)})
+func (j *JSON) enumSchema(name string, members []string) shape.Schema {
+	return *shape.Logical(shape.String, name, shape.Param{Key: "allowed", Value: j.joinAllowedLabels(members)})
 }
 
-// memberIndex finds a label of a default, -1 when there is none. The server
-// compares without case and without spaces at the end in most collations; two
-// labels do not differ in these alone.
+// memberIndex returns the index of a default's label, or -1 if there is none. It ignores case
+// and trailing spaces, as the server does in most collations, in which two labels cannot differ
+// only in those.
 func memberIndex(members []string, label string) int {
 	label = strings.TrimRight(label, " ")
 	for i, m := range members {
@@ -57,7 +57,7 @@ func memberIndex(members []string, label string) int {
 	return -1
 }
 
-// memberBits reads the labels of a SET's default.
+// memberBits converts the labels of a SET default to a bit mask.
 func memberBits(members []string, labels string) (bits uint64, ok bool) {
 	if labels == "" {
 		return 0, true
@@ -72,12 +72,12 @@ func memberBits(members []string, labels string) (bits uint64, ok bool) {
 	return bits, true
 }
 
-// allowed lists labels for the schema. A backslash stands before a comma and a
-// backslash of a label.
+// joinAllowedLabels returns the schema's "allowed" parameter. It escapes commas and backslashes
+// with a backslash.
 // Source: Debezium 3.7.1, io.debezium.data.EnumeratedValues.
-func (j *JSON) allowed(members []string) string {
+func (j *JSON) joinAllowedLabels(members []string) string {
 	backslash := `\\`
-	if j.cfg.Release == Debezium37 { // it escapes the label as SQL has escaped it
+	if j.cfg.Release == Debezium37 { // 3.7 escapes a label that is already SQL-escaped
 		backslash += backslash
 	}
 	escaped := make([]string, len(members))

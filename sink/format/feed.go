@@ -12,12 +12,12 @@ type feed struct {
 	json  *JSON
 	topic string
 	forms [1]formSet
-	err   error // from a converter that rejects the schemas
+	err   error // set if a converter rejects the schemas
 }
 
-// feed returns the writer of a topic. If pinned is true, all records go to partition 0.
-func (j *JSON) feed(topic string, key, value *shape.Schema, pinned bool, headers ...transform.Header) *feed {
-	r := transform.Record{Topic: topic, Key: given(key, 0), Value: given(value, 1), Headers: headers}
+// newFeed returns the writer of a topic. If pinned is true, all records go to partition 0.
+func (j *JSON) newFeed(topic string, key, value *shape.Schema, pinned bool, headers ...transform.Header) *feed {
+	r := transform.Record{Topic: topic, Key: givenNode(key, 0), Value: givenNode(value, 1), Headers: headers}
 	if pinned {
 		r.Partition = &shape.Node{Schema: shape.Plain(shape.Int32), Source: shape.Constant{Value: shape.Integer(shape.Int32, 0)}}
 	}
@@ -26,18 +26,18 @@ func (j *JSON) feed(topic string, key, value *shape.Schema, pinned bool, headers
 	return f
 }
 
-// given returns a node that reads [shape.Row].Given.
-func given(s *shape.Schema, i int) *shape.Node {
+// givenNode returns a node that reads [shape.Row].Given.
+func givenNode(s *shape.Schema, i int) *shape.Node {
 	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) { return r.Given[i], nil })}
 }
 
-// common returns the schema of a struct that all Debezium connectors share.
-func (j *JSON) common(name string, fields ...shape.Field) *shape.Schema {
+// commonSchema returns the schema of a struct that all Debezium connectors share.
+func (j *JSON) commonSchema(name string, fields ...shape.Field) *shape.Schema {
 	return shape.StructOf(shape.AdjustSchemaName(string(j.cfg.SchemaNames), "io.debezium.connector.common."+name), fields...)
 }
 
-// add appends a record. number is its index among the records of one binlog position.
-func (f *feed) add(b *Batch, key, value *shape.Value, number int) error {
+// appendRecord appends a record. number is its index among the records of one binlog position.
+func (f *feed) appendRecord(b *Batch, key, value *shape.Value, number int) error {
 	if f.err != nil {
 		return f.err
 	}

@@ -10,16 +10,16 @@ import (
 	"cdcd/sink/transform"
 )
 
-// form is a compiled record. It is immutable.
+// form is a compiled record template. It is immutable.
 type form struct {
 	topic      *Topic
 	topicHash  uint32 // used in place of the hash of a null key
 	key, value output
 	headers    *headerList
-	partition  *shape.Node // nil: the key decides
-	timestamp  *shape.Node // nil: the time of sending
+	partition  *shape.Node // nil to partition by key
+	timestamp  *shape.Node // nil to use the send time
 	lateFields []lateField // the parts of the transaction block in the value
-	// complete is the function of that name in the value's [shape.Envelope].
+	// complete is the value's [shape.Envelope].Complete, or nil.
 	complete func(dst []byte, start int, block *shape.Value) []byte
 }
 
@@ -67,7 +67,7 @@ func (j *JSON) initFormSets(sets []formSet, inputs []formInput, table string) (e
 		keys, values = append(keys, inputs[i].Key), append(values, inputs[i].Value)
 	}
 	c := j.newCompiler(inputs[0].Topic)
-	if err := c.keys.compile(keys...); err != nil { // a registry sees the key first, as with Kafka Connect
+	if err := c.keys.compile(keys...); err != nil { // register the key schema first, as Kafka Connect does
 		return fmt.Errorf("key.converter: %w", err)
 	}
 	if err := c.values.compile(values...); err != nil {
@@ -106,12 +106,12 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	if err := j.checkLate(r); err != nil {
 		return nil, err
 	}
-	f := &form{topic: j.intern(r.Topic), topicHash: keyHash([]byte(r.Topic)), partition: r.Partition, timestamp: r.Timestamp}
+	f := &form{topic: j.internTopic(r.Topic), topicHash: keyHash([]byte(r.Topic)), partition: r.Partition, timestamp: r.Timestamp}
 	if err := c.keys.compile(r.Key); err != nil {
 		return nil, fmt.Errorf("key.converter: topic %s: %w", r.Topic, err)
 	}
 	if e, ok := j.value.(shape.Enveloper); ok {
-		err = f.envelop(e, r)
+		err = f.applyEnvelope(e, r)
 	}
 	if err == nil {
 		err = c.values.compile(r.Value)
@@ -120,8 +120,8 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 		return nil, fmt.Errorf("value.converter: topic %s: %w", r.Topic, err)
 	}
 	f.key, f.value = c.keys.outputs[r.Key], c.values.outputs[r.Value]
-	// Transforms copy the nodes that they change. If both structs of an update are still there,
-	// each column is thus read alike in both, as Repeating requires.
+	// Transforms copy the nodes that they change. If both original structs of an update remain,
+	// each column has the same reading in both, as Repeating requires.
 	if images != nil && f.value.program != nil && containsNode(r.Value, images[0]) && containsNode(r.Value, images[1]) {
 		f.value.program = f.value.program.Repeating()
 	}
@@ -142,8 +142,8 @@ func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 	return n
 }
 
-// envelop replaces the record's value with the one that the converter builds from the record.
-func (f *form) envelop(e shape.Enveloper, r *transform.Record) error {
+// applyEnvelope replaces the record's value with the one that the converter builds from the record.
+func (f *form) applyEnvelope(e shape.Enveloper, r *transform.Record) error {
 	envelope, err := e.Envelop(r.Topic, r.Value, r.Header)
 	if r.Value = nil; envelope != nil {
 		r.Value, f.complete = envelope.Value, envelope.Complete

@@ -25,12 +25,12 @@ type formTree struct {
 
 // decisionNode reads one row value and selects a child, or is a leaf with a form.
 type decisionNode struct {
-	ask  shape.Computed // nil in a leaf
-	form *form          // nil if the record is dropped
-	size int            // estimated bytes, without the children
+	readValue shape.Computed // nil in a leaf
+	form      *form          // nil if the record is dropped
+	size      int            // estimated bytes, without the children
 
 	mu       sync.RWMutex
-	children map[string]*decisionNode // by the encoded value; guarded by mu
+	children map[string]*decisionNode // keyed by the encoded row value; guarded by mu
 }
 
 func (n *decisionNode) child(answer []byte) *decisionNode {
@@ -42,8 +42,8 @@ func (n *decisionNode) child(answer []byte) *decisionNode {
 // lookup returns the form for the current row of b, or nil if the record is dropped.
 func (f *formTree) lookup(b *Batch) (*form, error) {
 	at, s := f.root.Load(), &b.scratch
-	for at != nil && at.ask != nil {
-		v, err := at.ask(&s.row)
+	for at != nil && at.readValue != nil {
+		v, err := at.readValue(&s.row)
 		if err != nil {
 			return nil, err
 		}
@@ -56,14 +56,14 @@ func (f *formTree) lookup(b *Batch) (*form, error) {
 	if b.BeforeCompile != nil {
 		b.BeforeCompile()
 	}
-	return f.grow(&s.row)
+	return f.addPath(&s.row)
 }
 
-// grow adds the nodes that a row needs, and returns its form.
-func (f *formTree) grow(r *shape.Row) (*form, error) {
+// addPath adds the nodes that a row needs, and returns its form.
+func (f *formTree) addPath(r *shape.Row) (*form, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.trim()
+	f.enforceLimits()
 	at, err := f.root.Load(), error(nil)
 	if at == nil {
 		if at, err = f.newNode(nil); err != nil {
@@ -72,8 +72,8 @@ func (f *formTree) grow(r *shape.Row) (*form, error) {
 		f.root.Store(at)
 	}
 	var answers []shape.Value
-	for at.ask != nil {
-		v, err := at.ask(r)
+	for at.readValue != nil {
+		v, err := at.readValue(r)
 		if err != nil {
 			return nil, err
 		}
@@ -84,21 +84,22 @@ func (f *formTree) grow(r *shape.Row) (*form, error) {
 			if next, err = f.newNode(answers); err != nil {
 				return nil, err
 			}
-			f.insert(at, key, next)
+			f.addChild(at, key, next)
 		}
 		at = next
 	}
 	return at.form, nil
 }
 
-// newNode runs the transforms with the answers so far.
+// newNode runs the transforms with the row values read so far. It returns a leaf, or a decision
+// node if they need another value.
 func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	r, c := f.input.Record, transform.Context{Answers: answers}
 	r.Headers = slices.Clone(r.Headers)
 	if f.input.tags != nil { // transforms can test whether a header exists
 		mask, err := c.Ask(tagMask)
 		if err != nil {
-			return &decisionNode{ask: c.Asked}, nil //nolint:nilerr // the error means that there is no answer yet
+			return &decisionNode{readValue: c.Asked}, nil //nolint:nilerr // the error only means that a row value is needed
 		}
 		r.Headers = appendTags(r.Headers, f.input.tags, mask.Num)
 	}
@@ -106,7 +107,7 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	case err != nil:
 		return nil, err
 	case c.Asked != nil:
-		return &decisionNode{ask: c.Asked}, nil
+		return &decisionNode{readValue: c.Asked}, nil
 	case !keep:
 		return &decisionNode{}, nil
 	}
@@ -129,8 +130,8 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	return &decisionNode{form: compiled, size: formBytes + fields*fieldBytes}, err
 }
 
-// payloadSchemaError is about a schema that a row has determined, such as that of an outbox
-// payload. It omits quoted names, which are data of that row.
+// payloadSchemaError wraps an error in a schema that is derived from a row, such as that of an
+// outbox payload. It redacts quoted names, because they are row data.
 type payloadSchemaError struct{ err error }
 
 func (e payloadSchemaError) Error() string {
@@ -167,11 +168,11 @@ func countFields(s *shape.Schema) int {
 	return n
 }
 
-// insert adds a child to the tree. The caller holds f.mu.
-func (f *formTree) insert(parent *decisionNode, answer []byte, child *decisionNode) {
+// addChild adds a child to the tree. The caller holds f.mu.
+func (f *formTree) addChild(parent *decisionNode, answer []byte, child *decisionNode) {
 	child.size += nodeBytes + len(answer)
 	f.size += child.size
-	if child.ask == nil {
+	if child.readValue == nil {
 		f.leaves++
 	}
 	parent.mu.Lock()
@@ -182,23 +183,23 @@ func (f *formTree) insert(parent *decisionNode, answer []byte, child *decisionNo
 	parent.children[string(answer)] = child
 }
 
-// trim evicts entries until the tree is within its limits. The caller holds f.mu.
-func (f *formTree) trim() {
+// enforceLimits evicts entries until the tree is within its limits. The caller holds f.mu.
+func (f *formTree) enforceLimits() {
 	for f.leaves > maxCachedForms && f.size > maxCachedBytes || f.leaves > 1 && f.size > hardCachedBytes {
-		f.evict(f.root.Load())
+		f.evictLeaf(f.root.Load())
 	}
 }
 
-// evict removes one leaf below parent, and the nodes that this leaves empty. Map iteration
+// evictLeaf removes one leaf below parent, and the nodes that this leaves empty. Map iteration
 // picks the leaf at random. Unlike LRU, that needs no write on a hit, and keeps most hits if
 // rows cycle through slightly more values than fit.
-func (f *formTree) evict(parent *decisionNode) {
+func (f *formTree) evictLeaf(parent *decisionNode) {
 	for answer, child := range parent.children {
-		if f.evict(child); len(child.children) > 0 {
+		if f.evictLeaf(child); len(child.children) > 0 {
 			return
 		}
 		f.size -= child.size
-		if child.ask == nil {
+		if child.readValue == nil {
 			f.leaves--
 		}
 		parent.mu.Lock()

@@ -1,8 +1,8 @@
 package format
 
 import (
-	"crypto/md5"  //nolint:gosec // chosen by the user, for what is there already
-	"crypto/sha1" //nolint:gosec // the same
+	"crypto/md5"  //nolint:gosec // users may need it to match existing hashes
+	"crypto/sha1" //nolint:gosec // users may need it to match existing hashes
 	"crypto/sha256"
 	"crypto/sha3"
 	"crypto/sha512"
@@ -14,35 +14,35 @@ import (
 	"cdcd/schema"
 )
 
-// HashForm is how a text becomes the bytes that are hashed.
+// HashForm selects how a string is encoded before it is hashed.
 type HashForm uint8
 
-// The forms.
+// String encodings for hashing.
 const (
 	HashSerialized HashForm = iota + 1 // as Java serialises a String (column.mask.hash)
 	HashPlain                          // UTF-8 (column.mask.hash.v2)
 )
 
-// Hash prints the digest of salt and text in hexadecimal, cut to the length of the
-// column. NULL stays NULL. An algorithm has its name in Java, without case; the
-// error names those that there are, and no salt.
+// Hash replaces a string with its salted digest in hex, truncated to the column's length. NULL
+// stays NULL. algorithm is a case-insensitive Java algorithm name. The error lists the
+// supported algorithms and never contains the salt.
 // Source: MaskStrings.HashValueConverter.
 func Hash(form HashForm, algorithm, salt string) (Action, error) {
 	sum, ok := digests[digestName(algorithm)]
 	if !ok {
-		return Action{}, fmt.Errorf("hash algorithm %q is not known: MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256 and SHA3-224 to SHA3-512 are", algorithm)
+		return Action{}, fmt.Errorf("unknown hash algorithm %q; use MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256 or SHA3-224 to SHA3-512", algorithm)
 	}
-	hash := hashed(form, sum, []byte(salt))
+	hash := hashRewriter(form, sum, []byte(salt))
 	return Action{masks: true, apply: func(_ *JSON, c *schema.Column, col *column) {
-		col.schema.Params = append(col.schema.Params, masked)
-		col.rewrite(c, hash)
+		col.schema.Params = append(col.schema.Params, maskedParam)
+		col.rewriteValues(c, hash)
 		if n := typeLength(c); n > 0 {
-			col.rewrite(c, cutText(n))
+			col.rewriteValues(c, truncateString(n))
 		}
 	}}, nil
 }
 
-// digestName brings the names that Java knows an algorithm by to one.
+// digestName returns the canonical name for a Java algorithm name or alias.
 func digestName(name string) string {
 	name = strings.ToUpper(name)
 	if bits, ok := strings.CutPrefix(name, "SHA"); ok && !strings.HasPrefix(bits, "-") && !strings.HasPrefix(bits, "3-") {
@@ -54,8 +54,8 @@ func digestName(name string) string {
 	return name
 }
 
-// digests append the digest of data to dst in hexadecimal; data may lie in dst's
-// memory.
+// digests maps each algorithm to a function that appends the hex digest of data to dst. data
+// may overlap dst's memory.
 var digests = map[string]func(dst, data []byte) []byte{
 	"MD5":         func(dst, b []byte) []byte { s := md5.Sum(b); return hex.AppendEncode(dst, s[:]) },  //nolint:gosec // see the import
 	"SHA-1":       func(dst, b []byte) []byte { s := sha1.Sum(b); return hex.AppendEncode(dst, s[:]) }, //nolint:gosec // see the import
@@ -71,9 +71,9 @@ var digests = map[string]func(dst, data []byte) []byte{
 	"SHA3-512":    func(dst, b []byte) []byte { s := sha3.Sum512(b); return hex.AppendEncode(dst, s[:]) },
 }
 
-// hashed replaces a text by its digest. What is hashed is put together after the text,
-// so that a row needs no memory of its own.
-func hashed(form HashForm, sum func(dst, data []byte) []byte, salt []byte) rewriter {
+// hashRewriter returns a rewriter that replaces a string with its digest. It builds the hash
+// input at the end of dst to avoid an allocation per row.
+func hashRewriter(form HashForm, sum func(dst, data []byte) []byte, salt []byte) rewriter {
 	appendForm := java.AppendUTF8
 	if form == HashSerialized {
 		appendForm = java.AppendSerializedString

@@ -10,7 +10,7 @@ import (
 	"cdcd/sink/transform"
 )
 
-// contextHeaders are on every record of a table.
+// contextHeaders returns the headers that are added to every record of a table.
 // Source: io.debezium.connector.common.DebeziumHeaderProducer.
 func (j *JSON) contextHeaders() []transform.Header {
 	if !j.cfg.ContextHeaders {
@@ -30,7 +30,7 @@ func (j *JSON) contextHeaders() []transform.Header {
 type header struct {
 	name     string
 	constant []byte         // name and value, encoded, if they are the same in every record
-	program  *shape.Program // otherwise
+	program  *shape.Program // writes the value if it is not constant
 	perRow   bool           // the value can differ between the rows of an event
 
 	// A tag has a writer instead of a program, and is omitted if the statement does not set it.
@@ -129,10 +129,10 @@ func (c *compiler) compileHeader(h transform.Header) (*header, error) {
 	return compiled, nil
 }
 
-// prepareHeaders writes what the headers of a form share in the current event.
+// prepareHeaders encodes the header data that all rows of the current event share.
 func (s *scratch) prepareHeaders(state *formState) (err error) {
 	list := state.form.headers
-	if list == s.lastList { // as for the tombstone after a delete
+	if list == s.lastList { // for example, a tombstone reuses the headers of its delete
 		state.headers = s.lastHeaders
 		return nil
 	}
@@ -186,7 +186,8 @@ func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.Shared)
 	return appendHeader(dst, h.name, s.header), nil
 }
 
-// keepHeaders takes s.headers with one record's headers appended, and returns that record's.
+// keepHeaders stores extended, which is s.headers plus the headers of one record, and returns
+// the added part.
 func (s *scratch) keepHeaders(extended []byte) []byte {
 	start := len(s.headers)
 	s.headers = extended

@@ -12,12 +12,12 @@ type Heartbeats struct {
 
 // Heartbeats returns the writer of a heartbeat topic.
 func (j *JSON) Heartbeats(topic string) *Heartbeats {
-	return &Heartbeats{server: shape.Fields(shape.Text(j.cfg.TopicPrefix)), feed: j.feed(topic,
-		j.common("ServerNameKey", shape.Field{Name: "serverName", Schema: shape.Plain(shape.String)}),
-		j.common("Heartbeat", shape.Field{Name: "ts_ms", Schema: shape.Plain(shape.Int64)}), true)}
+	return &Heartbeats{server: shape.Fields(shape.Text(j.cfg.TopicPrefix)), feed: j.newFeed(topic,
+		j.commonSchema("ServerNameKey", shape.Field{Name: "serverName", Schema: shape.Plain(shape.String)}),
+		j.commonSchema("Heartbeat", shape.Field{Name: "ts_ms", Schema: shape.Plain(shape.Int64)}), true)}
 }
 
 // Append appends a heartbeat of the given time, for partition 0.
 func (h *Heartbeats) Append(b *Batch, ms int64) error {
-	return h.add(b, &h.server, new(shape.Fields(shape.Integer(shape.Int64, ms))), 0)
+	return h.appendRecord(b, &h.server, new(shape.Fields(shape.Integer(shape.Int64, ms))), 0)
 }

@@ -7,14 +7,14 @@ import (
 	"cdcd/sink/shape"
 )
 
-// inet maps MariaDB's INET4 and INET6 to their text. Debezium stops at a table
-// that has one.
-func inet(size int) column {
+// inetColumn maps MariaDB's INET4 and INET6 to strings. Debezium fails on a table with such a
+// column.
+func inetColumn(size int) column {
 	return column{
 		schema:  shape.Schema{Kind: shape.String},
 		accepts: shape.KindsOf(event.String, event.Binary),
 		streamed: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
-			if v.Kind == event.String { // as the server writes it
+			if v.Kind == event.String { // the server has already formatted the address
 				return append(dst, v.Bytes...), true
 			}
 			return appendAddress(dst, v.Bytes, size)
@@ -24,8 +24,8 @@ func inet(size int) column {
 	}
 }
 
-// appendAddress appends an address of the given size, the zero bytes at the end
-// of which the binlog leaves out.
+// appendAddress formats an IP address of the given size. It restores the trailing zero bytes
+// that the binlog omits.
 func appendAddress(dst, b []byte, size int) ([]byte, bool) {
 	var a [16]byte
 	if copy(a[:size], b) < len(b) {

@@ -10,12 +10,12 @@ import (
 	"cdcd/sink/shape"
 )
 
-// integer maps TINYINT to BIGINT. UNSIGNED takes the next wider type; BIGINT
-// UNSIGNED wraps into INT64 or becomes a Decimal, as configured.
+// integerColumn maps the types TINYINT through BIGINT. UNSIGNED uses the next wider type.
+// BIGINT UNSIGNED wraps around in INT64 or becomes a Decimal, as configured.
 // Source: BinlogValueConverters, JdbcValueConverters.
-func (j *JSON) integer(id schema.ID, c *schema.Column) column {
+func (j *JSON) integerColumn(id schema.ID, c *schema.Column) column {
 	kind := integerKind(c.Type, c.Unsigned || c.Zerofill)
-	if j.isTiny(id, c) && !c.Unsigned && !c.Zerofill {
+	if j.isJDBCTinyInt(id, c) && !c.Unsigned && !c.Zerofill {
 		kind = shape.Int8
 	}
 	col := column{
@@ -29,7 +29,7 @@ func (j *JSON) integer(id schema.ID, c *schema.Column) column {
 		if j.cfg.BigintUnsignedMode == BigintUnsignedPrecise {
 			return preciseUnsigned()
 		}
-		col.literal, col.exact = clippedLiteral, integerLiteral
+		col.literal, col.exactLiteral = clampedLiteral, integerLiteral
 	}
 	return col
 }
@@ -45,8 +45,8 @@ func integerKind(t schema.Type, unsigned bool) shape.Kind {
 	}
 }
 
-// boolean maps BOOL as written in DDL text.
-func boolean() column {
+// booleanColumn maps BOOL as written in DDL text.
+func booleanColumn() column {
 	return column{
 		schema:   shape.Schema{Kind: shape.Boolean},
 		accepts:  shape.KindsOf(event.Int, event.Uint, event.Bit),
@@ -56,8 +56,8 @@ func boolean() column {
 	}
 }
 
-// flags reads 1 for what is set, else 0.
-func flags(kind shape.Kind, set func(v *event.Value) bool) shape.Reading {
+// flagReading reads 1 if set returns true, and 0 otherwise.
+func flagReading(kind shape.Kind, set func(v *event.Value) bool) shape.Reading {
 	return shape.IntegerReading{Kind: kind, Get: func(v *event.Value) (int64, bool) {
 		if set(v) {
 			return 1, true
@@ -77,8 +77,8 @@ func preciseUnsigned() column {
 	}
 }
 
-// integerLiteral reads a default. A fraction is rounded half up; true and
-// false are 1 and 0; what exceeds 64 bits keeps its low ones.
+// integerLiteral parses a default. It rounds a fraction half up, reads true and false as 1 and
+// 0, and keeps only the low 64 bits.
 func integerLiteral(d schema.Default) (event.Value, bool) {
 	n, ok := roundedLiteral(d.Text)
 	if !ok {
@@ -90,9 +90,9 @@ func integerLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.Int, Num: uint64(n.Int64())}, true
 }
 
-// clippedLiteral is integerLiteral with the limit that a Java long has: the
-// default of a BIGINT UNSIGNED does not wrap as its values do.
-func clippedLiteral(d schema.Default) (event.Value, bool) {
+// clampedLiteral is like integerLiteral, but clamps to the largest Java long. Unlike its
+// values, the default of a BIGINT UNSIGNED does not wrap around.
+func clampedLiteral(d schema.Default) (event.Value, bool) {
 	v, ok := integerLiteral(d)
 	if v.Kind == event.Uint {
 		v.Num = min(v.Num, math.MaxInt64)

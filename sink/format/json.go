@@ -11,25 +11,25 @@ import (
 	"cdcd/sink/transform"
 )
 
-// JSON compiles plans that print Debezium's envelopes as Kafka Connect's
-// JsonConverter does. It may be used by several goroutines.
+// JSON compiles plans that encode Debezium's change events. Despite its name, it supports every
+// printer; the default matches Kafka Connect's JsonConverter. It is safe for concurrent use.
 type JSON struct {
 	cfg      Config
 	comments bool               // column comments are part of the schema
 	context  []transform.Header // the context headers of every record
-	tags     []transform.Header // of statements
+	tags     []transform.Header // the headers for statement tags
 
 	// The context and tag headers, compiled.
 	commonHeaders map[transform.Header]*header
-	commonLists   []*headerList // without and with the tags
+	commonLists   []*headerList // the context headers alone, and followed by the tags
 
 	systemTime bool // no other clock is configured
 
 	key, value, header shape.Printer
 
 	source *shape.Node   // the source block, without a table
-	block  shape.Field   // of a transaction
-	times  []*shape.Node // of processing
+	block  shape.Field   // the envelope's transaction field
+	times  []*shape.Node // the envelope's ts_ms, ts_us and ts_ns
 
 	mu     sync.Mutex
 	topics map[string]*Topic // guarded by mu; interned for the life of the JSON
@@ -39,11 +39,11 @@ type JSON struct {
 // names the property that is wrong.
 func NewJSON(cfg Config) (*JSON, error) {
 	systemTime := cfg.Clock == nil
-	if err := cfg.complete(); err != nil {
+	if err := cfg.setDefaultsAndValidate(); err != nil {
 		return nil, err
 	}
 	j := &JSON{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
-	j.comments = cfg.Comments || cfg.Connector == "mariadb" // MariaDB's connector does not look at the property
+	j.comments = cfg.Comments || cfg.Connector == "mariadb" // Debezium's MariaDB connector ignores the property
 	j.context, j.tags = j.contextHeaders(), tagHeaders(cfg.Tags)
 	j.key, j.value = cfg.KeyPrinter, cfg.ValuePrinter
 	if j.key == nil {
@@ -58,15 +58,14 @@ func NewJSON(cfg Config) (*JSON, error) {
 	if err := j.compileCommonHeaders(); err != nil {
 		return nil, err
 	}
-	j.source, j.block, j.times = j.sourceBlock(), transactionBlock(), processed()
+	j.source, j.block, j.times = j.sourceBlock(), transactionBlock(), processingTimeNodes()
 	return j, nil
 }
 
-// Plan compiles t. The plan is immutable and may be used by several
-// goroutines, each with its own Batch. An error names the table and the column
-// that has no place in an event.
+// Plan compiles t. The plan is immutable and may be used by several goroutines, each with its
+// own Batch. An error names the table and the column that cannot be encoded.
 func (j *JSON) Plan(t *schema.Table) (Plan, error) {
-	columns, err := j.columns(t)
+	columns, err := j.compileColumns(t)
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", t.ID, err)
 	}
@@ -81,14 +80,14 @@ func (j *JSON) Plan(t *schema.Table) (Plan, error) {
 	return p, nil
 }
 
-func (j *JSON) columns(t *schema.Table) ([]column, error) {
+func (j *JSON) compileColumns(t *schema.Table) ([]column, error) {
 	columns := make([]column, len(t.Columns))
 	for i := range t.Columns {
 		if t.Columns[i].Implicit {
-			continue // in no record
+			continue // implicit columns are never published
 		}
 		var err error
-		if columns[i], err = j.column(t.ID, j.withTextDefault(t, i)); err != nil {
+		if columns[i], err = j.compileColumn(t.ID, j.withTextDefault(t, i)); err != nil {
 			return nil, err
 		}
 	}
@@ -99,9 +98,9 @@ func (j *JSON) columns(t *schema.Table) ([]column, error) {
 }
 
 // Topic returns the topic of t before transforms.
-func (j *JSON) Topic(t *schema.Table) (string, error) { return j.cfg.topic(t.ID) }
+func (j *JSON) Topic(t *schema.Table) (string, error) { return j.cfg.tableTopic(t.ID) }
 
-// Feeds reports whether topic is that of t before transforms.
+// Feeds reports whether the records of t go to topic, before transforms.
 func (j *JSON) Feeds(t *schema.Table, topic string) bool {
 	name, err := j.Topic(t)
 	return err == nil && name == topic
@@ -118,7 +117,7 @@ func (j *JSON) now(s *scratch) int64 {
 	return j.cfg.Clock()
 }
 
-func (j *JSON) intern(name string) *Topic {
+func (j *JSON) internTopic(name string) *Topic {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	t := j.topics[name]
@@ -140,7 +139,7 @@ func (j *JSON) keyColumns(t *schema.Table) []int {
 	return t.Key
 }
 
-// captured tells whether a column is part of the value.
-func (j *JSON) captured(id schema.ID, column string) bool {
+// isCaptured reports whether a column is included in the value.
+func (j *JSON) isCaptured(id schema.ID, column string) bool {
 	return j.cfg.CaptureColumn == nil || j.cfg.CaptureColumn(id, column)
 }

@@ -15,7 +15,7 @@ func (j *JSON) streamKeyColumns(t *schema.Table, columns []column) {
 	key, all := j.keyColumns(t), j.cfg.Transforms.KeysFromValues()
 	for i := range columns {
 		if all || slices.Contains(key, i) {
-			columns[i].copied = columns[i].asStreamed()
+			columns[i].snapshot = columns[i].asStreamed()
 		}
 	}
 }
@@ -31,11 +31,11 @@ func (col *column) asStreamed() shape.Reading {
 // KeyHazards lists the key columns of a table, by index, that break the rule of one key
 // for each row.
 type KeyHazards struct {
-	// Snapshot columns can have other bytes in a snapshot than in the stream.
+	// Snapshot lists columns that may be encoded differently in a snapshot and in the stream.
 	// [Config.KeysAsStreamed] prevents that.
 	Snapshot []int
-	// Text columns can too, but no setting prevents it: the server's text for the value
-	// differs from the value in the binlog.
+	// Text lists columns for which the text that a snapshot selects differs from the binlog
+	// value. No setting prevents that.
 	Text []int
 	// Adjusted columns have the same bytes for the years 99 and 1999, because of
 	// [Config.TimeAdjuster].
@@ -50,7 +50,7 @@ func (j *JSON) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	slices.Sort(key)
 	for _, i := range slices.Compact(key) {
 		c := &t.Columns[i]
-		col, err := j.column(t.ID, c)
+		col, err := j.compileColumn(t.ID, c)
 		if c.Implicit || err != nil {
 			continue // Plan reports the error
 		}
@@ -90,7 +90,7 @@ func (col *column) differsInSnapshot(c *schema.Column) bool {
 		probes = []event.Value{{Kind: event.Binary, Bytes: []byte{0: 1, 15: 0}}}
 	}
 	return slices.ContainsFunc(probes, func(v event.Value) bool {
-		streamed, snapshot := read(col.asStreamed(), v), read(col.copied, v)
+		streamed, snapshot := readValue(col.asStreamed(), v), readValue(col.snapshot, v)
 		return !streamed.Equal(&snapshot)
 	})
 }
@@ -99,7 +99,7 @@ func (col *column) mergesYears(c *schema.Column) bool {
 	if c.Type != schema.TypeDate && c.Type != schema.TypeDatetime {
 		return false
 	}
-	short, long := read(col.streamed, dateIn(99)), read(col.streamed, dateIn(1999))
+	short, long := readValue(col.streamed, dateIn(99)), readValue(col.streamed, dateIn(1999))
 	return short.Equal(&long)
 }
 

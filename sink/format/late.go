@@ -12,29 +12,31 @@ import (
 
 // The transaction block is "late": it is known only when [Batch.Take] puts records in order.
 
-// lateField is the place of the transaction block, or of one of its fields, in a value.
+// lateField describes the placeholder for the transaction block, or for one of its fields, in a
+// value.
 type lateField struct {
-	field int // as in [shape.Late]
-	size  int // of the placeholder
+	field int // see [shape.Late].Field
+	size  int // size of the placeholder in bytes
 	write shape.Writer
 }
 
 // lateHeader is a header that holds the transaction block or one of its fields. It is null
 // until [Batch.Take] fills it in.
 type lateHeader struct {
-	index int // among the headers of its form
-	field int // as in [shape.Late]
+	index int // index among the form's headers
+	field int // see [shape.Late].Field
 	write shape.Writer
 }
 
-// lateRecord is what [Batch.Take] needs to count a record and to fill in its block.
+// lateRecord holds the data that [Batch.Take] needs to count a record and fill in its
+// transaction block.
 type lateRecord struct {
 	form *form
 	gaps []shape.Gap // offsets into the value, in order
 	// changes is how many changes to count first: those of the same event that were dropped
 	// since the previous late record, and this record unless it is a tombstone.
 	changes   int
-	prepended int // headers in front of those of the form
+	prepended int // number of headers before the form's own
 }
 
 // containsLate reports whether n is or contains a part of the transaction block.
@@ -52,7 +54,8 @@ func isLate(n *shape.Node) bool {
 
 // checkLate returns an error if a record has the transaction block where it cannot be filled in.
 func (j *JSON) checkLate(r *transform.Record) error {
-	// Only JSON leaves a gap for a whole value. It needs a key before it: offset 0 means no gap.
+	// Only the JSON converter can leave a gap for a whole value. A key must precede the gap,
+	// because offset 0 means no gap.
 	_, isJSON := j.value.(json.Converter)
 	switch {
 	case containsLate(r.Key):
@@ -68,7 +71,7 @@ func (j *JSON) checkLate(r *transform.Record) error {
 	return nil
 }
 
-// appendLateFields appends the late fields of n, which is the field at of a value.
+// appendLateFields appends the late fields of n. at describes the location of n in the value.
 func (j *JSON) appendLateFields(dst []lateField, n *shape.Node, at shape.Field) []lateField {
 	if late, ok := n.Source.(shape.Late); ok {
 		f := lateField{field: late.Field}

@@ -12,25 +12,26 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Mapper changes the values or the schema of columns. Keys keep theirs.
+// Mapper changes the values or the schema of columns. It does not affect keys.
 type Mapper struct {
-	Property string // where it comes from, for errors: without a secret
-	// Matches is asked with the column's name and its type, as "BIGINT UNSIGNED".
+	Property string // property name for error messages; must not contain a secret
+	// Matches reports whether the mapper applies to a column. typeName is, for example, "BIGINT
+	// UNSIGNED".
 	Matches func(id schema.ID, column, typeName string) bool
 	Action  Action
 }
 
-// Action is what a [Mapper] does. It may hold a salt, and prints without it.
+// Action is the change that a [Mapper] applies. Printing an Action does not reveal its salt.
 type Action struct {
-	masks bool // what a value was cannot be read any more
+	masks bool // true if the action hides the original value
 	apply func(j *JSON, c *schema.Column, col *column)
 }
 
-// mapped is how a column of a value is printed: as the first mapper that matches
-// it says, as in Debezium. Where that leaves a column readable that another one
-// would mask, or that has a type which Debezium does not mask, it is an error.
+// applyMapper applies the first mapper that matches a column, as Debezium does. It returns an
+// error if a mask would have no effect, either because another mapper takes precedence or
+// because Debezium does not mask the column's type.
 // Source: ColumnMappers.mapperFor, MaskStrings.create.
-func (j *JSON) mapped(id schema.ID, c *schema.Column, col column) (column, error) {
+func (j *JSON) applyMapper(id schema.ID, c *schema.Column, col column) (column, error) {
 	var first *Mapper
 	for i := range j.cfg.Mappers {
 		m := &j.cfg.Mappers[i]
@@ -41,21 +42,22 @@ func (j *JSON) mapped(id schema.ID, c *schema.Column, col column) (column, error
 			first = m
 		}
 		if m.Action.masks && !first.Action.masks {
-			return col, fmt.Errorf("column %s: %s would not mask it, because %s comes first: leave the column out of one of them", c.Name, m.Property, first.Property)
+			return col, fmt.Errorf("column %s: %s would not mask it, because %s takes precedence; remove the column from one of these properties", c.Name, m.Property, first.Property)
 		}
 	}
 	switch {
 	case first == nil:
 		return col, nil
 	case first.Action.masks && !isText(c.Type):
-		return col, fmt.Errorf("column %s: %s would not mask it, because it is of type %s: only CHAR, VARCHAR, TEXT, ENUM and SET are masked; leave it out, or exclude the column", c.Name, first.Property, c.TypeText)
+		return col, fmt.Errorf("column %s: %s would not mask it, because it is of type %s and only CHAR, VARCHAR, TEXT, ENUM and SET are masked; "+
+			"remove the column from the property, or exclude the column", c.Name, first.Property, c.TypeText)
 	}
 	col.schema.Params = slices.Clip(col.schema.Params)
 	first.Action.apply(j, c, &col)
 	return col, nil
 }
 
-// isText tells the types that are characters to Debezium's DDL parser.
+// isText reports whether Debezium's DDL parser treats t as a character type.
 func isText(t schema.Type) bool {
 	switch t {
 	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText,
@@ -65,8 +67,8 @@ func isText(t schema.Type) bool {
 	return false
 }
 
-// Truncate cuts text to n UTF-16 units and binary values to n bytes, whatever the
-// type of the column is. A column that is not longer than that stays as it is.
+// Truncate limits strings to n UTF-16 code units and binary values to n bytes, regardless of
+// the column type. A column whose declared length is at most n is unchanged.
 // Source: TruncateColumn.
 func Truncate(n int) Action {
 	return Action{apply: func(_ *JSON, c *schema.Column, col *column) {
@@ -76,35 +78,35 @@ func Truncate(n int) Action {
 		col.schema.Params = append(col.schema.Params, shape.Param{Key: "truncateLength", Value: strconv.Itoa(n)})
 		switch {
 		case col.schema.Kind == shape.String:
-			col.rewrite(c, cutText(n))
-		case col.schema.Kind == shape.Bytes && col.schema.Name == "": // others are no ByteBuffer in Java
-			col.rewrite(c, func(dst []byte, start int) []byte { return dst[:min(len(dst), start+n)] })
+			col.rewriteValues(c, truncateString(n))
+		case col.schema.Kind == shape.Bytes && col.schema.Name == "": // logical types are not a ByteBuffer in Java
+			col.rewriteValues(c, func(dst []byte, start int) []byte { return dst[:min(len(dst), start+n)] })
 		}
 	}}
 }
 
-// Mask has n asterisks for every value and for NULL.
+// Mask replaces every value, including NULL, with n asterisks.
 // Source: MaskStrings.MaskingValueConverter.
 func Mask(n int) Action {
 	stars := shape.Text(strings.Repeat("*", n))
 	return Action{masks: true, apply: func(_ *JSON, _ *schema.Column, col *column) {
-		col.schema.Params = append(col.schema.Params, masked)
+		col.schema.Params = append(col.schema.Params, maskedParam)
 		col.streamed = shape.ConstantReading{Value: stars}
-		col.copied, col.null, col.absent = col.streamed, stars, &stars
+		col.snapshot, col.null, col.placeholder = col.streamed, stars, &stars
 	}}
 }
 
-// masked is the parameter of a schema whose values cannot be read any more.
-var masked = shape.Param{Key: "masked", Value: "true"}
+// maskedParam marks the schema of a masked or hashed column.
+var maskedParam = shape.Param{Key: "masked", Value: "true"}
 
-// rewriter changes the text or the bytes that stand in dst from start on.
+// rewriter changes the string or bytes in dst[start:] and returns the updated dst.
 type rewriter func(dst []byte, start int) []byte
 
-// rewrite has every value of the column changed. NULL stays NULL, and so does the
-// default that a converter may have for it; in a column without NULL its stand-in is a
-// value.
-func (col *column) rewrite(c *schema.Column, change rewriter) {
-	col.streamed, col.copied = shape.Rewritten(col.streamed, change), shape.Rewritten(col.copied, change)
+// rewriteValues applies change to every value of the column. It does not change NULL, or the
+// default that a converter may write for NULL. In a NOT NULL column, the replacement for NULL
+// is changed like any other value.
+func (col *column) rewriteValues(c *schema.Column, change rewriter) {
+	col.streamed, col.snapshot = shape.Rewritten(col.streamed, change), shape.Rewritten(col.snapshot, change)
 	changed := func(v shape.Value) shape.Value {
 		v.Bytes = change(bytes.Clone(v.Bytes), 0)
 		return v
@@ -112,12 +114,12 @@ func (col *column) rewrite(c *schema.Column, change rewriter) {
 	if !c.Nullable {
 		col.null = changed(col.null)
 	}
-	if col.absent != nil {
-		col.absent = new(changed(*col.absent))
+	if col.placeholder != nil {
+		col.placeholder = new(changed(*col.placeholder))
 	}
 }
 
-// cutText keeps the first n UTF-16 units of a text.
-func cutText(n int) rewriter {
+// truncateString returns a rewriter that keeps the first n UTF-16 code units.
+func truncateString(n int) rewriter {
 	return func(dst []byte, start int) []byte { return java.TruncateString(dst, start, n) }
 }

@@ -249,8 +249,8 @@ func TestMappers_Order(t *testing.T) {
 	f(varchar(20), `"abcdef"`, `{"truncateLength":"10"}`, format.Truncate(10), format.PropagateType())
 	f(varchar(20), `"**"`, `{"masked":"true"}`, format.Mask(2), format.PropagateType(), hash)
 	f(varchar(20), `"abcdef"`, source, format.PropagateType())
-	f(varchar(20), "column c: mapper 1 would not mask it, because mapper 0 comes first", "", format.Truncate(2), format.Mask(2))
-	f(varchar(20), "column c: mapper 1 would not mask it, because mapper 0 comes first", "", format.PropagateType(), hash)
+	f(varchar(20), "column c: mapper 1 would not mask it, because mapper 0 takes precedence", "", format.Truncate(2), format.Mask(2))
+	f(varchar(20), "column c: mapper 1 would not mask it, because mapper 0 takes precedence", "", format.PropagateType(), hash)
 	for _, typ := range []schema.Type{schema.TypeInt, schema.TypeJSON, schema.TypeVarbinary, schema.TypeDate, schema.TypeUUID, schema.TypeDecimal} {
 		c := schema.Column{Type: typ, TypeText: "XTYPE", Length: -1, Scale: -1}
 		f(c, "column c: mapper 0 would not mask it, because it is of type XTYPE", "", hash)

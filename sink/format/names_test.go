@@ -12,7 +12,7 @@ func TestTopicName(t *testing.T) {
 	f := func(n Naming, prefix, db, table, want string) {
 		t.Helper()
 		c := Config{TopicPrefix: prefix, TopicDelimiter: ".", Naming: n}
-		got, err := c.topic(schema.ID{Database: db, Name: table})
+		got, err := c.tableTopic(schema.ID{Database: db, Name: table})
 		if err != nil {
 			got = err.Error()
 		}
@@ -40,7 +40,7 @@ func TestTopicName(t *testing.T) {
 	f(renamed, "p", "shop$1", "orders", "p.shop.orders") // sanitised before
 	f(Naming{Rename: func(string) string { return "" }}, "p", "shop", "orders", "p.shop.orders")
 	f(Naming{Rename: func(string) string { return "a b" }}, "p", "shop", "orders",
-		`topic.replacement makes "a b" of the topic p.shop.orders, which Kafka does not take: letters, digits, '.', '_' and '-', 249 at most`)
+		`topic.replacement produces the invalid name "a b" for topic p.shop.orders: Kafka allows at most 249 letters, digits, '.', '_' and '-'`)
 }
 
 func TestNames(t *testing.T) {

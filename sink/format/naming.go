@@ -8,30 +8,29 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Naming says how the topics of tables are named (topic.naming.strategy). The zero
-// Naming is Debezium's default: prefix, database and table, sanitised.
+// Naming controls the topic names of tables (topic.naming.strategy). The zero Naming is
+// Debezium's default: prefix, database and table, sanitised.
 type Naming struct {
-	OnlyTable bool // without the database: a schema strategy has a schema there, and MySQL has none
-	Escape    bool // what Kafka does not take is escaped and stays distinct, in place of '_'
-	// Rename makes another topic of the one that a table would have (topic.regex);
-	// nil for none.
+	OnlyTable bool // omit the database, as Debezium's schema strategies do because MySQL has no schemas
+	Escape    bool // escape invalid characters instead of replacing them with '_', so names stay distinct
+	// Rename maps a table's default topic to another one (topic.regex). It may be nil.
 	Rename func(topic string) string
-	// KeyField is a field of the key, after the others, that tells apart the tables
-	// of a topic (topic.key.field.name); "" for none. A table without a key has it
-	// alone.
+	// KeyField, if not empty, names a field that is appended to the key to distinguish tables
+	// that share a topic (topic.key.field.name). For a table without a key, it is the only key
+	// field.
 	KeyField string
-	// KeyValue makes its value of the topic that the table would have, before that is
-	// sanitised; nil for that itself.
+	// KeyValue derives the value of KeyField from the table's unsanitised default topic. If it
+	// is nil, the value is that topic name.
 	KeyValue func(topic string) string
 }
 
 // maxTopicLength is Kafka's limit on a topic name.
 const maxTopicLength = 249
 
-// topic is the data topic of a table.
+// tableTopic returns the data topic of a table.
 // Source: DefaultTopicNamingStrategy, AbstractRegexTopicNamingStrategy.
-func (c *Config) topic(id schema.ID) (string, error) {
-	name := c.Naming.sanitised(c.origin(id))
+func (c *Config) tableTopic(id schema.ID) (string, error) {
+	name := c.Naming.sanitiseTopic(c.rawTopic(id))
 	if c.Naming.Rename == nil {
 		return name, nil
 	}
@@ -39,8 +38,8 @@ func (c *Config) topic(id schema.ID) (string, error) {
 	switch {
 	case renamed == "":
 		return name, nil
-	case renamed != Naming{}.sanitised(renamed):
-		return "", fmt.Errorf("topic.replacement makes %q of the topic %s, which Kafka does not take: letters, digits, '.', '_' and '-', %d at most", renamed, name, maxTopicLength)
+	case renamed != Naming{}.sanitiseTopic(renamed):
+		return "", fmt.Errorf("topic.replacement produces the invalid name %q for topic %s: Kafka allows at most %d letters, digits, '.', '_' and '-'", renamed, name, maxTopicLength)
 	}
 	return renamed, nil
 }
@@ -48,7 +47,7 @@ func (c *Config) topic(id schema.ID) (string, error) {
 // checkRoutedTopic returns an error if Kafka would reject the topic that transforms have chosen.
 // The error omits the name if it may contain values of a row.
 func checkRoutedTopic(name string, fromRow bool) error {
-	if name != "" && name == (Naming{}).sanitised(name) {
+	if name != "" && name == (Naming{}).sanitiseTopic(name) {
 		return nil
 	}
 	shown := "for this row"
@@ -59,8 +58,8 @@ func checkRoutedTopic(name string, fromRow bool) error {
 		shown, maxTopicLength)
 }
 
-// origin is the name of a table's topic before anything is done to it.
-func (c *Config) origin(id schema.ID) string {
+// rawTopic returns a table's topic name before it is sanitised or renamed.
+func (c *Config) rawTopic(id schema.ID) string {
 	names := []string{c.TopicPrefix, id.Database, id.Name}
 	if c.Naming.OnlyTable {
 		names = []string{c.TopicPrefix, id.Name}
@@ -74,27 +73,28 @@ func (c *Config) origin(id schema.ID) string {
 	return strings.Join(parts, c.TopicDelimiter)
 }
 
-// sanitised replaces UTF-16 units outside of [A-Za-z0-9._-], and cuts what is longer
-// than Kafka allows. Where units are escaped, '_' is one of them.
+// sanitiseTopic replaces UTF-16 code units outside [A-Za-z0-9._-], and truncates the name to
+// Kafka's limit. If n.Escape is set, it also escapes '_'.
 // Source: AbstractTopicNamingStrategy.sanitizedTopicName.
-func (n Naming) sanitised(name string) string {
+func (n Naming) sanitiseTopic(name string) string {
 	name = shape.AdjustTopic(name, n.Escape)
 	return name[:min(len(name), maxTopicLength)]
 }
 
-// identifyTable adds the field to a key that tells tables apart.
+// addTableKeyField adds [Naming].KeyField to a key schema and returns its node, or nil if it is
+// not configured.
 // Source: AbstractRegexTopicNamingStrategy.keySchemaAugment, keyValueAugment.
-func (p *plan) identifyTable(key *shape.Schema) (*shape.Node, error) {
+func (p *plan) addTableKeyField(key *shape.Schema) (*shape.Node, error) {
 	n := &p.json.cfg.Naming
 	if n.KeyField == "" {
 		return nil, nil
 	}
 	for _, f := range key.Fields {
 		if f.Name == n.KeyField {
-			return nil, fmt.Errorf("column %s of the key has the name of topic.key.field.name: choose another one", f.Name)
+			return nil, fmt.Errorf("key column %s conflicts with topic.key.field.name; set that property to another name", f.Name)
 		}
 	}
-	value := p.json.cfg.origin(p.table.ID)
+	value := p.json.cfg.rawTopic(p.table.ID)
 	if n.KeyValue != nil {
 		value = n.KeyValue(value)
 	}

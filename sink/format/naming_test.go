@@ -87,7 +87,7 @@ func TestNaming_KeyTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := j.Plan(one(schema.Column{Type: schema.TypeInt})); err == nil || !strings.Contains(err.Error(), "column id of the key has the name of topic.key.field.name") {
+	if _, err := j.Plan(one(schema.Column{Type: schema.TypeInt})); err == nil || !strings.Contains(err.Error(), "key column id conflicts with topic.key.field.name") {
 		t.Errorf("got %v", err)
 	}
 }

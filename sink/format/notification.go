@@ -14,48 +14,48 @@ import (
 type Notifications struct {
 	*feed
 
-	name string // of the connector, as notifications have it
+	name string // the value of connector_name
 }
 
 // Notifications returns the writer of a notification topic.
 func (j *JSON) Notifications(topic string) *Notifications {
 	text := shape.Plain(shape.String)
 	id := shape.Field{Name: "id", Schema: text}
-	return &Notifications{name: j.cfg.TopicPrefix, feed: j.feed(topic,
-		j.common("NotificationKey", id),
-		j.common("Notification", id,
+	return &Notifications{name: j.cfg.TopicPrefix, feed: j.newFeed(topic,
+		j.commonSchema("NotificationKey", id),
+		j.commonSchema("Notification", id,
 			shape.Field{Name: "type", Schema: text},
 			shape.Field{Name: "aggregate_type", Schema: text},
 			shape.Field{Name: "additional_data", Schema: &shape.Schema{Kind: shape.Map, Keys: text, Items: text, Optional: true}},
 			shape.Field{Name: "timestamp", Schema: shape.Plain(shape.Int64)}), false)}
 }
 
-// Append appends a notification, which has an id, of the given time.
+// Append appends a notification with the timestamp ms. n.ID must be set.
 func (p *Notifications) Append(b *Batch, n event.Notification, ms int64) error {
 	id := shape.Text(n.ID)
-	value := shape.Fields(id, shape.Text(n.Type), shape.Text(n.Aggregate), p.facts(n.Data), shape.Integer(shape.Int64, ms))
-	return p.add(b, new(shape.Fields(id)), &value, 0)
+	value := shape.Fields(id, shape.Text(n.Type), shape.Text(n.Aggregate), p.additionalData(n.Data), shape.Integer(shape.Int64, ms))
+	return p.appendRecord(b, new(shape.Fields(id)), &value, 0)
 }
 
-// facts are the data, and the connector's name among them.
-func (p *Notifications) facts(data map[string]string) shape.Value {
-	facts := shape.Value{Kind: shape.Map}
+// additionalData returns the additional_data map, which contains data and connector_name.
+func (p *Notifications) additionalData(data map[string]string) shape.Value {
+	entries := shape.Value{Kind: shape.Map}
 	for _, name := range dataOrder(data) {
 		value, ok := data[name]
 		if !ok {
 			value = p.name
 		}
-		facts.Items = append(facts.Items, shape.Text(name), shape.Text(value))
+		entries.Items = append(entries.Items, shape.Text(name), shape.Text(value))
 	}
-	return facts
+	return entries
 }
 
-// connectorName is the fact that every notification has.
+// connectorName is the key of additional_data that every notification contains.
 const connectorName = "connector_name"
 
-// dataOrder is the order of a java.util.HashMap that was made of Map.of(data), and to
-// which connector_name was added. In which order a Map.of has names that fall
-// together there each start of a JVM draws anew; this is that of the golden cases.
+// dataOrder returns the key order of a java.util.HashMap that is built from Map.of(data) and
+// then receives connector_name. The order of colliding keys is random for each JVM start;
+// dataOrder uses the order in the golden files.
 // Source: InitialSnapshotNotificationService.buildNotificationWith.
 func dataOrder(data map[string]string) []string {
 	names := slices.Sorted(maps.Keys(data))

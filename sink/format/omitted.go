@@ -10,56 +10,61 @@ import (
 	"cdcd/sink/shape"
 )
 
-// omitted is what stands for a value that a row image leaves out; see [shape.Column].
-type omitted struct{ given, lost *shape.Value }
+// substitutes holds the replacements for a value that a row image omits; see Given and Lost in
+// [shape.Column].
+type substitutes struct{ serverDefault, placeholder *shape.Value }
 
-// inKey is for a column of a key: a row whose key is not known has no place.
-func (col *column) inKey(c *schema.Column) omitted { return omitted{given: col.given(c)} }
+// keySubstitutes returns the substitutes for a key column. There is no placeholder, because a
+// row with an unknown key cannot be published.
+func (col *column) keySubstitutes(c *schema.Column) substitutes {
+	return substitutes{serverDefault: col.serverDefault(c)}
+}
 
-// inAfter is for a row as it is now. The placeholder says that the value is not
-// known. In a column that cannot hold it, that is NULL, if the column can be
-// NULL; see also [writer.markUnavailable].
-func (col *column) inAfter(c *schema.Column) omitted {
-	o := omitted{given: col.given(c), lost: col.absent}
-	if o.lost == nil && c.Nullable {
-		o.lost = new(shape.Value)
+// afterSubstitutes returns the substitutes for the after image. A nullable column whose type
+// cannot hold the placeholder uses NULL for unknown values; see also [writer.markUnavailable].
+func (col *column) afterSubstitutes(c *schema.Column) substitutes {
+	o := substitutes{serverDefault: col.serverDefault(c), placeholder: col.placeholder}
+	if o.placeholder == nil && c.Nullable {
+		o.placeholder = new(shape.Value)
 	}
 	return o
 }
 
-// inBefore is for a row as it was. A column that cannot be NULL has its type's
-// zero, as NULL has: of what is gone, the key is what matters.
+// beforeSubstitutes returns the substitutes for the before image. A NOT NULL column without a
+// placeholder uses its type's zero value, as it does for NULL, because only the key of the old
+// row is essential.
 // Source: JdbcValueConverters.convertValue.
-func (col *column) inBefore(c *schema.Column) omitted {
-	o := col.inAfter(c)
-	if o.lost == nil {
-		o.lost = new(col.zero)
+func (col *column) beforeSubstitutes(c *schema.Column) substitutes {
+	o := col.afterSubstitutes(c)
+	if o.placeholder == nil {
+		o.placeholder = new(col.zero)
 	}
 	return o
 }
 
-// given is what the server stores in a column that an INSERT does not name,
-// nil where that cannot be told from the definition: MySQL logs such columns,
-// MariaDB leaves out virtual ones.
-func (col *column) given(c *schema.Column) *shape.Value {
+// serverDefault returns the value that the server stores if an INSERT omits the column, or nil
+// if the table definition does not determine it. MySQL logs such columns, but MariaDB omits
+// virtual ones.
+func (col *column) serverDefault(c *schema.Column) *shape.Value {
 	d := c.Default
 	switch {
 	case c.Generated || d.Kind == schema.DefaultNow || d.Kind == schema.DefaultExpression:
 		return nil
 	case d.Kind == schema.DefaultLiteral:
-		return col.givenLiteral(c)
+		return col.literalDefault(c)
 	case c.Nullable:
 		return new(shape.Value)
 	default:
-		return col.implicit(c)
+		return col.implicitDefault(c)
 	}
 }
 
-// givenLiteral is a literal as a streamed value.
-func (col *column) givenLiteral(c *schema.Column) *shape.Value {
+// literalDefault converts a literal default like a streamed value. It returns nil if the stored
+// value is uncertain or invalid.
+func (col *column) literalDefault(c *schema.Column) *shape.Value {
 	literal := col.literal
-	if col.exact != nil {
-		literal = col.exact
+	if col.exactLiteral != nil {
+		literal = col.exactLiteral
 	}
 	d, ok := storedLiteral(c)
 	if literal == nil || !ok {
@@ -69,25 +74,25 @@ func (col *column) givenLiteral(c *schema.Column) *shape.Value {
 	if !ok {
 		return nil
 	}
-	switch given := read(col.streamed, v); {
-	case !given.Null():
-		return &given
-	case col.misfit != nil:
+	switch value := readValue(col.streamed, v); {
+	case !value.Null():
+		return &value
+	case col.errInvalid != nil:
 		return nil
 	}
 	return new(col.null)
 }
 
-// implicit is what a server that is not strict gives a NOT NULL column without a
-// DEFAULT clause.
-func (col *column) implicit(c *schema.Column) *shape.Value {
+// implicitDefault returns the value that a server in non-strict mode stores in a NOT NULL
+// column without a DEFAULT clause.
+func (col *column) implicitDefault(c *schema.Column) *shape.Value {
 	switch c.Type {
 	case schema.TypeEnum:
-		return new(read(col.streamed, event.Value{Kind: event.Enum, Num: 1}))
+		return new(readValue(col.streamed, event.Value{Kind: event.Enum, Num: 1}))
 	case schema.TypeYear:
-		return new(read(col.streamed, event.Value{Kind: event.Year}))
+		return new(readValue(col.streamed, event.Value{Kind: event.Year}))
 	case schema.TypeBinary:
-		return new(read(col.streamed, event.Value{Kind: event.Binary}))
+		return new(readValue(col.streamed, event.Value{Kind: event.Binary}))
 	case schema.TypeJSON, schema.TypeUUID, schema.TypeInet4, schema.TypeInet6, schema.TypeVector:
 		return nil
 	default:
@@ -115,20 +120,21 @@ func (w *writer) markUnavailable(after []event.Value) {
 	}
 }
 
-// unsure tells that an update may have changed a column that its images leave out:
-// MariaDB from 11.8 on logs generated columns for inserts only.
-func (w *writer) unsure(after []event.Value) bool {
+// mayHaveUnloggedChange reports whether an update may have changed a column that its images
+// omit. MariaDB 11.8 and later log generated columns only for inserts.
+func (w *writer) mayHaveUnloggedChange(after []event.Value) bool {
 	return w.partial && slices.ContainsFunc(w.unlogged, func(i int) bool { return after[i].Kind == event.Absent })
 }
 
-// advised adds to an error about a missing column what to do.
-func (p *plan) advised(err error) error {
+// addRowImageHint adds the fix to an error about a missing column.
+func (p *plan) addRowImageHint(err error) error {
 	e, ok := errors.AsType[*shape.MissingError](err)
 	switch {
 	case !ok:
 		return err
 	case p.json.cfg.Connector == "mariadb" && p.table.Columns[e.Column].Generated:
-		return fmt.Errorf("%w: MariaDB from 11.8 on logs generated columns for inserts only: choose others in message.key.columns; an older one logs them under binlog_row_image=FULL", err)
+		return fmt.Errorf("%w: MariaDB 11.8 and later log generated columns only for inserts; "+
+			"choose other columns in message.key.columns, or set binlog_row_image=FULL on an older server", err)
 	}
 	return fmt.Errorf("%w: set binlog_row_image=FULL for all sessions", err)
 }

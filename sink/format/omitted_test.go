@@ -115,7 +115,7 @@ func TestAbsent_Generated(t *testing.T) {
 	}
 	f("mariadb", nil, 1, "")
 	f("mysql", nil, 0, "")
-	f("mariadb", []int{1}, 0, "column c is not in the row image: MariaDB from 11.8 on logs generated columns for inserts only: choose others in message.key.columns")
+	f("mariadb", []int{1}, 0, "column c is not in the row image: MariaDB 11.8 and later log generated columns only for inserts; choose other columns in message.key.columns")
 	f("mysql", []int{1}, 0, "column c is not in the row image: set binlog_row_image=FULL")
 }
 

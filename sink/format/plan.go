@@ -11,23 +11,23 @@ import (
 
 // Plan encodes the rows of one table version under one configuration.
 type Plan interface {
-	// Append encodes all rows of r after what b holds and returns their number.
-	// One Plan may be used by several goroutines, each
-	// with its own Batch. After an error b's new records are undefined.
+	// Append encodes all rows of r, appends the records to b, and returns the number of rows.
+	// One Plan may be used by several goroutines, each with its own Batch. After an error, b's
+	// new records are undefined.
 	Append(b *Batch, r *event.Rows) (int, error)
 }
 
 // plan writes the records of one table version. It is immutable.
 type plan struct {
-	json     *JSON
-	table    *schema.Table
-	topic    string // before transforms
-	forms    [tableKinds]formSet
-	identity []*shape.Column // what tells two rows apart
-	columns  []*shape.Column // of the value; for SkipUnchanged
-	unlogged []int           // columns that may have changed where images leave them out; for SkipUnchanged
-	escapes  bool            // documents go nowhere but into strings of JSON
-	after    []*shape.Node   // the columns of the after image
+	json          *JSON
+	table         *schema.Table
+	topic         string // the topic before transforms
+	forms         [tableKinds]formSet
+	keyColumns    []*shape.Column // compared to detect a key change
+	valueColumns  []*shape.Column // the columns that SkipUnchanged compares
+	unlogged      []int           // columns that may change although the images omit them; for SkipUnchanged
+	preEscapeJSON bool            // the row reader may escape JSON columns; see canPreEscapeJSON
+	after         []*shape.Node   // the columns of the after image
 }
 
 var _ Plan = (*plan)(nil)
@@ -35,15 +35,15 @@ var _ Plan = (*plan)(nil)
 // Append implements [Plan].
 func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 	var w writer
-	w.begin(p, b, r)
-	if p.escapes {
+	w.beginEvent(p, b, r)
+	if p.preEscapeJSON {
 		if e, ok := r.Reader.(event.Escaper); ok {
 			e.EscapeJSON()
 		}
 	}
 	err := w.writeRows(r)
 	if err != nil {
-		err = fmt.Errorf("encode %s: %w", p.table.ID, p.advised(err))
+		err = fmt.Errorf("encode %s: %w", p.table.ID, p.addRowImageHint(err))
 	}
 	return w.row, err
 }
@@ -52,16 +52,16 @@ func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 type writer struct {
 	*plan
 	*Batch
-	*shape.Row // in scratch
+	*shape.Row // points into the batch's scratch
 
-	op      event.Op // of the event, or of the current row of a system-versioned table
+	op      event.Op // the event's operation, or the current row's in a system-versioned table
 	row     int
 	partial bool // rows may omit values
 }
 
-// begin makes w the writer of an event. It sets the fields one by one, because copying a whole
+// beginEvent makes w the writer of an event. It sets the fields one by one, because copying a whole
 // struct costs as much as a small row.
-func (w *writer) begin(p *plan, b *Batch, r *event.Rows) {
+func (w *writer) beginEvent(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
 	s.event.Meta, s.event.Time, b.Dropped = &r.Meta, p.json.now(s), 0
@@ -136,16 +136,16 @@ func (w *writer) writeChange(before, after []event.Value) error {
 		return w.writeRecord(readRecord)
 	case event.Truncate:
 	}
-	return fmt.Errorf("rows of operation %q", w.op)
+	return fmt.Errorf("unsupported row operation %q", w.op)
 }
 
 func (w *writer) writeUpdate(before, after []event.Value) error {
-	if w.json.cfg.SkipUnchanged && !w.unsure(after) {
-		if same, err := w.alike(w.columns, before, after); same || err != nil {
+	if w.json.cfg.SkipUnchanged && !w.mayHaveUnloggedChange(after) {
+		if same, err := w.columnsEqual(w.valueColumns, before, after); same || err != nil {
 			return err
 		}
 	}
-	switch same, err := w.alike(w.identity, before, after); {
+	switch same, err := w.columnsEqual(w.keyColumns, before, after); {
 	case err != nil:
 		return err
 	case !same:
@@ -154,9 +154,9 @@ func (w *writer) writeUpdate(before, after []event.Value) error {
 	return w.writeRecord(updateRecord)
 }
 
-// alike reports whether two rows are equal in the columns. Like Debezium, it compares the
+// columnsEqual reports whether two rows are equal in the columns. Like Debezium, it compares the
 // converted values.
-func (w *writer) alike(columns []*shape.Column, before, after []event.Value) (bool, error) {
+func (w *writer) columnsEqual(columns []*shape.Column, before, after []event.Value) (bool, error) {
 	if sameValues(columns, before, after) {
 		return true, nil
 	}

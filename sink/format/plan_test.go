@@ -289,7 +289,7 @@ func TestAppend_MisfitStops(t *testing.T) {
 	key := []event.Value{{Kind: event.String, Bytes: []byte("x")}, {Kind: event.Int, Num: 2}}
 	f := func(op event.Op, before, after []event.Value) {
 		t.Helper()
-		if _, err := encode(t, plainConfig(), table, op, before, after); err == nil || !strings.Contains(err.Error(), "does not fit its type") {
+		if _, err := encode(t, plainConfig(), table, op, before, after); err == nil || !strings.Contains(err.Error(), "does not match the column type") {
 			t.Errorf("%q of %v to %v: %v", op, before, after, err)
 		}
 	}

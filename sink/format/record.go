@@ -12,7 +12,7 @@ import (
 const maxData = math.MaxInt32
 
 var (
-	errTooLarge          = errors.New("the rows of one event exceed 2 GiB once they are printed")
+	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB")
 	errNegativePartition = errors.New("a transform chose a negative partition; correct the field that it reads")
 )
 
@@ -20,8 +20,8 @@ var (
 type formState struct {
 	form       *form
 	key, value shape.Shared
-	header     []shape.Shared // for each header
-	headers    []byte         // encoded, unless they depend on the row
+	header     []shape.Shared // one entry for each header
+	headers    []byte         // the encoded headers, unless they depend on the row
 }
 
 // beginEvent invalidates the form states and starts a row of an event.

@@ -2,16 +2,16 @@ package format
 
 import "cdcd/schema"
 
-// Release is the release of Debezium whose records are written (debezium.version).
+// Release is the Debezium release whose record format is reproduced (debezium.version).
 type Release string
 
-// The releases.
+// Supported Debezium releases.
 const (
 	Debezium36 Release = "3.6"
 	Debezium37 Release = "3.7"
 )
 
-// Version is what the release writes as source.version.
+// Version returns the release's value for source.version.
 func (r Release) Version() string {
 	if r == Debezium37 {
 		return "3.7.1.Final"
@@ -19,8 +19,9 @@ func (r Release) Version() string {
 	return "3.6.1.Final"
 }
 
-// isTiny tells whether a column has JDBC's type TINYINT. Debezium 3.6 takes every TINYINT for
-// a SMALLINT, and 3.7 those that 3.6 has written into its schema history.
-func (j *JSON) isTiny(id schema.ID, c *schema.Column) bool {
+// isJDBCTinyInt reports whether a column has the JDBC type TINYINT. Debezium 3.6 treats every
+// TINYINT as a SMALLINT. Debezium 3.7 does so only for columns that 3.6 wrote to the schema
+// history.
+func (j *JSON) isJDBCTinyInt(id schema.ID, c *schema.Column) bool {
 	return c.Type == schema.TypeTinyInt && j.cfg.Release == Debezium37 && (j.cfg.KeepInt16 == nil || !j.cfg.KeepInt16(id, c.Name))
 }

@@ -8,15 +8,15 @@ import (
 	"cdcd/sink/shape"
 )
 
-// SchemaChange is what one record of the schema change topic says.
+// SchemaChange is the content of one record of the schema change topic.
 type SchemaChange struct {
-	Meta     *event.Meta // of the statement
-	Database string      // which the change is of
-	SourceDB string      // which its tables are of
-	Tables   *string     // names of those, nil for none
+	Meta     *event.Meta // metadata of the DDL statement
+	Database string      // databaseName: the database that the change applies to
+	SourceDB string      // source.db: the database of the affected tables
+	Tables   *string     // source.table: the names of the affected tables, or nil
 	DDL      string
-	Type     string        // CREATE, ALTER or DROP, "" when no table's shape is in it
-	ID       schema.ID     // of the table
+	Type     string        // CREATE, ALTER or DROP; "" leaves tableChanges empty
+	ID       schema.ID     // the changed table
 	Table    *schema.Table // nil for DROP
 }
 
@@ -34,8 +34,8 @@ func (j *JSON) SchemaChanges() *SchemaChanges {
 	return j.SchemaChangesNaming(func(charset string) string { return charset })
 }
 
-// SchemaChangesNaming is SchemaChanges for a server that has other names for character
-// sets than package schema.
+// SchemaChangesNaming is like SchemaChanges. charset maps the character set names of package
+// schema to those of the server.
 func (j *JSON) SchemaChangesNaming(charset func(string) string) *SchemaChanges {
 	text, long := shape.Plain(shape.String), shape.Plain(shape.Int64)
 	name := func(kind string) string {
@@ -49,7 +49,7 @@ func (j *JSON) SchemaChangesNaming(charset func(string) string) *SchemaChanges {
 		shape.Field{Name: "schemaName", Schema: text.Maybe()},
 		shape.Field{Name: "ddl", Schema: text.Maybe()},
 		shape.Field{Name: "tableChanges", Schema: shape.ArrayOf(changeSchema())})
-	return &SchemaChanges{json: j, charset: charset, feed: j.feed(j.cfg.TopicPrefix, key, value, true, j.context...)}
+	return &SchemaChanges{json: j, charset: charset, feed: j.newFeed(j.cfg.TopicPrefix, key, value, true, j.context...)}
 }
 
 // changeSchema is the schema of an entry of tableChanges.
@@ -82,23 +82,24 @@ func changeSchema() *shape.Schema {
 		shape.Field{Name: "table", Schema: table.Maybe()})
 }
 
-// Append appends a record, for partition 0. Records of one statement are numbered.
+// Append appends a record for partition 0. number is its index among the records of one
+// statement.
 func (s *SchemaChanges) Append(b *Batch, c *SchemaChange, number int) error {
-	source, err := s.origin(c)
+	source, err := s.sourceValue(c)
 	if err != nil {
 		return err
 	}
 	database, changes := shape.Text(c.Database), shape.List()
 	if c.Type != "" {
-		changes = shape.List(s.change(c))
+		changes = shape.List(s.changeValue(c))
 	}
 	value := shape.Fields(source, shape.Integer(shape.Int64, event.FloorDiv(s.json.cfg.Clock(), 1e6)),
 		database, shape.Value{}, shape.Text(c.DDL), changes)
-	return s.add(b, new(shape.Fields(database)), &value, number)
+	return s.appendRecord(b, new(shape.Fields(database)), &value, number)
 }
 
-// origin is the source block. Its time is in whole milliseconds.
-func (s *SchemaChanges) origin(c *SchemaChange) (shape.Value, error) {
+// sourceValue returns the source block, with the time truncated to milliseconds.
+func (s *SchemaChanges) sourceValue(c *SchemaChange) (shape.Value, error) {
 	var tables shape.Value
 	if c.Tables != nil {
 		tables = shape.Text(*c.Tables)
@@ -111,49 +112,49 @@ func (s *SchemaChanges) origin(c *SchemaChange) (shape.Value, error) {
 		txn.CommitMicros = 0
 		meta.Txn = &txn
 	}
-	return s.json.originOf(c.SourceDB, tables).Value(&shape.Row{Event: &shape.Event{Meta: &meta}, Room: new(shape.Room)})
+	return s.json.newSource(c.SourceDB, tables).Value(&shape.Row{Event: &shape.Event{Meta: &meta}, Room: new(shape.Room)})
 }
 
-func (s *SchemaChanges) change(c *SchemaChange) shape.Value {
+func (s *SchemaChanges) changeValue(c *SchemaChange) shape.Value {
 	var table shape.Value
 	if c.Table != nil {
-		table = s.table(c.Table)
+		table = s.tableValue(c.Table)
 	}
 	return shape.Fields(shape.Text(c.Type), shape.Text(doubleQuoted(c.ID.Database)+"."+doubleQuoted(c.ID.Name)), table)
 }
 
 func doubleQuoted(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
-func (s *SchemaChanges) table(t *schema.Table) shape.Value {
+func (s *SchemaChanges) tableValue(t *schema.Table) shape.Value {
 	key, columns := shape.List(), shape.List()
 	for _, column := range t.Key {
 		key.Items = append(key.Items, shape.Text(t.Columns[column].Name))
 	}
 	for i := range t.Columns {
 		if c := &t.Columns[i]; !c.Implicit {
-			columns.Items = append(columns.Items, s.column(t.ID, c, len(columns.Items)+1))
+			columns.Items = append(columns.Items, s.columnValue(t.ID, c, len(columns.Items)+1))
 		}
 	}
-	return shape.Fields(shape.TextOrNull(s.charset(t.Charset)), key, columns, s.comment(t.Comment, t.Comment != ""))
+	return shape.Fields(shape.TextOrNull(s.charset(t.Charset)), key, columns, s.commentValue(t.Comment, t.Comment != ""))
 }
 
-func (s *SchemaChanges) column(id schema.ID, c *schema.Column, position int) shape.Value {
+func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int) shape.Value {
 	code := jdbcType(c)
-	if s.json.isTiny(id, c) {
+	if s.json.isJDBCTinyInt(id, c) {
 		code = jdbcTinyInt
 	}
 	name := shape.Text(typeName(c))
-	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.json.cfg.Connector == "mysql") // so its parser says
+	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.json.cfg.Connector == "mysql") // matches Debezium's MySQL parser
 	return shape.Fields(
 		shape.Text(c.Name), shape.Integer(shape.Int32, int64(code)), shape.Value{}, name, name,
-		shape.TextOrNull(s.charset(c.Charset)), natural(typeLength(c)), natural(typeScale(c)),
+		shape.TextOrNull(s.charset(c.Charset)), int32OrNull(typeLength(c)), int32OrNull(typeScale(c)),
 		shape.Integer(shape.Int32, int64(position)), shape.Flag(c.Nullable),
-		auto, auto, // the second is generated, which GENERATED ALWAYS does not set
-		s.comment(c.Comment, c.Commented()), defaultText(c), labels(c.Members))
+		auto, auto, // autoIncremented and generated; GENERATED ALWAYS sets neither
+		s.commentValue(c.Comment, c.Commented()), defaultText(c), quoteLabels(c.Members))
 }
 
-// labels are those of an ENUM or SET as SHOW CREATE TABLE has them.
-func labels(members []string) shape.Value {
+// quoteLabels returns the labels of an ENUM or SET, quoted as in SHOW CREATE TABLE.
+func quoteLabels(members []string) shape.Value {
 	if len(members) == 0 {
 		return shape.Value{}
 	}
@@ -164,23 +165,23 @@ func labels(members []string) shape.Value {
 	return list
 }
 
-// natural is a number, null when it is negative.
-func natural(n int) shape.Value {
+// int32OrNull returns n as an Int32, or null if n is negative.
+func int32OrNull(n int) shape.Value {
 	if n < 0 {
 		return shape.Value{}
 	}
 	return shape.Integer(shape.Int32, int64(n))
 }
 
-// comment is a comment, null where none was given.
-func (s *SchemaChanges) comment(comment string, given bool) shape.Value {
-	if !given || !s.json.comments {
+// commentValue returns the comment, or null if there is none or comments are disabled.
+func (s *SchemaChanges) commentValue(comment string, present bool) shape.Value {
+	if !present || !s.json.comments {
 		return shape.Value{}
 	}
 	return shape.Text(comment)
 }
 
-// defaultText is a default as Debezium's parser keeps it.
+// defaultText returns a column's default as Debezium's parser stores it.
 func defaultText(c *schema.Column) shape.Value {
 	d := c.Default
 	if d.Kind == schema.DefaultNow {
@@ -223,7 +224,8 @@ const (
 	jdbcNVarchar  = -9
 )
 
-// jdbcType is the code of a column's type. Source: MySqlAntlrDdlParser.
+// jdbcType is the code of a column's type.
+// Source: MySqlAntlrDdlParser.
 func jdbcType(c *schema.Column) int {
 	switch c.TypeText {
 	case "NCHAR", "NATIONAL CHAR", "NATIONAL CHARACTER":

@@ -6,13 +6,13 @@ import (
 	"cdcd/sink/shape"
 )
 
-// places in the source block that differ from table to table.
+// Indexes of the table-specific fields in the source block.
 const (
 	databaseField = 5
 	tableField    = 9
 )
 
-// sourceBlock is the source block of a change whose table is not known yet.
+// sourceBlock returns a template of the source block, without values for db and table.
 // Source: MySqlSourceInfoStructMaker, MariaDbSourceInfoStructMaker.
 func (j *JSON) sourceBlock() *shape.Node {
 	text, long := shape.Plain(shape.String), shape.Plain(shape.Int64)
@@ -27,12 +27,12 @@ func (j *JSON) sourceBlock() *shape.Node {
 	add("version", text, shape.Constant{Value: shape.Text(j.cfg.Version)})
 	add("connector", text, shape.Constant{Value: shape.Text(j.cfg.Connector)})
 	add("name", text, shape.Constant{Value: shape.Text(j.cfg.TopicPrefix)})
-	add("ts_ms", long, happened(1000, 1))
+	add("ts_ms", long, changeTime(1000, 1))
 	add("snapshot", snapshot, shape.Word(func(e *shape.Event) (string, bool) { return string(e.Meta.Snapshot), e.Meta.Snapshot != "" }))
 	add("db", text, nil)
 	add("sequence", text.Maybe(), shape.Constant{})
-	add("ts_us", long.Maybe(), happened(1, 1))
-	add("ts_ns", long.Maybe(), happened(1, 1000))
+	add("ts_us", long.Maybe(), changeTime(1, 1))
+	add("ts_ns", long.Maybe(), changeTime(1, 1000))
 	add("table", text.Maybe(), nil)
 	add("server_id", long, shape.Number(func(e *shape.Event) (int64, bool) { return int64(e.Meta.ServerID), true }))
 	add("gtid", text.Maybe(), shape.Word(func(e *shape.Event) (string, bool) {
@@ -54,12 +54,12 @@ func (j *JSON) sourceBlock() *shape.Node {
 	return block
 }
 
-// origin is the source block of a table's changes.
-func (j *JSON) origin(id schema.ID) *shape.Node {
-	return j.originOf(id.Database, shape.Text(id.Name))
+// tableSource returns the source block for a table's changes.
+func (j *JSON) tableSource(id schema.ID) *shape.Node {
+	return j.newSource(id.Database, shape.Text(id.Name))
 }
 
-func (j *JSON) originOf(database string, table shape.Value) *shape.Node {
+func (j *JSON) newSource(database string, table shape.Value) *shape.Node {
 	block := &shape.Node{Schema: j.source.Schema, Parts: append([]*shape.Node{}, j.source.Parts...)}
 	for i, v := range map[int]shape.Value{databaseField: shape.Text(database), tableField: table} {
 		block.Parts[i] = &shape.Node{Schema: block.Parts[i].Schema, Source: shape.Constant{Value: v}}
@@ -67,13 +67,14 @@ func (j *JSON) originOf(database string, table shape.Value) *shape.Node {
 	return block
 }
 
-// happened is when a change was made, in a unit: its microseconds by one number, times
-// another.
-func happened(by, times int64) shape.Number {
-	return func(e *shape.Event) (int64, bool) { return event.FloorDiv(eventMicros(e.Meta), by) * times, true }
+// changeTime returns the time of a change as microseconds / divisor * multiplier.
+func changeTime(divisor, multiplier int64) shape.Number {
+	return func(e *shape.Event) (int64, bool) {
+		return event.FloorDiv(eventMicros(e.Meta), divisor) * multiplier, true
+	}
 }
 
-// eventMicros is the commit time where the server logs one, else the event's.
+// eventMicros returns the commit time if the server logs it, and the event's time otherwise.
 func eventMicros(m *event.Meta) int64 {
 	if m.Txn != nil && m.Txn.CommitMicros != 0 {
 		return m.Txn.CommitMicros

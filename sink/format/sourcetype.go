@@ -42,9 +42,9 @@ func typeName(c *schema.Column) string {
 	return name
 }
 
-// typeLength is the length that Debezium's parser gives a type, -1 for none:
-// the fraction digits of temporal types, 1 for an ENUM, and for a SET the
-// number of its labels and of the commas between them.
+// typeLength returns the length that Debezium's parser assigns to a type, or -1 if there is
+// none. It is the number of fractional digits for temporal types, 1 for an ENUM, and the number
+// of labels plus separating commas for a SET.
 func typeLength(c *schema.Column) int {
 	switch c.Type {
 	case schema.TypeTime, schema.TypeDatetime, schema.TypeTimestamp:

@@ -11,10 +11,10 @@ import (
 // sridSize is the length of the SRID in front of a value's WKB.
 const sridSize = 4
 
-// geometry maps all spatial types but POINT. Its schema is optional whatever
-// the column is; NULL in a NOT NULL column is an empty collection.
+// geometryColumn maps all spatial types except POINT. The schema is always optional. NULL in a
+// NOT NULL column becomes an empty collection.
 // Source: io.debezium.data.geometry.Geometry.
-func (j *JSON) geometry() column {
+func (j *JSON) geometryColumn() column {
 	s := shape.StructOf("io.debezium.data.geometry.Geometry", shape.Field{Name: "wkb", Schema: &shape.Schema{Kind: shape.Bytes, Array: true}}, sridField())
 	s.Doc, s.Optional = new("Geometry"), true
 	fields, zero := []shape.Reading{wkb, srid}, []shape.Value{shape.Raw([]byte{1, 7, 8: 0}), {}}
@@ -36,10 +36,10 @@ func sridField() shape.Field {
 	return shape.Field{Name: "srid", Schema: shape.Plain(shape.Int32).Maybe()}
 }
 
-// point maps POINT, which has its coordinates beside the WKB: a byte order, a type and two
-// doubles, which MySQL and MariaDB write little-endian.
+// pointColumn maps POINT to a struct with the coordinates and the WKB. The WKB consists of a
+// byte order, a type and two doubles, which MySQL and MariaDB write little-endian.
 // Source: io.debezium.data.geometry.Point.
-func point() column {
+func pointColumn() column {
 	const header = sridSize + 1 + 4
 	s := shape.StructOf("io.debezium.data.geometry.Point",
 		shape.Field{Name: "x", Schema: shape.Plain(shape.Float64)},
@@ -64,7 +64,7 @@ var (
 	wkb = shape.MadeReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		return append(dst, v.Bytes[sridSize:]...), true
 	}}
-	// srid is null for 0.
+	// srid reads an SRID of 0 as null.
 	srid = shape.IntegerReading{Kind: shape.Int32, Get: func(v *event.Value) (int64, bool) {
 		n := int32(binary.LittleEndian.Uint32(v.Bytes))
 		return int64(n), n != 0

@@ -15,33 +15,34 @@ type component struct {
 	reading shape.Reading
 }
 
-func varying(name string, kind shape.Kind, get func(v *event.Value) int64) component {
+func computedComponent(name string, kind shape.Kind, get func(v *event.Value) int64) component {
 	return component{name, kind, shape.IntegerReading{Kind: kind, Get: func(v *event.Value) (int64, bool) { return get(v), true }}}
 }
 
-func fixed(name string, kind shape.Kind, v shape.Value) component {
+func constantComponent(name string, kind shape.Kind, v shape.Value) component {
 	return component{name, kind, shape.ConstantReading{Value: v}}
 }
 
-// specialValue names an infinity, which neither MySQL nor MariaDB has.
-func specialValue() component { return fixed("specialValue", shape.String, shape.Value{}) }
+// specialValue returns the field that marks an infinity. It is always null, because MySQL and
+// MariaDB have no infinite dates.
+func specialValue() component { return constantComponent("specialValue", shape.String, shape.Value{}) }
 
-func precision(c *schema.Column) component {
-	return fixed("precision", shape.Int32, natural(typeLength(c)))
+func precisionComponent(c *schema.Column) component {
+	return constantComponent("precision", shape.Int32, int32OrNull(typeLength(c)))
 }
 
-// structured is a column of components. Its schema has no default: Kafka Connect refuses
-// that of a struct.
-func structured(name string, accepts shape.Kinds, exact func(schema.Default) (event.Value, bool), components []component) column {
+// structuredColumn returns a struct column with the given components. Its schema has no
+// default, because Kafka Connect rejects defaults for structs.
+func structuredColumn(name string, accepts shape.Kinds, exact func(schema.Default) (event.Value, bool), components []component) column {
 	s := shape.StructOf("io.debezium.time." + name)
 	for _, c := range components {
 		s.Fields = append(s.Fields, shape.Field{Name: c.name, Schema: shape.Plain(c.kind).Maybe()})
 	}
-	r := readings(components)
-	return column{schema: *s, accepts: accepts, streamed: r, exact: exact, zero: read(r, event.Value{})}
+	r := structReading(components)
+	return column{schema: *s, accepts: accepts, streamed: r, exactLiteral: exact, zero: readValue(r, event.Value{})}
 }
 
-func readings(components []component) (r shape.StructReading) {
+func structReading(components []component) (r shape.StructReading) {
 	for _, c := range components {
 		r.Fields = append(r.Fields, c.reading)
 	}
@@ -51,31 +52,32 @@ func readings(components []component) (r shape.StructReading) {
 // calendar reads the date and the time of a stored value.
 type calendar func(v *event.Value) event.Civil
 
-func (at calendar) date() []component {
+func (at calendar) dateComponents() []component {
 	return []component{
-		varying("year", shape.Int32, func(v *event.Value) int64 { return int64(at(v).Year) }),
-		varying("month", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Month) }),
-		varying("day", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Day) }),
+		computedComponent("year", shape.Int32, func(v *event.Value) int64 { return int64(at(v).Year) }),
+		computedComponent("month", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Month) }),
+		computedComponent("day", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Day) }),
 	}
 }
 
-func (at calendar) datetime(more ...component) []component {
-	return slices.Concat(at.date(), []component{
-		varying("hour", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Hour) }),
-		varying("minute", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Minute) }),
-		varying("second", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Second) }),
-		varying("nanos", shape.Int32, func(v *event.Value) int64 { return int64(at(v).Us) * 1000 }),
+func (at calendar) datetimeComponents(more ...component) []component {
+	return slices.Concat(at.dateComponents(), []component{
+		computedComponent("hour", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Hour) }),
+		computedComponent("minute", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Minute) }),
+		computedComponent("second", shape.Int8, func(v *event.Value) int64 { return int64(at(v).Second) }),
+		computedComponent("nanos", shape.Int32, func(v *event.Value) int64 { return int64(at(v).Us) * 1000 }),
 	}, more)
 }
 
-// asStored is the calendar of copied values, which enable.time.adjuster leaves alone.
+// asStored is the calendar for snapshot values, to which enable.time.adjuster does not apply.
 func asStored(v *event.Value) event.Civil { return event.UnpackCivil(v.Num) }
 
-// adjusted is the calendar of streamed values. A zero or invalid date keeps its numbers.
-func (j *JSON) adjusted(v *event.Value) event.Civil {
+// withAdjustedYear is the calendar for streamed values. It leaves a zero or invalid date
+// unchanged.
+func (j *JSON) withAdjustedYear(v *event.Value) event.Civil {
 	c := asStored(v)
 	if c.IsDate() {
-		c.Year = j.adjust(c.Year)
+		c.Year = j.adjustYear(c.Year)
 	}
 	return c
 }
@@ -88,39 +90,42 @@ func inUTC(v *event.Value) event.Civil {
 	return event.CivilAt(v.Int64())
 }
 
+// structuredDate maps DATE.
 // Source: io.debezium.time.StructuredDate.
 func (j *JSON) structuredDate() column {
-	of := func(at calendar) []component { return append(at.date(), specialValue()) }
-	col := structured("StructuredDate", shape.KindsOf(event.Date, event.Datetime), dateLiteral, of(j.adjusted))
-	col.copied = readings(of(asStored))
+	components := func(at calendar) []component { return append(at.dateComponents(), specialValue()) }
+	col := structuredColumn("StructuredDate", shape.KindsOf(event.Date, event.Datetime), dateLiteral, components(j.withAdjustedYear))
+	col.snapshot = structReading(components(asStored))
 	return col
 }
 
+// structuredDatetime maps DATETIME.
 // Source: io.debezium.time.StructuredTimestamp.
 func (j *JSON) structuredDatetime(c *schema.Column) column {
-	of := func(at calendar) []component { return at.datetime(specialValue(), precision(c)) }
-	col := structured("StructuredTimestamp", shape.KindsOf(event.Date, event.Datetime), datetimeLiteral, of(j.adjusted))
-	col.copied = readings(of(asStored))
+	components := func(at calendar) []component { return at.datetimeComponents(specialValue(), precisionComponent(c)) }
+	col := structuredColumn("StructuredTimestamp", shape.KindsOf(event.Date, event.Datetime), datetimeLiteral, components(j.withAdjustedYear))
+	col.snapshot = structReading(components(asStored))
 	return col
 }
 
+// structuredTimestamp maps TIMESTAMP.
 // Source: io.debezium.time.StructuredZonedTimestamp.
 func structuredTimestamp(c *schema.Column) column {
-	return structured("StructuredZonedTimestamp", shape.KindsOf(event.Timestamp), timestampLiteral, calendar(inUTC).datetime(
-		fixed("offsetSeconds", shape.Int32, shape.Integer(shape.Int32, 0)), fixed("zoneId", shape.String, shape.Text("Z")),
-		specialValue(), precision(c)))
+	return structuredColumn("StructuredZonedTimestamp", shape.KindsOf(event.Timestamp), timestampLiteral, calendar(inUTC).datetimeComponents(
+		constantComponent("offsetSeconds", shape.Int32, shape.Integer(shape.Int32, 0)), constantComponent("zoneId", shape.String, shape.Text("Z")),
+		specialValue(), precisionComponent(c)))
 }
 
 // structuredTime maps TIME. Each component carries the sign.
 // Source: io.debezium.time.StructuredDuration.
 func structuredTime(c *schema.Column) column {
 	none := shape.Integer(shape.Int32, 0)
-	return structured("StructuredDuration", shape.KindsOf(event.Time), timeLiteral, []component{
-		fixed("years", shape.Int32, none), fixed("months", shape.Int32, none), fixed("days", shape.Int32, none),
-		varying("hours", shape.Int32, func(v *event.Value) int64 { return v.Int64() / 3600e6 }),
-		varying("minutes", shape.Int32, func(v *event.Value) int64 { return v.Int64() / 60e6 % 60 }),
-		varying("seconds", shape.Int64, func(v *event.Value) int64 { return v.Int64() / 1e6 % 60 }),
-		varying("nanos", shape.Int32, func(v *event.Value) int64 { return v.Int64() % 1e6 * 1000 }),
-		precision(c),
+	return structuredColumn("StructuredDuration", shape.KindsOf(event.Time), timeLiteral, []component{
+		constantComponent("years", shape.Int32, none), constantComponent("months", shape.Int32, none), constantComponent("days", shape.Int32, none),
+		computedComponent("hours", shape.Int32, func(v *event.Value) int64 { return v.Int64() / 3600e6 }),
+		computedComponent("minutes", shape.Int32, func(v *event.Value) int64 { return v.Int64() / 60e6 % 60 }),
+		computedComponent("seconds", shape.Int64, func(v *event.Value) int64 { return v.Int64() / 1e6 % 60 }),
+		computedComponent("nanos", shape.Int32, func(v *event.Value) int64 { return v.Int64() % 1e6 * 1000 }),
+		precisionComponent(c),
 	})
 }

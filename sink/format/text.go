@@ -6,25 +6,25 @@ import (
 	"cdcd/sink/shape"
 )
 
-// text maps the character types; the source has decoded their charset.
+// textColumn maps the character types. The source has already converted their values to UTF-8.
 // Source: JdbcValueConverters.convertString.
-func (j *JSON) text() column {
+func (j *JSON) textColumn() column {
 	placeholder := shape.Text(j.cfg.Placeholder)
 	return column{
-		schema:   shape.Schema{Kind: shape.String},
-		accepts:  shape.KindsOf(event.String, event.Binary),
-		streamed: shape.StoredReading{Kind: shape.String},
-		literal:  textLiteral,
-		zero:     shape.Text(""),
-		absent:   &placeholder,
+		schema:      shape.Schema{Kind: shape.String},
+		accepts:     shape.KindsOf(event.String, event.Binary),
+		streamed:    shape.StoredReading{Kind: shape.String},
+		literal:     textLiteral,
+		zero:        shape.Text(""),
+		placeholder: &placeholder,
 	}
 }
 
-// document maps JSON. An empty document, which old servers wrote, has no
-// meaning; it is "{}" where NULL is not allowed.
+// jsonColumn maps JSON. An empty document, which old servers wrote, becomes NULL, or "{}" in a
+// NOT NULL column.
 // Source: io.debezium.data.Json, BinlogValueConverters.convertJson.
-func (j *JSON) document() column {
-	col := j.text()
+func (j *JSON) jsonColumn() column {
+	col := j.textColumn()
 	col.schema = *shape.Logical(shape.String, "io.debezium.data.Json")
 	col.accepts = shape.KindsOf(event.JSON, event.String)
 	col.streamed = shape.StoredReading{Kind: shape.String, Document: true}
@@ -32,7 +32,7 @@ func (j *JSON) document() column {
 	return col
 }
 
-// textLiteral keeps what stands between the quotes as it was written.
+// textLiteral returns the text between the quotes of a default, without unescaping it.
 func textLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.String, Bytes: []byte(d.Text)}, true
 }

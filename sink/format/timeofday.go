@@ -9,11 +9,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// time maps TIME. MySQL's is a duration of either sign; the modes connect and
-// isostring only have a time of day. What is none is NULL, and as it is in a column
-// that cannot be NULL: there Debezium's task dies, or has the DEFAULT.
+// timeColumn maps TIME. In MySQL it is a signed duration, but the connect and isostring modes
+// support only a time of day. Other values become NULL. In a NOT NULL column they are published
+// unchanged, whereas Debezium fails or publishes the DEFAULT.
 // Source: io.debezium.time.MicroTime, NanoTime, IsoTime.
-func (j *JSON) time(c *schema.Column) column {
+func (j *JSON) timeColumn(c *schema.Column) column {
 	col := column{accepts: shape.KindsOf(event.Time), literal: timeLiteral, zero: shape.Integer(shape.Int64, 0)}
 	switch j.cfg.TimeMode {
 	case TimeStructured:
@@ -21,7 +21,7 @@ func (j *JSON) time(c *schema.Column) column {
 	case TimeConnect:
 		col.schema, col.zero = *shape.Logical(shape.Int32, shape.TimeName), shape.Integer(shape.Int32, 0)
 		col.streamed = shape.IntegerReading{Kind: shape.Int32, Get: millisOfDay}
-		col.required, col.misfit = shape.IntegerReading{Kind: shape.Int32, Get: millisOfAny}, errLongTime
+		col.required, col.errInvalid = shape.IntegerReading{Kind: shape.Int32, Get: durationMillis}, errLongTime
 	case TimeISOString:
 		col.schema, col.zero = *shape.Logical(shape.String, "io.debezium.time.IsoTime"), shape.Text("00:00:00Z")
 		col.streamed = shape.MadeReading{Kind: shape.String, Append: appendISOTime, Plain: true}
@@ -40,10 +40,10 @@ func isTimeOfDay(us int64) bool { return us >= 0 && us <= event.MicrosPerDay }
 
 func millisOfDay(v *event.Value) (int64, bool) { return v.Int64() / 1000, isTimeOfDay(v.Int64()) }
 
-// errLongTime says that milliseconds in 32 bits end before a TIME does.
+// errLongTime reports a TIME that overflows 32 bits of milliseconds.
 var errLongTime = errors.New("a TIME of more than 596 hours does not fit time.precision.mode=connect: choose another mode")
 
-func millisOfAny(v *event.Value) (int64, bool) {
+func durationMillis(v *event.Value) (int64, bool) {
 	ms := v.Int64() / 1000
 	return ms, ms == int64(int32(ms))
 }
@@ -64,12 +64,12 @@ func appendISODuration(dst []byte, v *event.Value) ([]byte, bool) {
 	return append(shape.AppendDuration(dst, us, event.Civil{Us: int(max(us, -us) % 1e6)}.FractionDigits()), 'Z'), true
 }
 
-// timeLiteral reads [-][h]hh:mm:ss[.ffffff], and the time of a DATETIME
-// literal. What is no such text is midnight.
+// timeLiteral parses [-][h]hh:mm:ss[.ffffff], or the time part of a DATETIME literal. It treats
+// other input as midnight.
 func timeLiteral(d schema.Default) (event.Value, bool) {
 	text, negative := strings.CutPrefix(strings.TrimSpace(d.Text), "-")
 	whole, fraction, _ := strings.Cut(text, ".")
-	n := numbers(whole)
+	n := parseNumbers(whole)
 	if len(n) >= 6 {
 		n = n[3:]
 	}

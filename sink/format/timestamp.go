@@ -6,11 +6,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// timestamp maps TIMESTAMP to ISO 8601 in UTC. A streamed value has as many
-// fraction digits as the column, one from a snapshot as many as it needs.
-// The zero timestamp is NULL.
+// timestampColumn maps TIMESTAMP to ISO 8601 in UTC. A streamed value has as many fractional
+// digits as the column, whereas a snapshot value omits trailing zeros. The zero timestamp
+// becomes NULL.
 // Source: io.debezium.time.ZonedTimestamp.
-func (j *JSON) timestamp(c *schema.Column) column {
+func (j *JSON) timestampColumn(c *schema.Column) column {
 	if j.cfg.TimeMode == TimeStructured {
 		return structuredTimestamp(c)
 	}
@@ -24,7 +24,7 @@ func (j *JSON) timestamp(c *schema.Column) column {
 			}
 			return event.CivilAt(v.Int64()).AppendInstant(dst, digits), true
 		}},
-		copied: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+		snapshot: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 			if v.Num == 0 {
 				return dst, false
 			}

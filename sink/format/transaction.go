@@ -19,44 +19,44 @@ type Transactions struct {
 	json *JSON
 }
 
-// Transactions returns the writer of a transaction topic, whose name is
-// topic.transaction after the prefix.
+// Transactions returns the writer of the transaction topic. name is the value of
+// topic.transaction, which is appended to the topic prefix.
 func (j *JSON) Transactions(name string) *Transactions {
 	id, count := shape.Field{Name: "id", Schema: shape.Plain(shape.String)}, shape.Plain(shape.Int64)
 	collection := shape.StructOf("event.collection",
 		shape.Field{Name: "data_collection", Schema: id.Schema}, shape.Field{Name: "event_count", Schema: count}).Maybe()
-	key := j.common("TransactionMetadataKey", id)
-	value := j.common("TransactionMetadataValue",
+	key := j.commonSchema("TransactionMetadataKey", id)
+	value := j.commonSchema("TransactionMetadataValue",
 		shape.Field{Name: "status", Schema: id.Schema}, id,
 		shape.Field{Name: "event_count", Schema: count.Maybe()},
 		shape.Field{Name: "data_collections", Schema: shape.ArrayOf(collection).Maybe()},
 		shape.Field{Name: "ts_ms", Schema: count})
-	return &Transactions{json: j, feed: j.feed(j.cfg.TopicPrefix+j.cfg.TopicDelimiter+name, key, value, false)}
+	return &Transactions{json: j, feed: j.newFeed(j.cfg.TopicPrefix+j.cfg.TopicDelimiter+name, key, value, false)}
 }
 
 // Begin appends the record that opens transaction id.
 func (t *Transactions) Begin(b *Batch, id string, ms int64) error {
-	return t.emit(b, "BEGIN", id, ms, nil)
+	return t.appendBoundary(b, "BEGIN", id, ms, nil)
 }
 
 // End appends the record that closes the counted transaction.
 func (t *Transactions) End(b *Batch, c *Counts, ms int64) error {
-	return t.emit(b, "END", c.ID, ms, c)
+	return t.appendBoundary(b, "END", c.ID, ms, c)
 }
 
-func (t *Transactions) emit(b *Batch, status, id string, ms int64, c *Counts) error {
+func (t *Transactions) appendBoundary(b *Batch, status, id string, ms int64, c *Counts) error {
 	room := &b.scratch.room
 	room.Reset()
 	key, value := room.Fields(1), room.Fields(5)
 	key.Items[0] = room.Text(id)
 	value.Items[0], value.Items[1], value.Items[4] = room.Text(status), key.Items[0], shape.Integer(shape.Int64, ms)
 	if c != nil {
-		value.Items[2], value.Items[3] = shape.Integer(shape.Int64, c.total), c.collections(room)
+		value.Items[2], value.Items[3] = shape.Integer(shape.Int64, c.total), c.dataCollections(room)
 	}
-	return t.add(b, &key, &value, 0)
+	return t.appendRecord(b, &key, &value, 0)
 }
 
-// Counts goes on counting transaction id after what was counted before.
+// Counts returns the counters for transaction id, resuming from the counts in tables.
 func (t *Transactions) Counts(id string, tables []event.TableCount) *Counts {
 	c := NewCounts(id, tables)
 	block := t.json.block
@@ -65,20 +65,20 @@ func (t *Transactions) Counts(id string, tables []event.TableCount) *Counts {
 	return c
 }
 
-// Counts is how many events a transaction had so far, in all and for each table.
-// They follow from the records alone, whatever chunks those came in.
+// Counts holds the number of events in a transaction so far, in total and per table. The counts
+// do not depend on how the records were split into chunks.
 type Counts struct {
 	ID     string
 	Tables []event.TableCount // in the order of their first event
 	total  int64
-	index  map[schema.ID]int // into Tables
+	index  map[schema.ID]int // index into Tables
 
-	block lateField // for [Record].Block
+	block lateField // fills in the placeholder at [Record].Block
 	room  shape.Room
 	last  shape.Value // the result of lastBlock
 }
 
-// NewCounts is [Transactions.Counts] for JSON.
+// NewCounts is like [Transactions.Counts], but assumes the JSON converter.
 func NewCounts(id string, tables []event.TableCount) *Counts {
 	c := &Counts{ID: id, Tables: slices.Clone(tables), index: map[schema.ID]int{}}
 	for i, t := range c.Tables {
@@ -90,14 +90,14 @@ func NewCounts(id string, tables []event.TableCount) *Counts {
 }
 
 // Add counts n changes of a table that have no record: see [Batch.Dropped].
-func (c *Counts) Add(table schema.ID, n int) { c.add(c.table(table), n) }
+func (c *Counts) Add(table schema.ID, n int) { c.add(c.tableIndex(table), n) }
 
 func (c *Counts) add(table, n int) {
 	c.total += int64(n)
 	c.Tables[table].Events += int64(n)
 }
 
-func (c *Counts) table(id schema.ID) int {
+func (c *Counts) tableIndex(id schema.ID) int {
 	i, ok := c.index[id]
 	if !ok {
 		i = len(c.Tables)
@@ -107,8 +107,8 @@ func (c *Counts) table(id schema.ID) int {
 	return i
 }
 
-// collections are the counts of the tables, which a BEGIN has not.
-func (c *Counts) collections(room *shape.Room) shape.Value {
+// dataCollections returns the per-table counts for an END record.
+func (c *Counts) dataCollections(room *shape.Room) shape.Value {
 	tables := hashOrder(c.Tables)
 	list := room.Values(len(tables))
 	for i, t := range tables {
@@ -118,9 +118,9 @@ func (c *Counts) collections(room *shape.Room) shape.Value {
 	return shape.List(list...)
 }
 
-// hashOrder is the order in which a java.util.HashMap has the tables by name.
-// Debezium's map keeps the capacity of the largest transaction that it met since
-// its start; this one is as large as this transaction needs.
+// hashOrder returns the tables in the order of a java.util.HashMap that is keyed by name. It
+// sizes the map for this transaction, whereas Debezium's map keeps the capacity of the largest
+// transaction since it started.
 func hashOrder(tables []event.TableCount) []event.TableCount {
 	out := slices.DeleteFunc(slices.Clone(tables), func(t event.TableCount) bool { return t.Events == 0 })
 	return java.MapOrder(out, func(t event.TableCount) string { return t.Table.String() }, 0)
@@ -132,7 +132,7 @@ func hashOrder(tables []event.TableCount) []event.TableCount {
 func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error {
 	at := 0
 	if c != nil {
-		at = c.table(table)
+		at = c.tableIndex(table)
 	}
 	for i := from; i < to; i++ {
 		b.Records = append(b.Records, src.Records[i])

@@ -8,11 +8,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// uuid maps MariaDB's UUID. The binlog leaves out the zero bytes at its end,
-// and Debezium puts them in front, so that a UUID that ends in 00 is shifted;
-// that is kept. Debezium drops the default of such a column.
+// uuidColumn maps MariaDB's UUID. The binlog omits trailing zero bytes, and Debezium pads on
+// the left instead, which shifts a UUID that ends in 00. cdcd does the same for compatibility.
+// Debezium drops the default of such a column.
 // Source: io.debezium.data.Uuid, MariaDbValueConverters.
-func uuid() column {
+func uuidColumn() column {
 	return column{
 		schema:     *shape.Logical(shape.String, "io.debezium.data.Uuid"),
 		accepts:    shape.KindsOf(event.String, event.Binary),
@@ -28,7 +28,7 @@ func appendShiftedUUID(dst []byte, v *event.Value) ([]byte, bool) {
 }
 
 func appendUUID(dst []byte, v *event.Value) ([]byte, bool) {
-	if v.Kind == event.String { // as the server writes it
+	if v.Kind == event.String { // the server has already formatted the UUID
 		return append(dst, v.Bytes...), true
 	}
 	if len(v.Bytes) > 16 {

@@ -5,9 +5,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// vector maps VECTOR to an array of floats.
+// vectorColumn maps VECTOR to an array of floats.
 // Source: io.debezium.data.vector.FloatVector.
-func vector() column {
+func vectorColumn() column {
 	s := shape.Logical(shape.Array, "io.debezium.data.FloatVector")
 	s.Items = shape.Plain(shape.Float32)
 	return column{

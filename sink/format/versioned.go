@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 )
 
-// writeVersioned writes the rows of a system-versioned table as SELECT shows them. Those of
-// its history give no records, and count as others do.
+// writeVersioned writes the rows of a system-versioned table as SELECT shows them. History rows
+// produce no records, but are still counted.
 func (w *writer) writeVersioned(r *event.Rows) error {
 	before, after := w.scratch.before, w.scratch.after
 	for ; ; w.row++ {
@@ -22,7 +22,7 @@ func (w *writer) writeVersioned(r *event.Rows) error {
 			continue
 		}
 		if w.op == event.Delete && r.Op == event.Update {
-			complete(before, after)
+			fillOmittedValues(before, after)
 		}
 		w.setChange(before, after)
 		if err := w.writeChange(before, after); err != nil {
@@ -31,9 +31,9 @@ func (w *writer) writeVersioned(r *event.Rows) error {
 	}
 }
 
-// complete gives a deleted row what its image leaves out. The one after the change is the
-// same row in the history, but for the end of its life, which is in both.
-func complete(before, after []event.Value) {
+// fillOmittedValues completes the before image of a deleted row from the after image. The after
+// image is the history row, which differs only in ROW END, and both images contain that column.
+func fillOmittedValues(before, after []event.Value) {
 	for i := range before {
 		if before[i].Kind == event.Absent {
 			before[i] = after[i]

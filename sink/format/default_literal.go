@@ -7,24 +7,24 @@ import (
 	"cdcd/schema"
 )
 
-// storedLiteral is the literal of a DEFAULT clause as the row has it. What the
-// schema says keeps quotes and backslashes as they were written; the row does
-// not. False where the text leaves open what the server made of it: a date in
-// an abbreviated form, more digits than the column has, text in hex, a TIMESTAMP
-// in the time zone of a session. SHOW CREATE TABLE writes none of these but the
-// last; a CREATE TABLE in the binlog may.
+// storedLiteral returns the literal of a DEFAULT clause as the server stores it in a row,
+// without the escapes that the table definition keeps.
+//
+// It returns false if the stored value is uncertain: for an abbreviated date, more digits than
+// the column holds, a string in hex, or a TIMESTAMP in a session's time zone. SHOW CREATE TABLE
+// produces only the last case, but a CREATE TABLE in the binlog may contain any of them.
 func storedLiteral(c *schema.Column) (schema.Default, bool) {
 	d := c.Default
 	if d.Quoted {
-		d.Text = unquoted(d.Text)
+		d.Text = unescapeString(d.Text)
 	}
 	switch c.Type {
 	case schema.TypeDate:
 		return d, plainDate.MatchString(d.Text)
 	case schema.TypeDatetime:
-		return d, plainDatetime.MatchString(d.Text) && fraction(d.Text) <= max(c.Scale, 0)
+		return d, plainDatetime.MatchString(d.Text) && countFractionDigits(d.Text) <= max(c.Scale, 0)
 	case schema.TypeTime:
-		return d, plainTime.MatchString(d.Text) && fraction(d.Text) <= max(c.Scale, 0)
+		return d, plainTime.MatchString(d.Text) && countFractionDigits(d.Text) <= max(c.Scale, 0)
 	case schema.TypeTimestamp:
 		return d, plainDatetime.MatchString(d.Text) && strings.HasPrefix(d.Text, "0000")
 	case schema.TypeYear:
@@ -54,15 +54,15 @@ var (
 	plainNumber   = regexp.MustCompile(`^-?[1-9]\d*$`)
 )
 
-// fraction counts the digits after the point.
-func fraction(text string) int {
+// countFractionDigits counts the digits after the point.
+func countFractionDigits(text string) int {
 	_, digits, _ := strings.Cut(text, ".")
 	return len(digits)
 }
 
-// unquoted undoes what a string literal escapes.
+// unescapeString resolves the escape sequences of an SQL string literal.
 // Source: MySQL sql/sql_lex.cc, get_text.
-func unquoted(s string) string {
+func unescapeString(s string) string {
 	if !strings.ContainsAny(s, `'\`) {
 		return s
 	}
@@ -74,14 +74,14 @@ func unquoted(s string) string {
 			i++
 		case c == '\\' && i+1 < len(s):
 			i++
-			c = unescaped(s[i])
+			c = unescapeByte(s[i])
 		}
 		b.WriteByte(c)
 	}
 	return b.String()
 }
 
-func unescaped(c byte) byte {
+func unescapeByte(c byte) byte {
 	switch c {
 	case 'n':
 		return '\n'
