@@ -11,19 +11,19 @@ import (
 	"cdcd/sink/shape"
 )
 
-// encoder writes what a row holds of a column, without its branch.
-func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
+// columnEncoder returns an encoder that writes a column value without its union index.
+func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 	switch r := r.(type) {
 	case shape.IntegerReading:
-		return integers(r)
+		return integerEncoder(r)
 	case shape.FloatReading:
-		return floats(r)
+		return floatEncoder(r)
 	case shape.StoredReading:
-		return stored(r)
+		return storedEncoder(r)
 	case shape.MadeReading:
-		return made(r.Append, r.Kind == shape.String && !r.Plain)
+		return computedEncoder(r.Append, r.Kind == shape.String && !r.Plain)
 	case shape.PaddedReading:
-		return made(r.Append, false)
+		return computedEncoder(r.Append, false)
 	case shape.DecimalReading:
 		return func(dst []byte, v *event.Value) []byte {
 			var b [40]byte
@@ -34,18 +34,18 @@ func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 			return appendBytes(dst, unscaled)
 		}
 	case shape.LabelReading:
-		return label(r)
+		return enumEncoder(r)
 	case shape.LabelsReading:
-		return made(r.Append, true)
+		return computedEncoder(r.Append, true)
 	case shape.VectorReading:
 		return appendVector
 	case shape.StructReading:
-		return c.structs(s, r)
+		return c.structEncoder(s, r)
 	}
 	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.appendBare(dst, s, v) })
 }
 
-func integers(r shape.IntegerReading) shape.Encoder {
+func integerEncoder(r shape.IntegerReading) shape.Encoder {
 	get := r.Get
 	switch {
 	case get == nil && r.Kind == shape.Boolean:
@@ -72,7 +72,7 @@ func appendFlag(dst []byte, set bool) []byte {
 	return append(dst, 0)
 }
 
-func floats(r shape.FloatReading) shape.Encoder {
+func floatEncoder(r shape.FloatReading) shape.Encoder {
 	get := r.Get
 	return func(dst []byte, v *event.Value) []byte {
 		f := v.Float()
@@ -89,7 +89,7 @@ func floats(r shape.FloatReading) shape.Encoder {
 	}
 }
 
-func stored(r shape.StoredReading) shape.Encoder {
+func storedEncoder(r shape.StoredReading) shape.Encoder {
 	if r.Kind == shape.Bytes {
 		return func(dst []byte, v *event.Value) []byte { return appendBytes(dst, v.Bytes) }
 	}
@@ -101,9 +101,9 @@ func stored(r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// made writes what is made of a value, whose length is known when it is there. Text that
-// Java would encode otherwise is written once more after it, and that takes its place.
-func made(read shape.Appender, text bool) shape.Encoder {
+// computedEncoder returns an encoder that calls read and then fills in the length prefix. It
+// re-encodes text that is not valid UTF-8 as Java does, using the end of dst as scratch space.
+func computedEncoder(read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		start := len(dst)
 		dst, ok := read(append(dst, 0), v)
@@ -114,12 +114,12 @@ func made(read shape.Appender, text bool) shape.Encoder {
 			dst = java.AppendUTF8(dst, dst[start+1:end])
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}
-		return sized(dst, start)
+		return insertLength(dst, start)
 	}
 }
 
-// label has the label of an ENUM ready.
-func label(r shape.LabelReading) shape.Encoder {
+// enumEncoder returns an encoder that uses precomputed bytes for each ENUM label.
+func enumEncoder(r shape.LabelReading) shape.Encoder {
 	texts := [][]byte{{0}}
 	for _, m := range r.Members {
 		texts = append(texts, appendText(nil, []byte(m)))
@@ -135,7 +135,7 @@ func label(r shape.LabelReading) shape.Encoder {
 	}
 }
 
-// appendVector appends floats, which the server has as Avro does.
+// appendVector appends an array of floats. The server stores floats in the same format as Avro.
 func appendVector(dst []byte, v *event.Value) []byte {
 	n := len(v.Bytes) / 4
 	if n > 0 {
@@ -144,16 +144,16 @@ func appendVector(dst []byte, v *event.Value) []byte {
 	return append(dst, 0)
 }
 
-// structs writes a struct of which each field is read from the same value.
-func (c Converter) structs(s *shape.Schema, r shape.StructReading) shape.Encoder {
+// structEncoder returns an encoder for a struct whose fields are all read from one row value.
+func (c Converter) structEncoder(s *shape.Schema, r shape.StructReading) shape.Encoder {
 	type member struct {
 		null   []byte
 		encode shape.Encoder
 	}
 	members := make([]member, len(r.Fields))
 	for i, f := range r.Fields {
-		of := s.Fields[i].Schema
-		members[i] = member{null: c.appendNull(nil, of), encode: c.branched(of, f)}
+		fieldSchema := s.Fields[i].Schema
+		members[i] = member{null: c.appendNull(nil, fieldSchema), encode: c.unionEncoder(fieldSchema, f)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {
@@ -170,9 +170,9 @@ func (c Converter) structs(s *shape.Schema, r shape.StructReading) shape.Encoder
 	}
 }
 
-// branched writes what a row holds of a column, after its branch.
-func (c Converter) branched(s *shape.Schema, r shape.Reading) shape.Encoder {
-	encode := c.encoder(s, r)
+// unionEncoder is like columnEncoder, but first writes the union index if s is optional.
+func (c Converter) unionEncoder(s *shape.Schema, r shape.Reading) shape.Encoder {
+	encode := c.columnEncoder(s, r)
 	if !s.Optional {
 		return encode
 	}

@@ -10,13 +10,13 @@ import (
 
 // Converter writes Avro. Its fields are the converter's properties.
 type Converter struct {
-	NoMeta    bool // connect.meta.data=false: the schema lacks what only Kafka Connect reads
+	NoMeta    bool // connect.meta.data=false: omit the connect.* properties
 	KeepNulls bool // ignore.default.for.nullables
 	Scrub     bool // scrub.invalid.names
-	// BareBytes has a value that is nothing but bytes stand without its length, as
-	// Confluent's serializer does.
+	// BareBytes omits the length prefix if the whole key or value is bytes, as Confluent's
+	// serializer does.
 	BareBytes bool
-	// FieldDocs is discard.type.doc.default: a field has the doc of its schema.
+	// FieldDocs copies the doc of a field's schema to the field (discard.type.doc.default).
 	FieldDocs bool
 	// BareRecords writes an optional struct that is the whole key or value as a record instead
 	// of a union, as Apicurio's converter does.
@@ -27,17 +27,18 @@ type Converter struct {
 	// LegacyNames gives different structs with one name the same record, as release 0.2 did.
 	// Such a schema does not describe the bytes, but its id keeps keys in their partitions.
 	LegacyNames bool
-	// Register returns what stands in front of each value of a schema. It is asked when a
-	// record is compiled, and never for a row; nil: nothing does.
+	// Register registers a schema and returns the prefix for its values. It is called when a
+	// record is compiled, not for each row. If it is nil, there is no prefix.
 	Register func(Schema) ([]byte, error)
-	// Label returns the headers that say what a key or a value is; nil: none do.
+	// Label returns the record headers that identify the schema of a key or value. It may be
+	// nil.
 	Label func(Schema) ([]shape.Label, error)
 }
 
-// Schema is a schema that a topic needs.
+// Schema is a schema to register for a topic.
 type Schema struct {
 	Topic string
-	Name  string // of the record, with its namespace; "" for what is no record
+	Name  string // full record name, including the namespace; "" for other types
 	Text  string
 }
 
@@ -51,14 +52,14 @@ func (c Converter) Labels(topic string, s *shape.Schema) ([]shape.Label, error) 
 	if c.Label == nil {
 		return nil, nil
 	}
-	schema, err := c.schema(topic, s)
+	schema, err := c.buildSchema(topic, s)
 	if err != nil {
 		return nil, err
 	}
 	return c.Label(schema)
 }
 
-func (c Converter) schema(topic string, s *shape.Schema) (Schema, error) {
+func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, error) {
 	text, err := c.schemaText(c.topLevel(s))
 	return Schema{Topic: topic, Name: c.fullName(s), Text: text}, err
 }
@@ -75,29 +76,29 @@ func (c Converter) topLevel(s *shape.Schema) *shape.Schema {
 
 // Writer implements [shape.Printer].
 func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
-	front, err := c.front(topic, s)
+	prefix, err := c.registerSchema(topic, s)
 	if err != nil {
 		return nil, err
 	}
 	s = c.topLevel(s)
 	return func(dst []byte, v *shape.Value) []byte {
 		if c.isBare(s) {
-			return append(append(dst, front...), v.Bytes...)
+			return append(append(dst, prefix...), v.Bytes...)
 		}
-		return c.append(append(dst, front...), s, v)
+		return c.appendValue(append(dst, prefix...), s, v)
 	}, nil
 }
 
 // Gap implements [shape.Printer].
 func (c Converter) Gap(f shape.Field) (int, shape.Writer) {
-	return len(unionOf(f.Schema).null), func(dst []byte, v *shape.Value) []byte { return c.append(dst, f.Schema, v) }
+	return len(unionOf(f.Schema).null), func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, f.Schema, v) }
 }
 
-func (c Converter) front(topic string, s *shape.Schema) ([]byte, error) {
+func (c Converter) registerSchema(topic string, s *shape.Schema) ([]byte, error) {
 	if c.Register == nil {
 		return nil, nil
 	}
-	schema, err := c.schema(topic, s)
+	schema, err := c.buildSchema(topic, s)
 	if err != nil {
 		return nil, err
 	}
@@ -110,8 +111,8 @@ func (c Converter) isBare(s *shape.Schema) bool {
 
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	session := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
-	return printing.CompileRegistered(topic, nodes, c.front, session.program)
+	comp := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
+	return printing.CompileRegistered(topic, nodes, c.registerSchema, comp.compileProgram)
 }
 
 // compiler compiles the nodes of a table, which have most of their parts in common.
@@ -119,42 +120,42 @@ type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // of the structs that are columns alone
+	cells map[*shape.Node][]shape.Cell // caches the structs that contain only columns
 }
 
-func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
+func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
 	c.Builder = shape.Builder{}
 	s := c.topLevel(n.Schema)
 	if n.Source == nil {
-		c.Begin(front)
+		c.Begin(prefix)
 		c.Text(unionOf(s).value...)
-		c.fields(n)
+		c.compileFields(n)
 		return c.Program()
 	}
 	return printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte {
-		dst = append(dst, front...)
+		dst = append(dst, prefix...)
 		if c.isBare(s) {
 			return append(dst, r.Whole.Bytes...)
 		}
-		return c.append(dst, s, &r.Whole)
+		return c.appendValue(dst, s, &r.Whole)
 	})
 }
 
-func (c *compiler) node(n *shape.Node) {
+func (c *compiler) compileNode(n *shape.Node) {
 	s, branch := n.Schema, unionOf(n.Schema)
 	switch from := n.Source.(type) {
 	case nil:
 		c.Text(branch.value...)
-		c.fields(n)
+		c.compileFields(n)
 	case *shape.Column:
-		c.Cells(from.Image, []shape.Cell{c.cell(s, from)})
+		c.Cells(from.Image, []shape.Cell{c.compileColumn(s, from)})
 	case shape.Constant:
-		c.Text(c.append(nil, s, &from.Value)...)
+		c.Text(c.appendValue(nil, s, &from.Value)...)
 	case shape.Number:
 		c.FactNumber(from, c.appendNull(nil, s), func(dst []byte, n int64) []byte {
 			dst = append(dst, branch.value...)
 			if s.Kind == shape.String {
-				return sized(strconv.AppendInt(append(dst, 0), n, 10), len(dst))
+				return insertLength(strconv.AppendInt(append(dst, 0), n, 10), len(dst))
 			}
 			v := shape.Integer(s.Kind, n)
 			return c.appendBare(dst, s, &v)
@@ -164,7 +165,7 @@ func (c *compiler) node(n *shape.Node) {
 			return appendText(append(dst, branch.value...), []byte(text))
 		})
 	case shape.Computed:
-		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.append(dst, s, v) })
+		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, s, v) })
 	case shape.RowNumber:
 		c.Text(branch.value...)
 		c.Number(appendLong)
@@ -173,18 +174,18 @@ func (c *compiler) node(n *shape.Node) {
 	}
 }
 
-// fields writes a struct that is made of its parts.
-func (c *compiler) fields(n *shape.Node) {
+// compileFields compiles the parts of a struct.
+func (c *compiler) compileFields(n *shape.Node) {
 	if len(n.Parts) == 0 || shape.LeadingColumns(n.Parts) < len(n.Parts) {
 		for _, part := range n.Parts {
-			c.node(part)
+			c.compileNode(part)
 		}
 		return
 	}
 	cells, known := c.cells[n]
 	if !known {
 		for _, part := range n.Parts {
-			cells = append(cells, c.cell(part.Schema, part.Source.(*shape.Column)))
+			cells = append(cells, c.compileColumn(part.Schema, part.Source.(*shape.Column)))
 		}
 		cells = slices.Clip(cells)
 		c.cells[n] = cells
@@ -192,10 +193,9 @@ func (c *compiler) fields(n *shape.Node) {
 	c.Cells(n.Parts[0].Source.(*shape.Column).Image, cells)
 }
 
-// cell compiles a column.
-func (c Converter) cell(s *shape.Schema, from *shape.Column) shape.Cell {
+func (c Converter) compileColumn(s *shape.Schema, from *shape.Column) shape.Cell {
 	keep := c
 	keep.KeepNulls = true
-	return shape.NewCell(nil, from, c.branched(s, from.Reading), c.append(nil, s, &from.Null),
-		func(dst []byte, v *shape.Value) []byte { return keep.append(dst, s, v) })
+	return shape.NewCell(nil, from, c.unionEncoder(s, from.Reading), c.appendValue(nil, s, &from.Null),
+		func(dst []byte, v *shape.Value) []byte { return keep.appendValue(dst, s, v) })
 }

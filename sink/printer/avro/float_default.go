@@ -25,7 +25,7 @@ func WidenFloatDefaults(schema string) string {
 	var out []byte
 	end := 0
 	for _, at := range floatDefault().FindAllStringSubmatchIndex(schema, -1) {
-		f, _ := strconv.ParseFloat(schema[at[4]:at[5]], 32) // schemaWriter printed it
+		f, _ := strconv.ParseFloat(schema[at[4]:at[5]], 32) // cannot fail: schemaWriter wrote the number
 		out = java.AppendFloat(append(out, schema[end:at[4]]...), f, 64)
 		end = at[5]
 	}

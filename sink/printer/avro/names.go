@@ -11,10 +11,10 @@ import (
 // refers to it afterwards, so structs that differ need different names.
 type recordNames struct {
 	assigned map[recordKey]string
-	taken    map[string]bool // by full name
+	taken    map[string]bool // the full names in use
 
-	layouts map[layoutKey]int // caches layout
-	numbers map[string]int    // by the description of a layout
+	layouts map[layoutKey]int // caches the results of layoutID
+	numbers map[string]int    // maps the description of a layout to its ID
 }
 
 // recordKey identifies the structs that share a record.
@@ -32,32 +32,32 @@ func newRecordNames() recordNames {
 	return recordNames{assigned: map[recordKey]string{}, taken: map[string]bool{}, layouts: map[layoutKey]int{}, numbers: map[string]int{}}
 }
 
-// assign returns the record name for a struct, and whether that record is already defined. A
-// name that another record has gets a number, from 2. With byName, only the name identifies
-// a record.
+// assignName returns the record name for a struct, and whether that record is already defined.
+// If another record has the name, it appends a number, starting at 2. If byName is true, the
+// name alone identifies a record.
 //
-// Structs without a name share a record only if they are equal, as in Confluent's converter.
-// Named structs share one if their values are read alike: two geometry columns may differ in
-// their comments.
-func (r recordNames) assign(namespace, name string, s *shape.Schema, byName bool) (assigned string, defined bool) {
-	key := recordKey{fullName: qualify(namespace, name)}
+// Unnamed structs share a record only if they are equal, as in Confluent's converter. Named
+// structs share one if their values have the same encoding: for example, two geometry columns
+// may differ in their comments.
+func (r recordNames) assignName(namespace, name string, s *shape.Schema, byName bool) (assigned string, defined bool) {
+	key := recordKey{fullName: qualifyName(namespace, name)}
 	if !byName {
-		key.layout = r.layout(s, s.Name == "")
+		key.layout = r.layoutID(s, s.Name == "")
 	}
 	if assigned, ok := r.assigned[key]; ok {
 		return assigned, true
 	}
 	assigned = name
-	for n := 2; r.taken[qualify(namespace, assigned)]; n++ {
+	for n := 2; r.taken[qualifyName(namespace, assigned)]; n++ {
 		assigned = name + strconv.Itoa(n)
 	}
-	r.assigned[key], r.taken[qualify(namespace, assigned)] = assigned, true
+	r.assigned[key], r.taken[qualifyName(namespace, assigned)] = assigned, true
 	return assigned, false
 }
 
-// layout returns a number that is equal for schemas whose non-null values are read alike. With
-// exact, their metadata and defaults must be equal too.
-func (r recordNames) layout(s *shape.Schema, exact bool) int {
+// layoutID returns the same number for schemas whose non-null values have the same encoding. If
+// exact is true, their metadata and defaults must be equal too.
+func (r recordNames) layoutID(s *shape.Schema, exact bool) int {
 	if n, ok := r.layouts[layoutKey{s, exact}]; ok {
 		return n
 	}
@@ -76,7 +76,7 @@ func (r recordNames) layout(s *shape.Schema, exact bool) int {
 		parts = []shape.Field{{Schema: s.Items}}
 	}
 	for _, f := range parts {
-		text = fmt.Appendf(text, ";%q %x %d", f.Name, unionOf(f.Schema).value, r.layout(f.Schema, exact))
+		text = fmt.Appendf(text, ";%q %x %d", f.Name, unionOf(f.Schema).value, r.layoutID(f.Schema, exact))
 	}
 	n, ok := r.numbers[string(text)]
 	if !ok {

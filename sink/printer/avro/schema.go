@@ -12,18 +12,18 @@ import (
 	"cdcd/sink/shape"
 )
 
-// types are the names of Connect's types here.
+// types maps Kafka Connect types to Avro types.
 var types = [...]string{
 	shape.Int8: "int", shape.Int16: "int", shape.Int32: "int", shape.Int64: "long",
 	shape.Float32: "float", shape.Float64: "double", shape.Boolean: "boolean", shape.String: "string",
 	shape.Bytes: "bytes", shape.Array: "array", shape.Map: "map",
 }
 
-// narrow are the types that Avro does not have.
-var narrow = map[shape.Kind]string{shape.Int8: "int8", shape.Int16: "int16"}
+// connectTypes holds the connect.type values for the integer types that Avro lacks.
+var connectTypes = map[shape.Kind]string{shape.Int8: "int8", shape.Int16: "int16"}
 
-// logical are the types of Avro that mean what Connect's own schemas do.
-var logical = map[string]string{
+// logicalTypes maps Kafka Connect's logical types to Avro's.
+var logicalTypes = map[string]string{
 	shape.DecimalName: "decimal", shape.DateName: "date", shape.TimeName: "time-millis", shape.TimestampName: "timestamp-millis",
 }
 
@@ -31,68 +31,68 @@ var logical = map[string]string{
 // store any other, and its consumers could not parse the schema.
 var validName = regexp.MustCompile(`^[\pL_][\pL\p{Nd}_]*$`)
 
-// The name of a struct that has none.
-const unnamed = "io.confluent.connect.avro.ConnectDefault"
+// defaultName is the record name for an unnamed struct.
+const defaultName = "io.confluent.connect.avro.ConnectDefault"
 
-// precision is the parameter of a decimal that says how many digits it has, and
-// anyPrecision what stands where it does not say.
+// precisionParam is the schema parameter for a decimal's precision. defaultPrecision applies if
+// it is not set.
 const (
-	precision    = "connect.decimal.precision"
-	anyPrecision = "64"
+	precisionParam   = "connect.decimal.precision"
+	defaultPrecision = "64"
 )
 
-// schemaText is the schema of Avro, as it is registered.
+// schemaText returns the Avro schema text to register.
 // Source: AvroData.fromConnectSchema, org.apache.avro.Schema.toString.
 func (c Converter) schemaText(s *shape.Schema) (string, error) {
 	w := schemaWriter{Converter: c, records: newRecordNames()}
-	w.schema(s, "")
+	w.writeSchema(s, "")
 	return string(w.text), w.err
 }
 
-// fullName is the name of the record that a schema is, "" for what is none.
+// fullName returns the full record name for a struct, or "" for other types.
 func (c Converter) fullName(s *shape.Schema) string {
 	if s.Kind != shape.Struct {
 		return ""
 	}
-	return qualify(c.names(s))
+	return qualifyName(c.splitName(s))
 }
 
-func qualify(namespace, name string) string {
+func qualifyName(namespace, name string) string {
 	if namespace == "" {
 		return name
 	}
 	return namespace + "." + name
 }
 
-// names cuts the name of a struct in two.
-func (c Converter) names(s *shape.Schema) (space, name string) {
+// splitName returns the namespace and the name of a struct.
+func (c Converter) splitName(s *shape.Schema) (namespace, name string) {
 	name = s.Name
 	if name == "" {
-		name = unnamed
+		name = defaultName
 	}
 	if i := strings.LastIndexByte(name, '.'); i >= 0 {
-		space, name = name[:i], name[i+1:]
+		namespace, name = name[:i], name[i+1:]
 	}
 	if !c.Scrub {
-		return space, name
+		return namespace, name
 	}
-	parts := strings.Split(space, ".")
+	parts := strings.Split(namespace, ".")
 	for i, part := range parts {
-		parts[i] = scrubbed(part)
+		parts[i] = scrubName(part)
 	}
-	return strings.Join(parts, "."), scrubbed(name)
+	return strings.Join(parts, "."), scrubName(name)
 }
 
 func (c Converter) fieldName(name string) string {
 	if c.Scrub {
-		return scrubbed(name)
+		return scrubName(name)
 	}
 	return name
 }
 
-// scrubbed makes a name valid.
+// scrubName makes a name valid.
 // Source: AvroData.doScrubName.
-func scrubbed(name string) string {
+func scrubName(name string) string {
 	if name != "" && (!printing.IsWordByte(name[0]) || name[0] <= '9') {
 		return "x" + printing.EscapeName(name)
 	}
@@ -105,99 +105,98 @@ type schemaWriter struct {
 
 	text    []byte
 	records recordNames
-	err     error // why the schema is invalid in Avro
+	err     error // set if the schema is invalid in Avro
 }
 
-func (w *schemaWriter) put(text string) { w.text = append(w.text, text...) }
+func (w *schemaWriter) write(text string) { w.text = append(w.text, text...) }
 
-func (w *schemaWriter) quoted(text string) { w.text = shape.AppendQuoted(w.text, text) }
+func (w *schemaWriter) writeQuoted(text string) { w.text = shape.AppendQuoted(w.text, text) }
 
-// member writes a member of an object.
-func (w *schemaWriter) member(name, value string) {
-	w.put(`,"` + name + `":`)
-	w.quoted(value)
+// writeMember writes a member of an object.
+func (w *schemaWriter) writeMember(name, value string) {
+	w.write(`,"` + name + `":`)
+	w.writeQuoted(value)
 }
 
-// schema writes a schema within the namespace of what surrounds it.
-func (w *schemaWriter) schema(s *shape.Schema, space string) {
+// writeSchema writes a schema. namespace is that of the enclosing record.
+func (w *schemaWriter) writeSchema(s *shape.Schema, namespace string) {
 	switch {
 	case !s.Optional:
-		w.bare(s, space)
+		w.writeNonNull(s, namespace)
 	case s.Default != nil:
-		w.put("[")
-		w.bare(s, space)
-		w.put(`,"null"]`)
+		w.write("[")
+		w.writeNonNull(s, namespace)
+		w.write(`,"null"]`)
 	default:
-		w.put(`["null",`)
-		w.bare(s, space)
-		w.put("]")
+		w.write(`["null",`)
+		w.writeNonNull(s, namespace)
+		w.write("]")
 	}
 }
 
-// bare writes a schema without the union that tells that there may be null.
-func (w *schemaWriter) bare(s *shape.Schema, space string) {
+// writeNonNull writes a schema without the union that allows null.
+func (w *schemaWriter) writeNonNull(s *shape.Schema, namespace string) {
 	if s.Kind == shape.Struct {
-		w.record(s, space)
+		w.writeRecord(s, namespace)
 		return
 	}
 	start := len(w.text)
-	w.put(`{"type":"` + types[s.Kind] + `"`)
+	w.write(`{"type":"` + types[s.Kind] + `"`)
 	plain := len(w.text)
 	switch {
 	case s.Kind == shape.Array:
-		w.put(`,"items":`)
-		w.schema(s.Items, space)
+		w.write(`,"items":`)
+		w.writeSchema(s.Items, namespace)
 	case s.Kind == shape.Map:
-		w.put(`,"values":`)
-		w.schema(s.Items, space)
+		w.write(`,"values":`)
+		w.writeSchema(s.Items, namespace)
 	case s.Name == shape.DecimalName && !w.ScaleLast:
-		w.put(`,"scale":` + strconv.Itoa(s.Scale()) + `,"precision":` + digits(s))
+		w.write(`,"scale":` + strconv.Itoa(s.Scale()) + `,"precision":` + decimalPrecision(s))
 	}
-	w.properties(s)
-	if name := logical[s.Name]; name != "" {
-		w.member("logicalType", name)
+	w.writeConnectMetadata(s)
+	if name := logicalTypes[s.Name]; name != "" {
+		w.writeMember("logicalType", name)
 	}
 	if s.Name == shape.DecimalName && w.ScaleLast {
-		w.put(`,"precision":` + digits(s) + `,"scale":` + strconv.Itoa(s.Scale()))
+		w.write(`,"precision":` + decimalPrecision(s) + `,"scale":` + strconv.Itoa(s.Scale()))
 	}
 	if len(w.text) == plain {
 		w.text = w.text[:start]
-		w.quoted(types[s.Kind])
+		w.writeQuoted(types[s.Kind])
 		return
 	}
-	w.put("}")
+	w.write("}")
 }
 
-// digits is the precision of a decimal.
-func digits(s *shape.Schema) string {
+func decimalPrecision(s *shape.Schema) string {
 	for _, p := range s.Params {
-		if p.Key == precision {
+		if p.Key == precisionParam {
 			return p.Value
 		}
 	}
-	return anyPrecision
+	return defaultPrecision
 }
 
-func (w *schemaWriter) record(s *shape.Schema, space string) {
-	within, name := w.names(s)
-	name, defined := w.records.assign(within, name, s, w.LegacyNames)
+func (w *schemaWriter) writeRecord(s *shape.Schema, namespace string) {
+	recordNamespace, name := w.splitName(s)
+	name, defined := w.records.assignName(recordNamespace, name, s, w.LegacyNames)
 	if defined {
-		if within != space {
-			name = qualify(within, name)
+		if recordNamespace != namespace {
+			name = qualifyName(recordNamespace, name)
 		}
-		w.quoted(name)
+		w.writeQuoted(name)
 		return
 	}
-	w.put(`{"type":"record"`)
-	w.member("name", name)
-	if within != space {
-		w.member("namespace", within)
+	w.write(`{"type":"record"`)
+	w.writeMember("name", name)
+	if recordNamespace != namespace {
+		w.writeMember("namespace", recordNamespace)
 	}
-	w.put(`,"fields":[`)
-	original := map[string]string{} // field names, by their Avro name
+	w.write(`,"fields":[`)
+	original := map[string]string{} // maps Avro names to the original field names
 	for i, f := range s.Fields {
 		if i > 0 {
-			w.put(",")
+			w.write(",")
 		}
 		field := w.fieldName(f.Name)
 		if other, ok := original[field]; ok {
@@ -208,69 +207,69 @@ func (w *schemaWriter) record(s *shape.Schema, space string) {
 				"or on EventRouter, or change the transform that names the field", field)
 		}
 		original[field] = f.Name
-		w.put(`{"name":`)
-		w.quoted(field)
-		w.put(`,"type":`)
-		w.schema(f.Schema, within)
+		w.write(`{"name":`)
+		w.writeQuoted(field)
+		w.write(`,"type":`)
+		w.writeSchema(f.Schema, recordNamespace)
 		if w.FieldDocs && f.Schema.Doc != nil {
-			w.member("doc", *f.Schema.Doc)
+			w.writeMember("doc", *f.Schema.Doc)
 		}
 		switch {
 		case f.Schema.Default != nil:
-			w.put(`,"default":`)
-			w.value(f.Schema, f.Schema.Default)
+			w.write(`,"default":`)
+			w.writeDefault(f.Schema, f.Schema.Default)
 		case f.Schema.Optional:
-			w.put(`,"default":null`)
+			w.write(`,"default":null`)
 		}
-		w.put("}")
+		w.write("}")
 	}
-	w.put("]")
-	w.properties(s)
-	w.put("}")
+	w.write("]")
+	w.writeConnectMetadata(s)
+	w.write("}")
 }
 
-// properties writes what only Kafka Connect reads.
-func (w *schemaWriter) properties(s *shape.Schema) {
+// writeConnectMetadata writes the connect.* properties.
+func (w *schemaWriter) writeConnectMetadata(s *shape.Schema) {
 	if w.NoMeta {
 		return
 	}
 	if s.Doc != nil {
-		w.member("connect.doc", *s.Doc)
+		w.writeMember("connect.doc", *s.Doc)
 	}
 	if s.Version != 0 || s.ZeroVersion {
-		w.put(`,"connect.version":` + strconv.Itoa(s.Version))
+		w.write(`,"connect.version":` + strconv.Itoa(s.Version))
 	}
 	for i, p := range s.Params {
 		if i == 0 {
-			w.put(`,"connect.parameters":{`)
+			w.write(`,"connect.parameters":{`)
 		} else {
-			w.put(",")
+			w.write(",")
 		}
-		w.quoted(p.Key)
-		w.put(":")
-		w.quoted(p.Value)
+		w.writeQuoted(p.Key)
+		w.write(":")
+		w.writeQuoted(p.Value)
 	}
 	if len(s.Params) > 0 {
-		w.put("}")
+		w.write("}")
 	}
 	if s.Default != nil {
-		w.put(`,"connect.default":`)
-		w.value(s, s.Default)
+		w.write(`,"connect.default":`)
+		w.writeDefault(s, s.Default)
 	}
 	if s.Name != "" {
-		w.member("connect.name", s.Name)
+		w.writeMember("connect.name", s.Name)
 	}
-	if name := narrow[s.Kind]; name != "" {
-		w.member("connect.type", name)
+	if name := connectTypes[s.Kind]; name != "" {
+		w.writeMember("connect.type", name)
 	}
 }
 
-// value writes a default.
+// writeDefault writes a default.
 // Source: AvroData.defaultValueFromConnect.
-func (w *schemaWriter) value(s *shape.Schema, v *shape.Value) {
+func (w *schemaWriter) writeDefault(s *shape.Schema, v *shape.Value) {
 	switch v.Kind {
 	case 0:
-		w.put("null")
+		w.write("null")
 	case shape.Boolean:
 		w.text = strconv.AppendBool(w.text, v.Num != 0)
 	case shape.Float32:
@@ -278,36 +277,36 @@ func (w *schemaWriter) value(s *shape.Schema, v *shape.Value) {
 	case shape.Float64:
 		w.text = java.AppendFloat(w.text, v.Float(), 64)
 	case shape.String:
-		w.quoted(string(java.AppendUTF8(nil, v.Bytes)))
-	case shape.Bytes: // each byte is the character of its number
+		w.writeQuoted(string(java.AppendUTF8(nil, v.Bytes)))
+	case shape.Bytes: // Avro writes each byte as the code point of the same value
 		runes := make([]rune, len(v.Bytes))
 		for i, b := range v.Bytes {
 			runes[i] = rune(b)
 		}
-		w.quoted(string(runes))
+		w.writeQuoted(string(runes))
 	case shape.Array, shape.Struct:
 		marks := "[]"
 		if v.Kind == shape.Struct {
 			marks = "{}"
 		}
-		w.put(marks[:1])
+		w.write(marks[:1])
 		for i := range v.Items {
 			if i > 0 {
-				w.put(",")
+				w.write(",")
 			}
 			items := s.Items
 			if v.Kind == shape.Struct {
-				w.quoted(w.fieldName(s.Fields[i].Name))
-				w.put(":")
+				w.writeQuoted(w.fieldName(s.Fields[i].Name))
+				w.write(":")
 				items = s.Fields[i].Schema
 			}
-			w.value(items, &v.Items[i])
+			w.writeDefault(items, &v.Items[i])
 		}
-		w.put(marks[1:])
+		w.write(marks[1:])
 	default:
 		w.text = strconv.AppendInt(w.text, v.Int64(), 10)
 	}
 }
 
-// appendLong appends a whole number.
+// appendLong appends an Avro int or long, which is a zigzag varint.
 func appendLong(dst []byte, n int64) []byte { return binary.AppendVarint(dst, n) }

@@ -10,10 +10,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// union is what tells null and a value apart, where there may be null.
+// union holds the encoded union indexes for null and for a value. Both are empty for a required
+// schema.
 type union struct{ null, value []byte }
 
-// unionOf has the branch first that a default is of.
+// unionOf returns the union indexes for s. Avro requires the type of the default to come first.
 func unionOf(s *shape.Schema) union {
 	first, second := []byte{0}, []byte{2}
 	switch {
@@ -25,24 +26,24 @@ func unionOf(s *shape.Schema) union {
 	return union{null: first, value: second}
 }
 
-// append appends a value.
+// appendValue appends v, including its union index.
 // Source: AvroData.fromConnectData, org.apache.avro.generic.GenericDatumWriter.
-func (c Converter) append(dst []byte, s *shape.Schema, v *shape.Value) []byte {
+func (c Converter) appendValue(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	if !v.Null() {
 		return c.appendBare(append(dst, unionOf(s).value...), s, v)
 	}
 	return c.appendNull(dst, s)
 }
 
-// appendNull appends what stands for null: the default, where there is one.
+// appendNull appends the schema's default, or null if there is none or KeepNulls applies.
 func (c Converter) appendNull(dst []byte, s *shape.Schema) []byte {
 	if c.KeepNulls && s.Optional || s.Default == nil {
 		return append(dst, unionOf(s).null...)
 	}
-	return c.append(dst, s, s.Default)
+	return c.appendValue(dst, s, s.Default)
 }
 
-// appendBare appends a value that is not null, without its branch.
+// appendBare appends a non-null value without its union index.
 func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	switch v.Kind {
 	case shape.Boolean:
@@ -57,7 +58,7 @@ func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byt
 		return appendBytes(dst, v.Bytes)
 	case shape.Struct:
 		for i := range v.Items {
-			dst = c.append(dst, s.Fields[i].Schema, &v.Items[i])
+			dst = c.appendValue(dst, s.Fields[i].Schema, &v.Items[i])
 		}
 		return dst
 	case shape.Array, shape.Map:
@@ -79,7 +80,7 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 		if entry > 1 {
 			dst = appendText(dst, items[i].Bytes)
 		}
-		dst = c.append(dst, s.Items, &items[i+entry-1])
+		dst = c.appendValue(dst, s.Items, &items[i+entry-1])
 	}
 	return append(dst, 0)
 }
@@ -93,12 +94,12 @@ func appendText(dst, text []byte) []byte {
 		return appendBytes(dst, text)
 	}
 	start := len(dst)
-	return sized(java.AppendUTF8(append(dst, 0), text), start)
+	return insertLength(java.AppendUTF8(append(dst, 0), text), start)
 }
 
-// sized puts the length in front of what begins after start, where there is a byte for
-// it.
-func sized(dst []byte, start int) []byte {
+// insertLength writes the length of dst[start+1:] at start, where the caller has reserved one
+// byte. It moves the data if the length needs more.
+func insertLength(dst []byte, start int) []byte {
 	n := len(dst) - start - 1
 	if n < 64 {
 		dst[start] = byte(n << 1)

@@ -10,14 +10,14 @@ import (
 	"cdcd/sink/shape"
 )
 
-func text(s string) *shape.Node {
+func stringNode(s string) *shape.Node {
 	return &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Constant{Value: shape.Text(s)}}
 }
 
-// extension is the name of an attribute that is Debezium's own. It has letters and digits
-// only.
+// extensionName returns the name of a Debezium extension attribute, which contains only letters
+// and digits.
 // Source: CloudEventsConverter.adjustExtensionName.
-func extension(name string) string {
+func extensionName(name string) string {
 	return "iodebezium" + strings.Map(func(r rune) rune {
 		if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
 			return r
@@ -26,41 +26,41 @@ func extension(name string) string {
 	}, name)
 }
 
-// attribute is a field as an attribute: a whole number of 64 bits is text there.
+// convertAttribute converts a field to an extension attribute. An Int64 becomes a string.
 // Source: CloudEventsConverter.convertToCeExtensionSchema.
-func (e *composer) attribute(name string, n *shape.Node) *shape.Node {
+func (e *composer) convertAttribute(name string, n *shape.Node) *shape.Node {
 	s := &shape.Schema{Kind: n.Schema.Kind, Optional: n.Schema.Optional}
 	switch s.Kind {
 	case shape.Boolean, shape.Int32, shape.String:
 	case shape.Int64:
-		return &shape.Node{Schema: &shape.Schema{Kind: shape.String, Optional: s.Optional}, Source: digits(n)}
+		return &shape.Node{Schema: &shape.Schema{Kind: shape.String, Optional: s.Optional}, Source: decimalSource(n)}
 	default:
-		e.fail("%s is of the type %s, which no attribute has", name, n.Schema)
+		e.setError("%s has type %s, which CloudEvents attributes do not support", name, n.Schema)
 	}
-	return &shape.Node{Schema: s, Source: defaulted(n).Source}
+	return &shape.Node{Schema: s, Source: withDefault(n).Source}
 }
 
-// defaulted is the node with the default where it is null. A word that an event has stays
-// one.
-func defaulted(n *shape.Node) *shape.Node {
+// withDefault is like [shape.Node.Defaulted], but keeps a [shape.Word] source, which is
+// evaluated only once per event.
+func withDefault(n *shape.Node) *shape.Node {
 	word, ok := n.Source.(shape.Word)
 	if !ok || n.Schema.Default == nil {
 		return n.Defaulted()
 	}
-	instead := string(n.Schema.Default.Bytes)
+	fallback := string(n.Schema.Default.Bytes)
 	return &shape.Node{Schema: n.Schema, Source: shape.Word(func(e *shape.Event) (string, bool) {
 		if text, ok := word(e); ok {
 			return text, true
 		}
-		return instead, true
+		return fallback, true
 	})}
 }
 
-// digits is where the text of a number comes from.
-func digits(n *shape.Node) shape.Source {
+// decimalSource returns a source for the integer n as a decimal string.
+func decimalSource(n *shape.Node) shape.Source {
 	n = n.Defaulted()
 	switch from := n.Source.(type) {
-	case shape.Number, shape.Late: // their printers write digits
+	case shape.Number, shape.Late: // the printers convert these to strings
 		return from
 	case shape.Constant:
 		if from.Value.Null() {
@@ -80,27 +80,27 @@ func digits(n *shape.Node) shape.Source {
 
 func appendDigits(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) }
 
-// moment is a time in milliseconds as people write it.
-func moment(ms *shape.Node) *shape.Node {
+// timeNode formats a time in milliseconds as an ISO 8601 string.
+func timeNode(ms *shape.Node) *shape.Node {
 	return &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := ms.Value(r)
-		return r.Room.Number(v.Int64(), appendMoment), err
+		return r.Room.Number(v.Int64(), appendTime), err
 	})}
 }
 
-func appendMoment(dst []byte, ms int64) []byte {
+func appendTime(dst []byte, ms int64) []byte {
 	return event.CivilAt(ms*1000).AppendInstant(dst, 3)
 }
 
-// required is a header that an event cannot be without.
-func (e *composer) required(name string) *shape.Node {
+// requiredHeader returns the value of a header that must be a non-null string.
+func (e *composer) requiredHeader(name string) *shape.Node {
 	n := e.header(name)
 	switch {
 	case n == nil:
-		e.fail("there is no header %s", name)
-		return text("")
+		e.setError("missing header %s", name)
+		return stringNode("")
 	case n.Schema.Kind != shape.String:
-		e.fail("the header %s is of the type %s, and not text", name, n.Schema)
+		e.setError("header %s has type %s, but must be a string", name, n.Schema)
 	case !n.Schema.Optional:
 		return &shape.Node{Schema: shape.Plain(shape.String), Source: n.Source}
 	}
@@ -113,21 +113,22 @@ func (e *composer) required(name string) *shape.Node {
 	})}
 }
 
-// refusal stands for a value that no event can have, unless it is null: then so is the
-// event. It has no kind.
-func (e *composer) refusal() *shape.Node {
-	why := fmt.Errorf("value.converter: %w", e.err)
+// errorNode returns a node that fails with e.err unless the record's value is null, in which
+// case the event is null too. Its schema has the zero Kind.
+func (e *composer) errorNode() *shape.Node {
+	cause := fmt.Errorf("value.converter: %w", e.err)
 	return &shape.Node{Schema: &shape.Schema{}, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := e.value.Value(r)
 		if err == nil && !v.Null() {
-			err = why
+			err = cause
 		}
 		return shape.Value{}, err
 	})}
 }
 
-// unlessNull is the first attribute of an event that is null where the record's value is.
-func (e *composer) unlessNull(first *shape.Node) *shape.Node {
+// propagateNull wraps the first attribute so that the whole event is null if the record's value
+// is null.
+func (e *composer) propagateNull(first *shape.Node) *shape.Node {
 	if e.value.Source == nil {
 		return first
 	}

@@ -111,13 +111,13 @@ func TestEnvelop_Refuses(t *testing.T) {
 		}
 	}
 	text, traced := constant(shape.Plain(shape.String), shape.Text("x")), cloudevents.Converter{Trace: true}
-	f(cloudevents.Converter{}, text, none, "STRING has no name that tells whether it is a change")
-	f(cloudevents.Converter{}, change("before", "after", "op"), none, "no longer the fields source and op")
-	f(cloudevents.Converter{}, change("after", "source", "op"), none, "no longer the field before")
-	f(traced, change("before", "after", "source", "op"), none, "no header traceparent")
-	f(cloudevents.Converter{Headers: cloudevents.Headers{Change: true}}, text, func(string) *shape.Node { return text }, "is a struct, and not the type STRING")
+	f(cloudevents.Converter{}, text, none, "cannot recognize a change event, because its STRING schema has no name")
+	f(cloudevents.Converter{}, change("before", "after", "op"), none, "lacks the source or op field")
+	f(cloudevents.Converter{}, change("after", "source", "op"), none, "lacks the field before")
+	f(traced, change("before", "after", "source", "op"), none, "missing header traceparent")
+	f(cloudevents.Converter{Headers: cloudevents.Headers{Change: true}}, text, func(string) *shape.Node { return text }, "must be a struct, not type STRING")
 	number := func(string) *shape.Node { return constant(shape.Plain(shape.Int64), shape.Integer(shape.Int64, 1)) }
-	f(traced, change("before", "after", "source", "op"), number, "header traceparent is of the type INT64")
+	f(traced, change("before", "after", "source", "op"), number, "header traceparent has type INT64")
 }
 
 // TestEnvelop_Null: what is no change has no event.

@@ -8,18 +8,18 @@ import (
 	"cdcd/sink/shape"
 )
 
-// composer puts an event together from a record.
+// composer builds a CloudEvent from a record.
 type composer struct {
 	Converter
 
 	value       *shape.Node
 	source, op  *shape.Node
-	transaction *shape.Node // nil for none
+	transaction *shape.Node // nil if the record has no transaction block
 	header      func(name string) *shape.Node
 
 	names []string
 	parts []*shape.Node
-	err   error // the first one
+	err   error // the first error
 }
 
 // Envelop implements [shape.Enveloper].
@@ -29,57 +29,57 @@ func (c Converter) Envelop(topic string, value *shape.Node, header func(name str
 		return nil, nil
 	}
 	e := &composer{Converter: c, value: value, header: header}
-	switch found := e.find(); {
+	switch found := e.findMetadata(); {
 	case !found && e.err != nil && value.Source != nil:
-		return &shape.Envelope{Value: e.refusal()}, nil
+		return &shape.Envelope{Value: e.errorNode()}, nil
 	case !found:
 		return nil, e.err
 	}
-	data := e.data()
+	data := e.buildData()
 	if c.Data != nil && e.err == nil {
-		data = e.encoded(topic, data)
+		data = e.encodeData(topic, data)
 	}
-	e.identity()
-	e.add("datacontenttype", text(e.contentType()))
+	e.addCoreAttributes()
+	e.addAttribute("datacontenttype", stringNode(e.contentType()))
 	if data.schema != nil {
-		e.add("dataschema", data.schema)
+		e.addAttribute("dataschema", data.schema)
 	}
 	if c.Trace {
-		e.add("traceparent", e.required("traceparent"))
+		e.addAttribute("traceparent", e.requiredHeader("traceparent"))
 	}
 	if c.Extensions {
-		e.extensions()
+		e.addExtensions()
 	}
-	e.add("data", data.node)
+	e.addAttribute("data", data.node)
 	name := e.schemaName()
 	if e.err != nil {
 		return nil, e.err
 	}
-	made := &shape.Envelope{Value: (&shape.Schema{Kind: shape.Struct, Name: name}).Struct(e.names, e.parts)}
+	result := &shape.Envelope{Value: (&shape.Schema{Kind: shape.Struct, Name: name}).Struct(e.names, e.parts)}
 	if data.late != nil {
-		if made.Complete = data.late.complete; c.Apart {
-			data.late.event = made.Value.Schema
+		if result.Complete = data.late.patchEvent; c.Apart {
+			data.late.event = result.Value.Schema
 		}
 	}
-	return made, nil
+	return result, nil
 }
 
-func (e *composer) add(name string, n *shape.Node) {
+func (e *composer) addAttribute(name string, n *shape.Node) {
 	if slices.Contains(e.names, name) {
-		e.fail("the event has two attributes named %s; rename the field that was added to source", name)
+		e.setError("the event has two attributes named %s; rename the field that was added to source", name)
 	}
 	e.names, e.parts = append(e.names, name), append(e.parts, n)
 }
 
-func (e *composer) fail(format string, args ...any) {
+func (e *composer) setError(format string, args ...any) {
 	if e.err == nil {
 		e.err = fmt.Errorf(format, args...)
 	}
 }
 
-// find looks for the parts of a change. It returns false where there is none: such a record
-// has no event.
-func (e *composer) find() bool {
+// findMetadata locates source, op and transaction. It returns false after an error, or if the
+// record is not a change and thus produces no event.
+func (e *composer) findMetadata() bool {
 	s := e.value.Schema
 	switch {
 	case e.Headers.Change:
@@ -88,75 +88,75 @@ func (e *composer) find() bool {
 			return false
 		}
 		if s.Kind != shape.Struct {
-			e.fail("the data of an event is a struct, and not the type %s", s)
+			e.setError("the event data must be a struct, not type %s", s)
 		}
 	case s.Name == "":
-		e.fail("the type %s has no name that tells whether it is a change: set metadata.source=header", s)
+		e.setError("cannot recognize a change event, because its %s schema has no name; set metadata.source=header", s)
 	case !strings.HasSuffix(s.Name, ".Envelope"):
 		return false
 	default:
 		e.source, e.op, e.transaction = e.value.Field("source"), e.value.Field("op"), e.value.Field("transaction")
 		if e.source == nil || e.op == nil {
-			e.fail("the change has no longer the fields source and op")
+			e.setError("the change event lacks the source or op field")
 		}
 	}
 	return e.err == nil
 }
 
-// of is a field of the block source.
-func (e *composer) of(field string) *shape.Node {
+// sourceField returns a field of the source block.
+func (e *composer) sourceField(field string) *shape.Node {
 	if n := e.source.Field(field); n != nil {
 		return n
 	}
-	e.fail("the block source has no field %s", field)
-	return text("")
+	e.setError("the source block has no field %s", field)
+	return stringNode("")
 }
 
-// identity adds the attributes that each event has.
+// addCoreAttributes adds the attributes that every event has.
 // Source: CloudEventsMaker, MySqlCloudEventsMaker, MariaDbCloudEventsMaker.
-func (e *composer) identity() {
+func (e *composer) addCoreAttributes() {
 	var id, kind *shape.Node
-	if id = shape.Joined(text("name:"), e.of("name"), text(";file:"), e.of("file"), text(";pos:"), e.of("pos")); e.Headers.ID {
-		id = e.required("id")
+	if id = shape.Joined(stringNode("name:"), e.sourceField("name"), stringNode(";file:"), e.sourceField("file"), stringNode(";pos:"), e.sourceField("pos")); e.Headers.ID {
+		id = e.requiredHeader("id")
 	}
-	if kind = text("io.debezium.connector." + e.Connector + ".DataChangeEvent"); e.Headers.Type {
-		kind = e.required("type")
+	if kind = stringNode("io.debezium.connector." + e.Connector + ".DataChangeEvent"); e.Headers.Type {
+		kind = e.requiredHeader("type")
 	}
-	e.add("id", e.unlessNull(id))
-	e.add("source", shape.Joined(text("/debezium/"+e.Connector+"/"), e.of("name")))
-	e.add("specversion", text("1.0"))
-	e.add("type", kind)
-	e.add("time", moment(e.of("ts_ms")))
+	e.addAttribute("id", e.propagateNull(id))
+	e.addAttribute("source", shape.Joined(stringNode("/debezium/"+e.Connector+"/"), e.sourceField("name")))
+	e.addAttribute("specversion", stringNode("1.0"))
+	e.addAttribute("type", kind)
+	e.addAttribute("time", timeNode(e.sourceField("ts_ms")))
 }
 
-// extensions adds what else is known of the change.
-func (e *composer) extensions() {
-	e.add(extension("op"), &shape.Node{Schema: shape.Plain(shape.String), Source: e.op.Source})
+// addExtensions adds op, and the fields of source and transaction, as extension attributes.
+func (e *composer) addExtensions() {
+	e.addAttribute(extensionName("op"), &shape.Node{Schema: shape.Plain(shape.String), Source: e.op.Source})
 	for _, f := range e.source.Schema.Fields {
-		e.add(extension(f.Name), e.attribute("source."+f.Name, e.of(f.Name)))
+		e.addAttribute(extensionName(f.Name), e.convertAttribute("source."+f.Name, e.sourceField(f.Name)))
 	}
-	var block []*shape.Node // none for null
+	var block []*shape.Node // empty if the transaction block is null
 	if e.transaction != nil {
 		block = e.transaction.Open()
 	}
 	for i, name := range []string{"id", "total_order", "data_collection_order"} {
-		n := text("")
+		n := stringNode("")
 		if n.Source = (shape.Constant{}); i < len(block) {
-			n = e.attribute("transaction."+name, block[i])
+			n = e.convertAttribute("transaction."+name, block[i])
 		}
-		e.add(extension("tx"+name), &shape.Node{Schema: n.Schema.Maybe(), Source: n.Source})
+		e.addAttribute(extensionName("tx"+name), &shape.Node{Schema: n.Schema.Maybe(), Source: n.Source})
 	}
 }
 
 // schemaName is the name of the event's schema.
 func (e *composer) schemaName() string {
-	name := text(e.Name)
+	name := stringNode(e.Name)
 	if e.Name == "" {
-		name = shape.Joined(e.of("name"), text("."), e.of("db"), text(".CloudEvents.Envelope"))
+		name = shape.Joined(e.sourceField("name"), stringNode("."), e.sourceField("db"), stringNode(".CloudEvents.Envelope"))
 	}
 	v, ok := name.Known()
 	if !ok {
-		e.fail("the database of a change is known only when it comes: set schema.cloudevents.name")
+		e.setError("cannot derive the schema name, because the database name depends on the row; set schema.cloudevents.name")
 	}
 	return shape.AdjustSchemaName(e.Adjust, string(v.Bytes))
 }

@@ -8,25 +8,27 @@ import (
 
 // Converter writes CloudEvents. Its fields are the converter's properties.
 type Converter struct {
-	// Events writes the events, and Data their data, into bytes; nil: the data is a part of
-	// the event (serializer.type, data.serializer.type).
+	// Events encodes the events (serializer.type). Data encodes their data attribute as bytes
+	// (data.serializer.type). If Data is nil, Events encodes the data inline.
 	Events, Data shape.Printer
-	// Registry is what the converter was told of where the schemas of the data are.
+	// Registry is the schema registry URL for the dataschema attribute.
 	Registry string
-	// Apart has the data's schemas under a topic of their own, as the events have schemas, too.
+	// Apart registers the data schemas under "<topic>-data", because the event schemas use the
+	// topic's own subject.
 	Apart bool
 
-	Connector  string // whose changes they are, "mysql" or "mariadb"
-	Name       string // of the schema of the events; "" for one by the database (schema.cloudevents.name)
-	Adjust     string // how that is made valid (schema.name.adjustment.mode)
+	Connector  string // "mysql" or "mariadb"
+	Name       string // schema.cloudevents.name; "" derives it from the database name
+	Adjust     string // schema.name.adjustment.mode
 	Extensions bool   // extension.attributes.enable
 	Trace      bool   // opentelemetry.tracing.attributes.enable
 	Headers    Headers
 }
 
-// Headers are what is read from headers, and not made of the change (metadata.source).
+// Headers selects the metadata that is read from record headers instead of being derived from
+// the value (metadata.source).
 type Headers struct {
-	Change   bool // the operation, and the blocks source and transaction
+	Change   bool // the operation, the source block and the transaction block
 	ID, Type bool
 	DataName bool // the name of the data's schema
 }
@@ -36,13 +38,13 @@ var _ shape.Enveloper = Converter{}
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
 	if len(nodes) == 1 && nodes[0].Schema.Kind == 0 {
-		return []*shape.Program{onlyNull(nodes[0])}, nil
+		return []*shape.Program{compileErrorNode(nodes[0])}, nil
 	}
 	return c.Events.Compile(topic, nodes...)
 }
 
-// onlyNull writes a refusal: no schema is registered for it.
-func onlyNull(n *shape.Node) *shape.Program {
+// compileErrorNode compiles the result of [composer.errorNode] without registering a schema.
+func compileErrorNode(n *shape.Node) *shape.Program {
 	var b shape.Builder
 	b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {
 		_, err := n.Value(r)
@@ -57,7 +59,8 @@ func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 	return c.Events.Writer(topic, s)
 }
 
-// Gap implements [shape.Printer]. A number that is late may be an attribute, which is text.
+// Gap implements [shape.Printer]. It converts a late Int64 to a string if the field is a string
+// attribute.
 func (c Converter) Gap(f shape.Field) (int, shape.Writer) {
 	size, write := c.Events.Gap(f)
 	if f.Schema.Kind != shape.String {

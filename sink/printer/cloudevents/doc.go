@@ -1,6 +1,6 @@
-// Package cloudevents writes changes as Debezium's CloudEventsConverter does.
+// Package cloudevents encodes changes as Debezium's CloudEventsConverter does.
 //
-// An event is a struct of attributes with the change as its data, and another printer
-// writes it, in JSON or in Avro. composer.go puts it together from the record, attribute.go
-// has what an attribute may be, and data.go the data, which may be Avro in bytes.
+// An event is a struct of attributes, with the change as its data. Another printer encodes it
+// as JSON or Avro. composer.go builds the event from the record, attribute.go converts the
+// attributes, and data.go builds the data, which may be Avro-encoded bytes.
 package cloudevents

@@ -9,52 +9,53 @@ import (
 	"cdcd/sink/shape"
 )
 
-// late puts what is known late into data that are Avro. They are bytes of the event, where
-// no printer can leave a gap: their length stands in front of them, or they are in base64.
-type late struct {
-	printer shape.Printer // of the data
-	front   int           // how many bytes stand in front of Avro
-	data    *shape.Node
-	event   *shape.Schema // of the event, the data last; nil for JSON
+// blockPatcher inserts the transaction block into Avro-encoded event data. A printer cannot
+// leave a gap in that data, because it is length-prefixed or base64-encoded.
+type blockPatcher struct {
+	printer   shape.Printer // encodes the data
+	prefixLen int           // number of bytes before the Avro payload
+	data      *shape.Node
+	event     *shape.Schema // the event's schema, whose last field is the data; nil for JSON events
 }
 
-// isLate tells whether a node has something that is known late.
-func isLate(n *shape.Node) bool {
+// containsLate reports whether n is or contains a [shape.Late] node.
+func containsLate(n *shape.Node) bool {
 	_, is := n.Source.(shape.Late)
-	return is || slices.ContainsFunc(n.Parts, isLate)
+	return is || slices.ContainsFunc(n.Parts, containsLate)
 }
 
-// complete is that of a [shape.Envelope].
-func (l *late) complete(dst []byte, start int, block *shape.Value) []byte {
+// patchEvent implements [shape.Envelope].Complete.
+func (l *blockPatcher) patchEvent(dst []byte, start int, block *shape.Value) []byte {
 	if l.event == nil {
 		end := len(dst) - len(`"}`)
 		at := start + bytes.LastIndexByte(dst[start:end], '"') + 1
 		old, err := base64.StdEncoding.AppendDecode(nil, dst[at:end])
 		if err != nil {
-			return dst // it is none of this package
+			return dst // this package did not write the value
 		}
-		dst = base64.StdEncoding.AppendEncode(dst[:at], l.fill(old, block))
+		dst = base64.StdEncoding.AppendEncode(dst[:at], l.patchData(old, block))
 		return append(dst, `"}`...)
 	}
-	at, last := dst[start+l.front:], len(l.event.Fields)-1
+	at, last := dst[start+l.prefixLen:], len(l.event.Fields)-1
 	for _, f := range l.event.Fields[:last] {
-		at = at[size(f.Schema, at):]
+		at = at[avroSize(f.Schema, at):]
 	}
 	_, n := binary.Varint(at)
-	data := l.fill(at[n:], block)
+	data := l.patchData(at[n:], block)
 	dst = binary.AppendVarint(dst[:len(dst)-len(at)], int64(len(data)))
 	return append(dst, data...)
 }
 
-// fill returns a copy of the data with all that was missing.
-func (l *late) fill(old []byte, block *shape.Value) []byte {
-	made := append(make([]byte, 0, len(old)+128), old[:l.front]...)
-	made, _ = l.node(made, old[l.front:], l.data, block)
-	return made
+// patchData returns a copy of the data with the transaction block filled in.
+func (l *blockPatcher) patchData(old []byte, block *shape.Value) []byte {
+	result := append(make([]byte, 0, len(old)+128), old[:l.prefixLen]...)
+	result, _ = l.patchNode(result, old[l.prefixLen:], l.data, block)
+	return result
 }
 
-// node copies the value of a node, and returns what is after it.
-func (l *late) node(dst, src []byte, n *shape.Node, block *shape.Value) (out, rest []byte) {
+// patchNode copies the value of n from src to dst, filling in its late parts. It also returns
+// the rest of src.
+func (l *blockPatcher) patchNode(dst, src []byte, n *shape.Node, block *shape.Value) (out, rest []byte) {
 	if from, is := n.Source.(shape.Late); is {
 		gap, write := l.printer.Gap(shape.Field{Schema: n.Schema})
 		if from.Field > 0 {
@@ -62,21 +63,21 @@ func (l *late) node(dst, src []byte, n *shape.Node, block *shape.Value) (out, re
 		}
 		return write(dst, block), src[gap:]
 	}
-	if !isLate(n) {
-		length := size(n.Schema, src)
+	if !containsLate(n) {
+		length := avroSize(n.Schema, src)
 		return append(dst, src[:length]...), src[length:]
 	}
 	if n.Schema.Optional {
 		dst, src = append(dst, src[0]), src[1:]
 	}
 	for _, part := range n.Parts {
-		dst, src = l.node(dst, src, part, block)
+		dst, src = l.patchNode(dst, src, part, block)
 	}
 	return dst, src
 }
 
-// size is how many bytes of Avro a value of a schema has.
-func size(s *shape.Schema, b []byte) (n int) {
+// avroSize returns the size of the Avro value with schema s at the start of b.
+func avroSize(s *shape.Schema, b []byte) (n int) {
 	if s.Optional {
 		n = 1
 		if isNull := (b[0] == 0) == (s.Default == nil); isNull {
@@ -95,24 +96,25 @@ func size(s *shape.Schema, b []byte) (n int) {
 		return n + digits + int(length)
 	case shape.Struct:
 		for _, f := range s.Fields {
-			n += size(f.Schema, b[n:])
+			n += avroSize(f.Schema, b[n:])
 		}
 		return n
 	case shape.Array, shape.Map:
-		return n + items(s, b[n:])
+		return n + avroCollectionSize(s, b[n:])
 	}
 	_, digits := binary.Varint(b[n:])
 	return n + digits
 }
 
-// items is how many bytes an array or a map has: a count, as many items, and a zero.
-func items(s *shape.Schema, b []byte) int {
+// avroCollectionSize returns the size of an array or map, which consists of a count, the items
+// and a terminating zero.
+func avroCollectionSize(s *shape.Schema, b []byte) int {
 	count, n := binary.Varint(b)
 	for range count {
 		if s.Kind == shape.Map {
-			n += size(s.Keys, b[n:])
+			n += avroSize(s.Keys, b[n:])
 		}
-		n += size(s.Items, b[n:])
+		n += avroSize(s.Items, b[n:])
 	}
 	if count > 0 {
 		n++

@@ -9,17 +9,17 @@ import (
 	"cdcd/sink/shape"
 )
 
-// encoder writes what a row holds of a column.
-func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
+// columnEncoder returns an encoder that writes a column value as JSON.
+func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 	switch r := r.(type) {
 	case shape.IntegerReading:
-		return integers(r)
+		return integerEncoder(r)
 	case shape.FloatReading:
-		return floats(r)
+		return floatEncoder(r)
 	case shape.StoredReading:
-		return stored(r)
+		return storedEncoder(r)
 	case shape.MadeReading:
-		return made(r)
+		return computedEncoder(r)
 	case shape.PaddedReading:
 		return func(dst []byte, v *event.Value) []byte {
 			if len(v.Bytes) >= r.Size {
@@ -30,23 +30,23 @@ func (c Converter) encoder(s *shape.Schema, r shape.Reading) shape.Encoder {
 			return appendBase64(dst, b[:r.Size])
 		}
 	case shape.DecimalReading:
-		return c.decimals(r)
+		return c.decimalEncoder(r)
 	case shape.LabelReading:
-		return label(r)
+		return enumEncoder(r)
 	case shape.LabelsReading:
-		return labels(r)
+		return setEncoder(r)
 	case shape.VectorReading:
 		return appendVector
 	case shape.StructReading:
-		return c.structs(s, r)
+		return c.structEncoder(s, r)
 	case shape.ConstantReading:
-		text := c.append(nil, s, &r.Value)
+		text := c.appendValue(nil, s, &r.Value)
 		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
 	}
-	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.append(dst, s, v) })
+	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, s, v) })
 }
 
-func integers(r shape.IntegerReading) shape.Encoder {
+func integerEncoder(r shape.IntegerReading) shape.Encoder {
 	get := r.Get
 	switch {
 	case get == nil && r.Kind == shape.Boolean:
@@ -71,7 +71,7 @@ func integers(r shape.IntegerReading) shape.Encoder {
 	}
 }
 
-func floats(r shape.FloatReading) shape.Encoder {
+func floatEncoder(r shape.FloatReading) shape.Encoder {
 	size, get := 64, r.Get
 	if r.Kind == shape.Float32 {
 		size = 32
@@ -88,7 +88,7 @@ func floats(r shape.FloatReading) shape.Encoder {
 	}
 }
 
-func stored(r shape.StoredReading) shape.Encoder {
+func storedEncoder(r shape.StoredReading) shape.Encoder {
 	switch {
 	case r.Document:
 		return func(dst []byte, v *event.Value) []byte {
@@ -106,9 +106,10 @@ func stored(r shape.StoredReading) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte { return appendString(dst, v.Bytes) }
 }
 
-// made writes what is made of a value. Where it needs another form in JSON, it is written
-// as it is first, then in that form after it, and that takes its place.
-func made(r shape.MadeReading) shape.Encoder {
+// computedEncoder returns an encoder for a computed string or bytes. If the value needs
+// escaping or base64, the encoder appends the raw value, appends its encoding, and moves the
+// encoding over the raw value.
+func computedEncoder(r shape.MadeReading) shape.Encoder {
 	read := r.Append
 	if r.Plain {
 		return func(dst []byte, v *event.Value) []byte {
@@ -119,9 +120,9 @@ func made(r shape.MadeReading) shape.Encoder {
 			return append(dst, '"')
 		}
 	}
-	form := appendString
+	encode := appendString
 	if r.Kind == shape.Bytes {
-		form = appendBase64
+		encode = appendBase64
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		start := len(dst)
@@ -130,12 +131,12 @@ func made(r shape.MadeReading) shape.Encoder {
 			return nil
 		}
 		end := len(dst)
-		dst = form(dst, dst[start:end])
+		dst = encode(dst, dst[start:end])
 		return dst[:start+copy(dst[start:], dst[end:])]
 	}
 }
 
-func (c Converter) decimals(r shape.DecimalReading) shape.Encoder {
+func (c Converter) decimalEncoder(r shape.DecimalReading) shape.Encoder {
 	if c.DecimalNumeric {
 		return func(dst []byte, v *event.Value) []byte {
 			dst, ok := r.AppendNumber(dst, v)
@@ -155,8 +156,8 @@ func (c Converter) decimals(r shape.DecimalReading) shape.Encoder {
 	}
 }
 
-// label has the label of an ENUM ready.
-func label(r shape.LabelReading) shape.Encoder {
+// enumEncoder returns an encoder that uses precomputed JSON for each ENUM label.
+func enumEncoder(r shape.LabelReading) shape.Encoder {
 	texts := [][]byte{[]byte(`""`)}
 	for _, m := range r.Members {
 		texts = append(texts, appendString(nil, []byte(m)))
@@ -172,8 +173,8 @@ func label(r shape.LabelReading) shape.Encoder {
 	}
 }
 
-// labels has the labels of a SET ready.
-func labels(r shape.LabelsReading) shape.Encoder {
+// setEncoder returns an encoder that uses pre-escaped SET labels.
+func setEncoder(r shape.LabelsReading) shape.Encoder {
 	texts := make([]string, len(r.Members))
 	for i, m := range r.Members {
 		text := appendString(nil, []byte(m))
@@ -200,16 +201,16 @@ func appendVector(dst []byte, v *event.Value) []byte {
 	return append(dst, ']')
 }
 
-// structs writes a struct of which each field is read from the same value.
-func (c Converter) structs(s *shape.Schema, r shape.StructReading) shape.Encoder {
+// structEncoder returns an encoder for a struct whose fields are all read from one row value.
+func (c Converter) structEncoder(s *shape.Schema, r shape.StructReading) shape.Encoder {
 	type member struct {
 		name, null []byte
 		encode     shape.Encoder
 	}
 	members := make([]member, len(r.Fields))
 	for i, f := range r.Fields {
-		of := s.Fields[i]
-		members[i] = member{name: name(i, of.Name), null: c.appendNull(nil, of.Schema), encode: c.encoder(of.Schema, f)}
+		field := s.Fields[i]
+		members[i] = member{name: fieldPrefix(i, field.Name), null: c.appendNull(nil, field.Schema), encode: c.columnEncoder(field.Schema, f)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {

@@ -9,17 +9,18 @@ import (
 
 // Converter writes JSON. Its fields are the converter's properties.
 type Converter struct {
-	Schemas        bool // schemas.enable: the schema stands beside each payload
+	Schemas        bool // schemas.enable: write the schema with each payload
 	KeepNulls      bool // replace.null.with.default=false
 	DecimalNumeric bool // decimal.format=NUMERIC
-	// Framed is the field of a value that stands there with its schema, as all do with Schemas.
+	// Framed names a top-level field that is written with its own schema and payload, in the
+	// format that Schemas enables.
 	Framed string
-	// Registry has the number that stands beside each payload in place of the schema, as with
-	// Apicurio's ExtJsonConverter; nil: none does.
+	// Registry, if not nil, provides an ID that is written instead of the schema, as Apicurio's
+	// ExtJsonConverter does.
 	Registry Registry
 }
 
-// Registry knows schemas by their numbers.
+// Registry resolves a schema to its ID.
 type Registry interface {
 	ID(topic, schema string) (int64, error)
 }
@@ -28,27 +29,27 @@ var _ shape.Printer = Converter{}
 
 // Writer implements [shape.Printer].
 func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
-	f, err := c.frame(topic, s)
+	f, err := c.frameFor(topic, s)
 	return func(dst []byte, v *shape.Value) []byte {
-		return append(c.append(append(dst, f.open...), s, v), f.end...)
+		return append(c.appendValue(append(dst, f.open...), s, v), f.end...)
 	}, err
 }
 
 // Gap implements [shape.Printer].
 func (c Converter) Gap(f shape.Field) (int, shape.Writer) {
-	return len("null"), func(dst []byte, v *shape.Value) []byte { return c.append(dst, f.Schema, v) }
+	return len("null"), func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, f.Schema, v) }
 }
 
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	session := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
+	comp := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
 	frames := map[*shape.Schema]frame{}
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
 		f, known := frames[n.Schema]
 		if !known {
 			var err error
-			if f, err = c.frame(topic, n.Schema); err != nil {
+			if f, err = c.frameFor(topic, n.Schema); err != nil {
 				return nil, err
 			}
 			frames[n.Schema] = f
@@ -56,22 +57,22 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 		if c.Schemas || c.Registry != nil {
 			n = n.RejectNull()
 		}
-		programs[i] = session.program(f, n)
+		programs[i] = comp.compileProgram(f, n)
 	}
 	return programs, nil
 }
 
-// frame is what stands around a payload.
+// frame is the text before and after a payload.
 type frame struct{ open, end []byte }
 
-// frame returns what stands around the payload of a schema.
-func (c Converter) frame(topic string, s *shape.Schema) (frame, error) {
+// frameFor returns the frame for payloads with schema s.
+func (c Converter) frameFor(topic string, s *shape.Schema) (frame, error) {
 	switch {
 	case c.Registry != nil:
 		id, err := c.Registry.ID(topic, string(c.appendSchema(nil, s, "")))
-		return behind(digits.AppendInt([]byte(`{"schemaId":`), id)), err
+		return newFrame(digits.AppendInt([]byte(`{"schemaId":`), id)), err
 	case c.Schemas && s.Schemaless:
-		return behind([]byte(`{"schema":null`)), nil
+		return newFrame([]byte(`{"schema":null`)), nil
 	case c.Schemas:
 		return c.withSchema(s), nil
 	}
@@ -79,11 +80,11 @@ func (c Converter) frame(topic string, s *shape.Schema) (frame, error) {
 }
 
 func (c Converter) withSchema(s *shape.Schema) frame {
-	return behind(c.appendSchema([]byte(`{"schema":`), s, ""))
+	return newFrame(c.appendSchema([]byte(`{"schema":`), s, ""))
 }
 
-// after is the frame of a payload that follows what it is.
-func behind(open []byte) frame {
+// newFrame returns a frame that starts with open, which holds the schema or its ID.
+func newFrame(open []byte) frame {
 	return frame{open: slices.Clip(append(open, `,"payload":`...)), end: []byte{'}'}}
 }
 
@@ -92,27 +93,27 @@ type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // columns beside each other, by the first
-	whole *shape.Node
+	cells map[*shape.Node][]shape.Cell // caches runs of adjacent columns, keyed by the first node
+	root  *shape.Node
 }
 
-func (c *compiler) program(f frame, n *shape.Node) *shape.Program {
-	c.Builder, c.whole = shape.Builder{}, n
+func (c *compiler) compileProgram(f frame, n *shape.Node) *shape.Program {
+	c.Builder, c.root = shape.Builder{}, n
 	c.Begin(f.open)
-	c.node(n)
+	c.compileNode(n)
 	c.Text(f.end...)
 	return c.Program()
 }
 
-func (c *compiler) node(n *shape.Node) {
+func (c *compiler) compileNode(n *shape.Node) {
 	s := n.Schema
 	switch from := n.Source.(type) {
 	case nil:
-		c.fields(n)
+		c.compileFields(n)
 	case *shape.Column:
-		c.Cells(from.Image, []shape.Cell{c.cell(nil, s, from)})
+		c.Cells(from.Image, []shape.Cell{c.compileColumn(nil, s, from)})
 	case shape.Constant:
-		c.Text(c.append(nil, s, &from.Value)...)
+		c.Text(c.appendValue(nil, s, &from.Value)...)
 	case shape.Number:
 		if s.Kind == shape.String {
 			c.FactNumber(from, c.appendNull(nil, s), appendDigits)
@@ -122,7 +123,7 @@ func (c *compiler) node(n *shape.Node) {
 	case shape.Word:
 		c.FactWord(from, c.appendNull(nil, s), func(dst []byte, text string) []byte { return appendString(dst, []byte(text)) })
 	case shape.Computed:
-		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.append(dst, s, v) })
+		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, s, v) })
 	case shape.RowNumber:
 		c.Number(digits.AppendInt)
 	case shape.Late:
@@ -130,14 +131,14 @@ func (c *compiler) node(n *shape.Node) {
 	}
 }
 
-// fields writes a struct that is made of its parts. Columns that stand beside each other
-// are one step, which nodes of other records may have, too.
-func (c *compiler) fields(n *shape.Node) {
+// compileFields compiles the parts of a struct. Adjacent columns form one step, whose cells
+// other records may share.
+func (c *compiler) compileFields(n *shape.Node) {
 	c.Text('{')
 	for i := 0; i < len(n.Parts); {
 		count := shape.LeadingColumns(n.Parts[i:])
 		if count == 0 {
-			c.field(n, i)
+			c.compileField(n, i)
 			i++
 			continue
 		}
@@ -145,7 +146,7 @@ func (c *compiler) fields(n *shape.Node) {
 		if len(run) != count {
 			run = make([]shape.Cell, count)
 			for k, part := range n.Parts[i : i+count] {
-				run[k] = c.cell(name(i+k, n.Schema.Fields[i+k].Name), part.Schema, part.Source.(*shape.Column))
+				run[k] = c.compileColumn(fieldPrefix(i+k, n.Schema.Fields[i+k].Name), part.Schema, part.Source.(*shape.Column))
 			}
 			c.cells[n.Parts[i]] = run
 		}
@@ -155,21 +156,21 @@ func (c *compiler) fields(n *shape.Node) {
 	c.Text('}')
 }
 
-func (c *compiler) field(n *shape.Node, i int) {
+func (c *compiler) compileField(n *shape.Node, i int) {
 	f, part := n.Schema.Fields[i], n.Parts[i]
-	c.Text(name(i, f.Name)...)
-	if c.Framed == "" || f.Name != c.Framed || n != c.whole {
-		c.node(part)
+	c.Text(fieldPrefix(i, f.Name)...)
+	if c.Framed == "" || f.Name != c.Framed || n != c.root {
+		c.compileNode(part)
 		return
 	}
 	around := c.withSchema(part.Schema)
 	c.Text(around.open...)
-	c.node(part)
+	c.compileNode(part)
 	c.Text(around.end...)
 }
 
-// name is what stands in front of field i of a struct.
-func name(i int, field string) []byte {
+// fieldPrefix returns the comma, name and colon that precede the value of field i.
+func fieldPrefix(i int, field string) []byte {
 	text := appendString(nil, []byte(field))
 	if i > 0 {
 		text = append([]byte{','}, text...)
@@ -177,11 +178,10 @@ func name(i int, field string) []byte {
 	return slices.Clip(append(text, ':'))
 }
 
-// cell compiles a column.
-func (c Converter) cell(text []byte, s *shape.Schema, from *shape.Column) shape.Cell {
+func (c Converter) compileColumn(text []byte, s *shape.Schema, from *shape.Column) shape.Cell {
 	bare := *s
 	bare.Default = nil
-	return shape.NewCell(text, from, c.encoder(s, from.Reading), c.append(nil, s, &from.Null), func(dst []byte, v *shape.Value) []byte { return c.append(dst, &bare, v) })
+	return shape.NewCell(text, from, c.columnEncoder(s, from.Reading), c.appendValue(nil, s, &from.Null), func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, &bare, v) })
 }
 
 func appendDigits(dst []byte, n int64) []byte {

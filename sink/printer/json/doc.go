@@ -1,5 +1,5 @@
-// Package json writes shapes as Kafka Connect's JsonConverter does, byte for byte.
+// Package json encodes records as Kafka Connect's JsonConverter does, byte for byte.
 //
-// schema.go has the text of a schema, value.go that of a value, and column.go the
-// functions that write what a row holds without making a value of it first.
+// schema.go encodes a schema, value.go encodes a [shape.Value], and column.go encodes row
+// values directly.
 package json

@@ -18,7 +18,7 @@ const upperHex = "0123456789ABCDEF"
 func appendString(dst, s []byte) []byte {
 	dst = append(dst, '"')
 	for len(s) > 0 {
-		n := plain(s)
+		n := plainPrefixLen(s)
 		if dst = append(dst, s[:n]...); n == len(s) {
 			break
 		}
@@ -28,16 +28,16 @@ func appendString(dst, s []byte) []byte {
 	return append(dst, '"')
 }
 
-// appendDocument is appendString for text with a quote every few bytes.
+// appendDocument is like appendString, but is faster for text with many quotes, such as JSON.
 func appendDocument(dst, s []byte) []byte {
 	dst = append(dst, '"')
 	dst = appendDense(dst, s)
 	return append(dst, '"')
 }
 
-// plain is how many bytes at the start of s can be copied. It looks at eight at a time, and the
-// last eight may overlap those before them.
-func plain(s []byte) int {
+// plainPrefixLen returns the number of leading bytes of s that need no escaping. It checks
+// eight bytes at a time; the last eight may overlap the previous ones.
+func plainPrefixLen(s []byte) int {
 	last := len(s) - 8
 	if last < 0 {
 		i := 0
@@ -47,32 +47,31 @@ func plain(s []byte) int {
 		return i
 	}
 	for i := 0; i < last; i += 8 {
-		if marks := special(binary.LittleEndian.Uint64(s[i : i+8])); marks != 0 {
+		if marks := specialByteMask(binary.LittleEndian.Uint64(s[i : i+8])); marks != 0 {
 			return i + bits.TrailingZeros64(marks)/8
 		}
 	}
-	return last + bits.TrailingZeros64(special(binary.LittleEndian.Uint64(s[last:])))/8
+	return last + bits.TrailingZeros64(specialByteMask(binary.LittleEndian.Uint64(s[last:])))/8
 }
 
-// special sets the top bit of each byte of w that cannot be copied: control
-// characters, quotes, backslashes and all that is not ASCII. Bits above the
-// lowest one that is set may be wrong.
-func special(w uint64) uint64 {
+// specialByteMask sets the top bit of each byte of w that is a control character, a quote, a
+// backslash or not ASCII. Bits above the lowest set bit may be wrong.
+func specialByteMask(w uint64) uint64 {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	quote, backslash := w^'"'*ones, w^'\\'*ones
 	return (w | (w - 0x20*ones) | (quote - ones) | (backslash - ones)) & tops
 }
 
-// dense is how many bytes appendDense looks at before it asks for room again.
-const dense = 512
+// denseBlockSize is the number of input bytes that appendDense handles per capacity check.
+const denseBlockSize = 512
 
-// appendDense writes two bytes for each one, whether they are wanted or not, which costs no
-// mispredicted branch where quotes are frequent.
+// appendDense escapes s. It stores up to two bytes per input byte without branching, which
+// avoids mispredictions if quotes are frequent.
 func appendDense(dst, s []byte) []byte {
 	for i := 0; i < len(s); {
-		dst = slices.Grow(dst, len(denseRoom{}))
-		part := s[i:min(len(s), i+dense)]
-		read, written := escapeShort((*denseRoom)(dst[len(dst):cap(dst)]), part)
+		dst = slices.Grow(dst, len(denseBuffer{}))
+		part := s[i:min(len(s), i+denseBlockSize)]
+		read, written := escapeShort((*denseBuffer)(dst[len(dst):cap(dst)]), part)
 		if dst, i = dst[:len(dst)+written], i+read; read < len(part) {
 			dst, i = appendSpecial(dst, s, i)
 		}
@@ -80,43 +79,43 @@ func appendDense(dst, s []byte) []byte {
 	return dst
 }
 
-// denseRoom is what that many bytes may become, and a word more.
-type denseRoom [2*dense + 8]byte
+// denseBuffer holds the worst-case output for one block, plus space for an 8-byte store.
+type denseBuffer [2*denseBlockSize + 8]byte
 
-// escapeShort prints s up to the first character that takes more than two bytes. Four at a
-// time are joined in a register.
-func escapeShort(out *denseRoom, s []byte) (read, written int) {
-	const within = 2*dense - 1 // changes no index, and spares the check of each
+// escapeShort escapes s up to the first byte that is marked longEscape. It combines the output
+// for four bytes in a register.
+func escapeShort(out *denseBuffer, s []byte) (read, written int) {
+	const indexMask = 2*denseBlockSize - 1 // never changes an index, but eliminates bounds checks
 	rest := s
 	for ; len(rest) >= 4; rest = rest[4:] {
 		a, b, c, d := escapes[rest[0]], escapes[rest[1]], escapes[rest[2]], escapes[rest[3]]
-		if (a|b|c|d)&long != 0 {
+		if (a|b|c|d)&longEscape != 0 {
 			break
 		}
 		ab, cd := uint64(a>>8)|uint64(b>>8)<<(a&63), uint64(c>>8)|uint64(d>>8)<<(c&63)
-		binary.LittleEndian.PutUint64(out[written&within:], ab|cd<<((a+b)&63))
+		binary.LittleEndian.PutUint64(out[written&indexMask:], ab|cd<<((a+b)&63))
 		written += int(uint8(a+b+c+d) / 8)
 	}
-	for ; len(rest) > 0 && escapes[rest[0]] != long; rest = rest[1:] {
+	for ; len(rest) > 0 && escapes[rest[0]] != longEscape; rest = rest[1:] {
 		e := escapes[rest[0]]
-		binary.LittleEndian.PutUint16(out[written&within:], uint16(e>>8))
+		binary.LittleEndian.PutUint16(out[written&indexMask:], uint16(e>>8))
 		written += int(uint8(e) / 8)
 	}
 	return len(s) - len(rest), written
 }
 
-// escape is how a character is printed: its low byte says in how many bits, and the two above
-// are those, little-endian.
+// escape is the output for one input byte. Its low byte is the length in bits, and the next two
+// bytes are the output in little-endian order.
 type escape uint32
 
-// long is the escape of what takes more than two bytes.
-const long escape = 1 << 31
+// longEscape marks a byte that is not ASCII or whose escape is longer than two bytes.
+const longEscape escape = 1 << 31
 
 var escapes = escapeTable()
 
 func escapeTable() (t [256]escape) {
 	for c := range t {
-		if t[c] = long; c >= ' ' && c < utf8.RuneSelf {
+		if t[c] = longEscape; c >= ' ' && c < utf8.RuneSelf {
 			t[c] = 8 | escape(c)<<8
 		}
 	}
@@ -126,21 +125,21 @@ func escapeTable() (t [256]escape) {
 	return t
 }
 
-// appendSpecial prints the character at s[i], which cannot be copied, and
-// returns where the next one is.
+// appendSpecial appends the character at s[i], which needs escaping or is not ASCII. It returns
+// the index of the next unread byte.
 func appendSpecial(dst, s []byte, i int) ([]byte, int) {
 	switch e := escapes[s[i]]; {
 	case s[i] >= utf8.RuneSelf:
 		return appendRune(dst, s, i)
-	case e != long:
+	case e != longEscape:
 		return append(dst, '\\', byte(e>>16)), i + 1
 	default:
 		return appendUnit(dst, uint16(s[i])), i + 1
 	}
 }
 
-// appendRune prints a character outside of ASCII, and the ones of two or three
-// bytes that follow it.
+// appendRune appends the run of non-ASCII characters at s[i]. It stops after the first one that
+// it must escape or replace.
 func appendRune(dst, s []byte, i int) ([]byte, int) {
 	start := i
 	for i < len(s) && s[i] >= utf8.RuneSelf {

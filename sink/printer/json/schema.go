@@ -6,14 +6,14 @@ import (
 	"cdcd/sink/shape"
 )
 
-// kinds are the names of Connect's types here.
+// kinds maps Kafka Connect types to JsonConverter's type names.
 var kinds = [...]string{
 	shape.Int8: "int8", shape.Int16: "int16", shape.Int32: "int32", shape.Int64: "int64",
 	shape.Float32: "float", shape.Float64: "double", shape.Boolean: "boolean", shape.String: "string",
 	shape.Bytes: "bytes", shape.Array: "array", shape.Map: "map", shape.Struct: "struct",
 }
 
-// appendSchema appends a schema, of a field where it has a name.
+// appendSchema appends a schema. field is the field's name, or "" if s is not a field.
 // Source: JsonConverter.asJsonSchema.
 func (c Converter) appendSchema(dst []byte, s *shape.Schema, field string) []byte {
 	dst = append(dst, `{"type":"`...)
@@ -35,7 +35,7 @@ func (c Converter) appendSchema(dst []byte, s *shape.Schema, field string) []byt
 	dst = appendParams(dst, s.Params)
 	if s.Default != nil {
 		dst = append(dst, `,"default":`...)
-		dst = c.append(dst, s, s.Default)
+		dst = c.appendValue(dst, s, s.Default)
 	}
 	if field != "" {
 		dst = appendMember(dst, "field", field)
@@ -43,7 +43,7 @@ func (c Converter) appendSchema(dst []byte, s *shape.Schema, field string) []byt
 	return append(dst, '}')
 }
 
-// appendMembers appends the schemas that a schema is made of.
+// appendMembers appends the nested schemas of an array, map or struct.
 func (c Converter) appendMembers(dst []byte, s *shape.Schema) []byte {
 	switch s.Kind {
 	case shape.Array:

@@ -9,9 +9,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// append appends a value.
+// appendValue appends v as JSON.
 // Source: JsonConverter.convertToJson.
-func (c Converter) append(dst []byte, s *shape.Schema, v *shape.Value) []byte {
+func (c Converter) appendValue(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	if v.Null() {
 		return c.appendNull(dst, s)
 	}
@@ -35,12 +35,12 @@ func (c Converter) append(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	return digits.AppendInt(dst, v.Int64())
 }
 
-// appendNull appends what stands for null: the default, where there is one.
+// appendNull appends the schema's default, or null if there is none or KeepNulls is set.
 func (c Converter) appendNull(dst []byte, s *shape.Schema) []byte {
 	if c.KeepNulls || s.Default == nil {
 		return append(dst, "null"...)
 	}
-	return c.append(dst, s, s.Default)
+	return c.appendValue(dst, s, s.Default)
 }
 
 func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value) []byte {
@@ -52,17 +52,17 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 				dst = append(dst, ',')
 			}
 			dst = append(appendString(dst, []byte(s.Fields[i].Name)), ':')
-			dst = c.append(dst, s.Fields[i].Schema, &items[i])
+			dst = c.appendValue(dst, s.Fields[i].Schema, &items[i])
 		}
 		return append(dst, '}')
-	case shape.Map: // of strings: others are arrays of pairs
+	case shape.Map: // assumes string keys; JsonConverter writes other maps as arrays of pairs
 		dst = append(dst, '{')
 		for i := 0; i < len(items); i += 2 {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
 			dst = append(appendString(dst, items[i].Bytes), ':')
-			dst = c.append(dst, s.Items, &items[i+1])
+			dst = c.appendValue(dst, s.Items, &items[i+1])
 		}
 		return append(dst, '}')
 	}
@@ -71,14 +71,14 @@ func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value)
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = c.append(dst, s.Items, &items[i])
+		dst = c.appendValue(dst, s.Items, &items[i])
 	}
 	return append(dst, ']')
 }
 
-// appendFloat quotes what is no number in JSON.
+// appendFloat appends a float. It quotes infinities and NaN, which are not JSON numbers.
 func appendFloat(dst []byte, f float64, size int) []byte {
-	if f-f != 0 { // infinite, or none
+	if f-f != 0 { // infinity or NaN
 		return append(java.AppendFloat(append(dst, '"'), f, size), '"')
 	}
 	return java.AppendFloat(dst, f, size)

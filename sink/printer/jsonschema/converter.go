@@ -4,30 +4,30 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Converter writes JSON after the id of its schema.
+// Converter writes a schema ID followed by JSON.
 type Converter struct {
 	// Payload writes the JSON.
 	Payload shape.Printer
-	Numeric bool // decimal.format=NUMERIC, which Payload has, too
+	Numeric bool // decimal.format=NUMERIC; must match Payload
 	Closed  bool // object.additional.properties=false
 	// LegacyNumbers prints numeric defaults as doubles, as release 0.2 did. The id of such a
 	// schema keeps keys in their partitions.
 	LegacyNumbers bool
-	// Register returns what stands in front of each value of a schema. It is asked when a
-	// record is compiled, and never for a row; nil: nothing does.
+	// Register registers a schema and returns the prefix for its values. It is called when a
+	// record is compiled, not for each row. If it is nil, there is no prefix.
 	Register func(Schema) ([]byte, error)
 }
 
-// Schema is a schema that a topic needs.
+// Schema is a schema to register for a topic.
 type Schema struct {
 	Topic string
-	Name  string // its title
+	Name  string // the schema's title
 	Text  string
 }
 
 var _ shape.Printer = Converter{}
 
-func (c Converter) front(topic string, s *shape.Schema) ([]byte, error) {
+func (c Converter) registerSchema(topic string, s *shape.Schema) ([]byte, error) {
 	if c.Register == nil {
 		return nil, nil
 	}
@@ -36,12 +36,12 @@ func (c Converter) front(topic string, s *shape.Schema) ([]byte, error) {
 
 // Writer implements [shape.Printer].
 func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
-	front, err := c.front(topic, s)
+	prefix, err := c.registerSchema(topic, s)
 	if err != nil {
 		return nil, err
 	}
 	write, err := c.Payload.Writer(topic, s)
-	return func(dst []byte, v *shape.Value) []byte { return write(append(dst, front...), v) }, err
+	return func(dst []byte, v *shape.Value) []byte { return write(append(dst, prefix...), v) }, err
 }
 
 // Gap implements [shape.Printer].
@@ -57,16 +57,16 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	if err != nil {
 		return nil, err
 	}
-	fronts := map[*shape.Schema][]byte{}
+	prefixes := map[*shape.Schema][]byte{}
 	for i, n := range nodes {
-		front, known := fronts[n.Schema]
+		prefix, known := prefixes[n.Schema]
 		if !known {
-			if front, err = c.front(topic, n.Schema); err != nil {
+			if prefix, err = c.registerSchema(topic, n.Schema); err != nil {
 				return nil, err
 			}
-			fronts[n.Schema] = front
+			prefixes[n.Schema] = prefix
 		}
-		programs[i] = programs[i].WithPrefix(front)
+		programs[i] = programs[i].WithPrefix(prefix)
 	}
 	return programs, nil
 }

@@ -1,6 +1,6 @@
-// Package jsonschema writes shapes as Confluent's JsonSchemaConverter does: JSON as
-// JsonConverter writes it without schemas, after the id of a JSON Schema.
+// Package jsonschema encodes records as Confluent's JsonSchemaConverter does: the ID of a JSON
+// Schema, followed by the output of JsonConverter without schemas.
 //
-// schema.go has the text of a schema and order.go the order of what it holds, which is that
-// of Java's hash maps. The JSON itself is the business of package json.
+// schema.go generates the schema text, with members in the order of Java's hash maps. Package
+// json encodes the payload.
 package jsonschema

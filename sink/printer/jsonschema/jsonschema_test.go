@@ -82,8 +82,8 @@ func TestNumber(t *testing.T) {
 		"100.00": "100", "0.00": "0", "-0.0": "0", "-0.0001": "-0.0001", "0E-8": "0E-8", "1.0E-4": "0.00010",
 		"1.0E20": "1.0E+20", "1.23456789E7": "12345678.9", "18446744073709551615": "18446744073709551615",
 	} {
-		var w writer
-		if w.number([]byte(java)); string(w.text) != want {
+		var w schemaWriter
+		if w.writeNumber([]byte(java)); string(w.text) != want {
 			t.Errorf("%s: got %s, want %s", java, w.text, want)
 		}
 	}

@@ -11,7 +11,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// types are the names of Connect's types here, and connectTypes tell those apart that have one.
+// types maps Kafka Connect types to JSON Schema types. connectTypes holds the connect.type
+// values, which distinguish types that map to the same name.
 var (
 	types = [...]string{
 		shape.Int8: "integer", shape.Int16: "integer", shape.Int32: "integer", shape.Int64: "integer",
@@ -24,59 +25,60 @@ var (
 	}
 )
 
-// schemaText is the schema, as it is registered.
-// Source: JsonSchemaData.fromConnectSchema; org.everit.json.schema.ToStringVisitor 1.14.6,
-// from which on null always comes first.
+// schemaText returns the schema text to register. In a oneOf, null always comes first, as it
+// does since version 1.14.6 of the Java library.
+// Source: JsonSchemaData.fromConnectSchema, org.everit.json.schema.ToStringVisitor.
 func (c Converter) schemaText(s *shape.Schema) string {
-	w := writer{Converter: c}
-	w.schema(s, -1)
+	w := schemaWriter{Converter: c}
+	w.writeSchema(s, -1)
 	return string(w.text)
 }
 
-// writer writes the text of a schema.
-type writer struct {
+// schemaWriter writes the text of a schema.
+type schemaWriter struct {
 	Converter
 
 	text []byte
 }
 
-func (w *writer) put(text string) { w.text = append(w.text, text...) }
+func (w *schemaWriter) write(text string) { w.text = append(w.text, text...) }
 
-func (w *writer) quoted(text string) { w.text = shape.AppendQuoted(w.text, text) }
+func (w *schemaWriter) writeQuoted(text string) { w.text = shape.AppendQuoted(w.text, text) }
 
-// member writes the name of a member, and a comma where there are others in front.
-func (w *writer) member(name string) {
+// writeKey writes the name of an object member, preceded by a comma unless it is the first.
+func (w *schemaWriter) writeKey(name string) {
 	if w.text[len(w.text)-1] != '{' {
-		w.put(",")
+		w.write(",")
 	}
-	w.quoted(name)
-	w.put(":")
+	w.writeQuoted(name)
+	w.write(":")
 }
 
-// schema writes the schema of the field with that index in its struct, below zero for none.
-func (w *writer) schema(s *shape.Schema, index int) {
+// writeSchema writes a schema. index is the field's index in its struct, or negative if s is
+// not a field.
+func (w *schemaWriter) writeSchema(s *shape.Schema, index int) {
 	if !s.Optional {
-		w.bare(s, index)
+		w.writeNonNull(s, index)
 		return
 	}
-	w.put("{")
-	w.index(index)
-	w.member("oneOf")
-	w.put(`[{"type":"null"},`)
-	w.bare(s, -1)
-	w.put("]}")
+	w.write("{")
+	w.writeIndex(index)
+	w.writeKey("oneOf")
+	w.write(`[{"type":"null"},`)
+	w.writeNonNull(s, -1)
+	w.write("]}")
 }
 
-func (w *writer) index(index int) {
+func (w *schemaWriter) writeIndex(index int) {
 	if index >= 0 {
-		w.member("connect.index")
-		w.put(strconv.Itoa(index))
+		w.writeKey("connect.index")
+		w.write(strconv.Itoa(index))
 	}
 }
 
-// bare writes a schema without what tells that there may be null.
-func (w *writer) bare(s *shape.Schema, index int) {
-	w.put("{")
+// writeNonNull writes a schema without the oneOf that allows null.
+func (w *schemaWriter) writeNonNull(s *shape.Schema, index int) {
+	w.write("{")
 	kind := types[s.Kind]
 	switch {
 	case s.Name == shape.DecimalName && w.Numeric:
@@ -84,86 +86,86 @@ func (w *writer) bare(s *shape.Schema, index int) {
 	case s.Kind == shape.Map && s.Keys.Optional || s.Kind == shape.Map && s.Keys.Kind != shape.String:
 		kind = "array"
 	}
-	if s.Kind != shape.Boolean { // whose type comes last
-		w.member("type")
-		w.quoted(kind)
+	if s.Kind != shape.Boolean { // for a Boolean, the type is written last
+		w.writeKey("type")
+		w.writeQuoted(kind)
 	}
 	if w.Closed && s.Kind == shape.Struct {
-		w.member("additionalProperties")
-		w.put("false")
+		w.writeKey("additionalProperties")
+		w.write("false")
 	}
-	w.meaning(s)
-	w.index(index)
-	w.connect(s)
-	w.parts(s)
+	w.writeAnnotations(s)
+	w.writeIndex(index)
+	w.writeConnectMetadata(s)
+	w.writeChildren(s)
 	if s.Kind == shape.Boolean {
-		w.member("type")
-		w.quoted(kind)
+		w.writeKey("type")
+		w.writeQuoted(kind)
 	}
-	w.put("}")
+	w.write("}")
 }
 
-// meaning writes what every reader of a schema may want to know.
-func (w *writer) meaning(s *shape.Schema) {
+// writeAnnotations writes the title, description and default.
+func (w *schemaWriter) writeAnnotations(s *shape.Schema) {
 	if s.Name != "" {
-		w.member("title")
-		w.quoted(s.Name)
+		w.writeKey("title")
+		w.writeQuoted(s.Name)
 	}
 	if s.Doc != nil {
-		w.member("description")
-		w.quoted(*s.Doc)
+		w.writeKey("description")
+		w.writeQuoted(*s.Doc)
 	}
 	if s.Default != nil {
-		w.member("default")
-		w.value(s, s.Default)
+		w.writeKey("default")
+		w.writeDefault(s, s.Default)
 	}
 }
 
-// connect writes what only Kafka Connect reads.
-func (w *writer) connect(s *shape.Schema) {
+// writeConnectMetadata writes the connect.* members.
+func (w *schemaWriter) writeConnectMetadata(s *shape.Schema) {
 	if s.Version != 0 || s.ZeroVersion {
-		w.member("connect.version")
-		w.put(strconv.Itoa(s.Version))
+		w.writeKey("connect.version")
+		w.write(strconv.Itoa(s.Version))
 	}
 	if name := connectTypes[s.Kind]; name != "" {
-		w.member("connect.type")
-		w.quoted(name)
+		w.writeKey("connect.type")
+		w.writeQuoted(name)
 	}
 	if len(s.Params) == 0 {
 		return
 	}
-	w.member("connect.parameters")
-	w.put("{")
+	w.writeKey("connect.parameters")
+	w.write("{")
 	key := func(p shape.Param) string { return p.Key }
-	for _, p := range java.MapOrder(java.MapOrder(s.Params, key, 0), key, len(s.Params)) { // a copy of a map
-		w.member(p.Key)
-		w.quoted(p.Value)
+	for _, p := range java.MapOrder(java.MapOrder(s.Params, key, 0), key, len(s.Params)) { // Java copies the map, which may reorder it
+		w.writeKey(p.Key)
+		w.writeQuoted(p.Value)
 	}
-	w.put("}")
+	w.write("}")
 }
 
-// parts writes the schemas that a schema is made of.
-func (w *writer) parts(s *shape.Schema) {
+// writeChildren writes the nested schemas of an array, map or struct.
+func (w *schemaWriter) writeChildren(s *shape.Schema) {
 	switch s.Kind {
 	case shape.Array:
-		w.member("items")
-		w.schema(s.Items, -1)
+		w.writeKey("items")
+		w.writeSchema(s.Items, -1)
 	case shape.Map:
 		if s.Keys.Kind == shape.String && !s.Keys.Optional {
-			w.member("additionalProperties")
-			w.schema(s.Items, -1)
+			w.writeKey("additionalProperties")
+			w.writeSchema(s.Items, -1)
 			return
 		}
-		w.member("items")
-		w.put(`{"type":"object"`)
-		w.properties([]shape.Field{{Name: "key", Schema: s.Keys}, {Name: "value", Schema: s.Items}})
-		w.put("}")
+		w.writeKey("items")
+		w.write(`{"type":"object"`)
+		w.writeProperties([]shape.Field{{Name: "key", Schema: s.Keys}, {Name: "value", Schema: s.Items}})
+		w.write("}")
 	case shape.Struct:
-		w.properties(s.Fields)
+		w.writeProperties(s.Fields)
 	}
 }
 
-func (w *writer) properties(fields []shape.Field) {
+func (w *schemaWriter) writeProperties(fields []shape.Field) {
 	if len(fields) == 0 {
 		return
 	}
@@ -176,26 +178,25 @@ func (w *writer) properties(fields []shape.Field) {
 	for i, f := range fields {
 		list[i] = property{f, i}
 	}
-	w.member("properties")
-	w.put("{")
+	w.writeKey("properties")
+	w.write("{")
 	for _, p := range java.MapOrder(list, func(p property) string { return p.Name }, 0) {
-		w.member(p.Name)
-		w.schema(p.Schema, p.index)
+		w.writeKey(p.Name)
+		w.writeSchema(p.Schema, p.index)
 	}
-	w.put("}")
+	w.write("}")
 }
 
-// value writes a default.
-func (w *writer) value(s *shape.Schema, v *shape.Value) {
+func (w *schemaWriter) writeDefault(s *shape.Schema, v *shape.Value) {
 	switch v.Kind {
 	case shape.Boolean:
 		w.text = strconv.AppendBool(w.text, v.Num != 0)
 	case shape.Float32:
-		w.number(java.AppendFloat(nil, v.Float(), 32))
+		w.writeNumber(java.AppendFloat(nil, v.Float(), 32))
 	case shape.Float64:
-		w.number(java.AppendFloat(nil, v.Float(), 64))
+		w.writeNumber(java.AppendFloat(nil, v.Float(), 64))
 	case shape.String:
-		w.quoted(string(java.AppendUTF8(nil, v.Bytes)))
+		w.writeQuoted(string(java.AppendUTF8(nil, v.Bytes)))
 	case shape.Bytes:
 		if s.Name == shape.DecimalName && w.Numeric {
 			text := java.AppendDecimal(nil, v.Bytes, s.Scale())
@@ -203,18 +204,18 @@ func (w *writer) value(s *shape.Schema, v *shape.Value) {
 				f, _ := strconv.ParseFloat(string(text), 64)
 				text = java.AppendFloat(nil, f, 64)
 			}
-			w.number(text)
+			w.writeNumber(text)
 			return
 		}
-		w.quoted(base64.StdEncoding.EncodeToString(v.Bytes))
+		w.writeQuoted(base64.StdEncoding.EncodeToString(v.Bytes))
 	default:
 		w.text = strconv.AppendInt(w.text, v.Int64(), 10)
 	}
 }
 
-// number writes a number that Java has printed. Confluent's converter removes trailing zeros
-// unless there is an exponent, parses the result as a BigDecimal, and prints that.
-func (w *writer) number(text []byte) {
+// writeNumber writes a number that is in Java's format. Confluent's converter removes trailing
+// zeros unless there is an exponent, parses the result as a BigDecimal, and prints that.
+func (w *schemaWriter) writeNumber(text []byte) {
 	if w.LegacyNumbers {
 		w.text = append(w.text, bytes.TrimSuffix(text, []byte(".0"))...)
 		return

@@ -7,13 +7,13 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Bytes writes bytes as they are, as Kafka Connect's ByteArrayConverter and Debezium's
-// BinaryDataConverter do.
+// Bytes writes bytes unchanged, like Kafka Connect's ByteArrayConverter and Debezium's
+// BinaryDataConverter.
 type Bytes struct {
-	// Arrays tells that only what Java has in an array is bytes, as to Debezium's
-	// ByteArrayConverter. Columns are no arrays.
+	// Arrays accepts only values that Java holds in a byte[], as Debezium's ByteArrayConverter
+	// does. This excludes binary columns, which use a ByteBuffer.
 	Arrays bool
-	// Delegate writes what is no bytes; nil: such a record is refused.
+	// Delegate writes values of other types. If it is nil, they are rejected.
 	Delegate shape.Printer
 }
 
@@ -22,19 +22,19 @@ var _ shape.Printer = Bytes{}
 // Compile implements [shape.Printer].
 func (b Bytes) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
 	for _, n := range nodes {
-		if b.takes(n.Schema) {
+		if b.supportsSchema(n.Schema) {
 			continue
 		}
 		if b.Delegate == nil {
-			return nil, b.refusal(n.Schema)
+			return nil, b.unsupportedTypeError(n.Schema)
 		}
-		return b.Delegate.Compile(topic, withNulls(nodes)...)
+		return b.Delegate.Compile(topic, withKafkaNulls(nodes)...)
 	}
-	return compile(appendBytes, nodes), nil
+	return compileNodes(appendBytes, nodes), nil
 }
 
-// withNulls has bytes that are null be so to Kafka, too, whoever writes them.
-func withNulls(nodes []*shape.Node) []*shape.Node {
+// withKafkaNulls makes a null Bytes value a Kafka null, even if the delegate writes it.
+func withKafkaNulls(nodes []*shape.Node) []*shape.Node {
 	out := slices.Clone(nodes)
 	for i, n := range nodes {
 		if n.Schema.Kind != shape.Bytes {
@@ -52,16 +52,16 @@ func withNulls(nodes []*shape.Node) []*shape.Node {
 // Writer implements [shape.Printer].
 func (b Bytes) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 	switch {
-	case b.takes(s):
-		return writer(appendBytes, s), nil
+	case b.supportsSchema(s):
+		return newWriter(appendBytes, s), nil
 	case b.Delegate == nil:
-		return nil, b.refusal(s)
+		return nil, b.unsupportedTypeError(s)
 	}
 	return b.Delegate.Writer(topic, s)
 }
 
-// takes tells whether values of a schema are bytes to Java, which has a decimal as a number.
-func (b Bytes) takes(s *shape.Schema) bool {
+// supportsSchema reports whether Java holds the values of s as bytes. That excludes decimals.
+func (b Bytes) supportsSchema(s *shape.Schema) bool {
 	return s.Kind == shape.Bytes && s.Name != shape.DecimalName && (!b.Arrays || s.Array || s.Name != "")
 }
 
@@ -73,8 +73,8 @@ func (b Bytes) Gap(f shape.Field) (int, shape.Writer) {
 	return b.Delegate.Gap(f)
 }
 
-func (Bytes) refusal(s *shape.Schema) error {
-	return fmt.Errorf("this converter takes bytes, and not the type %s: name a delegate.converter.type with BinaryDataConverter, or another converter", s)
+func (Bytes) unsupportedTypeError(s *shape.Schema) error {
+	return fmt.Errorf("this converter supports only bytes, not type %s; use BinaryDataConverter with delegate.converter.type, or another converter", s)
 }
 
 func appendBytes(dst []byte, _ *shape.Schema, v *shape.Value, _ *int) []byte {

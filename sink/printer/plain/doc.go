@@ -1,7 +1,6 @@
-// Package plain writes shapes as the small converters of Kafka Connect do: text
-// ([String]), bytes as they are ([Bytes]), and single numbers ([Number]). [Simple] writes
-// values in headers.
+// Package plain implements Kafka Connect's simple converters for strings ([String]), raw bytes
+// ([Bytes]), single numbers ([Number]) and header values ([Simple]).
 //
-// None of them is put together from pieces that are the same for many rows: each value is
-// made first and written then, in whole.go.
+// These printers do not precompute output that rows share. They evaluate each value and then
+// encode it; see compile.go.
 package plain

@@ -8,8 +8,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Number writes single numbers of one kind, as Kafka Connect's converters of that name do:
-// in as many bytes as the kind has, the most significant first. A Boolean is one byte.
+// Number writes a single fixed-width, big-endian number, like Kafka Connect's IntegerConverter,
+// LongConverter and similar converters. A Boolean is one byte.
 type Number struct{ Kind shape.Kind }
 
 var _ shape.Printer = Number{}
@@ -17,25 +17,25 @@ var _ shape.Printer = Number{}
 // Compile implements [shape.Printer].
 func (c Number) Compile(_ string, nodes ...*shape.Node) ([]*shape.Program, error) {
 	for _, n := range nodes {
-		if err := c.takes(n.Schema); err != nil {
+		if err := c.checkSchema(n.Schema); err != nil {
 			return nil, err
 		}
 	}
-	return compile(appendNumber, nodes), nil
+	return compileNodes(appendNumber, nodes), nil
 }
 
 // Writer implements [shape.Printer].
 func (c Number) Writer(_ string, s *shape.Schema) (shape.Writer, error) {
-	return writer(appendNumber, s), c.takes(s)
+	return newWriter(appendNumber, s), c.checkSchema(s)
 }
 
-// Gap implements [shape.Printer]: a number has none.
+// Gap implements [shape.Printer]. A number contains no late fields.
 func (Number) Gap(shape.Field) (int, shape.Writer) { return 0, nil }
 
-// takes refuses other kinds, as Java does.
-func (c Number) takes(s *shape.Schema) error {
+// checkSchema rejects kinds other than c.Kind, as the Java converters do.
+func (c Number) checkSchema(s *shape.Schema) error {
 	if s.Kind != c.Kind {
-		return fmt.Errorf("this converter takes the type %s, and not %s", shape.Plain(c.Kind), s)
+		return fmt.Errorf("this converter supports only type %s, not %s", shape.Plain(c.Kind), s)
 	}
 	return nil
 }

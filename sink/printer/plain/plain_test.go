@@ -34,7 +34,7 @@ func TestNumber(t *testing.T) {
 	f(shape.Real(shape.Float64, -2.5), "c004000000000000")
 	f(shape.Flag(true), "01")
 	f(shape.Flag(false), "00")
-	if got := written(plain.Number{Kind: shape.Int64}, shape.Plain(shape.Int32), shape.Value{}); got != "this converter takes the type INT64, and not INT32" {
+	if got := written(plain.Number{Kind: shape.Int64}, shape.Plain(shape.Int32), shape.Value{}); got != "this converter supports only type INT64, not INT32" {
 		t.Error(got)
 	}
 }
@@ -49,7 +49,7 @@ func TestBytes(t *testing.T) {
 	if got := written(plain.Bytes{Delegate: json.Converter{}}, point, value); got != `{"x":1}` {
 		t.Error(got)
 	}
-	if got := written(plain.Bytes{}, point, value); !strings.Contains(got, "not the type STRUCT p") {
+	if got := written(plain.Bytes{}, point, value); !strings.Contains(got, "not type STRUCT p") {
 		t.Error(got)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Simple writes values as SimpleHeaderConverter does: text that looks like JSON, where
-// text is in quotes inside of a struct or a list only.
+// Simple writes values as SimpleHeaderConverter does. The output resembles JSON, but only
+// nested strings are quoted.
 // Source: org.apache.kafka.connect.data.Values.convertToString.
 type Simple struct{}
 
@@ -19,17 +19,17 @@ var _ shape.Printer = Simple{}
 
 // Compile implements [shape.Printer].
 func (Simple) Compile(_ string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	return compile(appendSimple, nodes), nil
+	return compileNodes(appendSimple, nodes), nil
 }
 
 // Writer implements [shape.Printer].
 func (Simple) Writer(_ string, s *shape.Schema) (shape.Writer, error) {
-	return writer(appendSimple, s), nil
+	return newWriter(appendSimple, s), nil
 }
 
 // Gap implements [shape.Printer].
 func (Simple) Gap(f shape.Field) (int, shape.Writer) {
-	return len("null"), writer(appendInner, f.Schema)
+	return len("null"), newWriter(appendInner, f.Schema)
 }
 
 func appendSimple(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
@@ -42,7 +42,7 @@ func appendSimple(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte
 	return appendInner(dst, s, v, late)
 }
 
-// appendInner appends a value inside of another one.
+// appendInner appends a value in the form that it has inside a struct, map or array.
 func appendInner(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	v = s.Or(v)
 	switch v.Kind {
@@ -67,35 +67,36 @@ func appendInner(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte 
 	case shape.Struct:
 		dst = append(dst, '{')
 		for i := range v.Items {
-			dst = append(appendQuoted(comma(dst, i), []byte(s.Fields[i].Name)), ':')
+			dst = append(appendQuoted(appendComma(dst, i), []byte(s.Fields[i].Name)), ':')
 			dst = appendInner(dst, s.Fields[i].Schema, &v.Items[i], late)
 		}
 		return append(dst, '}')
 	case shape.Map:
 		dst = append(dst, '{')
 		for i := 0; i < len(v.Items); i += 2 {
-			dst = append(appendInner(comma(dst, i), s.Keys, &v.Items[i], late), ':')
+			dst = append(appendInner(appendComma(dst, i), s.Keys, &v.Items[i], late), ':')
 			dst = appendInner(dst, s.Items, &v.Items[i+1], late)
 		}
 		return append(dst, '}')
 	case shape.Array:
 		dst = append(dst, '[')
 		for i := range v.Items {
-			dst = appendInner(comma(dst, i), s.Items, &v.Items[i], late)
+			dst = appendInner(appendComma(dst, i), s.Items, &v.Items[i], late)
 		}
 		return append(dst, ']')
 	}
 	return appendInteger(dst, s, v)
 }
 
-func comma(dst []byte, i int) []byte {
+func appendComma(dst []byte, i int) []byte {
 	if i > 0 {
 		return append(dst, ',')
 	}
 	return dst
 }
 
-// appendInteger appends a whole number, or the date that Java has it as.
+// appendInteger appends an integer, formatted as a date if the schema is a Date, Time or
+// Timestamp.
 func appendInteger(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	switch ms := v.Int64(); s.Name {
 	case shape.DateName:
@@ -103,7 +104,7 @@ func appendInteger(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	case shape.TimestampName:
 		return appendDate(dst, ms*1000)
 	case shape.TimeName:
-		if ms < 0 || ms*1000 > event.MicrosPerDay { // a time of day to nobody but MySQL
+		if ms < 0 || ms*1000 > event.MicrosPerDay { // a MySQL TIME that is not a time of day
 			return append(shape.AppendDuration(dst, ms*1000, 3), 'Z')
 		}
 		return appendDate(dst, ms*1000)
@@ -111,8 +112,8 @@ func appendInteger(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	return strconv.AppendInt(dst, v.Int64(), 10)
 }
 
-// appendDate appends a java.util.Date by its value, in microseconds: less than a day is a
-// time, midnight a date, the rest both.
+// appendDate formats microseconds since the epoch like a java.util.Date header: as a time if
+// the value is less than a day, as a date if it is midnight, and as a timestamp otherwise.
 // Source: Values.dateFormatFor.
 func appendDate(dst []byte, us int64) []byte {
 	c := event.CivilAt(us)

@@ -10,24 +10,24 @@ import (
 	"cdcd/sink/shape"
 )
 
-// String writes values as StringConverter does: as Java's toString has them.
+// String writes values as StringConverter does, in the format of Java's toString.
 type String struct{}
 
 var _ shape.Printer = String{}
 
 // Compile implements [shape.Printer].
 func (String) Compile(_ string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	return compile(appendJava, nodes), nil
+	return compileNodes(appendJava, nodes), nil
 }
 
 // Writer implements [shape.Printer].
 func (String) Writer(_ string, s *shape.Schema) (shape.Writer, error) {
-	return writer(appendJava, s), nil
+	return newWriter(appendJava, s), nil
 }
 
 // Gap implements [shape.Printer].
 func (String) Gap(f shape.Field) (int, shape.Writer) {
-	write := writer(appendJava, f.Schema)
+	write := newWriter(appendJava, f.Schema)
 	return 0, func(dst []byte, v *shape.Value) []byte {
 		return write(append(append(append(dst, ','), f.Name...), '='), v)
 	}
@@ -52,14 +52,14 @@ func appendJava(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	case shape.Map:
 		dst = append(dst, '{')
 		for i := 0; i < len(v.Items); i += 2 {
-			dst = append(appendJava(space(dst, i), s.Keys, &v.Items[i], late), '=')
+			dst = append(appendJava(appendSeparator(dst, i), s.Keys, &v.Items[i], late), '=')
 			dst = appendJava(dst, s.Items, &v.Items[i+1], late)
 		}
 		return append(dst, '}')
 	case shape.Array:
 		dst = append(dst, '[')
 		for i := range v.Items {
-			dst = appendJava(space(dst, i), s.Items, &v.Items[i], late)
+			dst = appendJava(appendSeparator(dst, i), s.Items, &v.Items[i], late)
 		}
 		return append(dst, ']')
 	}
@@ -74,14 +74,14 @@ func appendText(dst, text []byte) []byte {
 	return java.AppendUTF8(dst, text)
 }
 
-func space(dst []byte, i int) []byte {
+func appendSeparator(dst []byte, i int) []byte {
 	if i > 0 {
 		return append(dst, ", "...)
 	}
 	return dst
 }
 
-// appendJavaStruct leaves out fields that are null, whatever their default is.
+// appendJavaStruct appends a struct. It omits null fields, even if they have a default.
 // Source: org.apache.kafka.connect.data.Struct.toString.
 func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *int) []byte {
 	dst = append(dst, "Struct{"...)
@@ -90,7 +90,7 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 		switch fields[i].Kind {
 		case 0:
 			continue
-		case shape.Pending: // never the first: there would be no comma in front of it
+		case shape.Pending: // must not be the first field, because Gap writes a leading comma
 			*late = len(dst)
 			continue
 		}
@@ -103,8 +103,9 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 	return append(dst, '}')
 }
 
-// appendJavaBytes appends what Java says of bytes, which are not in it: a buffer says its
-// length; an array says where it lies in memory, for which there is a zero here.
+// appendJavaBytes appends Java's toString of a Bytes value, which omits the content. A
+// ByteBuffer prints its length. A byte[] prints its identity hash, for which this function
+// writes 0.
 func appendJavaBytes(dst []byte, s *shape.Schema, b []byte) []byte {
 	switch {
 	case s.Name == shape.DecimalName:
@@ -118,8 +119,8 @@ func appendJavaBytes(dst []byte, s *shape.Schema, b []byte) []byte {
 	return append(strconv.AppendInt(dst, int64(len(b)), 10), ']')
 }
 
-// appendJavaInteger appends a whole number, or the java.util.Date that Java has in its
-// place.
+// appendJavaInteger appends an integer, formatted as a java.util.Date if the schema is a Date,
+// Time or Timestamp.
 func appendJavaInteger(dst []byte, s *shape.Schema, n int64) []byte {
 	switch s.Name {
 	case shape.DateName:

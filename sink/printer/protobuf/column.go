@@ -12,22 +12,22 @@ import (
 	"cdcd/sink/shape"
 )
 
-// encoder writes what a row holds of a column, as a whole field.
-func (c Converter) encoder(f field, r shape.Reading) shape.Encoder {
+// columnEncoder returns an encoder that writes a column value as a field, including its tag.
+func (c Converter) columnEncoder(f field, r shape.Reading) shape.Encoder {
 	if f.wrapped {
-		return wrapping(f, c.encoder(value(f.schema), r))
+		return wrapperEncoder(f, c.columnEncoder(wrapperField(f.schema), r))
 	}
 	switch r := r.(type) {
 	case shape.IntegerReading:
-		return integers(f, r)
+		return integerEncoder(f, r)
 	case shape.FloatReading:
-		return floats(f, r)
+		return floatEncoder(f, r)
 	case shape.StoredReading:
-		return stored(f, r)
+		return storedEncoder(f, r)
 	case shape.MadeReading:
-		return made(f, r.Append, r.Kind == shape.String && !r.Plain)
+		return computedEncoder(f, r.Append, r.Kind == shape.String && !r.Plain)
 	case shape.PaddedReading:
-		return made(f, r.Append, false)
+		return computedEncoder(f, r.Append, false)
 	case shape.DecimalReading:
 		return func(dst []byte, v *event.Value) []byte {
 			var b [40]byte
@@ -35,30 +35,30 @@ func (c Converter) encoder(f field, r shape.Reading) shape.Encoder {
 			if !ok {
 				return nil
 			}
-			dst, start := f.open(dst)
+			dst, start := f.beginDelimited(dst)
 			return shape.Sized(appendDecimal(dst, unscaled, r.Scale), start)
 		}
 	case shape.LabelReading:
-		return c.label(f, r)
+		return c.enumEncoder(f, r)
 	case shape.LabelsReading:
-		return made(f, r.Append, true)
+		return computedEncoder(f, r.Append, true)
 	case shape.VectorReading:
-		return func(dst []byte, v *event.Value) []byte { // floats, which the server has as Protobuf does
+		return func(dst []byte, v *event.Value) []byte { // the server's format matches Protobuf's packed floats
 			if len(v.Bytes) < 4 {
 				return dst
 			}
 			return appendBytes(f.appendTag(dst), v.Bytes[:len(v.Bytes)&^3])
 		}
 	case shape.StructReading:
-		return c.structs(f, r)
+		return c.structEncoder(f, r)
 	}
-	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.append(dst, &f, v) })
+	return printing.NewEncoder(r, func(dst []byte, v *shape.Value) []byte { return c.appendField(dst, &f, v) })
 }
 
-// wrapping writes a value into a message of its own.
-func wrapping(f field, encode shape.Encoder) shape.Encoder {
+// wrapperEncoder returns an encoder that puts the output of encode in a wrapper message.
+func wrapperEncoder(f field, encode shape.Encoder) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
-		dst, start := f.open(dst)
+		dst, start := f.beginDelimited(dst)
 		if dst = encode(dst, v); dst == nil {
 			return nil
 		}
@@ -66,23 +66,23 @@ func wrapping(f field, encode shape.Encoder) shape.Encoder {
 	}
 }
 
-func integers(f field, r shape.IntegerReading) shape.Encoder {
+func integerEncoder(f field, r shape.IntegerReading) shape.Encoder {
 	get := r.Get
 	if get == nil {
 		get = func(v *event.Value) (int64, bool) { return v.Int64(), true }
 	}
 	switch name := f.schema.Name; {
 	case name == shape.TimeName:
-		return times(f, func(v *event.Value) (int64, bool) {
+		return timeEncoder(f, func(v *event.Value) (int64, bool) {
 			ms, ok := get(v)
 			return ms, ok && ms >= 0 && ms*1000 <= event.MicrosPerDay
 		})
 	case name == shape.DateName || name == shape.TimestampName:
-		return times(f, get)
+		return timeEncoder(f, get)
 	case r.Kind == shape.Boolean:
-		whole := get
+		readInt := get
 		get = func(v *event.Value) (int64, bool) {
-			n, ok := whole(v)
+			n, ok := readInt(v)
 			if n != 0 {
 				n = 1
 			}
@@ -101,21 +101,21 @@ func integers(f field, r shape.IntegerReading) shape.Encoder {
 	}
 }
 
-func times(f field, get func(v *event.Value) (int64, bool)) shape.Encoder {
+func timeEncoder(f field, get func(v *event.Value) (int64, bool)) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		n, ok := get(v)
 		if !ok {
 			return nil
 		}
-		dst, start := f.open(dst)
+		dst, start := f.beginDelimited(dst)
 		return shape.Sized(appendTime(dst, f.schema.Name, n), start)
 	}
 }
 
-// errTime is about a TIME in a column that cannot be NULL.
-var errTime = errors.New("a TIME below zero or beyond 24 hours is no time of day, which Protobuf wants with time.precision.mode=connect: choose another mode")
+// errTimeOutOfRange reports a TIME in a NOT NULL column that is not a time of day.
+var errTimeOutOfRange = errors.New("a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode")
 
-func floats(f field, r shape.FloatReading) shape.Encoder {
+func floatEncoder(f field, r shape.FloatReading) shape.Encoder {
 	get := r.Get
 	return func(dst []byte, v *event.Value) []byte {
 		n := v.Float()
@@ -136,7 +136,7 @@ func floats(f field, r shape.FloatReading) shape.Encoder {
 	}
 }
 
-func stored(f field, r shape.StoredReading) shape.Encoder {
+func storedEncoder(f field, r shape.StoredReading) shape.Encoder {
 	write := appendBytes
 	if r.Kind == shape.String {
 		write = appendText
@@ -152,12 +152,12 @@ func stored(f field, r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// made writes what is made of a value, whose length is known when it is there. Text that
-// Java would encode otherwise is written once more after it, and that takes its place.
-func made(f field, read shape.Appender, text bool) shape.Encoder {
+// computedEncoder returns an encoder that calls read and then fills in the length prefix. It
+// re-encodes text that is not valid UTF-8 as Java does, using the end of dst as scratch space.
+func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		begin := len(dst)
-		dst, start := f.open(dst)
+		dst, start := f.beginDelimited(dst)
 		dst, ok := read(dst, v)
 		if !ok {
 			return nil
@@ -174,17 +174,17 @@ func made(f field, read shape.Appender, text bool) shape.Encoder {
 	}
 }
 
-// label has the field with each label of an ENUM ready.
-func (c Converter) label(f field, r shape.LabelReading) shape.Encoder {
+// enumEncoder returns an encoder that uses a precomputed field for each ENUM label.
+func (c Converter) enumEncoder(f field, r shape.LabelReading) shape.Encoder {
 	texts := make([][]byte, len(r.Members)+1)
 	for i := range texts {
 		label := shape.Text("")
 		if i > 0 {
 			label = shape.Text(r.Members[i-1])
 		}
-		texts[i] = c.append(nil, &f, &label)
+		texts[i] = c.appendField(nil, &f, &label)
 	}
-	other := stored(f, shape.StoredReading{Kind: shape.String})
+	other := storedEncoder(f, shape.StoredReading{Kind: shape.String})
 	return func(dst []byte, v *event.Value) []byte {
 		switch {
 		case v.Kind == event.String:
@@ -196,22 +196,22 @@ func (c Converter) label(f field, r shape.LabelReading) shape.Encoder {
 	}
 }
 
-// structs writes a struct of which each field is read from the same value.
-func (c Converter) structs(f field, r shape.StructReading) shape.Encoder {
+// structEncoder returns an encoder for a struct whose fields are all read from one row value.
+func (c Converter) structEncoder(f field, r shape.StructReading) shape.Encoder {
 	type member struct {
 		null   []byte
 		encode shape.Encoder
 	}
 	members := make([]member, len(r.Fields))
 	for i, reading := range r.Fields {
-		of := c.field(i+1, f.schema.Fields[i].Schema)
-		members[i] = member{null: c.append(nil, &of, &shape.Value{}), encode: c.encoder(of, reading)}
+		inner := c.newField(i+1, f.schema.Fields[i].Schema)
+		members[i] = member{null: c.appendField(nil, &inner, &shape.Value{}), encode: c.columnEncoder(inner, reading)}
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		if len(v.Bytes) < r.Least {
 			return nil
 		}
-		dst, start := f.open(dst)
+		dst, start := f.beginDelimited(dst)
 		for i := range members {
 			if out := members[i].encode(dst, v); out != nil {
 				dst = out

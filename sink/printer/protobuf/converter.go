@@ -18,28 +18,28 @@ type Converter struct {
 	// partitions: wrappers.proto without json_name, and one message for sibling structs with
 	// one name.
 	LegacySchemas bool
-	// Register returns what stands in front of each value of a schema. It is asked when a
-	// record is compiled, and never for a row; nil: nothing does.
+	// Register registers a schema and returns the prefix for its values. It is called when a
+	// record is compiled, not for each row. If it is nil, there is no such prefix.
 	Register func(Schema) ([]byte, error)
 }
 
 var _ shape.Printer = Converter{}
 
-// front is what stands in front of the message: what Register returns, and the message's
-// place in its schema.
-func (c Converter) front(topic string, s *shape.Schema) ([]byte, error) {
-	schema, indexes, err := c.schema(topic, s)
+// registerSchema returns the prefix of a message: the result of Register, followed by the
+// message indexes.
+func (c Converter) registerSchema(topic string, s *shape.Schema) ([]byte, error) {
+	schema, indexes, err := c.buildSchema(topic, s)
 	if err != nil || c.Register == nil {
 		return indexes, err
 	}
-	front, err := c.Register(schema)
-	return slices.Concat(front, indexes), err
+	prefix, err := c.Register(schema)
+	return slices.Concat(prefix, indexes), err
 }
 
 // Writer implements [shape.Printer].
 func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
-	front, err := c.front(topic, s)
-	return func(dst []byte, v *shape.Value) []byte { return c.appendWhole(append(dst, front...), s, v) }, err
+	prefix, err := c.registerSchema(topic, s)
+	return func(dst []byte, v *shape.Value) []byte { return c.appendWhole(append(dst, prefix...), s, v) }, err
 }
 
 // appendWhole appends a whole key or value.
@@ -50,33 +50,33 @@ func (c Converter) appendWhole(dst []byte, s *shape.Schema, v *shape.Value) []by
 	if !isScalar(s) {
 		return appendLogical(dst, s, v)
 	}
-	f := value(s)
-	return c.append(dst, &f, v)
+	f := wrapperField(s)
+	return c.appendField(dst, &f, v)
 }
 
-// Gap implements [shape.Printer]. A field within another struct comes with a second one of
-// that, which readers put together with the first.
+// Gap implements [shape.Printer]. A nested field is written in a second occurrence of its
+// enclosing message, which Protobuf readers merge with the first.
 func (c Converter) Gap(f shape.Field) (int, shape.Writer) {
 	if len(f.Path) == 0 {
 		return 0, func(dst []byte, v *shape.Value) []byte { return c.appendWhole(dst, f.Schema, v) }
 	}
-	last := c.field(f.Path[len(f.Path)-1]+1, f.Schema)
-	return 0, func(dst []byte, v *shape.Value) []byte { return c.appendWithin(dst, f.Path, &last, v) }
+	last := c.newField(f.Path[len(f.Path)-1]+1, f.Schema)
+	return 0, func(dst []byte, v *shape.Value) []byte { return c.appendNested(dst, f.Path, &last, v) }
 }
 
-func (c Converter) appendWithin(dst []byte, path []int, f *field, v *shape.Value) []byte {
+func (c Converter) appendNested(dst []byte, path []int, f *field, v *shape.Value) []byte {
 	if len(path) == 1 {
-		return c.append(dst, f, v)
+		return c.appendField(dst, f, v)
 	}
-	outer := field{tag: uint64(path[0]+1)<<3 | asBytes}
-	dst, start := outer.open(dst)
-	return shape.Sized(c.appendWithin(dst, path[1:], f, v), start)
+	outer := field{tag: uint64(path[0]+1)<<3 | wireBytes}
+	dst, start := outer.beginDelimited(dst)
+	return shape.Sized(c.appendNested(dst, path[1:], f, v), start)
 }
 
 // Compile implements [shape.Printer].
 func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, error) {
-	session := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
-	return printing.CompileRegistered(topic, nodes, c.front, session.program)
+	comp := compiler{Converter: c, cells: map[*shape.Node][]shape.Cell{}}
+	return printing.CompileRegistered(topic, nodes, c.registerSchema, comp.compileProgram)
 }
 
 // compiler compiles the nodes of a table, which have most of their parts in common.
@@ -84,33 +84,33 @@ type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // columns beside each other, by the first
-	depth int                          // of the struct that is written
-	late  []shape.Late                 // within others: they come last
+	cells map[*shape.Node][]shape.Cell // caches runs of adjacent columns, keyed by the first node
+	depth int                          // nesting depth of the current struct
+	late  []shape.Late                 // nested late fields, which are written at the end of the message
 }
 
-func (c *compiler) program(front []byte, n *shape.Node) *shape.Program {
+func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
 	c.Builder, c.late = shape.Builder{}, nil
 	if n.Source == nil {
-		c.Begin(front)
-		c.fields(n)
+		c.Begin(prefix)
+		c.compileFields(n)
 		for _, late := range c.late {
 			c.Late(nil, late)
 		}
 		return c.Program()
 	}
 	return printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte {
-		return c.appendWhole(append(dst, front...), n.Schema, &r.Whole)
+		return c.appendWhole(append(dst, prefix...), n.Schema, &r.Whole)
 	})
 }
 
-// fields writes a struct that is made of its parts. Columns that stand beside each other
-// are one step, which nodes of other records may have, too.
-func (c *compiler) fields(n *shape.Node) {
+// compileFields compiles the parts of a struct. Adjacent columns form one step, whose cells
+// other records may share.
+func (c *compiler) compileFields(n *shape.Node) {
 	for i := 0; i < len(n.Parts); {
 		count := shape.LeadingColumns(n.Parts[i:])
 		if count == 0 {
-			c.node(c.field(i+1, n.Schema.Fields[i].Schema), n.Parts[i])
+			c.compileNode(c.newField(i+1, n.Schema.Fields[i].Schema), n.Parts[i])
 			i++
 			continue
 		}
@@ -118,7 +118,7 @@ func (c *compiler) fields(n *shape.Node) {
 		if len(run) != count {
 			run = make([]shape.Cell, count)
 			for k, part := range n.Parts[i : i+count] {
-				run[k] = c.cell(c.field(i+k+1, part.Schema), part.Source.(*shape.Column))
+				run[k] = c.compileColumn(c.newField(i+k+1, part.Schema), part.Source.(*shape.Column))
 			}
 			c.cells[n.Parts[i]] = run
 		}
@@ -127,18 +127,18 @@ func (c *compiler) fields(n *shape.Node) {
 	}
 }
 
-// node writes a field that is no column.
-func (c *compiler) node(f field, n *shape.Node) {
-	write := func(dst []byte, v *shape.Value) []byte { return c.append(dst, &f, v) }
+// compileNode compiles a field that is not a column.
+func (c *compiler) compileNode(f field, n *shape.Node) {
+	write := func(dst []byte, v *shape.Value) []byte { return c.appendField(dst, &f, v) }
 	switch from := n.Source.(type) {
 	case nil:
 		c.Text(f.appendTag(nil)...)
 		c.Open()
 		c.depth++
-		c.fields(n)
+		c.compileFields(n)
 		c.depth--
 		c.Close()
-	case *shape.Column: // [compiler.fields] has them
+	case *shape.Column: // handled by [compiler.compileFields]
 	case shape.Constant:
 		c.Text(write(nil, &from.Value)...)
 	case shape.Number:
@@ -164,15 +164,14 @@ func (c *compiler) node(f field, n *shape.Node) {
 	}
 }
 
-// cell compiles a column.
-func (c Converter) cell(f field, from *shape.Column) shape.Cell {
+func (c Converter) compileColumn(f field, from *shape.Column) shape.Cell {
 	keep := c
 	keep.KeepNulls = true
 	if f.schema.Name == shape.TimeName && !f.schema.Optional {
 		column := *from
-		column.Misfit = errTime
+		column.Misfit = errTimeOutOfRange
 		from = &column
 	}
-	return shape.NewCell(nil, from, c.encoder(f, from.Reading), c.append(nil, &f, &from.Null),
-		func(dst []byte, v *shape.Value) []byte { return keep.append(dst, &f, v) })
+	return shape.NewCell(nil, from, c.columnEncoder(f, from.Reading), c.appendField(nil, &f, &from.Null),
+		func(dst []byte, v *shape.Value) []byte { return keep.appendField(dst, &f, v) })
 }

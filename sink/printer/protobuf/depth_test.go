@@ -16,7 +16,7 @@ func TestSchema_DeepStructIsNotCopiedAtEachLevel(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	got, _, err := Converter{}.schema("t", s)
+	got, _, err := Converter{}.buildSchema("t", s)
 	runtime.ReadMemStats(&after)
 	if messages := strings.Count(got.Text, "message A {"); err != nil || messages != 1000 {
 		t.Errorf("%d messages, error %v", messages, err)

@@ -6,54 +6,55 @@ import (
 	"cdcd/sink/shape"
 )
 
-// The ways in which a value is written.
+// Protobuf wire types.
 const (
-	asVarint = 0
-	as64Bits = 1
-	asBytes  = 2 // after their length
-	as32Bits = 5
+	wireVarint  = 0
+	wireFixed64 = 1
+	wireBytes   = 2 // length-delimited
+	wireFixed32 = 5
 )
 
-// field is how a field stands in a message.
+// field describes how a message field is encoded.
 type field struct {
 	schema  *shape.Schema
-	tag     uint64 // its number, and how its value is written
-	present bool   // a zero is written, too: null is none
-	wrapped bool   // the value is in a message of its own
+	tag     uint64 // field number and wire type
+	present bool   // the field has explicit presence, so a zero value is written
+	wrapped bool   // the value is inside a wrapper message
 }
 
-// field is the field that has that number in its message, from 1 on.
-func (c Converter) field(number int, s *shape.Schema) field {
-	f := field{schema: s, present: c.Optional && s.Optional, wrapped: c.wraps(s)}
-	f.tag = uint64(number)<<3 | asBytes
+// newField returns the field with the given number. Numbers start at 1.
+func (c Converter) newField(number int, s *shape.Schema) field {
+	f := field{schema: s, present: c.Optional && s.Optional, wrapped: c.needsWrapper(s)}
+	f.tag = uint64(number)<<3 | wireBytes
 	if !f.wrapped {
-		f.tag = uint64(number)<<3 | wireOf(s)
+		f.tag = uint64(number)<<3 | wireType(s)
 	}
 	return f
 }
 
-// value is the only field of a wrapper.
-func value(s *shape.Schema) field { return field{schema: s, tag: 1<<3 | wireOf(s)} }
+// wrapperField returns the only field of a wrapper message.
+func wrapperField(s *shape.Schema) field { return field{schema: s, tag: 1<<3 | wireType(s)} }
 
-func wireOf(s *shape.Schema) uint64 {
+func wireType(s *shape.Schema) uint64 {
 	if !isScalar(s) {
-		return asBytes
+		return wireBytes
 	}
 	switch s.Kind {
 	case shape.Float32:
-		return as32Bits
+		return wireFixed32
 	case shape.Float64:
-		return as64Bits
+		return wireFixed64
 	case shape.String, shape.Bytes:
-		return asBytes
+		return wireBytes
 	}
-	return asVarint
+	return wireVarint
 }
 
 func (f *field) appendTag(dst []byte) []byte { return binary.AppendUvarint(dst, f.tag) }
 
-// open begins bytes whose length [shape.Sized] puts in front of what is after start.
-func (f *field) open(dst []byte) (out []byte, start int) {
+// beginDelimited appends the tag and reserves a byte for the length. The caller appends the
+// content and then passes start to [shape.Sized].
+func (f *field) beginDelimited(dst []byte) (out []byte, start int) {
 	dst = f.appendTag(dst)
 	return append(dst, 0), len(dst)
 }

@@ -9,45 +9,45 @@ import (
 	"cdcd/sink/printer/internal/printing"
 )
 
-// The name of a struct that has none, with its number after it.
-const unnamed = "ConnectDefault"
+// defaultName, followed by a number, is the message name for an unnamed struct.
+const defaultName = "ConnectDefault"
 
-// names makes the names of a file.
-type names struct {
+// namer generates the names in a .proto file.
+type namer struct {
 	scrub   bool // scrub.invalid.names
-	unnamed int  // how many structs had no name
+	unnamed int  // number of unnamed structs so far
 }
 
-// full is the name of a struct, which may have none.
-func (n *names) full(name string) string {
+// nameOrDefault returns name, or the next default name if name is empty.
+func (n *namer) nameOrDefault(name string) string {
 	if name != "" {
 		return name
 	}
 	n.unnamed++
-	return unnamed + strconv.Itoa(n.unnamed)
+	return defaultName + strconv.Itoa(n.unnamed)
 }
 
-// cut cuts a name in two, at the last dot.
-func (n *names) cut(full string) (space, name string) {
+// splitName splits a full name at the last dot into package and message name.
+func (n *namer) splitName(full string) (pkg, name string) {
 	parts := strings.Split(full, ".")
 	for i, part := range parts {
-		parts[i] = n.part(part)
+		parts[i] = n.adjustName(part)
 	}
 	last := len(parts) - 1
 	return strings.Join(parts[:last], "."), parts[last]
 }
 
-// part is a name without dots.
-func (n *names) part(name string) string {
+// adjustName scrubs one component of a name if scrub.invalid.names is set.
+func (n *namer) adjustName(name string) string {
 	if n.scrub {
-		return scrubbed(name)
+		return scrubName(name)
 	}
 	return name
 }
 
-// scrubbed makes a name valid.
+// scrubName makes a name valid.
 // Source: ProtobufData.doScrubName.
-func scrubbed(name string) string {
+func scrubName(name string) string {
 	if name != "" && (name[0] == '_' || isDigit(name[0])) {
 		return "x" + printing.EscapeName(name)
 	}
@@ -56,11 +56,11 @@ func scrubbed(name string) string {
 
 func isDigit(ch byte) bool { return '0' <= ch && ch <= '9' }
 
-var errName = errors.New("is no name in Protobuf: set scrub.invalid.names of the converter, or field.name.adjustment.mode=avro")
+var errName = errors.New("is not a valid name in Protobuf; set scrub.invalid.names on the converter, or field.name.adjustment.mode=avro")
 
-// valid says what is wrong with the name of a message or a field. That of a package may be
-// anything to Java, and is not to protoc.
-func valid(name string) error {
+// validateName checks the name of a message or field. Package names are not checked: Java
+// accepts any, although protoc does not.
+func validateName(name string) error {
 	bad := name == "" || isDigit(name[0])
 	for i := range len(name) {
 		bad = bad || !printing.IsWordByte(name[i])
@@ -71,7 +71,7 @@ func valid(name string) error {
 	return nil
 }
 
-// entryName is the name of the message that a map has for each entry.
+// entryName returns the name of a map's entry message.
 // Source: ProtobufSchema.toMapEntry.
 func entryName(name string) string {
 	if strings.Contains(name, "_") {

@@ -77,7 +77,7 @@ message Envelope {
   }
 }
 `, "~", "")
-	got, indexes, err := Converter{}.schema("t", setup())
+	got, indexes, err := Converter{}.buildSchema("t", setup())
 	if err != nil || got.Text != want || got.Topic != "t" || got.Name != "test.db_test.dbo.User_Setup.Envelope" || string(indexes) != "\x00" {
 		t.Errorf("%s %s %x, %v\n%s", got.Topic, got.Name, indexes, err, got.Text)
 	}
@@ -87,7 +87,7 @@ message Envelope {
 func TestSchema_Fields(t *testing.T) {
 	f := func(c Converter, field string, s *shape.Schema, want string) {
 		t.Helper()
-		got, _, err := c.schema("t", structOf("google.a", shape.Field{Name: field, Schema: s}))
+		got, _, err := c.buildSchema("t", structOf("google.a", shape.Field{Name: field, Schema: s}))
 		if err != nil || !strings.Contains(got.Text, want) {
 			t.Errorf("%v\n%s", err, got.Text)
 		}
@@ -107,14 +107,14 @@ func TestSchema_Fields(t *testing.T) {
 func TestSchema_Refuses(t *testing.T) {
 	f := func(s *shape.Schema, want string) {
 		t.Helper()
-		if _, _, err := (Converter{}).schema("t", s); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := (Converter{}).buildSchema("t", s); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	f(structOf("a", shape.Field{Name: "col-1", Schema: text}), `message a: "col-1" is no name in Protobuf: set scrub.invalid.names`)
-	f(structOf("a.my-b"), `"my-b" is no name`)
-	f(structOf("a", shape.Field{Name: "Point", Schema: text}, shape.Field{Name: "place", Schema: point}), "two things of the name Point")
-	f(structOf("a", shape.Field{Name: "l", Schema: shape.ArrayOf(shape.ArrayOf(text))}), "field l: is a list of lists")
+	f(structOf("a", shape.Field{Name: "col-1", Schema: text}), `message a: "col-1" is not a valid name in Protobuf; set scrub.invalid.names`)
+	f(structOf("a.my-b"), `"my-b" is not a valid name`)
+	f(structOf("a", shape.Field{Name: "Point", Schema: text}, shape.Field{Name: "place", Schema: point}), "duplicate name Point")
+	f(structOf("a", shape.Field{Name: "l", Schema: shape.ArrayOf(shape.ArrayOf(text))}), "field l: nested arrays are not supported")
 	f(shape.ArrayOf(text), "cannot write ARRAY as a whole key or value")
 }
 
@@ -275,7 +275,7 @@ func TestSchema_DifferentStructsWithOneName(t *testing.T) {
 	id, added := shape.Field{Name: "id", Schema: number}, shape.Field{Name: "x", Schema: text}
 	s := structOf("t.Envelope", shape.Field{Name: "a", Schema: row(id)}, shape.Field{Name: "b", Schema: row(id, added)},
 		shape.Field{Name: "c", Schema: row(id)}, shape.Field{Name: "d", Schema: row(id, added)})
-	got, _, err := Converter{}.schema("t", s)
+	got, _, err := Converter{}.buildSchema("t", s)
 	for _, want := range []string{"Value a = 1;\n  Value2 b = 2;\n  Value c = 3;\n  Value2 d = 4;", "message Value2 {\n    int32 id = 1;\n    string x = 2;"} {
 		if err != nil || !strings.Contains(got.Text, want) {
 			t.Errorf("want %s in %s, %v", want, got.Text, err)

@@ -10,40 +10,40 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Schema is a schema that a topic needs.
+// Schema is a schema to register for a topic.
 type Schema struct {
 	Topic string
-	Name  string // of the message, with its package
+	Name  string // full message name, including the package
 	Text  string
 }
 
-// types are the names of Connect's types here.
+// types maps Kafka Connect types to Protobuf types.
 var types = [...]string{
 	shape.Int8: "int32", shape.Int16: "int32", shape.Int32: "int32", shape.Int64: "int64",
 	shape.Float32: "float", shape.Float64: "double", shape.Boolean: "bool", shape.String: "string", shape.Bytes: "bytes",
 }
 
-// schema is what is registered for a schema, and where its message is in that: the message
-// indexes of the wire format.
+// buildSchema returns the Protobuf schema for s and the encoded message indexes, which locate
+// the message within the schema.
 // Source: ProtobufData.fromConnectSchema, ProtobufSchemaUtils.toString.
-func (c Converter) schema(topic string, s *shape.Schema) (Schema, []byte, error) {
+func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, []byte, error) {
 	if s.Kind != shape.Struct {
 		return c.wrapperSchema(topic, s)
 	}
-	w := file{Converter: c, names: names{scrub: c.Scrub}}
+	w := schemaWriter{Converter: c, namer: namer{scrub: c.Scrub}}
 	var name string
-	w.space, name = w.cut(w.full(s.Name))
-	full := strings.TrimPrefix(w.space+"."+name, ".")
-	if err := valid(name); err != nil {
+	w.pkg, name = w.splitName(w.nameOrDefault(s.Name))
+	full := strings.TrimPrefix(w.pkg+"."+name, ".")
+	if err := validateName(name); err != nil {
 		return Schema{}, nil, err
 	}
-	message, err := w.message(name, s, "")
+	message, err := w.formatMessage(name, s, "")
 	if err != nil {
 		return Schema{}, nil, fmt.Errorf("message %s: %w", full, err)
 	}
 	text := "syntax = \"proto3\";\n"
-	if w.space != "" {
-		text += "package " + w.space + ";\n"
+	if w.pkg != "" {
+		text += "package " + w.pkg + ";\n"
 	}
 	if len(w.imports) > 0 {
 		text += "\nimport \"" + strings.Join(w.imports, "\";\nimport \"") + "\";\n"
@@ -51,36 +51,37 @@ func (c Converter) schema(topic string, s *shape.Schema) (Schema, []byte, error)
 	return Schema{Topic: topic, Name: full, Text: text + "\n" + strings.Join(message, "")}, []byte{0}, nil
 }
 
-// file writes the text of a schema.
-type file struct {
+// schemaWriter writes the text of a schema.
+type schemaWriter struct {
 	Converter
-	names
+	namer
 
-	space   string // the package
+	pkg     string
 	imports []string
 }
 
-// scope is what a message has names for.
+// scope is the set of names that a message declares.
 type scope map[string]bool
 
 func (s scope) add(name string) error {
 	if s[name] {
-		return fmt.Errorf("has two things of the name %s: rename a column, or leave one out", name)
+		return fmt.Errorf("duplicate name %s; rename or exclude a column", name)
 	}
 	s[name] = true
-	return valid(name)
+	return validateName(name)
 }
 
-// message writes a message with those that only it needs. They are made where the first
-// field needs them, which decides the order of imports, and stand after the fields.
-// The text is returned in pieces: joining it at each level would take cubic time in the depth.
-func (w *file) message(name string, s *shape.Schema, indent string) ([]string, error) {
+// formatMessage returns the definition of a message and its nested messages. Nested messages
+// are generated at their first use, which determines the order of imports, and are written
+// after the fields. The text is returned in pieces, because joining it at each level would take
+// cubic time in the depth.
+func (w *schemaWriter) formatMessage(name string, s *shape.Schema, indent string) ([]string, error) {
 	var fields strings.Builder
 	var nested []string
-	known, within := map[string]*shape.Schema{}, scope{}
+	known, declared := map[string]*shape.Schema{}, scope{}
 	for i, f := range s.Fields {
-		name := w.part(f.Name)
-		if err := within.add(name); err != nil {
+		name := w.adjustName(f.Name)
+		if err := declared.add(name); err != nil {
 			return nil, err
 		}
 		kind, inner, err := w.fieldType(f.Schema, name, known, indent+"  ")
@@ -88,10 +89,10 @@ func (w *file) message(name string, s *shape.Schema, indent string) ([]string, e
 			return nil, fmt.Errorf("field %s: %w", name, err)
 		}
 		nested = append(nested, inner...)
-		fmt.Fprintf(&fields, "%s  %s%s %s = %d%s;\n", indent, w.label(f.Schema), kind, name, i+1, options(f.Schema, indent+"  "))
+		fmt.Fprintf(&fields, "%s  %s%s %s = %d%s;\n", indent, w.fieldLabel(f.Schema), kind, name, i+1, fieldOptions(f.Schema, indent+"  "))
 	}
 	for name := range known {
-		if err := within.add(name); err != nil {
+		if err := declared.add(name); err != nil {
 			return nil, err
 		}
 	}
@@ -108,7 +109,7 @@ func (w *file) message(name string, s *shape.Schema, indent string) ([]string, e
 	return append(text, indent+"}\n"), nil
 }
 
-func (w *file) label(s *shape.Schema) string {
+func (w *schemaWriter) fieldLabel(s *shape.Schema) string {
 	switch {
 	case s.Kind == shape.Array || s.Kind == shape.Map:
 		return "repeated "
@@ -118,29 +119,30 @@ func (w *file) label(s *shape.Schema) string {
 	return ""
 }
 
-var errNested = errors.New("is a list of lists, which Protobuf does not have: leave the field out")
+var errNested = errors.New("nested arrays are not supported in Protobuf; exclude the field")
 
-// fieldType is the type of a field, and the message that it needs, nil where there is one.
-func (w *file) fieldType(s *shape.Schema, field string, known map[string]*shape.Schema, indent string) (kind string, message []string, err error) {
+// fieldType returns the type of a field, and the definition of its nested message if it needs a
+// new one.
+func (w *schemaWriter) fieldType(s *shape.Schema, field string, known map[string]*shape.Schema, indent string) (kind string, message []string, err error) {
 	if s.Kind == shape.Array {
 		if s = s.Items; s.Kind == shape.Array {
 			return "", nil, errNested
 		}
 	}
-	if m := w.knownOf(s); m != nil {
+	if m := w.wellKnownTypeFor(s); m != nil {
 		if !slices.Contains(w.imports, m.file) {
 			w.imports = append(w.imports, m.file)
 		}
-		return w.reference(m.name), nil, nil
+		return w.typeReference(m.name), nil, nil
 	}
 	switch s.Kind {
 	case shape.Struct:
-		_, kind = w.cut(w.full(s.Name))
+		_, kind = w.splitName(w.nameOrDefault(s.Name))
 		if kind == field {
 			kind += "Message"
 		}
 	case shape.Map:
-		_, kind = w.cut(w.full(s.Name))
+		_, kind = w.splitName(w.nameOrDefault(s.Name))
 		kind = entryName(kind)
 		s = &shape.Schema{Kind: shape.Struct, Fields: entryFields(s)}
 	default:
@@ -153,7 +155,7 @@ func (w *file) fieldType(s *shape.Schema, field string, known map[string]*shape.
 		kind = base + strconv.Itoa(n) // a different struct has this name
 	}
 	known[kind] = s
-	message, err = w.message(kind, s, indent)
+	message, err = w.formatMessage(kind, s, indent)
 	return kind, message, err
 }
 
@@ -162,7 +164,7 @@ func (c Converter) sameMessage(a, b *shape.Schema) bool {
 	if a == b || a == nil || b == nil {
 		return a == b
 	}
-	return a.Kind == b.Kind && logical[a.Name] == logical[b.Name] && c.sameMessage(a.Items, b.Items) &&
+	return a.Kind == b.Kind && logicalTypes[a.Name] == logicalTypes[b.Name] && c.sameMessage(a.Items, b.Items) &&
 		slices.EqualFunc(a.Fields, b.Fields, func(x, y shape.Field) bool {
 			return x.Name == y.Name && (x.Schema.Optional == y.Schema.Optional || !c.Optional && !c.Wrappers) &&
 				c.sameMessage(x.Schema, y.Schema)
@@ -174,18 +176,18 @@ func entryFields(s *shape.Schema) []shape.Field {
 	return []shape.Field{{Name: "key", Schema: s.Keys}, {Name: "value", Schema: s.Items}}
 }
 
-// reference is how a message of another package is named here: with a dot in front where a
-// part of our package hides the name.
-func (w *file) reference(name string) string {
+// typeReference returns the name to use for a message from another package. It adds a leading
+// dot if a component of this file's package would shadow the name.
+func (w *schemaWriter) typeReference(name string) string {
 	first, _, _ := strings.Cut(name, ".")
-	if slices.Contains(strings.Split(w.space, "."), first) {
+	if slices.Contains(strings.Split(w.pkg, "."), first) {
 		return "." + name
 	}
 	return name
 }
 
-// options are what only Kafka Connect reads of a field.
-func options(s *shape.Schema, indent string) string {
+// fieldOptions returns the field options that hold Kafka Connect metadata.
+func fieldOptions(s *shape.Schema, indent string) string {
 	if s.Kind == shape.Array {
 		s = s.Items
 	}
@@ -196,9 +198,9 @@ func options(s *shape.Schema, indent string) string {
 	switch {
 	case s.Name == shape.DecimalName:
 		for _, p := range [][2]string{{"connect.decimal.precision", "precision"}, {shape.DecimalScale, "scale"}} {
-			for _, has := range s.Params {
-				if has.Key == p[0] {
-					add("value", has.Value, "key", p[1])
+			for _, param := range s.Params {
+				if param.Key == p[0] {
+					add("value", param.Value, "key", p[1])
 				}
 			}
 		}

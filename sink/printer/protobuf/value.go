@@ -11,10 +11,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// append appends a field. It is left out where it is null, and where it is zero and that may
-// be told from null in no way.
+// appendField appends a field. It omits a null, and also a zero value unless the field has
+// explicit presence or a wrapper.
 // Source: ProtobufData.fromConnectData, com.google.protobuf.DynamicMessage.
-func (c Converter) append(dst []byte, f *field, v *shape.Value) []byte {
+func (c Converter) appendField(dst []byte, f *field, v *shape.Value) []byte {
 	if v.Null() && f.schema.Default != nil && !c.KeepNulls {
 		v = f.schema.Default
 	}
@@ -26,16 +26,16 @@ func (c Converter) append(dst []byte, f *field, v *shape.Value) []byte {
 	case v.Kind == shape.Map:
 		return c.appendMap(dst, f, v.Items)
 	case f.wrapped:
-		dst, start := f.open(dst)
-		inner := value(f.schema)
-		return shape.Sized(c.append(dst, &inner, v), start)
+		dst, start := f.beginDelimited(dst)
+		inner := wrapperField(f.schema)
+		return shape.Sized(c.appendField(dst, &inner, v), start)
 	case !f.present && isZero(f.schema, v):
 		return dst
 	}
 	return c.appendBare(f.appendTag(dst), f.schema, v)
 }
 
-// isZero tells whether a value is what a message has without it.
+// isZero reports whether v is the Protobuf default of a scalar field.
 func isZero(s *shape.Schema, v *shape.Value) bool {
 	return isScalar(s) && v.Num == 0 && len(v.Bytes) == 0
 }
@@ -70,31 +70,32 @@ func appendLogical(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	return appendTime(dst, s.Name, v.Int64())
 }
 
-// appendFields appends what a message has within it.
+// appendFields appends the fields of a message.
 func (c Converter) appendFields(dst []byte, s *shape.Schema, items []shape.Value) []byte {
 	for i := range items {
-		f := c.field(i+1, s.Fields[i].Schema)
-		dst = c.append(dst, &f, &items[i])
+		f := c.newField(i+1, s.Fields[i].Schema)
+		dst = c.appendField(dst, &f, &items[i])
 	}
 	return dst
 }
 
-// appendList appends a list: numbers after each other in one field, others in a field each.
+// appendList appends a repeated field. Numbers are packed; other elements each have their own
+// tag.
 func (c Converter) appendList(dst []byte, f *field, items []shape.Value) []byte {
 	s := f.schema.Items
 	if len(items) == 0 {
 		return dst
 	}
-	if wireOf(s) != asBytes && !c.wraps(s) {
-		dst, start := f.open(dst)
+	if wireType(s) != wireBytes && !c.needsWrapper(s) {
+		dst, start := f.beginDelimited(dst)
 		for i := range items {
 			dst = c.appendBare(dst, s, &items[i])
 		}
 		return shape.Sized(dst, start)
 	}
-	item := field{schema: s, tag: f.tag, present: true, wrapped: c.wraps(s)}
+	item := field{schema: s, tag: f.tag, present: true, wrapped: c.needsWrapper(s)}
 	for i := range items {
-		dst = c.append(dst, &item, &items[i])
+		dst = c.appendField(dst, &item, &items[i])
 	}
 	return dst
 }
@@ -104,7 +105,7 @@ func (c Converter) appendMap(dst []byte, f *field, items []shape.Value) []byte {
 	entry := &shape.Schema{Kind: shape.Struct, Fields: entryFields(f.schema)}
 	for i := 0; i < len(items); i += 2 {
 		var start int
-		dst, start = f.open(dst)
+		dst, start = f.beginDelimited(dst)
 		dst = shape.Sized(c.appendFields(dst, entry, items[i:i+2]), start)
 	}
 	return dst
@@ -121,23 +122,23 @@ func appendText(dst, text []byte) []byte {
 	return shape.Sized(java.AppendUTF8(append(dst, 0), text), len(dst))
 }
 
-// appendNumber appends a field of a known message, which is left out where it is zero.
+// appendNumber appends a varint field of a well-known type, unless it is zero.
 func appendNumber(dst []byte, number byte, n int64) []byte {
 	if n == 0 {
 		return dst
 	}
-	return binary.AppendUvarint(append(dst, number<<3|asVarint), uint64(n))
+	return binary.AppendUvarint(append(dst, number<<3|wireVarint), uint64(n))
 }
 
-// appendDecimal appends what a confluent.type.Decimal has within it. The precision is how
-// many digits the number has, and not how many the column may have.
+// appendDecimal appends the fields of a confluent.type.Decimal. The precision is that of the
+// value, not of the column.
 // Source: DecimalUtils.fromBigDecimal.
 func appendDecimal(dst, unscaled []byte, scale int) []byte {
-	dst = appendBytes(append(dst, 1<<3|asBytes), unscaled)
-	return appendNumber(appendNumber(dst, 2, int64(digits(unscaled))), 3, int64(scale))
+	dst = appendBytes(append(dst, 1<<3|wireBytes), unscaled)
+	return appendNumber(appendNumber(dst, 2, int64(countDigits(unscaled))), 3, int64(scale))
 }
 
-func digits(unscaled []byte) int {
+func countDigits(unscaled []byte) int {
 	var buf [100]byte
 	if len(unscaled) > 8 {
 		text := java.AppendDecimal(buf[:0], unscaled, 0)
@@ -148,20 +149,20 @@ func digits(unscaled []byte) int {
 	}
 	n := java.UnscaledInt64(unscaled)
 	if n < 0 {
-		n = -n // the smallest one is right as an unsigned one
+		n = -n // MinInt64 overflows, but is correct as a uint64
 	}
 	return len(strconv.AppendUint(buf[:0], uint64(n), 10))
 }
 
-// appendTime appends what the message of a Connect time has within it.
+// appendTime appends the fields of the message for a Kafka Connect Date, Time or Timestamp.
 func appendTime(dst []byte, name string, n int64) []byte {
 	const day = event.MicrosPerDay / 1000
 	switch name {
 	case shape.DateName:
-		year, month, day := dateOf(n)
+		year, month, day := javaCalendarDate(n)
 		return appendNumber(appendNumber(appendNumber(dst, 1, year), 2, month), 3, day)
 	case shape.TimeName:
-		if n == day { // midnight to Java
+		if n == day { // Java treats 24:00:00 as midnight
 			n = 0
 		}
 		dst = appendNumber(appendNumber(dst, 1, n/3600_000), 2, n/60_000%60)
@@ -171,17 +172,17 @@ func appendTime(dst []byte, name string, n int64) []byte {
 	return appendNumber(appendNumber(dst, 1, seconds), 2, (n-1000*seconds)*1e6)
 }
 
-// gregorian is the first day of the Gregorian calendar, 1582-10-15, in days since the epoch.
-const gregorian = -141427
+// gregorianStart is the first day of the Gregorian calendar, 1582-10-15, in days since the epoch.
+const gregorianStart = -141427
 
-// dateOf is the date that Java's Calendar has for a day: before October 1582 that of the
-// Julian calendar, which its readers turn back.
-func dateOf(days int64) (year, month, day int64) {
-	if days >= gregorian {
+// javaCalendarDate converts days since the epoch to a date as java.util.Calendar does. Dates
+// before October 1582 use the Julian calendar, and Java consumers convert them back.
+func javaCalendarDate(days int64) (year, month, day int64) {
+	if days >= gregorianStart {
 		c := event.CivilAt(days * event.MicrosPerDay)
 		return int64(c.Year), int64(c.Month), int64(c.Day)
 	}
-	n := days + 2440588 + 32082 // from the March of a leap year on
+	n := days + 2440588 + 32082 // days since March 1 of the leap year -4800
 	year = (4*n + 3) / 1461
 	n -= 1461 * year / 4
 	m := (5*n + 2) / 153

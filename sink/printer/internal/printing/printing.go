@@ -71,7 +71,7 @@ func EscapeName(name string) string {
 		switch ch := name[i]; {
 		case IsWordByte(ch):
 			b = append(b, ch)
-		case strings.IndexByte(" .-*", ch) >= 0: // which a URL has as one character
+		case strings.IndexByte(" .-*", ch) >= 0: // URL encoding does not percent-encode these
 			b = append(b, '_')
 		default:
 			b = fmt.Appendf(b, "_%02X", ch)

@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// tokens are the words of a schema, and what may be left out of it.
+// tokens matches the tokens and comments of a schema.
 var tokens = regexp.MustCompile(`(?s)//[^\n]*|/\*.*?\*/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[\w.]+|\S`)
 
 // Same reports whether two schemas have the same messages, with the same fields in the same
 // order. Comments, imports, options, white space and the qualification of type names may differ.
-func Same(ours, there string) bool {
-	return slices.Equal(resolveTypes(form(ours)), resolveTypes(form(there)))
+func Same(ours, registered string) bool {
+	return slices.Equal(resolveTypes(significantTokens(ours)), resolveTypes(significantTokens(registered)))
 }
 
 // resolveTypes replaces the type of each field with its full name, without a leading dot.
 func resolveTypes(words []string) []string {
 	declared := map[string]bool{}
-	scopes := map[int]string{} // by the index of a field's type
+	scopes := map[int]string{} // maps the index of a field's type to its scope
 	stack := []string{""}      // full names of the open blocks, each with a trailing dot
 	for i, word := range words {
 		scope := stack[len(stack)-1]
@@ -48,10 +48,10 @@ func resolveTypes(words []string) []string {
 	return words
 }
 
-// form is what counts of a schema, word by word.
-func form(schema string) (words []string) {
-	depth := 0         // of brackets, in which a field has options
-	statement := false // one that only says how code is made of the schema
+// significantTokens returns the tokens of a schema without comments, imports and options.
+func significantTokens(schema string) (words []string) {
+	depth := 0         // nesting depth of the brackets around field options
+	statement := false // true inside an option or import statement
 	for _, word := range tokens.FindAllString(schema, -1) {
 		begins := len(words) == 0 || slices.Contains([]string{";", "{", "}"}, words[len(words)-1])
 		switch {

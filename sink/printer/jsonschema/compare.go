@@ -10,20 +10,20 @@ import (
 // Same reports whether two schemas have the same fields with the same types. Titles,
 // descriptions, defaults and Kafka Connect's annotations may differ, except the scale of a
 // decimal that is written as bytes.
-func Same(ours, there string) bool {
+func Same(ours, registered string) bool {
 	var a, b any
-	if json.Unmarshal([]byte(ours), &a) != nil || json.Unmarshal([]byte(there), &b) != nil {
+	if json.Unmarshal([]byte(ours), &a) != nil || json.Unmarshal([]byte(registered), &b) != nil {
 		return false
 	}
-	ourScales, theirScales := map[string]string{}, map[string]string{}
+	ourScales, registeredScales := map[string]string{}, map[string]string{}
 	collectScales(ourScales, "", a)
-	collectScales(theirScales, "", b)
-	for path, scale := range theirScales {
+	collectScales(registeredScales, "", b)
+	for path, scale := range registeredScales {
 		if own, ok := ourScales[path]; ok && own != scale {
 			return false
 		}
 	}
-	return reflect.DeepEqual(essence(a), essence(b))
+	return reflect.DeepEqual(normalizeSchema(a), normalizeSchema(b))
 }
 
 // collectScales adds the scales of the decimals that are written as bytes, by their path.
@@ -44,9 +44,9 @@ func collectScales(scales map[string]string, path string, schema any) {
 	}
 }
 
-// essence is what a schema says of values: the members that do, with their names in the
-// order of Go's maps, and alternatives in order.
-func essence(schema any) any {
+// normalizeSchema keeps only the members of a schema that constrain values, and sorts the oneOf
+// alternatives.
+func normalizeSchema(schema any) any {
 	s, ok := schema.(map[string]any)
 	if !ok {
 		return schema
@@ -56,23 +56,23 @@ func essence(schema any) any {
 		switch name {
 		case "title", "description", "default", "$schema", "$id":
 		case "properties":
-			of := map[string]any{}
+			properties := map[string]any{}
 			fields, _ := v.(map[string]any)
 			for field, schema := range fields {
-				of[field] = essence(schema)
+				properties[field] = normalizeSchema(schema)
 			}
-			out[name] = of
+			out[name] = properties
 		case "oneOf":
 			list, _ := v.([]any)
 			texts := make([]string, len(list))
 			for i, schema := range list {
-				text, _ := json.Marshal(essence(schema)) // it was JSON
+				text, _ := json.Marshal(normalizeSchema(schema)) // cannot fail: the value was parsed from JSON
 				texts[i] = string(text)
 			}
 			slices.Sort(texts)
 			out[name] = texts
 		case "items", "additionalProperties":
-			out[name] = essence(v)
+			out[name] = normalizeSchema(v)
 		default:
 			if !strings.HasPrefix(name, "connect.") {
 				out[name] = v

@@ -7,11 +7,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// known is a message that is there for everybody. The registry has it, too.
-type known struct{ file, name string }
+// wellKnownType is a predefined message that the schema registry already contains.
+type wellKnownType struct{ file, name string }
 
-// logical are those that mean what Connect's own schemas do.
-var logical = map[string]known{
+// logicalTypes maps Kafka Connect's logical types to well-known types.
+var logicalTypes = map[string]wellKnownType{
 	shape.DecimalName:   {"confluent/type/decimal.proto", "confluent.type.Decimal"},
 	shape.DateName:      {"google/type/date.proto", "google.type.Date"},
 	shape.TimeName:      {"google/type/timeofday.proto", "google.type.TimeOfDay"},
@@ -23,7 +23,7 @@ const wrappersFile = "google/protobuf/wrappers.proto"
 // wrapper is a message that holds a single value.
 type wrapper struct {
 	name  string
-	index byte // in its file
+	index byte // message index in wrappers.proto
 }
 
 var wrappers = [...]wrapper{
@@ -32,24 +32,24 @@ var wrappers = [...]wrapper{
 	shape.Boolean: {"BoolValue", 6}, shape.String: {"StringValue", 7}, shape.Bytes: {"BytesValue", 8},
 }
 
-// knownOf is the known message that values of a schema are, nil where they are none.
-func (c Converter) knownOf(s *shape.Schema) *known {
-	if m, ok := logical[s.Name]; ok {
+// wellKnownTypeFor returns the well-known type for a schema, or nil if there is none.
+func (c Converter) wellKnownTypeFor(s *shape.Schema) *wellKnownType {
+	if m, ok := logicalTypes[s.Name]; ok {
 		return &m
 	}
-	if c.wraps(s) {
-		return &known{wrappersFile, "google.protobuf." + wrappers[s.Kind].name}
+	if c.needsWrapper(s) {
+		return &wellKnownType{wrappersFile, "google.protobuf." + wrappers[s.Kind].name}
 	}
 	return nil
 }
 
-// wraps tells whether a field has its value in a wrapper, so that null is no zero.
-func (c Converter) wraps(s *shape.Schema) bool {
+// needsWrapper reports whether a field uses a wrapper message to distinguish null from zero.
+func (c Converter) needsWrapper(s *shape.Schema) bool {
 	return c.Wrappers && s.Optional && isScalar(s)
 }
 
 func isScalar(s *shape.Schema) bool {
-	_, is := logical[s.Name]
+	_, is := logicalTypes[s.Name]
 	return !is && s.Kind < shape.Array
 }
 

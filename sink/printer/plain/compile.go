@@ -5,12 +5,12 @@ import (
 	"cdcd/sink/shape"
 )
 
-// appender appends a value of a schema. It says in late where a value belongs that is
-// known late.
+// appender appends a value with schema s. If the value contains a [shape.Late] field, it stores
+// that field's offset in late.
 type appender func(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte
 
-// compile returns programs that make each value first, and write it then.
-func compile(write appender, nodes []*shape.Node) []*shape.Program {
+// compileNodes returns programs that evaluate a whole value and then encode it.
+func compileNodes(write appender, nodes []*shape.Node) []*shape.Program {
 	programs := make([]*shape.Program, len(nodes))
 	for i, n := range nodes {
 		programs[i] = printing.CompileValue(n, func(dst []byte, r *shape.Row) []byte { return write(dst, n.Schema, &r.Whole, &r.Late) })
@@ -18,7 +18,7 @@ func compile(write appender, nodes []*shape.Node) []*shape.Program {
 	return programs
 }
 
-// writer returns what writes whole values of a schema.
-func writer(write appender, s *shape.Schema) shape.Writer {
+// newWriter returns a writer for values with schema s.
+func newWriter(write appender, s *shape.Schema) shape.Writer {
 	return func(dst []byte, v *shape.Value) []byte { return write(dst, s, v, new(int)) }
 }
