@@ -1,4 +1,3 @@
-// Package connecttest runs Kafka Connect with the real Debezium on this machine, for
-// tests that compare cdcd with it. What it needs comes from Maven, into the cache
-// that other servers are in.
+// Package connecttest runs Kafka Connect with Debezium locally, for tests that compare cdcd
+// with it. The jars are downloaded from Maven into the cache of package fetch.
 package connecttest

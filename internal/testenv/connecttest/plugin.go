@@ -22,17 +22,19 @@ var scriptingPOM string
 // plugin is a Debezium connector.
 type plugin struct{ database, version string }
 
-// The versions of Debezium that are run.
+// Debezium versions that tests can run.
 const (
-	Written = "3.6.1.Final" // whose records cdcd writes by default
+	Written = "3.6.1.Final" // the version whose record format is cdcd's default
 	Newest  = "3.7.1.Final"
 )
 
-// plugins are the connectors of a version.
-func plugins(version string) []plugin { return []plugin{{"mysql", version}, {"mariadb", version}} }
+// connectorPlugins returns the connectors of a Debezium version.
+func connectorPlugins(version string) []plugin {
+	return []plugin{{"mysql", version}, {"mariadb", version}}
+}
 
-// item is the cache's folder of its jars.
-func (p plugin) item() fetch.Item {
+// cacheItem returns the cache item with the plugin's jars.
+func (p plugin) cacheItem() fetch.Item {
 	recipe := strings.NewReplacer("DATABASE", p.database, "VERSION", p.version).Replace(pom)
 	return fetch.Item{
 		Name: "debezium-" + p.database + "-" + p.version, Recipe: recipe,
@@ -42,11 +44,11 @@ func (p plugin) item() fetch.Item {
 	}
 }
 
-// scriptingPlugin is the folder of Debezium's transforms that take an expression.
+// scriptingPlugin is the plugin directory for Debezium's scripting transforms.
 const scriptingPlugin = "scripting"
 
-// scripting is the cache's folder of these transforms, with Groovy.
-func scripting() fetch.Item {
+// scriptingItem returns the cache item with the scripting transforms and Groovy.
+func scriptingItem() fetch.Item {
 	const classes = "io.debezium.transforms.Filter\nio.debezium.transforms.ContentBasedRouter\n"
 	return fetch.Item{
 		Name: "debezium-scripting", Recipe: scriptingPOM + classes,
@@ -54,14 +56,14 @@ func scripting() fetch.Item {
 			if err := fetch.Jars(ctx, dir, []byte(scriptingPOM)); err != nil {
 				return "", err
 			}
-			return "Debezium's transforms with Groovy", nameClasses(filepath.Join(dir, "services.jar"), "transforms.Transformation", classes)
+			return "Debezium's transforms with Groovy", writeServiceJar(filepath.Join(dir, "services.jar"), "transforms.Transformation", classes)
 		},
 	}
 }
 
-// nameClasses writes a jar that tells Kafka Connect of classes of a kind whose own jar does
-// not.
-func nameClasses(file, kind, classes string) error {
+// writeServiceJar writes a jar with a ServiceLoader manifest, so that Kafka Connect discovers
+// classes whose own jar lacks one.
+func writeServiceJar(file, kind, classes string) error {
 	var jar bytes.Buffer
 	z := zip.NewWriter(&jar)
 	entry, err := z.Create("META-INF/services/org.apache.kafka.connect." + kind)
@@ -77,8 +79,8 @@ func nameClasses(file, kind, classes string) error {
 	return os.WriteFile(file, jar.Bytes(), 0o644)
 }
 
-// telemetry is the cache's folder of OpenTelemetry's API.
-func telemetry() fetch.Item {
+// telemetryItem returns the cache item with the OpenTelemetry API.
+func telemetryItem() fetch.Item {
 	const version = "1.52.0"
 	return fetch.Item{
 		Name: "opentelemetry-api-" + version,

@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// Status is where a connector's task stands.
+// Status is the status of a connector's task.
 type Status struct {
 	State string // RUNNING, FAILED, …; "" while there is no task
-	Trace string // of a failed one
+	Trace string // stack trace of a failed task
 }
 
-// URL is where the worker answers.
+// URL returns the base URL of the worker's REST API.
 func (w *Worker) URL() string { return "http://" + w.port.Addr() }
 
 // Create creates a connector and waits until its task runs, or has failed.
@@ -25,15 +25,17 @@ func (w *Worker) Create(name string, props map[string]string) {
 	if err := w.Submit(name, props); err != nil {
 		w.t.Fatal(err)
 	}
-	w.runs(name)
+	w.waitForTask(name)
 }
 
-// Submit creates a connector and does not wait for its task. The error is the worker's refusal.
+// Submit creates a connector without waiting for its task. It returns an error if the worker
+// rejects the request.
 func (w *Worker) Submit(name string, props map[string]string) error {
-	return w.do(http.MethodPost, "/connectors", map[string]any{"name": name, "config": props}, nil)
+	return w.sendRequest(http.MethodPost, "/connectors", map[string]any{"name": name, "config": props}, nil)
 }
 
-// CreateAt is Create of a connector that goes on behind an offset, in Debezium's form.
+// CreateAt is like Create, but the connector resumes after offset, which is in Debezium's
+// format.
 func (w *Worker) CreateAt(name string, props map[string]string, offset map[string]any) {
 	w.t.Helper()
 	entry := map[string]any{"partition": map[string]string{"server": props["topic.prefix"]}, "offset": offset}
@@ -45,23 +47,23 @@ func (w *Worker) CreateAt(name string, props map[string]string, offset map[strin
 		{http.MethodPatch, "/connectors/" + name + "/offsets", map[string]any{"offsets": []any{entry}}},
 		{http.MethodPut, "/connectors/" + name + "/resume", nil},
 	} {
-		if err := w.do(r.method, r.path, r.body, nil); err != nil {
+		if err := w.sendRequest(r.method, r.path, r.body, nil); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	w.runs(name)
+	w.waitForTask(name)
 }
 
-// runs waits until the task of a connector runs, or has failed.
-func (w *Worker) runs(name string) {
+// waitForTask waits until the task of a connector runs, or has failed.
+func (w *Worker) waitForTask(name string) {
 	w.t.Helper()
-	w.until("the task of "+name+" runs", 2*time.Minute, func() bool {
+	w.waitUntil("the task of "+name+" runs", 2*time.Minute, func() bool {
 		s := w.Status(name)
 		return s.State == "RUNNING" || s.State == "FAILED"
 	})
 }
 
-// Status asks where a connector stands; a worker that is busy gives the zero Status.
+// Status returns the status of a connector's task, or the zero Status if the worker is busy.
 func (w *Worker) Status(name string) Status {
 	var s struct {
 		Tasks []struct{ State, Trace string }
@@ -89,17 +91,19 @@ func (w *Worker) CommittedPosition(name string) (file string, pos int) {
 	return response.Offsets[0].Offset.File, response.Offsets[0].Offset.Pos
 }
 
-// Delete ends a connector.
+// Delete deletes a connector.
 func (w *Worker) Delete(name string) {
 	w.t.Helper()
-	if err := w.do(http.MethodDelete, "/connectors/"+name, nil, nil); err != nil {
+	if err := w.sendRequest(http.MethodDelete, "/connectors/"+name, nil, nil); err != nil {
 		w.t.Error(err)
 	}
 }
 
-func (w *Worker) get(path string, into any) error { return w.do(http.MethodGet, path, nil, into) }
+func (w *Worker) get(path string, into any) error {
+	return w.sendRequest(http.MethodGet, path, nil, into)
+}
 
-func (w *Worker) do(method, path string, body, into any) error {
+func (w *Worker) sendRequest(method, path string, body, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 90*time.Second)
 	defer cancel()
 	text, err := json.Marshal(body)

@@ -21,19 +21,18 @@ import (
 	"cdcd/internal/testenv/registrytest"
 )
 
-// Config is how a worker is run.
+// Config configures a worker.
 type Config struct {
-	// Version of Debezium; "" is Written.
+	// Version is the Debezium version. The default is [Written].
 	Version string
 	// Scripting adds Debezium's Filter and ContentBasedRouter, with Groovy.
 	Scripting bool
 	// Avro adds Apicurio's AvroConverter and ExtJsonConverter.
 	Avro bool
-	// Tracing puts OpenTelemetry on the class path, without which ActivateTracingSpan ends
-	// the task. It hands no spans on.
+	// Tracing adds the OpenTelemetry API to the class path; without it, ActivateTracingSpan
+	// fails the task. No spans are exported.
 	Tracing bool
-	// JVM are Java's flags, in place of those that keep it small and let it start
-	// quickly.
+	// JVM replaces the default JVM options, which favor a small heap and a fast startup.
 	JVM []string
 }
 
@@ -44,12 +43,11 @@ type Worker struct {
 	classPath string
 	dir       *machine.Dir
 	port      *machine.Port
-	process   *machine.Process // the last one, which may have ended
+	process   *machine.Process // the latest process, which may have exited
 }
 
-// Start starts a worker that writes to a Kafka, with the converters and settings
-// that the golden records were captured with. It shares its connectors with no other
-// worker. A machine without Java or Maven skips the test.
+// Start starts a worker in its own Connect group, with the converters and settings that were
+// used to capture the golden records. It skips the test if Java or Maven is missing.
 func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	t.Helper()
 	config.Version = cmp.Or(config.Version, Written)
@@ -58,7 +56,7 @@ func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	}
 	w := &Worker{t: t, config: config}
 	t.Cleanup(w.close)
-	err := w.prepare(t.Context(), kafka)
+	err := w.setUp(t.Context(), kafka)
 	if errors.Is(err, fetch.ErrUnavailable) {
 		t.Skip(err)
 	}
@@ -69,15 +67,15 @@ func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	return w
 }
 
-// prepare makes the worker's folder and reserves its port.
-func (w *Worker) prepare(ctx context.Context, kafka *kafkatest.Cluster) (err error) {
+// setUp creates the worker's directory and reserves its port.
+func (w *Worker) setUp(ctx context.Context, kafka *kafkatest.Cluster) (err error) {
 	jars, err := kafkatest.Jars(ctx)
 	if err != nil {
 		return err
 	}
 	w.classPath = filepath.Join(jars, "*")
 	if w.config.Tracing {
-		e, err := telemetry().Get(ctx)
+		e, err := telemetryItem().Get(ctx)
 		if err != nil {
 			return err
 		}
@@ -86,17 +84,16 @@ func (w *Worker) prepare(ctx context.Context, kafka *kafkatest.Cluster) (err err
 	if w.dir, err = machine.TempDir(); err != nil {
 		return err
 	}
-	if err := w.link(ctx, jars); err != nil {
+	if err := w.linkPlugins(ctx, jars); err != nil {
 		return err
 	}
 	if w.port, err = machine.ReservePort(); err != nil {
 		return err
 	}
-	return os.WriteFile(w.propertiesFile(), []byte(w.properties(kafka)), 0o644)
+	return os.WriteFile(w.propertiesFile(), []byte(w.workerProperties(kafka)), 0o644)
 }
 
-// Resume starts the worker again after Stop, with the connectors that it had, and
-// returns when it answers.
+// Resume restarts the worker and its connectors after Stop, and waits until it responds.
 func (w *Worker) Resume() {
 	w.t.Helper()
 	log, err := os.OpenFile(w.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
@@ -111,10 +108,10 @@ func (w *Worker) Resume() {
 	if w.process, err = machine.Start(cmd); err != nil {
 		w.t.Fatal(err)
 	}
-	w.until("the worker answers", 4*time.Minute, func() bool { return w.get("/connectors", nil) == nil })
+	w.waitUntil("the worker answers", 4*time.Minute, func() bool { return w.get("/connectors", nil) == nil })
 }
 
-// Stop shuts the worker down in order.
+// Stop shuts the worker down gracefully.
 func (w *Worker) Stop() {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.t.Context()), time.Minute)
@@ -124,9 +121,10 @@ func (w *Worker) Stop() {
 	}
 }
 
-// link makes the folder that has a folder for each plugin. Kafka is where its jars are.
-func (w *Worker) link(ctx context.Context, kafka string) error {
-	if err := os.Mkdir(w.plugins(), 0o755); err != nil {
+// linkPlugins creates a directory for each plugin under plugin.path. kafka is the directory
+// with Kafka's jars.
+func (w *Worker) linkPlugins(ctx context.Context, kafka string) error {
+	if err := os.Mkdir(w.pluginDir(), 0o755); err != nil {
 		return err
 	}
 	if w.config.Avro {
@@ -134,45 +132,46 @@ func (w *Worker) link(ctx context.Context, kafka string) error {
 		if err != nil {
 			return err
 		}
-		if err := linkConverters(filepath.Join(w.plugins(), "avro"), clients, kafka); err != nil {
+		if err := linkConverters(filepath.Join(w.pluginDir(), "avro"), clients, kafka); err != nil {
 			return err
 		}
 	}
 	items := map[string]fetch.Item{}
-	for _, p := range plugins(w.config.Version) {
-		items[p.database] = p.item()
+	for _, p := range connectorPlugins(w.config.Version) {
+		items[p.database] = p.cacheItem()
 	}
 	if w.config.Scripting {
-		items[scriptingPlugin] = scripting()
+		items[scriptingPlugin] = scriptingItem()
 	}
 	for name, item := range items {
 		e, err := item.Get(ctx)
 		if err != nil {
 			return err
 		}
-		if err := linkJars(filepath.Join(w.plugins(), name), e.Dir, kafka); err != nil {
+		if err := linkJars(filepath.Join(w.pluginDir(), name), e.Dir, kafka); err != nil {
 			return err
 		}
 	}
-	// Java looks for Groovy where the connector is, and then on the class path.
-	engine, err := filepath.Glob(filepath.Join(w.plugins(), scriptingPlugin, "groovy-*.jar"))
+	// Java looks for Groovy in the connector's plugin directory, and then on the class path.
+	engine, err := filepath.Glob(filepath.Join(w.pluginDir(), scriptingPlugin, "groovy-*.jar"))
 	w.classPath = strings.Join(append([]string{w.classPath}, engine...), ":")
 	return err
 }
 
-// linkConverters makes the folder of Apicurio's converters, whose jar does not name them.
-func linkConverters(folder, from, kafka string) error {
-	if err := linkJars(folder, from, kafka); err != nil {
+// linkConverters creates the plugin directory for Apicurio's converters, and adds the
+// ServiceLoader manifest that their jar lacks.
+func linkConverters(dir, from, kafka string) error {
+	if err := linkJars(dir, from, kafka); err != nil {
 		return err
 	}
-	return nameClasses(filepath.Join(folder, "services.jar"), "storage.Converter",
+	return writeServiceJar(filepath.Join(dir, "services.jar"), "storage.Converter",
 		"io.apicurio.registry.utils.converter.AvroConverter\nio.apicurio.registry.utils.converter.ExtJsonConverter\n")
 }
 
-// linkJars makes the folder of a plugin. Kafka's JsonConverter is there, too, with its
-// Jackson: with another one Debezium's CloudEventsConverter does not load.
-func linkJars(folder, from, kafka string) error {
-	if err := os.Mkdir(folder, 0o755); err != nil {
+// linkJars creates a plugin directory. It includes Kafka's JsonConverter and Jackson jars,
+// because Debezium's CloudEventsConverter does not load with a different Jackson.
+func linkJars(dir, from, kafka string) error {
+	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
 	for _, pattern := range []string{
@@ -183,7 +182,7 @@ func linkJars(folder, from, kafka string) error {
 			return err
 		}
 		for _, jar := range jars {
-			if err := os.Symlink(jar, filepath.Join(folder, filepath.Base(jar))); err != nil && !errors.Is(err, fs.ErrExist) {
+			if err := os.Symlink(jar, filepath.Join(dir, filepath.Base(jar))); err != nil && !errors.Is(err, fs.ErrExist) {
 				return err
 			}
 		}
@@ -191,20 +190,20 @@ func linkJars(folder, from, kafka string) error {
 	return nil
 }
 
-func (w *Worker) plugins() string { return filepath.Join(w.dir.Path, "plugins") }
+func (w *Worker) pluginDir() string { return filepath.Join(w.dir.Path, "plugins") }
 
 func (w *Worker) propertiesFile() string { return filepath.Join(w.dir.Path, "connect.properties") }
 
 func (w *Worker) logFile() string { return filepath.Join(w.dir.Path, "log") }
 
-// properties are the worker's. Its own topics have one replica.
-func (w *Worker) properties(kafka *kafkatest.Cluster) string {
+// workerProperties returns the worker's configuration. Its internal topics have one replica.
+func (w *Worker) workerProperties(kafka *kafkatest.Cluster) string {
 	group := fmt.Sprintf("connect-%d", w.port.Number)
 	return kafkatest.Format(map[string]string{
 		"bootstrap.servers":                 kafka.Bootstrap(),
 		"group.id":                          group,
 		"listeners":                         "http://" + w.port.Addr(),
-		"plugin.path":                       w.plugins(),
+		"plugin.path":                       w.pluginDir(),
 		"plugin.discovery":                  "service_load",
 		"key.converter":                     "org.apache.kafka.connect.json.JsonConverter",
 		"value.converter":                   "org.apache.kafka.connect.json.JsonConverter",
@@ -225,16 +224,16 @@ func (w *Worker) properties(kafka *kafkatest.Cluster) string {
 // PID is the worker's process id.
 func (w *Worker) PID() int { return w.process.PID() }
 
-// Done is closed when the worker has ended.
+// Done returns a channel that is closed when the worker exits.
 func (w *Worker) Done() <-chan struct{} { return w.process.Done() }
 
-// close ends a worker that may be half made.
+// close stops a worker, which may be only partly initialized.
 func (w *Worker) close() {
 	if w.process != nil {
 		w.process.Kill()
 	}
 	if w.t.Failed() && w.dir != nil {
-		w.t.Logf("log of Kafka Connect:\n%s", w.log())
+		w.t.Logf("log of Kafka Connect:\n%s", w.logTail())
 	}
 	if w.port != nil {
 		_ = w.port.Release()
@@ -244,14 +243,14 @@ func (w *Worker) close() {
 	}
 }
 
-// log is the end of what the worker printed.
-func (w *Worker) log() string {
+// logTail returns the end of the worker's output.
+func (w *Worker) logTail() string {
 	text, _ := os.ReadFile(w.logFile())
 	return string(text[max(0, len(text)-8<<10):])
 }
 
-// until polls a condition while the worker lives.
-func (w *Worker) until(what string, limit time.Duration, cond func() bool) {
+// waitUntil polls cond until it is true. It fails the test on a timeout or if the worker exits.
+func (w *Worker) waitUntil(description string, limit time.Duration, cond func() bool) {
 	w.t.Helper()
-	daemontest.Until(w.t, limit, what, w.process.Done(), cond)
+	daemontest.Until(w.t, limit, description, w.process.Done(), cond)
 }

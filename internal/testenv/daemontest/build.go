@@ -14,31 +14,30 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// Binary builds cdcd as it is, once for each test process, and returns its path.
-// The next run removes it.
+// Binary builds cdcd from the current sources, once per test process, and returns its path. A
+// later test run removes the file.
 func Binary() (string, error) {
-	b, err := built()
+	b, err := buildOnce()
 	return b.path, err
 }
 
-var built = sync.OnceValues(func() (b binary, err error) {
+var buildOnce = sync.OnceValues(func() (b binary, err error) {
 	if b.dir, err = machine.TempDir(); err != nil {
 		return b, err
 	}
 	b.path = filepath.Join(b.dir.Path, "cdcd")
-	return b, share(context.Background(), b.path)
+	return b, buildCached(context.Background(), b.path)
 })
 
-// binary keeps its folder, which is removed by others when nobody has it.
+// binary keeps its directory locked, because other processes remove unlocked ones.
 type binary struct {
 	dir  *machine.Dir
 	path string
 }
 
-// share builds cdcd in the cache, where go build links it anew only when it has changed
-// since the last package was tested, and gives it a path of its own: the next build replaces
-// the file in the cache.
-func share(ctx context.Context, path string) error {
+// buildCached builds cdcd in the cache, so that go build relinks it only if it has changed. It
+// then links or copies the binary to path, because the next build replaces the cached file.
+func buildCached(ctx context.Context, path string) error {
 	cache, err := fetch.Dir()
 	if err != nil {
 		return err
@@ -59,15 +58,14 @@ func share(ctx context.Context, path string) error {
 	if os.Link(from, path) == nil {
 		return nil
 	}
-	text, err := os.ReadFile(from) // another disk
+	text, err := os.ReadFile(from) // path is on another file system
 	if err != nil {
 		return err
 	}
 	return os.WriteFile(path, text, 0o755)
 }
 
-// Build builds cdcd into a folder, with more flags of go build, and returns its
-// path.
+// Build builds cdcd into dir with additional go build flags, and returns its path.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	path := filepath.Join(dir, "cdcd")
 	args := append([]string{"build", "-o", path}, flags...)
@@ -78,7 +76,7 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	return path, nil
 }
 
-// BuildMutant builds cdcd with bugs. The binary is removed when the test ends.
+// BuildMutant builds cdcd with injected bugs. The binary is removed when the test ends.
 func BuildMutant(t testing.TB, bugs ...mutant.Bug) (path string) {
 	t.Helper()
 	root, err := filepath.Abs("../../..") // tests run in a directory of internal/suite

@@ -7,12 +7,12 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// TransactionTimeout is how long a Kafka transaction of Capturing may be open.
+// TransactionTimeout is the Kafka transaction timeout that Capturing configures.
 const TransactionTimeout = 20 * time.Second
 
-// Capturing are the properties of a connector that captures a database exactly
-// once, as package checker wants it, and calls its topics after the database.
-// Where the server is, and the connector's server id, are left to the caller.
+// Capturing returns the properties of an exactly-once connector for a database, with the record
+// format that package checker expects. The topic prefix is the database name. The caller must
+// add the server's address and the connector's server ID.
 func Capturing(server *mysqltest.Server, database string, replicas int) map[string]string {
 	class := "io.debezium.connector.mysql.MySqlConnector"
 	if server.Flavor == mysqltest.MariaDB {

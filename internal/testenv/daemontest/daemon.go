@@ -19,24 +19,24 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// Config is what a daemon is started with.
+// Config configures a daemon.
 type Config struct {
-	Binary     string                       // "" for Binary
+	Binary     string                       // path of cdcd; defaults to the result of [Binary]
 	Kafka      string                       // bootstrap.servers
-	Connectors map[string]map[string]string // properties by name
+	Connectors map[string]map[string]string // properties, keyed by connector name
 
-	Node        string            // node.id, "" for n1
-	Listen      string            // where the other nodes reach it, "" for a free address
-	Peers       map[string]string // address by node, nil where it is alone in its cluster
-	Cluster     map[string]string // more of the section cluster
-	Environment []string          // NAME=value, in addition to that of the test
+	Node        string            // node.id; defaults to n1
+	Listen      string            // cluster.listen; defaults to a free address
+	Peers       map[string]string // addresses, keyed by node ID; nil for a single node
+	Cluster     map[string]string // additional settings for the cluster section
+	Environment []string          // NAME=value pairs to add to the test's environment
 
 	// CountKills lets the daemon's crash-loop guard count the calls of Kill. By default Kill
 	// erases the count, so that a test can kill a starting process any number of times.
 	CountKills bool
 }
 
-// withDefaults fills in what was left out.
+// withDefaults returns c with defaults for the unset fields.
 func (c Config) withDefaults(t testing.TB) Config {
 	t.Helper()
 	c.Node = cmp.Or(c.Node, "n1")
@@ -49,11 +49,11 @@ func (c Config) withDefaults(t testing.TB) Config {
 	return c
 }
 
-// yaml is the text of cdcd.yaml.
-func (c Config) yaml(http string) string {
-	section := "name: test, listen: " + strconv.Quote(c.Listen) + ", peers: {" + flow(c.Peers) + "}"
+// formatYAML returns the content of cdcd.yaml.
+func (c Config) formatYAML(http string) string {
+	section := "name: test, listen: " + strconv.Quote(c.Listen) + ", peers: {" + formatFlowMap(c.Peers) + "}"
 	if len(c.Cluster) > 0 {
-		section += ", " + flow(c.Cluster)
+		section += ", " + formatFlowMap(c.Cluster)
 	}
 	return fmt.Sprintf(`node: {id: %q, data: ./data}
 http: {listen: %q}
@@ -63,8 +63,8 @@ connectors: ./connectors.d
 `, c.Node, http, section, c.Kafka)
 }
 
-// flow is a map as YAML has it on one line.
-func flow(m map[string]string) string {
+// formatFlowMap formats the entries of a one-line YAML map.
+func formatFlowMap(m map[string]string) string {
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		pairs = append(pairs, fmt.Sprintf("%s: %q", name, m[name]))
@@ -72,13 +72,12 @@ func flow(m map[string]string) string {
 	return strings.Join(pairs, ", ")
 }
 
-// Daemon is a cdcd in a process of its own, with a data folder that outlives the
-// process. One goroutine starts and ends it; the other methods may be called
-// concurrently.
+// Daemon runs cdcd in a child process, with a data directory that survives restarts. Only one
+// goroutine may start and stop it; the other methods may be called concurrently.
 type Daemon struct {
 	// Dir holds cdcd.yaml, connectors.d and data.
 	Dir string
-	// Log is what all the processes have printed.
+	// Log holds the daemon's output across all restarts.
 	Log Log
 
 	t       testing.TB
@@ -86,20 +85,19 @@ type Daemon struct {
 	environ []string
 	http    string
 	cmd     *exec.Cmd
-	process *machine.Process // the last one, which may have ended
+	process *machine.Process // the latest process, which may have exited
 
 	countKills bool
 }
 
-// New writes the configuration of a daemon that does not run yet. It is killed
-// at the end of the test. When that has failed, what was not ready and the end of the log
-// are shown.
+// New writes a daemon's configuration without starting it. The daemon is killed when the test
+// ends. If the test failed, the reasons for not being ready and the end of the log are logged.
 func New(t testing.TB, c Config) *Daemon {
 	t.Helper()
 	c = c.withDefaults(t)
 	d := &Daemon{t: t, Dir: t.TempDir(), binary: c.Binary, environ: c.Environment, countKills: c.CountKills, http: Address(t)}
-	d.Write("cdcd.yaml", c.yaml(d.http))
-	if err := os.MkdirAll(filepath.Join(d.Dir, "connectors.d"), 0o755); err != nil { // which must be there, empty or not
+	d.Write("cdcd.yaml", c.formatYAML(d.http))
+	if err := os.MkdirAll(filepath.Join(d.Dir, "connectors.d"), 0o755); err != nil { // required even if empty
 		t.Fatal(err)
 	}
 	for name, props := range c.Connectors {
@@ -120,8 +118,7 @@ func New(t testing.TB, c Config) *Daemon {
 	return d
 }
 
-// Address is one of this machine that nobody else takes during the test, whether
-// it is listened on or not.
+// Address reserves a loopback host:port for the duration of the test.
 func Address(t testing.TB) string {
 	t.Helper()
 	p, err := machine.ReservePort()
@@ -142,7 +139,7 @@ func (d *Daemon) Connector(name string, props map[string]string) {
 	d.Write("connectors.d/"+name+".json", string(text))
 }
 
-// Write writes a file of Dir.
+// Write writes a file in Dir.
 func (d *Daemon) Write(name, text string) {
 	d.t.Helper()
 	path := filepath.Join(d.Dir, name)
@@ -154,7 +151,8 @@ func (d *Daemon) Write(name, text string) {
 	}
 }
 
-// Size is how many bytes the files at a path in Dir have; of all of Dir without one.
+// Size returns the total size in bytes of the files under a path in Dir, or under Dir itself if
+// no path is given.
 func (d *Daemon) Size(path ...string) (bytes int64) {
 	d.t.Helper()
 	err := filepath.WalkDir(filepath.Join(append([]string{d.Dir}, path...)...), func(_ string, e os.DirEntry, err error) error {
@@ -173,7 +171,7 @@ func (d *Daemon) Size(path ...string) (bytes int64) {
 	return bytes
 }
 
-// Read reads a file of Dir.
+// Read reads a file in Dir.
 func (d *Daemon) Read(name string) string {
 	d.t.Helper()
 	text, err := os.ReadFile(filepath.Join(d.Dir, name))
@@ -186,7 +184,7 @@ func (d *Daemon) Read(name string) string {
 // Start starts the process; it does not wait until it is ready.
 func (d *Daemon) Start() {
 	d.t.Helper()
-	d.cmd = d.command(context.WithoutCancel(d.t.Context()), "run")
+	d.cmd = d.newCommand(context.WithoutCancel(d.t.Context()), "run")
 	d.cmd.Stdout, d.cmd.Stderr = &d.Log, &d.Log
 	var err error
 	if d.process, err = machine.Start(d.cmd); err != nil {
@@ -194,11 +192,12 @@ func (d *Daemon) Start() {
 	}
 }
 
-// Use has the next start run another program: an upgrade, or the way back. "" is Binary.
+// Use sets the binary for the next start, to test an upgrade or a rollback. "" selects
+// [Binary].
 func (d *Daemon) Use(binary string) { d.binary = binary }
 
-// command is cdcd with arguments and the daemon's configuration.
-func (d *Daemon) command(ctx context.Context, args ...string) *exec.Cmd {
+// newCommand returns a cdcd command with args and the daemon's configuration.
+func (d *Daemon) newCommand(ctx context.Context, args ...string) *exec.Cmd {
 	d.t.Helper()
 	path := d.binary
 	if path == "" {
@@ -212,28 +211,29 @@ func (d *Daemon) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Command runs cdcd with other arguments and the daemon's configuration, for ten
-// seconds at most, and returns what it prints.
+// Command runs cdcd with args and the daemon's configuration, and returns its output. It times
+// out after ten seconds.
 func (d *Daemon) Command(args ...string) (out string, err error) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.t.Context()), 10*time.Second)
 	defer cancel()
-	text, err := d.command(ctx, args...).CombinedOutput()
+	text, err := d.newCommand(ctx, args...).CombinedOutput()
 	return string(text), err
 }
 
-// Kill ends the process as kill -9 does, and returns when it is gone.
+// Kill sends SIGKILL and waits for the process to exit.
 func (d *Daemon) Kill() {
 	if d.process == nil {
 		return
 	}
 	d.process.Kill()
 	if !d.countKills {
-		_ = os.Remove(filepath.Join(d.Dir, "data", "starts.json")) // there may be none
+		_ = os.Remove(filepath.Join(d.Dir, "data", "starts.json")) // the file may not exist
 	}
 }
 
-// StopTimeout is how long after SIGTERM a process counts as hung. It is not a speed limit.
+// StopTimeout is the time after SIGTERM at which a process is considered hung. It is not a
+// performance requirement.
 const StopTimeout = 2 * time.Minute
 
 // Stop sends SIGTERM and returns the exit code and how long the process took to exit. A hung
@@ -245,7 +245,7 @@ func (d *Daemon) Stop() (code int, took time.Duration) {
 	select {
 	case <-d.process.Done():
 	case <-time.After(StopTimeout):
-		d.t.Errorf("cdcd still runs %s after SIGTERM", StopTimeout)
+		d.t.Errorf("cdcd is still running %s after SIGTERM", StopTimeout)
 		d.Kill()
 	}
 	return d.ExitCode(), time.Since(began)
@@ -262,7 +262,7 @@ func (d *Daemon) Signal(s syscall.Signal) {
 // PID is the process id.
 func (d *Daemon) PID() int { return d.process.PID() }
 
-// Done is closed when the process has ended; nil where there never was one.
+// Done returns a channel that is closed when the process exits, or nil if it was never started.
 func (d *Daemon) Done() <-chan struct{} {
 	if d.process == nil {
 		return nil
@@ -270,7 +270,7 @@ func (d *Daemon) Done() <-chan struct{} {
 	return d.process.Done()
 }
 
-// Running tells whether the process has not ended.
+// Running reports whether the process has not exited.
 func (d *Daemon) Running() bool {
 	select {
 	case <-d.Done():
@@ -280,5 +280,5 @@ func (d *Daemon) Running() bool {
 	}
 }
 
-// ExitCode is that of a process that has ended.
+// ExitCode returns the exit code. The process must have exited.
 func (d *Daemon) ExitCode() int { return d.cmd.ProcessState.ExitCode() }

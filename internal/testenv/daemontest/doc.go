@@ -1,5 +1,4 @@
-// Package daemontest runs the real cdcd in a process of its own, for tests that
-// look at it from outside and end it in every way in which a process ends. The
-// binary is built once for each test process; Build makes others, with changed
+// Package daemontest runs cdcd in a child process for black-box tests, which can stop, signal
+// and kill it. The binary is built once per test process. Build creates variants with modified
 // sources or the race detector.
 package daemontest

@@ -7,20 +7,20 @@ import (
 	"testing"
 )
 
-// Log is a process's output, to be read while it grows.
+// Log collects a process's output. It is safe for concurrent use.
 type Log struct {
 	mu   sync.Mutex // guards text
 	text bytes.Buffer
 }
 
-// Write appends.
+// Write appends p to the log.
 func (l *Log) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(p)
 }
 
-// String returns all there is so far.
+// String returns the output so far.
 func (l *Log) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -7,27 +7,27 @@ import (
 	"time"
 )
 
-// Status is what /status says.
+// Status is the response of /status.
 type Status struct {
 	Ready   bool
-	Reasons map[string]string // by part
-	Parts   map[string]Part   // what the node runs
+	Reasons map[string]string // reasons for not being ready, keyed by component
+	Parts   map[string]Part   // the node's components, keyed by name
 	Cluster View
 }
 
-// Part is what /status says about a connector, or about the node itself.
+// Part is the status of a connector or of the node itself.
 type Part struct {
 	Phase, Error, Sink, Position string
 	N, Generation                uint64
 }
 
-// View is what a node knows of its cluster.
+// View is a node's view of its cluster.
 type View struct {
 	Name, Node, Leader string
 	Term               uint64
-	Stale              bool // the leader could not be asked
+	Stale              bool // the leader was unreachable
 	Members            []Member
-	Release            string // that every node can go back to
+	Release            string // the release that every node can roll back to
 	Connectors         map[string]Placement
 }
 
@@ -38,36 +38,36 @@ type Member struct {
 	Release              string
 }
 
-// Placement is where a connector runs, and how it is.
+// Placement is a connector's node and state.
 type Placement struct {
 	Target, Node, Phase, Error, Position string
 	Generation, Session, N               uint64
 	LagSeconds                           float64
 }
 
-// Status asks the daemon; ok is false while it does not answer within a second.
+// Status requests /status. ok is false if the daemon does not respond within a second.
 func (d *Daemon) Status() (s Status, ok bool) {
-	code, body := d.get("/status", time.Second)
-	_ = json.Unmarshal([]byte(body), &s) // what other parts say may be of another form
+	code, body := d.sendGet("/status", time.Second)
+	_ = json.Unmarshal([]byte(body), &s) // other components may not match the type Part
 	return s, code == http.StatusOK
 }
 
-// prefix is how the parts of connectors are called.
-const prefix = "connector "
+// connectorPrefix starts the keys of connectors in [Status].Parts.
+const connectorPrefix = "connector "
 
-// Connectors are the parts that are connectors, by their names.
+// Connectors returns the status of each connector, keyed by name.
 func (s Status) Connectors() map[string]Part {
 	out := map[string]Part{}
 	for name, part := range s.Parts {
-		if connector, ok := strings.CutPrefix(name, prefix); ok {
+		if connector, ok := strings.CutPrefix(name, connectorPrefix); ok {
 			out[connector] = part
 		}
 	}
 	return out
 }
 
-// Part returns what is known of a connector, the zero Part while nobody answers.
+// Part returns a connector's status, or the zero Part if the daemon does not respond.
 func (d *Daemon) Part(connector string) Part {
 	s, _ := d.Status()
-	return s.Parts[prefix+connector]
+	return s.Parts[connectorPrefix+connector]
 }

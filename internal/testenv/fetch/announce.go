@@ -7,16 +7,16 @@ import (
 	"sync"
 )
 
-// said are the lines that Announce printed, without the addresses in them.
-var said sync.Map
+// announced holds the lines that Announce has printed, without their addresses.
+var announced sync.Map
 
-// Announce is the Logf of tests: it prints what is fetched and what runs to the
-// terminal, the same thing at another address only once a process. The lines begin
-// with # for benchstat, which would take them for settings to be told apart.
+// Announce is the Logf for tests. It prints to standard error, and skips lines that differ from
+// an earlier one only in the address. Lines start with # so that benchstat does not parse them
+// as configuration.
 func Announce(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
-	what, _, _ := strings.Cut(line, " at ")
-	if _, again := said.LoadOrStore(what, true); !again {
+	key, _, _ := strings.Cut(line, " at ")
+	if _, seen := announced.LoadOrStore(key, true); !seen {
 		fmt.Fprintln(os.Stderr, "#", line)
 	}
 }

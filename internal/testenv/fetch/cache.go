@@ -11,35 +11,35 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// ErrUnavailable is wrapped by errors that say what this machine lacks, as
-// opposed to what went wrong: a test that meets one is skipped.
+// ErrUnavailable indicates that the machine lacks a prerequisite. Tests skip on this error
+// instead of failing.
 var ErrUnavailable = errors.New("not available on this machine")
 
-// Logf says what is going on, a line a call.
+// Logf logs one line of progress.
 type Logf func(format string, args ...any)
 
-// marker is the file that says what an item was made of and is written last.
+// marker is the file that records an item's recipe. It is written last.
 const marker = "MADE-OF"
 
-// Item is one folder of the cache.
+// Item describes one directory in the cache.
 type Item struct {
-	// Name is the folder's name.
+	// Name is the directory's name.
 	Name string
-	// Recipe is what the folder is made of. Where it differs from that of the
-	// folder in the cache, the folder is made again.
+	// Recipe describes the item's inputs. If it differs from the cached recipe, the item is
+	// rebuilt.
 	Recipe string
-	// Make fills the folder and says in one line what it got.
+	// Make fills dir and returns a one-line description of the contents.
 	Make func(ctx context.Context, dir string) (string, error)
 }
 
 // Entry is an item that is in the cache.
 type Entry struct {
-	Dir   string // absolute
-	Got   string // what Make said
-	Fresh bool   // it was made by this call
+	Dir   string // absolute path
+	Got   string // the description that Make returned
+	Fresh bool   // true if this call of Get built the item
 }
 
-// Dir returns the cache folder.
+// Dir returns the cache directory.
 func Dir() (string, error) {
 	if dir := os.Getenv("CDCD_CACHE"); dir != "" {
 		return filepath.Abs(dir)
@@ -48,14 +48,14 @@ func Dir() (string, error) {
 	return filepath.Join(dir, "cdcd"), err
 }
 
-// Get returns the item's folder and makes it first if need be. Of several
-// processes that ask at once one makes it and the others wait.
+// Get returns the item's cache entry, building it first if necessary. If several processes call
+// Get concurrently, one builds the item and the others wait.
 func (i Item) Get(ctx context.Context) (Entry, error) {
 	cache, err := Dir()
 	if err != nil {
 		return Entry{}, err
 	}
-	if e, ok := i.find(cache); ok {
+	if e, ok := i.findCached(cache); ok {
 		return e, nil
 	}
 	if err := os.MkdirAll(cache, 0o755); err != nil {
@@ -66,19 +66,19 @@ func (i Item) Get(ctx context.Context) (Entry, error) {
 		return Entry{}, err
 	}
 	defer func() { _ = lock.Close() }()
-	if e, ok := i.find(cache); ok {
+	if e, ok := i.findCached(cache); ok {
 		return e, nil
 	}
-	if err := i.make(ctx, cache); err != nil {
+	if err := i.buildEntry(ctx, cache); err != nil {
 		return Entry{}, fmt.Errorf("fetch %s: %w", i.Name, err)
 	}
-	e, _ := i.find(cache)
+	e, _ := i.findCached(cache)
 	e.Fresh = true
 	return e, nil
 }
 
-// find looks the item up and compares the recipe.
-func (i Item) find(cache string) (Entry, bool) {
+// findCached returns the item's entry, and whether it exists with the same recipe.
+func (i Item) findCached(cache string) (Entry, bool) {
 	dir := filepath.Join(cache, i.Name)
 	text, err := os.ReadFile(filepath.Join(dir, marker))
 	if err != nil {
@@ -88,9 +88,9 @@ func (i Item) find(cache string) (Entry, bool) {
 	return Entry{Dir: dir, Got: got}, recipe == i.Recipe
 }
 
-// make fills a folder beside the item's and gives it the item's name when it
-// is complete. The caller has the item's lock.
-func (i Item) make(ctx context.Context, cache string) error {
+// buildEntry fills a temporary directory and renames it when it is complete. The caller must
+// hold the item's lock.
+func (i Item) buildEntry(ctx context.Context, cache string) error {
 	final := filepath.Join(cache, i.Name)
 	dir := final + ".new"
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)); err != nil {

@@ -12,11 +12,11 @@ import (
 // keyring holds the keys that Debian's archive is signed with.
 const keyring = "/usr/share/keyrings/debian-archive-keyring.gpg"
 
-// Debian unpacks packages of a suite of Debian, with all they depend on down to
-// the C library, into dir, and returns the version of the first. The machine's
-// own packages are neither used nor touched, and nothing needs root.
+// Debian unpacks packages from a Debian suite into dir, with all dependencies including the C
+// library, and returns the version of the first package. It neither uses nor changes installed
+// packages, and does not need root.
 func Debian(ctx context.Context, dir, suite string, packages ...string) (string, error) {
-	if err := need("apt and dpkg", "apt-get", "dpkg"); err != nil {
+	if err := requireCommands("apt and dpkg", "apt-get", "dpkg"); err != nil {
 		return "", err
 	}
 	if _, err := os.Stat(keyring); err != nil {
@@ -30,17 +30,17 @@ func Debian(ctx context.Context, dir, suite string, packages ...string) (string,
 	if err != nil {
 		return "", err
 	}
-	if err := state.download(ctx, packages); err != nil {
+	if err := state.downloadPackages(ctx, packages); err != nil {
 		return "", err
 	}
-	version, err := state.unpack(ctx, dir, packages[0])
+	version, err := state.unpackPackages(ctx, dir, packages[0])
 	if err != nil {
 		return "", err
 	}
 	return version, os.RemoveAll(state.dir)
 }
 
-// aptState is a folder in which apt keeps its state instead of in the system's.
+// aptState is a private state directory for apt.
 type aptState struct{ dir string }
 
 func newAptState(parent, mirror, suite string) (aptState, error) {
@@ -57,15 +57,15 @@ func newAptState(parent, mirror, suite string) (aptState, error) {
 	return s, os.WriteFile(filepath.Join(s.dir, "sources.list"), []byte(source), 0o644)
 }
 
-func (s aptState) download(ctx context.Context, packages []string) error {
-	if err := s.apt(ctx, "update"); err != nil {
+func (s aptState) downloadPackages(ctx context.Context, packages []string) error {
+	if err := s.runApt(ctx, "update"); err != nil {
 		return err
 	}
-	return s.apt(ctx, append([]string{"-y", "-d", "install", "--no-install-recommends"}, packages...)...)
+	return s.runApt(ctx, append([]string{"-y", "-d", "install", "--no-install-recommends"}, packages...)...)
 }
 
-func (s aptState) apt(ctx context.Context, args ...string) error {
-	return run(ctx, s.dir, "apt-get", append([]string{
+func (s aptState) runApt(ctx context.Context, args ...string) error {
+	return runCommand(ctx, s.dir, "apt-get", append([]string{
 		"-q",
 		"-o", "Dir::Etc::sourcelist=" + filepath.Join(s.dir, "sources.list"),
 		"-o", "Dir::Etc::sourceparts=-",
@@ -75,20 +75,20 @@ func (s aptState) apt(ctx context.Context, args ...string) error {
 		"-o", "Acquire::Languages=none",
 		"-o", "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false",
 		"-o", "Acquire::Retries=3",
-		// root would download as a user that may not enter a private folder
+		// As root, apt would download as a user that cannot access a private directory.
 		"-o", "APT::Sandbox::User=root",
 	}, args...)...)
 }
 
-// unpack unpacks every downloaded package into dir and returns the version of
-// the one named.
-func (s aptState) unpack(ctx context.Context, dir, name string) (version string, err error) {
+// unpackPackages unpacks all downloaded packages into dir and returns the version of the named
+// package.
+func (s aptState) unpackPackages(ctx context.Context, dir, name string) (version string, err error) {
 	debs, err := filepath.Glob(filepath.Join(s.dir, "cache", "archives", "*.deb"))
 	if err != nil {
 		return "", err
 	}
 	for _, deb := range debs {
-		if err := run(ctx, s.dir, "dpkg", "-x", deb, dir); err != nil {
+		if err := runCommand(ctx, s.dir, "dpkg", "-x", deb, dir); err != nil {
 			return "", err
 		}
 		if rest, ok := strings.CutPrefix(filepath.Base(deb), name+"_"); ok {

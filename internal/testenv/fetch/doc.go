@@ -1,9 +1,8 @@
-// Package fetch keeps what tests need and the repository does not hold (test
-// servers, their initialised data folders) in a cache: made once, by whichever
-// process comes first, and never half made.
+// Package fetch caches test dependencies that are not in the repository, such as servers and
+// their initialised data directories. The first process that needs an item builds it
+// atomically.
 //
-// The cache is $CDCD_CACHE, otherwise cdcd in the user's cache folder. Nothing
-// is installed, and no address of a registry is known here: Debian packages
-// come through the machine's own apt sources, artifacts through its own Maven
+// The cache is $CDCD_CACHE, or else cdcd in the user's cache directory. Nothing is installed,
+// and no registry address is hard-coded: downloads use the machine's apt sources and Maven
 // settings.
 package fetch

@@ -7,19 +7,20 @@ import (
 	"strings"
 )
 
-// run runs a command in dir and puts the end of what it printed into the error.
-func run(ctx context.Context, dir, name string, args ...string) error {
+// runCommand runs a command in dir. An error includes the end of its output.
+func runCommand(ctx context.Context, dir, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, tail(out))
+		return fmt.Errorf("%s %s: %w\n%s", name, strings.Join(args, " "), err, outputTail(out))
 	}
 	return nil
 }
 
-// need says which of the commands this machine lacks, and what to install.
-func need(packages string, commands ...string) error {
+// requireCommands returns ErrUnavailable, with the packages to install, if a command is
+// missing.
+func requireCommands(packages string, commands ...string) error {
 	for _, c := range commands {
 		if _, err := exec.LookPath(c); err != nil {
 			return fmt.Errorf("%w: no %s (install %s)", ErrUnavailable, c, packages)
@@ -28,5 +29,5 @@ func need(packages string, commands ...string) error {
 	return nil
 }
 
-// tail returns the last 2000 bytes.
-func tail(b []byte) []byte { return b[max(0, len(b)-2000):] }
+// outputTail returns the last 2000 bytes.
+func outputTail(b []byte) []byte { return b[max(0, len(b)-2000):] }

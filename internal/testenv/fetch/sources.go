@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// debianMirror returns the address of Debian's archive in the apt sources of a
-// machine: an enabled entry of sources.list or debian.sources, and never one of
-// somebody else's files.
+// debianMirror returns the URL of the Debian archive from an enabled entry in sources.list or
+// debian.sources. It ignores third-party source files.
 func debianMirror(etc fs.FS) (string, error) {
 	if text, err := fs.ReadFile(etc, "sources.list.d/debian.sources"); err == nil {
 		if uri := mirrorInStanzas(string(text)); uri != "" {
@@ -27,7 +26,7 @@ func debianMirror(etc fs.FS) (string, error) {
 // mirrorInStanzas reads the deb822 format: stanzas of "Field: values".
 func mirrorInStanzas(text string) string {
 	for stanza := range strings.SplitSeq(text, "\n\n") {
-		f := fields(stanza)
+		f := parseStanza(stanza)
 		enabled := !slices.Contains(f["enabled"], "no") && slices.Contains(f["types"], "deb")
 		if enabled && len(f["uris"]) > 0 && isArchive(f["suites"], f["components"]) {
 			return f["uris"][0]
@@ -36,8 +35,8 @@ func mirrorInStanzas(text string) string {
 	return ""
 }
 
-// fields returns the values of each field by its name in lower case.
-func fields(stanza string) map[string][]string {
+// parseStanza returns the values of each field, keyed by the lower-case field name.
+func parseStanza(stanza string) map[string][]string {
 	f := map[string][]string{}
 	var name string
 	for line := range strings.Lines(stanza) {
@@ -71,8 +70,8 @@ func mirrorInLines(text string) string {
 	return ""
 }
 
-// isArchive tells Debian's archive proper from that of security updates, which
-// is elsewhere and holds no other suite.
+// isArchive reports whether an entry is for the main Debian archive. The security archive has
+// another URL and lacks the other suites.
 func isArchive(suites, components []string) bool {
 	return slices.Contains(components, "main") && slices.ContainsFunc(suites, func(s string) bool {
 		return !strings.ContainsAny(s, "-/")

@@ -9,8 +9,8 @@ import (
 	"os"
 )
 
-// Untar is Unzip for a tar archive that gzip compressed. Links are left out.
-func Untar(archive, dir string, place func(name string) string) error {
+// Untar is like Unzip, but for a gzip-compressed tar archive. It skips links.
+func Untar(archive, dir string, mapPath func(name string) string) error {
 	file, err := os.Open(archive)
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func Untar(archive, dir string, place func(name string) string) error {
 		if err != nil {
 			return fmt.Errorf("untar %s: %w", archive, err)
 		}
-		path := place(f.Name)
+		path := mapPath(f.Name)
 		if path == "" || f.Typeflag != tar.TypeReg {
 			continue
 		}

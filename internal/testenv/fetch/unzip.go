@@ -9,16 +9,16 @@ import (
 	"path/filepath"
 )
 
-// Unzip writes the files of a zip archive (a jar is one) for which place names
-// a path inside dir, and leaves out those for which it returns "".
-func Unzip(archive, dir string, place func(name string) string) error {
+// Unzip extracts a zip or jar archive into dir. mapPath returns the relative destination of
+// each file, or "" to skip it.
+func Unzip(archive, dir string, mapPath func(name string) string) error {
 	z, err := zip.OpenReader(archive)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = z.Close() }()
 	for _, f := range z.File {
-		path := place(f.Name)
+		path := mapPath(f.Name)
 		if path == "" || f.FileInfo().IsDir() {
 			continue
 		}
@@ -38,11 +38,11 @@ func unzipFile(dir, path string, f *zip.File) error {
 	return writeFile(dir, path, r)
 }
 
-// writeFile writes one file below dir, executable: archives made elsewhere do not
-// say which are programs.
+// writeFile writes a file under dir. It makes every file executable, because archives from
+// other platforms lack file modes.
 func writeFile(dir, path string, r io.Reader) (err error) {
 	if !filepath.IsLocal(path) {
-		return errors.New("it leads out of the folder")
+		return errors.New("the path is outside the destination directory")
 	}
 	path = filepath.Join(dir, path)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

@@ -33,12 +33,12 @@ func Fetch(ctx context.Context) (string, error) {
 	}
 	classPath := filepath.Join(jars.Dir, "*")
 	classes, err := fetch.Item{Name: "java-oracle", Recipe: source + pom + machine.Java(), Make: func(ctx context.Context, dir string) (string, error) {
-		return "the compiled oracle", compile(ctx, dir, classPath)
+		return "the compiled oracle", compileOracle(ctx, dir, classPath)
 	}}.Get(ctx)
 	return strings.Join([]string{classes.Dir, classPath}, string(os.PathListSeparator)), err
 }
 
-func compile(ctx context.Context, dir, classPath string) error {
+func compileOracle(ctx context.Context, dir, classPath string) error {
 	file := filepath.Join(dir, "Oracle.java")
 	if err := os.WriteFile(file, []byte(source), 0o644); err != nil {
 		return err

@@ -27,8 +27,8 @@ type JVM struct {
 	log       string
 }
 
-// Start starts a JVM in UTC and Locale.US, with more jars on its class path if any are given.
-// A machine without Java or Maven skips the test.
+// Start starts a JVM in UTC and Locale.US, and adds jars to its class path. It skips the test
+// if Java or Maven is missing.
 func Start(t testing.TB, jars ...string) *JVM {
 	t.Helper()
 	classPath, err := Fetch(t.Context())
@@ -36,29 +36,29 @@ func Start(t testing.TB, jars ...string) *JVM {
 		t.Skip(err)
 	}
 	j := &JVM{t: t, log: filepath.Join(t.TempDir(), "jvm.log")}
-	j.check(err)
+	j.failOnError(err)
 	stdin, requests, err := os.Pipe()
-	j.check(err)
+	j.failOnError(err)
 	responses, stdout, err := os.Pipe()
-	j.check(err)
+	j.failOnError(err)
 	log, err := os.Create(j.log)
-	j.check(err)
+	j.failOnError(err)
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-		"-XX:ReservedCodeCacheSize=256m", "-XX:SoftRefLRUPolicyMSPerMB=10", // every expression is a class
+		"-XX:ReservedCodeCacheSize=256m", "-XX:SoftRefLRUPolicyMSPerMB=10", // Groovy compiles every expression to a class
 		"-Duser.timezone=UTC", "-Duser.language=en", "-Duser.country=US", "-Dfile.encoding=UTF-8",
 		"-cp", strings.Join(append([]string{classPath}, jars...), string(os.PathListSeparator)), "Oracle")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, log
 	process, err := machine.Start(cmd)
-	j.check(errors.Join(err, stdin.Close(), stdout.Close(), log.Close()))
+	j.failOnError(errors.Join(err, stdin.Close(), stdout.Close(), log.Close()))
 	t.Cleanup(func() {
 		process.Kill()
-		j.check(errors.Join(requests.Close(), responses.Close()))
+		j.failOnError(errors.Join(requests.Close(), responses.Close()))
 	})
 	j.requests, j.responses, j.decoder = requests, responses, json.NewDecoder(responses)
 	return j
 }
 
-func (j *JVM) check(err error) {
+func (j *JVM) failOnError(err error) {
 	j.t.Helper()
 	if err != nil {
 		log, _ := os.ReadFile(j.log)
@@ -66,23 +66,23 @@ func (j *JVM) check(err error) {
 	}
 }
 
-func (j *JVM) call(method string, argument, response any) {
+func (j *JVM) callMethod(method string, argument, response any) {
 	j.t.Helper()
 	deadline := time.Now().Add(callTimeout)
-	j.check(errors.Join(j.requests.SetDeadline(deadline), j.responses.SetDeadline(deadline)))
-	j.check(json.NewEncoder(j.requests).Encode(map[string]any{"Method": method, "Argument": argument}))
-	j.check(j.decoder.Decode(response))
+	j.failOnError(errors.Join(j.requests.SetDeadline(deadline), j.responses.SetDeadline(deadline)))
+	j.failOnError(json.NewEncoder(j.requests).Encode(map[string]any{"Method": method, "Argument": argument}))
+	j.failOnError(j.decoder.Decode(response))
 }
 
 // Classes returns the transforms and predicates that the jars register with Kafka Connect.
 func (j *JVM) Classes() (names []string) {
-	j.call("classes", nil, &names)
+	j.callMethod("classes", nil, &names)
 	return names
 }
 
 // Options returns the options that a transform or a predicate declares.
 func (j *JVM) Options(class string) (names []string) {
-	j.call("options", class, &names)
+	j.callMethod("options", class, &names)
 	return names
 }
 
@@ -90,14 +90,14 @@ func (j *JVM) Options(class string) (names []string) {
 // string, or its exception. Each script is compiled once.
 func (j *JVM) Evaluate(script string, args ...string) (string, error) {
 	var response struct{ Value, Error string }
-	j.call("evaluate", map[string]any{"Script": script, "Args": args}, &response)
+	j.callMethod("evaluate", map[string]any{"Script": script, "Args": args}, &response)
 	if response.Error != "" {
 		return "", errors.New(response.Error)
 	}
 	return response.Value, nil
 }
 
-// Record is a Kafka record. Nil is null.
+// Record is a Kafka record. A nil field means null.
 type Record struct {
 	Topic      string
 	Partition  *int32
@@ -119,21 +119,21 @@ type Event struct {
 	OffsetEntries int // the size of Debezium's source offset
 }
 
-// Result holds what Kafka Connect writes for an [Event].
+// Result holds the output of Kafka Connect for an [Event].
 type Result struct {
-	Records    []Record // until the error, if there is one
+	Records    []Record // the records produced before any error
 	Error      string   // the exception that would fail the task
 	InputError string   // Kafka Connect cannot represent the event
 }
 
 // Transform passes events through the transforms and converters of a connector configuration.
-// The error is the exception with which a class refuses its options.
+// If a class rejects its options, the error contains the exception.
 func (j *JVM) Transform(config map[string]string, events []Event) ([]Result, error) {
 	var response struct {
 		Results     []Result
 		ConfigError string
 	}
-	j.call("transform", map[string]any{"Config": config, "Events": events}, &response)
+	j.callMethod("transform", map[string]any{"Config": config, "Events": events}, &response)
 	if response.ConfigError != "" {
 		return nil, errors.New(response.ConfigError)
 	}

@@ -17,39 +17,39 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// startTimeout is how long brokers may take until they answer.
+// startTimeout limits the wait for a broker to respond.
 const startTimeout = 2 * time.Minute
 
-// Cluster is a running Kafka cluster. Brokers are numbered from 0, their ids
-// from 1. Its methods may be called concurrently, except that one broker is
-// stopped and started by one caller at a time.
+// Cluster is a running Kafka cluster. Broker indexes start at 0, and broker IDs at 1. Its
+// methods may be called concurrently, but only one caller at a time may stop or start a given
+// broker.
 type Cluster struct {
-	brokers []broker
-	fake    *kfake.Cluster // nil unless the brokers are embedded
-	keeper  *process       // a ZooKeeper, nil where the brokers lead themselves
+	brokers   []broker
+	fake      *kfake.Cluster // nil unless the brokers are embedded
+	zooKeeper *process       // nil in KRaft mode
 
-	mu    sync.Mutex  // guards asker
-	asker *kgo.Client // of ask, nil before the first time
+	mu     sync.Mutex  // guards client
+	client *kgo.Client // created by the first call of sharedAdmin
 }
 
-// broker is where one broker runs.
+// broker controls one broker's process or container.
 type broker interface {
 	addr() string
 	pid() int
 	start(context.Context) error
-	end(context.Context, ending) error
+	shutDown(context.Context, stopMode) error
 }
 
-// ending is how a broker ends.
-type ending int
+// stopMode selects how a broker is stopped.
+type stopMode int
 
 const (
-	stop   ending = iota // in order
-	kill                 // as in a crash
-	remove               // for good, data and all
+	stopGracefully stopMode = iota // SIGTERM
+	stopAbruptly                   // SIGKILL, which simulates a crash
+	stopAndRemove                  // also deletes the broker's data
 )
 
-// Brokers are the addresses of the brokers, host:port.
+// Brokers returns the host:port of each broker.
 func (c *Cluster) Brokers() []string {
 	addrs := make([]string, len(c.brokers))
 	for i, b := range c.brokers {
@@ -58,32 +58,34 @@ func (c *Cluster) Brokers() []string {
 	return addrs
 }
 
-// Bootstrap is Brokers as bootstrap.servers has them: with commas.
+// Bootstrap returns the comma-separated broker addresses, for bootstrap.servers.
 func (c *Cluster) Bootstrap() string { return strings.Join(c.Brokers(), ",") }
 
-// Fake is the embedded cluster, whose requests a test may intercept; nil when
-// the brokers are real.
+// Fake returns the embedded cluster, whose requests a test may intercept, or nil if the brokers
+// are real.
 func (c *Cluster) Fake() *kfake.Cluster { return c.fake }
 
 // PID is the process id of broker i when it runs on this machine, otherwise 0.
 func (c *Cluster) PID(i int) int { return c.brokers[i].pid() }
 
-// Kill ends broker i as a crash would (SIGKILL).
-func (c *Cluster) Kill(i int) error { return c.brokers[i].end(context.Background(), kill) }
+// Kill simulates a crash of broker i with SIGKILL.
+func (c *Cluster) Kill(i int) error { return c.brokers[i].shutDown(context.Background(), stopAbruptly) }
 
-// Stop shuts broker i down in order.
-func (c *Cluster) Stop(ctx context.Context, i int) error { return c.brokers[i].end(ctx, stop) }
+// Stop shuts broker i down gracefully.
+func (c *Cluster) Stop(ctx context.Context, i int) error {
+	return c.brokers[i].shutDown(ctx, stopGracefully)
+}
 
-// Resume starts broker i again after Kill or Stop, on its port and data, and
-// returns when it is part of the cluster.
+// Resume restarts broker i after Kill or Stop with the same port and data, and waits until it
+// has joined the cluster.
 func (c *Cluster) Resume(ctx context.Context, i int) error {
 	if err := c.brokers[i].start(ctx); err != nil {
 		return err
 	}
-	return c.await(ctx, i)
+	return c.waitForBroker(ctx, i)
 }
 
-// Restart is Stop and Resume.
+// Restart calls Stop and then Resume.
 func (c *Cluster) Restart(ctx context.Context, i int) error {
 	if err := c.Stop(ctx, i); err != nil {
 		return err
@@ -91,54 +93,54 @@ func (c *Cluster) Restart(ctx context.Context, i int) error {
 	return c.Resume(ctx, i)
 }
 
-// Close ends the brokers and removes their data. Brokers that were given by
-// their address are left alone.
+// Close stops the brokers and removes their data. It does not affect external brokers.
 func (c *Cluster) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.asker != nil {
-		c.asker.Close()
-		c.asker = nil
+	if c.client != nil {
+		c.client.Close()
+		c.client = nil
 	}
 	var err error
 	for _, b := range c.brokers {
-		err = errors.Join(err, b.end(context.Background(), remove))
+		err = errors.Join(err, b.shutDown(context.Background(), stopAndRemove))
 	}
-	if c.keeper != nil {
-		err = errors.Join(err, c.keeper.remove())
+	if c.zooKeeper != nil {
+		err = errors.Join(err, c.zooKeeper.killAndRemove())
 	}
 	return err
 }
 
-// Create makes a topic with a replica on up to three brokers, and returns when
-// each partition has a leader. On a busy machine the controller may take a broker for
-// dead: it waits for that one.
+// Create creates a topic with up to three replicas and waits until each partition has a leader.
+// It retries while too few brokers are available, because the controller may consider a broker
+// dead on a busy machine.
 func (c *Cluster) Create(ctx context.Context, topic string, partitions int, configs map[string]string) error {
 	values := map[string]*string{}
 	for name, value := range maps.All(configs) {
 		values[name] = &value
 	}
 	replicas := int16(min(3, len(c.brokers)))
-	return c.admin(ctx, func(ctx context.Context, a *kadm.Client) error {
+	return c.withAdmin(ctx, func(ctx context.Context, a *kadm.Client) error {
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
-		var refused error
-		err := poll(ctx, func() error {
-			_, refused = a.CreateTopic(ctx, int32(partitions), replicas, values, topic)
-			if errors.Is(refused, kerr.InvalidReplicationFactor) {
-				return refused
+		var createErr error
+		err := retryUntilSuccess(ctx, func() error {
+			_, createErr = a.CreateTopic(ctx, int32(partitions), replicas, values, topic)
+			if errors.Is(createErr, kerr.InvalidReplicationFactor) {
+				return createErr
 			}
 			return nil
 		})
-		if err := cmp.Or(err, refused); err != nil {
+		if err := cmp.Or(err, createErr); err != nil {
 			return fmt.Errorf("create topic %s: %w", topic, err)
 		}
-		return poll(ctx, func() error { return led(ctx, a, topic, partitions) })
+		return retryUntilSuccess(ctx, func() error { return checkLeaders(ctx, a, topic, partitions) })
 	})
 }
 
-// led says why a topic is not ready for writing, as far as a broker knows.
-func led(ctx context.Context, a *kadm.Client, topic string, partitions int) error {
+// checkLeaders returns an error unless a broker reports a leader for every partition of the
+// topic.
+func checkLeaders(ctx context.Context, a *kadm.Client, topic string, partitions int) error {
 	topics, err := a.ListTopics(ctx, topic)
 	if err != nil {
 		return err
@@ -155,29 +157,30 @@ func led(ctx context.Context, a *kadm.Client, topic string, partitions int) erro
 	return nil
 }
 
-// await returns when broker i answers and knows itself to be in the cluster.
-func (c *Cluster) await(ctx context.Context, i int) error {
+// waitForBroker waits until broker i responds and lists itself as a cluster member.
+func (c *Cluster) waitForBroker(ctx context.Context, i int) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	b := c.brokers[i]
-	cl, err := newAsker([]string{b.addr()})
+	cl, err := newClient([]string{b.addr()})
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	err = poll(ctx, func() error { return listed(ctx, cl.SeedBrokers()[0], b.addr()) })
+	err = retryUntilSuccess(ctx, func() error { return checkRegistered(ctx, cl.SeedBrokers()[0], b.addr()) })
 	if err == nil {
 		return nil
 	}
-	if l, ok := b.(interface{ log() string }); ok {
-		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, l.log())
+	if l, ok := b.(interface{ logTail() string }); ok {
+		return fmt.Errorf("wait for the broker at %s: %w\n%s", b.addr(), err, l.logTail())
 	}
 	return fmt.Errorf("wait for the broker at %s: %w", b.addr(), err)
 }
 
-// listed says why a broker is not ready. It asks the broker itself: a client keeps the first
-// list that it gets, and a broker of 3.6 answers before it is in its own.
-func listed(ctx context.Context, broker *kgo.Broker, addr string) error {
+// checkRegistered returns an error unless a broker lists itself in its metadata. It queries the
+// broker directly, because a client caches the first broker list and Kafka 3.6 responds before
+// the broker is in that list.
+func checkRegistered(ctx context.Context, broker *kgo.Broker, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	request := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
@@ -190,12 +193,12 @@ func listed(ctx context.Context, broker *kgo.Broker, addr string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("it is not among the %d brokers of the cluster", len(m.Brokers))
+	return fmt.Errorf("the broker is not in the cluster metadata (brokers listed: %d)", len(m.Brokers))
 }
 
-// admin calls f with a client for as long as f runs.
-func (c *Cluster) admin(ctx context.Context, f func(context.Context, *kadm.Client) error) error {
-	cl, err := newAsker(c.Brokers())
+// withAdmin calls f with a temporary admin client.
+func (c *Cluster) withAdmin(ctx context.Context, f func(context.Context, *kadm.Client) error) error {
+	cl, err := newClient(c.Brokers())
 	if err != nil {
 		return err
 	}
@@ -203,26 +206,25 @@ func (c *Cluster) admin(ctx context.Context, f func(context.Context, *kadm.Clien
 	return f(ctx, kadm.NewClient(cl))
 }
 
-// ask is the client of what tests ask again and again while they wait. It lives as long
-// as the cluster.
-func (c *Cluster) ask() (*kadm.Client, error) {
+// sharedAdmin returns a long-lived admin client for polling. It is closed with the cluster.
+func (c *Cluster) sharedAdmin() (*kadm.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.asker == nil {
+	if c.client == nil {
 		var err error
-		if c.asker, err = newAsker(c.Brokers()); err != nil {
+		if c.client, err = newClient(c.Brokers()); err != nil {
 			return nil, err
 		}
 	}
-	return kadm.NewClient(c.asker), nil
+	return kadm.NewClient(c.client), nil
 }
 
-func newAsker(seeds []string) (*kgo.Client, error) {
+func newClient(seeds []string) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.MetadataMinAge(10*time.Millisecond), kgo.RetryTimeout(5*time.Second))
 }
 
-// poll calls f until it succeeds or the context ends.
-func poll(ctx context.Context, f func() error) error {
+// retryUntilSuccess calls f until it succeeds or the context ends.
+func retryUntilSuccess(ctx context.Context, f func() error) error {
 	tick := time.NewTicker(25 * time.Millisecond)
 	defer tick.Stop()
 	for {

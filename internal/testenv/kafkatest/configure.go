@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Configure sets configuration of a topic.
+// Configure sets configuration properties of a topic.
 func (c *Cluster) Configure(t testing.TB, topic string, values map[string]string) {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers()...))

@@ -17,25 +17,26 @@ import (
 	dc "github.com/ory/dockertest/v3/docker"
 )
 
-// docker is the provider of one broker in a container. The protocol's level and
-// Java's flags are the image's own: who asks for others is served elsewhere.
-func docker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
+// startInDocker is the provider for one broker in a container. It uses the image's
+// transaction.version and JVM options. Other providers handle multiple brokers and other
+// transaction versions.
+func startInDocker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if config.Brokers > 1 || config.TransactionVersion != 2 {
-		return nil, fmt.Errorf("%w: in Docker there is one broker with the defaults", fetch.ErrUnavailable)
+		return nil, fmt.Errorf("%w: the Docker provider supports only one broker with transaction.version 2", fetch.ErrUnavailable)
 	}
 	pool, err := dockertest.NewPool("")
 	if err == nil {
 		err = pool.Client.Ping()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: no Docker daemon answers: %w", fetch.ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: cannot reach a Docker daemon: %w", fetch.ErrUnavailable, err)
 	}
 	port, err := machine.ReservePort()
 	if err != nil {
 		return nil, err
 	}
-	box, err := pool.RunWithOptions(&dockertest.RunOptions{
-		Repository: "apache/kafka", Tag: string(Newest), Env: environment(config, port),
+	resource, err := pool.RunWithOptions(&dockertest.RunOptions{
+		Repository: "apache/kafka", Tag: string(Newest), Env: containerEnv(config, port),
 		PortBindings: map[dc.Port][]dc.PortBinding{
 			"9092/tcp": {{HostIP: "127.0.0.1", HostPort: strconv.Itoa(port.Number)}},
 		},
@@ -44,13 +45,13 @@ func docker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error)
 		return nil, errors.Join(fmt.Errorf("run apache/kafka:%s: %w", Newest, err), port.Release())
 	}
 	logf("kafkatest: apache/kafka:%s, in Docker at %s", Newest, port.Addr())
-	return &Cluster{brokers: []broker{&container{pool: pool, box: box, port: port}}}, nil
+	return &Cluster{brokers: []broker{&container{pool: pool, resource: resource, port: port}}}, nil
 }
 
-// environment is the configuration as the image takes it: KAFKA_ and the
-// property's name in capitals.
-func environment(config Config, port *machine.Port) []string {
-	p := settings(1)
+// containerEnv returns the broker configuration as the KAFKA_* environment variables that the
+// image expects.
+func containerEnv(config Config, port *machine.Port) []string {
+	p := commonSettings(1)
 	p["process.roles"] = "broker,controller"
 	p["node.id"] = "1"
 	p["controller.quorum.voters"] = "1@localhost:9093"
@@ -68,9 +69,9 @@ func environment(config Config, port *machine.Port) []string {
 
 // container is a broker in Docker.
 type container struct {
-	pool *dockertest.Pool
-	box  *dockertest.Resource
-	port *machine.Port
+	pool     *dockertest.Pool
+	resource *dockertest.Resource
+	port     *machine.Port
 }
 
 var _ broker = (*container)(nil)
@@ -79,18 +80,18 @@ func (c *container) addr() string { return c.port.Addr() }
 func (c *container) pid() int     { return 0 }
 
 func (c *container) start(ctx context.Context) error {
-	return c.pool.Client.StartContainerWithContext(c.box.Container.ID, nil, ctx)
+	return c.pool.Client.StartContainerWithContext(c.resource.Container.ID, nil, ctx)
 }
 
-func (c *container) end(ctx context.Context, how ending) error {
-	id := c.box.Container.ID
-	switch how {
-	case stop:
+func (c *container) shutDown(ctx context.Context, mode stopMode) error {
+	id := c.resource.Container.ID
+	switch mode {
+	case stopGracefully:
 		return c.pool.Client.StopContainerWithContext(id, uint(time.Minute/time.Second), ctx)
-	case kill:
+	case stopAbruptly:
 		return c.pool.Client.KillContainer(dc.KillContainerOptions{ID: id, Signal: dc.SIGKILL})
-	case remove:
-		return errors.Join(c.pool.Purge(c.box), c.port.Release())
+	case stopAndRemove:
+		return errors.Join(c.pool.Purge(c.resource), c.port.Release())
 	}
-	return fmt.Errorf("kafkatest knows no ending %d", how)
+	return fmt.Errorf("kafkatest: unknown stop mode %d", mode)
 }

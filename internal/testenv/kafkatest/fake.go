@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// Fake starts the embedded broker for a test: in milliseconds, and open to
-// interception through Cluster.Fake. It has one broker unless told otherwise.
+// Fake starts an embedded kfake cluster, with one broker by default. It starts in milliseconds,
+// and a test can intercept its requests through Cluster.Fake.
 func Fake(t testing.TB, opts ...kfake.Opt) *Cluster {
 	t.Helper()
 	c, err := newFake(append([]kfake.Opt{kfake.NumBrokers(1)}, opts...))
@@ -22,10 +22,10 @@ func Fake(t testing.TB, opts ...kfake.Opt) *Cluster {
 	return c
 }
 
-// embedded is the provider of last resort.
-func embedded(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
+// startEmbedded is the provider of last resort.
+func startEmbedded(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if config.Own {
-		return nil, fmt.Errorf("%w: the embedded broker is not enough", fetch.ErrUnavailable)
+		return nil, fmt.Errorf("%w: the test needs real brokers and cannot use kfake", fetch.ErrUnavailable)
 	}
 	c, err := newFake([]kfake.Opt{kfake.NumBrokers(config.Brokers)})
 	if err == nil {
@@ -41,20 +41,20 @@ func newFake(opts []kfake.Opt) (*Cluster, error) {
 	}
 	c := &Cluster{fake: f}
 	for _, a := range f.ListenAddrs() {
-		c.brokers = append(c.brokers, fakeBroker{foreign(a), f})
+		c.brokers = append(c.brokers, fakeBroker{external(a), f})
 	}
 	return c, nil
 }
 
-// fakeBroker is a broker that ends with its whole cluster.
+// fakeBroker is an embedded broker. Removing it closes the whole cluster.
 type fakeBroker struct {
-	foreign
+	external
 	cluster *kfake.Cluster
 }
 
-func (b fakeBroker) end(ctx context.Context, how ending) error {
-	if how == remove {
+func (b fakeBroker) shutDown(ctx context.Context, mode stopMode) error {
+	if mode == stopAndRemove {
 		b.cluster.Close()
 	}
-	return b.foreign.end(ctx, how)
+	return b.external.shutDown(ctx, mode)
 }

@@ -2,22 +2,21 @@ package kafkatest
 
 import "context"
 
-// Fetch downloads what Open would run on this machine, unless it is in the
-// cache, and says what it is.
+// Fetch downloads Kafka unless it is cached, and returns its name and version.
 func Fetch(ctx context.Context) (string, error) {
-	e, err := Newest.jars().Get(ctx)
+	e, err := Newest.jarsItem().Get(ctx)
 	if err == nil {
 		err = needJava()
 	}
 	if err != nil {
 		return "", err
 	}
-	_, err = Newest.quick(e).Get(ctx)
+	_, err = Newest.startupCacheItem(e).Get(ctx)
 	return e.Got, err
 }
 
-// Jars returns the folder of Kafka's jars, those of Kafka Connect among them.
+// Jars returns the directory with the jars of Kafka and Kafka Connect.
 func Jars(ctx context.Context) (string, error) {
-	e, err := Newest.jars().Get(ctx)
+	e, err := Newest.jarsItem().Get(ctx)
 	return e.Dir, err
 }

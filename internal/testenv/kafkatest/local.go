@@ -22,17 +22,17 @@ import (
 // Release is a version of Kafka.
 type Release string
 
-// The releases.
+// Kafka releases that tests can run.
 const (
-	Newest Release = "4.3.1" // that of pom.xml
-	Oldest Release = "3.6.2" // of the first line that cdcd writes to exactly once
+	Newest Release = "4.3.1" // must match pom.xml
+	Oldest Release = "3.6.2" // the oldest series for which cdcd supports exactly-once delivery
 )
 
 //go:embed pom.xml
 var pom string
 
-// jars is the cache's folder of a Kafka's jars.
-func (r Release) jars() fetch.Item {
+// jarsItem returns the cache item with the release's jars.
+func (r Release) jarsItem() fetch.Item {
 	recipe := strings.Replace(pom, string(Newest), string(r), 1)
 	return fetch.Item{
 		Name: "kafka-" + string(r), Recipe: recipe,
@@ -42,23 +42,23 @@ func (r Release) jars() fetch.Item {
 	}
 }
 
-// local is the provider of brokers that Java runs on this machine.
-func local(ctx context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
+// startLocal is the provider for brokers that run as local Java processes.
+func startLocal(ctx context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if err := needJava(); err != nil {
 		return nil, err
 	}
-	e, err := config.Release.jars().Get(ctx)
+	e, err := config.Release.jarsItem().Get(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if e.Fresh {
 		logf("kafkatest: fetched %s", e.Got)
 	}
-	q, err := config.Release.quick(e).Get(ctx)
+	q, err := config.Release.startupCacheItem(e).Get(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c, err := launch(ctx, config, e.Dir, q.Dir)
+	c, err := startBrokers(ctx, config, e.Dir, q.Dir)
 	if err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -74,29 +74,29 @@ func needJava() error {
 	return nil
 }
 
-// launch makes the brokers' folders and starts them; quick is "" while there is none
-// yet. The cluster it returns is to be closed, error or not.
-func launch(ctx context.Context, config Config, jars, quick string) (*Cluster, error) {
+// startBrokers creates the data directories and starts the brokers. startupCache is "" while
+// that cache is being built. The caller must close the cluster, even after an error.
+func startBrokers(ctx context.Context, config Config, jars, startupCache string) (*Cluster, error) {
 	c, nodes := &Cluster{}, make([]*process, config.Brokers)
 	if config.ZooKeeper {
 		var err error
-		if c.keeper, err = startKeeper(jars); err != nil {
+		if c.zooKeeper, err = startZooKeeper(jars); err != nil {
 			return c, err
 		}
 	}
 	for i := range nodes {
-		nodes[i] = &process{config: config, jars: jars, quick: quick, node: i + 1}
-		if err := nodes[i].reserve(); err != nil {
-			return c, errors.Join(err, nodes[i].end(ctx, remove))
+		nodes[i] = &process{config: config, jars: jars, startupCache: startupCache, node: i + 1}
+		if err := nodes[i].reserveResources(); err != nil {
+			return c, errors.Join(err, nodes[i].shutDown(ctx, stopAndRemove))
 		}
 		c.brokers = append(c.brokers, nodes[i])
 	}
 	id := randomID()
 	g, ctx := errgroup.WithContext(ctx)
 	for i, n := range nodes {
-		text := properties(config, nodes, i, c.keeper)
+		text := serverProperties(config, nodes, i, c.zooKeeper)
 		g.Go(func() error {
-			if err := n.format(ctx, text, id); err != nil {
+			if err := n.formatStorage(ctx, text, id); err != nil {
 				return err
 			}
 			return n.start(ctx)
@@ -105,22 +105,22 @@ func launch(ctx context.Context, config Config, jars, quick string) (*Cluster, e
 	return c, g.Wait()
 }
 
-// process is a broker, and controller, that runs on this machine.
+// process is a local Kafka node that acts as both broker and controller.
 type process struct {
-	config     Config
-	jars       string
-	quick      string // see the function
-	node       int    // its id
-	dir        *machine.Dir
-	client     *machine.Port // where clients and brokers connect
-	controller *machine.Port // where controllers connect
-	running    *machine.Process
-	killed     time.Time
+	config       Config
+	jars         string
+	startupCache string // directory of [Release.startupCacheItem], or ""
+	node         int    // node.id
+	dir          *machine.Dir
+	client       *machine.Port // where clients and brokers connect
+	controller   *machine.Port // where controllers connect
+	running      *machine.Process
+	killed       time.Time
 }
 
 var _ broker = (*process)(nil)
 
-func (p *process) reserve() (err error) {
+func (p *process) reserveResources() (err error) {
 	if p.dir, err = machine.DataDir(); err != nil {
 		return err
 	}
@@ -133,35 +133,35 @@ func (p *process) reserve() (err error) {
 
 func (p *process) propertiesFile() string { return filepath.Join(p.dir.Path, "server.properties") }
 func (p *process) logFile() string        { return filepath.Join(p.dir.Path, "log") }
-func (p *process) data() string           { return filepath.Join(p.dir.Path, "data") }
+func (p *process) dataDir() string        { return filepath.Join(p.dir.Path, "data") }
 
-// format writes the configuration and lays out the data folder.
-func (p *process) format(ctx context.Context, properties, id string) error {
+// formatStorage writes the configuration and formats the data directory.
+func (p *process) formatStorage(ctx context.Context, properties, id string) error {
 	if err := os.WriteFile(p.propertiesFile(), []byte(properties), 0o644); err != nil {
 		return err
 	}
-	if p.config.ZooKeeper { // brokers do it themselves
+	if p.config.ZooKeeper { // in ZooKeeper mode, brokers format their own directory
 		return nil
 	}
-	if p.quick != "" {
-		return p.lay(id)
+	if p.startupCache != "" {
+		return p.formatFromCache(id)
 	}
 	args := []string{"kafka.tools.StorageTool", "format", "-t", id, "-c", p.propertiesFile()}
 	if p.config.Release == Newest {
 		args = append(args, "--feature", "transaction.version="+strconv.Itoa(p.config.TransactionVersion))
 	}
-	cmd := p.java(ctx, args...)
+	cmd := p.javaCommand(ctx, args...)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("format a broker's data folder: %w\n%s", err, out)
+		return fmt.Errorf("format a broker's data directory: %w\n%s", err, out)
 	}
 	return nil
 }
 
-// java is the command that runs a class of Kafka's.
-func (p *process) java(ctx context.Context, args ...string) *exec.Cmd {
+// javaCommand returns a java command with Kafka's class path.
+func (p *process) javaCommand(ctx context.Context, args ...string) *exec.Cmd {
 	flags := []string{"-Xmx" + p.config.Heap, "-Dlog4j2.level=WARN"}
-	if p.quick != "" {
-		flags = append(flags, "-XX:SharedArchiveFile="+p.config.classes(p.quick))
+	if p.startupCache != "" {
+		flags = append(flags, "-XX:SharedArchiveFile="+p.config.classArchivePath(p.startupCache))
 	}
 	return exec.CommandContext(ctx, "java", slices.Concat(flags, p.config.JVM,
 		[]string{"-cp", filepath.Join(p.jars, "*")}, args)...)
@@ -170,50 +170,50 @@ func (p *process) java(ctx context.Context, args ...string) *exec.Cmd {
 func (p *process) addr() string { return p.client.Addr() }
 func (p *process) pid() int     { return p.running.PID() }
 
-// start starts the broker; ctx has no say in how long it lives. A ZooKeeper refuses a
-// second one of an id.
+// start starts the broker; ctx does not limit its lifetime. In ZooKeeper mode, it first waits
+// for a killed broker's session to expire, because ZooKeeper rejects a duplicate broker ID.
 func (p *process) start(ctx context.Context) error {
 	if p.config.ZooKeeper {
 		select {
-		case <-time.After(time.Until(p.killed.Add(keeperSession * 3 / 2))):
+		case <-time.After(time.Until(p.killed.Add(zooKeeperSessionTimeout * 3 / 2))):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	return p.run("kafka.Kafka")
+	return p.runClass("kafka.Kafka")
 }
 
-// run starts a class of Kafka's, or of what comes with it, with the properties.
-func (p *process) run(class string) error {
+// runClass starts a Kafka or ZooKeeper main class with the properties file.
+func (p *process) runClass(class string) error {
 	log, err := os.OpenFile(p.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	cmd := p.java(context.Background(), class, p.propertiesFile())
+	cmd := p.javaCommand(context.Background(), class, p.propertiesFile())
 	cmd.Stdout, cmd.Stderr = log, log
 	p.running, err = machine.Start(cmd)
 	return err
 }
 
-func (p *process) end(ctx context.Context, how ending) error {
-	switch how {
-	case stop:
+func (p *process) shutDown(ctx context.Context, mode stopMode) error {
+	switch mode {
+	case stopGracefully:
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		return p.running.Stop(ctx)
-	case kill:
+	case stopAbruptly:
 		p.running.Kill()
 		p.killed = time.Now()
 		return nil
-	case remove:
-		return p.remove()
+	case stopAndRemove:
+		return p.killAndRemove()
 	}
-	return fmt.Errorf("kafkatest knows no ending %d", how)
+	return fmt.Errorf("kafkatest: unknown stop mode %d", mode)
 }
 
-// remove ends a broker that may be half made.
-func (p *process) remove() error {
+// killAndRemove kills a broker, which may be only partly initialized, and removes its data.
+func (p *process) killAndRemove() error {
 	if p.running != nil {
 		p.running.Kill()
 	}
@@ -229,7 +229,7 @@ func (p *process) remove() error {
 	return err
 }
 
-func (p *process) log() string {
+func (p *process) logTail() string {
 	text, _ := os.ReadFile(p.logFile())
 	return string(text[max(0, len(text)-3000):])
 }

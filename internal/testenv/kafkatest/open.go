@@ -9,45 +9,43 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Config is what cluster to start. The zero value is one broker.
+// Config describes the cluster to start. The zero value starts one broker.
 type Config struct {
-	// Brokers is their number; 0 is 1.
+	// Brokers is the number of brokers. The default is 1.
 	Brokers int
-	// Own asks for brokers of the test's own, to be killed or measured: neither
-	// those of CDCD_TEST_KAFKA nor embedded ones will do. Any of the fields
-	// below implies it.
+	// Own requests dedicated brokers that the test may kill or measure. It excludes
+	// CDCD_TEST_KAFKA and embedded brokers. Setting any field below implies Own.
 	Own bool
-	// TransactionVersion is the level of the transaction protocol that the
-	// cluster is formatted with, 1 or 2; 0 is 2.
+	// TransactionVersion is the cluster's transaction.version, 1 or 2. The default is 2.
 	TransactionVersion int
-	// Release is which Kafka; "" is Newest.
+	// Release is the Kafka version. The default is Newest.
 	Release Release
-	// ZooKeeper leads the brokers, which are of Oldest, instead of controllers.
+	// ZooKeeper uses ZooKeeper instead of KRaft. It implies the release Oldest.
 	ZooKeeper bool
 	// Properties are added to each broker's server.properties.
 	Properties map[string]string
-	// Heap is Java's -Xmx; "" is 512m.
+	// Heap is Java's -Xmx. The default is 512m.
 	Heap string
-	// JVM are Java's other flags, in place of those that make it start quickly:
-	// benchmarks ask for the production compiler with []string{"-server"}.
+	// JVM replaces the default JVM options, which favor a fast startup. Benchmarks pass
+	// []string{"-server"} to use the optimizing compiler.
 	JVM []string
 }
 
-// own tells whether the brokers must be started for this cluster.
-func (c Config) own() bool {
+// needsOwnBrokers reports whether the configuration requires dedicated brokers.
+func (c Config) needsOwnBrokers() bool {
 	return c.Own || c.Release != "" || c.ZooKeeper || c.TransactionVersion != 0 || len(c.Properties) > 0 || c.Heap != "" || len(c.JVM) > 0
 }
 
-// withDefaults fills in what was left out.
+// withDefaults returns c with defaults for the unset fields.
 func (c Config) withDefaults() Config {
-	c.Own = c.own()
+	c.Own = c.needsOwnBrokers()
 	c.Brokers = max(1, c.Brokers)
 	if c.ZooKeeper {
 		c.Release = Oldest
 	}
 	c.Release = cmp.Or(c.Release, Newest)
 	if c.Release == Oldest {
-		c.TransactionVersion = 1 // there is no other
+		c.TransactionVersion = 1 // the only version that Oldest supports
 	}
 	c.TransactionVersion = cmp.Or(c.TransactionVersion, 2)
 	if c.Heap == "" {
@@ -59,20 +57,19 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// provider makes a cluster, or says with fetch.ErrUnavailable that it cannot.
-// The brokers may not answer yet.
+// provider starts a cluster, or returns fetch.ErrUnavailable if it cannot. The brokers may not
+// accept connections yet.
 type provider func(context.Context, Config, fetch.Logf) (*Cluster, error)
 
-// Open starts a cluster outside of tests. logf, which may be nil, is told what
-// is downloaded and what runs. The caller closes the cluster; ctx bounds only
-// the start.
+// Open starts a cluster outside a test. It logs downloads and the started brokers to logf,
+// which may be nil. The caller must close the cluster; ctx limits only the startup.
 func Open(ctx context.Context, config Config, logf func(format string, args ...any)) (*Cluster, error) {
 	if logf == nil {
 		logf = func(string, ...any) {}
 	}
 	config = config.withDefaults()
 	var reasons []error
-	for _, p := range []provider{given, docker, local, embedded} {
+	for _, p := range []provider{useExternal, startInDocker, startLocal, startEmbedded} {
 		c, err := p(ctx, config, logf)
 		if errors.Is(err, fetch.ErrUnavailable) {
 			reasons = append(reasons, err)
@@ -82,7 +79,7 @@ func Open(ctx context.Context, config Config, logf func(format string, args ...a
 			return nil, fmt.Errorf("start Kafka: %w", err)
 		}
 		for i := range c.brokers {
-			if err := c.await(ctx, i); err != nil {
+			if err := c.waitForBroker(ctx, i); err != nil {
 				return nil, errors.Join(fmt.Errorf("start Kafka: %w", err), c.Close())
 			}
 		}

@@ -2,8 +2,8 @@ package kafkatest
 
 import "testing"
 
-// StartPrompt starts brokers of the test's own that abort transactions which are
-// overdue at once, and not every ten seconds.
+// StartPrompt starts dedicated brokers that check for timed-out transactions every 100 ms
+// instead of every ten seconds.
 func StartPrompt(t testing.TB, transactionVersion, brokers int) *Cluster {
 	t.Helper()
 	return Start(t, Config{

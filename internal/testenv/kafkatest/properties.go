@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// properties is the server.properties of one node of a cluster in which every
-// node is broker and controller, or a broker that k leads.
-func properties(config Config, nodes []*process, i int, k *process) string {
+// serverProperties returns the server.properties of node i. If zk is nil, every node is both a
+// broker and a KRaft controller.
+func serverProperties(config Config, nodes []*process, i int, zk *process) string {
 	n, voters := nodes[i], make([]string, len(nodes))
 	for j, v := range nodes {
 		voters[j] = fmt.Sprintf("%d@%s", j+1, v.controller.Addr())
 	}
-	p := settings(len(nodes))
-	if k != nil {
+	p := commonSettings(len(nodes))
+	if zk != nil {
 		p["broker.id"] = strconv.Itoa(n.node)
-		p["zookeeper.connect"] = k.client.Addr()
-		p["zookeeper.session.timeout.ms"] = strconv.FormatInt(keeperSession.Milliseconds(), 10)
-		p["zookeeper.connection.timeout.ms"] = "60000" // it may begin beside them
+		p["zookeeper.connect"] = zk.client.Addr()
+		p["zookeeper.session.timeout.ms"] = strconv.FormatInt(zooKeeperSessionTimeout.Milliseconds(), 10)
+		p["zookeeper.connection.timeout.ms"] = "60000" // ZooKeeper may still be starting
 		p["controlled.shutdown.retry.backoff.ms"] = "200"
 		p["listeners"] = "PLAINTEXT://" + n.client.Addr()
 	} else {
@@ -31,15 +31,15 @@ func properties(config Config, nodes []*process, i int, k *process) string {
 		p["controller.listener.names"] = "CONTROLLER"
 		p["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"
 	}
-	p["log.dirs"] = n.data()
+	p["log.dirs"] = n.dataDir()
 	maps.Copy(p, config.Properties)
 	return Format(p)
 }
 
-// settings are what brokers of a cluster of n have in common: internal topics
-// of one partition, a short memory for dead brokers, prompt compaction, and no topic that nobody
-// asked for.
-func settings(n int) map[string]string {
+// commonSettings returns the settings for all brokers in a cluster of n: single-partition
+// internal topics, a short broker session timeout, frequent compaction, and no automatic topic
+// creation.
+func commonSettings(n int) map[string]string {
 	p := map[string]string{
 		"auto.create.topics.enable":        "false",
 		"broker.heartbeat.interval.ms":     "200",
@@ -58,8 +58,7 @@ func settings(n int) map[string]string {
 	return p
 }
 
-// Format writes properties as Kafka and Kafka Connect read them, in the order of
-// their names.
+// Format returns p as a Java properties file, sorted by name.
 func Format(p map[string]string) string {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(p)) {

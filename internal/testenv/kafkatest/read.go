@@ -12,14 +12,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Record is a record that was read back.
+// Record is a consumed Kafka record.
 type Record struct {
 	Topic     string
 	Partition int32
 	Offset    int64
 	Time      time.Time
-	Key       []byte // nil for null, unlike empty
-	Value     []byte // likewise
+	Key       []byte // nil for a null key; an empty key is not nil
+	Value     []byte // nil for a null value; an empty value is not nil
 	Headers   []Header
 }
 
@@ -29,7 +29,7 @@ type Header struct {
 	Value []byte
 }
 
-// Header returns the value of the first header of a name, "" where there is none.
+// Header returns the value of the first header with the given name, or "" if there is none.
 func (r Record) Header(name string) string {
 	for _, h := range r.Headers {
 		if h.Name == name {
@@ -39,29 +39,28 @@ func (r Record) Header(name string) string {
 	return ""
 }
 
-// Read returns every record of the topics that a read_committed consumer sees
-// now, in the order of topic, partition and offset. What is written after the
-// call began is left out, and so is what follows the start of a transaction
-// that is still open.
+// Read returns all records of the topics that a read_committed consumer can currently see,
+// sorted by topic, partition and offset. It omits records written after the call began and
+// records after the start of an open transaction.
 func (c *Cluster) Read(ctx context.Context, topics ...string) ([]Record, error) {
 	return c.Tail(topics...).Next(ctx)
 }
 
-// Tail reads topics on from where it has come to.
+// Tail reads topics incrementally.
 type Tail struct {
 	cluster *Cluster
 	topics  []string
 	next    map[partition]int64
 }
 
-// Tail reads topics from their beginning.
+// Tail returns a Tail that starts at the beginning of the topics.
 func (c *Cluster) Tail(topics ...string) *Tail {
 	return &Tail{cluster: c, topics: topics, next: map[partition]int64{}}
 }
 
-// Next is Read, less what earlier calls returned.
+// Next is like [Cluster.Read], but omits the records that earlier calls returned.
 func (t *Tail) Next(ctx context.Context) ([]Record, error) {
-	ends, err := t.cluster.ends(ctx, t.topics)
+	ends, err := t.cluster.lastStableOffsets(ctx, t.topics)
 	if err != nil {
 		return nil, err
 	}
@@ -104,20 +103,19 @@ type partition struct {
 	number int32
 }
 
-// ends returns how far a read_committed consumer can read each partition that
-// is not empty.
-func (c *Cluster) ends(ctx context.Context, topics []string) (map[partition]int64, error) {
-	a, err := c.ask()
+// lastStableOffsets returns the last stable offset of each non-empty partition.
+func (c *Cluster) lastStableOffsets(ctx context.Context, topics []string) (map[partition]int64, error) {
+	a, err := c.sharedAdmin()
 	if err != nil {
 		return nil, err
 	}
 	last, err := a.ListCommittedOffsets(ctx, topics...)
 	if err != nil {
-		return nil, fmt.Errorf("list the ends of %v: %w", topics, err)
+		return nil, fmt.Errorf("list the end offsets of %v: %w", topics, err)
 	}
 	first, err := a.ListStartOffsets(ctx, topics...)
 	if err != nil {
-		return nil, fmt.Errorf("list the starts of %v: %w", topics, err)
+		return nil, fmt.Errorf("list the start offsets of %v: %w", topics, err)
 	}
 	ends := map[partition]int64{}
 	last.Each(func(o kadm.ListedOffset) {
@@ -128,19 +126,19 @@ func (c *Cluster) ends(ctx context.Context, topics []string) (map[partition]int6
 	return ends, last.Error()
 }
 
-// readTo reads until it has been at every end.
+// readTo reads each partition up to its offset in ends.
 func readTo(ctx context.Context, cl *kgo.Client, ends map[partition]int64) ([]Record, error) {
 	var records []Record
 	for len(ends) > 0 {
 		fetches := cl.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
-			return nil, fmt.Errorf("read %d more partitions: %w", len(ends), err)
+			return nil, fmt.Errorf("fetch from Kafka (partitions left: %d): %w", len(ends), err)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			p := partition{r.Topic, r.Partition}
 			end, reading := ends[p]
 			if reading && r.Offset < end && !r.Attrs.IsControl() {
-				records = append(records, record(r))
+				records = append(records, convertRecord(r))
 			}
 			if r.Offset >= end-1 {
 				delete(ends, p)
@@ -153,7 +151,7 @@ func readTo(ctx context.Context, cl *kgo.Client, ends map[partition]int64) ([]Re
 	return records, nil
 }
 
-func record(r *kgo.Record) Record {
+func convertRecord(r *kgo.Record) Record {
 	out := Record{
 		Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Time: r.Timestamp,
 		Key: r.Key, Value: r.Value,

@@ -10,13 +10,13 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Start starts a cluster for one test and ends it with the test. The test is
-// skipped where no such cluster can be had.
+// Start starts a cluster and stops it when the test ends. It skips the test if no suitable
+// cluster is available.
 func Start(t testing.TB, config Config) *Cluster {
 	t.Helper()
 	c, err := Open(t.Context(), config, fetch.Announce)
 	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("no Kafka here: %v", err)
+		t.Skipf("cannot run Kafka: %v", err)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func closeAfter(t testing.TB, c *Cluster) {
 	})
 }
 
-// CreateTopic is Create that fails the test.
+// CreateTopic is like Create, but fails the test on an error.
 func (c *Cluster) CreateTopic(t testing.TB, topic string, partitions int, configs map[string]string) {
 	t.Helper()
 	if err := c.Create(t.Context(), topic, partitions, configs); err != nil {
@@ -42,7 +42,7 @@ func (c *Cluster) CreateTopic(t testing.TB, topic string, partitions int, config
 	}
 }
 
-// Consume is Read that fails the test, at the latest after a minute.
+// Consume is like Read, but fails the test on an error or after one minute.
 func (c *Cluster) Consume(t testing.TB, topics ...string) []Record {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -54,20 +54,20 @@ func (c *Cluster) Consume(t testing.TB, topics ...string) []Record {
 	return records
 }
 
-// Settle waits until each transaction has ended on all of its partitions. A consumer may
-// see it before.
+// Settle waits until every transaction has completed on all its partitions. A consumer may see
+// a transaction's records before that.
 func (c *Cluster) Settle(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if err := poll(ctx, func() error {
-		a, err := c.ask()
+	if err := retryUntilSuccess(ctx, func() error {
+		a, err := c.sharedAdmin()
 		if err != nil {
 			return err
 		}
 		open, err := a.ListTransactions(ctx, nil, []string{"Ongoing", "PrepareCommit", "PrepareAbort"})
 		if err == nil && len(open) > 0 {
-			err = fmt.Errorf("%d transactions have not ended", len(open))
+			err = fmt.Errorf("open transactions: %d", len(open))
 		}
 		return err
 	}); err != nil {
@@ -75,7 +75,7 @@ func (c *Cluster) Settle(t testing.TB) {
 	}
 }
 
-// DeleteTopics is Delete that fails the test.
+// DeleteTopics is like Delete, but fails the test on an error.
 func (c *Cluster) DeleteTopics(t testing.TB, topics ...string) {
 	t.Helper()
 	if err := c.Delete(t.Context(), topics...); err != nil {

@@ -7,23 +7,23 @@ import (
 	"testing"
 )
 
-// Tools returns a folder with Kafka's own commands kafka-acls, kafka-configs and
-// kafka-topics, as operators have them. The test is skipped where they cannot be had.
+// Tools returns a directory with the commands kafka-acls, kafka-configs and kafka-topics. It
+// skips the test if they are unavailable.
 func Tools(t testing.TB) string {
 	t.Helper()
 	jars, err := Jars(t.Context())
 	if err != nil {
 		t.Skip(err)
 	}
-	dir, quick := t.TempDir(), ""
-	if classes := (Config{}).classes(jars + "-quick"); fileExists(classes) { // a broker was started here before
-		quick = "-XX:SharedArchiveFile=" + classes
+	dir, archiveFlag := t.TempDir(), ""
+	if classes := (Config{}).classArchivePath(jars + "-quick"); fileExists(classes) { // exists once a local broker has run
+		archiveFlag = "-XX:SharedArchiveFile=" + classes
 	}
 	for name, class := range map[string]string{
 		"kafka-acls": "org.apache.kafka.tools.AclCommand", "kafka-configs": "kafka.admin.ConfigCommand", "kafka-topics": "org.apache.kafka.tools.TopicCommand",
 	} {
 		script := fmt.Sprintf("#!/bin/sh\nexec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xshare:auto %s -Dlog4j2.level=ERROR -cp '%s' %s \"$@\"\n",
-			quick, filepath.Join(jars, "*"), class)
+			archiveFlag, filepath.Join(jars, "*"), class)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// keeperSession is how long a ZooKeeper takes a broker that was killed for alive.
-const keeperSession = 4 * time.Second
+// zooKeeperSessionTimeout is how long ZooKeeper considers a killed broker alive.
+const zooKeeperSessionTimeout = 4 * time.Second
 
-// startKeeper starts the ZooKeeper that leads the brokers of a cluster without
-// controllers. It is to be ended, error or not, and may not answer yet: brokers wait for it.
-func startKeeper(jars string) (*process, error) {
+// startZooKeeper starts ZooKeeper without waiting for it; the brokers retry until it responds.
+// The caller must remove the process, even after an error.
+func startZooKeeper(jars string) (*process, error) {
 	k := &process{config: Config{Release: Oldest, Heap: "256m"}.withDefaults(), jars: jars}
-	if err := k.reserve(); err != nil {
+	if err := k.reserveResources(); err != nil {
 		return k, err
 	}
 	text := Format(map[string]string{
@@ -24,5 +24,5 @@ func startKeeper(jars string) (*process, error) {
 	if err := os.WriteFile(k.propertiesFile(), []byte(text), 0o644); err != nil {
 		return k, err
 	}
-	return k, k.run("org.apache.zookeeper.server.ZooKeeperServerMain")
+	return k, k.runClass("org.apache.zookeeper.server.ZooKeeperServerMain")
 }

@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// clockTick is the unit of the times in /proc, which Linux fixes for programs.
+// clockTick is the unit of the CPU times in /proc (USER_HZ), which is constant on Linux.
 const clockTick = 10 * time.Millisecond
 
-// CPU is the processor time that a process has used, its dead threads included, as
-// Linux tells it.
+// CPU returns the CPU time that a process has used, including threads that have exited. It
+// requires Linux.
 func CPU(pid int) (time.Duration, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
 	}
-	// The name, in brackets, may hold anything; utime and stime are fields 14
-	// and 15 of the whole line.
+	// The command name, in parentheses, may contain any character. utime and stime are fields
+	// 14 and 15 of the whole line.
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	ticks := int64(0)
 	for _, f := range fields[11:13] {

@@ -10,22 +10,22 @@ import (
 	"syscall"
 )
 
-// Dir is a temporary folder that is locked while its owner lives.
+// Dir is a temporary directory that stays locked while its process runs.
 type Dir struct {
 	Path string
 	lock *os.File
 }
 
-// TempDir makes a folder with a short path, named after this process, and
-// removes those of owners that ended without doing so.
+// TempDir creates a directory with a short path that contains the process ID. It also removes
+// directories that exited processes left behind.
 func TempDir() (*Dir, error) { return tempDir(os.TempDir()) }
 
-// DataDir is TempDir for the data of a server. It lies in CDCD_TEST_DATA where that is set:
-// in memory, tests do not wait for the disk.
+// DataDir is like TempDir, but for server data. It uses CDCD_TEST_DATA as the parent if that is
+// set, so that tests can avoid disk I/O with an in-memory file system.
 func DataDir() (*Dir, error) { return tempDir(cmp.Or(os.Getenv("CDCD_TEST_DATA"), os.TempDir())) }
 
 func tempDir(parent string) (*Dir, error) {
-	sweep(parent)
+	removeAbandoned(parent)
 	for {
 		path, err := os.MkdirTemp(parent, "cdcd-"+strconv.Itoa(os.Getpid())+"-")
 		if err != nil {
@@ -33,7 +33,7 @@ func tempDir(parent string) (*Dir, error) {
 		}
 		lock, err := os.Open(path)
 		if errors.Is(err, os.ErrNotExist) {
-			continue // taken for abandoned by another process before we could lock it
+			continue // another process removed the directory before we locked it
 		}
 		if err != nil {
 			return nil, err
@@ -48,13 +48,13 @@ func tempDir(parent string) (*Dir, error) {
 	}
 }
 
-// Remove deletes the folder and all that is in it.
+// Remove deletes the directory and its contents.
 func (d *Dir) Remove() error {
 	return errors.Join(os.RemoveAll(d.Path), d.lock.Close())
 }
 
-// sweep removes the folders that nobody has locked.
-func sweep(parent string) {
+// removeAbandoned removes the temporary directories that are not locked.
+func removeAbandoned(parent string) {
 	paths, _ := filepath.Glob(filepath.Join(parent, "cdcd-[0-9]*-*"))
 	for _, path := range paths {
 		f, err := os.Open(path)
@@ -62,7 +62,7 @@ func sweep(parent string) {
 			continue
 		}
 		if syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-			_ = os.RemoveAll(path) // another user's stays
+			_ = os.RemoveAll(path) // fails for another user's directory
 		}
 		_ = f.Close()
 	}

@@ -7,11 +7,10 @@ import (
 	"syscall"
 )
 
-// MountSmall gives a folder a file system of its own, in memory, of so many MiB,
-// until unmount is called. It takes root.
+// MountSmall mounts a tmpfs of the given size in MiB on dir. It requires root.
 func MountSmall(dir string, megabytes int) (unmount func() error, err error) {
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm", megabytes)); err != nil {
-		return nil, fmt.Errorf("a small file system, which takes root: %w", err)
+		return nil, fmt.Errorf("mount a tmpfs (requires root): %w", err)
 	}
 	return func() error { return syscall.Unmount(dir, syscall.MNT_DETACH) }, nil
 }

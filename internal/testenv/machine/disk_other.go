@@ -4,10 +4,10 @@ package machine
 
 import "errors"
 
-var errNoSmallDisk = errors.New("a small file system takes Linux")
+var errNoSmallDisk = errors.New("mounting a tmpfs requires Linux")
 
-// MountSmall fails: it takes Linux.
+// MountSmall returns an error, because it requires Linux.
 func MountSmall(string, int) (unmount func() error, err error) { return nil, errNoSmallDisk }
 
-// FillDisk fails: there is no small disk to fill.
+// FillDisk returns an error, because it requires Linux.
 func FillDisk(string) error { return errNoSmallDisk }

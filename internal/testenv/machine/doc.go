@@ -1,6 +1,5 @@
-// Package machine is what tests and tools need of the machine they run on:
-// child processes that cannot outlive their parent, TCP ports that nobody else
-// takes, temporary folders that the next run removes when this one is killed,
-// small disks to be filled, how much memory a process took, and locks between
-// processes.
+// Package machine provides operating system helpers for tests and tools: child processes that
+// exit with their parent, reserved TCP ports, temporary directories that the next run cleans up
+// after a crash, small file systems for disk-full tests, CPU and memory usage, and locks
+// between processes.
 package machine

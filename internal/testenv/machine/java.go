@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 )
 
-// Java tells one Java from the next: its classes fit no other.
+// Java returns a string that identifies the Java installation. It serves as a cache key,
+// because class archives work only with the JVM that created them.
 func Java() string {
 	path, err := exec.LookPath("java")
 	if err == nil {

@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// Lock takes the exclusive lock of a file, which it makes when missing, and
-// waits while another process (or another caller in this one) has it. Closing
-// the file gives the lock back, and so does the end of the process.
+// Lock acquires an exclusive lock on a file, creating the file if needed. It waits while
+// another process or caller holds the lock. Closing the file or exiting releases the lock.
 func Lock(ctx context.Context, path string) (*os.File, error) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -28,7 +27,7 @@ func Lock(ctx context.Context, path string) (*os.File, error) {
 	}
 }
 
-// tryLock is Lock that answers EWOULDBLOCK instead of waiting.
+// tryLock is like Lock, but returns EWOULDBLOCK instead of waiting.
 func tryLock(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {

@@ -7,13 +7,12 @@ import (
 	"strings"
 )
 
-// ForgetPeak has PeakRSS of a process count from now on.
+// ForgetPeak resets the value that PeakRSS returns for a process.
 func ForgetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }
 
-// PeakRSS is the most memory that a process has had at once, in bytes, as Linux
-// tells it.
+// PeakRSS returns the peak resident set size of a process in bytes. It requires Linux.
 func PeakRSS(pid int) (int64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -10,21 +10,21 @@ import (
 	"strconv"
 )
 
-// Ports are taken from below the range that systems use for outgoing
-// connections, so that no client takes one while its server is down.
+// The ports are below the ephemeral range, so that an outgoing connection cannot take a port
+// while its server is down.
 const (
 	firstPort = 20000
 	lastPort  = 29999
 )
 
-// Port is a TCP port of the loopback address that is reserved for its owner,
-// listening or not: no other caller of ReservePort on this machine gets it.
+// Port is a reserved TCP port on the loopback address. ReservePort does not return it to
+// another caller, even while nothing listens on it.
 type Port struct {
 	Number int
 	lock   *os.File
 }
 
-// ReservePort finds a port that is free. Release it in the end.
+// ReservePort reserves a free port. The caller must release it.
 func ReservePort() (*Port, error) {
 	dir := filepath.Join(os.TempDir(), "cdcd-ports-"+strconv.Itoa(os.Getuid()))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -47,7 +47,7 @@ func ReservePort() (*Port, error) {
 // Addr is the port's address, host:port.
 func (p *Port) Addr() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.Number)) }
 
-// Release lets others have the port.
+// Release ends the reservation.
 func (p *Port) Release() error { return p.lock.Close() }
 
 func isFree(port int) bool {

@@ -15,9 +15,9 @@ type Process struct {
 	done chan struct{}
 }
 
-// Start starts a command, in a process group of its own so that an interrupt
-// from the terminal reaches only us and we stop the child in order. The output
-// should go to a file: then nothing but the child's end is waited for.
+// Start starts a command in its own process group, so that a terminal interrupt reaches only
+// the parent, which can then stop the child gracefully. Send the output to a file; otherwise
+// waiting for the child also waits for its pipes to close.
 func Start(cmd *exec.Cmd) (*Process, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	dieWithParent(cmd.SysProcAttr)
@@ -30,9 +30,8 @@ func Start(cmd *exec.Cmd) (*Process, error) {
 	return p, nil
 }
 
-// run stays on its thread for as long as the child lives: the kernel's "parent"
-// whose death kills the child is the thread that started it, and Go ends
-// threads when it likes.
+// run locks its OS thread until the child exits. The kernel kills the child when the thread
+// that started it exits, and the Go runtime may otherwise end that thread at any time.
 func (p *Process) run(started chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -40,31 +39,31 @@ func (p *Process) run(started chan<- error) {
 	err := p.cmd.Start()
 	started <- err
 	if err == nil {
-		_ = p.cmd.Wait() // how a server ended is in its log
+		_ = p.cmd.Wait() // the server's log shows why it exited
 	}
 }
 
 // PID is the process id.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Done is closed when the process has ended.
+// Done returns a channel that is closed when the process exits.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Kill ends the process at once (SIGKILL) and waits for its end.
+// Kill sends SIGKILL and waits for the process to exit.
 func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // fails only when it has ended
+	_ = p.cmd.Process.Kill() // fails only if the process has already exited
 	<-p.done
 }
 
-// Stop asks the process to end (SIGTERM) and waits until it has. When ctx ends
-// first the process is killed and Stop says so.
+// Stop sends SIGTERM and waits for the process to exit. If ctx is done first, Stop kills the
+// process and returns an error.
 func (p *Process) Stop(ctx context.Context) error {
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // fails only when it has ended
+	_ = p.cmd.Process.Signal(syscall.SIGTERM) // fails only if the process has already exited
 	select {
 	case <-p.done:
 		return nil
 	case <-ctx.Done():
 		p.Kill()
-		return fmt.Errorf("stop %s: killed, it had not ended in time: %w", p.cmd.Path, ctx.Err())
+		return fmt.Errorf("stop %s: killed because it did not exit in time: %w", p.cmd.Path, ctx.Err())
 	}
 }

@@ -4,5 +4,5 @@ package machine
 
 import "syscall"
 
-// dieWithParent can do nothing here: a child outlives a killed parent.
+// dieWithParent does nothing on this platform, so a child outlives a killed parent.
 func dieWithParent(*syscall.SysProcAttr) {}

@@ -14,14 +14,14 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Binlogs are the names of the server's binlogs, from the oldest on. A server
-// that does not run on this machine has no files to read: fetch.ErrUnavailable.
+// Binlogs returns the names of the server's binlog files, oldest first. It returns
+// fetch.ErrUnavailable unless the server is a local process.
 func (s *Server) Binlogs() ([]string, error) {
-	p, err := s.process()
+	p, err := s.localProcess()
 	if err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(filepath.Join(p.data(), "binlog.index"))
+	text, err := os.ReadFile(filepath.Join(p.dataDir(), "binlog.index"))
 	if err != nil {
 		return nil, fmt.Errorf("list the binlogs: %w", err)
 	}
@@ -32,46 +32,45 @@ func (s *Server) Binlogs() ([]string, error) {
 	return names, nil
 }
 
-// Binlog returns the text of one of Binlogs as its server's own program prints
-// it: row events decoded, with the types of columns. Read fails where the program
-// does. The server may be running or not; what it writes during the call may be
-// cut off.
+// Binlog returns the output of the server's mysqlbinlog for one file, with decoded row events
+// and column types. Read returns an error if mysqlbinlog fails. The server need not be running.
+// Events that it writes during the call may be truncated.
 func (s *Server) Binlog(ctx context.Context, name string) (io.ReadCloser, error) {
-	p, err := s.process()
+	p, err := s.localProcess()
 	if err != nil {
 		return nil, err
 	}
-	tools, err := p.programs.getTools(ctx)
+	tools, err := p.programs.fetchTools(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return tools.print(ctx, p.data(), name)
+	return tools.printBinlog(ctx, p.dataDir(), name)
 }
 
-// ReadBinlog returns one of Binlogs as its file is now.
+// ReadBinlog returns the current content of a binlog file.
 func (s *Server) ReadBinlog(name string) ([]byte, error) {
-	p, err := s.process()
+	p, err := s.localProcess()
 	if err != nil {
 		return nil, err
 	}
-	return os.ReadFile(filepath.Join(p.data(), name))
+	return os.ReadFile(filepath.Join(p.dataDir(), name))
 }
 
-func (s *Server) process() (*process, error) {
+func (s *Server) localProcess() (*process, error) {
 	p, ok := s.instance.(*process)
 	if !ok {
-		return nil, fmt.Errorf("%w: the binlogs of the server at %s", fetch.ErrUnavailable, s.Addr())
+		return nil, fmt.Errorf("%w: cannot read the binlog files of the server at %s", fetch.ErrUnavailable, s.Addr())
 	}
 	return p, nil
 }
 
-func (p programs) print(ctx context.Context, dir, file string) (io.ReadCloser, error) {
+func (p programs) printBinlog(ctx context.Context, dir, file string) (io.ReadCloser, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	cmd := p.command(ctx, p.printer, "--no-defaults", "--base64-output=DECODE-ROWS", "-vv", file)
-	out := &output{cmd: cmd, cancel: cancel}
-	cmd.Dir, cmd.Stderr = dir, &out.complaints
+	cmd := p.newCommand(ctx, p.printer, "--no-defaults", "--base64-output=DECODE-ROWS", "-vv", file)
+	out := &commandOutput{cmd: cmd, cancel: cancel}
+	cmd.Dir, cmd.Stderr = dir, &out.stderr
 	var err error
-	if out.text, err = cmd.StdoutPipe(); err == nil {
+	if out.stdout, err = cmd.StdoutPipe(); err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {
@@ -81,39 +80,39 @@ func (p programs) print(ctx context.Context, dir, file string) (io.ReadCloser, e
 	return out, nil
 }
 
-// output is what a program prints.
-type output struct {
-	cmd        *exec.Cmd
-	cancel     context.CancelFunc
-	text       io.Reader
-	complaints bytes.Buffer
-	end        error // of the program, io.EOF if it ended well; nil while it runs
+// commandOutput reads the standard output of a command.
+type commandOutput struct {
+	cmd     *exec.Cmd
+	cancel  context.CancelFunc
+	stdout  io.Reader
+	stderr  bytes.Buffer
+	exitErr error // io.EOF if the command succeeded; nil while it runs
 }
 
-func (o *output) Read(b []byte) (int, error) {
-	if o.end != nil {
-		return 0, o.end
+func (o *commandOutput) Read(b []byte) (int, error) {
+	if o.exitErr != nil {
+		return 0, o.exitErr
 	}
-	n, err := o.text.Read(b)
+	n, err := o.stdout.Read(b)
 	if errors.Is(err, io.EOF) {
 		err = o.wait()
 	}
 	return n, err
 }
 
-func (o *output) wait() error {
-	o.end = io.EOF
+func (o *commandOutput) wait() error {
+	o.exitErr = io.EOF
 	if err := o.cmd.Wait(); err != nil {
-		o.end = fmt.Errorf("print a binlog: %w\n%s", err, o.complaints.Bytes())
+		o.exitErr = fmt.Errorf("print a binlog: %w\n%s", err, o.stderr.Bytes())
 	}
-	return o.end
+	return o.exitErr
 }
 
-// Close ends the program if it runs still.
-func (o *output) Close() error {
+// Close kills the command if it is still running.
+func (o *commandOutput) Close() error {
 	o.cancel()
-	if o.end == nil {
-		_ = o.wait() // it was killed
+	if o.exitErr == nil {
+		_ = o.wait() // a killed command is expected to fail
 	}
 	return nil
 }

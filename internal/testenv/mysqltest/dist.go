@@ -13,28 +13,27 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// dist is where the programs of a server come from and how it is initialised.
+// dist describes how to download and initialise a server distribution.
 type dist struct {
 	item fetch.Item
-	// Paths in the item's folder: the server, the folder of its messages,
-	// character sets and SQL scripts, and that of its plugins.
+	// Paths within the item's directory: the server binary, the directory of messages,
+	// character sets and SQL scripts, and the plugin directory.
 	mysqld, share, plugins string
-	// initialise are the arguments with which the server fills an empty data
-	// folder, from the SQL that it reads.
-	initialise []string
-	// scripts are the files of share that make the system tables, where the
-	// server does not make them itself.
+	// initArgs are the server arguments that initialise an empty data directory.
+	initArgs []string
+	// scripts are the files in share that create the system tables, if the server does not
+	// create them itself.
 	scripts []string
-	// users is the SQL that lets root in from everywhere and nobody else.
+	// users is the SQL that makes root, from any host, the only account that can log in.
 	users string
-	// tools makes the item with the program that prints binlogs, when item has
-	// none; printer is the program's path in it.
+	// tools returns the item that contains mysqlbinlog, if item lacks it. printer is the path
+	// of mysqlbinlog in that item.
 	tools   func() fetch.Item
 	printer string
 }
 
-// get downloads the programs unless they are in the cache.
-func (d dist) get(ctx context.Context, logf fetch.Logf) (programs, error) {
+// fetchPrograms downloads the programs unless they are in the cache.
+func (d dist) fetchPrograms(ctx context.Context, logf fetch.Logf) (programs, error) {
 	e, err := d.item.Get(ctx)
 	if err != nil {
 		return programs{}, err
@@ -45,12 +44,12 @@ func (d dist) get(ctx context.Context, logf fetch.Logf) (programs, error) {
 	return programs{dist: d, Entry: e}, nil
 }
 
-// getTools downloads the program that prints binlogs.
-func (d dist) getTools(ctx context.Context) (programs, error) {
+// fetchTools downloads mysqlbinlog.
+func (d dist) fetchTools(ctx context.Context) (programs, error) {
 	if d.tools != nil {
 		d.item = d.tools()
 	}
-	return d.get(ctx, fetch.Announce)
+	return d.fetchPrograms(ctx, fetch.Announce)
 }
 
 // programs is a dist that is in the cache.
@@ -59,18 +58,18 @@ type programs struct {
 	fetch.Entry
 }
 
-// command runs one of the programs. It runs through the loader that came with it
-// and so uses none of this machine's libraries, which may be older or newer.
-func (p programs) command(ctx context.Context, program string, args ...string) *exec.Cmd {
-	loader := []string{"--library-path", strings.Join(p.libraries(), ":"), filepath.Join(p.Dir, program)}
-	return exec.CommandContext(ctx, p.find("*ld-linux*.so.*"), append(loader, args...)...)
+// newCommand returns a command for one of the programs. It uses the distribution's own dynamic
+// loader and libraries, because the machine's may be incompatible.
+func (p programs) newCommand(ctx context.Context, program string, args ...string) *exec.Cmd {
+	loader := []string{"--library-path", strings.Join(p.libraryDirs(), ":"), filepath.Join(p.Dir, program)}
+	return exec.CommandContext(ctx, p.findLibrary("*ld-linux*.so.*"), append(loader, args...)...)
 }
 
-// server is the command that runs mysqld on a data folder. The context is not
-// that of whoever starts the server: it outlives the call.
-func (p programs) server(data string, args ...string) *exec.Cmd {
+// serverCommand returns the command that runs mysqld on a data directory. It does not use the
+// caller's context, because the server outlives the call.
+func (p programs) serverCommand(data string, args ...string) *exec.Cmd {
 	share := filepath.Join(p.Dir, p.share)
-	cmd := p.command(context.Background(), p.mysqld,
+	cmd := p.newCommand(context.Background(), p.mysqld,
 		"--no-defaults",
 		"--basedir="+filepath.Join(p.Dir, "usr"),
 		"--lc-messages-dir="+share,
@@ -78,7 +77,7 @@ func (p programs) server(data string, args ...string) *exec.Cmd {
 		"--plugin-dir="+filepath.Join(p.Dir, p.plugins),
 		"--secure-file-priv=",
 		"--datadir="+data,
-		"--socket=mysqld.sock", // in the data folder, whose own path may be too long for a socket
+		"--socket=mysqld.sock", // relative, because the data directory's path may be too long for a socket
 		"--pid-file=mysqld.pid",
 	)
 	if os.Getuid() == 0 {
@@ -88,17 +87,17 @@ func (p programs) server(data string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// libraries are the folders of the shared libraries; /usr/lib and /lib are one
-// in newer Debians and two in older packages.
-func (p programs) libraries() []string {
+// libraryDirs returns the shared library directories. Newer Debian releases merge /lib into
+// /usr/lib, but older packages use both.
+func (p programs) libraryDirs() []string {
 	usr, _ := filepath.Glob(filepath.Join(p.Dir, "usr", "lib", "*-linux-gnu*"))
 	lib, _ := filepath.Glob(filepath.Join(p.Dir, "lib", "*-linux-gnu*"))
 	return append(usr, lib...)
 }
 
-// find returns the first file among the libraries that matches, or "".
-func (p programs) find(pattern string) string {
-	for _, dir := range p.libraries() {
+// findLibrary returns the first file among the libraries that matches, or "".
+func (p programs) findLibrary(pattern string) string {
+	for _, dir := range p.libraryDirs() {
 		if found, _ := filepath.Glob(filepath.Join(dir, pattern)); len(found) > 0 {
 			return found[0]
 		}
@@ -106,43 +105,43 @@ func (p programs) find(pattern string) string {
 	return ""
 }
 
-// template returns an initialised data folder, to be copied and not used.
-func (p programs) template(ctx context.Context) (string, error) {
-	recipe := strings.Join([]string{p.Got, strings.Join(p.initialise, " "), strings.Join(p.scripts, " "), p.users}, "\n")
-	item := fetch.Item{Name: p.item.Name + "-data", Recipe: recipe, Make: p.fill}
+// dataTemplate returns an initialised data directory. The caller must copy it before use.
+func (p programs) dataTemplate(ctx context.Context) (string, error) {
+	recipe := strings.Join([]string{p.Got, strings.Join(p.initArgs, " "), strings.Join(p.scripts, " "), p.users}, "\n")
+	item := fetch.Item{Name: p.item.Name + "-data", Recipe: recipe, Make: p.createTemplate}
 	e, err := item.Get(ctx)
 	return filepath.Join(e.Dir, "data"), err
 }
 
-// fill makes the folder that template returns.
-func (p programs) fill(_ context.Context, dir string) (string, error) {
+// createTemplate creates the directory that dataTemplate returns.
+func (p programs) createTemplate(_ context.Context, dir string) (string, error) {
 	data := filepath.Join(dir, "data")
 	if err := os.Mkdir(data, 0o755); err != nil {
 		return "", err
 	}
-	sql, err := p.sql(dir)
+	sql, err := p.writeInitSQL(dir)
 	if err != nil {
 		return "", err
 	}
-	cmd := p.server(data, append(p.initialise, "--init-file="+sql)...)
+	cmd := p.serverCommand(data, append(p.initArgs, "--init-file="+sql)...)
 	if len(p.scripts) > 0 {
-		cmd = p.server(data, p.initialise...)
+		cmd = p.serverCommand(data, p.initArgs...)
 		if cmd.Stdin, err = os.Open(sql); err != nil {
 			return "", err
 		}
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("initialise a data folder: %w\n%s", err, out[max(0, len(out)-3000):])
+		return "", fmt.Errorf("initialise a data directory: %w\n%s", err, out[max(0, len(out)-3000):])
 	}
-	// Or all copies would be one server to each other. Absent in MariaDB.
+	// Otherwise all copies would have the same server UUID. MariaDB has no such file.
 	if err := os.Remove(filepath.Join(data, "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", err
 	}
 	return p.Got, nil
 }
 
-// sql writes the statements that initialise a server to a file in dir.
-func (p programs) sql(dir string) (path string, err error) {
+// writeInitSQL writes the statements that initialise a server to a file in dir.
+func (p programs) writeInitSQL(dir string) (path string, err error) {
 	path = filepath.Join(dir, "initialise.sql")
 	f, err := os.Create(path)
 	if err != nil {

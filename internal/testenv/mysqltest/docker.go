@@ -15,21 +15,21 @@ import (
 	dc "github.com/ory/dockertest/v3/docker"
 )
 
-// docker is the provider of servers in containers.
-func docker(_ context.Context, l lane, c config) (*Server, error) {
+// startInDocker is the provider of servers in containers.
+func startInDocker(_ context.Context, spec serverSpec, c config) (*Server, error) {
 	pool, err := dockertest.NewPool("")
 	if err == nil {
 		err = pool.Client.Ping()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: no Docker daemon answers: %w", fetch.ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: cannot reach a Docker daemon: %w", fetch.ErrUnavailable, err)
 	}
 	port, err := machine.ReservePort()
 	if err != nil {
 		return nil, err
 	}
-	box, err := pool.RunWithOptions(&dockertest.RunOptions{
-		Repository: l.image, Tag: l.tag, Cmd: slices.Concat(l.flags, c.flags),
+	resource, err := pool.RunWithOptions(&dockertest.RunOptions{
+		Repository: spec.image, Tag: spec.tag, Cmd: slices.Concat(spec.flags, c.flags),
 		Env: []string{
 			"MYSQL_ALLOW_EMPTY_PASSWORD=yes", "MYSQL_ROOT_HOST=%",
 			"MARIADB_ALLOW_EMPTY_ROOT_PASSWORD=yes", "MARIADB_ROOT_HOST=%",
@@ -39,21 +39,21 @@ func docker(_ context.Context, l lane, c config) (*Server, error) {
 		},
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("run %s:%s: %w", l.image, l.tag, err), port.Release())
+		return nil, errors.Join(fmt.Errorf("run %s:%s: %w", spec.image, spec.tag, err), port.Release())
 	}
-	c.logf("mysqltest: %s, %s:%s, in Docker at %s", l.version, l.image, l.tag, port.Addr())
+	c.logf("mysqltest: %s, %s:%s, in Docker at %s", spec.version, spec.image, spec.tag, port.Addr())
 	return &Server{
-		Host: "127.0.0.1", Port: port.Number, User: "root", Flavor: l.flavor,
-		instance: &container{pool: pool, box: box, port: port},
+		Host: "127.0.0.1", Port: port.Number, User: "root", Flavor: spec.flavor,
+		instance: &container{pool: pool, resource: resource, port: port},
 	}, nil
 }
 
 // container is a server in Docker.
 type container struct {
-	foreign // of the process itself nothing is known here
-	pool    *dockertest.Pool
-	box     *dockertest.Resource
-	port    *machine.Port
+	external // provides empty process status methods
+	pool     *dockertest.Pool
+	resource *dockertest.Resource
+	port     *machine.Port
 }
 
 var _ instance = (*container)(nil)
@@ -62,17 +62,17 @@ func (c *container) start(ctx context.Context, flags []string) error {
 	if len(flags) > 0 {
 		return errors.New("a container's flags cannot be changed")
 	}
-	return c.pool.Client.StartContainerWithContext(c.box.Container.ID, nil, ctx)
+	return c.pool.Client.StartContainerWithContext(c.resource.Container.ID, nil, ctx)
 }
 
 func (c *container) stop(ctx context.Context) error {
-	return c.pool.Client.StopContainerWithContext(c.box.Container.ID, uint(time.Minute/time.Second), ctx)
+	return c.pool.Client.StopContainerWithContext(c.resource.Container.ID, uint(time.Minute/time.Second), ctx)
 }
 
 func (c *container) kill() error {
-	return c.pool.Client.KillContainer(dc.KillContainerOptions{ID: c.box.Container.ID, Signal: dc.SIGKILL})
+	return c.pool.Client.KillContainer(dc.KillContainerOptions{ID: c.resource.Container.ID, Signal: dc.SIGKILL})
 }
 
 func (c *container) close() error {
-	return errors.Join(c.pool.Purge(c.box), c.port.Release())
+	return errors.Join(c.pool.Purge(c.resource), c.port.Release())
 }

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Dumps returns the ids of the server's dump threads, of which each replica has one.
+// Dumps returns the IDs of the server's binlog dump threads, one per replica.
 func Dumps(ctx context.Context, db *sql.DB) (ids []string, err error) {
-	// MySQL's information_schema lists nothing while some statement cannot be
-	// shown in utf8mb3, and performance_schema is off in these servers.
+	// MySQL's information_schema.PROCESSLIST is empty while any statement cannot be shown in
+	// utf8mb3, and performance_schema is disabled on these servers.
 	rows, err := Query(ctx, db, "SHOW PROCESSLIST")
 	for _, row := range rows {
 		const id, command = 0, 4
@@ -20,12 +20,12 @@ func Dumps(ctx context.Context, db *sql.DB) (ids []string, err error) {
 	return ids, err
 }
 
-// KillDumps kills every dump thread of the server and returns how many there
-// were: a replica waits before it connects again.
+// KillDumps kills all binlog dump threads and returns their number. It may be 0 while a replica
+// is waiting to reconnect.
 func (s *Server) KillDumps(ctx context.Context, db *sql.DB) (int, error) {
 	ids, err := Dumps(ctx, db)
 	for _, id := range ids {
-		_, _ = db.ExecContext(ctx, "KILL "+id) // it may have ended
+		_, _ = db.ExecContext(ctx, "KILL "+id) // the thread may already have exited
 	}
 	return len(ids), err
 }

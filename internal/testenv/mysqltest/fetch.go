@@ -6,27 +6,26 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Fetch downloads and initialises a server that Open would run on this machine,
-// and downloads what Server.Binlog runs, unless it is in the cache, and says what
-// it is.
+// Fetch downloads and initialises a local server and its mysqlbinlog, unless they are cached.
+// It returns the package name and version.
 func Fetch(ctx context.Context, v Version) (string, error) {
-	l, err := lookup(v)
+	spec, err := lookupSpec(v)
 	if err != nil {
 		return "", err
 	}
-	p, err := l.dist.get(ctx, fetch.Announce)
+	p, err := spec.dist.fetchPrograms(ctx, fetch.Announce)
 	if err != nil {
 		return "", err
 	}
-	if _, err = p.template(ctx); err != nil {
+	if _, err = p.dataTemplate(ctx); err != nil {
 		return p.Got, err
 	}
-	_, err = l.dist.getTools(ctx)
+	_, err = spec.dist.fetchTools(ctx)
 	return p.Got, err
 }
 
-// Rare tells whether tests start the server only when CDCD_TEST_ALL is set.
+// Rare reports whether tests start this version only if CDCD_TEST_ALL is set.
 func Rare(v Version) bool {
-	l, err := lookup(v)
-	return err == nil && l.rare
+	spec, err := lookupSpec(v)
+	return err == nil && spec.rare
 }

@@ -14,60 +14,60 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// maxIdle is how many servers wait for their next test at most. Each takes some 300 MB.
+// maxIdle is the maximum number of servers kept for reuse. Each uses about 300 MB.
 const maxIdle = 4
 
-// idle are the servers whose tests have ended and that are as new.
-var idle waiting
+// idle holds the servers that were reset after their tests ended.
+var idle idlePool
 
-// waiting holds servers by version and flags, the one that came last at the end.
-type waiting struct {
-	mu      sync.Mutex // guards what follows
-	open    bool       // somebody closes them in the end: Main
-	servers []fresh
+// idlePool holds reusable servers, oldest first.
+type idlePool struct {
+	mu      sync.Mutex // guards the fields below
+	enabled bool       // true if Main will close the pool
+	servers []pooledServer
 }
 
-// fresh is a server as no test has changed it.
-type fresh struct {
-	key    string
-	server Server
-	state  string // see stateOf
+// pooledServer is a server with its initial settings.
+type pooledServer struct {
+	key      string
+	server   Server
+	settings string // the initial result of readSettings
 }
 
-// keep has servers kept from now on: somebody will call close.
-func (w *waiting) keep() {
+// enableReuse makes the pool keep servers. The caller must call close later.
+func (w *idlePool) enableReuse() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.open = true
+	w.enabled = true
 }
 
-// start returns a server that waits, or a new one.
-func (w *waiting) start(ctx context.Context, v Version, opts []Option) (fresh, error) {
-	key := keyOf(v, opts)
-	if f, ok := w.take(key); ok {
+// acquireServer returns a matching idle server, or starts a new one.
+func (w *idlePool) acquireServer(ctx context.Context, v Version, opts []Option) (pooledServer, error) {
+	key := poolKey(v, opts)
+	if f, ok := w.takeIdle(key); ok {
 		return f, nil
 	}
 	s, err := Open(ctx, v, fetch.Announce, opts...)
 	if err != nil {
-		return fresh{}, err
+		return pooledServer{}, err
 	}
-	f := fresh{key: key, server: *s}
-	if _, given := s.instance.(foreign); given || !w.keeps() {
+	f := pooledServer{key: key, server: *s}
+	if _, isExternal := s.instance.(external); isExternal || !w.reuseEnabled() {
 		return f, nil
 	}
-	db, err := s.open()
+	db, err := s.openDB()
 	if err == nil {
-		f.state, err = stateOf(ctx, db)
+		f.settings, err = readSettings(ctx, db)
 		err = errors.Join(err, db.Close())
 	}
 	if err != nil {
-		return fresh{}, errors.Join(err, s.Close())
+		return pooledServer{}, errors.Join(err, s.Close())
 	}
 	return f, nil
 }
 
-// take returns a server that waits.
-func (w *waiting) take(key string) (fresh, bool) {
+// takeIdle removes and returns the newest idle server with the given key.
+func (w *idlePool) takeIdle(key string) (pooledServer, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i, f := range slices.Backward(w.servers) {
@@ -76,22 +76,22 @@ func (w *waiting) take(key string) (fresh, bool) {
 			return f, true
 		}
 	}
-	return fresh{}, false
+	return pooledServer{}, false
 }
 
-func (w *waiting) keeps() bool {
+func (w *idlePool) reuseEnabled() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.open
+	return w.enabled
 }
 
-// end closes the server of a test that has ended, or keeps it for the next one.
-func (w *waiting) end(t testing.TB, f fresh) error {
+// releaseServer resets a test's server for reuse, or closes it.
+func (w *idlePool) releaseServer(t testing.TB, f pooledServer) error {
 	t.Helper()
-	if f.state == "" || t.Failed() {
+	if f.settings == "" || t.Failed() {
 		return f.server.Close()
 	}
-	if err := f.renew(context.WithoutCancel(t.Context())); err != nil { // it was killed, or has other settings
+	if err := f.reset(context.WithoutCancel(t.Context())); err != nil { // the test killed the server or changed its settings
 		return f.server.Close()
 	}
 	w.mu.Lock()
@@ -105,25 +105,25 @@ func (w *waiting) end(t testing.TB, f fresh) error {
 	return oldest.server.Close()
 }
 
-func (w *waiting) close() (err error) {
+func (w *idlePool) close() (err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, f := range w.servers {
 		err = errors.Join(err, f.server.Close())
 	}
-	w.open, w.servers = false, nil
+	w.enabled, w.servers = false, nil
 	return err
 }
 
-// renewTimeout is how long it may take to make a server as new.
-const renewTimeout = 20 * time.Second
+// resetTimeout limits the time to reset a server.
+const resetTimeout = 20 * time.Second
 
-// renew takes back what a test has done to its server: sessions, databases, accounts and
-// the binlog. It fails where something else is not as it was.
-func (f *fresh) renew(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
+// reset removes a test's sessions, databases, accounts and binlogs. It fails if the test also
+// changed the server's settings.
+func (f *pooledServer) reset(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
-	db, err := f.server.open()
+	db, err := f.server.openDB()
 	if err != nil {
 		return err
 	}
@@ -132,11 +132,11 @@ func (f *fresh) renew(ctx context.Context) error {
 	if err := endSessions(ctx, db); err != nil {
 		return err
 	}
-	if err := f.server.empty(ctx, db); err != nil {
+	if err := f.server.removeTestData(ctx, db); err != nil {
 		return err
 	}
-	state, err := stateOf(ctx, db)
-	if err == nil && state != f.state {
+	state, err := readSettings(ctx, db)
+	if err == nil && state != f.settings {
 		err = errors.New("the test has changed the server's settings")
 	}
 	return err
@@ -158,27 +158,27 @@ func endSessions(ctx context.Context, db *sql.DB) error {
 				continue
 			}
 			left++
-			_, _ = db.ExecContext(ctx, "KILL "+row[id].String) // it may have ended
+			_, _ = db.ExecContext(ctx, "KILL "+row[id].String) // the session may already have ended
 		}
 		if left == 0 {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%d sessions do not end: %w", left, ctx.Err())
+			return fmt.Errorf("wait for killed sessions to end (%d left): %w", left, ctx.Err())
 		case <-tick.C:
 		}
 	}
 }
 
-// empty removes databases, accounts and binlogs.
-func (s *Server) empty(ctx context.Context, db *sql.DB) error {
+// removeTestData removes databases, accounts and binlogs.
+func (s *Server) removeTestData(ctx context.Context, db *sql.DB) error {
 	prepared, err := Query(ctx, db, "XA RECOVER")
 	if err != nil {
 		return err
 	}
 	if len(prepared) > 0 {
-		return errors.New("an XA transaction is left")
+		return errors.New("a prepared XA transaction remains")
 	}
 	var statements []string
 	databases, err := Query(ctx, db, userDatabases)
@@ -186,25 +186,25 @@ func (s *Server) empty(ctx context.Context, db *sql.DB) error {
 		return err
 	}
 	for _, row := range databases {
-		statements = append(statements, "DROP DATABASE "+quoted(row[0].String))
+		statements = append(statements, "DROP DATABASE "+quoteIdentifier(row[0].String))
 	}
 	accounts, err := Query(ctx, db, "SELECT User, Host FROM mysql.user WHERE User <> 'root' AND User NOT LIKE 'mysql.%' AND User NOT LIKE 'mariadb.%'")
 	if err != nil {
 		return err
 	}
 	for _, row := range accounts {
-		statements = append(statements, fmt.Sprintf("DROP USER %s@%s", quoted(row[0].String), quoted(row[1].String)))
+		statements = append(statements, fmt.Sprintf("DROP USER %s@%s", quoteIdentifier(row[0].String), quoteIdentifier(row[1].String)))
 	}
 	reset := "RESET MASTER"
 	if strings.HasPrefix(s.Version, "9.") {
 		reset = "RESET BINARY LOGS AND GTIDS"
 	}
-	return execute(ctx, db, append(statements, "FLUSH PRIVILEGES", reset)...)
+	return execAll(ctx, db, append(statements, "FLUSH PRIVILEGES", reset)...)
 }
 
-// stateOf is what a test may change and renew does not take back: variables, plugins,
-// and the accounts that there always are.
-func stateOf(ctx context.Context, db *sql.DB) (string, error) {
+// readSettings returns the state that reset cannot restore: variables, plugins, built-in
+// accounts and replication sources.
+func readSettings(ctx context.Context, db *sql.DB) (string, error) {
 	rows, err := Ask(ctx, db, "SHOW GLOBAL VARIABLES", "SHOW PLUGINS", "SELECT * FROM mysql.user ORDER BY User, Host")
 	if err != nil {
 		return "", err
@@ -216,7 +216,7 @@ func stateOf(ctx context.Context, db *sql.DB) (string, error) {
 	return fmt.Sprint(rows, sources), err
 }
 
-func quoted(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+func quoteIdentifier(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 const userDatabases = "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA" +
 	" WHERE SCHEMA_NAME NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"

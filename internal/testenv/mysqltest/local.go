@@ -14,25 +14,25 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// local is the provider of servers that run on this machine.
-func local(ctx context.Context, l lane, c config) (*Server, error) {
-	programs, err := l.dist.get(ctx, c.logf)
+// startLocal is the provider of servers that run on this machine.
+func startLocal(ctx context.Context, spec serverSpec, c config) (*Server, error) {
+	programs, err := spec.dist.fetchPrograms(ctx, c.logf)
 	if err != nil {
 		return nil, err
 	}
-	template, err := programs.template(ctx)
+	template, err := programs.dataTemplate(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p := &process{programs: programs, flags: slices.Concat(l.flags, c.flags)}
-	if err := p.prepare(ctx, template); err != nil {
+	p := &process{programs: programs, flags: slices.Concat(spec.flags, c.flags)}
+	if err := p.reserveResources(ctx, template); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	if err := p.start(ctx, nil); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
-	c.logf("mysqltest: %s, %s, on this machine at %s", l.version, programs.Got, p.port.Addr())
-	return &Server{Host: "127.0.0.1", Port: p.port.Number, User: "root", Flavor: l.flavor, instance: p}, nil
+	c.logf("mysqltest: %s, %s, on this machine at %s", spec.version, programs.Got, p.port.Addr())
+	return &Server{Host: "127.0.0.1", Port: p.port.Number, User: "root", Flavor: spec.flavor, instance: p}, nil
 }
 
 // process is a server that runs on this machine.
@@ -41,34 +41,34 @@ type process struct {
 	flags    []string
 	dir      *machine.Dir
 	port     *machine.Port
-	running  *machine.Process // the last one, which may have ended
+	running  *machine.Process // the latest process, which may have exited
 }
 
 var _ instance = (*process)(nil)
 
-// prepare makes the data folder and reserves the port.
-func (p *process) prepare(ctx context.Context, template string) (err error) {
+// reserveResources creates the data directory and reserves the port.
+func (p *process) reserveResources(ctx context.Context, template string) (err error) {
 	if p.dir, err = machine.DataDir(); err != nil {
 		return err
 	}
 	if p.port, err = machine.ReservePort(); err != nil {
 		return err
 	}
-	if err := os.Mkdir(p.tmp(), 0o700); err != nil {
+	if err := os.Mkdir(p.tmpDir(), 0o700); err != nil {
 		return err
 	}
-	cp := exec.CommandContext(ctx, "cp", "-a", "--reflink=auto", template, p.data())
+	cp := exec.CommandContext(ctx, "cp", "-a", "--reflink=auto", template, p.dataDir())
 	if out, err := cp.CombinedOutput(); err != nil {
-		return fmt.Errorf("copy the initialised data folder: %w: %s", err, out)
+		return fmt.Errorf("copy the initialised data directory: %w: %s", err, out)
 	}
 	return nil
 }
 
-func (p *process) data() string { return filepath.Join(p.dir.Path, "data") }
+func (p *process) dataDir() string { return filepath.Join(p.dir.Path, "data") }
 
-// tmp is for its temporary files: MariaDB removes what it takes for leftovers when
-// it starts, those of other servers in the same folder, too.
-func (p *process) tmp() string { return filepath.Join(p.dir.Path, "tmp") }
+// tmpDir returns the server's private temporary directory. At startup, MariaDB would delete
+// other servers' files from a shared one.
+func (p *process) tmpDir() string { return filepath.Join(p.dir.Path, "tmp") }
 
 func (p *process) logFile() string { return filepath.Join(p.dir.Path, "log") }
 
@@ -79,8 +79,8 @@ func (p *process) start(_ context.Context, flags []string) error {
 	}
 	defer func() { _ = log.Close() }()
 	args := slices.Concat(
-		[]string{"--port=" + strconv.Itoa(p.port.Number), "--bind-address=127.0.0.1", "--tmpdir=" + p.tmp()}, p.flags, flags)
-	cmd := p.programs.server(p.data(), args...)
+		[]string{"--port=" + strconv.Itoa(p.port.Number), "--bind-address=127.0.0.1", "--tmpdir=" + p.tmpDir()}, p.flags, flags)
+	cmd := p.programs.serverCommand(p.dataDir(), args...)
 	cmd.Stdout, cmd.Stderr = log, log
 	p.running, err = machine.Start(cmd)
 	return err
@@ -97,7 +97,7 @@ func (p *process) kill() error {
 	return nil
 }
 
-// close does not wait for an orderly shutdown: the data is removed.
+// close kills the server. It needs no graceful shutdown, because the data is removed.
 func (p *process) close() error {
 	if p.running != nil {
 		p.running.Kill()
@@ -112,10 +112,10 @@ func (p *process) close() error {
 	return err
 }
 
-func (p *process) pid() int               { return p.running.PID() }
-func (p *process) ended() <-chan struct{} { return p.running.Done() }
+func (p *process) pid() int              { return p.running.PID() }
+func (p *process) done() <-chan struct{} { return p.running.Done() }
 
-func (p *process) log() string {
+func (p *process) logTail() string {
 	text, _ := os.ReadFile(p.logFile())
 	return "\n" + string(text[max(0, len(text)-3000):])
 }

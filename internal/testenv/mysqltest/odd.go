@@ -9,15 +9,15 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// unknownVariable is the code by which a server says that it has no such variable.
+// unknownVariable is the MySQL error ER_UNKNOWN_SYSTEM_VARIABLE.
 const unknownVariable = 1193
 
-// MakeOdd gives each global variable that sessions inherit, and that can change what a
-// statement does, a legal value that nobody here would choose, until the server is
-// restarted. Those that it lacks are passed over. Later connections of the Server's own methods are as before.
+// MakeOdd assigns unusual but valid values to the global variables that sessions inherit and
+// that affect statements. The values last until the server restarts. Variables that the server
+// lacks are skipped. Connections that the methods of s open keep the original values.
 func (s *Server) MakeOdd(t testing.TB) {
 	t.Helper()
-	usual := map[string]string{}
+	original := map[string]string{}
 	var odd []string
 	for _, setting := range oddVariables(s.Flavor) {
 		name, value, _ := strings.Cut(setting, "=")
@@ -28,17 +28,17 @@ func (s *Server) MakeOdd(t testing.TB) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(name, "character_set") { // clients say it when they log in
-			usual[name] = literal(rows[0][0])
+		if !strings.HasPrefix(name, "character_set") { // clients set these when they log in
+			original[name] = sqlLiteral(rows[0][0])
 		}
 		odd = append(odd, "GLOBAL "+name+" = "+value)
 	}
 	s.Exec(t, "SET "+strings.Join(odd, ", "))
-	s.session = usual
+	s.session = original
 }
 
-// literal is a variable's value as SET takes it.
-func literal(value sql.NullString) string {
+// sqlLiteral formats a variable's value for a SET statement.
+func sqlLiteral(value sql.NullString) string {
 	text := value.String
 	if text == "DEFAULT" || text != "" && strings.Trim(text, "0123456789.") == "" {
 		return text
@@ -46,19 +46,20 @@ func literal(value sql.NullString) string {
 	return "'" + text + "'"
 }
 
-// oddVariables are those of MakeOdd, as name=value.
+// oddVariables returns the settings for MakeOdd, as name=value.
 func oddVariables(f Flavor) []string {
 	all := []string{
-		// What statements answer.
+		// Variables that change results.
 		"sql_select_limit=0", "sql_auto_is_null=1", "sql_quote_show_create=0", "time_zone='+05:45'",
 		"div_precision_increment=0", "group_concat_max_len=4", "max_sort_length=64", "default_week_format=7",
 		"character_set_client='latin2'", "character_set_results='latin2'", "max_error_count=0", "sql_notes=0",
-		// What is refused.
+		// Variables that reject statements.
 		"sql_big_selects=0", "max_join_size=1", "sql_safe_updates=1", "updatable_views_with_limit=0",
-		// Transactions; servers have the one name, or the other, or both.
+		// Transaction variables. A server supports the transaction_ names, the tx_ names, or
+		// both.
 		"transaction_isolation='SERIALIZABLE'", "tx_isolation='SERIALIZABLE'", "transaction_read_only=1", "tx_read_only=1",
 		"autocommit=0", "completion_type=1", "foreign_key_checks=0", "unique_checks=0",
-		// How long something may take, and what it costs.
+		// Timeouts and resource usage.
 		"wait_timeout=1", "interactive_timeout=1", "net_write_timeout=1", "net_read_timeout=1", "lock_wait_timeout=1", "innodb_lock_wait_timeout=1",
 		"sql_buffer_result=1", "big_tables=1", "low_priority_updates=1",
 	}

@@ -8,7 +8,7 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Option changes what server is started.
+// Option configures the server to start.
 type Option func(*config)
 
 type config struct {
@@ -17,21 +17,20 @@ type config struct {
 	logf  fetch.Logf
 }
 
-// Flags adds flags of mysqld; the last of several about one thing wins. A
-// server given by its address in the environment is not used.
+// Flags adds mysqld flags. If a flag is repeated, the last value applies. Flags implies [Own].
 func Flags(flags ...string) Option {
 	return func(c *config) { c.flags, c.own = append(c.flags, flags...), true }
 }
 
-// FullMetadata makes table maps name their columns and keys
-// (binlog_row_metadata=FULL). MySQL56 and MySQL57 cannot.
+// FullMetadata includes column names and keys in table map events (binlog_row_metadata=FULL).
+// MySQL56 and MySQL57 do not support it.
 func FullMetadata() Option { return Flags("--binlog-row-metadata=FULL") }
 
-// Own asks for a server that may be killed and restarted: a server given by its
-// address in the environment is not used.
+// Own requests a server that the test may kill and restart, which excludes an external server
+// from the environment.
 func Own() Option { return func(c *config) { c.own = true } }
 
-// instance is where a server runs.
+// instance controls a server's process or container.
 type instance interface {
 	start(ctx context.Context, flags []string) error
 	stop(ctx context.Context) error
@@ -40,22 +39,21 @@ type instance interface {
 	status
 }
 
-// status is what can be told about an instance.
+// status provides information about an instance's process.
 type status interface {
 	pid() int
-	ended() <-chan struct{} // closed when the process has ended; nil if unknown
-	log() string            // the end of its log, to be added to an error
+	done() <-chan struct{} // closed when the process has ended; nil if unknown
+	logTail() string       // the end of the server log, for error messages
 }
 
-// provider makes a server of a lane, or says with fetch.ErrUnavailable that it
-// has none to give. The server may not answer yet.
-type provider func(context.Context, lane, config) (*Server, error)
+// provider starts a server, or returns fetch.ErrUnavailable if it cannot. The server may not
+// accept connections yet.
+type provider func(context.Context, serverSpec, config) (*Server, error)
 
-// Open starts a server outside of tests. logf, which may be nil, is told what
-// is downloaded and what runs. The caller closes the server; ctx bounds only
-// the start.
+// Open starts a server outside a test. It logs downloads and the started server to logf, which
+// may be nil. The caller must close the server; ctx limits only the startup.
 func Open(ctx context.Context, v Version, logf func(format string, args ...any), opts ...Option) (*Server, error) {
-	l, err := lookup(v)
+	spec, err := lookupSpec(v)
 	if err != nil {
 		return nil, err
 	}
@@ -67,8 +65,8 @@ func Open(ctx context.Context, v Version, logf func(format string, args ...any),
 		o(&c)
 	}
 	var reasons []error
-	for _, p := range []provider{given, docker, local} {
-		s, err := p(ctx, l, c)
+	for _, p := range []provider{useExternal, startInDocker, startLocal} {
+		s, err := p(ctx, spec, c)
 		if errors.Is(err, fetch.ErrUnavailable) {
 			reasons = append(reasons, err)
 			continue
@@ -76,7 +74,7 @@ func Open(ctx context.Context, v Version, logf func(format string, args ...any),
 		if err != nil {
 			return nil, fmt.Errorf("start %s: %w", v, err)
 		}
-		if err := s.await(ctx); err != nil {
+		if err := s.waitUntilReady(ctx); err != nil {
 			return nil, errors.Join(fmt.Errorf("start %s: %w", v, err), s.Close())
 		}
 		return s, nil

@@ -10,8 +10,8 @@ type Queryer interface {
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
 
-// Ask runs statements and returns the rows of all of them as text, in order, the form
-// that package schema asks a server in.
+// Ask runs statements and returns all their rows as strings, in order. This is the result
+// format that package schema expects.
 func Ask(ctx context.Context, q Queryer, statements ...string) (rows [][]sql.NullString, err error) {
 	for _, statement := range statements {
 		some, err := Query(ctx, q, statement)

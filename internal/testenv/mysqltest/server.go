@@ -11,7 +11,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// startTimeout is how long a server may take until it answers.
+// startTimeout limits the wait for a server to accept connections.
 const startTimeout = 2 * time.Minute
 
 // Server is a running server. Its methods may be called concurrently, except
@@ -21,23 +21,22 @@ type Server struct {
 	Port     int
 	User     string
 	Password string
-	// Version is what the server calls itself, "9.7.4-2" or
-	// "10.11.18-MariaDB-log".
+	// Version is the result of SELECT VERSION(), such as "9.7.4-2" or "10.11.18-MariaDB-log".
 	Version string
 	Flavor  Flavor
 
 	instance instance
-	session  map[string]string // variables that our own connections set; nil for none
+	session  map[string]string // session variables for this package's connections; may be nil
 }
 
 // DSN is the server's address for github.com/go-sql-driver/mysql: no database
 // selected, several statements in one call allowed.
-func (s *Server) DSN() string { return s.config().FormatDSN() }
+func (s *Server) DSN() string { return s.driverConfig().FormatDSN() }
 
-// Addr is host:port.
+// Addr returns the server's host:port.
 func (s *Server) Addr() string { return net.JoinHostPort(s.Host, strconv.Itoa(s.Port)) }
 
-func (s *Server) config() *mysql.Config {
+func (s *Server) driverConfig() *mysql.Config {
 	c := mysql.NewConfig()
 	c.User, c.Passwd = s.User, s.Password
 	c.Net, c.Addr = "tcp", s.Addr()
@@ -46,10 +45,10 @@ func (s *Server) config() *mysql.Config {
 	return c
 }
 
-// open is sql.Open without the driver's complaints about servers that were
-// stopped on purpose.
-func (s *Server) open() (*sql.DB, error) {
-	config := s.config()
+// openDB is like sql.Open, but disables the driver's log, because tests stop servers on
+// purpose.
+func (s *Server) openDB() (*sql.DB, error) {
+	config := s.driverConfig()
 	config.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
@@ -61,24 +60,24 @@ func (s *Server) open() (*sql.DB, error) {
 // PID is the process id of a server that runs on this machine, otherwise 0.
 func (s *Server) PID() int { return s.instance.pid() }
 
-// Kill ends the server as a crash would (SIGKILL). Resume starts it again.
+// Kill simulates a crash with SIGKILL. Resume restarts the server.
 func (s *Server) Kill() error { return s.instance.kill() }
 
-// Stop shuts the server down in order, for which MySQL takes some two seconds
-// more while clients are connected. Resume starts it again.
+// Stop shuts the server down gracefully. MySQL takes about two seconds longer if clients are
+// connected. Resume restarts the server.
 func (s *Server) Stop(ctx context.Context) error { return s.instance.stop(ctx) }
 
-// Resume starts a stopped or killed server on its data and port, and returns
-// when it answers. Flags are added to those it was first started with, until
-// the next Resume; a Docker container keeps its first ones and refuses more.
+// Resume restarts a stopped or killed server with the same data and port, and waits until it
+// responds. flags are added to the original flags until the next Resume. A Docker container
+// rejects additional flags.
 func (s *Server) Resume(ctx context.Context, flags ...string) error {
 	if err := s.instance.start(ctx, flags); err != nil {
 		return err
 	}
-	return s.await(ctx)
+	return s.waitUntilReady(ctx)
 }
 
-// Restart is Stop and Resume.
+// Restart calls Stop and then Resume.
 func (s *Server) Restart(ctx context.Context, flags ...string) error {
 	if err := s.Stop(ctx); err != nil {
 		return err
@@ -86,15 +85,15 @@ func (s *Server) Restart(ctx context.Context, flags ...string) error {
 	return s.Resume(ctx, flags...)
 }
 
-// Close ends the server and removes its data. One that was given by its
-// address is left alone.
+// Close stops the server and removes its data. It does nothing for an external server.
 func (s *Server) Close() error { return s.instance.close() }
 
-// await returns when the server answers, or has ended, or is too slow.
-func (s *Server) await(ctx context.Context) error {
+// waitUntilReady waits until the server responds. It fails if the server exits or startTimeout
+// expires.
+func (s *Server) waitUntilReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	db, err := s.open()
+	db, err := s.openDB()
 	if err != nil {
 		return err
 	}
@@ -107,9 +106,9 @@ func (s *Server) await(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("wait for the server at %s: %w (last: %w)%s", s.Addr(), ctx.Err(), err, s.instance.log())
-		case <-s.instance.ended():
-			return fmt.Errorf("the server for %s ended%s", s.Addr(), s.instance.log())
+			return fmt.Errorf("wait for the server at %s: %w (last: %w)%s", s.Addr(), ctx.Err(), err, s.instance.logTail())
+		case <-s.instance.done():
+			return fmt.Errorf("the server at %s exited%s", s.Addr(), s.instance.logTail())
 		case <-tick.C:
 		}
 	}

@@ -20,7 +20,7 @@ type counter struct{ n atomic.Int64 }
 
 func (c *counter) next() int64 { return c.n.Add(1) }
 
-// shared are the servers of Shared, which live as long as the process.
+// shared holds the servers that Shared returns. They run until the process exits.
 var shared pool
 
 // pool holds servers by version and flags.
@@ -34,20 +34,19 @@ type entry struct {
 	err    error
 }
 
-// Shared returns a server that all tests of the process share which ask for
-// the same version and options; the first starts it. Tests keep apart by
-// working in a Database of their own each, and leave the server running. The
-// package needs a TestMain, which calls Main.
+// Shared returns a server that is shared by all tests in the process that request the same
+// version and options. The first call starts it. Each test must use its own [Server.Database]
+// and leave the server running. The package's TestMain must call Main.
 func Shared(t testing.TB, v Version, opts ...Option) *Server {
 	t.Helper()
 	skipRare(t, v)
-	s, err := shared.get(v, opts)
-	check(t, v, err)
+	s, err := shared.findOrStart(v, opts)
+	skipOrFail(t, v, err)
 	return s
 }
 
-func (p *pool) get(v Version, opts []Option) (*Server, error) {
-	key := keyOf(v, opts)
+func (p *pool) findOrStart(v Version, opts []Option) (*Server, error) {
+	key := poolKey(v, opts)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e, ok := p.entries[key]
@@ -55,15 +54,15 @@ func (p *pool) get(v Version, opts []Option) (*Server, error) {
 		if p.entries == nil {
 			p.entries = map[string]entry{}
 		}
-		// Not the first test's context: the server is there for the others too.
+		// The server outlives the first test, so it cannot use that test's context.
 		e.server, e.err = Open(context.Background(), v, fetch.Announce, opts...)
 		p.entries[key] = e
 	}
 	return e.server, e.err
 }
 
-// keyOf is the same for options that ask for the same server.
-func keyOf(v Version, opts []Option) string {
+// poolKey returns the same key for options that request the same server.
+func poolKey(v Version, opts []Option) string {
 	var c config
 	for _, o := range opts {
 		o(&c)
@@ -84,22 +83,22 @@ func (p *pool) close() error {
 	return err
 }
 
-// Main runs the tests of a package and then ends its Shared servers, and those that
-// Start keeps for the next test:
+// Main runs a package's tests and then stops the shared servers and those that Start kept for
+// reuse:
 //
 //	func TestMain(m *testing.M) { mysqltest.Main(m) }
 func Main(m *testing.M) { Wrap(m).Run() }
 
-// Wrap is Main for another helper to call, such as goleak.VerifyTestMain: the
-// Shared servers have ended when its Run returns.
+// Wrap adapts Main for helpers such as goleak.VerifyTestMain. The shared servers have stopped
+// when the result's Run method returns.
 func Wrap(m interface{ Run() int }) Suite { return Suite{m} }
 
-// Suite is a package's tests that end with the end of the Shared servers.
+// Suite runs a package's tests and then stops the shared servers.
 type Suite struct{ m interface{ Run() int } }
 
 // Run runs the tests and returns their exit code.
 func (s Suite) Run() int {
-	idle.keep()
+	idle.enableReuse()
 	code := s.m.Run()
 	if err := errors.Join(shared.close(), idle.close()); err != nil {
 		fmt.Fprintln(os.Stderr, "close the shared servers:", err)

@@ -11,40 +11,39 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// Start returns a server that the test has for itself until it ends. It is a new one, or
-// one that is as new: a server whose test has passed is emptied and serves another test
-// of the package with the same options, where Main is there to end it. The test is
-// skipped where no such server can be had.
+// Start returns a server for the test's exclusive use. If the package calls Main, the server of
+// a test that passed is reset and reused for another test with the same options. Start skips
+// the test if no server is available.
 func Start(t testing.TB, v Version, opts ...Option) *Server {
 	t.Helper()
 	skipRare(t, v)
-	f, err := idle.start(t.Context(), v, opts)
-	check(t, v, err)
-	s := f.server // the test may change its own
+	f, err := idle.acquireServer(t.Context(), v, opts)
+	skipOrFail(t, v, err)
+	s := f.server // a copy, because the test may modify it
 	t.Cleanup(func() {
-		if err := idle.end(t, f); err != nil {
+		if err := idle.releaseServer(t, f); err != nil {
 			t.Errorf("close %s: %v", v, err)
 		}
 	})
 	return &s
 }
 
-// skipRare skips tests on the servers that few people run.
+// skipRare skips a test on a rarely used server version, unless CDCD_TEST_ALL is set.
 func skipRare(t testing.TB, v Version) {
 	t.Helper()
-	l, err := lookup(v)
+	spec, err := lookupSpec(v)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if l.rare && os.Getenv("CDCD_TEST_ALL") == "" {
+	if spec.rare && os.Getenv("CDCD_TEST_ALL") == "" {
 		t.Skipf("%s runs only with CDCD_TEST_ALL=1 (make test-all)", v)
 	}
 }
 
-func check(t testing.TB, v Version, err error) {
+func skipOrFail(t testing.TB, v Version, err error) {
 	t.Helper()
 	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("no %s here: %v", v, err)
+		t.Skipf("cannot run %s: %v", v, err)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +53,7 @@ func check(t testing.TB, v Version, err error) {
 // DB returns a pool of connections to the server, closed with the test.
 func (s *Server) DB(t testing.TB) *sql.DB {
 	t.Helper()
-	db, err := s.open()
+	db, err := s.openDB()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,17 +61,17 @@ func (s *Server) DB(t testing.TB) *sql.DB {
 	return db
 }
 
-// Exec runs statements one after the other on one connection that it opens for
-// them. Each string may hold several statements.
+// Exec runs statements in order on one new connection. Each string may contain several
+// statements.
 func (s *Server) Exec(t testing.TB, statements ...string) {
 	t.Helper()
-	if err := s.exec(t.Context(), statements); err != nil {
+	if err := s.execOnNewConn(t.Context(), statements); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (s *Server) exec(ctx context.Context, statements []string) error {
-	db, err := s.open()
+func (s *Server) execOnNewConn(ctx context.Context, statements []string) error {
+	db, err := s.openDB()
 	if err != nil {
 		return err
 	}
@@ -82,25 +81,25 @@ func (s *Server) exec(ctx context.Context, statements []string) error {
 		return fmt.Errorf("connect to %s: %w", s.Addr(), err)
 	}
 	defer conn.Close()
-	return execute(ctx, conn, statements...)
+	return execAll(ctx, conn, statements...)
 }
 
-// Database makes an empty database with a name that no other test of any
-// process uses, and drops it after the test: for tests on a shared server.
+// Database creates an empty database whose name is unique across tests and processes, and drops
+// it after the test. Use it on a shared server.
 func (s *Server) Database(t testing.TB) string {
 	t.Helper()
 	name := fmt.Sprintf("t%d_%d", os.Getpid(), serial.next())
 	s.Exec(t, "CREATE DATABASE "+name)
 	t.Cleanup(func() {
-		ctx := context.WithoutCancel(t.Context()) // which has ended
-		if err := s.exec(ctx, []string{"DROP DATABASE IF EXISTS " + name}); err != nil {
+		ctx := context.WithoutCancel(t.Context()) // the test's context is already canceled
+		if err := s.execOnNewConn(ctx, []string{"DROP DATABASE IF EXISTS " + name}); err != nil {
 			t.Logf("drop the test's database: %v", err)
 		}
 	})
 	return name
 }
 
-// DropDatabases drops every database that is not the server's own.
+// DropDatabases drops all databases except the system databases.
 func (s *Server) DropDatabases(t testing.TB) {
 	t.Helper()
 	names, err := Query(t.Context(), s.DB(t), userDatabases)
@@ -108,6 +107,6 @@ func (s *Server) DropDatabases(t testing.TB) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		s.Exec(t, "DROP DATABASE "+quoted(name[0].String))
+		s.Exec(t, "DROP DATABASE "+quoteIdentifier(name[0].String))
 	}
 }

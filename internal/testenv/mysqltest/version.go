@@ -2,10 +2,10 @@ package mysqltest
 
 import "fmt"
 
-// Version is a kind of server that can be started.
+// Version is a MySQL or MariaDB release series that tests can start.
 type Version string
 
-// The servers. What exactly runs is in Server.Version.
+// Supported versions. Server.Version holds the exact release.
 const (
 	MySQL97     Version = "MySQL 9.7"
 	MySQL80     Version = "MySQL 8.0"
@@ -19,36 +19,35 @@ const (
 	MariaDB114 Version = "MariaDB 11.4"
 )
 
-// Versions are all of them.
+// Versions returns all supported versions.
 func Versions() []Version {
 	return []Version{MySQL97, MySQL80, MariaDB1011, MariaDB118, MySQL56, MySQL57, MariaDB105, MariaDB114}
 }
 
-// Flavor is the family of a server.
+// Flavor distinguishes MySQL from MariaDB.
 type Flavor string
 
-// The families, named as go-mysql names them.
+// Server flavors, with the names that go-mysql uses.
 const (
 	MySQL   Flavor = "mysql"
 	MariaDB Flavor = "mariadb"
 )
 
-// lane is what a Version stands for.
-type lane struct {
+// serverSpec describes how to run a Version.
+type serverSpec struct {
 	version Version
 	flavor  Flavor
 	rare    bool   // needs CDCD_TEST_ALL
-	dsn     string // environment variable with the address of such a server
-	image   string // official image
+	dsnEnv  string // name of the environment variable with an external server's DSN
+	image   string // official Docker image
 	tag     string
 	dist    dist     // the programs to run on this machine
-	flags   []string // of mysqld, for replication
+	flags   []string // mysqld flags
 }
 
-// common are the flags of every server: replication on, loopback only, and
-// lighter than a production server without being less correct after a crash
-// of the process.
-func common() []string {
+// commonFlags returns the flags for every server. They enable the binlog and reduce resource
+// usage, but keep the data safe if the process crashes.
+func commonFlags() []string {
 	return []string{
 		"--server-id=1", "--log-bin=binlog", "--binlog-format=ROW",
 		"--skip-name-resolve", "--max-connections=200",
@@ -56,54 +55,54 @@ func common() []string {
 	}
 }
 
-func lookup(v Version) (lane, error) {
-	// From 11.4 on MariaDB without a certificate makes an RSA key at each start,
-	// which takes up to half a minute: --skip-ssl.
-	mysql := append(common(), "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
+func lookupSpec(v Version) (serverSpec, error) {
+	// --skip-ssl: without a certificate, MariaDB 11.4 and later generate an RSA key at each
+	// start, which takes up to 30 seconds.
+	mysql := append(commonFlags(), "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
 		"--binlog-rows-query-log-events=ON", "--performance-schema=OFF")
-	maria := append(common(), "--binlog-annotate-row-events=ON", "--innodb-log-file-size=32M")
+	maria := append(commonFlags(), "--binlog-annotate-row-events=ON", "--innodb-log-file-size=32M")
 	switch v {
 	case MySQL97:
-		return lane{
-			version: v, flavor: MySQL, dsn: "CDCD_TEST_MYSQL_DSN", image: "mysql", tag: "9.7",
-			dist: mysql97(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
+		return serverSpec{
+			version: v, flavor: MySQL, dsnEnv: "CDCD_TEST_MYSQL_DSN", image: "mysql", tag: "9.7",
+			dist: mysql97Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
 		}, nil
 	case MySQL80:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MySQL, image: "mysql", tag: "8.0",
-			dist: mysql80(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
+			dist: mysql80Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
 		}, nil
 	case MariaDB1011:
-		return lane{
-			version: v, flavor: MariaDB, dsn: "CDCD_TEST_MARIADB_DSN", image: "mariadb", tag: "10.11",
-			dist: mariadb1011(), flags: maria,
+		return serverSpec{
+			version: v, flavor: MariaDB, dsnEnv: "CDCD_TEST_MARIADB_DSN", image: "mariadb", tag: "10.11",
+			dist: mariadb1011Dist(), flags: maria,
 		}, nil
 	case MariaDB118:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MariaDB, image: "mariadb", tag: "11.8",
-			dist: mariadb118(), flags: append(maria, "--skip-ssl"),
+			dist: mariadb118Dist(), flags: append(maria, "--skip-ssl"),
 		}, nil
 	case MySQL56:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MySQL, rare: true, image: "mysql", tag: "5.6",
-			dist: mysql56(), flags: append(mysql, "--log-slave-updates", "--innodb-log-file-size=32M"),
+			dist: mysql56Dist(), flags: append(mysql, "--log-slave-updates", "--innodb-log-file-size=32M"),
 		}, nil
 	case MySQL57:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MySQL, rare: true, image: "mysql", tag: "5.7",
-			dist: mysql57(), flags: append(mysql, "--innodb-log-file-size=32M"),
+			dist: mysql57Dist(), flags: append(mysql, "--innodb-log-file-size=32M"),
 		}, nil
 	case MariaDB105:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MariaDB, rare: true, image: "mariadb", tag: "10.5",
-			dist: mariadb105(), flags: maria,
+			dist: mariadb105Dist(), flags: maria,
 		}, nil
 	case MariaDB114:
-		return lane{
+		return serverSpec{
 			version: v, flavor: MariaDB, rare: true, image: "mariadb", tag: "11.4",
-			dist: mariadb114(), flags: append(maria, "--skip-ssl"),
+			dist: mariadb114Dist(), flags: append(maria, "--skip-ssl"),
 		}, nil
 	default:
-		return lane{}, fmt.Errorf("mysqltest knows no server %q", v)
+		return serverSpec{}, fmt.Errorf("mysqltest: unknown server version %q", v)
 	}
 }

@@ -15,8 +15,8 @@ import (
 // ErrEncode is the error of a failing Numbered.
 var ErrEncode = errors.New("cannot encode")
 
-// Numbered is an encoder whose records hold the number of their rows event, and
-// take a random while to make.
+// Numbered is an encoder whose records contain the number of their rows event. Encoding takes a
+// random time, and fails for event number Fail.
 type Numbered struct{ Fail uint64 }
 
 // Plan implements a pipeline's encoder.
@@ -36,8 +36,8 @@ func (n Numbered) Append(b *format.Batch, r *event.Rows) (int, error) {
 	return 1, nil
 }
 
-// Blocks is an encoder of values with an empty transaction block. Every third event
-// makes two records, as a key that moves does, and every fifth a tombstone besides.
+// Blocks is an encoder of values with an empty transaction block. Every third event produces
+// two records, like a key change, and every fifth also produces a tombstone.
 type Blocks struct{}
 
 // Plan implements a pipeline's encoder.

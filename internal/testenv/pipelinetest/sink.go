@@ -21,11 +21,11 @@ var ErrSink = errors.New("sink is broken")
 
 // Recorder is a sink that stores event numbers and states. It fails after FailAt records.
 type Recorder struct {
-	Seen    []uint64
-	Commits []event.State
-	atEach  []int // len(seen) at each commit
-	FailAt  int
-	Full    chan struct{} // when set, Append waits for it
+	Seen         []uint64
+	Commits      []event.State
+	seenAtCommit []int // len(Seen) at each commit
+	FailAt       int
+	Full         chan struct{} // when set, Append waits for it
 }
 
 // Takeover implements [target.Transactional].
@@ -52,7 +52,7 @@ func (r *Recorder) Append(ctx context.Context, b *format.Batch) error {
 // Commit implements [target.Transactional].
 func (r *Recorder) Commit(_ context.Context, s event.State) error {
 	r.Commits = append(r.Commits, s)
-	r.atEach = append(r.atEach, len(r.Seen))
+	r.seenAtCommit = append(r.seenAtCommit, len(r.Seen))
 	return nil
 }
 
@@ -71,8 +71,8 @@ func (r *Recorder) CheckOrder(t *testing.T) {
 		}
 	}
 	for i, s := range r.Commits {
-		if int(s.Position.Offset) != r.atEach[i] {
-			t.Fatalf("boundary %d is at event %d but came after %d records", i, s.Position.Offset, r.atEach[i])
+		if int(s.Position.Offset) != r.seenAtCommit[i] {
+			t.Fatalf("boundary %d is at event %d but came after %d records", i, s.Position.Offset, r.seenAtCommit[i])
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (NoHistory) Tables(context.Context) ([]target.TableRecord, error) { return 
 // Abort implements [target.Transactional].
 func (NoHistory) Abort(context.Context) error { return nil }
 
-// Grouping is a Recorder that notes of each boundary whether another was said to follow.
+// Grouping is a Recorder that also records, for each commit, whether it used CommitWithNext.
 type Grouping struct {
 	Recorder
 	NoHistory
@@ -120,7 +120,8 @@ func (g *Grouping) CommitWithNext(ctx context.Context, s event.State) error {
 // Offer implements [target.Transactional].
 func (*Grouping) Offer(event.State) bool { return false }
 
-// Transcript keeps the records that it gets, and what it had when it was offered a state.
+// Transcript is a sink that stores records and states. Had holds the number of records at the
+// time of each state.
 type Transcript struct {
 	Recorder
 	NoHistory
@@ -142,13 +143,13 @@ func (s *Transcript) Append(_ context.Context, b *format.Batch) error {
 }
 
 // Commit implements [target.Transactional].
-func (s *Transcript) Commit(_ context.Context, state event.State) error { return s.keep(state) }
+func (s *Transcript) Commit(_ context.Context, state event.State) error { return s.storeState(state) }
 
 // Offer implements [target.Transactional].
-func (s *Transcript) Offer(state event.State) bool { return s.keep(state) == nil }
+func (s *Transcript) Offer(state event.State) bool { return s.storeState(state) == nil }
 
-// keep stores a state as Kafka does.
-func (s *Transcript) keep(state event.State) error {
+// storeState stores a state after a JSON round trip, as the Kafka sink does.
+func (s *Transcript) storeState(state event.State) error {
 	text, err := json.Marshal(state)
 	if err != nil {
 		return err
@@ -166,12 +167,12 @@ func (s *Transcript) CommitWithNext(ctx context.Context, state event.State) erro
 // ReadHeaders decodes the headers of a v2 record.
 func ReadHeaders(b []byte) []golden.Header {
 	r := bytes.NewReader(b)
-	out := make([]golden.Header, varint(r))
+	out := make([]golden.Header, readVarint(r))
 	for i := range out {
-		name := make([]byte, varint(r))
+		name := make([]byte, readVarint(r))
 		_, _ = io.ReadFull(r, name)
 		out[i].Name = string(name)
-		if n := varint(r); n >= 0 {
+		if n := readVarint(r); n >= 0 {
 			value := make([]byte, n)
 			_, _ = io.ReadFull(r, value)
 			out[i].Value = new(string(value))
@@ -180,7 +181,7 @@ func ReadHeaders(b []byte) []golden.Header {
 	return out
 }
 
-func varint(r io.ByteReader) int64 {
+func readVarint(r io.ByteReader) int64 {
 	n, err := binary.ReadVarint(r)
 	if err != nil {
 		return 0

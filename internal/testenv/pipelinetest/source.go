@@ -11,7 +11,8 @@ import (
 	"cdcd/schema"
 )
 
-// ChunkBytes is the most binlog that a worker takes at once. A test of the pipeline checks it.
+// ChunkBytes is the maximum number of binlog bytes that a worker encodes at once. A pipeline
+// test checks that it matches the real limit.
 const ChunkBytes = 64 << 10
 
 // ErrBlock makes a Scripted wait for its context.
@@ -43,8 +44,8 @@ func (s *Scripted) Next(ctx context.Context) (event.Item, error) {
 // Close implements a pipeline's source.
 func (s *Scripted) Close() error { return nil }
 
-// Backlog is a script whose items are all on their way. Where it stalls, the one after the
-// last is, too.
+// Backlog is a Scripted source whose items are all available without waiting. If Stalls is set,
+// it then reports another pending item, which never arrives.
 type Backlog struct {
 	Scripted
 	Stalls bool
@@ -53,7 +54,7 @@ type Backlog struct {
 // Poll implements [event.Poller].
 func (b *Backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
 	if len(b.Items) > 0 || b.Err != nil && !errors.Is(b.Err, ErrBlock) {
-		if whole := b.whole(); whole != nil {
+		if whole := b.takeTransaction(); whole != nil {
 			return whole, false, nil
 		}
 		item, err := b.Next(ctx)
@@ -65,8 +66,9 @@ func (b *Backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, boo
 	return nil, b.Stalls, nil
 }
 
-// whole takes a transaction of few rows off the script, nil where none comes next.
-func (b *Backlog) whole() *event.Transaction {
+// takeTransaction removes and returns the next items if they form a small transaction.
+// Otherwise it returns nil.
+func (b *Backlog) takeTransaction() *event.Transaction {
 	var t event.Transaction
 	for n, item := range b.Items[:min(len(b.Items), 4)] {
 		begin, begins := item.(event.Begin)
@@ -87,8 +89,8 @@ func (b *Backlog) whole() *event.Transaction {
 	return nil
 }
 
-// TwoTables makes transactions of the given numbers of rows events, in turn of two
-// tables, each larger than a chunk takes.
+// TwoTables returns transactions with the given numbers of rows events. The events alternate in
+// pairs between two tables, and each fills half a chunk.
 func TwoTables(sizes ...int) (items []event.Item) {
 	tables := []*schema.Table{{ID: schema.ID{Database: "d", Name: "one"}}, {ID: schema.ID{Database: "d", Name: "two"}}}
 	pos := uint64(0)
@@ -104,7 +106,7 @@ func TwoTables(sizes ...int) (items []event.Item) {
 	return items
 }
 
-// SameRow is a reader of one row, several times.
+// SameRow is a row reader that returns Row, Left times.
 type SameRow struct {
 	Row  []event.Value
 	Left int

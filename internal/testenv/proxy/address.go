@@ -10,18 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// naming are the APIs whose responses name brokers: Produce and Fetch do where a
-// partition has moved. Share groups, which do so too, are not looked into.
-var naming = []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.Produce, kmsg.Fetch}
+// addressAPIs are the APIs whose responses contain broker addresses. Produce and Fetch
+// responses contain them if a partition has moved. The share group APIs do too, but are not
+// handled.
+var addressAPIs = []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.Produce, kmsg.Fetch}
 
-// readdress returns the frame of a response with proxies in the place of
-// brokers. A frame that names no broker is returned as it is.
-func (k *Kafka) readdress(c call, frame []byte) ([]byte, error) {
-	if !slices.Contains(naming, c.key) {
+// rewriteResponse replaces the broker addresses in a response frame with those of the proxies.
+// It returns a frame without addresses unchanged.
+func (k *Kafka) rewriteResponse(c call, frame []byte) ([]byte, error) {
+	if !slices.Contains(addressAPIs, c.key) {
 		return frame, nil
 	}
-	resp, header, err := c.decode(frame)
-	if err != nil || !k.replace(resp) {
+	resp, header, err := c.decodeResponse(frame)
+	if err != nil || !k.replaceAddresses(resp) {
 		return frame, err
 	}
 	frame = resp.AppendTo(slices.Clone(frame[:header]))
@@ -29,9 +30,8 @@ func (k *Kafka) readdress(c call, frame []byte) ([]byte, error) {
 	return frame, nil
 }
 
-// decode reads the frame of the response to c, and returns how long its header
-// is.
-func (c call) decode(frame []byte) (resp kmsg.Response, header int, err error) {
+// decodeResponse parses the response frame for c, and also returns the size of its header.
+func (c call) decodeResponse(frame []byte) (resp kmsg.Response, header int, err error) {
 	resp = c.key.Response()
 	resp.SetVersion(c.version)
 	header = lengthSize + responseHeaderSize
@@ -48,29 +48,30 @@ func (c call) decode(frame []byte) (resp kmsg.Response, header int, err error) {
 	return resp, header, nil
 }
 
-// replace replaces the addresses in a response and tells whether there were any.
-func (k *Kafka) replace(resp kmsg.Response) bool {
+// replaceAddresses replaces the broker addresses in a response and reports whether there were
+// any.
+func (k *Kafka) replaceAddresses(resp kmsg.Response) bool {
 	replaced := false
-	for _, a := range addresses(resp) {
+	for _, a := range brokerAddresses(resp) {
 		if *a.host == "" || *a.port <= 0 {
 			continue // no broker is known
 		}
-		k.redirect(a)
+		k.redirectToProxy(a)
 		replaced = true
 	}
 	return replaced
 }
 
-// address is where a response names a broker.
+// address points to a broker's host and port in a response.
 type address struct {
 	host *string
 	port *int32
 }
 
-// redirect puts the proxy of a broker in its place.
-func (k *Kafka) redirect(a address) {
+// redirectToProxy replaces a broker's address with that of its proxy.
+func (k *Kafka) redirectToProxy(a address) {
 	addr := net.JoinHostPort(*a.host, strconv.Itoa(int(*a.port)))
-	p, ok := k.names[addr]
+	p, ok := k.byAddr[addr]
 	if !ok {
 		k.t.Errorf("proxy: a client was sent to the broker %s, which has no proxy", addr)
 		return
@@ -78,8 +79,8 @@ func (k *Kafka) redirect(a address) {
 	*a.host, *a.port = "127.0.0.1", int32(p.port.Number)
 }
 
-// addresses are all the brokers that a response names.
-func addresses(resp kmsg.Response) (all []address) {
+// brokerAddresses returns all broker addresses in a response.
+func brokerAddresses(resp kmsg.Response) (all []address) {
 	switch r := resp.(type) {
 	case *kmsg.MetadataResponse:
 		for i := range r.Brokers {

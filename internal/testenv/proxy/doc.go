@@ -1,28 +1,24 @@
-// Package proxy breaks the network between a client and a server for tests.
+// Package proxy injects network faults between a client and a server in tests.
 //
-// Start puts a proxy in front of any TCP server; its bytes are opaque. StartKafka
-// puts one in front of each broker of a Kafka cluster and understands the
-// frames: it makes brokers name the proxies as their addresses, counts requests
-// and responses, and holds single ones until the test lets them go. Two clients
-// that are to meet different faults get proxies of their own, before the same
-// servers.
+// Start proxies any TCP server without parsing the traffic. StartKafka proxies each broker of a
+// Kafka cluster and parses the frames: it rewrites broker addresses to those of the proxies,
+// counts requests and responses, and can hold a frame until the test releases it. To inject
+// different faults for two clients, start separate proxies for the same servers.
 //
-// What each verb does to a connection:
+// The methods have these effects:
 //
-//	Cut       closed on both sides at once; new ones are refused until Heal
-//	HalfOpen  stays open, bytes of a direction vanish, its end included: neither
-//	          side learns that the other has closed; new ones are accepted
-//	Delay     every message arrives later, in order, however many are under way
-//	Hold      one Kafka frame waits; what follows it on its connection does too
-//	Heal      as at the start; connections that lost bytes are closed, as a peer
-//	          that has forgotten them would; held frames stay held
+//	Cut       closes both sides immediately and refuses new connections until Heal
+//	HalfOpen  discards the traffic in one direction, including a close; connections
+//	          stay open and new ones are accepted
+//	Delay     delays every message, in order, regardless of how many are in flight
+//	Hold      blocks one Kafka frame and the later frames on its connection
+//	Heal      restores normal operation and closes connections that lost data, as
+//	          a peer that has forgotten them would; held frames remain held
 //
-// A side that closes its connection has only finished sending: what it sent
-// before still arrives, even if it was held. That is how the last words of a
-// client that gave up reach a broker minutes later.
+// Data that was sent before a close is still delivered, even if it was held. A test can thus
+// deliver a client's last request to a broker long after the client gave up.
 //
-// A server that cannot be reached looks like one that closes each connection at
-// once. A proxy keeps its port while it lives and closes with its test. TLS, and
-// SASL tokens outside of Kafka frames (handshake version 0), pass only through
-// Start.
+// If the server is unreachable, the proxy closes each connection immediately. A proxy keeps its
+// port until its test ends. Only Start supports TLS, and SASL tokens outside Kafka frames
+// (handshake version 0).
 package proxy

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// maxFrame is Kafka's limit of a request, socket.request.max.bytes.
+// maxFrame is Kafka's request size limit, socket.request.max.bytes.
 const maxFrame = 100 << 20
 
 // A frame begins with its length. In a request the API key, the version and the
@@ -31,7 +31,7 @@ type call struct {
 type framer struct {
 	kafka *Kafka
 	mu    sync.Mutex     // guards calls
-	calls map[int32]call // by correlation id; those of Produce without acks stay
+	calls map[int32]call // keyed by correlation ID; Produce requests with acks=0 are never removed
 }
 
 func newFramer(k *Kafka) *framer { return &framer{kafka: k, calls: map[int32]call{}} }
@@ -44,14 +44,14 @@ func (f *framer) next(d Direction, from *bufio.Reader) (message, error) {
 	if err != nil {
 		return message{}, err
 	}
-	m, err := f.identify(d, frame)
+	m, err := f.processFrame(d, frame)
 	if err == nil {
-		f.kafka.holds.count(m.kind)
+		f.kafka.holds.countFrame(m.kind)
 	}
 	return m, err
 }
 
-// readFrame returns a frame with its length in front.
+// readFrame returns a frame, including its length prefix.
 func readFrame(from io.Reader) ([]byte, error) {
 	var length [lengthSize]byte
 	if _, err := io.ReadFull(from, length[:]); err != nil {
@@ -59,31 +59,32 @@ func readFrame(from io.Reader) ([]byte, error) {
 	}
 	n := binary.BigEndian.Uint32(length[:])
 	if n < responseHeaderSize || n > maxFrame {
-		return nil, fmt.Errorf("%w: it has %d bytes", errMalformed, n)
+		return nil, fmt.Errorf("%w: length %d is out of range", errMalformed, n)
 	}
 	frame := append(make([]byte, 0, lengthSize+n), length[:]...)[:lengthSize+n]
 	_, err := io.ReadFull(from, frame[lengthSize:])
 	return frame, err
 }
 
-// identify finds out what a frame is, and changes what must not get through.
-func (f *framer) identify(d Direction, frame []byte) (message, error) {
+// processFrame identifies a frame. For a response, it also counts error codes and rewrites
+// broker addresses.
+func (f *framer) processFrame(d Direction, frame []byte) (message, error) {
 	if d == Request {
-		return f.request(frame)
+		return f.recordRequest(frame)
 	}
-	c, ok := f.answered(int32(binary.BigEndian.Uint32(frame[lengthSize:])))
+	c, ok := f.takeCall(int32(binary.BigEndian.Uint32(frame[lengthSize:])))
 	if !ok {
-		return message{}, fmt.Errorf("%w: a response to no request", errMalformed)
+		return message{}, fmt.Errorf("%w: response without a matching request", errMalformed)
 	}
-	if err := f.kafka.refusals.note(c, frame); err != nil {
+	if err := f.kafka.errorCounts.countErrors(c, frame); err != nil {
 		return message{}, err
 	}
-	frame, err := f.kafka.readdress(c, frame)
+	frame, err := f.kafka.rewriteResponse(c, frame)
 	return message{kind: kind{c.key, d}, bytes: frame}, err
 }
 
-// request notes what the response will be to.
-func (f *framer) request(frame []byte) (message, error) {
+// recordRequest stores the API key and version, which are needed to parse the response.
+func (f *framer) recordRequest(frame []byte) (message, error) {
 	if len(frame) < lengthSize+requestHeaderSize {
 		return message{}, fmt.Errorf("%w: a request of %d bytes", errMalformed, len(frame)-lengthSize)
 	}
@@ -95,8 +96,8 @@ func (f *framer) request(frame []byte) (message, error) {
 	return message{kind: kind{c.key, Request}, bytes: frame}, nil
 }
 
-// answered returns the request that a response is to.
-func (f *framer) answered(correlation int32) (call, bool) {
+// takeCall removes and returns the request with the given correlation ID.
+func (f *framer) takeCall(correlation int32) (call, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	c, ok := f.calls[correlation]

@@ -172,12 +172,12 @@ func TestStartKafka_Malformed(t *testing.T) {
 		c.wantClosed()
 		cs.want(t, complaint)
 	}
-	f("GET / HTTP/1.1\r\n\r\n", "not a Kafka frame: it has 1195725856 bytes")
-	f("\x00\x00\x00\x01x", "it has 1 bytes")
+	f("GET / HTTP/1.1\r\n\r\n", "not a Kafka frame: length 1195725856 is out of range")
+	f("\x00\x00\x00\x01x", "length 1 is out of range")
 	f("\x00\x00\x00\x04four", "a request of 4 bytes")
 	// The server answers with the request: its key and version, 3 and 12, are no
 	// correlation id,
-	f("\x00\x00\x00\x08\x00\x03\x00\x0c\x00\x00\x00\x07", "a response to no request")
+	f("\x00\x00\x00\x08\x00\x03\x00\x0c\x00\x00\x00\x07", "response without a matching request")
 	// unless the request has them as its own; but then the response is too short,
 	f("\x00\x00\x00\x08\x00\x03\x00\x0c\x00\x03\x00\x0c", "a Metadata response of version 12")
 	f("\x00\x00\x00\x08\x00\x03\x00\x01\x00\x03\x00\x01", "a Metadata response of version 1")

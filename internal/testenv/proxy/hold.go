@@ -9,32 +9,32 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// kind is what a Kafka frame is picked by.
+// kind identifies a Kafka frame by API key and direction.
 type kind struct {
-	key       kmsg.Key // -1 where it is unknown
+	key       kmsg.Key // -1 if unknown
 	direction Direction
 }
 
-// holds counts the frames of a cluster and picks those that a test wants held.
-// The zero value holds nothing.
+// holds counts the frames of a cluster and matches them against pending holds. The zero value
+// is ready to use.
 type holds struct {
-	mu    sync.Mutex   // guards what follows
-	armed []*Hold      // in the order of their making
-	seen  map[kind]int // frames that have arrived
+	mu    sync.Mutex   // guards the fields below
+	armed []*Hold      // holds that are waiting for a frame, oldest first
+	seen  map[kind]int // number of frames received
 }
 
-// Hold is the wish to hold the next frame of a kind. Its methods may be called
+// Hold intercepts the next frame with an API key and direction. Its methods may be called
 // concurrently.
 type Hold struct {
 	kind
 	holds   *holds
 	held    chan struct{} // closed when a frame is held
-	verdict chan bool     // whether the frame goes on
-	done    chan struct{} // closed when it has, or never will
+	verdict chan bool     // receives true to forward the frame, false to drop it
+	done    chan struct{} // closed when the frame has been forwarded or discarded
 	decided sync.Once
 }
 
-func (hs *holds) arm(k kind) *Hold {
+func (hs *holds) addHold(k kind) *Hold {
 	h := &Hold{
 		kind: k, holds: hs,
 		held: make(chan struct{}), verdict: make(chan bool, 1), done: make(chan struct{}),
@@ -45,9 +45,9 @@ func (hs *holds) arm(k kind) *Hold {
 	return h
 }
 
-// take returns the Hold that a frame is for, if there is one, and tells those
-// who wait for it.
-func (hs *holds) take(k kind) *Hold {
+// takeHold removes and returns the first Hold that matches a frame, and wakes its waiters. It
+// returns nil if none matches.
+func (hs *holds) takeHold(k kind) *Hold {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	i := slices.IndexFunc(hs.armed, func(h *Hold) bool { return h.key == k.key && h.direction&k.direction != 0 })
@@ -60,8 +60,8 @@ func (hs *holds) take(k kind) *Hold {
 	return h
 }
 
-// disarm tells whether it could keep h from ever holding a frame.
-func (hs *holds) disarm(h *Hold) bool {
+// cancelHold removes h. It returns false if h has already matched a frame.
+func (hs *holds) cancelHold(h *Hold) bool {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	i := slices.Index(hs.armed, h)
@@ -72,7 +72,7 @@ func (hs *holds) disarm(h *Hold) bool {
 	return true
 }
 
-func (hs *holds) count(k kind) {
+func (hs *holds) countFrame(k kind) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if hs.seen == nil {
@@ -81,7 +81,7 @@ func (hs *holds) count(k kind) {
 	hs.seen[k]++
 }
 
-func (hs *holds) frames(key kmsg.Key, d Direction) int {
+func (hs *holds) frameCount(key kmsg.Key, d Direction) int {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	n := 0
@@ -93,30 +93,28 @@ func (hs *holds) frames(key kmsg.Key, d Direction) int {
 	return n
 }
 
-// Wait returns when a frame is held, or has been, with an error when ctx ends
-// before.
+// Wait blocks until h has intercepted a frame. It returns an error if ctx is done first.
 func (h *Hold) Wait(ctx context.Context) error {
 	select {
 	case <-h.held:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("hold a %s %s: none came: %w", h.key.Name(), h.direction, ctx.Err())
+		return fmt.Errorf("hold a %s %s: no frame received: %w", h.key.Name(), h.direction, ctx.Err())
 	}
 }
 
-// Release lets the held frame go on and returns when it has been sent. It is
-// sent even if its sender has closed the connection, but not after Cut. When no
-// frame is held yet, none will be. Only the first Release or Drop counts.
-func (h *Hold) Release() { h.decide(true) }
+// Release forwards the held frame and waits until it is sent. The frame is sent even if its
+// sender has closed the connection, but not after Cut. If no frame is held yet, Release cancels
+// the hold. Only the first Release or Drop has an effect.
+func (h *Hold) Release() { h.setVerdict(true) }
 
-// Drop makes the held frame vanish and closes its connection on both sides
-// before it returns. When no frame is held yet, none will be. Only the first
-// Release or Drop counts.
-func (h *Hold) Drop() { h.decide(false) }
+// Drop discards the held frame and closes both sides of its connection before it returns. If no
+// frame is held yet, Drop cancels the hold. Only the first Release or Drop has an effect.
+func (h *Hold) Drop() { h.setVerdict(false) }
 
-func (h *Hold) decide(forward bool) {
+func (h *Hold) setVerdict(forward bool) {
 	h.decided.Do(func() {
-		if h.holds.disarm(h) {
+		if h.holds.cancelHold(h) {
 			return
 		}
 		h.verdict <- forward
@@ -124,8 +122,9 @@ func (h *Hold) decide(forward bool) {
 	})
 }
 
-// await tells whether the frame may go on. It may not when its link ends.
-func (h *Hold) await(ctx context.Context) bool {
+// waitForVerdict reports whether to forward the frame. It returns false if the connection is
+// closed first.
+func (h *Hold) waitForVerdict(ctx context.Context) bool {
 	select {
 	case forward := <-h.verdict:
 		return forward

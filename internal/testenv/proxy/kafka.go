@@ -11,28 +11,27 @@ import (
 type Kafka struct {
 	t       testing.TB
 	proxies []*Proxy
-	names   map[string]*Proxy // by the address that a broker gives as its own
+	byAddr  map[string]*Proxy // keyed by the broker's advertised address
 	holds   *holds
 
-	refusals refusals
+	errorCounts errorCounts
 }
 
-// StartKafka starts a proxy in front of each broker of a cluster. They must be
-// all of its brokers, by the addresses that they advertise, as those of
-// kafkatest.Cluster are; a response that names another fails the test, since a
-// client would get past the proxies.
+// StartKafka starts a proxy for each broker of a cluster. brokers must list the advertised
+// addresses of all brokers, as kafkatest.Cluster does. A response with any other address fails
+// the test, because a client could bypass the proxies.
 func StartKafka(t testing.TB, brokers ...string) *Kafka {
 	t.Helper()
-	k := &Kafka{t: t, names: map[string]*Proxy{}, holds: &holds{}}
+	k := &Kafka{t: t, byAddr: map[string]*Proxy{}, holds: &holds{}}
 	for _, addr := range brokers {
-		p := reserve(t, addr, func() splitter { return newFramer(k).next }, k.holds)
-		k.proxies, k.names[addr] = append(k.proxies, p), p
+		p := newProxy(t, addr, func() splitter { return newFramer(k).next }, k.holds)
+		k.proxies, k.byAddr[addr] = append(k.proxies, p), p
 	}
 	k.Heal()
 	return k
 }
 
-// Brokers are the addresses of the proxies, in the order of the brokers.
+// Brokers returns the addresses of the proxies, in the order of the brokers.
 func (k *Kafka) Brokers() []string {
 	addrs := make([]string, len(k.proxies))
 	for i, p := range k.proxies {
@@ -41,29 +40,27 @@ func (k *Kafka) Brokers() []string {
 	return addrs
 }
 
-// Broker is the proxy in front of broker i.
+// Broker returns the proxy for broker i.
 func (k *Kafka) Broker(i int) *Proxy { return k.proxies[i] }
 
-// Hold holds the next frame of an API key and direction, whichever broker it
-// goes to or comes from. Each Hold holds one frame, those of the same kind in
-// the order in which they were made.
-func (k *Kafka) Hold(key kmsg.Key, d Direction) *Hold { return k.holds.arm(kind{key, d}) }
+// Hold intercepts the next frame with the given API key and direction, on any broker. Each Hold
+// intercepts one frame. Holds of the same kind match in the order of their creation.
+func (k *Kafka) Hold(key kmsg.Key, d Direction) *Hold { return k.holds.addHold(kind{key, d}) }
 
-// Frames is how many frames of an API key and direction have arrived at the
-// proxies so far, those included that did not get further. A frame that is held
-// has been counted.
-func (k *Kafka) Frames(key kmsg.Key, d Direction) int { return k.holds.frames(key, d) }
+// Frames returns the number of frames with the given API key and direction that the proxies
+// have received, including held and discarded frames.
+func (k *Kafka) Frames(key kmsg.Key, d Direction) int { return k.holds.frameCount(key, d) }
 
 // Cut is Proxy.Cut for all brokers.
-func (k *Kafka) Cut() { k.each((*Proxy).Cut) }
+func (k *Kafka) Cut() { k.forEachProxy((*Proxy).Cut) }
 
 // HalfOpen is Proxy.HalfOpen for all brokers.
-func (k *Kafka) HalfOpen(d Direction) { k.each(func(p *Proxy) { p.HalfOpen(d) }) }
+func (k *Kafka) HalfOpen(d Direction) { k.forEachProxy(func(p *Proxy) { p.HalfOpen(d) }) }
 
 // Heal is Proxy.Heal for all brokers.
-func (k *Kafka) Heal() { k.each((*Proxy).Heal) }
+func (k *Kafka) Heal() { k.forEachProxy((*Proxy).Heal) }
 
-func (k *Kafka) each(f func(*Proxy)) {
+func (k *Kafka) forEachProxy(f func(*Proxy)) {
 	for _, p := range k.proxies {
 		f(p)
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	chunk  = 32 << 10 // bytes read at once
-	queued = 256      // messages under way, per direction of a connection
+	readBufferSize = 32 << 10 // in bytes
+	queueSize      = 256      // maximum messages in flight per connection and direction
 )
 
 var (
@@ -20,19 +20,19 @@ var (
 	errDropped   = errors.New("the frame was dropped")
 )
 
-// message is what is delayed, held or swallowed as a whole.
+// message is the unit of data that is delayed, held or discarded.
 type message struct {
 	kind
 	bytes []byte
-	due   time.Time // zero for at once
+	due   time.Time // delivery time; zero means immediately
 }
 
-// splitter reads the next message that goes in a direction of a connection. The
-// two directions are read concurrently.
+// splitter reads the next message in one direction of a connection. The two directions are read
+// concurrently.
 type splitter func(d Direction, from *bufio.Reader) (message, error)
 
-// opaque reads whatever has arrived.
-func opaque(d Direction, from *bufio.Reader) (message, error) {
+// readOpaque is a splitter that returns all available bytes.
+func readOpaque(d Direction, from *bufio.Reader) (message, error) {
 	if _, err := from.Peek(1); err != nil {
 		return message{}, err
 	}
@@ -41,7 +41,7 @@ func opaque(d Direction, from *bufio.Reader) (message, error) {
 	return message{kind: kind{direction: d}, bytes: b}, err
 }
 
-// link is a client's connection and the one to the server that it stands for.
+// link pairs a client connection with its server connection.
 type link struct {
 	proxy  *Proxy
 	split  splitter
@@ -53,19 +53,19 @@ type link struct {
 	server net.Conn   // nil until dialled
 }
 
-// run moves bytes until both sides have finished, or until close.
+// run forwards data until both sides have finished sending or the link is closed.
 func (l *link) run(ctx context.Context) {
 	defer l.close()
 	if l.dial(ctx) != nil {
 		return
 	}
 	var pumps sync.WaitGroup
-	pumps.Go(func() { l.pump(ctx, Request, l.client, l.server) })
-	pumps.Go(func() { l.pump(ctx, Response, l.server, l.client) })
+	pumps.Go(func() { l.forwardMessages(ctx, Request, l.client, l.server) })
+	pumps.Go(func() { l.forwardMessages(ctx, Response, l.server, l.client) })
 	pumps.Wait()
 }
 
-// dial connects to the server, unless the link is closed before.
+// dial connects to the server. It fails if the link is closed first.
 func (l *link) dial(ctx context.Context) error {
 	var d net.Dialer
 	c, err := d.DialContext(ctx, "tcp", l.proxy.target)
@@ -82,7 +82,7 @@ func (l *link) dial(ctx context.Context) error {
 	return nil
 }
 
-// close closes both connections. It may be called again, by anyone.
+// close closes both connections. It is idempotent and safe for concurrent use.
 func (l *link) close() {
 	l.cancel()
 	l.mu.Lock()
@@ -93,26 +93,26 @@ func (l *link) close() {
 	}
 }
 
-// pump moves the messages of one direction. Reading and writing take turns of
-// their own, so that delayed messages travel together.
-func (l *link) pump(ctx context.Context, d Direction, from, to net.Conn) {
-	queue := make(chan message, queued)
+// forwardMessages forwards one direction. It reads and writes in separate goroutines, so that
+// the delays of messages overlap.
+func (l *link) forwardMessages(ctx context.Context, d Direction, from, to net.Conn) {
+	queue := make(chan message, queueSize)
 	var reading sync.WaitGroup
 	reading.Go(func() {
 		defer close(queue)
-		l.read(d, from, queue)
+		l.readMessages(d, from, queue)
 	})
-	l.write(ctx, d, to, queue)
-	// When it is the receiver that went away, the reader is still at work.
+	l.writeMessages(ctx, d, to, queue)
+	// If the receiver disconnected, the reader is still running.
 	closeRead(from)
 	for range queue {
 	}
 	reading.Wait()
 }
 
-// read ends when the sender has finished, or is gone.
-func (l *link) read(d Direction, from net.Conn, queue chan<- message) {
-	r := bufio.NewReaderSize(from, chunk)
+// readMessages queues messages until the sender finishes or disconnects.
+func (l *link) readMessages(d Direction, from net.Conn, queue chan<- message) {
+	r := bufio.NewReaderSize(from, readBufferSize)
 	for {
 		m, err := l.split(d, r)
 		if errors.Is(err, errMalformed) {
@@ -121,47 +121,47 @@ func (l *link) read(d Direction, from net.Conn, queue chan<- message) {
 		if err != nil {
 			return
 		}
-		m.due = l.proxy.due()
+		m.due = l.proxy.deliveryTime()
 		queue <- m
 	}
 }
 
-// write ends when the sender has finished, which the receiver is told, or when
-// the receiver is gone.
-func (l *link) write(ctx context.Context, d Direction, to net.Conn, queue <-chan message) {
+// writeMessages delivers the queued messages and then forwards the sender's close. It returns
+// early if the receiver disconnects.
+func (l *link) writeMessages(ctx context.Context, d Direction, to net.Conn, queue <-chan message) {
 	for m := range queue {
-		if l.deliver(ctx, m, to) != nil {
+		if l.deliverMessage(ctx, m, to) != nil {
 			return
 		}
 	}
-	if l.proxy.swallows(l, d) {
+	if l.proxy.shouldDiscard(l, d) {
 		<-ctx.Done()
 		return
 	}
 	closeWrite(to)
 }
 
-// deliver writes a message when it may arrive, if it may.
-func (l *link) deliver(ctx context.Context, m message, to net.Conn) error {
-	if err := until(ctx, m.due); err != nil {
+// deliverMessage writes a message after any delay or hold, unless it must be discarded.
+func (l *link) deliverMessage(ctx context.Context, m message, to net.Conn) error {
+	if err := sleepUntil(ctx, m.due); err != nil {
 		return err
 	}
-	if h := l.proxy.holds.take(m.kind); h != nil {
+	if h := l.proxy.holds.takeHold(m.kind); h != nil {
 		defer close(h.done)
-		if !h.await(ctx) {
+		if !h.waitForVerdict(ctx) {
 			l.close()
 			return errDropped
 		}
 	}
-	if l.proxy.swallows(l, m.direction) {
+	if l.proxy.shouldDiscard(l, m.direction) {
 		return nil
 	}
 	_, err := to.Write(m.bytes)
 	return err
 }
 
-// until waits for a time, if there is one.
-func until(ctx context.Context, due time.Time) error {
+// sleepUntil waits until due. It returns immediately if due is zero.
+func sleepUntil(ctx context.Context, due time.Time) error {
 	if due.IsZero() {
 		return nil
 	}

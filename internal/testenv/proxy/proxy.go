@@ -12,10 +12,10 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// Direction is a way that bytes go, or both.
+// Direction selects one or both directions of a connection.
 type Direction uint8
 
-// The directions.
+// Traffic directions.
 const (
 	Request  Direction = 1 << iota // from the client to the server
 	Response                       // from the server to the client
@@ -35,34 +35,33 @@ func (d Direction) String() string {
 	return "nothing"
 }
 
-// Proxy stands between clients and one server. Its methods may be called
-// concurrently.
+// Proxy forwards client connections to one server. Its methods may be called concurrently.
 type Proxy struct {
 	t       testing.TB
 	target  string
 	port    *machine.Port
-	split   func() splitter // makes the splitter of one connection
+	split   func() splitter // creates the splitter for a connection
 	holds   *holds
 	running sync.WaitGroup
 
-	mu        sync.Mutex   // guards what follows
+	mu        sync.Mutex   // guards the fields below
 	listener  net.Listener // nil while connections are refused
 	links     map[*link]struct{}
-	swallowed Direction
+	discarded Direction
 	delay     time.Duration
 }
 
-// Start starts a proxy in front of a server of any protocol, host:port. It ends
-// with the test, and so do its connections.
+// Start starts a proxy for the TCP server at target (host:port). The proxy and its connections
+// are closed when the test ends.
 func Start(t testing.TB, target string) *Proxy {
 	t.Helper()
-	p := reserve(t, target, func() splitter { return opaque }, &holds{})
+	p := newProxy(t, target, func() splitter { return readOpaque }, &holds{})
 	p.Heal()
 	return p
 }
 
-// reserve makes a proxy that has an address and refuses connections.
-func reserve(t testing.TB, target string, split func() splitter, h *holds) *Proxy {
+// newProxy returns a proxy that has reserved a port but is not listening yet.
+func newProxy(t testing.TB, target string, split func() splitter, h *holds) *Proxy {
 	t.Helper()
 	port, err := machine.ReservePort()
 	if err != nil {
@@ -73,7 +72,7 @@ func reserve(t testing.TB, target string, split func() splitter, h *holds) *Prox
 	return p
 }
 
-// Addr is where clients connect, host:port.
+// Addr returns the host:port that clients connect to.
 func (p *Proxy) Addr() string { return p.port.Addr() }
 
 // Cut closes all connections, and refuses new ones until Heal.
@@ -89,15 +88,15 @@ func (p *Proxy) Cut() {
 	}
 }
 
-// HalfOpen makes what is sent in a direction vanish, in place of the directions
-// of earlier calls.
+// HalfOpen silently discards the traffic in direction d. It replaces the direction of earlier
+// calls.
 func (p *Proxy) HalfOpen(d Direction) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.swallowed = d
+	p.discarded = d
 }
 
-// Delay makes what is read from now on arrive later by d, in either direction.
+// Delay delays all subsequent traffic by d, in both directions.
 func (p *Proxy) Delay(d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -108,7 +107,7 @@ func (p *Proxy) Delay(d time.Duration) {
 func (p *Proxy) Heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.swallowed, p.delay = 0, 0
+	p.discarded, p.delay = 0, 0
 	for l := range p.links {
 		if l.lossy {
 			l.close()
@@ -122,7 +121,7 @@ func (p *Proxy) Heal() {
 func (p *Proxy) listenLocked() {
 	var c net.ListenConfig
 	ln, err := c.Listen(context.Background(), "tcp", p.Addr())
-	for range 50 { // somebody may look whether it is free
+	for range 50 { // another process may be probing whether the port is free
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}
@@ -134,22 +133,22 @@ func (p *Proxy) listenLocked() {
 		return
 	}
 	p.listener = ln
-	p.running.Go(func() { p.accept(ln) })
+	p.running.Go(func() { p.acceptLoop(ln) })
 }
 
-// accept ends when Cut closes the listener.
-func (p *Proxy) accept(ln net.Listener) {
+// acceptLoop runs until Cut closes the listener.
+func (p *Proxy) acceptLoop(ln net.Listener) {
 	for {
 		c, err := ln.Accept()
 		if err != nil {
 			return
 		}
-		p.admit(ln, c)
+		p.startLink(ln, c)
 	}
 }
 
-// admit takes a connection in, unless Cut came between its acceptance and now.
-func (p *Proxy) admit(ln net.Listener, client net.Conn) {
+// startLink starts forwarding a connection, unless Cut was called after it was accepted.
+func (p *Proxy) startLink(ln net.Listener, client net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.listener != ln {
@@ -161,18 +160,19 @@ func (p *Proxy) admit(ln net.Listener, client net.Conn) {
 	p.links[l] = struct{}{}
 	p.running.Go(func() {
 		l.run(ctx)
-		p.forget(l)
+		p.removeLink(l)
 	})
 }
 
-func (p *Proxy) forget(l *link) {
+func (p *Proxy) removeLink(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.links, l)
 }
 
-// due is when a message that was read now is to arrive; zero for at once.
-func (p *Proxy) due() time.Time {
+// deliveryTime returns when to deliver a message that was just read, or zero if there is no
+// delay.
+func (p *Proxy) deliveryTime() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.delay == 0 {
@@ -181,19 +181,19 @@ func (p *Proxy) due() time.Time {
 	return time.Now().Add(p.delay)
 }
 
-// swallows tells whether what l sends in a direction vanishes. The answer and
-// the mark that l lost something are one step, so that no Heal comes between.
-func (p *Proxy) swallows(l *link, d Direction) bool {
+// shouldDiscard reports whether traffic in direction d is discarded, and if so marks l as
+// lossy. It does both under one lock, so that Heal cannot run in between.
+func (p *Proxy) shouldDiscard(l *link, d Direction) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.swallowed&d == 0 {
+	if p.discarded&d == 0 {
 		return false
 	}
 	l.lossy = true
 	return true
 }
 
-// close ends the proxy for good.
+// close stops the proxy permanently.
 func (p *Proxy) close() {
 	p.Cut()
 	p.running.Wait()

@@ -10,7 +10,7 @@ import (
 //go:embed pom.xml
 var pom string
 
-// Clients returns the folder with the jars of Apicurio's converter and deserializers.
+// Clients returns the directory with the jars of Apicurio's converter and deserializers.
 func Clients(ctx context.Context) (string, error) {
 	e, err := fetch.Item{
 		Name: "apicurio-clients", Recipe: pom,

@@ -1,8 +1,7 @@
-// Package registrytest starts a schema registry for tests: Apicurio, which speaks its own
-// API and that of Confluent.
+// Package registrytest starts an Apicurio schema registry for tests. It serves both Apicurio's
+// and Confluent's API.
 //
-// It comes from Maven, is downloaded once into the cache of package fetch and run by Java.
-// Where it cannot be had the test is skipped and says why. A registry has a free port and a
-// data folder of its own, from which it goes on after Kill, and dies with the process that
-// started it.
+// The registry is downloaded once from Maven into the cache of package fetch, and needs Java.
+// If it is unavailable, the test is skipped with the reason. Each registry has its own port and
+// data directory, keeps its data after Kill, and exits with the process that started it.
 package registrytest

@@ -13,21 +13,21 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// version is that of Apicurio: the last one with its server on Maven.
+// version is the last Apicurio release whose server is published on Maven.
 const version = "2.3.1.Final"
 
-// Fetch downloads the registry, unless it is in the cache, and says what it is.
+// Fetch downloads the registry unless it is cached, and returns its name and version.
 func Fetch(ctx context.Context) (string, error) {
-	server, err := program().Get(ctx)
+	server, err := serverItem().Get(ctx)
 	if err != nil {
 		return "", err
 	}
-	_, err = classes(server).Get(ctx)
+	_, err = classArchiveItem(server).Get(ctx)
 	return server.Got, err
 }
 
-// program is the cache's folder of the server.
-func program() fetch.Item {
+// serverItem returns the cache item for the registry server.
+func serverItem() fetch.Item {
 	const artifact = "io.apicurio:apicurio-registry-app:" + version + ":tar.gz:all"
 	return fetch.Item{
 		Name: "apicurio-" + version, Recipe: artifact,
@@ -44,18 +44,18 @@ func program() fetch.Item {
 	}
 }
 
-// classes is the cache's folder of the classes that the server loads, as Java keeps them
-// ready (class data sharing): with them it starts in half the time.
-func classes(server fetch.Entry) fetch.Item {
+// classArchiveItem returns the cache item for the server's class data sharing archive, which
+// halves the startup time.
+func classArchiveItem(server fetch.Entry) fetch.Item {
 	return fetch.Item{
 		Name: filepath.Base(server.Dir) + "-quick", Recipe: server.Got + ", " + machine.Java(),
 		Make: func(ctx context.Context, dir string) (_ string, err error) {
-			r := &Registry{program: server.Dir, flags: []string{"-XX:ArchiveClassesAtExit=" + archive(dir)}}
+			r := &Registry{program: server.Dir, flags: []string{"-XX:ArchiveClassesAtExit=" + archivePath(dir)}}
 			defer func() { err = errors.Join(err, r.close()) }()
-			if err := r.prepare(); err != nil {
+			if err := r.reserveResources(); err != nil {
 				return "", err
 			}
-			if err := r.run(ctx); err != nil {
+			if err := r.startProcess(ctx); err != nil {
 				return "", err
 			}
 			return "classes of " + server.Got, r.process.Stop(ctx)
@@ -63,11 +63,11 @@ func classes(server fetch.Entry) fetch.Item {
 	}
 }
 
-func archive(dir string) string { return filepath.Join(dir, "classes.jsa") }
+func archivePath(dir string) string { return filepath.Join(dir, "classes.jsa") }
 
-// command is the server as it runs on a port, with its data in a folder. Each answer is on
-// the disk before it is given, and clients that ask at once wait for each other.
-func command(program string, flags []string, port *machine.Port, data string) *exec.Cmd {
+// serverCommand returns the command that runs the registry with the given port and data path.
+// Its database writes to disk before each response, and concurrent requests wait for locks.
+func serverCommand(program string, flags []string, port *machine.Port, data string) *exec.Cmd {
 	args := append([]string{"-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}, flags...)
 	cmd := exec.CommandContext(context.Background(), "java", append(args,
 		"-Dquarkus.http.host=127.0.0.1", fmt.Sprintf("-Dquarkus.http.port=%d", port.Number),

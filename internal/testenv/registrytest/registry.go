@@ -18,22 +18,22 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// patience is how long the registry may take until it answers.
-const patience = 3 * time.Minute
+// startTimeout limits the wait for the registry's first response.
+const startTimeout = 3 * time.Minute
 
-// Registry is a schema registry that runs on this machine. It has Confluent's default: a
-// schema must be able to read what was written with the one before (BACKWARD). One
-// goroutine ends and starts it; the other methods may be called concurrently.
+// Registry is a local schema registry. It uses Confluent's default compatibility level,
+// BACKWARD. Only one goroutine may stop and start it; the other methods may be called
+// concurrently.
 type Registry struct {
 	program string
-	flags   []string // of Java
+	flags   []string // JVM options
 	dir     *machine.Dir
 	port    *machine.Port
-	process *machine.Process // the last one, which may have ended
+	process *machine.Process // the latest process, which may have exited
 }
 
-// Start starts a registry for one test and ends it with the test. The test is skipped
-// where it cannot be had.
+// Start starts a registry and stops it when the test ends. It skips the test if the registry is
+// unavailable.
 func Start(t testing.TB) *Registry {
 	t.Helper()
 	r := &Registry{}
@@ -44,7 +44,7 @@ func Start(t testing.TB) *Registry {
 	})
 	err := r.open(t.Context())
 	if errors.Is(err, fetch.ErrUnavailable) {
-		t.Skipf("no schema registry here: %v", err)
+		t.Skipf("cannot run a schema registry: %v", err)
 	}
 	if err != nil {
 		t.Fatalf("start the schema registry: %v", err)
@@ -53,19 +53,19 @@ func Start(t testing.TB) *Registry {
 }
 
 func (r *Registry) open(ctx context.Context) error {
-	server, err := program().Get(ctx)
+	server, err := serverItem().Get(ctx)
 	if err != nil {
 		return err
 	}
-	quick, err := classes(server).Get(ctx)
+	classes, err := classArchiveItem(server).Get(ctx)
 	if err != nil {
 		return err
 	}
-	r.program, r.flags = server.Dir, []string{"-XX:SharedArchiveFile=" + archive(quick.Dir)}
-	if err := r.prepare(); err != nil {
+	r.program, r.flags = server.Dir, []string{"-XX:SharedArchiveFile=" + archivePath(classes.Dir)}
+	if err := r.reserveResources(); err != nil {
 		return err
 	}
-	if err := r.run(ctx); err != nil {
+	if err := r.startProcess(ctx); err != nil {
 		return err
 	}
 	fetch.Announce("registrytest: %s, on this machine at %s", server.Got, r.port.Addr())
@@ -73,7 +73,7 @@ func (r *Registry) open(ctx context.Context) error {
 	return err
 }
 
-func (r *Registry) prepare() (err error) {
+func (r *Registry) reserveResources() (err error) {
 	if r.dir, err = machine.TempDir(); err != nil {
 		return err
 	}
@@ -81,23 +81,24 @@ func (r *Registry) prepare() (err error) {
 	return err
 }
 
-// run starts the process and returns when it answers; ctx has no say in how long it lives.
-func (r *Registry) run(ctx context.Context) error {
+// startProcess starts the registry and waits until it responds. ctx limits only the wait, not
+// the lifetime of the process.
+func (r *Registry) startProcess(ctx context.Context) error {
 	log, err := os.OpenFile(r.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	cmd := command(r.program, r.flags, r.port, filepath.Join(r.dir.Path, "data"))
+	cmd := serverCommand(r.program, r.flags, r.port, filepath.Join(r.dir.Path, "data"))
 	cmd.Stdout, cmd.Stderr = log, log
 	if r.process, err = machine.Start(cmd); err != nil {
 		return err
 	}
-	return r.await(ctx)
+	return r.waitUntilReady(ctx)
 }
 
-func (r *Registry) await(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (r *Registry) waitUntilReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -110,7 +111,7 @@ func (r *Registry) await(ctx context.Context) error {
 		case <-tick.C:
 			continue
 		case <-r.process.Done():
-			err = errors.New("it has ended")
+			err = errors.New("the process exited")
 		case <-ctx.Done():
 		}
 		text, _ := os.ReadFile(r.logFile())
@@ -120,34 +121,34 @@ func (r *Registry) await(ctx context.Context) error {
 
 func (r *Registry) logFile() string { return filepath.Join(r.dir.Path, "log") }
 
-// Addr is where the registry listens, host:port.
+// Addr returns the registry's host:port.
 func (r *Registry) Addr() string { return r.port.Addr() }
 
-// The paths of its APIs.
+// Base paths of the registry's APIs.
 const (
 	Confluent = "/apis/ccompat/v6"
 	Apicurio  = "/apis/registry/v2"
 )
 
-// URL is where it has Confluent's API, as schema.registry.url wants it.
+// URL returns the URL of the Confluent API, for schema.registry.url.
 func (r *Registry) URL() string { return "http://" + r.Addr() + Confluent }
 
-// Native is where it has Apicurio's API, as apicurio.registry.url wants it.
+// Native returns the URL of the Apicurio API, for apicurio.registry.url.
 func (r *Registry) Native() string { return "http://" + r.Addr() + Apicurio }
 
-// Kill ends the process as kill -9 does. Resume starts it again with what it had.
+// Kill stops the process with SIGKILL. The data is kept for Resume.
 func (r *Registry) Kill() { r.process.Kill() }
 
-// Resume starts the registry again after Kill, and returns when it answers.
-func (r *Registry) Resume(ctx context.Context) error { return r.run(ctx) }
+// Resume restarts the registry after Kill and waits until it responds.
+func (r *Registry) Resume(ctx context.Context) error { return r.startProcess(ctx) }
 
-// Ask sends a request of Confluent's API, and returns the answer. What is refused is an
-// error.
+// Ask sends a request to the Confluent API and returns the response body. A status other than
+// 2xx is an error.
 func (r *Registry) Ask(ctx context.Context, method, path, body string) (string, error) {
-	return r.send(ctx, method, Confluent+path, body)
+	return r.sendRequest(ctx, method, Confluent+path, body)
 }
 
-func (r *Registry) send(ctx context.Context, method, path, body string) (string, error) {
+func (r *Registry) sendRequest(ctx context.Context, method, path, body string) (string, error) {
 	q, err := http.NewRequestWithContext(ctx, method, "http://"+r.Addr()+path, strings.NewReader(body))
 	if err != nil {
 		return "", err
@@ -165,15 +166,15 @@ func (r *Registry) send(ctx context.Context, method, path, body string) (string,
 	return string(answer), err
 }
 
-// Relax has a subject take any change of its schema. Confluent's API cannot say it here:
-// NONE means the setting of all subjects to it.
+// Relax disables the compatibility check for a subject. It uses the Apicurio API, because this
+// server's Confluent API treats NONE as "use the global setting".
 func (r *Registry) Relax(ctx context.Context, subject string) error {
-	_, err := r.send(ctx, http.MethodPost, Apicurio+"/groups/default/artifacts/"+url.PathEscape(subject)+"/rules",
+	_, err := r.sendRequest(ctx, http.MethodPost, Apicurio+"/groups/default/artifacts/"+url.PathEscape(subject)+"/rules",
 		`{"type": "COMPATIBILITY", "config": "NONE"}`)
 	return err
 }
 
-// Schema returns the schema that has an id.
+// Schema returns the schema with the given ID.
 func (r *Registry) Schema(ctx context.Context, id int64) (string, error) {
 	answer, err := r.Ask(ctx, http.MethodGet, fmt.Sprintf("/schemas/ids/%d", id), "")
 	if err != nil {
@@ -184,7 +185,7 @@ func (r *Registry) Schema(ctx context.Context, id int64) (string, error) {
 	return schema.Schema, err
 }
 
-// close ends a registry that may be half made.
+// close stops a registry, which may be only partly initialized.
 func (r *Registry) close() error {
 	if r.process != nil {
 		r.process.Kill()

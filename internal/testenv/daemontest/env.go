@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// Everything tells whether the longer lanes run: CDCD_TEST_ALL is set.
+// Everything reports whether CDCD_TEST_ALL is set, which enables the long-running tests.
 func Everything() bool { return os.Getenv("CDCD_TEST_ALL") != "" }
 
-// Seed is CDCD_SEED, or a new one. It decides which faults come, and what a
-// workload does; when they meet is up to the machine.
+// Seed returns CDCD_SEED, or a random seed if that is not set. The seed determines the faults
+// and the workload, but not their relative timing.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	n := rand.Uint64()
