@@ -17,15 +17,15 @@ import (
 const (
 	accounts = 100
 	counters = 300
-	clerks   = 3 // workers, which meet in rows
+	clerks   = 3 // concurrent workers that contend for rows
 )
 
 // Bank is the workload in one database. Its methods may be called concurrently.
 type Bank struct {
-	// Big is how many rows the larger transactions have, at most, and Huge those
-	// that are rare; 0 for none. Pace is the time between the transactions of a
-	// clerk. Beside is the database where the
-	// surveyor makes and drops tables; "" for no DDL. All are set before Run.
+	// Big is the maximum row count of a large transaction. Huge is the average row count of a
+	// rare, very large transaction, or 0 for none. Pace is the interval between a clerk's
+	// transactions. Beside is the database in which uncaptured tables are created and dropped;
+	// "" disables all DDL. Set these fields before Run.
 	Big    int
 	Huge   int
 	Pace   time.Duration
@@ -35,14 +35,14 @@ type Bank struct {
 	db      string
 	clerks  [clerks]*clerk
 	entries atomic.Int64 // rows in ledger
-	rows    atomic.Int64 // changes that were committed, about
-	altered atomic.Int64 // statements of the surveyor
+	rows    atomic.Int64 // approximate number of committed row changes
+	altered atomic.Int64 // DDL statements executed
 }
 
-// Tables are those that are captured.
+// Tables returns the names of the captured tables.
 func Tables() []string { return []string{"ledger", "account", "counter", "note", "wide", "drift"} }
 
-// Open makes the tables in a database that is empty.
+// Open creates the tables in an empty database.
 func Open(ctx context.Context, db *sql.DB, name string) (*Bank, error) {
 	b := &Bank{sql: db, db: name, Big: 200, Pace: 4 * time.Millisecond}
 	for i := range b.clerks {
@@ -63,8 +63,7 @@ func Open(ctx context.Context, db *sql.DB, name string) (*Bank, error) {
 	return b, nil
 }
 
-// Fill makes the accounts and the counters, as the first changes that are
-// captured.
+// Fill inserts the accounts and counters. These are the first captured changes.
 func (b *Bank) Fill(ctx context.Context) error {
 	var s strings.Builder
 	fmt.Fprintf(&s, "INSERT INTO %s.account VALUES (0,1000)", b.db)
@@ -79,34 +78,34 @@ func (b *Bank) Fill(ctx context.Context) error {
 	return err
 }
 
-// Run has everybody at work until ctx ends, or one fails. The last transaction
-// is one of the first clerk, behind whatever else was done.
+// Run runs all workers until ctx ends, and returns the first worker error. If there is none,
+// the first clerk commits a final ledger entry, which follows all other changes.
 func (b *Bank) Run(ctx context.Context, seed uint64) error {
 	var g errgroup.Group
 	for i, c := range b.clerks {
 		c.rng = rand.New(rand.NewPCG(seed, uint64(i)))
-		g.Go(func() error { return c.work(ctx) })
+		g.Go(func() error { return c.run(ctx) })
 	}
 	if b.Beside != "" {
-		s := &surveyor{Bank: b, rng: rand.New(rand.NewPCG(seed, clerks))}
-		g.Go(func() error { return s.work(ctx) })
+		s := &ddlWorker{Bank: b, rng: rand.New(rand.NewPCG(seed, clerks))}
+		g.Go(func() error { return s.run(ctx) })
 	}
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	return b.clerks[0].enter(context.WithoutCancel(ctx))
+	return b.clerks[0].commitLedgerEntry(context.WithoutCancel(ctx))
 }
 
-// Entries is how many transactions were committed so far: rows of ledger.
+// Entries returns the number of committed transactions, which is the row count of ledger.
 func (b *Bank) Entries() int { return int(b.entries.Load()) }
 
-// Rows is how many changes were committed so far, about.
+// Rows returns the approximate number of committed row changes.
 func (b *Bank) Rows() int { return int(b.rows.Load()) }
 
-// Altered is how often the surveyor has made, altered or dropped a table so far.
+// Altered returns how many times a table has been created, altered or dropped.
 func (b *Bank) Altered() int { return int(b.altered.Load()) }
 
-// Upcoming is an entry whose transaction has not begun, and soon will.
+// Upcoming returns the ID of a ledger entry whose transaction has not started but soon will.
 func (b *Bank) Upcoming() int {
 	c := b.clerks[0]
 	c.mu.Lock()
@@ -114,12 +113,12 @@ func (b *Bank) Upcoming() int {
 	return c.next + clerks
 }
 
-// Lag is how long ago the oldest entry was committed that has not arrived; 0
-// when all have. An entry counts as arrived from when arrived first said so.
+// Lag returns the age of the oldest committed entry that has not arrived, or 0 if all have.
+// Once arrived returns true for an entry, that entry is not checked again.
 func (b *Bank) Lag(arrived func(id int) bool) time.Duration {
 	var oldest time.Time
 	for _, c := range b.clerks {
-		if at := c.oldest(arrived); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
+		if at := c.oldestCommitTime(arrived); !at.IsZero() && (oldest.IsZero() || at.Before(oldest)) {
 			oldest = at
 		}
 	}
@@ -129,7 +128,7 @@ func (b *Bank) Lag(arrived func(id int) bool) time.Duration {
 	return time.Since(oldest)
 }
 
-// Sum fails unless the transfers have kept the sum of all balances.
+// Sum returns an error if the sum of all balances has changed.
 func (b *Bank) Sum(ctx context.Context) error {
 	var sum int
 	err := b.sql.QueryRowContext(ctx, "SELECT SUM(balance) FROM "+b.db+".account").Scan(&sum)
@@ -139,7 +138,7 @@ func (b *Bank) Sum(ctx context.Context) error {
 	return err
 }
 
-// exec runs statements on one connection, and leaves no transaction behind.
+// exec runs statements on one connection, and rolls back if they fail.
 func (b *Bank) exec(ctx context.Context, stmts string) error {
 	conn, err := b.sql.Conn(ctx)
 	if err != nil {
@@ -153,10 +152,9 @@ func (b *Bank) exec(ctx context.Context, stmts string) error {
 	return nil
 }
 
-// pending are the entries of a clerk that were committed and not seen to arrive,
-// in the order of their numbers.
+// pending lists a clerk's committed entries that have not been seen to arrive, in ID order.
 type pending struct {
-	mu   sync.Mutex // guards what follows
+	mu   sync.Mutex // guards the fields below
 	next int        // the number of the next entry
 	list []entry
 }
@@ -166,16 +164,16 @@ type entry struct {
 	committed time.Time
 }
 
-// commit notes that the entry at hand is committed.
-func (p *pending) commit() {
+// recordCommit records that the current entry was committed.
+func (p *pending) recordCommit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.list = append(p.list, entry{p.next, time.Now()})
 	p.next += clerks
 }
 
-// oldest is when the first of them that has not arrived was committed, or zero.
-func (p *pending) oldest(arrived func(id int) bool) time.Time {
+// oldestCommitTime returns the commit time of the first entry that has not arrived, or zero.
+func (p *pending) oldestCommitTime(arrived func(id int) bool) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.list) > 0 && arrived(p.list[0].id) {

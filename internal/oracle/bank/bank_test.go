@@ -13,18 +13,18 @@ import (
 
 // TestOutcome tells what is known of a transaction by its error.
 func TestOutcome(t *testing.T) {
-	f := func(err error, want result, fails bool) {
+	f := func(err error, want txnOutcome, fails bool) {
 		t.Helper()
-		got, failed := outcome(err)
+		got, failed := classifyOutcome(err)
 		if got != want || (failed != nil) != fails {
 			t.Errorf("%v: %v, %v", err, got, failed)
 		}
 	}
-	f(nil, done, false)
-	f(&mysql.MySQLError{Number: 1213}, undone, false)
-	f(errors.Join(driver.ErrBadConn, errors.New("rollback")), unknown, false)
-	f(fmt.Errorf("in between: %w", &mysql.MySQLError{Number: 1053}), unknown, false)
-	f(&mysql.MySQLError{Number: 1064}, undone, true)
+	f(nil, outcomeCommitted, false)
+	f(&mysql.MySQLError{Number: 1213}, outcomeRolledBack, false)
+	f(errors.Join(driver.ErrBadConn, errors.New("rollback")), outcomeUnknown, false)
+	f(fmt.Errorf("in between: %w", &mysql.MySQLError{Number: 1053}), outcomeUnknown, false)
+	f(&mysql.MySQLError{Number: 1064}, outcomeRolledBack, true)
 }
 
 // TestLag is the age of the oldest entry that has not arrived.
@@ -39,8 +39,8 @@ func TestLag(t *testing.T) {
 		t.Errorf("nothing was committed: %s", d)
 	}
 	for _, c := range b.clerks {
-		c.commit()
-		c.commit()
+		c.recordCommit()
+		c.recordCommit()
 	}
 	for _, c := range b.clerks {
 		for i := range c.list {
@@ -70,7 +70,7 @@ func TestUpcoming(t *testing.T) {
 	if n := b.Upcoming(); n != 1+clerks {
 		t.Errorf("%d", n)
 	}
-	b.clerks[0].commit()
+	b.clerks[0].recordCommit()
 	if n := b.Upcoming(); n != 1+2*clerks {
 		t.Errorf("%d", n)
 	}
@@ -78,11 +78,11 @@ func TestUpcoming(t *testing.T) {
 
 // TestAlter has only columns that were added be dropped or renamed.
 func TestAlter(t *testing.T) {
-	s := &surveyor{Bank: &Bank{db: "d"}, rng: rand.New(rand.NewPCG(1, 2))}
+	s := &ddlWorker{Bank: &Bank{db: "d"}, rng: rand.New(rand.NewPCG(1, 2))}
 	for range 200 {
 		for _, columns := range [][]string{{"id", "n", "note"}, {"i_7", "id", "n", "note", "s_8"}} {
 			var place, what, name string
-			stmt := s.alter(columns)
+			stmt := s.alterStatement(columns)
 			if _, err := fmt.Sscanf(stmt, "ALTER TABLE %s %s COLUMN %s", &place, &what, &name); err != nil {
 				t.Fatalf("%s: %v", stmt, err)
 			}

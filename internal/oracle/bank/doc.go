@@ -1,15 +1,15 @@
-// Package bank is a workload whose effects can be added up afterwards.
+// Package bank is a test workload whose effects can be verified afterwards. It uses these
+// tables:
 //
-//	ledger   one row for each transaction that is committed, by its number
-//	account  transfers keep the sum of all balances
+//	ledger   one row for each committed transaction
+//	account  transfers preserve the sum of all balances
 //	counter  each change adds one
-//	note     has no key; rows are added and removed only
-//	wide     has a column of every type, with random values
-//	drift    is altered all the time; only the surveyor changes it
+//	note     no key; rows are only inserted and deleted
+//	wide     a column of every type, with random values
+//	drift    altered continually by the DDL worker
 //
-// Clerks write all but the last, in transactions small and large, some of which
-// are rolled back as a whole or in part. The surveyor makes and drops tables
-// beside, which nobody captures, and adds, drops and renames columns of drift.
-// The server may be restarted meanwhile: whether a transaction was committed is
-// found out when it is back.
+// Workers called clerks write to all tables except drift, in small and large transactions, some
+// of which are fully or partly rolled back. The DDL worker creates and drops uncaptured tables,
+// and adds, drops and renames columns of drift. The server may be restarted during a run: the
+// outcome of a transaction is then checked when the server is back.
 package bank

@@ -2,36 +2,36 @@ package checker
 
 import "fmt"
 
-// checkAtomicity proves I4: of a transaction of the source all records are
-// committed or none, and all in one Kafka transaction. One that was divided is
-// in several: then all but its first part say so by the header cdcd.split. Kafka
-// transactions that could not be told apart are left out (see log.join).
+// checkAtomicity verifies I4: either all records of a source transaction are committed, in one
+// Kafka transaction, or none is. A split transaction spans several Kafka transactions, and all
+// parts except the first carry the cdcd.split header. Kafka transactions that cannot be
+// distinguished are skipped (see log.joinSegments).
 func checkAtomicity(h *history) []Violation {
 	var out []Violation
-	for _, m := range h.incomplete() {
-		if m.some {
-			out = append(out, missing(Atomicity, h.source.name(m.group),
-				fmt.Sprintf("change %d of %d is missing, and others are there", m.seq, h.source.groups[m.group].count)))
+	for _, m := range h.incompleteChanges() {
+		if m.partial {
+			out = append(out, sourceViolation(Atomicity, h.source.groupName(m.group),
+				fmt.Sprintf("change %d of %d is missing, but other changes are present", m.seq, h.source.groups[m.group].count)))
 		}
 	}
-	home := make([]int32, len(h.source.groups)) // the Kafka transaction of the part without the header, +1
-	h.data(func(p *partition, r *record) {
+	firstTxn := make([]int32, len(h.source.groups)) // 1 + the Kafka transaction of each group's first part
+	h.forEachRecord(func(p *partition, r *record) {
 		txn := h.log.txnOf(r.segment)
 		if r.group < 0 || r.split || txn < 0 {
 			return
 		}
-		switch at := &home[r.group]; {
+		switch at := &firstTxn[r.group]; {
 		case *at == 0:
 			*at = txn + 1
 		case *at != txn+1:
-			out = append(out, h.at(Atomicity, p, r, "it is in two Kafka transactions: %s and %s", h.log.describe(*at-1), h.log.describe(txn)))
+			out = append(out, h.recordViolation(Atomicity, p, r, "the source transaction spans two Kafka transactions: %s and %s", h.log.describeTxn(*at-1), h.log.describeTxn(txn)))
 		}
 	})
 	return out
 }
 
-// describe names a Kafka transaction.
-func (l *log) describe(txn int32) string {
+// describeTxn identifies a Kafka transaction in a message.
+func (l *log) describeTxn(txn int32) string {
 	t := l.txns[txn]
 	s := l.segments[t.segments[0]]
 	p := l.parts[s.part]
@@ -39,10 +39,9 @@ func (l *log) describe(txn int32) string {
 		t.producer, t.epoch, p.topic, p.number, s.marker, s.leader)
 }
 
-// checkBank proves that the sum of a column is the same behind every transaction
-// of the source, taken in their order: every prefix of the topics that ends
-// between two transactions is a state in which the bank was. Transactions that
-// only insert fill the bank and may change the sum.
+// checkBank verifies that no source transaction changes the sum of the balance column. Every
+// prefix of the topics that ends between two transactions is then a state that the bank was in.
+// Insert-only transactions populate the bank and may change the sum.
 func checkBank(h *history) []Violation {
 	type account struct {
 		delta   int64
@@ -50,7 +49,7 @@ func checkBank(h *history) []Violation {
 		touched bool
 	}
 	accounts := make([]account, len(h.source.groups))
-	h.data(func(p *partition, r *record) {
+	h.forEachRecord(func(p *partition, r *record) {
 		if r.group < 0 || h.log.bank[p.topic] == "" {
 			return
 		}
@@ -62,32 +61,32 @@ func checkBank(h *history) []Violation {
 	var out []Violation
 	for g, a := range accounts {
 		if a.touched && !a.filling && a.delta != 0 {
-			out = append(out, missing(Balance, h.source.name(int32(g)), fmt.Sprintf("the sum changes by %d", a.delta)))
+			out = append(out, sourceViolation(Balance, h.source.groupName(int32(g)), fmt.Sprintf("the sum changes by %d", a.delta)))
 		}
 	}
 	return out
 }
 
-// delta is by how much an event changes the sum of a column.
-func delta(e envelope, column string) (int64, error) {
-	before, err := balance(e.before, column)
+// balanceDelta returns the amount by which an event changes the sum of a column.
+func balanceDelta(e envelope, column string) (int64, error) {
+	before, err := readBalance(e.before, column)
 	if err != nil {
 		return 0, err
 	}
-	after, err := balance(e.after, column)
+	after, err := readBalance(e.after, column)
 	return after - before, err
 }
 
-// balance is the value of an integer column, 0 without a row.
-func balance(row []byte, column string) (int64, error) {
+// readBalance returns the value of an integer column, or 0 if there is no row.
+func readBalance(row []byte, column string) (int64, error) {
 	if len(row) == 0 || row[0] != '{' {
 		return 0, nil
 	}
 	var sum uint64
 	ok := false
-	err := members(row, func(name, value []byte) error {
+	err := forEachMember(row, func(name, value []byte) error {
 		if string(name) == `"`+column+`"` {
-			sum, ok = integer(value)
+			sum, ok = parseInteger(value)
 		}
 		return nil
 	})

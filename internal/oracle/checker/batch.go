@@ -21,7 +21,7 @@ const (
 
 // batch is a record batch as a broker stores it.
 type batch struct {
-	base, last    int64 // offsets
+	base, last    int64 // offsets of the first and last record
 	producer      int64
 	epoch         int16
 	sequence      int32
@@ -30,7 +30,7 @@ type batch struct {
 	records       []rawRecord
 }
 
-// rawRecord is a record; its bytes are those of the response.
+// rawRecord is a Kafka record. Its slices point into the fetch response.
 type rawRecord struct {
 	offset     int64
 	key, value []byte // nil for null
@@ -42,19 +42,19 @@ type rawHeader struct {
 	value []byte
 }
 
-// marker is what a control record of a transaction says.
+// marker is a decoded transaction control record.
 type marker struct {
 	commit      bool
-	coordinator int32 // epoch
+	coordinator int32 // coordinator epoch
 }
 
 var (
-	errShort = errors.New("it is cut off")
+	errShort = errors.New("truncated data")
 	crcTable = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// cutBatch takes the first batch off b; ok is false when what is left is not a
-// whole one, as at the end of a response.
+// cutBatch splits the first batch from b. ok is false if b holds no complete batch, as at the
+// end of a response.
 func cutBatch(b []byte) (whole, rest []byte, ok bool) {
 	if len(b) < headerSize {
 		return nil, b, false
@@ -69,7 +69,7 @@ func cutBatch(b []byte) (whole, rest []byte, ok bool) {
 // parseBatch reads a whole batch of message format 2.
 func parseBatch(b []byte, unpack kgo.Decompressor) (batch, error) {
 	if len(b) < headerSize || b[16] != 2 {
-		return batch{}, errors.New("record batch is not of format 2")
+		return batch{}, errors.New("record batch does not use message format 2")
 	}
 	base := int64(binary.BigEndian.Uint64(b))
 	attributes := binary.BigEndian.Uint16(b[21:])
@@ -80,7 +80,7 @@ func parseBatch(b []byte, unpack kgo.Decompressor) (batch, error) {
 		transactional: attributes&attrTransactional != 0, control: attributes&attrControl != 0,
 	}
 	if crc32.Checksum(b[21:], crcTable) != binary.BigEndian.Uint32(b[17:]) {
-		return out, fmt.Errorf("record batch at %d: its checksum is wrong", base)
+		return out, fmt.Errorf("record batch at %d: checksum mismatch", base)
 	}
 	payload, err := unpack.Decompress(b[headerSize:], kgo.CompressionCodecType(attributes&attrCodec))
 	if err == nil {
@@ -99,7 +99,7 @@ func parseRecords(b []byte, base int64, n int) ([]rawRecord, error) {
 	out := make([]rawRecord, 0, n)
 	for range n {
 		f := &varReader{b: b}
-		body := f.bytes()
+		body := f.readBytes()
 		b = f.b
 		if f.err != nil || body == nil {
 			return nil, errShort
@@ -114,24 +114,23 @@ func parseRecords(b []byte, base int64, n int) ([]rawRecord, error) {
 	return out, nil
 }
 
-// parseRecord reads the body of a record, whose offset counts from its batch's.
+// parseRecord reads the body of a record. The offset is relative to the batch.
 func parseRecord(b []byte) (rawRecord, error) {
 	f := &varReader{b: b}
-	f.skip(1)  // attributes
-	f.varint() // time
-	r := rawRecord{offset: f.varint(), key: f.bytes(), value: f.bytes()}
-	n := f.varint()
+	f.skip(1)      // attributes
+	f.readVarint() // timestamp delta
+	r := rawRecord{offset: f.readVarint(), key: f.readBytes(), value: f.readBytes()}
+	n := f.readVarint()
 	if n < 0 || n > int64(len(f.b)) {
 		return r, errShort
 	}
 	for range n {
-		r.headers = append(r.headers, rawHeader{name: string(f.bytes()), value: f.bytes()})
+		r.headers = append(r.headers, rawHeader{name: string(f.readBytes()), value: f.readBytes()})
 	}
 	return r, f.err
 }
 
-// parseMarker reads a control batch. What is not a marker of a transaction is
-// not ok.
+// parseMarker reads a control batch. ok is false if it is not a transaction marker.
 func parseMarker(b batch) (m marker, ok bool) {
 	if len(b.records) != 1 {
 		return m, false
@@ -144,7 +143,8 @@ func parseMarker(b batch) (m marker, ok bool) {
 	return marker{commit: kind == 1, coordinator: int32(binary.BigEndian.Uint32(value[2:]))}, kind <= 1
 }
 
-// varReader reads varints and what they count; after an error it returns zeros.
+// varReader reads varints and length-prefixed byte strings. After an error it returns zero
+// values.
 type varReader struct {
 	b   []byte
 	err error
@@ -160,7 +160,7 @@ func (r *varReader) skip(n int) []byte {
 	return out
 }
 
-func (r *varReader) varint() int64 {
+func (r *varReader) readVarint() int64 {
 	v, n := binary.Varint(r.b)
 	if n <= 0 {
 		r.err, r.b = errShort, nil
@@ -170,9 +170,9 @@ func (r *varReader) varint() int64 {
 	return v
 }
 
-// bytes reads a length and as many bytes; nil for -1.
-func (r *varReader) bytes() []byte {
-	n := r.varint()
+// readBytes reads a length-prefixed byte string. It returns nil for length -1.
+func (r *varReader) readBytes() []byte {
+	n := r.readVarint()
 	if n < 0 || r.err != nil {
 		return nil
 	}

@@ -11,32 +11,32 @@ import (
 	"strings"
 )
 
-// parser reads what mysqlbinlog and mariadb-binlog print with
-// --base64-output=DECODE-ROWS -vv, one file after the other.
+// parser reads the output of mysqlbinlog or mariadb-binlog with --base64-output=DECODE-ROWS
+// -vv, one file at a time.
 type parser struct {
 	out   *source
 	mysql bool
 	names map[string]int16 // captured tables by "`db`.`name`"
 	rows  rowReader
 
-	file     string
-	event    string // the type of the event whose body is read
-	at       int64  // where it begins
-	end      int64  // and ends
-	fresh    bool   // the next line begins a statement
-	open     *branch
-	prepared map[string]*branch // by xid, as it is printed
+	file        string
+	event       string // type of the current event
+	at          int64  // start offset of the current event
+	end         int64  // end offset of the current event
+	atStatement bool   // the next line begins a statement
+	open        *branch
+	prepared    map[string]*branch // prepared XA branches, keyed by printed XID
 }
 
-// branch is a group that is not decided.
+// branch is a transaction that is not yet committed or rolled back.
 type branch struct {
-	id      txnID
-	changes []change
-	marks   []mark
+	id         txnID
+	changes    []change
+	savepoints []savepoint
 }
 
-// mark is a savepoint: how many changes there were.
-type mark struct {
+// savepoint records how many changes a transaction had made at a SAVEPOINT statement.
+type savepoint struct {
 	name string
 	at   int
 }
@@ -52,8 +52,8 @@ func newParser(tables []Table, mysql bool, m *image) *parser {
 	return p
 }
 
-// read reads the text of one file. A group that is open at its end was cut off
-// by a crash of the server, and did not commit.
+// read parses the output for one binlog file. A transaction that is still open at the end was
+// interrupted by a server crash and did not commit.
 func (p *parser) read(name string, r io.Reader) error {
 	p.file, p.open, p.event = name, nil, ""
 	lines := &lineReader{r: bufio.NewReaderSize(r, 1<<20)}
@@ -64,7 +64,7 @@ func (p *parser) read(name string, r io.Reader) error {
 			return nil
 		}
 		if err == nil {
-			err = p.line(line)
+			err = p.parseLine(line)
 		}
 		if err != nil {
 			return fmt.Errorf("binlog %s at %d: %w", p.file, p.at, err)
@@ -72,7 +72,7 @@ func (p *parser) read(name string, r io.Reader) error {
 	}
 }
 
-// lineReader reads lines of any length, without the end of the line.
+// lineReader reads lines of any length and strips the newline.
 type lineReader struct {
 	r    *bufio.Reader
 	long []byte
@@ -97,21 +97,21 @@ func (l *lineReader) next() ([]byte, error) {
 	}
 }
 
-func (p *parser) line(line []byte) error {
+func (p *parser) parseLine(line []byte) error {
 	switch {
 	case bytes.HasPrefix(line, []byte("### ")):
-		return p.rowLine(line[4:])
+		return p.parseRowLine(line[4:])
 	case bytes.HasPrefix(line, []byte("# at ")):
 		p.finishRow()
 		p.at, _ = strconv.ParseInt(string(line[5:]), 10, 64)
 	case isHeader(line):
-		return p.header(line)
-	case bytes.HasPrefix(line, []byte("# ")): // a comment, or a statement that made rows
+		return p.parseHeader(line)
+	case bytes.HasPrefix(line, []byte("# ")): // a comment, or the original SQL of row events
 	default:
-		fresh := p.fresh
-		p.fresh = bytes.HasSuffix(line, []byte("/*!*/;"))
+		fresh := p.atStatement
+		p.atStatement = bytes.HasSuffix(line, []byte("/*!*/;"))
 		if fresh && p.hasStatements() {
-			return p.statement(string(bytes.TrimSuffix(line, []byte("/*!*/;"))))
+			return p.parseStatement(string(bytes.TrimSuffix(line, []byte("/*!*/;"))))
 		}
 	}
 	return nil
@@ -122,11 +122,11 @@ func isHeader(line []byte) bool {
 	return len(line) > 7 && line[0] == '#' && line[1] >= '0' && line[1] <= '9' && bytes.Contains(line, []byte(" server id "))
 }
 
-// header begins an event. Its type stands behind the first tab.
-func (p *parser) header(line []byte) error {
+// parseHeader starts an event. The event type follows the first tab.
+func (p *parser) parseHeader(line []byte) error {
 	p.finishRow()
 	before, event, _ := strings.Cut(string(line), "\t")
-	p.event, p.fresh = event, true
+	p.event, p.atStatement = event, true
 	if _, after, ok := strings.Cut(before, "end_log_pos "); ok {
 		end, _, _ := strings.Cut(after, " ")
 		p.end, _ = strconv.ParseInt(end, 10, 64)
@@ -134,16 +134,16 @@ func (p *parser) header(line []byte) error {
 	switch {
 	case strings.HasPrefix(event, "GTID ") && !p.mysql: // "GTID 0-1-7 cid=12 trans"
 		id, _, _ := strings.Cut(event[len("GTID "):], " ")
-		return p.begin(id)
+		return p.beginGroup(id)
 	case strings.HasPrefix(event, "Anonymous_GTID"):
-		return p.begin(p.here())
+		return p.beginGroup(p.eventPosition())
 	}
 	return nil
 }
 
-func (p *parser) here() string { return p.file + ":" + strconv.FormatInt(p.at, 10) }
+func (p *parser) eventPosition() string { return p.file + ":" + strconv.FormatInt(p.at, 10) }
 
-// hasStatements tells whether lines of the event are SQL.
+// hasStatements reports whether the current event's lines are SQL.
 func (p *parser) hasStatements() bool {
 	for _, event := range []string{"Query", "GTID", "Xid", "XID", "XA"} {
 		if strings.HasPrefix(p.event, event) {
@@ -153,51 +153,50 @@ func (p *parser) hasStatements() bool {
 	return false
 }
 
-// begin opens a group.
-func (p *parser) begin(id string) error {
+func (p *parser) beginGroup(id string) error {
 	if p.open != nil && len(p.open.changes) > 0 {
-		return fmt.Errorf("group %s is not ended before the next", p.out.ids.id(p.open.id))
+		return fmt.Errorf("transaction %s did not end before the next one started", p.out.ids.formatID(p.open.id))
 	}
 	parsed, err := p.out.ids.parseID(id)
 	p.open = &branch{id: parsed}
 	return err
 }
 
-// statement takes the first line of a statement.
-func (p *parser) statement(s string) error {
+// parseStatement handles the first line of a statement.
+func (p *parser) parseStatement(s string) error {
 	verb, rest, _ := strings.Cut(s, " ")
 	switch {
 	case strings.HasPrefix(s, "SET @@SESSION.GTID_NEXT= '") && strings.HasPrefix(p.event, "GTID\t"):
-		return p.begin(strings.TrimSuffix(s[len("SET @@SESSION.GTID_NEXT= '"):], "'"))
+		return p.beginGroup(strings.TrimSuffix(s[len("SET @@SESSION.GTID_NEXT= '"):], "'"))
 	case s == "BEGIN", s == "START TRANSACTION":
-		return p.ensure()
+		return p.ensureGroup()
 	case verb == "XA":
-		return p.xa(rest)
+		return p.parseXA(rest)
 	case p.open == nil:
 	case s == "COMMIT":
 		p.commit(p.open, p.open.id)
 	case s == "ROLLBACK":
 		p.rollback(p.open, p.open.id)
 	case strings.HasPrefix(s, "ROLLBACK TO "):
-		return p.open.rewind(rest[len("TO "):])
+		return p.open.rollbackTo(rest[len("TO "):])
 	case verb == "SAVEPOINT":
-		p.open.mark(rest)
+		p.open.addSavepoint(rest)
 	}
 	return nil
 }
 
-// ensure opens a group where no event has done so: MySQL before 5.7.
-func (p *parser) ensure() error {
+// ensureGroup opens a transaction if no GTID event has done so, as on MySQL before 5.7.
+func (p *parser) ensureGroup() error {
 	if p.open != nil {
 		return nil
 	}
-	return p.begin(p.here())
+	return p.beginGroup(p.eventPosition())
 }
 
-// xa takes a statement behind "XA ".
-func (p *parser) xa(rest string) error {
+// parseXA handles the text after "XA ".
+func (p *parser) parseXA(rest string) error {
 	verb, xid, _ := strings.Cut(rest, " ")
-	if err := p.ensure(); err != nil {
+	if err := p.ensureGroup(); err != nil {
 		return err
 	}
 	one, isOne := strings.CutSuffix(xid, " ONE PHASE")
@@ -207,21 +206,21 @@ func (p *parser) xa(rest string) error {
 	case verb == "COMMIT" && isOne && p.prepared[one] == nil:
 		p.commit(p.open, p.open.id)
 	case verb == "COMMIT" || verb == "ROLLBACK":
-		return p.decide(verb, one)
+		return p.finishXA(verb, one)
 	}
 	return nil
 }
 
-// decide ends a group that was prepared, mostly.
-func (p *parser) decide(verb, xid string) error {
+// finishXA commits or rolls back an XA branch, which has usually been prepared.
+func (p *parser) finishXA(verb, xid string) error {
 	b, end := p.prepared[xid], p.open.id
-	if len(p.open.changes) > 0 { // it was not prepared
+	if len(p.open.changes) > 0 { // the branch was never prepared
 		b = p.open
 	}
 	delete(p.prepared, xid)
 	p.open = nil
 	switch {
-	case b == nil: // prepared before the first file
+	case b == nil: // the branch was prepared before the first file
 	case verb == "COMMIT":
 		p.commit(b, end)
 	default:
@@ -231,48 +230,49 @@ func (p *parser) decide(verb, xid string) error {
 }
 
 func (p *parser) commit(b *branch, end txnID) {
-	p.out.commit(b.id, end, place{p.file, p.end}, b.changes)
+	p.out.addGroup(b.id, end, filePosition{p.file, p.end}, b.changes)
 	p.open = nil
 }
 
-// rollback ends a group of which only the changes of tables without transactions
-// happened.
+// rollback ends a transaction and keeps only its changes to non-transactional tables.
 func (p *parser) rollback(b *branch, end txnID) {
 	had := len(b.changes)
-	b.changes = slices.DeleteFunc(b.changes, func(c change) bool { return !p.out.tables[c.table].lasting })
+	b.changes = slices.DeleteFunc(b.changes, func(c change) bool { return !p.out.tables[c.table].nonTransactional })
 	if len(b.changes) < had {
-		p.out.undone[b.id] = true
+		p.out.rolledBack[b.id] = true
 	}
 	p.commit(b, end)
 }
 
-func (b *branch) mark(name string) { b.marks = append(b.marks, mark{name, len(b.changes)}) }
+func (b *branch) addSavepoint(name string) {
+	b.savepoints = append(b.savepoints, savepoint{name, len(b.changes)})
+}
 
-// rewind takes back what follows a savepoint. In row format these are changes of
-// transactional tables only.
-func (b *branch) rewind(name string) error {
-	for i, m := range slices.Backward(b.marks) {
+// rollbackTo discards the changes after a savepoint. In row format, these are all changes to
+// transactional tables.
+func (b *branch) rollbackTo(name string) error {
+	for i, m := range slices.Backward(b.savepoints) {
 		if strings.EqualFold(m.name, name) {
-			b.changes, b.marks = b.changes[:m.at], b.marks[:i+1]
+			b.changes, b.savepoints = b.changes[:m.at], b.savepoints[:i+1]
 			return nil
 		}
 	}
-	return fmt.Errorf("savepoint %s is not known", name)
+	return fmt.Errorf("unknown savepoint %s", name)
 }
 
-// rowLine takes a line behind "### ".
-func (p *parser) rowLine(line []byte) error {
-	if table, op, ok := rowBegins(line); ok {
+// parseRowLine handles the text after "### ".
+func (p *parser) parseRowLine(line []byte) error {
+	if table, op, ok := parseRowStart(line); ok {
 		p.finishRow()
 		number, captured := p.names[table]
-		p.rows.begin(number, op, captured)
+		p.rows.beginRow(number, op, captured)
 		return nil
 	}
-	return p.rows.line(line)
+	return p.rows.parseLine(line)
 }
 
-// rowBegins recognises "INSERT INTO `d`.`t`" and its like.
-func rowBegins(line []byte) (table string, op operation, ok bool) {
+// parseRowStart recognises the first line of a row, such as "INSERT INTO `d`.`t`".
+func parseRowStart(line []byte) (table string, op operation, ok bool) {
 	for _, verb := range []struct {
 		text string
 		op   operation
@@ -286,10 +286,10 @@ func rowBegins(line []byte) (table string, op operation, ok bool) {
 
 // finishRow adds the row that was read to the open group.
 func (p *parser) finishRow() {
-	c, l, ok := p.rows.finish()
+	c, l, ok := p.rows.finishRow()
 	if !ok || p.open == nil {
 		return
 	}
-	c.layout = p.rows.number(l, p.out)
+	c.layout = p.rows.layoutIndex(l, p.out)
 	p.open.changes = append(p.open.changes, c)
 }

@@ -19,45 +19,45 @@ type rowReader struct {
 	tables  []Table
 
 	change   change
-	captured bool // a row is being read, and it is wanted
-	section  byte // 'b'efore, 'a'fter, or none yet
+	captured bool // a row of a captured table is being read
+	section  byte // 'b' for before, 'a' for after, 0 for neither
 	kinds    []byte
 }
 
-func (r *rowReader) begin(table int16, op operation, captured bool) {
+func (r *rowReader) beginRow(table int16, op operation, captured bool) {
 	r.change, r.captured, r.section = change{table: table, op: op}, captured, 0
 	r.image.reset()
 }
 
-// line takes WHERE, SET or a column.
-func (r *rowReader) line(line []byte) error {
+// parseLine handles a WHERE, SET or column line.
+func (r *rowReader) parseLine(line []byte) error {
 	switch {
 	case !r.captured:
 		return nil
 	case bytes.Equal(line, []byte("WHERE")):
-		r.turn('b')
+		r.beginImage('b')
 		return nil
 	case bytes.Equal(line, []byte("SET")):
-		r.turn('a')
+		r.beginImage('a')
 		return nil
 	}
 	_, value, ok := bytes.Cut(line, []byte("="))
 	i := bytes.LastIndex(value, []byte(" /* "))
 	if !ok || i < 0 || r.section == 0 || !bytes.HasPrefix(line, []byte("  @")) {
-		return fmt.Errorf("line of a row not understood: %.80q", line)
+		return fmt.Errorf("cannot parse row line %.80q", line)
 	}
-	r.column(value[:i], columnKind(value[i+4:]))
+	r.addColumn(value[:i], columnKind(value[i+4:]))
 	return nil
 }
 
-// turn ends one image and begins the next.
-func (r *rowReader) turn(section byte) {
-	r.store()
+// beginImage ends one image and begins the next.
+func (r *rowReader) beginImage(section byte) {
+	r.storeImage()
 	r.section, r.kinds = section, r.kinds[:0]
 	r.image.reset()
 }
 
-func (r *rowReader) store() {
+func (r *rowReader) storeImage() {
 	switch r.section {
 	case 'b':
 		r.change.before = r.image.sum()
@@ -66,36 +66,36 @@ func (r *rowReader) store() {
 	}
 }
 
-// column adds a value: NULL, -1 (4294967295), or a string in quotes, in which
-// the program of MariaDB does not escape quotes.
-func (r *rowReader) column(value []byte, k kind) {
-	if known := r.tables[r.change.table].layout; r.image.columns < len(known) && known.kind(r.image.columns) == skipped {
-		k = skipped // binary, which is printed as text
+// addColumn adds a value: NULL, a number such as -1 (4294967295), or a quoted string.
+// mariadb-binlog does not escape quotes inside strings.
+func (r *rowReader) addColumn(value []byte, k kind) {
+	if known := r.tables[r.change.table].layout; r.image.columns < len(known) && known.kindAt(r.image.columns) == skipped {
+		k = skipped // a binary column that is printed like text
 	}
 	r.kinds = append(r.kinds, byte(k))
 	switch {
 	case bytes.Equal(value, []byte("NULL")):
-		r.image.null(k)
+		r.image.addNull(k)
 	case k == text && len(value) >= 2 && value[0] == '\'':
-		r.image.text(k, unquote(value[1:len(value)-1], r.mysql))
+		r.image.addText(k, unquote(value[1:len(value)-1], r.mysql))
 	default:
 		value, _, _ = bytes.Cut(value, []byte(" ("))
-		r.image.number(k, value)
+		r.image.addInteger(k, value)
 	}
 }
 
-// finish returns the row that was read, if one was.
-func (r *rowReader) finish() (change, layout, bool) {
+// finishRow returns the current row, if there is one.
+func (r *rowReader) finishRow() (change, layout, bool) {
 	if !r.captured || r.section == 0 {
 		return change{}, "", false
 	}
-	r.store()
+	r.storeImage()
 	r.captured = false
 	return r.change, layout(r.kinds), true
 }
 
-// number is source.layoutOf, quickly.
-func (r *rowReader) number(l layout, s *source) int16 {
+// layoutIndex is source.layoutOf with a cache.
+func (r *rowReader) layoutIndex(l layout, s *source) int16 {
 	n, ok := r.layouts[string(l)]
 	if !ok {
 		n = s.layoutOf(l)
@@ -104,7 +104,7 @@ func (r *rowReader) number(l layout, s *source) int16 {
 	return n
 }
 
-// columnKind reads a type as it is printed, "VARSTRING(240) meta=240 …".
+// columnKind parses a printed column type, such as "VARSTRING(240) meta=240 …".
 func columnKind(comment []byte) kind {
 	if i := bytes.IndexAny(comment, "( "); i >= 0 {
 		comment = comment[:i]

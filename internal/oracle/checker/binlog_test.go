@@ -135,7 +135,7 @@ func read(t *testing.T, s *mysqltest.Server) (*source, *image) {
 	m := newImage()
 	tables := Tables("it", "d", "t", "m", "q")
 	for i := range tables {
-		if err := tables[i].describe(t.Context(), s.DB(t)); err != nil {
+		if err := tables[i].loadDefinition(t.Context(), s.DB(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -214,20 +214,20 @@ func (r *rehearsal) compare(s *source, m *image) {
 	r.t.Helper()
 	for i := range min(len(s.groups), len(r.groups)) {
 		want := r.groups[i]
-		if !s.behind(int32(i), want.after) || s.behind(int32(i), want.before) {
-			r.t.Errorf("%s: %s is not between the positions before and after", want.step, s.name(int32(i)))
+		if !s.endsBy(int32(i), want.after) || s.endsBy(int32(i), want.before) {
+			r.t.Errorf("%s: %s is not between the positions before and after", want.step, s.groupName(int32(i)))
 		}
 		if got := s.groups[i].count; int(got) != len(want.want) {
 			r.t.Fatalf("%s: %d changes, want %d", want.step, got, len(want.want))
 		}
 		for n, text := range want.want {
-			if c := s.change(int32(i), int32(n)); !same(r.t, s, m, c, text) {
+			if c := s.changeAt(int32(i), int32(n)); !same(r.t, s, m, c, text) {
 				r.t.Errorf("%s: change %d is %c %+v, want %s", want.step, n, c.op, c, text)
 			}
 		}
 	}
-	if len(s.groups) != len(r.groups) || len(s.undone) != r.undone {
-		r.t.Errorf("%d groups and %d undone, want %d and %d", len(s.groups), len(s.undone), len(r.groups), r.undone)
+	if len(s.groups) != len(r.groups) || len(s.rolledBack) != r.undone {
+		r.t.Errorf("%d groups and %d undone, want %d and %d", len(s.groups), len(s.rolledBack), len(r.groups), r.undone)
 	}
 }
 

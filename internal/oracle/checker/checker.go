@@ -11,29 +11,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Config is what to check. Nothing may be written to the topics or the server
-// while it is.
+// Config specifies the topics and the server to compare. Neither may be written to during the
+// check.
 type Config struct {
 	Brokers    []string
-	StateTopic string // "" where delivery is not exactly once: then I6 and I7 are not checked, nor Kafka transactions
+	StateTopic string // "" without exactly-once delivery; skips I6, I7 and Kafka transactions
 	Server     *mysqltest.Server
-	// Tables are all tables that the connector captures, and no other: cdcd.seq
-	// counts their changes.
+	// Tables must list exactly the captured tables, because cdcd.seq counts their changes.
 	Tables []Table
-	// From and To, if given, are positions (a GTID set, or file:pos): transactions
-	// of the source that began before From, or are not behind To, are not asked for.
-	// With From the tables have to be empty there for I5 to hold.
+	// From and To are optional positions (a GTID set, or file:pos). Source transactions that
+	// began before From or end after To need not be in the topics. If From is set, I5 holds
+	// only if the tables were empty at that position.
 	From, To string
-	// NoTombstones is tombstones.on.delete=false.
+	// NoTombstones corresponds to tombstones.on.delete=false.
 	NoTombstones bool
-	// Bank is the column whose sum stays the same, by topic.
+	// Bank maps a topic to the column whose sum must stay constant.
 	Bank map[string]string
 }
 
-// Run reads the topics, the binlogs and the tables and decides every invariant.
-// An error means that something could not be read, and not that it is wrong.
+// Run reads the topics, the binlogs and the tables, and checks every invariant. It returns an
+// error only if reading fails; violations are in the report.
 func Run(ctx context.Context, c Config) (*Report, error) {
-	h, err := c.history(ctx)
+	h, err := c.readServer(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +54,7 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 		return nil, err
 	}
 	h.log.found.add(views...)
-	report := h.check(decided, c.StateTopic != "")
+	report := h.checkInvariants(decided, c.StateTopic != "")
 	for _, e := range ends {
 		if e.stable < e.high {
 			report.Unchecked = append(report.Unchecked, fmt.Sprintf("%s-%d: a transaction is open at offset %d", e.topic, e.number, e.stable))
@@ -64,8 +63,8 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 	return report, nil
 }
 
-// history reads the server's side.
-func (c Config) history(ctx context.Context) (*history, error) {
+// readServer reads the server's tables and binlogs.
+func (c Config) readServer(ctx context.Context) (*history, error) {
 	m := newImage()
 	h := &history{tombstones: !c.NoTombstones, log: &log{image: m, bank: c.Bank}}
 	db, err := sql.Open("mysql", c.Server.DSN())
@@ -76,10 +75,10 @@ func (c Config) history(ctx context.Context) (*history, error) {
 	tables := append([]Table(nil), c.Tables...)
 	h.tables = make([]finalTable, len(tables))
 	for i := range tables {
-		if err := tables[i].describe(ctx, db); err != nil {
+		if err := tables[i].loadDefinition(ctx, db); err != nil {
 			return nil, fmt.Errorf("table %s: %w", tables[i].Name, err)
 		}
-		if h.tables[i], err = tables[i].read(ctx, db, m); err != nil {
+		if h.tables[i], err = tables[i].readRows(ctx, db, m); err != nil {
 			return nil, fmt.Errorf("read table %s: %w", tables[i].Name, err)
 		}
 	}
@@ -87,10 +86,10 @@ func (c Config) history(ctx context.Context) (*history, error) {
 		return nil, err
 	}
 	h.log.source = h.source
-	return h, c.restrict(h.source)
+	return h, c.applyBounds(h.source)
 }
 
-func (c Config) restrict(s *source) error {
+func (c Config) applyBounds(s *source) error {
 	var bounds [2]*position
 	for i, text := range []string{c.From, c.To} {
 		if text == "" {
@@ -102,7 +101,7 @@ func (c Config) restrict(s *source) error {
 		}
 		bounds[i] = &p
 	}
-	s.restrict(bounds[0], bounds[1])
+	s.excludeOutside(bounds[0], bounds[1])
 	return nil
 }
 
@@ -126,7 +125,7 @@ func readBinlogs(ctx context.Context, server *mysqltest.Server, tables []Table, 
 	return p.out, nil
 }
 
-// read reads every partition raw.
+// read reads the raw batches of every partition.
 func (l *log) read(ctx context.Context, cl *kgo.Client, stateTopic string) ([]extent, error) {
 	tables := map[string]int16{}
 	var topics []string
@@ -136,42 +135,40 @@ func (l *log) read(ctx context.Context, cl *kgo.Client, stateTopic string) ([]ex
 	if stateTopic != "" {
 		tables[stateTopic], topics = -1, append(topics, stateTopic)
 	}
-	ends, err := extents(ctx, cl, topics...)
+	ends, err := listExtents(ctx, cl, topics...)
 	if err != nil {
 		return nil, err
 	}
 	for i, e := range ends {
-		p := l.partition(e, tables[e.topic])
-		r := &rawReader{client: cl, unpack: kgo.DefaultDecompressor(), extent: e}
-		err := r.read(ctx, func(b batch) error { l.add(int32(i), b); return nil }, func(a abortedTxn) { p.aborted[a] = true })
+		p := l.addPartition(e, tables[e.topic])
+		r := &rawReader{client: cl, decompressor: kgo.DefaultDecompressor(), extent: e}
+		err := r.read(ctx, func(b batch) error { l.addBatch(int32(i), b); return nil }, func(a abortedTxn) { p.aborted[a] = true })
 		if err != nil {
 			return nil, err
 		}
 	}
-	l.finish()
+	l.finishReading()
 	return ends, nil
 }
 
-// partition adds a partition that is to be read.
-func (l *log) partition(e extent, table int16) *partition {
+func (l *log) addPartition(e extent, table int16) *partition {
 	p := &partition{
-		topic: e.topic, number: e.number, table: table, whole: e.start, next: e.start,
-		stable: e.stable, control: -1, open: map[int64]*pending{}, aborted: map[abortedTxn]bool{},
+		topic: e.topic, number: e.number, table: table, completeFrom: e.start, next: e.start,
+		stable: e.stable, control: -1, open: map[int64]*openSegment{}, aborted: map[abortedTxn]bool{},
 	}
 	l.parts = append(l.parts, p)
 	return p
 }
 
-// check decides every invariant.
-func (h *history) check(decided []decision, transactional bool) *Report {
+func (h *history) checkInvariants(decided []decision, transactional bool) *Report {
 	r := &Report{}
 	found := &h.log.found
 	if transactional {
-		r.Unchecked = h.log.join(decided)
+		r.Unchecked = h.log.joinSegments(decided)
 		found.add(checkChain(h)...)
 		found.add(checkSessions(h)...)
 		found.add(checkPositions(h)...)
-		r.Unchecked = append(r.Unchecked, h.unchecked()...)
+		r.Unchecked = append(r.Unchecked, h.uncheckedRanges()...)
 	}
 	found.add(checkAborted(h.log)...)
 	for _, check := range []func(*history) []Violation{checkLoss, checkDuplicates, checkOrder, checkAtomicity, checkBank} {
@@ -181,27 +178,28 @@ func (h *history) check(decided []decision, transactional bool) *Report {
 	found.add(final...)
 	r.Unchecked = append(r.Unchecked, unchecked...)
 	r.Violations, r.Counts = found.list, found.counts
-	h.count(r)
+	h.fillCounts(r)
 	return r
 }
 
-// unchecked says what compaction took.
-func (h *history) unchecked() []string {
-	if whole := h.log.statePart().whole; whole > 0 {
+// uncheckedRanges describes the part of the state topic that compaction made impossible to
+// check.
+func (h *history) uncheckedRanges() []string {
+	if whole := h.log.statePart().completeFrom; whole > 0 {
 		return []string{fmt.Sprintf("I6 and I7 below offset %d of %s, where records were removed", whole, h.log.statePart().topic)}
 	}
 	return nil
 }
 
-// count fills in the figures.
-func (h *history) count(r *Report) {
-	h.data(func(_ *partition, rec *record) {
+// fillCounts sets the report's statistics.
+func (h *history) fillCounts(r *Report) {
+	h.forEachRecord(func(_ *partition, rec *record) {
 		r.Records++
 		if rec.op == snapshot {
 			r.Snapshot++
 		}
 	})
-	r.SourceGroups, r.SourceChanges, r.RolledBack = len(h.source.groups), len(h.source.changes), len(h.source.undone)
+	r.SourceGroups, r.SourceChanges, r.RolledBack = len(h.source.groups), len(h.source.changes), len(h.source.rolledBack)
 	r.KafkaTransactions, r.States = len(h.log.txns), len(h.log.states)
 	producers, sessions := map[[2]int64]bool{}, map[uint64]bool{}
 	for _, s := range h.log.segments {

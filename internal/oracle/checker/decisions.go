@@ -8,18 +8,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// transactionLog is where coordinators keep what they decide.
+// transactionLog is the topic in which transaction coordinators store their state.
 const transactionLog = "__transaction_state"
 
-// States of a transaction in the coordinator's log at which it is decided. Its
-// partitions stand there for the last time.
+// The states in the coordinator's log that decide a transaction. Their records are the last to
+// list the transaction's partitions.
 const (
 	prepareCommit kmsg.TransactionState = 2
 	prepareAbort  kmsg.TransactionState = 3
 )
 
-// readDecisions reads the coordinators' logs, in which each producer is in one
-// partition. Where there is none there is nothing to be had.
+// readDecisions reads the transaction log, which keeps each producer in one partition. It
+// returns nothing if the topic does not exist.
 func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]decision, error) {
 	index := map[string]map[int32]int32{}
 	for i, p := range parts {
@@ -28,13 +28,13 @@ func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]d
 		}
 		index[p.topic][p.number] = int32(i)
 	}
-	found, err := extents(ctx, cl, transactionLog)
+	found, err := listExtents(ctx, cl, transactionLog)
 	if err != nil {
 		return nil, err
 	}
 	var out []decision
 	for _, e := range found {
-		r := &rawReader{client: cl, unpack: kgo.DefaultDecompressor(), extent: e}
+		r := &rawReader{client: cl, decompressor: kgo.DefaultDecompressor(), extent: e}
 		err := r.read(ctx, func(b batch) error {
 			for i := range b.records {
 				d, ok, err := parseDecision(&b.records[i], index)
@@ -54,15 +54,15 @@ func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]d
 	return out, nil
 }
 
-// parseDecision reads a record of the log; it is not ok where nothing is decided
-// that concerns the partitions of the index.
+// parseDecision reads a record of the transaction log. ok is false unless the record decides a
+// transaction that includes a partition in index.
 func parseDecision(r *rawRecord, index map[string]map[int32]int32) (d decision, ok bool, err error) {
 	if r.value == nil || len(r.key) < 2 || r.key[0] != 0 || r.key[1] != 0 {
 		return d, false, nil
 	}
 	var v kmsg.TxnMetadataValue
 	if err := v.ReadFrom(r.value); err != nil {
-		return d, false, fmt.Errorf("value of a transaction: %w", err)
+		return d, false, fmt.Errorf("parse transaction metadata: %w", err)
 	}
 	if v.State != prepareCommit && v.State != prepareAbort {
 		return d, false, nil

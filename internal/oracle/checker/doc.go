@@ -1,29 +1,26 @@
-// Package checker decides from the outside whether delivery was exactly once:
-// from the topics, and from what the server's own program prints of its binlogs.
-// It shares no code with what it judges.
+// Package checker verifies exactly-once delivery from the outside, by comparing the topics with
+// the output of the server's own binlog tool. It shares no code with the product.
 //
-//	mysqlbinlog ──▶ parser ──▶ source: groups and their changes, in commit order
-//	raw Fetch   ──▶ batches ─▶ log: committed records, by the markers alone
-//	kgo         ──▶ checkViews: an ordinary consumer gets the same
+//	mysqlbinlog ──▶ parser ──▶ source: transactions (groups) and their changes, in commit order
+//	raw Fetch   ──▶ batches ─▶ log: committed records, according to the markers alone
+//	kgo         ──▶ checkViews: an ordinary consumer must read the same records
 //	SELECT      ──▶ finalTable
-//	                      │
-//	                      └─▶ history ──▶ one function an invariant ──▶ Report
+//	                  │
+//	                  └─▶ history ──▶ one function per invariant ──▶ Report
 //
-// The connector has cdcd.event.headers=true, JSON without schemas, whole rows
-// (binlog_row_image=FULL), every column, and topics that are not compacted away
-// while they are checked. Of a row are compared: integers, and text of columns in
-// UTF-8; other types, bytes among them, are left out column by column. Of a record and of a change
-// only hashes are kept, some 64 bytes each, so that millions fit into memory.
+// The connector must use cdcd.event.headers=true, JSON without schemas, binlog_row_image=FULL
+// and every column, and its topics must not be compacted during the check. Only integer and
+// UTF-8 text columns are compared; other columns, including binary ones, are skipped. Each
+// record and change is reduced to about 64 bytes of hashes, so that millions fit into memory.
 //
-// What it cannot decide:
+// The checker cannot verify:
 //
-//   - text of a MariaDB server that holds a backslash, an x and two hexadecimal
-//     digits below 20: its program prints control characters so;
-//   - I5 of a table whose columns changed on the way;
-//   - I6 and I7 below the last place where compaction removed records of the
-//     state topic;
-//   - with the first transaction protocol, which Kafka transactions hold what,
-//     once the coordinator's log does not tell any more (see log.join).
+//   - MariaDB text that contains a backslash, an x and two hexadecimal digits below 20, because
+//     mariadb-binlog prints control characters that way;
+//   - I5 for a table whose columns changed during the run;
+//   - I6 and I7 below the last offset at which compaction removed records from the state topic;
+//   - with transaction protocol 1, the boundaries of Kafka transactions that are no longer in
+//     the coordinator's log (see log.joinSegments).
 //
-// The last two are named in Report.Unchecked.
+// Report.Unchecked lists the last two.
 package checker

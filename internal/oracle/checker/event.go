@@ -8,14 +8,14 @@ import (
 	"strconv"
 )
 
-// envelope is what is read of a Debezium event, as it is written.
+// envelope holds the raw JSON of the checked fields of a Debezium event.
 type envelope struct{ before, after, op []byte }
 
-// identity is what the headers of a record say.
+// identity holds the values of a record's cdcd headers.
 type identity struct {
-	gtid  string // "" when there is none
+	gtid  string // "" if the header is missing
 	seq   int32
-	split bool // a later part of a transaction that was divided
+	split bool // a later part of a split transaction
 }
 
 func readIdentity(headers []rawHeader) (identity, error) {
@@ -37,13 +37,13 @@ func readIdentity(headers []rawHeader) (identity, error) {
 	return id, nil
 }
 
-// parseEvent reads a value; one of null is a tombstone.
+// parseEvent parses a record value. A nil value is a tombstone.
 func parseEvent(value []byte) (envelope, operation, error) {
 	var e envelope
 	if value == nil {
 		return e, tombstone, nil
 	}
-	err := members(value, func(name, member []byte) error {
+	err := forEachMember(value, func(name, member []byte) error {
 		switch string(name) {
 		case `"before"`:
 			e.before = member
@@ -63,29 +63,29 @@ func parseEvent(value []byte) (envelope, operation, error) {
 	return e, operation(e.op[1]), nil
 }
 
-// sumRow identifies a row as the binlog's would be with that layout; 0 for null.
+// sumRow hashes a JSON row in the same way as a binlog row with layout l. It returns 0 for
+// null.
 func (m *image) sumRow(row []byte, l layout) (uint64, error) {
 	if len(row) == 0 || row[0] != '{' {
 		return 0, nil
 	}
 	m.reset()
-	err := members(row, func(_, value []byte) error {
-		return m.value(l.kind(m.columns), value)
+	err := forEachMember(row, func(_, value []byte) error {
+		return m.addJSONValue(l.kindAt(m.columns), value)
 	})
 	return m.sum(), err
 }
 
-// value adds one JSON value.
-func (m *image) value(k kind, raw []byte) error {
+func (m *image) addJSONValue(k kind, raw []byte) error {
 	switch raw[0] {
 	case '"':
 		s, err := unquoteJSON(raw)
-		m.text(k, s)
+		m.addText(k, s)
 		return err
 	case 'n':
-		m.null(k)
+		m.addNull(k)
 	default:
-		m.number(k, raw)
+		m.addInteger(k, raw)
 	}
 	return nil
 }
@@ -101,9 +101,8 @@ func unquoteJSON(raw []byte) ([]byte, error) {
 
 var errJSON = errors.New("not a JSON object")
 
-// members calls f with the name and the value of each member of an object, in
-// its order, both as they are written.
-func members(object []byte, f func(name, value []byte) error) error {
+// forEachMember calls f with the raw name and value of each member of a JSON object, in order.
+func forEachMember(object []byte, f func(name, value []byte) error) error {
 	if len(object) == 0 || object[0] != '{' {
 		return errJSON
 	}
@@ -129,7 +128,7 @@ func members(object []byte, f func(name, value []byte) error) error {
 	return nil
 }
 
-// cutJSON takes one value off b.
+// cutJSON splits the first JSON value from b.
 func cutJSON(b []byte) (value, rest []byte, err error) {
 	depth, i := 0, 0
 	for i < len(b) {
@@ -159,8 +158,8 @@ func cutJSON(b []byte) (value, rest []byte, err error) {
 	return b[:i], b[i:], nil
 }
 
-// stringLength is the length of the string that b begins with, with its quotes;
-// 0 when it does not end.
+// stringLength returns the length of the JSON string at the start of b, including its quotes,
+// or 0 if it is unterminated.
 func stringLength(b []byte) int {
 	for i := 1; i < len(b); i++ {
 		switch b[i] {

@@ -12,23 +12,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// fetchBytes is how much of a partition is asked for at once.
+// fetchBytes is the maximum size of one fetch from a partition.
 const fetchBytes = 4 << 20
 
-// place of a partition in the cluster, and how far it is read.
+// extent holds a partition's leader and the range of offsets to read.
 type extent struct {
 	topic  string
 	number int32
-	id     [16]byte // of the topic
+	id     [16]byte // topic ID
 	leader int32
 	start  int64
-	stable int64 // the last stable offset: what begins before it is decided
-	high   int64 // asked for later, so that the markers of that are below it
+	stable int64 // last stable offset; earlier transactions are decided
+	high   int64 // high watermark; read after stable, to cover their markers
 }
 
-// extents asks for every partition of the topics. A topic that there is not has
-// none: it comes with its first record.
-func extents(ctx context.Context, cl *kgo.Client, topics ...string) ([]extent, error) {
+// listExtents returns the extent of every partition of the topics. It skips missing topics,
+// because a topic is created with its first record.
+func listExtents(ctx context.Context, cl *kgo.Client, topics ...string) ([]extent, error) {
 	admin := kadm.NewClient(cl)
 	details, err := admin.ListTopicsWithInternal(ctx, topics...)
 	if err != nil {
@@ -45,7 +45,7 @@ func extents(ctx context.Context, cl *kgo.Client, topics ...string) ([]extent, e
 	if len(details) == 0 {
 		return nil, nil
 	}
-	lists, err := offsets(ctx, admin, details.Names())
+	lists, err := listOffsets(ctx, admin, details.Names())
 	if err != nil {
 		return nil, err
 	}
@@ -63,8 +63,8 @@ func extents(ctx context.Context, cl *kgo.Client, topics ...string) ([]extent, e
 	return out, nil
 }
 
-// offsets are the starts, the last stable offsets and the ends of topics.
-func offsets(ctx context.Context, admin *kadm.Client, topics []string) (lists [3]kadm.ListedOffsets, err error) {
+// listOffsets returns the start offsets, last stable offsets and end offsets of topics.
+func listOffsets(ctx context.Context, admin *kadm.Client, topics []string) (lists [3]kadm.ListedOffsets, err error) {
 	for i, list := range []func(context.Context, ...string) (kadm.ListedOffsets, error){
 		admin.ListStartOffsets, admin.ListCommittedOffsets, admin.ListEndOffsets,
 	} {
@@ -78,17 +78,17 @@ func offsets(ctx context.Context, admin *kadm.Client, topics []string) (lists [3
 	return lists, nil
 }
 
-// rawReader reads the batches of a partition as they are stored, those of aborted
-// transactions too.
+// rawReader reads the batches of a partition as they are stored, including those of aborted
+// transactions.
 type rawReader struct {
-	client *kgo.Client
-	unpack kgo.Decompressor
-	extent extent
+	client       *kgo.Client
+	decompressor kgo.Decompressor
+	extent       extent
 }
 
-// read calls batch with each batch, and aborted with each entry of the broker's
-// lists of aborted transactions, which it gives below the last stable offset.
-// Markers of what begins before that may be behind it, when a transaction is open.
+// read calls each for every batch, and aborted for every aborted transaction that the broker
+// lists below the last stable offset. It continues to the high watermark, because while a
+// transaction is open, the markers of earlier transactions may follow the last stable offset.
 func (r *rawReader) read(ctx context.Context, each func(batch) error, aborted func(abortedTxn)) error {
 	failures := 0
 	for at := r.extent.start; at < r.extent.high; {
@@ -97,7 +97,7 @@ func (r *rawReader) read(ctx context.Context, each func(batch) error, aborted fu
 			if failures++; failures > 20 || ctx.Err() != nil {
 				return fmt.Errorf("read %s-%d at %d: %w", r.extent.topic, r.extent.number, at, err)
 			}
-			if err := r.again(ctx); err != nil {
+			if err := r.refreshLeader(ctx); err != nil {
 				return err
 			}
 			continue
@@ -105,7 +105,7 @@ func (r *rawReader) read(ctx context.Context, each func(batch) error, aborted fu
 		for _, a := range p.AbortedTransactions {
 			aborted(abortedTxn{a.ProducerID, a.FirstOffset})
 		}
-		next, err := r.batches(p.RecordBatches, at, each)
+		next, err := r.parseBatches(p.RecordBatches, at, each)
 		if err != nil {
 			return fmt.Errorf("read %s-%d: %w", r.extent.topic, r.extent.number, err)
 		}
@@ -119,14 +119,14 @@ func (r *rawReader) read(ctx context.Context, each func(batch) error, aborted fu
 	return nil
 }
 
-// batches reads a response and returns the offset behind it.
-func (r *rawReader) batches(b []byte, at int64, each func(batch) error) (int64, error) {
+// parseBatches reads the batches of a response and returns the next offset to fetch.
+func (r *rawReader) parseBatches(b []byte, at int64, each func(batch) error) (int64, error) {
 	for {
 		whole, rest, ok := cutBatch(b)
 		if !ok {
 			return at, nil
 		}
-		parsed, err := parseBatch(whole, r.unpack)
+		parsed, err := parseBatch(whole, r.decompressor)
 		if err != nil {
 			return at, err
 		}
@@ -141,8 +141,8 @@ func (r *rawReader) batches(b []byte, at int64, each func(batch) error) (int64, 
 	}
 }
 
-// again waits a moment and asks who leads the partition now.
-func (r *rawReader) again(ctx context.Context) error {
+// refreshLeader waits briefly, then looks up the partition's current leader.
+func (r *rawReader) refreshLeader(ctx context.Context) error {
 	timer := time.NewTimer(100 * time.Millisecond)
 	defer timer.Stop()
 	select {
@@ -157,7 +157,7 @@ func (r *rawReader) again(ctx context.Context) error {
 	return ctx.Err()
 }
 
-var errEmpty = errors.New("the broker answered without the partition")
+var errEmpty = errors.New("the fetch response does not contain the partition")
 
 func (r *rawReader) fetch(ctx context.Context, at int64) (*kmsg.FetchResponseTopicPartition, error) {
 	req := kmsg.NewPtrFetchRequest()

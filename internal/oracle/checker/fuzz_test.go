@@ -131,12 +131,12 @@ func TestParser_RollbackOverTwoEngines(t *testing.T) {
 	} {
 		for _, lasting := range []bool{false, true} {
 			p := newParser(Tables("it", "d", "t"), true, newImage())
-			p.out.tables[0].lasting = lasting
+			p.out.tables[0].nonTransactional = lasting
 			if err := p.read("binlog.000001", strings.NewReader(text)); err != nil {
 				t.Fatal(err)
 			}
-			if (len(p.out.groups) == 1) != lasting || (len(p.out.undone) == 0) != lasting {
-				t.Errorf("lasting rows %v: %d groups, %d undone", lasting, len(p.out.groups), len(p.out.undone))
+			if (len(p.out.groups) == 1) != lasting || (len(p.out.rolledBack) == 0) != lasting {
+				t.Errorf("lasting rows %v: %d groups, %d undone", lasting, len(p.out.groups), len(p.out.rolledBack))
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func parseText(t *testing.T, text string, mysql bool) (*source, error) {
 	p := newParser(Tables("it", "d", "t"), mysql, newImage())
 	err := p.read("binlog.000001", strings.NewReader(text))
 	for i, g := range p.out.groups {
-		if g.count == 0 || int(g.first+g.count) > len(p.out.changes) || p.out.find(p.out.name(int32(i))) == unknown {
+		if g.count == 0 || int(g.first+g.count) > len(p.out.changes) || p.out.findGroup(p.out.groupName(int32(i))) == unknownGroup {
 			t.Errorf("group %+v of %d changes", g, len(p.out.changes))
 		}
 	}
@@ -180,11 +180,11 @@ func FuzzMembers(f *testing.F) {
 	f.Add([]byte(` {"a" : -1.5e3 }`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var got []string
-		err := members(b, func(name, value []byte) error {
+		err := forEachMember(b, func(name, value []byte) error {
 			var plain string
 			_ = json.Unmarshal(name, &plain)
 			got = append(got, plain+"="+string(value))
-			return newImage().value(text, value)
+			return newImage().addJSONValue(text, value)
 		})
 		if len(b) == 0 || b[0] != '{' || !json.Valid(b) {
 			return
@@ -217,8 +217,8 @@ func FuzzParsePosition(f *testing.F) {
 		if err != nil {
 			return
 		}
-		p.holds(uuid+":", n, place{"binlog.000001", 5})
-		if why := p.falls(p); why != "" {
+		p.contains(uuid+":", n, filePosition{"binlog.000001", 5})
+		if why := p.describeRegression(p); why != "" {
 			t.Errorf("%q is before itself: %s", text, why)
 		}
 	})
@@ -241,10 +241,10 @@ func TestPosition(t *testing.T) {
 		{"binlog.999999:900", "binlog.1000000:4"},
 	} {
 		before, after := parse(c.before), parse(c.after)
-		if why := before.falls(after); why != "" {
+		if why := before.describeRegression(after); why != "" {
 			t.Errorf("%s is not before %s: %s", c.before, c.after, why)
 		}
-		if c.before != uuid+":1-3:4-5" && after.falls(before) == "" {
+		if c.before != uuid+":1-3:4-5" && after.describeRegression(before) == "" {
 			t.Errorf("%s is not behind %s", c.after, c.before)
 		}
 	}

@@ -6,17 +6,17 @@ import (
 	"slices"
 )
 
-// history is everything that the invariants are functions of.
+// history holds all inputs of the invariant checks.
 type history struct {
 	source     *source
 	log        *log
-	tables     []finalTable // beside Config.Tables
-	tombstones bool         // a delete is followed by one
+	tables     []finalTable // parallel to Config.Tables
+	tombstones bool         // a tombstone follows each delete
 }
 
-// data calls f with each committed record of the data topics, by partition and
+// forEachRecord calls f for each committed record of the data topics, ordered by partition and
 // offset.
-func (h *history) data(f func(p *partition, r *record)) {
+func (h *history) forEachRecord(f func(p *partition, r *record)) {
 	for _, p := range h.log.parts {
 		if p.table < 0 {
 			continue
@@ -27,27 +27,27 @@ func (h *history) data(f func(p *partition, r *record)) {
 	}
 }
 
-// name is the id of a record's group.
-func (h *history) name(r *record) string {
+// groupName returns the ID of a record's source transaction.
+func (h *history) groupName(r *record) string {
 	if r.group < 0 {
 		return ""
 	}
-	return h.source.name(r.group)
+	return h.source.groupName(r.group)
 }
 
-func (h *history) at(i Invariant, p *partition, r *record, format string, args ...any) Violation {
-	return violation(i, p, r.offset, h.name(r), fmt.Sprintf(format, args...))
+func (h *history) recordViolation(i Invariant, p *partition, r *record, format string, args ...any) Violation {
+	return violationAt(i, p, r.offset, h.groupName(r), fmt.Sprintf(format, args...))
 }
 
-// index is the number of a record's change among all of the source, or -1.
-func (h *history) index(r *record) int {
-	if r.group < 0 || h.source.change(r.group, r.seq) == nil {
+// changeIndex returns the index of a record's change in source.changes, or -1.
+func (h *history) changeIndex(r *record) int {
+	if r.group < 0 || h.source.changeAt(r.group, r.seq) == nil {
 		return -1
 	}
 	return int(h.source.groups[r.group].first + r.seq)
 }
 
-// Bits of the kinds of record that were seen of a change.
+// Bits for the kinds of record that were seen for a change.
 const (
 	sawCreate byte = 1 << iota
 	sawUpdate
@@ -55,7 +55,7 @@ const (
 	sawTombstone
 )
 
-func bit(op operation) byte {
+func operationBit(op operation) byte {
 	switch op {
 	case insert:
 		return sawCreate
@@ -70,20 +70,20 @@ func bit(op operation) byte {
 	return 0
 }
 
-// seen is which kinds of record there are of each change of the source.
-func (h *history) seen() []byte {
+// seenOperations returns, for each source change, the kinds of record that the topics contain.
+func (h *history) seenOperations() []byte {
 	out := make([]byte, len(h.source.changes))
-	h.data(func(_ *partition, r *record) {
-		if i := h.index(r); i >= 0 {
-			out[i] |= bit(r.op)
+	h.forEachRecord(func(_ *partition, r *record) {
+		if i := h.changeIndex(r); i >= 0 {
+			out[i] |= operationBit(r.op)
 		}
 	})
 	return out
 }
 
-// complete reports whether these are the records of one change: an update of a
-// key is a delete and a create.
-func (h *history) complete(op operation, saw byte) bool {
+// isComplete reports whether saw contains exactly the records that a change must produce. A key
+// update produces a delete and a create.
+func (h *history) isComplete(op operation, saw byte) bool {
 	deleted := sawDelete
 	if h.tombstones {
 		deleted |= sawTombstone
@@ -100,117 +100,113 @@ func (h *history) complete(op operation, saw byte) bool {
 	return false
 }
 
-// checkLoss proves I1: every change that the binlog committed in a captured
-// table is in the topics, with the table, the operation and the values that the
-// binlog has, and nothing else is. cdcd.seq says which change a record claims to
-// be, so records are compared with their change and not with any of the group.
-// What comes twice is left to checkDuplicates.
+// checkLoss verifies I1: the topics contain every committed change to a captured table, with
+// the binlog's table, operation and values, and nothing else. Each record is compared with the
+// exact change that its cdcd.seq header names. Duplicates are left to checkDuplicates.
 func checkLoss(h *history) []Violation {
 	var out []Violation
-	h.data(func(p *partition, r *record) {
-		if why := h.differs(p, r); why != "" {
-			out = append(out, h.at(Loss, p, r, "change %d: %s", r.seq, why))
+	h.forEachRecord(func(p *partition, r *record) {
+		if reason := h.describeMismatch(p, r); reason != "" {
+			out = append(out, h.recordViolation(Loss, p, r, "change %d: %s", r.seq, reason))
 		}
 	})
-	for _, m := range h.incomplete() {
-		what := fmt.Sprintf("change %d of %d, %c in table %s, has the records %q", m.seq, h.source.groups[m.group].count,
-			m.change.op, h.source.tables[m.change.table].Name, kinds(m.saw))
-		if !m.some {
-			what = fmt.Sprintf("none of %d changes is in the topics", h.source.groups[m.group].count)
+	for _, m := range h.incompleteChanges() {
+		detail := fmt.Sprintf("change %d of %d, %c in table %s, has the records %q", m.seq, h.source.groups[m.group].count,
+			m.change.op, h.source.tables[m.change.table].Name, formatOperations(m.saw))
+		if !m.partial {
+			detail = fmt.Sprintf("the transaction is missing from the topics (changes: %d)", h.source.groups[m.group].count)
 		}
-		out = append(out, missing(Loss, h.source.name(m.group), what))
+		out = append(out, sourceViolation(Loss, h.source.groupName(m.group), detail))
 	}
 	return out
 }
 
-// kinds are the operations of a set of bits.
-func kinds(saw byte) string {
+// formatOperations returns the operation letters of a bit set.
+func formatOperations(saw byte) string {
 	var b []byte
 	for _, op := range []operation{insert, update, remove, tombstone} {
-		if saw&bit(op) != 0 {
+		if saw&operationBit(op) != 0 {
 			b = append(b, byte(op))
 		}
 	}
 	return string(b)
 }
 
-// differs says how a record differs from the change that it claims to be.
-func (h *history) differs(p *partition, r *record) string {
+// describeMismatch returns how a record differs from the change that its headers name, or "".
+func (h *history) describeMismatch(p *partition, r *record) string {
 	switch {
-	case r.op == snapshot || r.group == unknown: // has no id; is reported
+	case r.op == snapshot || r.group == unknownGroup: // has no GTID, or was already reported
 		return ""
-	case r.group == none:
-		return "it has no id, the header cdcd.gtid"
+	case r.group == noGroup:
+		return "the record has no cdcd.gtid header"
 	}
-	c := h.source.change(r.group, r.seq)
+	c := h.source.changeAt(r.group, r.seq)
 	switch {
 	case c == nil:
 		return fmt.Sprintf("the transaction has %d changes in captured tables", h.source.groups[r.group].count)
 	case c.table != p.table:
-		return fmt.Sprintf("in the binlog it is in table %s", h.source.tables[c.table].Name)
+		return fmt.Sprintf("the binlog has this change in table %s", h.source.tables[c.table].Name)
 	case r.op == tombstone:
 		return ""
 	case r.op != c.op && c.op != update || r.op == update && c.op != update:
-		return fmt.Sprintf("op is %c and in the binlog %c", r.op, c.op)
+		return fmt.Sprintf("op is %c, but %c in the binlog", r.op, c.op)
 	case r.op != insert && r.before != c.before:
-		return "the row before differs from the binlog's"
+		return "the before image differs from the binlog"
 	case r.op != remove && r.after != c.after:
-		return "the row after differs from the binlog's"
+		return "the after image differs from the binlog"
 	}
 	return ""
 }
 
-// absence is a change of which records are missing.
-type absence struct {
+// incompleteChange is a change with missing records.
+type incompleteChange struct {
 	group, seq int32
 	change     change
 	saw        byte
-	some       bool // of the group something is there
+	partial    bool // some records of the transaction are present
 }
 
-// incomplete lists the changes without all their records; of a group of which
-// nothing is there only the first.
-func (h *history) incomplete() []absence {
-	var out []absence
-	seen := h.seen()
+// incompleteChanges lists the changes with missing records. If a whole transaction is missing,
+// it lists only the first change.
+func (h *history) incompleteChanges() []incompleteChange {
+	var out []incompleteChange
+	seen := h.seenOperations()
 	for n := range h.source.groups {
 		g := &h.source.groups[n]
 		saw := seen[g.first : g.first+g.count]
 		some := slices.ContainsFunc(saw, func(b byte) bool { return b != 0 })
 		for i := range saw {
 			c := h.source.changes[int(g.first)+i]
-			if !g.out && !h.complete(c.op, saw[i]) && (some || i == 0) {
-				out = append(out, absence{int32(n), int32(i), c, saw[i], some})
+			if !g.excluded && !h.isComplete(c.op, saw[i]) && (some || i == 0) {
+				out = append(out, incompleteChange{int32(n), int32(i), c, saw[i], some})
 			}
 		}
 	}
 	return out
 }
 
-// checkDuplicates proves I2: there is no second committed record of the same
-// kind (create, update, delete, tombstone) of one change. The records of which
-// it says nothing are those of which checkLoss says that they are of no change.
+// checkDuplicates verifies I2: no change has two committed records of the same kind (create,
+// update, delete, tombstone). It skips records that match no change; checkLoss reports those.
 func checkDuplicates(h *history) []Violation {
 	var out []Violation
 	seen := make([]byte, len(h.source.changes))
-	h.data(func(p *partition, r *record) {
-		i := h.index(r)
+	h.forEachRecord(func(p *partition, r *record) {
+		i := h.changeIndex(r)
 		if i < 0 {
 			return
 		}
-		if seen[i]&bit(r.op) != 0 {
-			out = append(out, h.at(Duplicate, p, r, "change %d: there is a record of op %c already", r.seq, r.op))
+		if seen[i]&operationBit(r.op) != 0 {
+			out = append(out, h.recordViolation(Duplicate, p, r, "change %d: duplicate record with op %c", r.seq, r.op))
 		}
-		seen[i] |= bit(r.op)
+		seen[i] |= operationBit(r.op)
 	})
 	return out
 }
 
-// checkOrder proves I3: along a partition the transactions come in the order in
-// which the source committed them (an XA transaction where its XA COMMIT is) and
-// the changes of one in their order, strictly; the records of one change are
-// delete, tombstone, create. And a key is in one partition of its topic only,
-// so that this is the order of each key.
+// checkOrder verifies I3. Within a partition, transactions are in source commit order (an XA
+// transaction at its XA COMMIT), their changes are in binlog order, and the records of one
+// change are ordered delete, tombstone, create. Each key must stay in one partition, so this
+// order also holds for each key.
 func checkOrder(h *history) []Violation {
 	var out []Violation
 	for _, p := range h.log.parts {
@@ -221,7 +217,7 @@ func checkOrder(h *history) []Violation {
 				continue
 			}
 			if last != nil && compareChanges(last, r) > 0 {
-				out = append(out, h.at(Order, p, r, "change %d comes behind change %d of %s", r.seq, last.seq, h.name(last)))
+				out = append(out, h.recordViolation(Order, p, r, "change %d comes after change %d of %s", r.seq, last.seq, h.groupName(last)))
 			}
 			last = r
 		}
@@ -229,13 +225,13 @@ func checkOrder(h *history) []Violation {
 	return append(out, h.strayKeys()...)
 }
 
-// compareChanges orders records by their place in the source. Equal ones are
-// duplicates, which checkDuplicates finds.
+// compareChanges orders records by source position. Equal records are duplicates, which
+// checkDuplicates reports.
 func compareChanges(a, b *record) int {
-	return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.seq, b.seq), cmp.Compare(rank(a.op), rank(b.op)))
+	return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.seq, b.seq), cmp.Compare(operationRank(a.op), operationRank(b.op)))
 }
 
-func rank(op operation) int {
+func operationRank(op operation) int {
 	switch op {
 	case remove:
 		return 1
@@ -251,19 +247,19 @@ func rank(op operation) int {
 // strayKeys finds keys that are in two partitions.
 func (h *history) strayKeys() []Violation {
 	var out []Violation
-	var home map[uint64]int32
+	var partitionOf map[uint64]int32
 	table := int16(-1)
-	h.data(func(p *partition, r *record) {
-		if p.table != table { // partitions are in the order of topics
-			table, home = p.table, map[uint64]int32{}
+	h.forEachRecord(func(p *partition, r *record) {
+		if p.table != table { // partitions are sorted by topic
+			table, partitionOf = p.table, map[uint64]int32{}
 		}
 		if r.key == nullKey {
 			return
 		}
-		if number, ok := home[r.key]; ok && number != p.number {
-			out = append(out, h.at(Order, p, r, "records of its key are in partition %d too", number))
+		if number, ok := partitionOf[r.key]; ok && number != p.number {
+			out = append(out, h.recordViolation(Order, p, r, "the record's key also appears in partition %d", number))
 		}
-		home[r.key] = p.number
+		partitionOf[r.key] = p.number
 	})
 	return out
 }

@@ -58,7 +58,7 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			s.commit(all(2), only(3, 1), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
 		}},
-		{name: "lost transaction", want: Loss, text: gtid(2) + ": none of 3 changes", spare: true, write: func(s *script) {
+		{name: "lost transaction", want: Loss, text: gtid(2) + ": the transaction is missing from the topics (changes: 3)", spare: true, write: func(s *script) {
 			s.commit(all(3), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
 		}},
@@ -66,12 +66,12 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			s.commit(all(2), changed(only(3, 0), func(e []entry) []entry { return e[:1] }), only(3, 1), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
 		}},
-		{name: "another value", want: Loss, text: "the row after differs", spare: true, write: func(s *script) {
+		{name: "another value", want: Loss, text: "the after image differs", spare: true, write: func(s *script) {
 			s.commit(changed(all(2), swap(`"after":{"id":2,"v":60}`, `"after":{"id":2,"v":61}`)), all(3), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
 		}},
 		{name: "rolled back by the source", want: Loss, text: "rolled " + gtid(9) + " back", spare: true, write: func(s *script) {
-			s.source.undone[s.id(9)] = true
+			s.source.rolledBack[s.id(9)] = true
 			s.rows[9] = []rowSpec{ins("a", 9, 9)}
 			s.commit(all(2), all(3), all(9), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
@@ -81,28 +81,28 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			s.commit(all(2), all(3), at(2, 1, 3))
 			s.commit(all(4), only(4, 0), at(3, 1, 4))
 		}},
-		{name: "transaction written again after an unknown outcome", want: Duplicate, text: "op u already", spare: true, write: func(s *script) {
+		{name: "transaction written again after an unknown outcome", want: Duplicate, text: "duplicate record with op u", spare: true, write: func(s *script) {
 			s.commit(all(2), all(3), at(2, 1, 3))
 			s.commit(all(2), all(4), at(3, 2, 4))
 		}},
 
-		{name: "swapped transactions", want: Order, text: "change 1 comes behind change 1 of " + gtid(4), spare: true, write: func(s *script) {
+		{name: "swapped transactions", want: Order, text: "change 1 comes after change 1 of " + gtid(4), spare: true, write: func(s *script) {
 			s.commit(all(4), all(2), all(3), at(2, 1, 4))
 		}},
-		{name: "swapped rows of one transaction", want: Order, text: "change 0 comes behind change 1", write: func(s *script) {
+		{name: "swapped rows of one transaction", want: Order, text: "change 0 comes after change 1", write: func(s *script) {
 			s.commit(changed(all(2), reverse), changed(all(3), func(e []entry) []entry {
 				return slices.Concat(e[2:4], e[:2], e[4:]) // the delete of key 3 before that of key 1
 			}), all(4), at(2, 1, 4))
 		}},
-		{name: "key in two partitions", want: Order, text: "its key are in partition", write: func(s *script) {
+		{name: "key in two partitions", want: Order, text: "key also appears in partition", write: func(s *script) {
 			s.commit(changed(all(2), func(e []entry) []entry { e[2].part = 0; return e }), all(3), all(4), at(2, 1, 4))
 		}},
 
-		{name: "half a transaction", want: Atomicity, text: "change 1 of 3 is missing, and others are there", spare: true, write: func(s *script) {
+		{name: "half a transaction", want: Atomicity, text: "change 1 of 3 is missing, but other changes are present", spare: true, write: func(s *script) {
 			s.commit(only(2, 0, 2), all(3), at(2, 1, 3))
 			s.commit(all(4), at(3, 1, 4))
 		}},
-		{name: "commit inside of a transaction", want: Atomicity, text: "it is in two Kafka transactions", write: func(s *script) {
+		{name: "commit inside of a transaction", want: Atomicity, text: "spans two Kafka transactions", write: func(s *script) {
 			s.commit(only(2, 0), at(2, 1, 1))
 			s.commit(only(2, 1, 2), all(3), all(4), at(3, 1, 4))
 		}},
@@ -114,11 +114,11 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			s.commit(all(2), only(3, 1), all(4), at(2, 1, 4))
 		}},
 
-		{name: "gap in N", want: Chain, text: "N is 4, behind 2", write: func(s *script) {
+		{name: "gap in N", want: Chain, text: "N is 4 after 2", write: func(s *script) {
 			s.commit(all(2), all(3), at(2, 1, 3))
 			s.commit(all(4), at(4, 1, 4))
 		}},
-		{name: "N twice", want: Chain, text: "N is 2, behind 2", write: func(s *script) {
+		{name: "N twice", want: Chain, text: "N is 2 after 2", write: func(s *script) {
 			s.commit(all(2), all(3), at(2, 1, 3))
 			s.commit(all(4), at(2, 2, 4))
 		}},
@@ -146,12 +146,12 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			}
 			s.commit(all(3), all(4), at(2, 1, 4))
 		}},
-		{name: "position one transaction ahead", want: Session, text: "has it already", write: func(s *script) {
+		{name: "position one transaction ahead", want: Session, text: "already includes this transaction", write: func(s *script) {
 			s.commit(all(2), at(2, 1, 3))
 			s.commit(all(3), at(3, 1, 4))
 			s.commit(all(4), at(4, 1, 4))
 		}},
-		{name: "position one transaction behind", want: Session, text: "does not have it", write: func(s *script) {
+		{name: "position one transaction behind", want: Session, text: "does not include this transaction", write: func(s *script) {
 			s.commit(all(2), at(2, 1, 1))
 			s.commit(all(3), all(4), at(3, 1, 4))
 		}},
@@ -164,11 +164,11 @@ func TestInvariants_SeededFaults(t *testing.T) {
 			s.commit(all(2), all(3), all(4), at(2, 1, 4))
 			s.write(only(4, 0)(s)[0], true)
 		}},
-		{name: "a batch that was not read", want: Views, text: "one between was not read", write: func(s *script) {
+		{name: "a batch that was not read", want: Views, text: "a batch in between was not read", write: func(s *script) {
 			s.skip = 1
 			s.commit(all(2), all(3), all(4), at(2, 1, 4))
 		}},
-		{name: "the broker's list of aborted transactions differs", want: Views, text: "producer 7: its marker at", write: func(s *script) {
+		{name: "the broker's list of aborted transactions differs", want: Views, text: "producer 7: the marker at", write: func(s *script) {
 			s.abort(all(2))
 			s.log.parts[0].aborted, s.log.parts[1].aborted = nil, nil
 			s.commit(all(2), all(3), all(4), at(2, 1, 4))
@@ -229,7 +229,7 @@ func TestChain_CompactedStateTopic(t *testing.T) {
 	s.commit(all(3), at(3, 1, 3))
 	s.commit(all(4), at(4, 2, 4))
 	p := s.log.parts[statePartition]
-	s.log.states, p.records, p.whole = s.log.states[2:], p.records[2:], 4
+	s.log.states, p.records, p.completeFrom = s.log.states[2:], p.records[2:], 4
 	r := s.check()
 	if len(r.Violations) > 0 || len(r.Unchecked) != 1 {
 		t.Errorf("violations %v, not checked %v", r.Violations, r.Unchecked)

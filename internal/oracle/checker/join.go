@@ -5,50 +5,49 @@ import (
 	"slices"
 )
 
-// join makes Kafka transactions of the committed segments of all partitions.
+// joinSegments groups the committed segments of all partitions into Kafka transactions.
 //
-// With the second protocol every transaction has an epoch of its own, and so
-// producer id and epoch name it. With the first one an owner's transactions
-// share an epoch: there the coordinator's own log says, in order, of which
-// partitions each transaction was, and the n-th marker of a producer in a
-// partition is of the n-th of its transactions that has the partition. Where
-// that log is gone, transactions whose epoch has one segment a partition are
-// joined all the same, and the others are not checked.
-func (l *log) join(decided []decision) (unchecked []string) {
-	for _, producer := range l.producers() {
+// With transaction protocol 2, each transaction has its own epoch, so the producer ID and epoch
+// identify it. With protocol 1, an owner's transactions share an epoch. The coordinator's log
+// then lists the partitions of each transaction in order, and a producer's n-th marker in a
+// partition belongs to its n-th transaction that includes the partition. If that log is gone,
+// segments are still joined if each epoch has at most one segment per partition; otherwise they
+// are not checked.
+func (l *log) joinSegments(decided []decision) (unchecked []string) {
+	for _, producer := range l.producerIDs() {
 		segments := l.segmentsOf(producer)
-		byEpoch, alone := l.joinEpochs(segments)
-		if alone && l.bumped(segments) {
-			l.adopt(byEpoch)
+		byEpoch, unique := l.joinEpochs(segments)
+		if unique && l.usesProtocol2(segments) {
+			l.addTransactions(byEpoch)
 			continue
 		}
 		if byLog, ok := l.joinDecisions(segments, decisionsOf(decided, producer)); ok {
-			l.adopt(byLog)
+			l.addTransactions(byLog)
 			continue
 		}
-		if !alone {
+		if !unique {
 			unchecked = append(unchecked, fmt.Sprintf(
-				"Kafka transactions of producer %d: with the first protocol only the coordinator's log tells them apart, and it does not have them", producer))
+				"Kafka transactions of producer %d: protocol 1 needs the coordinator's log to distinguish them, and the log does not contain them", producer))
 			continue
 		}
-		l.adopt(byEpoch)
+		l.addTransactions(byEpoch)
 	}
-	l.attach()
+	l.attachStates()
 	return unchecked
 }
 
-// decision is a transaction that the coordinator decided, from its log.
+// decision is a commit or abort from the coordinator's log.
 type decision struct {
 	producer int64
 	commit   bool
-	parts    []int32 // of the partitions that are checked
+	parts    []int32 // indexes into log.parts
 }
 
 func decisionsOf(all []decision, producer int64) []decision {
 	return slices.DeleteFunc(slices.Clone(all), func(d decision) bool { return d.producer != producer })
 }
 
-func (l *log) producers() []int64 {
+func (l *log) producerIDs() []int64 {
 	var out []int64
 	for _, s := range l.segments {
 		out = append(out, s.producer)
@@ -57,7 +56,7 @@ func (l *log) producers() []int64 {
 	return slices.Compact(out)
 }
 
-// segmentsOf are a producer's segments, in the order of each partition.
+// segmentsOf returns a producer's segments, in offset order within each partition.
 func (l *log) segmentsOf(producer int64) []int32 {
 	var out []int32
 	for i, s := range l.segments {
@@ -68,8 +67,8 @@ func (l *log) segmentsOf(producer int64) []int32 {
 	return out
 }
 
-// bumped reports whether the markers are of the second protocol.
-func (l *log) bumped(segments []int32) bool {
+// usesProtocol2 reports whether the markers bump the epoch, as transaction protocol 2 does.
+func (l *log) usesProtocol2(segments []int32) bool {
 	for _, i := range segments {
 		if s := l.segments[i]; s.commit && s.records > 0 && !s.bumped {
 			return false
@@ -78,15 +77,15 @@ func (l *log) bumped(segments []int32) bool {
 	return true
 }
 
-// joinEpochs joins the committed segments of one epoch. It reports whether each
-// has one segment a partition at most, without which they are several.
-func (l *log) joinEpochs(segments []int32) (txns [][]int32, alone bool) {
+// joinEpochs groups committed segments by epoch. unique is false if an epoch has two segments
+// in one partition, and therefore covers several transactions.
+func (l *log) joinEpochs(segments []int32) (txns [][]int32, unique bool) {
 	type place struct {
 		epoch int16
 		part  int32
 	}
 	at, seen := map[int16]int{}, map[place]bool{}
-	alone = true
+	unique = true
 	for _, i := range segments {
 		s := l.segments[i]
 		if !s.commit || s.records == 0 {
@@ -98,14 +97,14 @@ func (l *log) joinEpochs(segments []int32) (txns [][]int32, alone bool) {
 			at[s.epoch], txns = n, append(txns, nil)
 		}
 		txns[n] = append(txns[n], i)
-		alone = alone && !seen[place{s.epoch, s.part}]
+		unique = unique && !seen[place{s.epoch, s.part}]
 		seen[place{s.epoch, s.part}] = true
 	}
-	return txns, alone
+	return txns, unique
 }
 
-// joinDecisions joins a producer's segments as the coordinator's log says. It is
-// not ok when the log does not have all of them.
+// joinDecisions groups a producer's segments according to the coordinator's log. ok is false if
+// the log does not cover all of them.
 func (l *log) joinDecisions(segments []int32, decided []decision) (txns [][]int32, ok bool) {
 	queue := map[int32][]int32{}
 	for _, i := range segments {
@@ -133,7 +132,7 @@ func (l *log) joinDecisions(segments []int32, decided []decision) (txns [][]int3
 	return txns, true
 }
 
-func (l *log) adopt(txns [][]int32) {
+func (l *log) addTransactions(txns [][]int32) {
 	for _, segments := range txns {
 		first := l.segments[segments[0]]
 		n := int32(len(l.txns))
@@ -144,22 +143,21 @@ func (l *log) adopt(txns [][]int32) {
 	}
 }
 
-// attach finds the state record of each transaction. Two in one are a violation.
-func (l *log) attach() {
+// attachStates finds the state record of each transaction. A second one is a violation.
+func (l *log) attachStates() {
 	for i, s := range l.states {
 		txn := l.txnOf(s.segment)
 		if txn < 0 {
 			continue
 		}
 		if l.txns[txn].state >= 0 {
-			l.found.add(l.atState(Session, s, "a second state record in one Kafka transaction"))
+			l.found.add(l.stateViolation(Session, s, "a second state record in one Kafka transaction"))
 		}
 		l.txns[txn].state = int32(i)
 	}
 }
 
-// txnOf is the Kafka transaction of a segment, -1 when it is in none that is
-// known.
+// txnOf returns the Kafka transaction of a segment, or -1 if it is unknown.
 func (l *log) txnOf(segment int32) int32 {
 	if segment < 0 {
 		return -1
@@ -167,8 +165,7 @@ func (l *log) txnOf(segment int32) int32 {
 	return l.segments[segment].txn
 }
 
-// stateOf is the number of the state record that was committed with a record,
-// or -1.
+// stateOf returns the index of the state record that was committed with a record, or -1.
 func (l *log) stateOf(r *record) int32 {
 	if txn := l.txnOf(r.segment); txn >= 0 {
 		return l.txns[txn].state
@@ -176,12 +173,12 @@ func (l *log) stateOf(r *record) int32 {
 	return -1
 }
 
-// atState is a violation at a state record.
-func (l *log) atState(i Invariant, s state, detail string) Violation {
-	return violation(i, l.statePart(), s.offset, "", detail)
+// stateViolation returns a violation at a state record.
+func (l *log) stateViolation(i Invariant, s state, detail string) Violation {
+	return violationAt(i, l.statePart(), s.offset, "", detail)
 }
 
-// statePart is the partition of the state topic.
+// statePart returns the partition of the state topic.
 func (l *log) statePart() *partition {
 	for _, p := range l.parts {
 		if p.table < 0 {

@@ -151,7 +151,7 @@ func readLog(t *testing.T, s *script, k *kafkatest.Cluster) (*log, []extent) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if unchecked := l.join(decided); len(unchecked) > 0 {
+	if unchecked := l.joinSegments(decided); len(unchecked) > 0 {
 		t.Errorf("not joined: %v", unchecked)
 	}
 	return l, ends

@@ -6,64 +6,64 @@ import (
 	"slices"
 )
 
-// Operations of records that the binlog does not know.
+// Record operations that do not occur in the binlog.
 const (
 	tombstone operation = 't'
 	snapshot  operation = 'r'
 )
 
-// Groups of records that are of no group of the source.
+// Values of record.group for records that belong to no source transaction.
 const (
-	none    int32 = -1 // the record has no id
-	unknown int32 = -2 // the binlog does not have it
+	noGroup      int32 = -1 // the record has no GTID
+	unknownGroup int32 = -2 // the GTID is not in the binlog
 )
 
-// record is what the checks need of a committed record of a data topic.
+// record summarizes a committed record of a data topic.
 type record struct {
 	offset        int64
-	content       uint64 // identifies key, value and headers
-	key           uint64 // identifies the key; see image.hash
-	before, after uint64 // identify the row's images
-	delta         int64  // by how much it changes the balance of the bank
-	group         int32  // of the source; none or unknown
-	seq           int32  // of the change in the group
-	segment       int32  // -1 outside of Kafka transactions
-	layout        int16  // in which the images were read
+	content       uint64 // hash of key, value and headers
+	key           uint64 // hash of the key; see image.hash
+	before, after uint64 // hashes of the row images
+	delta         int64  // change to the bank's total balance
+	group         int32  // index into source.groups, noGroup or unknownGroup
+	seq           int32  // index of the change in its group
+	segment       int32  // index into log.segments; -1 outside a transaction
+	layout        int16  // layout used to hash the images
 	op            operation
 	split         bool
 }
 
-// segment is the part of a Kafka transaction that is in one partition: what
-// stands between two markers of a producer.
+// segment is the part of a Kafka transaction in one partition: the batches between two markers
+// of a producer.
 type segment struct {
 	part     int32
 	producer int64
-	epoch    int16 // of its batches; of its marker when it has none
-	bumped   bool  // the marker's epoch is the next one: the second protocol
+	epoch    int16 // epoch of the batches, or of the marker if there are none
+	bumped   bool  // the marker bumps the epoch (transaction protocol 2)
 	commit   bool
 	records  int
 	first    int64 // offset of its first batch; -1 when it has none
 	marker   int64
 	leader   int32 // epoch of the coordinator that wrote the marker
-	txn      int32 // the committed Kafka transaction, -1 where it is not known
+	txn      int32 // index into log.txns; -1 if unknown
 }
 
 // partition is one partition of a topic.
 type partition struct {
-	topic   string
-	number  int32
-	table   int16 // -1: the state topic
-	records []record
-	whole   int64 // below it records were removed; see log.add
-	next    int64 // offset that is expected next
-	stable  int64 // the last stable offset: what is before it, consumers see
-	control int64 // the last marker before that, -1 for none
-	open    map[int64]*pending
-	aborted map[abortedTxn]bool // as the broker lists them
+	topic        string
+	number       int32
+	table        int16 // table index; -1 for the state topic
+	records      []record
+	completeFrom int64 // records were removed below this offset
+	next         int64 // offset that is expected next
+	stable       int64 // last stable offset
+	control      int64 // offset of the last marker below stable, or -1
+	open         map[int64]*openSegment
+	aborted      map[abortedTxn]bool // aborted transactions that the broker listed
 }
 
-// pending is a segment without its marker.
-type pending struct {
+// openSegment is a segment whose marker has not been read yet.
+type openSegment struct {
 	epoch   int16
 	first   int64
 	next    int32 // sequence number that is expected next
@@ -82,27 +82,27 @@ type kafkaTxn struct {
 	producer int64
 	epoch    int16
 	segments []int32
-	state    int32 // its place in log.states, -1 without a state record
+	state    int32 // index into log.states; -1 without a state record
 }
 
-// log is what the topics hold, as the markers say.
+// log holds the contents of the topics. Only the markers decide which records are committed.
 type log struct {
 	source   *source
 	image    *image
-	bank     map[string]string // column by topic
+	bank     map[string]string // balance column of each topic
 	parts    []*partition
 	segments []segment
 	txns     []kafkaTxn
-	states   []state // committed, in the order of the state topic
+	states   []state // committed state records, in offset order
 	found    violations
 }
 
-// add reads the next batch of a partition. Offsets that are missing below it
-// were removed by compaction or retention.
-func (l *log) add(part int32, b batch) {
+// addBatch processes the next batch of a partition. A gap in the offsets means that compaction
+// or retention removed records.
+func (l *log) addBatch(part int32, b batch) {
 	p := l.parts[part]
 	if missing := b.base > p.next || !b.control && int64(len(b.records)) < b.last-b.base+1; missing {
-		p.whole = b.last + 1
+		p.completeFrom = b.last + 1
 	}
 	p.next = b.last + 1
 	if b.control && b.base < p.stable {
@@ -111,37 +111,37 @@ func (l *log) add(part int32, b batch) {
 	switch {
 	case b.control:
 		if m, ok := parseMarker(b); ok {
-			l.close(part, b, m)
+			l.closeSegment(part, b, m)
 		}
 	case b.transactional:
-		l.append(part, b)
+		l.addTransactional(part, b)
 	default:
-		l.loose(part, b)
+		l.addNonTransactional(part, b)
 	}
 }
 
-// append adds a batch to its producer's open segment.
-func (l *log) append(part int32, b batch) {
+// addTransactional adds a batch to its producer's open segment.
+func (l *log) addTransactional(part int32, b batch) {
 	p := l.parts[part]
 	o := p.open[b.producer]
 	if o == nil {
-		o = &pending{epoch: b.epoch, first: b.base, next: b.sequence}
+		o = &openSegment{epoch: b.epoch, first: b.base, next: b.sequence}
 		p.open[b.producer] = o
 	}
 	if o.epoch != b.epoch {
-		l.found.add(violation(Views, p, b.base, "",
+		l.found.add(violationAt(Views, p, b.base, "",
 			fmt.Sprintf("a batch of epoch %d in an open transaction of epoch %d of producer %d", b.epoch, o.epoch, b.producer)))
 	}
-	if o.next != b.sequence && p.whole <= o.first {
-		l.found.add(violation(Views, p, b.base, "", fmt.Sprintf(
-			"a batch of producer %d has sequence number %d, and %d was to come: one between was not read", b.producer, b.sequence, o.next)))
+	if o.next != b.sequence && p.completeFrom <= o.first {
+		l.found.add(violationAt(Views, p, b.base, "", fmt.Sprintf(
+			"a batch of producer %d has sequence number %d, want %d: a batch in between was not read", b.producer, b.sequence, o.next)))
 	}
-	o.next = int32((uint32(b.sequence) + uint32(b.last-b.base+1)) & (1<<31 - 1)) // 0 follows the highest
-	l.decode(p, b, o)
+	o.next = int32((uint32(b.sequence) + uint32(b.last-b.base+1)) & (1<<31 - 1)) // the sequence number wraps to 0
+	l.decodeBatch(p, b, o)
 }
 
-// close decides the producer's open segment.
-func (l *log) close(part int32, b batch, m marker) {
+// closeSegment commits or aborts the producer's open segment.
+func (l *log) closeSegment(part int32, b batch, m marker) {
 	p := l.parts[part]
 	s := segment{part: part, producer: b.producer, epoch: b.epoch, commit: m.commit, first: -1, marker: b.base, leader: m.coordinator, txn: -1}
 	o := p.open[b.producer]
@@ -152,19 +152,18 @@ func (l *log) close(part int32, b batch, m marker) {
 	n := int32(len(l.segments))
 	l.segments = append(l.segments, s)
 	if o != nil && m.commit {
-		l.keep(p, o, n)
+		l.keepCommitted(p, o, n)
 	}
 }
 
-// loose adds a batch that is in no transaction.
-func (l *log) loose(part int32, b batch) {
-	o := &pending{}
-	l.decode(l.parts[part], b, o)
-	l.keep(l.parts[part], o, -1)
+func (l *log) addNonTransactional(part int32, b batch) {
+	o := &openSegment{}
+	l.decodeBatch(l.parts[part], b, o)
+	l.keepCommitted(l.parts[part], o, -1)
 }
 
-// keep takes over what is committed.
-func (l *log) keep(p *partition, o *pending, segment int32) {
+// keepCommitted adds a segment's records and states to the log.
+func (l *log) keepCommitted(p *partition, o *openSegment, segment int32) {
 	for i := range o.records {
 		o.records[i].segment = segment
 	}
@@ -175,48 +174,48 @@ func (l *log) keep(p *partition, o *pending, segment int32) {
 	l.states = append(l.states, o.states...)
 }
 
-// finish puts everything in the order of offsets, which is not that of the
-// markers when several producers wrote at once.
-func (l *log) finish() {
+// finishReading sorts records and states by offset, which differs from marker order if several
+// producers wrote concurrently. It also reports missing markers.
+func (l *log) finishReading() {
 	for _, p := range l.parts {
 		slices.SortFunc(p.records, func(a, b record) int { return cmp.Compare(a.offset, b.offset) })
 		for producer, o := range p.open {
 			if o.first >= p.stable {
-				continue // it is open, and told of
+				continue // Run reports open transactions as unchecked
 			}
-			l.found.add(violation(Views, p, o.first, "", fmt.Sprintf("producer %d has no marker, and begins below the last stable offset", producer)))
+			l.found.add(violationAt(Views, p, o.first, "", fmt.Sprintf("a transaction of producer %d starts below the last stable offset but has no marker", producer)))
 		}
 	}
 	slices.SortFunc(l.states, func(a, b state) int { return cmp.Compare(a.offset, b.offset) })
 }
 
-// decode turns a batch's records into what is kept of them.
-func (l *log) decode(p *partition, b batch, o *pending) {
+// decodeBatch adds a summary of each record of a batch to o.
+func (l *log) decodeBatch(p *partition, b batch, o *openSegment) {
 	for i := range b.records {
 		r := &b.records[i]
 		if p.table >= 0 {
-			rec := l.record(p, r)
+			rec := l.decodeRecord(p, r)
 			o.records = append(o.records, rec)
 			continue
 		}
-		o.records = append(o.records, record{offset: r.offset, content: l.content(r), key: l.image.hash(r.key), group: none})
+		o.records = append(o.records, record{offset: r.offset, content: l.hashRecord(r), key: l.image.hash(r.key), group: noGroup})
 		if string(r.key) == "state" {
-			o.states = append(o.states, l.state(r))
+			o.states = append(o.states, l.decodeState(r))
 		}
 	}
 }
 
-func (l *log) state(r *rawRecord) state {
+func (l *log) decodeState(r *rawRecord) state {
 	s, err := parseState(r.value)
 	if err != nil {
-		s.bad = err.Error()
+		s.parseErr = err.Error()
 	}
 	s.offset = r.offset
 	return s
 }
 
-// content identifies a record as a whole.
-func (l *log) content(r *rawRecord) uint64 {
+// hashRecord hashes a record's key, value and headers.
+func (l *log) hashRecord(r *rawRecord) uint64 {
 	sum := l.image.hash(r.key)*31 + l.image.hash(r.value)
 	for _, h := range r.headers {
 		sum = (sum*31+l.image.hash([]byte(h.name)))*31 + l.image.hash(h.value)
@@ -224,10 +223,10 @@ func (l *log) content(r *rawRecord) uint64 {
 	return sum
 }
 
-// record reads a record of a data topic. One that cannot be read is a violation,
-// and kept.
-func (l *log) record(p *partition, raw *rawRecord) record {
-	r := record{offset: raw.offset, content: l.content(raw), key: l.image.hash(raw.key), group: none, seq: -1}
+// decodeRecord parses a record of a data topic. An unparsable record is reported as a violation
+// and still returned.
+func (l *log) decodeRecord(p *partition, raw *rawRecord) record {
+	r := record{offset: raw.offset, content: l.hashRecord(raw), key: l.image.hash(raw.key), group: noGroup, seq: -1}
 	id, err := readIdentity(raw.headers)
 	r.split = id.split
 	var e envelope
@@ -235,32 +234,32 @@ func (l *log) record(p *partition, raw *rawRecord) record {
 		e, r.op, err = parseEvent(raw.value)
 	}
 	if err == nil && id.gtid != "" {
-		if r.group, r.seq = l.source.find(id.gtid), id.seq; r.group == unknown {
-			err = l.unknown(id.gtid)
+		if r.group, r.seq = l.source.findGroup(id.gtid), id.seq; r.group == unknownGroup {
+			err = l.unknownGroupError(id.gtid)
 		}
 	}
 	if err == nil {
-		err = l.images(p, &r, e)
+		err = l.hashImages(p, &r, e)
 	}
 	if err != nil {
-		l.found.add(violation(Loss, p, raw.offset, id.gtid, err.Error()))
+		l.found.add(violationAt(Loss, p, raw.offset, id.gtid, err.Error()))
 	}
 	return r
 }
 
-// unknown says what is wrong with a transaction that the binlog does not have.
-func (l *log) unknown(gtid string) error {
-	if id, err := l.source.ids.parseID(gtid); err == nil && l.source.undone[id] {
+// unknownGroupError explains why a transaction has no committed changes in the binlog.
+func (l *log) unknownGroupError(gtid string) error {
+	if id, err := l.source.ids.parseID(gtid); err == nil && l.source.rolledBack[id] {
 		return fmt.Errorf("the source rolled %s back", gtid)
 	}
 	return fmt.Errorf("the binlog has no change in captured tables in %s", gtid)
 }
 
-// images reads the rows of an event as the binlog's layout has them.
-func (l *log) images(p *partition, r *record, e envelope) error {
+// hashImages hashes an event's row images, using the column layout from the binlog.
+func (l *log) hashImages(p *partition, r *record, e envelope) error {
 	var columns layout
 	if r.group >= 0 {
-		if c := l.source.change(r.group, r.seq); c != nil {
+		if c := l.source.changeAt(r.group, r.seq); c != nil {
 			r.layout = c.layout
 			columns = l.source.layouts[c.layout]
 		}
@@ -276,7 +275,7 @@ func (l *log) images(p *partition, r *record, e envelope) error {
 		return err
 	}
 	if column := l.bank[p.topic]; column != "" {
-		r.delta, err = delta(e, column)
+		r.delta, err = balanceDelta(e, column)
 	}
 	return err
 }

@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// position is where a state record or a server says that reading stands. It is
-// read here and not by the product's own code.
+// position is a binlog position from a state record or a server. It is parsed independently of
+// the product's code.
 type position struct {
-	gtids   map[string][]span // MySQL: closed spans by uuid and tag, in order
-	domains map[string]uint64 // MariaDB: the last number of each domain
-	place   place             // compared only where there are no GTIDs
+	gtids   map[string][]span // MySQL: sorted ranges, keyed by UUID and tag
+	domains map[string]uint64 // MariaDB: last sequence number of each domain
+	filePos filePosition      // compared only if there are no GTIDs
 }
 
 // span is a closed range of transaction numbers.
@@ -32,22 +32,22 @@ func parsePosition(s string) (position, error) {
 	case s == "":
 		return position{gtids: map[string][]span{}}, nil
 	case isUUID(parts[0]):
-		return mysqlSet(parts)
+		return parseMySQLSet(parts)
 	case strings.Count(parts[0], "-") == 2 && !strings.Contains(parts[0], ":"):
-		return mariadbSet(parts)
+		return parseMariaDBSet(parts)
 	}
 	i := strings.LastIndexByte(s, ':')
 	offset, err := strconv.ParseInt(s[i+1:], 10, 64)
 	if err != nil || i < 0 {
 		return position{}, fmt.Errorf("%q is not a position", s)
 	}
-	return position{place: place{s[:i], offset}}, nil
+	return position{filePos: filePosition{s[:i], offset}}, nil
 }
 
 func isUUID(s string) bool { return len(s) > 36 && s[36] == ':' && strings.Count(s[:36], "-") == 4 }
 
-// mysqlSet reads uuid:1-5:7:tag:1-3, several of them.
-func mysqlSet(parts []string) (position, error) {
+// parseMySQLSet parses parts of the form uuid:1-5:7:tag:1-3.
+func parseMySQLSet(parts []string) (position, error) {
 	p := position{gtids: map[string][]span{}}
 	for _, part := range parts {
 		if !isUUID(part) {
@@ -64,7 +64,7 @@ func mysqlSet(parts []string) (position, error) {
 		}
 	}
 	for source := range p.gtids {
-		p.gtids[source] = merge(p.gtids[source])
+		p.gtids[source] = mergeSpans(p.gtids[source])
 	}
 	return p, nil
 }
@@ -79,8 +79,8 @@ func parseSpan(s string) (span, bool) {
 	return span{a, b}, err1 == nil && err2 == nil && a <= b
 }
 
-// merge sorts spans and joins those that touch.
-func merge(spans []span) []span {
+// mergeSpans sorts spans and merges those that overlap or are adjacent.
+func mergeSpans(spans []span) []span {
 	slices.SortFunc(spans, func(a, b span) int {
 		if a.first < b.first {
 			return -1
@@ -98,7 +98,7 @@ func merge(spans []span) []span {
 	return out
 }
 
-func mariadbSet(parts []string) (position, error) {
+func parseMariaDBSet(parts []string) (position, error) {
 	p := position{domains: map[string]uint64{}}
 	for _, part := range parts {
 		domain, rest, _ := strings.Cut(part, "-")
@@ -112,9 +112,9 @@ func mariadbSet(parts []string) (position, error) {
 	return p, nil
 }
 
-// holds reports whether the transaction that ends at end, of that id, is behind
-// the position.
-func (p position) holds(source string, number uint64, end place) bool {
+// contains reports whether the position includes the transaction with the given ID and end
+// position.
+func (p position) contains(source string, number uint64, end filePosition) bool {
 	switch {
 	case p.gtids != nil:
 		return slices.ContainsFunc(p.gtids[source], func(s span) bool { return s.first <= number && number <= s.last })
@@ -122,17 +122,17 @@ func (p position) holds(source string, number uint64, end place) bool {
 		domain, _, _ := strings.Cut(source, "-")
 		return number <= p.domains[domain]
 	}
-	return end.compare(p.place) <= 0
+	return end.compare(p.filePos) <= 0
 }
 
-// falls says what of q is before p, or nothing when q is p or later.
-func (p position) falls(q position) string {
+// describeRegression describes how q is behind p. It returns "" if q is at or after p.
+func (p position) describeRegression(q position) string {
 	switch {
 	case (p.gtids == nil) != (q.gtids == nil) || (p.domains == nil) != (q.domains == nil):
 		return "the kind of the position changed"
 	case p.gtids != nil:
 		for _, source := range slices.Sorted(maps.Keys(p.gtids)) {
-			if !within(p.gtids[source], q.gtids[source]) {
+			if !spansWithin(p.gtids[source], q.gtids[source]) {
 				return source + " has transactions that are missing later"
 			}
 		}
@@ -142,14 +142,14 @@ func (p position) falls(q position) string {
 				return fmt.Sprintf("domain %s goes from %d back to %d", domain, p.domains[domain], q.domains[domain])
 			}
 		}
-	case p.place.compare(q.place) > 0:
-		return fmt.Sprintf("%s:%d goes back to %s:%d", p.place.file, p.place.offset, q.place.file, q.place.offset)
+	case p.filePos.compare(q.filePos) > 0:
+		return fmt.Sprintf("%s:%d goes back to %s:%d", p.filePos.file, p.filePos.offset, q.filePos.file, q.filePos.offset)
 	}
 	return ""
 }
 
-// within reports whether every span of a is inside one of b, both merged.
-func within(a, b []span) bool {
+// spansWithin reports whether every span of a is inside one of b, both merged.
+func spansWithin(a, b []span) bool {
 	for _, s := range a {
 		if !slices.ContainsFunc(b, func(t span) bool { return t.first <= s.first && s.last <= t.last }) {
 			return false

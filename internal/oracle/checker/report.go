@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// Invariant is what a violation breaks.
+// Invariant names a property that the checker verifies.
 type Invariant string
 
-// The invariants, each decided by the function that is named.
+// The invariants. Each comment names the functions that verify it.
 const (
 	Views     Invariant = "views"      // checkViews, checkAborted: the readers agree
 	Loss      Invariant = "I1 loss"    // checkLoss
@@ -22,20 +22,20 @@ const (
 	Balance   Invariant = "bank"       // checkBank
 )
 
-// maxViolations is how many of one invariant a report lists.
+// maxViolations is the maximum number of violations that a report lists for each invariant.
 const maxViolations = 20
 
-// Violation is where an invariant does not hold.
+// Violation describes one failure of an invariant.
 type Violation struct {
 	Invariant Invariant
 	Topic     string
 	Partition int32
-	Offset    int64  // -1 when it is no record's
-	GTID      string // of the source transaction, "" when it is none's
+	Offset    int64  // -1 if no record is involved
+	GTID      string // the source transaction, or ""
 	Detail    string
 }
 
-// String prints the violation for a person who will look there.
+// String returns the invariant, the location and the detail.
 func (v Violation) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: ", v.Invariant)
@@ -48,28 +48,28 @@ func (v Violation) String() string {
 	return b.String() + v.Detail
 }
 
-// Report is what was read and what is wrong with it.
+// Report holds the statistics and the violations of a check.
 type Report struct {
-	Records           int // committed, in data topics
-	Snapshot          int // of them, of the snapshot, which have no ids
-	SourceGroups      int // transactions of the source with changes in captured tables
+	Records           int // committed records in data topics
+	Snapshot          int // snapshot records among Records; they have no GTID
+	SourceGroups      int // source transactions that change captured tables
 	SourceChanges     int
-	RolledBack        int // groups with such changes that the binlog says were rolled back
-	KafkaTransactions int // committed
+	RolledBack        int // rolled-back transactions that changed captured tables
+	KafkaTransactions int // committed Kafka transactions
 	Aborted           int // segments of Kafka transactions that were aborted
 	Producers         int // pairs of producer id and epoch
 	Sessions          int
 	States            int // committed state records
 
 	Violations []Violation       // at most 20 of each invariant
-	Counts     map[Invariant]int // all of them
-	Unchecked  []string          // what could not be decided, and why
+	Counts     map[Invariant]int // total number of violations of each invariant
+	Unchecked  []string          // skipped checks, with the reasons
 }
 
-// OK reports whether nothing is violated. What is in Unchecked may still be.
+// OK reports whether no violation was found. It ignores Unchecked.
 func (r *Report) OK() bool { return len(r.Violations) == 0 }
 
-// Check fails the test with every violation, and logs what was read.
+// Check reports every violation as a test error, and logs the summary.
 func (r *Report) Check(t testing.TB) {
 	t.Helper()
 	t.Log(r.Summary())
@@ -81,7 +81,7 @@ func (r *Report) Check(t testing.TB) {
 	}
 }
 
-// Summary is the figures in one line.
+// Summary returns the statistics in one line.
 func (r *Report) Summary() string {
 	return fmt.Sprintf("%d records (%d of a snapshot) of %d source transactions with %d changes, %d rolled back; "+
 		"%d Kafka transactions, %d aborted segments, %d producers, %d state records of %d sessions; violations: %v",
@@ -89,7 +89,7 @@ func (r *Report) Summary() string {
 		r.KafkaTransactions, r.Aborted, r.Producers, r.States, r.Sessions, r.Counts)
 }
 
-// violations collects them, a few of each kind.
+// violations counts all violations and keeps the first maxViolations of each invariant.
 type violations struct {
 	list   []Violation
 	counts map[Invariant]int
@@ -106,12 +106,12 @@ func (v *violations) add(all ...Violation) {
 	}
 }
 
-// violation is one at a record of a partition.
-func violation(i Invariant, p *partition, offset int64, gtid, detail string) Violation {
+// violationAt returns a violation at an offset of a partition.
+func violationAt(i Invariant, p *partition, offset int64, gtid, detail string) Violation {
 	return Violation{Invariant: i, Topic: p.topic, Partition: p.number, Offset: offset, GTID: gtid, Detail: detail}
 }
 
-// missing is a violation that is no record's.
-func missing(i Invariant, gtid, detail string) Violation {
+// sourceViolation returns a violation that is not tied to a record.
+func sourceViolation(i Invariant, gtid, detail string) Violation {
 	return Violation{Invariant: i, Offset: -1, GTID: gtid, Detail: detail}
 }

@@ -80,10 +80,10 @@ func newScript(t *testing.T) *script {
 	s.log = &log{source: s.source, image: m, bank: map[string]string{"it.d.b": "v"}}
 	for i, table := range tables {
 		for n := range int32(2) {
-			s.log.partition(extent{topic: table.Topic, number: n, stable: math.MaxInt64}, int16(i))
+			s.log.addPartition(extent{topic: table.Topic, number: n, stable: math.MaxInt64}, int16(i))
 		}
 	}
-	s.log.partition(extent{topic: "__cdcd-state-it", stable: math.MaxInt64}, -1)
+	s.log.addPartition(extent{topic: "__cdcd-state-it", stable: math.MaxInt64}, -1)
 	return s
 }
 
@@ -97,7 +97,7 @@ func (s *script) txn(n int, rows ...rowSpec) {
 		})
 	}
 	id := s.id(n)
-	s.source.commit(id, id, place{"binlog.000001", int64(n)}, changes)
+	s.source.addGroup(id, id, filePosition{"binlog.000001", int64(n)}, changes)
 }
 
 func (s *script) id(n int) txnID {
@@ -254,7 +254,7 @@ func (s *script) write(e entry, transactional bool) {
 	if o := p.open[7]; o != nil {
 		b.sequence = o.next + s.skip
 	}
-	s.log.add(e.part, b)
+	s.log.addBatch(e.part, b)
 }
 
 func (s *script) mark(part int32, commit bool) {
@@ -269,7 +269,7 @@ func (s *script) mark(part int32, commit bool) {
 	if commit {
 		kind = 1
 	}
-	s.log.add(part, batch{
+	s.log.addBatch(part, batch{
 		base: p.next, last: p.next, producer: 7, epoch: epoch, transactional: true, control: true,
 		records: []rawRecord{{offset: p.next, key: []byte{0, 0, 0, kind}, value: []byte{0, 0, 0, 0, 0, 9}}},
 	})
@@ -277,14 +277,14 @@ func (s *script) mark(part int32, commit bool) {
 
 // check decides; the tables hold what the source made of them.
 func (s *script) check() *Report {
-	s.log.finish()
+	s.log.finishReading()
 	h := &history{source: s.source, log: s.log, tombstones: true, tables: make([]finalTable, 2)}
 	for i := range h.tables {
 		rows := map[uint64]int{}
 		for _, c := range s.source.changes {
 			if int(c.table) == i {
-				count(rows, c.before, -1)
-				count(rows, c.after, 1)
+				addRowCount(rows, c.before, -1)
+				addRowCount(rows, c.after, 1)
 			}
 		}
 		h.tables[i] = finalTable{}
@@ -292,5 +292,5 @@ func (s *script) check() *Report {
 			h.tables[i][row] = finalRow{count: n}
 		}
 	}
-	return h.check(s.decided, true)
+	return h.checkInvariants(s.decided, true)
 }

@@ -2,7 +2,7 @@ package checker
 
 import "strings"
 
-// operation is what happened to a row.
+// operation is the kind of a row change.
 type operation byte
 
 const (
@@ -11,8 +11,8 @@ const (
 	remove operation = 'd'
 )
 
-// change is a row change in the binlog. before and after identify the row's
-// images; 0 for none.
+// change is a row change in the binlog. before and after are the hashes of the row images, or 0
+// if absent.
 type change struct {
 	before, after uint64
 	table         int16
@@ -20,74 +20,74 @@ type change struct {
 	op            operation
 }
 
-// group is a transaction of the source that has changes in captured tables.
+// group is a source transaction with changes in captured tables.
 type group struct {
-	id    txnID
-	end   txnID // of the group that decided it: the same, or that of XA COMMIT
-	place place // just behind it
-	first int32 // of its changes
-	count int32
-	out   bool // began before Config.From, or is not behind Config.To
+	id       txnID
+	end      txnID        // equal to id, or the ID of the XA COMMIT
+	endPos   filePosition // position just after the commit
+	first    int32        // index of the first change in source.changes
+	count    int32
+	excluded bool // began before Config.From or ends after Config.To
 }
 
-// source is what the binlog says was committed, in the order of the commits. A
-// prepared XA transaction is where its XA COMMIT is.
+// source holds the binlog's committed transactions in commit order. An XA transaction is
+// ordered by its XA COMMIT.
 type source struct {
-	ids     names
-	tables  []Table
-	layouts []layout
-	groups  []group
-	changes []change
-	index   map[txnID]int32 // groups by id
-	undone  map[txnID]bool  // groups with changes in captured tables of which some were rolled back
+	ids        prefixTable
+	tables     []Table
+	layouts    []layout
+	groups     []group
+	changes    []change
+	index      map[txnID]int32 // index into groups for each ID
+	rolledBack map[txnID]bool  // groups with rolled-back changes in captured tables
 }
 
 func newSource(tables []Table) *source {
-	return &source{tables: tables, index: map[txnID]int32{}, undone: map[txnID]bool{}}
+	return &source{tables: tables, index: map[txnID]int32{}, rolledBack: map[txnID]bool{}}
 }
 
-// commit adds a group with its changes.
-func (s *source) commit(id, end txnID, behind place, changes []change) {
+// addGroup adds a committed transaction, unless it has no changes.
+func (s *source) addGroup(id, end txnID, endPos filePosition, changes []change) {
 	if len(changes) == 0 {
 		return
 	}
 	s.index[id] = int32(len(s.groups))
 	s.groups = append(s.groups, group{
-		id: id, end: end, place: behind, first: int32(len(s.changes)), count: int32(len(changes)),
+		id: id, end: end, endPos: endPos, first: int32(len(s.changes)), count: int32(len(changes)),
 	})
 	s.changes = append(s.changes, changes...)
 }
 
-// find returns the number of a group, or unknown.
-func (s *source) find(id string) int32 {
+// findGroup returns the index of a group, or unknownGroup.
+func (s *source) findGroup(id string) int32 {
 	parsed, err := s.ids.parseID(id)
 	if err != nil {
-		return unknown
+		return unknownGroup
 	}
 	if g, ok := s.index[parsed]; ok {
 		return g
 	}
-	return unknown
+	return unknownGroup
 }
 
-// name is the text of a group's id.
-func (s *source) name(g int32) string { return s.ids.id(s.groups[g].id) }
+// groupName returns a group's ID as a string.
+func (s *source) groupName(g int32) string { return s.ids.formatID(s.groups[g].id) }
 
-// change returns a change of a group by its number there, or nil.
-func (s *source) change(g, seq int32) *change {
+// changeAt returns change seq of group g, or nil.
+func (s *source) changeAt(g, seq int32) *change {
 	if seq < 0 || seq >= s.groups[g].count {
 		return nil
 	}
 	return &s.changes[s.groups[g].first+seq]
 }
 
-// behind reports whether a group is behind a position.
-func (s *source) behind(g int32, p position) bool {
+// endsBy reports whether a group ends at or before a position.
+func (s *source) endsBy(g int32, p position) bool {
 	end := s.groups[g].end
-	return p.holds(s.ids.list[end.source], end.number, s.groups[g].place)
+	return p.contains(s.ids.list[end.source], end.number, s.groups[g].endPos)
 }
 
-// layoutOf numbers a layout.
+// layoutOf returns the index of a layout, adding the layout if it is new.
 func (s *source) layoutOf(l layout) int16 {
 	for i, known := range s.layouts {
 		if known == l {
@@ -98,18 +98,18 @@ func (s *source) layoutOf(l layout) int16 {
 	return int16(len(s.layouts) - 1)
 }
 
-// began reports whether a group begins before a position. An XA transaction may
-// do so and end behind it.
-func (s *source) began(g int32, p position) bool {
+// beginsBefore reports whether a group begins before a position. An XA transaction may begin
+// before the position and end after it.
+func (s *source) beginsBefore(g int32, p position) bool {
 	id := s.groups[g].id
 	name := s.ids.list[id.source]
-	return p.holds(name, id.number, place{strings.TrimSuffix(name, ":"), int64(id.number)})
+	return p.contains(name, id.number, filePosition{strings.TrimSuffix(name, ":"), int64(id.number)})
 }
 
-// restrict leaves out what began before from, and what is not behind to.
-func (s *source) restrict(from, to *position) {
+// excludeOutside excludes the groups that begin before from or end after to.
+func (s *source) excludeOutside(from, to *position) {
 	for i := range s.groups {
 		n := int32(i)
-		s.groups[i].out = from != nil && (s.behind(n, *from) || s.began(n, *from)) || to != nil && !s.behind(n, *to)
+		s.groups[i].excluded = from != nil && (s.endsBy(n, *from) || s.beginsBefore(n, *from)) || to != nil && !s.endsBy(n, *to)
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// state is a committed record of the state topic that says where its Kafka
-// transaction ends in the source.
+// state is a committed state record. It holds the source position at the end of its Kafka
+// transaction.
 type state struct {
 	offset   int64
-	segment  int32 // of the state topic
+	segment  int32 // index into log.segments
 	n        uint64
 	session  uint64
 	position position
-	bad      string // why it could not be read
+	parseErr string // parse error; "" if the record is valid
 }
 
 // storedState is the JSON form that the product writes.
@@ -41,7 +41,7 @@ func parseState(value []byte) (state, error) {
 		Data json.RawMessage `json:"data"`
 	}
 	var stored storedState
-	if len(value) > 0 && value[0] >= 0x80 { // a large one is compressed
+	if len(value) > 0 && value[0] >= 0x80 { // large state records are compressed
 		var err error
 		if value, err = s2.Decode(nil, value); err != nil {
 			return state{}, err
@@ -51,25 +51,25 @@ func parseState(value []byte) (state, error) {
 		return state{}, err
 	}
 	if sum := fmt.Sprintf("%08x", crc32.Checksum(e.Data, crcTable)); sum != e.CRC {
-		return state{}, fmt.Errorf("its checksum is %s and should be %s", sum, e.CRC)
+		return state{}, fmt.Errorf("checksum is %s, want %s", sum, e.CRC)
 	}
 	if err := json.Unmarshal(e.Data, &stored); err != nil {
 		return state{}, err
 	}
 	if stored.Session == nil || *stored.Session == 0 {
-		return state{}, errors.New("it names no session")
+		return state{}, errors.New("the session is missing")
 	}
 	s := state{n: stored.State.N, session: *stored.Session}
 	var err error
-	s.position, err = stored.position()
+	s.position, err = stored.parsePosition()
 	return s, err
 }
 
-func (s storedState) position() (position, error) {
+func (s storedState) parsePosition() (position, error) {
 	pos := s.State.Pos
 	switch {
 	case pos.GTIDs == nil:
-		return position{place: place{pos.File, pos.Offset}}, nil
+		return position{filePos: filePosition{pos.File, pos.Offset}}, nil
 	case *pos.GTIDs == "" && pos.Flavor == "mariadb":
 		return position{domains: map[string]uint64{}}, nil
 	}

@@ -13,14 +13,14 @@ type Table struct {
 	Database, Name string
 	Topic          string
 
-	columns []string
-	keys    []bool // whether each column is in the primary key
-	layout  layout
-	lasting bool // its rows stay when their transaction is rolled back
+	columns          []string
+	keys             []bool // whether each column is in the primary key
+	layout           layout
+	nonTransactional bool // a rollback does not undo the table's changes
 }
 
-// Tables are tables of one database whose topics are named as Debezium names
-// them: prefix.database.table.
+// Tables returns tables of one database with Debezium's default topic names,
+// prefix.database.table.
 func Tables(prefix, database string, names ...string) []Table {
 	var out []Table
 	for _, name := range names {
@@ -29,8 +29,8 @@ func Tables(prefix, database string, names ...string) []Table {
 	return out
 }
 
-// describe asks the server for the table's columns.
-func (t *Table) describe(ctx context.Context, db *sql.DB) error {
+// loadDefinition queries the table's columns and storage engine.
+func (t *Table) loadDefinition(ctx context.Context, db *sql.DB) error {
 	rows, err := db.QueryContext(ctx, "SELECT COLUMN_NAME, LOWER(DATA_TYPE), COLUMN_KEY = 'PRI' FROM information_schema.COLUMNS "+
 		"WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? ORDER BY ORDINAL_POSITION", t.Database, t.Name)
 	if err != nil {
@@ -52,15 +52,15 @@ func (t *Table) describe(ctx context.Context, db *sql.DB) error {
 		return err
 	}
 	err = db.QueryRowContext(ctx, "SELECT COALESCE(e.TRANSACTIONS, 'NO') <> 'YES' FROM information_schema.TABLES t "+
-		"JOIN information_schema.ENGINES e ON e.ENGINE = t.ENGINE WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?", t.Database, t.Name).Scan(&t.lasting)
+		"JOIN information_schema.ENGINES e ON e.ENGINE = t.ENGINE WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?", t.Database, t.Name).Scan(&t.nonTransactional)
 	if errors.Is(err, sql.ErrNoRows) {
 		return fmt.Errorf("the server has no table %s.%s", t.Database, t.Name)
 	}
 	return err
 }
 
-// sqlKind is columnKind of a type as information_schema names it, except that it
-// tells bytes from text.
+// sqlKind is columnKind for the type names of information_schema. Unlike columnKind, it
+// distinguishes binary from text columns.
 func sqlKind(dataType string) kind {
 	switch dataType {
 	case "tinyint":
@@ -79,8 +79,8 @@ func sqlKind(dataType string) kind {
 	return skipped
 }
 
-// read reads what the table holds.
-func (t *Table) read(ctx context.Context, db *sql.DB, m *image) (finalTable, error) {
+// readRows reads and hashes the table's rows.
+func (t *Table) readRows(ctx context.Context, db *sql.DB, m *image) (finalTable, error) {
 	f := finalTable{}
 	query := "SELECT " + quoteNames(t.columns...) + " FROM " + quoteNames(t.Database) + "." + quoteNames(t.Name)
 	rows, err := db.QueryContext(ctx, query)
@@ -96,30 +96,30 @@ func (t *Table) read(ctx context.Context, db *sql.DB, m *image) (finalTable, err
 		if err := rows.Scan(into...); err != nil {
 			return f, err
 		}
-		row := t.sum(m, values)
-		f[row] = finalRow{f[row].count + 1, t.key(values)}
+		row := t.hashRow(m, values)
+		f[row] = finalRow{f[row].count + 1, t.formatKey(values)}
 	}
 	return f, rows.Err()
 }
 
 func quoteNames(names ...string) string { return "`" + strings.Join(names, "`,`") + "`" }
 
-func (t *Table) sum(m *image, values []sql.RawBytes) uint64 {
+func (t *Table) hashRow(m *image, values []sql.RawBytes) uint64 {
 	m.reset()
 	for i, v := range values {
-		switch k := t.layout.kind(i); {
+		switch k := t.layout.kindAt(i); {
 		case v == nil:
-			m.null(k)
+			m.addNull(k)
 		case k == text:
-			m.text(k, v)
+			m.addText(k, v)
 		default:
-			m.number(k, v)
+			m.addInteger(k, v)
 		}
 	}
 	return m.sum()
 }
 
-func (t *Table) key(values []sql.RawBytes) string {
+func (t *Table) formatKey(values []sql.RawBytes) string {
 	var parts []string
 	for i, v := range values {
 		if t.keys[i] {

@@ -6,20 +6,19 @@ import (
 	"strings"
 )
 
-// txnID is the id of a source transaction without its text: a GTID of either
-// flavor, or file:pos.
+// txnID is the compact ID of a source transaction: a MySQL or MariaDB GTID, or file:pos.
 type txnID struct {
-	source int32 // what stands before the number, "uuid:", "0-1-" or "binlog.000001:"
+	source int32 // interned prefix, such as "uuid:", "0-1-" or "binlog.000001:"
 	number uint64
 }
 
-// names numbers texts. The zero value is ready.
-type names struct {
+// prefixTable interns the prefixes of transaction IDs. The zero value is ready to use.
+type prefixTable struct {
 	list  []string
 	index map[string]int32
 }
 
-func (n *names) number(text string) int32 {
+func (n *prefixTable) intern(text string) int32 {
 	i, ok := n.index[text]
 	if !ok {
 		if n.index == nil {
@@ -31,26 +30,29 @@ func (n *names) number(text string) int32 {
 	return i
 }
 
-// parseID splits an id in two, so that millions of them take little memory.
-func (n *names) parseID(id string) (txnID, error) {
+// parseID splits an ID into an interned prefix and a number, so that millions of IDs take
+// little memory.
+func (n *prefixTable) parseID(id string) (txnID, error) {
 	i := strings.LastIndexAny(id, ":-") + 1
 	number, err := strconv.ParseUint(id[i:], 10, 64)
 	if err != nil || i == 0 {
-		return txnID{}, fmt.Errorf("%q is not the id of a transaction", id)
+		return txnID{}, fmt.Errorf("invalid transaction ID %q", id)
 	}
-	return txnID{source: n.number(strings.ToLower(id[:i])), number: number}, nil
+	return txnID{source: n.intern(strings.ToLower(id[:i])), number: number}, nil
 }
 
-func (n *names) id(id txnID) string { return n.list[id.source] + strconv.FormatUint(id.number, 10) }
+func (n *prefixTable) formatID(id txnID) string {
+	return n.list[id.source] + strconv.FormatUint(id.number, 10)
+}
 
-// place is a place in a binlog.
-type place struct {
+// filePosition is a binlog file name and offset.
+type filePosition struct {
 	file   string
 	offset int64
 }
 
-// compare orders places: a longer name of a file is of a higher number.
-func (p place) compare(q place) int {
+// compare orders positions. A longer file name has a higher sequence number.
+func (p filePosition) compare(q filePosition) int {
 	switch {
 	case len(p.file) != len(q.file):
 		return len(p.file) - len(q.file)

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// kind is how the values of a column are compared: an integer type is its width
-// in bytes, so that the binlog, which knows no signs, and the topics agree.
+// kind determines how a column's values are compared. The kind of an integer type is its width
+// in bytes, because the binlog has no signedness and only the bits can be compared.
 type kind byte
 
 const (
@@ -16,17 +16,17 @@ const (
 	text    kind = 's'
 )
 
-// layout is the kinds of a table's columns, one byte each.
+// layout holds the kinds of a table's columns, one byte each.
 type layout string
 
-func (l layout) kind(column int) kind {
+func (l layout) kindAt(column int) kind {
 	if column < len(l) {
 		return kind(l[column])
 	}
 	return skipped
 }
 
-// image is a row in a form that is the same wherever the row was read.
+// image is a row in a canonical form that is the same for the binlog, a topic and a table.
 type image struct {
 	seed    maphash.Seed
 	bytes   []byte
@@ -37,12 +37,12 @@ func newImage() *image { return &image{seed: maphash.MakeSeed()} }
 
 func (m *image) reset() { m.bytes, m.columns = m.bytes[:0], 0 }
 
-// sum identifies the row. It is never 0, which stands for no row.
+// sum returns the row's hash. It is never 0, which means no row.
 func (m *image) sum() uint64 {
 	return max(1, maphash.Bytes(m.seed, binary.AppendUvarint(m.bytes, uint64(m.columns))))
 }
 
-// hash identifies bytes; it is never 0 either, and nil is unlike empty.
+// hash returns a non-zero hash of b. A nil slice and an empty slice hash differently.
 func (m *image) hash(b []byte) uint64 {
 	if b == nil {
 		return 1
@@ -50,22 +50,22 @@ func (m *image) hash(b []byte) uint64 {
 	return max(2, maphash.Bytes(m.seed, b))
 }
 
-func (m *image) null(k kind) { m.put(k, 'n', nil) }
+func (m *image) addNull(k kind) { m.addValue(k, 'n', nil) }
 
-func (m *image) text(k kind, value []byte) {
+func (m *image) addText(k kind, value []byte) {
 	if k != text && k != skipped {
-		m.put(k, '?', value)
+		m.addValue(k, '?', value)
 		return
 	}
-	m.put(k, 's', value)
+	m.addValue(k, 's', value)
 }
 
-// number adds an integer as it is printed. A negative one is equal to what the
-// same bits are without a sign.
-func (m *image) number(k kind, value []byte) {
-	v, ok := integer(value)
+// addInteger adds a decimal integer. A negative value equals the unsigned value with the same
+// bits.
+func (m *image) addInteger(k kind, value []byte) {
+	v, ok := parseInteger(value)
 	if k == text || !ok {
-		m.put(k, '?', value)
+		m.addValue(k, '?', value)
 		return
 	}
 	if k < 8 {
@@ -73,10 +73,10 @@ func (m *image) number(k kind, value []byte) {
 	}
 	var bits [8]byte
 	binary.BigEndian.PutUint64(bits[:], v)
-	m.put(k, 'i', bits[:])
+	m.addValue(k, 'i', bits[:])
 }
 
-func (m *image) put(k kind, tag byte, value []byte) {
+func (m *image) addValue(k kind, tag byte, value []byte) {
 	m.columns++
 	if k == skipped {
 		tag, value = 'x', nil
@@ -86,8 +86,8 @@ func (m *image) put(k kind, tag byte, value []byte) {
 	m.bytes = append(m.bytes, value...)
 }
 
-// integer parses a decimal of 64 bits, with or without a sign.
-func integer(b []byte) (uint64, bool) {
+// parseInteger parses a signed or unsigned 64-bit decimal.
+func parseInteger(b []byte) (uint64, bool) {
 	s := string(b)
 	if len(b) > 0 && b[0] == '-' {
 		v, err := strconv.ParseInt(s, 10, 64)
@@ -97,9 +97,9 @@ func integer(b []byte) (uint64, bool) {
 	return v, err == nil
 }
 
-// unquote undoes what a binlog program does to strings. MySQL's escapes quotes,
-// backslashes and control characters; MariaDB's only control characters, as
-// \x0a, so that a backslash stands for itself unless the rest looks so.
+// unquote reverses a binlog tool's string escaping. mysqlbinlog escapes quotes, backslashes and
+// control characters. mariadb-binlog escapes only control characters, as in \x0a, so any other
+// backslash is literal.
 func unquote(b []byte, mysql bool) []byte {
 	if bytes.IndexByte(b, '\\') < 0 {
 		return b
@@ -108,15 +108,16 @@ func unquote(b []byte, mysql bool) []byte {
 	for len(b) > 0 {
 		c, n := b[0], 1
 		if c == '\\' {
-			c, n = escaped(b, mysql)
+			c, n = decodeEscape(b, mysql)
 		}
 		out, b = append(out, c), b[n:]
 	}
 	return out
 }
 
-// escaped returns the character that b begins with, and its length there.
-func escaped(b []byte, mysql bool) (byte, int) {
+// decodeEscape returns the byte that the escape sequence at the start of b encodes, and the
+// length of the sequence.
+func decodeEscape(b []byte, mysql bool) (byte, int) {
 	if len(b) >= 4 && b[1] == 'x' {
 		if v, err := strconv.ParseUint(string(b[2:4]), 16, 8); err == nil && (mysql || v < ' ') {
 			return byte(v), 4

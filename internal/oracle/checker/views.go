@@ -8,21 +8,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// checkAborted compares what the markers say was aborted with the brokers' lists
-// of aborted transactions, by which ordinary consumers leave records out. A
-// transaction whose beginning was removed is left out.
+// checkAborted compares the abort markers with the brokers' lists of aborted transactions,
+// which consumers use to skip records. It ignores a transaction whose first records were
+// removed.
 func checkAborted(l *log) []Violation {
 	var out []Violation
 	seen := make([]map[abortedTxn]bool, len(l.parts))
 	for _, s := range l.segments {
 		p := l.parts[s.part]
 		txn := abortedTxn{s.producer, s.first}
-		if s.first < p.whole || s.first < 0 || s.first >= p.stable {
+		if s.first < p.completeFrom || s.first < 0 || s.first >= p.stable {
 			continue
 		}
 		if s.commit == p.aborted[txn] {
-			out = append(out, violation(Views, p, s.first, "", fmt.Sprintf(
-				"producer %d: its marker at %d says commit: %v, the list of aborted transactions has it: %v", s.producer, s.marker, s.commit, p.aborted[txn])))
+			out = append(out, violationAt(Views, p, s.first, "", fmt.Sprintf(
+				"producer %d: the marker at %d has commit=%v, but the broker's list has aborted=%v", s.producer, s.marker, s.commit, p.aborted[txn])))
 		}
 		if seen[s.part] == nil {
 			seen[s.part] = map[abortedTxn]bool{}
@@ -31,26 +31,26 @@ func checkAborted(l *log) []Violation {
 	}
 	for i, p := range l.parts {
 		for txn := range p.aborted {
-			if !seen[i][txn] && txn.first >= p.whole && txn.first < p.stable {
-				out = append(out, violation(Views, p, txn.first, "", fmt.Sprintf("producer %d is in the list of aborted transactions, and begins none here", txn.producer)))
+			if !seen[i][txn] && txn.first >= p.completeFrom && txn.first < p.stable {
+				out = append(out, violationAt(Views, p, txn.first, "", fmt.Sprintf("the broker lists an aborted transaction of producer %d, but none starts at this offset", txn.producer)))
 			}
 		}
 	}
 	return out
 }
 
-// consumer compares what a read_committed consumer gets with what the markers
-// decided, partition by partition.
+// consumer compares the records that a read_committed consumer receives with those that the
+// markers committed, in each partition.
 type consumer struct {
 	log  *log
 	at   map[string]map[int32]*progress
-	left int // partitions that are not at their end
+	left int // partitions not yet read to the end
 	out  []Violation
 }
 
-// visible is the offset behind the last thing that a consumer gets which is shown
-// control records; 0 for nothing.
-func (p *partition) visible() int64 {
+// visibleEnd returns the offset after the last record or marker that a read_committed consumer
+// receives, or 0 if there is none.
+func (p *partition) visibleEnd() int64 {
 	end := p.control + 1
 	for _, r := range p.records {
 		if r.offset < p.stable {
@@ -60,22 +60,22 @@ func (p *partition) visible() int64 {
 	return end
 }
 
-// progress is how far a partition is consumed.
+// progress tracks the consumer's position in a partition.
 type progress struct {
 	part   *partition
 	end    int64
-	next   int // of part.records
+	next   int // index into part.records
 	done   bool
-	failed bool // it differs; only the first difference is told
+	failed bool // only the first mismatch is reported
 }
 
-// checkViews reads every topic again, as ordinary consumers do, and compares:
-// the same records at the same offsets with the same contents.
+// checkViews reads every topic again with an ordinary consumer, and verifies that it receives
+// the same records at the same offsets.
 func checkViews(ctx context.Context, l *log, brokers []string, ends []extent) ([]Violation, error) {
 	c := &consumer{log: l, at: map[string]map[int32]*progress{}}
 	starts := map[string]map[int32]kgo.Offset{}
 	for i, e := range ends {
-		end := l.parts[i].visible()
+		end := l.parts[i].visibleEnd()
 		if end == 0 {
 			continue
 		}
@@ -97,43 +97,43 @@ func checkViews(ctx context.Context, l *log, brokers []string, ends []extent) ([
 		if err := fetches.Err(); err != nil {
 			return nil, fmt.Errorf("consume: %w", err)
 		}
-		fetches.EachRecord(c.take)
+		fetches.EachRecord(c.handleRecord)
 	}
 	return c.out, nil
 }
 
-// take compares the next record that the consumer got.
-func (c *consumer) take(r *kgo.Record) {
+// handleRecord checks the next record that the consumer received.
+func (c *consumer) handleRecord(r *kgo.Record) {
 	p := c.at[r.Topic][r.Partition]
 	if p.done {
 		return
 	}
 	if r.Offset < p.end && !r.Attrs.IsControl() {
-		c.compare(p, r)
+		c.compareRecord(p, r)
 	}
 	if r.Offset >= p.end-1 {
 		p.done = true
 		c.left--
 		if p.next < len(p.part.records) && p.part.records[p.next].offset < p.end {
-			c.differ(p, p.part.records[p.next].offset, "a consumer does not get the record that its marker committed")
+			c.reportMismatch(p, p.part.records[p.next].offset, "a consumer did not receive this committed record")
 		}
 	}
 }
 
-func (c *consumer) compare(p *progress, r *kgo.Record) {
+func (c *consumer) compareRecord(p *progress, r *kgo.Record) {
 	if p.next == len(p.part.records) || p.part.records[p.next].offset != r.Offset {
-		c.differ(p, r.Offset, "a consumer gets another record than the next one that the markers committed")
+		c.reportMismatch(p, r.Offset, "a consumer received a record other than the next committed one")
 		return
 	}
-	if p.part.records[p.next].content != c.log.content(rawOf(r)) {
-		c.differ(p, r.Offset, "a consumer gets the record with other contents")
+	if p.part.records[p.next].content != c.log.hashRecord(rawOf(r)) {
+		c.reportMismatch(p, r.Offset, "a consumer received this record with different contents")
 	}
 	p.next++
 }
 
-func (c *consumer) differ(p *progress, offset int64, what string) {
+func (c *consumer) reportMismatch(p *progress, offset int64, detail string) {
 	if !p.failed {
-		c.out = append(c.out, violation(Views, p.part, offset, "", what))
+		c.out = append(c.out, violationAt(Views, p.part, offset, "", detail))
 	}
 	p.failed = true
 }

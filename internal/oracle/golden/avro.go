@@ -19,13 +19,12 @@ import (
 // Schema is a schema that a case's converters have registered.
 type Schema struct {
 	Subject  string `json:"subject"`
-	ID       int64  `json:"id"`       // of the content, the same under every subject
-	GlobalID int64  `json:"globalId"` // of the version, as Apicurio has it
+	ID       int64  `json:"id"`       // content ID, the same under every subject
+	GlobalID int64  `json:"globalId"` // Apicurio's ID of the schema version
 	Text     string `json:"schema"`
 }
 
-// readSchemas reads the schemas that a case has, in the order in which they were
-// registered.
+// readSchemas reads the case's schemas in registration order.
 func (c *Case) readSchemas() error {
 	f, err := os.Open(filepath.Join(c.Dir, "schemas.jsonl"))
 	if os.IsNotExist(err) {
@@ -46,24 +45,23 @@ func (c *Case) readSchemas() error {
 	return lines.Err()
 }
 
-// Readable returns a record whose key or value is Avro with text in its place: the id of
-// the schema, and the payload as JsonConverter has it. Two texts are the same where the
-// bytes are.
+// Readable replaces a record's Avro key and value with text: the schema ID, followed by the
+// payload as JsonConverter writes it. Equal bytes produce equal text.
 func (c *Case) Readable(r Record) (Record, error) {
 	if len(c.Schemas) == 0 || r.Topic == c.Config["schema.history.internal.kafka.topic"] {
 		return r, nil
 	}
 	var err error
-	if r.Key, err = c.readable(r, "key", r.Key); err != nil {
+	if r.Key, err = c.decodeKeyOrValue(r, "key", r.Key); err != nil {
 		return r, fmt.Errorf("%s: key: %w", r.Topic, err)
 	}
-	if r.Value, err = c.readable(r, "value", r.Value); err != nil {
+	if r.Value, err = c.decodeKeyOrValue(r, "value", r.Value); err != nil {
 		return r, fmt.Errorf("%s: value: %w", r.Topic, err)
 	}
 	return r, nil
 }
 
-func (c *Case) readable(r Record, side string, data *string) (*string, error) {
+func (c *Case) decodeKeyOrValue(r Record, side string, data *string) (*string, error) {
 	prefix := side + ".converter."
 	switch {
 	case data == nil:
@@ -72,7 +70,7 @@ func (c *Case) readable(r Record, side string, data *string) (*string, error) {
 	case c.Config[prefix+"serializer.type"] == "avro":
 		prefix += "avro."
 	default:
-		return c.event(*data)
+		return c.decodeCloudEvent(*data)
 	}
 	rest, id, global := []byte(*data), int64(0), true
 	switch front := c.Config[prefix+"apicurio.registry.headers.enabled"]; {
@@ -87,40 +85,41 @@ func (c *Case) readable(r Record, side string, data *string) (*string, error) {
 			}
 		}
 	}
-	text, err := c.decode(id, global, rest)
+	text, err := c.decodeAvro(id, global, rest)
 	if err != nil {
 		return nil, err
 	}
-	return c.event(text)
+	return c.decodeCloudEvent(text)
 }
 
-// A CloudEvent says where its schema is: in the registry of the moment. Its data may be
-// Avro.
+// A CloudEvent contains the URL of its schema, whose registry address differs between runs. Its
+// data may be Avro.
 var (
-	schemaAt  = regexp.MustCompile(`("dataschema":")[^"]*(/schemas/ids/)`)
+	schemaURL = regexp.MustCompile(`("dataschema":")[^"]*(/schemas/ids/)`)
 	eventData = regexp.MustCompile(`"data":"([^"]*)"}$`)
 )
 
-// event makes the data of a CloudEvent readable, and returns other text as it is.
-func (c *Case) event(text string) (*string, error) {
-	if !schemaAt.MatchString(text) {
+// decodeCloudEvent converts the Avro data of a CloudEvent to text. It returns any other text
+// unchanged.
+func (c *Case) decodeCloudEvent(text string) (*string, error) {
+	if !schemaURL.MatchString(text) {
 		return &text, nil
 	}
-	text = schemaAt.ReplaceAllString(text, "$1$2")
+	text = schemaURL.ReplaceAllString(text, "$1$2")
 	at := eventData.FindStringSubmatchIndex(text)
 	if at == nil {
-		return nil, errors.New("an event has no data")
+		return nil, errors.New("the CloudEvent has no data")
 	}
 	raw, err := base64.StdEncoding.DecodeString(text[at[2]:at[3]])
 	if err != nil || len(raw) < 5 {
-		return nil, errors.New("the data of an event is no Avro")
+		return nil, errors.New("the data of the CloudEvent is not Avro")
 	}
-	data, err := c.decode(int64(binary.BigEndian.Uint32(raw[1:])), false, raw[5:])
+	data, err := c.decodeAvro(int64(binary.BigEndian.Uint32(raw[1:])), false, raw[5:])
 	return new(text[:at[2]] + data + `"}`), err
 }
 
-// decode returns the text of Avro behind the id of its schema.
-func (c *Case) decode(id int64, global bool, rest []byte) (string, error) {
+// decodeAvro returns the schema ID followed by the Avro payload as text.
+func (c *Case) decodeAvro(id int64, global bool, rest []byte) (string, error) {
 	for _, s := range c.Schemas {
 		if global && s.GlobalID != id || !global && s.ID != id {
 			continue
@@ -130,52 +129,52 @@ func (c *Case) decode(id int64, global bool, rest []byte) (string, error) {
 			return "", err
 		}
 		d := decoder{rest: rest, records: map[string]map[string]any{}}
-		d.name(schema, "")
-		d.value(schema, "")
+		d.indexRecords(schema, "")
+		d.decodeValue(schema, "")
 		if d.err == nil && len(d.rest) > 0 {
-			d.err = fmt.Errorf("%d bytes too many", len(d.rest))
+			d.err = fmt.Errorf("trailing bytes after the Avro value: %d", len(d.rest))
 		}
 		return strconv.FormatInt(id, 10) + " " + string(d.text), d.err
 	}
-	return "", fmt.Errorf("no schema has the id %d", id)
+	return "", fmt.Errorf("unknown schema ID %d", id)
 }
 
-// decoder writes Avro as text. It takes no bytes that Java would not write.
+// decoder converts Avro to text. It rejects encodings that Java would not write.
 type decoder struct {
 	rest    []byte
 	text    []byte
-	records map[string]map[string]any // by full name
+	records map[string]map[string]any // record schemas, keyed by full name
 	err     error
 }
 
-// name finds the records that a schema has, and gives each its namespace.
-func (d *decoder) name(schema any, space string) {
+// indexRecords finds the record types of a schema and sets their namespaces.
+func (d *decoder) indexRecords(schema any, namespace string) {
 	switch s := schema.(type) {
 	case []any:
 		for _, branch := range s {
-			d.name(branch, space)
+			d.indexRecords(branch, namespace)
 		}
 	case map[string]any:
 		if s["type"] != "record" {
 			for _, inner := range []string{"type", "items", "values"} {
-				d.name(s[inner], space)
+				d.indexRecords(s[inner], namespace)
 			}
 			return
 		}
 		if own, ok := s["namespace"].(string); ok {
-			space = own
+			namespace = own
 		}
-		s["namespace"] = space
-		d.records[space+"."+s["name"].(string)] = s
+		s["namespace"] = namespace
+		d.records[namespace+"."+s["name"].(string)] = s
 		for _, f := range s["fields"].([]any) {
-			d.name(f.(map[string]any)["type"], space)
+			d.indexRecords(f.(map[string]any)["type"], namespace)
 		}
 	}
 }
 
-func (d *decoder) take(n int64) []byte {
+func (d *decoder) readBytes(n int64) []byte {
 	if n < 0 || n > int64(len(d.rest)) {
-		d.err = errors.Join(d.err, errors.New("bytes are missing"))
+		d.err = errors.Join(d.err, errors.New("truncated Avro data"))
 		return make([]byte, 8)
 	}
 	b := d.rest[:n]
@@ -183,17 +182,17 @@ func (d *decoder) take(n int64) []byte {
 	return b
 }
 
-func (d *decoder) long() int64 {
+func (d *decoder) readLong() int64 {
 	n, size := binary.Varint(d.rest)
 	if size <= 0 || size != len(binary.AppendVarint(nil, n)) {
-		d.err = errors.Join(d.err, errors.New("a number is not as Java writes it"))
+		d.err = errors.Join(d.err, errors.New("invalid or non-minimal varint"))
 		return 0
 	}
-	d.take(int64(size))
+	d.readBytes(int64(size))
 	return n
 }
 
-func (d *decoder) json(v any) {
+func (d *decoder) appendJSON(v any) {
 	var b strings.Builder
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -203,90 +202,90 @@ func (d *decoder) json(v any) {
 	d.text = append(d.text, strings.TrimSuffix(b.String(), "\n")...)
 }
 
-func (d *decoder) value(schema any, space string) {
+func (d *decoder) decodeValue(schema any, namespace string) {
 	if d.err != nil {
 		return
 	}
 	switch s := schema.(type) {
 	case []any:
-		if i := d.long(); i >= 0 && i < int64(len(s)) {
-			d.value(s[i], space)
+		if i := d.readLong(); i >= 0 && i < int64(len(s)) {
+			d.decodeValue(s[i], namespace)
 			return
 		}
-		d.err = errors.Join(d.err, errors.New("no such branch"))
+		d.err = errors.Join(d.err, errors.New("union branch index out of range"))
 	case map[string]any:
-		d.complex(s, space)
+		d.decodeComplex(s, namespace)
 	case string:
-		d.primitive(s, space)
+		d.decodePrimitive(s, namespace)
 	}
 }
 
-func (d *decoder) primitive(name, space string) {
+func (d *decoder) decodePrimitive(name, namespace string) {
 	switch name {
 	case "null":
 		d.text = append(d.text, "null"...)
 	case "boolean":
-		d.text = strconv.AppendBool(d.text, d.take(1)[0] != 0)
+		d.text = strconv.AppendBool(d.text, d.readBytes(1)[0] != 0)
 	case "int", "long":
-		d.text = strconv.AppendInt(d.text, d.long(), 10)
+		d.text = strconv.AppendInt(d.text, d.readLong(), 10)
 	case "float":
-		d.text = fmt.Append(d.text, math.Float32frombits(binary.LittleEndian.Uint32(d.take(4))))
+		d.text = fmt.Append(d.text, math.Float32frombits(binary.LittleEndian.Uint32(d.readBytes(4))))
 	case "double":
-		d.text = fmt.Append(d.text, math.Float64frombits(binary.LittleEndian.Uint64(d.take(8))))
+		d.text = fmt.Append(d.text, math.Float64frombits(binary.LittleEndian.Uint64(d.readBytes(8))))
 	case "string":
-		text := string(d.take(d.long()))
+		text := string(d.readBytes(d.readLong()))
 		if !strings.ContainsRune(text, '\uFFFD') && strings.ToValidUTF8(text, "") != text {
-			d.json("not UTF-8: " + hex.EncodeToString([]byte(text)))
+			d.appendJSON("not UTF-8: " + hex.EncodeToString([]byte(text)))
 			return
 		}
-		d.json(text)
+		d.appendJSON(text)
 	case "bytes":
-		d.json(base64.StdEncoding.EncodeToString(d.take(d.long())))
+		d.appendJSON(base64.StdEncoding.EncodeToString(d.readBytes(d.readLong())))
 	default:
-		if space != "" && !strings.Contains(name, ".") {
-			name = space + "." + name
+		if namespace != "" && !strings.Contains(name, ".") {
+			name = namespace + "." + name
 		}
 		if d.records[name] == nil {
-			d.err = fmt.Errorf("no record has the name %s", name)
+			d.err = fmt.Errorf("unknown record type %s", name)
 			return
 		}
-		d.complex(d.records[name], "")
+		d.decodeComplex(d.records[name], "")
 	}
 }
 
-func (d *decoder) complex(s map[string]any, space string) {
+func (d *decoder) decodeComplex(s map[string]any, namespace string) {
 	switch s["type"] {
 	case "record":
-		space, _ = s["namespace"].(string)
+		namespace, _ = s["namespace"].(string)
 		for i, f := range s["fields"].([]any) {
 			field := f.(map[string]any)
 			d.text = append(d.text, "{,"[min(i, 1)])
-			d.json(field["name"])
+			d.appendJSON(field["name"])
 			d.text = append(d.text, ':')
-			d.value(field["type"], space)
+			d.decodeValue(field["type"], namespace)
 		}
 		d.text = append(d.text, '}')
 	case "array", "map":
 		d.text = append(d.text, '[')
-		if n := d.long(); n != 0 {
+		if n := d.readLong(); n != 0 {
 			for i := range n {
 				if i > 0 {
 					d.text = append(d.text, ',')
 				}
 				if s["type"] == "map" {
-					d.primitive("string", "")
+					d.decodePrimitive("string", "")
 					d.text = append(d.text, ':')
-					d.value(s["values"], space)
+					d.decodeValue(s["values"], namespace)
 				} else {
-					d.value(s["items"], space)
+					d.decodeValue(s["items"], namespace)
 				}
 			}
-			if d.long() != 0 {
-				d.err = errors.Join(d.err, errors.New("a second block"))
+			if d.readLong() != 0 {
+				d.err = errors.Join(d.err, errors.New("an array or map has more than one block"))
 			}
 		}
 		d.text = append(d.text, ']')
 	default:
-		d.value(s["type"], space)
+		d.decodeValue(s["type"], namespace)
 	}
 }

@@ -1,8 +1,7 @@
-// Package golden reads the recorded cases in testdata/golden, and those in
-// testdata/parity that make parity has kept: the SQL, the connector's configuration,
-// the server's binlog, and the records that the real Debezium wrote; and compares
-// other records with them. The readme of the former says how they were recorded and
-// which fields are not deterministic.
+// Package golden reads the recorded cases in testdata/golden and testdata/parity, and compares
+// records with them. A case consists of SQL, a connector configuration, the server's binlog and
+// the records that Debezium wrote. testdata/golden/README.md explains how the cases were
+// recorded and which fields are not deterministic.
 package golden
 
 import (
@@ -24,12 +23,12 @@ type Case struct {
 	Name   string
 	Dir    string
 	Config map[string]string // the connector's properties
-	// BinlogFile and Start are where run.sql begins: the golden events of a
+	// BinlogFile and Start are the binlog position at which run.sql begins. The events of a
 	// no_data case start there.
 	BinlogFile string
 	Start      uint64
-	Records    []Record // as they stood on the topics: by topic, partition, offset
-	Schemas    []Schema // that were registered, in this order; Records are [Case.Readable] then
+	Records    []Record // sorted by topic, partition and offset
+	Schemas    []Schema // in registration order; see [Case.Readable]
 }
 
 // Record is one record of a topic. Key and Value are nil for a Kafka null.
@@ -41,8 +40,8 @@ type Record struct {
 	Value     *string  `json:"value"`
 }
 
-// UnmarshalJSON reads a line of events.jsonl. A key or a value that is no text stands there
-// in hexadecimal, as key_hex or value_hex.
+// UnmarshalJSON reads a line of events.jsonl. A binary key or value is stored in hexadecimal,
+// as key_hex or value_hex.
 func (r *Record) UnmarshalJSON(b []byte) error {
 	type plain Record
 	line := struct {
@@ -72,8 +71,8 @@ type Header struct {
 	Value *string
 }
 
-// UnmarshalJSON reads the pair that events.jsonl holds. A value that is no text stands
-// there in hexadecimal.
+// UnmarshalJSON reads a name and value pair from events.jsonl. A binary value is stored in
+// hexadecimal.
 func (h *Header) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &[]any{&h.Name, &h.Value}); err != nil || h.Value == nil {
 		return err
@@ -86,42 +85,40 @@ func (h *Header) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// MarshalJSON writes the pair.
+// MarshalJSON writes the header as a name and value pair.
 func (h Header) MarshalJSON() ([]byte, error) { return json.Marshal([]any{h.Name, h.Value}) }
 
-// root is the folder of the folders of cases.
-func root() string {
+func testdataDir() string {
 	_, file, _, _ := runtime.Caller(0)
 	return filepath.Join(filepath.Dir(file), "..", "..", "..", "testdata")
 }
 
-// What a recorded case has: its records, and a folder of the server's binlog files.
+// The file of a case's records, and the directory of its binlog files.
 const (
-	events  = "events.jsonl"
-	binlogs = "binlog"
+	eventsFile = "events.jsonl"
+	binlogDir  = "binlog"
 )
 
-// Names returns the names of the cases that were recorded by hand.
-func Names() ([]string, error) { return names("golden", events) }
+// Names returns the names of the cases in testdata/golden.
+func Names() ([]string, error) { return listCases("golden", eventsFile) }
 
-// All returns the names of these cases, and of those that make parity has kept together
-// with the binlog.
-func All() ([]string, error) { return names("*", binlogs) }
+// All returns the names of all golden and parity cases that include a binlog.
+func All() ([]string, error) { return listCases("*", binlogDir) }
 
-// Copied returns the names of the cases that make parity has kept in which rows are
-// copied: they need a server, as no binlog has these rows.
+// Copied returns the names of the parity cases that snapshot rows. They need a server, because
+// no binlog contains those rows.
 func Copied() ([]string, error) {
-	kept, err := names("parity", events)
+	kept, err := listCases("parity", eventsFile)
 	if err != nil {
 		return nil, err
 	}
-	replayed, err := names("parity", binlogs)
+	replayed, err := listCases("parity", binlogDir)
 	return slices.DeleteFunc(kept, func(name string) bool { return slices.Contains(replayed, name) }), err
 }
 
-// names are the cases in a folder that have a file.
-func names(folder, file string) ([]string, error) {
-	files, err := filepath.Glob(filepath.Join(root(), folder, "*", file))
+// listCases returns the cases in a directory that contain the given file.
+func listCases(dir, file string) ([]string, error) {
+	files, err := filepath.Glob(filepath.Join(testdataDir(), dir, "*", file))
 	var names []string
 	for _, file := range files {
 		names = append(names, filepath.Base(filepath.Dir(file)))
@@ -131,7 +128,7 @@ func names(folder, file string) ([]string, error) {
 
 // Load reads a case.
 func Load(name string) (*Case, error) {
-	found, err := filepath.Glob(filepath.Join(root(), "*", name, events))
+	found, err := filepath.Glob(filepath.Join(testdataDir(), "*", name, eventsFile))
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +139,7 @@ func Load(name string) (*Case, error) {
 	if err := c.readJSON("connector.json", &c.Config); err != nil {
 		return nil, err
 	}
-	for property, value := range elsewhere(name) {
+	for property, value := range defaultProperties(name) {
 		c.Config[property] = cmp.Or(c.Config[property], value)
 	}
 	var notes notes
@@ -162,14 +159,14 @@ func Load(name string) (*Case, error) {
 	return c, c.readRecords()
 }
 
-// notes are what is said of a recording.
+// notes holds the contents of a case's notes.json.
 type notes struct {
 	PosRun []string `json:"pos_run"` // file and offset where run.sql begins
 }
 
-// elsewhere are the properties that make parity decides, for what they are not told
-// by a case.
-func elsewhere(name string) map[string]string {
+// defaultProperties returns defaults for the connection properties, which make parity sets at
+// run time and a case may omit.
+func defaultProperties(name string) map[string]string {
 	return map[string]string{
 		"database.hostname": "127.0.0.1", "database.port": "3306", "database.user": "root", "database.password": "",
 		"database.server.id": "1", "schema.history.internal.kafka.bootstrap.servers": "127.0.0.1:9092",
@@ -177,7 +174,7 @@ func elsewhere(name string) map[string]string {
 	}
 }
 
-// HistoryTopic is where Debezium keeps the history of a case that make parity runs.
+// HistoryTopic returns Debezium's schema history topic for a parity case.
 func HistoryTopic(name string) string { return "history_" + name }
 
 func (c *Case) readJSON(file string, into any) error {
@@ -192,7 +189,7 @@ func (c *Case) readJSON(file string, into any) error {
 }
 
 func (c *Case) readRecords() error {
-	f, err := os.Open(filepath.Join(c.Dir, events))
+	f, err := os.Open(filepath.Join(c.Dir, eventsFile))
 	if err != nil {
 		return err
 	}
@@ -202,28 +199,27 @@ func (c *Case) readRecords() error {
 	for lines.Scan() {
 		var r Record
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
-			return fmt.Errorf("%s/%s: %w", c.Name, events, err)
+			return fmt.Errorf("%s/%s: %w", c.Name, eventsFile, err)
 		}
 		if r, err = c.Readable(r); err != nil {
-			return fmt.Errorf("%s/%s: %w", c.Name, events, err)
+			return fmt.Errorf("%s/%s: %w", c.Name, eventsFile, err)
 		}
-		r.mend()
+		r.applyCorrections()
 		c.Records = append(c.Records, r)
 	}
 	return lines.Err()
 }
 
-// IsMariaDB tells which server the case is of.
+// IsMariaDB reports whether the case was recorded on MariaDB.
 func (c *Case) IsMariaDB() bool { return IsMariaDB(c.Config) }
 
-// IsMariaDB tells which server a connector with these properties is for.
+// IsMariaDB reports whether the properties configure a MariaDB connector.
 func IsMariaDB(props map[string]string) bool {
 	return strings.Contains(props["connector.class"], "MariaDb")
 }
 
-// Copies tells whether a connector with these properties copies rows, at its first
-// start or when a signal asks for it: those are in no binlog, and a server is needed to
-// have them again.
+// Copies reports whether a connector with these properties snapshots rows, at its first start
+// or on a signal. Those rows are not in the binlog, so reproducing them needs a server.
 func Copies(props map[string]string) bool {
 	if Signalled(props) {
 		return true
@@ -237,7 +233,7 @@ func Copies(props map[string]string) bool {
 	return true
 }
 
-// Streams tells whether a connector with these properties reads the binlog.
+// Streams reports whether a connector with these properties reads the binlog.
 func Streams(props map[string]string) bool {
 	switch props["snapshot.mode"] {
 	case "initial_only":
@@ -248,13 +244,13 @@ func Streams(props map[string]string) bool {
 	return true
 }
 
-// Signalled tells whether a connector with these properties takes signals.
+// Signalled reports whether a connector with these properties accepts signals.
 func Signalled(props map[string]string) bool {
 	return props["signal.data.collection"] != "" || props["signal.kafka.topic"] != ""
 }
 
-// Unordered tells that rows are copied in an order of the moment: by several sessions,
-// or while the stream goes on.
+// Unordered reports whether the order of snapshot rows depends on timing, because the snapshot
+// uses several connections or runs during streaming.
 func Unordered(props map[string]string) bool {
 	return Signalled(props) || cmp.Or(props["snapshot.max.threads"], "1") != "1"
 }
@@ -267,7 +263,7 @@ func (c *Case) SQL(file string) (string, error) {
 
 // Binlogs returns the paths of the recorded binlog files from BinlogFile on.
 func (c *Case) Binlogs() ([]string, error) {
-	paths, err := filepath.Glob(filepath.Join(c.Dir, binlogs, "*"))
+	paths, err := filepath.Glob(filepath.Join(c.Dir, binlogDir, "*"))
 	if err != nil {
 		return nil, err
 	}
@@ -297,17 +293,17 @@ func (c *Case) Topic(name string) []Record {
 	return out
 }
 
-// Happened leaves out the records of what did not happen: Debezium publishes the
-// rows of a branch that ends in XA ROLLBACK.
+// Happened removes the records of rolled-back changes: Debezium publishes the rows of a branch
+// that ends in XA ROLLBACK.
 func (c *Case) Happened(records []Record) []Record {
 	return slices.DeleteFunc(records, func(r Record) bool {
 		return strings.HasSuffix(c.Name, "txmeta") && r.Value != nil && strings.Contains(*r.Value, `"v":"xarb"`)
 	})
 }
 
-// Data returns the records of the data topics: <prefix>.<database>.<table>; of a case
-// that make parity has kept, which may name them otherwise, all that no other method
-// returns.
+// Data returns the records of the data topics, <prefix>.<database>.<table>. A parity case may
+// name its topics differently, so for it Data returns all except the schema change, history,
+// transaction and notification records.
 func (c *Case) Data() []Record {
 	prefix := c.Config["topic.prefix"]
 	others := []string{prefix, prefix + ".transaction", c.Config["schema.history.internal.kafka.topic"], c.Config["notification.sink.topic.name"]}

@@ -18,10 +18,10 @@ type Statement struct {
 type HistoryRecord struct {
 	Statement
 	Start  bool            // written while the connector started, before run.sql
-	Tables []*schema.Table // what the statement made, as Debezium recorded it
+	Tables []*schema.Table // the resulting tables, as Debezium recorded them
 }
 
-// History returns what Debezium recorded of the tables, in order.
+// History returns the records of Debezium's schema history, in order.
 func (c *Case) History() ([]HistoryRecord, error) {
 	var out []HistoryRecord
 	for _, r := range c.Records {
@@ -41,7 +41,7 @@ func (c *Case) History() ([]HistoryRecord, error) {
 		record := HistoryRecord{Statement: h.Statement, Start: h.Position.Snapshot != nil}
 		for _, change := range h.TableChanges {
 			if change.Table != nil {
-				record.Tables = append(record.Tables, change.table())
+				record.Tables = append(record.Tables, change.toTable())
 			}
 		}
 		out = append(out, record)
@@ -79,11 +79,11 @@ type recordedColumn struct {
 	EnumValues                  []string
 }
 
-func (r recordedTable) table() *schema.Table {
+func (r recordedTable) toTable() *schema.Table {
 	id := strings.SplitN(strings.Trim(r.ID, `"`), `"."`, 2)
 	t := &schema.Table{ID: schema.ID{Database: id[0], Name: id[1]}}
 	for _, c := range r.Table.Columns {
-		t.Columns = append(t.Columns, c.column())
+		t.Columns = append(t.Columns, c.toColumn())
 	}
 	for _, name := range r.Table.PrimaryKeyColumnNames {
 		t.Key = append(t.Key, t.Column(name))
@@ -91,7 +91,7 @@ func (r recordedTable) table() *schema.Table {
 	return t
 }
 
-func (c recordedColumn) column() schema.Column {
+func (c recordedColumn) toColumn() schema.Column {
 	base, unsigned := strings.CutSuffix(strings.TrimSuffix(c.TypeName, " ZEROFILL"), " UNSIGNED")
 	out := schema.Column{
 		Name: c.Name, Type: recordedTypes[base], TypeText: base, Charset: c.CharsetName, Nullable: c.Optional, Comment: c.Comment,
@@ -122,7 +122,7 @@ func (c recordedColumn) column() schema.Column {
 	return out
 }
 
-// recordedTypes are the types by the names that Debezium records.
+// recordedTypes maps Debezium's type names to column types.
 var recordedTypes = map[string]schema.Type{
 	"BOOL": schema.TypeBool, "BOOLEAN": schema.TypeBool,
 	"TINYINT": schema.TypeTinyInt, "SMALLINT": schema.TypeSmallInt, "MEDIUMINT": schema.TypeMediumInt,

@@ -2,7 +2,7 @@ package golden
 
 import "cdcd/internal/testenv/kafkatest"
 
-// Of returns records as they were read from Kafka.
+// Of converts records that were read from Kafka.
 func Of(records []kafkatest.Record) []Record {
 	out := make([]Record, len(records))
 	for i, r := range records {

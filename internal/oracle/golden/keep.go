@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// Keep writes what was recorded of a case, its records, its start and the server's
-// binlog files by name, if there are any, into its folder, where [Load] reads it.
+// Keep saves a case's records, start position and binlog files to its directory, for [Load] to
+// read. files maps binlog file names to their contents and may be empty.
 func (c *Case) Keep(files map[string][]byte) error {
-	dir := filepath.Join(c.Dir, binlogs)
+	dir := filepath.Join(c.Dir, binlogDir)
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
@@ -28,17 +28,17 @@ func (c *Case) Keep(files map[string][]byte) error {
 		}
 	}
 	slices.SortStableFunc(c.Records, func(a, b Record) int { return strings.Compare(a.Topic, b.Topic) })
-	if err := c.write(events, asAny(c.Records)...); err != nil {
+	if err := c.writeJSONLines(eventsFile, asAny(c.Records)...); err != nil {
 		return err
 	}
 	if c.BinlogFile == "" {
 		return nil
 	}
-	return c.write("notes.json", notes{PosRun: []string{c.BinlogFile, fmt.Sprint(c.Start)}})
+	return c.writeJSONLines("notes.json", notes{PosRun: []string{c.BinlogFile, fmt.Sprint(c.Start)}})
 }
 
-// write writes values to a file, one a line, with their text as it is.
-func (c *Case) write(file string, values ...any) error {
+// writeJSONLines writes one JSON value per line, without HTML escaping.
+func (c *Case) writeJSONLines(file string, values ...any) error {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

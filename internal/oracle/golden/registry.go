@@ -15,23 +15,23 @@ import (
 
 const confluentAvro = "io.confluent.connect.avro.AvroConverter"
 
-// Registry answers with the ids that a case's schemas had, over both APIs, and takes no
-// other schemas. One that is known has its id under every subject.
+// Registry is a fake schema registry with the Confluent and Apicurio APIs. It returns the
+// recorded ID for each of a case's schemas, under any subject, and rejects other schemas.
 type Registry struct {
 	url string
 
-	mu    sync.Mutex
-	asked []Schema // guarded by mu
+	mu         sync.Mutex
+	registered []Schema // guarded by mu
 }
 
 // StartRegistry starts a registry that ends with the test.
 func StartRegistry(t *testing.T, c *Case) *Registry {
 	t.Helper()
 	r := &Registry{}
-	answer := func(w http.ResponseWriter, subject, text string) {
+	respond := func(w http.ResponseWriter, subject, text string) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.asked = append(r.asked, Schema{Subject: subject, Text: text})
+		r.registered = append(r.registered, Schema{Subject: subject, Text: text})
 		for _, s := range c.Schemas {
 			if s.Text == text {
 				_, _ = fmt.Fprintf(w, `{"id":%d,"globalId":%d,"contentId":%d}`, s.ID, s.GlobalID, s.ID)
@@ -47,14 +47,14 @@ func StartRegistry(t *testing.T, c *Case) *Registry {
 		if err := json.NewDecoder(q.Body).Decode(&body); err != nil {
 			t.Error(err)
 		}
-		answer(w, q.PathValue("subject"), body.Schema)
+		respond(w, q.PathValue("subject"), body.Schema)
 	})
 	mux.HandleFunc("POST /apis/registry/v2/groups/default/artifacts", func(w http.ResponseWriter, q *http.Request) {
 		body, err := io.ReadAll(q.Body)
 		if err != nil {
 			t.Error(err)
 		}
-		answer(w, q.Header.Get("X-Registry-ArtifactId"), string(body))
+		respond(w, q.Header.Get("X-Registry-ArtifactId"), string(body))
 	})
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
@@ -62,11 +62,11 @@ func StartRegistry(t *testing.T, c *Case) *Registry {
 	return r
 }
 
-// Config is the case's configuration with this registry. What Apicurio's converter was
-// told to write as Confluent's does is written by that one.
+// Config returns the case's configuration, pointed at this registry. It replaces Apicurio's
+// converter in as-confluent mode with Confluent's converter.
 func (r *Registry) Config(c *Case) map[string]string {
 	props := maps.Clone(c.Config)
-	for _, name := range []string{"key.converter", "value.converter", "value.converter.avro"} { // the last one is within CloudEvents
+	for _, name := range []string{"key.converter", "value.converter", "value.converter.avro"} { // the last is nested in the CloudEvents converter
 		apicurio := name + ".apicurio.registry."
 		switch {
 		case props[apicurio+"url"] == "":
@@ -82,28 +82,28 @@ func (r *Registry) Config(c *Case) map[string]string {
 	return props
 }
 
-// asApicurio are cases with ids as Confluent has them, and Apicurio's converter: the first
-// has bytes that Confluent's writes bare.
+// asApicurio lists the as-confluent cases that keep Apicurio's converter. The first has a bytes
+// value, which Confluent's converter writes raw.
 var asApicurio = []string{"key_avro_of_all", "ce_avro_basic_named"}
 
-// Check compares the schemas that were asked for with those of the case. Topics are apart:
-// Debezium asks at their first record, which there may not be at once. A schema of several
-// subjects is not compared: Apicurio's client has asked for it under the first one only.
+// Check compares the registered schemas with those of the case. It compares each topic
+// separately, because Debezium registers a schema only with the topic's first record. It skips
+// schemas with several subjects, which Apicurio's client registered only under the first.
 func (r *Registry) Check(t *testing.T, c *Case) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	subjects := map[string]string{} // by the text; "" for several
-	for _, s := range r.asked {
-		if of, known := subjects[s.Text]; known && of != s.Subject {
+	subjects := map[string]string{} // subject of each schema; "" if it has several
+	for _, s := range r.registered {
+		if subject, known := subjects[s.Text]; known && subject != s.Subject {
 			subjects[s.Text] = ""
 		} else {
 			subjects[s.Text] = s.Subject
 		}
 	}
-	several := func(s Schema) bool { of, known := subjects[s.Text]; return known && of == "" }
-	got := byTopic(slices.DeleteFunc(r.asked, several))
-	for topic, want := range byTopic(slices.DeleteFunc(slices.Clone(c.Schemas), several)) {
+	several := func(s Schema) bool { subject, known := subjects[s.Text]; return known && subject == "" }
+	got := groupByTopic(slices.DeleteFunc(r.registered, several))
+	for topic, want := range groupByTopic(slices.DeleteFunc(slices.Clone(c.Schemas), several)) {
 		for i := range max(len(want), len(got[topic])) {
 			var w, g string
 			if i < len(want) {
@@ -119,8 +119,9 @@ func (r *Registry) Check(t *testing.T, c *Case) {
 	}
 }
 
-// byTopic are the schemas of each topic, behind whose they are.
-func byTopic(schemas []Schema) map[string][]string {
+// groupByTopic returns the schemas of each topic, each prefixed with its subject's suffix, such
+// as "key".
+func groupByTopic(schemas []Schema) map[string][]string {
 	topics := map[string][]string{}
 	for _, s := range schemas {
 		at := strings.LastIndexByte(s.Subject, '-')

@@ -5,34 +5,34 @@ import (
 	"slices"
 )
 
-// canonical returns the state that stands for all that go on as s does, up to
-// names and numbers. It is what makes an unbounded number of crashes, moves and
-// take-overs a finite number of states.
-func (m *Model) canonical(s state) state {
+// canonicalize returns the representative of all states that behave like s, apart from names
+// and numbering. This reduces an unbounded number of crashes, moves and takeovers to a finite
+// number of states.
+func (m *Model) canonicalize(s state) state {
 	for i := range s.owners {
-		m.collapse(&s, &s.owners[i])
+		m.collapseStaleOwner(&s, &s.owners[i])
 	}
-	slices.SortFunc(s.old[:], request.compare)
+	slices.SortFunc(s.abandoned[:], request.compare)
 	s.renumberEpochs()
 	s.rankGenerations()
 	s.renumberSessions()
-	s.swap()
+	s.sortOwners()
 	return s
 }
 
-// forget drops requests that can have no effect any more, whenever they arrive.
-func (s *state) forget() {
-	for i, q := range s.old {
-		if s.dead(q) {
-			s.old[i] = request{}
+// dropDeadRequests drops the requests that can no longer have an effect, whenever they arrive.
+func (s *state) dropDeadRequests() {
+	for i, q := range s.abandoned {
+		if s.isDead(q) {
+			s.abandoned[i] = request{}
 		}
 	}
 }
 
-// dead relies on that epochs, sequences within an epoch, sessions and their
-// generations only grow. An EndTxn of the epoch before may be answered, but
-// changes nothing.
-func (s *state) dead(q request) bool {
+// isDead reports whether a request can no longer have an effect. It relies on epochs, sequence
+// numbers within an epoch, sessions and generations never decreasing. An EndTxn of the previous
+// epoch may get a reply, but changes nothing.
+func (s *state) isDead(q request) bool {
 	switch q.kind {
 	case openSession:
 		return q.state.gen < s.session.gen || q.state.id <= s.session.id
@@ -47,11 +47,11 @@ func (s *state) dead(q request) bool {
 	return false
 }
 
-// collapse forgets what an owner of an old epoch has in memory, since all that it
-// can still learn is that it is refused.
-func (m *Model) collapse(s *state, o *owner) {
+// collapseStaleOwner clears the memory of an owner with an old epoch, because all its requests
+// will be rejected.
+func (m *Model) collapseStaleOwner(s *state, o *owner) {
 	if o.at == session && o.gen < s.session.gen {
-		o.id = 0 // refused whatever its number
+		o.id = 0 // the session is rejected regardless of its ID
 	}
 	if o.epoch == s.txn.epoch || m.mayLearn(s, o) {
 		return
@@ -63,46 +63,45 @@ func (m *Model) collapse(s *state, o *owner) {
 	stale := owner{at: data, gen: o.gen}
 	switch {
 	case !m.has(KeepBatch):
-	case o.at == end: // what it has in hand may be committed
+	case o.at == end: // its pending batch may have been committed
 		stale.at = end
 	default:
-		stale.n, stale.base, stale.pos, stale.id = o.n, o.base, o.base, m.kept(o)
+		stale.n, stale.base, stale.pos, stale.id = o.n, o.base, o.base, m.keptSession(o)
 	}
 	*o = stale
 }
 
-// mayLearn tells whether an EndTxn sent again would be recognised.
+// mayLearn reports whether the broker would recognise a repeated EndTxn.
 func (m *Model) mayLearn(s *state, o *owner) bool {
 	committed := s.txn.status == prepareCommit || s.txn.status == completeCommit
 	return m.Level == TV2 && o.at == end && committed && o.epoch+1 == s.txn.epoch
 }
 
-// renumberEpochs keeps how far an epoch is behind the newest, as far as that
-// matters: the newest, the one before, older.
+// renumberEpochs reduces each epoch to one of three values: the newest, the previous, or older.
 func (s *state) renumberEpochs() {
 	shift := func(e *uint8) { *e = firstEpoch - min(s.txn.epoch-*e, firstEpoch) }
 	for i := range s.owners {
 		shift(&s.owners[i].epoch)
 	}
-	for i := range s.old {
-		shift(&s.old[i].epoch)
+	for i := range s.abandoned {
+		shift(&s.abandoned[i].epoch)
 	}
 	s.txn.epoch = firstEpoch
 }
 
-// rankGenerations numbers the generations that somebody holds or may hold. That
-// of the newest session and that of the last committed state are bars, which
-// others are only held against: what counts is who is below.
+// rankGenerations replaces each generation that is in use by its rank. The generations of the
+// newest session and of the last committed state are only thresholds, so it preserves only
+// which generations are below them.
 func (s *state) rankGenerations() {
 	holders := [...]*uint8{
 		&s.place.gen, &s.txn.state.gen, &s.owners[0].gen, &s.owners[1].gen,
-		&s.old[0].state.gen, &s.old[1].state.gen, &s.old[2].state.gen,
+		&s.abandoned[0].state.gen, &s.abandoned[1].state.gen, &s.abandoned[2].state.gen,
 	}
 	var held uint64
 	for _, p := range holders {
 		held |= 1 << *p
 	}
-	held &^= 1 // 0 is none
+	held &^= 1 // 0 means no generation
 	rank := func(gen uint8) uint8 { return 1 + uint8(bits.OnesCount64(held&(1<<gen-1))) }
 	for _, p := range holders {
 		if *p != 0 {
@@ -112,13 +111,13 @@ func (s *state) rankGenerations() {
 	s.session.gen, s.done.last.gen = rank(s.session.gen), rank(s.done.last.gen)
 }
 
-// renumberSessions keeps the order of sessions and which of them are neighbours:
-// a new one is one more than the largest of some, and compared with others.
+// renumberSessions compacts the session IDs. It preserves their order and adjacency, because a
+// new ID is an existing one plus one, and is then compared with the others.
 func (s *state) renumberSessions() {
 	holders := [...]*uint8{
 		&s.session.id, &s.done.last.id, &s.txn.state.id,
-		&s.owners[0].id, &s.owners[1].id, &s.owners[0].heard, &s.owners[1].heard,
-		&s.old[0].state.id, &s.old[1].state.id, &s.old[2].state.id,
+		&s.owners[0].id, &s.owners[1].id, &s.owners[0].seenSession, &s.owners[1].seenSession,
+		&s.abandoned[0].state.id, &s.abandoned[1].state.id, &s.abandoned[2].state.id,
 	}
 	var held uint64
 	for _, p := range holders {
@@ -136,9 +135,9 @@ func (s *state) renumberSessions() {
 	}
 }
 
-// swap gives the owners their order: which of two equal processes is which does
-// not matter.
-func (s *state) swap() {
+// sortOwners puts the two owners in a canonical order, because the processes are
+// interchangeable.
+func (s *state) sortOwners() {
 	c := s.owners[0].compare(&s.owners[1])
 	if c > 0 || c == 0 && s.place.owner == 1 {
 		s.owners[0], s.owners[1] = s.owners[1], s.owners[0]

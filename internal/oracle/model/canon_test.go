@@ -13,7 +13,7 @@ func walk(t *testing.T, at func(m *Model, s state)) {
 	for _, c := range someConfigs() {
 		m := New(c)
 		for range 40 {
-			s := start()
+			s := initialState()
 			for range 45 {
 				at(m, s)
 				if s = m.anyNext(s, rnd); s.broken != None {
@@ -26,7 +26,7 @@ func walk(t *testing.T, at func(m *Model, s state)) {
 
 func (m *Model) anyNext(s state, rnd *rand.Rand) state {
 	var next []state
-	m.successors(&s, func(e step, t *state) {
+	m.visitSuccessors(&s, func(e step, t *state) {
 		next = append(next, *t)
 		if e.act == exchanges || e.act == marks || e.act == reads || e.act == arrives {
 			next = append(next, *t, *t, *t, *t)
@@ -39,7 +39,7 @@ func (m *Model) anyNext(s state, rnd *rand.Rand) state {
 // must lead to the same.
 func TestCanonical_GoesOnAlike(t *testing.T) {
 	walk(t, func(m *Model, s state) {
-		short := m.canonical(s)
+		short := m.canonicalize(s)
 		raw, canonical := m.reach(s), m.reach(short)
 		for x := range raw {
 			if !canonical[x] {
@@ -55,8 +55,8 @@ func TestCanonical_GoesOnAlike(t *testing.T) {
 // reach returns what stands for the successors of s, other than s itself.
 func (m *Model) reach(s state) map[state]bool {
 	reached := map[state]bool{}
-	m.successors(&s, func(_ step, t *state) { reached[m.canonical(*t)] = true })
-	delete(reached, m.canonical(s))
+	m.visitSuccessors(&s, func(_ step, t *state) { reached[m.canonicalize(*t)] = true })
+	delete(reached, m.canonicalize(s))
 	return reached
 }
 
@@ -65,18 +65,18 @@ func (m *Model) reach(s state) map[state]bool {
 func TestDead_HasNoEffectEver(t *testing.T) {
 	var sent map[request]bool
 	walk(t, func(m *Model, s state) {
-		if s == start() {
+		if s == initialState() {
 			sent = map[request]bool{}
 		}
 		for _, o := range s.owners {
-			sent[m.request(o)] = true
+			sent[m.pendingRequest(o)] = true
 		}
 		for q := range sent {
 			was := s
-			if !s.dead(q) {
+			if !s.isDead(q) {
 				continue
 			}
-			if reply := m.serve(&s, q); s != was {
+			if reply := m.serveRequest(&s, q); s != was {
 				t.Fatalf("%+v:\n%s is dead in\n%+v\nbut changes it to\n%+v (%d)", m.Config, q, was, s, reply)
 			}
 		}

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Level is one of Kafka's two transaction protocols, by transaction.version.
+// Level is one of Kafka's two transaction protocols, numbered as in transaction.version.
 type Level uint8
 
-// The levels.
+// The transaction protocol versions.
 const (
-	TV1 Level = 1 // EndTxn checks the epoch, which changes with the owner only
-	TV2 Level = 2 // every EndTxn makes the epoch a new one
+	TV1 Level = 1 // the epoch changes only with the owner
+	TV2 Level = 2 // every EndTxn bumps the epoch
 )
 
 // String returns the name that Kafka's documents use.
@@ -20,73 +20,72 @@ func (l Level) String() string { return fmt.Sprintf("TV%d", uint8(l)) }
 // Order is the order of the steps of a takeover.
 type Order uint8
 
-// The orders.
+// The possible orders of a takeover.
 const (
 	SessionLast Order = iota // Confirm, InitProducerID, read the state, Session
 	ReadLast                 // Confirm, InitProducerID, Session, read the state
 	ReadFirst                // Confirm, read the state, InitProducerID, Session: unsafe
 )
 
-// Comparison is how an owner finds out that Kafka lost what raft knows of, or that
-// somebody raft does not know wrote to it: raft's mirror must not be ahead of the
-// state, nor the state's session ahead of raft's. Where one is, the connector halts.
+// Comparison selects when an owner compares raft with Kafka, to detect data loss in Kafka or a
+// writer unknown to raft. The connector halts if raft's mirror is ahead of the state record, or
+// the record's session is ahead of raft's.
 type Comparison uint8
 
-// The comparisons.
+// The ways to compare raft with Kafka.
 const (
 	NotCompared       Comparison = iota
-	ComparedLate                 // with what raft knows at some time after the state was read
-	ComparedConfirmed            // so, and an owner that is not confirmed any more stops instead
-	ComparedEarly                // the mirror with that of Confirm, the session with the newest
-	ComparedTooEarly             // both with those of Confirm
+	ComparedLate                 // query raft some time after reading the state
+	ComparedConfirmed            // like ComparedLate, but an unconfirmed owner just stops
+	ComparedEarly                // use the mirror from Confirm, and the newest session
+	ComparedTooEarly             // use the mirror and the session from Confirm
 )
 
 // Change is a set of departures from the protocol.
 type Change uint16
 
-// The changes.
+// The modelled departures from the protocol.
 const (
 	NoConfirm    Change = 1 << iota // InitProducerID is sent without asking raft
 	NoSession                       // records are written without a Session in raft
-	KeepBatch                       // an owner whose write was refused takes over and writes the same again, without reading the state
-	RetryEnd                        // an EndTxn without an answer is sent again, and believed
+	KeepBatch                       // after a rejected write, the owner takes over and resends it without reading the state
+	RetryEnd                        // an unanswered EndTxn is resent, and its reply is trusted
 	CutAnywhere                     // Kafka transactions end within source transactions, too
 	Ahead                           // the state names the position one source transaction ahead
-	StateOutside                    // the state record is written without the transaction
-	RaftLost                        // not the protocol's doing: the raft cluster loses its disks and is built anew
+	StateOutside                    // the state record is written outside the transaction
+	RaftLost                        // a fault: the raft cluster loses its disks and is rebuilt
 )
 
-// maxRecords bounds the source, maxOld the requests that their client gave up.
+// maxRecords bounds the source records, and maxOld the abandoned requests in flight.
 const (
 	maxRecords = 8
 	maxOld     = 3
 )
 
-// Config is what is checked, and its bounds. How often owners crash, pause and
-// take over, how often the leader moves the connector, and how often Kafka times
-// a transaction out has no bound.
+// Config selects the protocol variant and the bounds to check. The numbers of crashes, pauses,
+// takeovers, moves and transaction timeouts are unbounded.
 type Config struct {
 	Level   Level
 	Order   Order
 	Changes Change
-	Source  []int // records of each source transaction
-	Old     int   // requests at one time that are still under way though their client gave up
+	Source  []int // record count of each source transaction
+	Old     int   // maximum number of abandoned requests in flight
 	Compare Comparison
-	Strict  bool // raft refuses a Session as soon as its generation is not the placement's
+	Strict  bool // raft rejects a Session older than the current placement
 	Waive   Rule // a rule that may be broken
 }
 
 // Model is the protocol under one configuration.
 type Model struct {
 	Config
-	total uint8                // records of the source
-	whole [maxRecords + 1]bool // counts of records that are whole source transactions
-	steps []point              // of a takeover
+	total uint8                // number of source records
+	whole [maxRecords + 1]bool // whole[n]: a source transaction ends after n records
+	steps []point              // the steps of a takeover
 }
 
 // New prepares a model. It panics if the configuration is out of bounds.
 func New(c Config) *Model {
-	m := &Model{Config: c, steps: c.takeover()}
+	m := &Model{Config: c, steps: c.takeoverSteps()}
 	total := 0
 	m.whole[0] = true
 	for _, n := range c.Source {
@@ -94,7 +93,7 @@ func New(c Config) *Model {
 		m.whole[total] = true
 	}
 	if c.Old > maxOld {
-		panic(fmt.Sprintf("model: %d old requests, at most %d have room", c.Old, maxOld))
+		panic(fmt.Sprintf("model: Old is %d, but the maximum is %d", c.Old, maxOld))
 	}
 	m.total = uint8(total)
 	return m
@@ -102,8 +101,8 @@ func New(c Config) *Model {
 
 func (c Config) has(x Change) bool { return c.Changes&x != 0 }
 
-// takeover returns the steps between idle and the first record.
-func (c Config) takeover() []point {
+// takeoverSteps returns the steps between idle and the first record.
+func (c Config) takeoverSteps() []point {
 	steps := map[Order][]point{
 		SessionLast: {confirm, initialise, read, session},
 		ReadLast:    {confirm, initialise, session, read},

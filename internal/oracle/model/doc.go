@@ -1,111 +1,109 @@
-// Package model checks the protocol of cdcd's takeovers and commits in every
-// state that it can get into, not in those that a test happens to meet. It holds
-// no product code.
+// Package model is a model checker for cdcd's takeover and commit protocol. It explores every
+// reachable state, and contains no product code.
 //
 //	go test ./internal/oracle/model -v                              # a few seconds
 //	CDCD_TEST_ALL=1 go test ./internal/oracle/model -v -run Larger  # half a minute
 //
 // # The model
 //
-// Two processes run one connector. Each can crash, stop, or be paused anywhere,
-// which is that the other one takes the next steps; after a crash it knows what
-// raft and Kafka know. The raft leader places the connector anew whenever it
-// likes. Kafka is the coordinator of one transactional id, a partition of records
-// and one of states. A takeover is Confirm, InitProducerID, read the last state,
-// Session; a commit is the records of whole source transactions, a state record,
-// EndTxn. An owner whose request was refused takes over again, and so does one
-// whose EndTxn was not answered.
+// Two processes run one connector. Each can crash, stop or pause at any point; a pause means
+// that the other takes the next steps. After a crash, a process knows only what raft and Kafka
+// have stored. The raft leader may move the connector at any time. Kafka consists of the
+// coordinator of one transactional ID, one data partition and one state partition. A takeover
+// is Confirm, InitProducerID, a read of the last state, and Session. A commit is the records of
+// whole source transactions, a state record, and EndTxn. An owner takes over again if a request
+// is rejected or its EndTxn gets no reply.
 //
-// A request is answered; or its reply is lost; or it is lost itself; or its client
-// gives it up and it arrives later, in any order with others, once. So a late
-// EndTxn(commit) of the first protocol level (TV1) meets the next transaction of
-// the same epoch (KAFKA-17754), and that of the second level (TV2) a new epoch.
-// The broker may abort any transaction by its timeout. EndTxn is answered before
-// its markers are written, and InitProducerID succeeds after that only.
+// A request has four possible fates: it is answered, its reply is lost, it is lost, or its
+// client abandons it and it arrives later, once and in any order. A late EndTxn(commit) can
+// therefore hit the next transaction of the same epoch under TV1 (KAFKA-17754), or a new epoch
+// under TV2. The broker may abort any transaction on timeout. EndTxn returns before its markers
+// are written, and InitProducerID succeeds only after they are.
 //
-// In every state: committed records are the first of the source in order, each
-// once; a committed Kafka transaction is whole source transactions and one state
-// record; the last state's position is the end of what is committed; N grows by
-// one; sessions, and the generations of their owners, never decrease along the
-// committed states. And from every state the end of the source can be reached
-// (TestProtocol_NeverStuck, without requests that were given up).
+// These rules must hold in every state:
+//
+//   - The committed records are a prefix of the source, without duplicates.
+//   - A committed Kafka transaction contains whole source transactions and one state record.
+//   - The position of the last state is the end of the committed records.
+//   - N grows by one.
+//   - Sessions and their generations never decrease along the committed states.
+//
+// The end of the source must also be reachable from every state (TestProtocol_NeverStuck,
+// without abandoned requests).
 //
 // # Bounds and size
 //
-// The bounds are the source, and how many requests that were given up are under
-// way at one time, not counting those that can have no effect any more. Crashes,
-// pauses, moves, timeouts and takeovers are not bounded: states that differ in
-// names and numbers only are one (see canonical), and what a run can still depend
-// on is finite. Two tests hold that reduction against runs with real numbers.
+// Two things are bounded: the source, and the number of abandoned requests in flight that can
+// still have an effect. Crashes, pauses, moves, timeouts and takeovers are unbounded. The state
+// space is still finite, because states that differ only in names and numbering are merged (see
+// canonicalize). Two tests compare this reduction with unreduced runs.
 //
-//	source         given up   TV1 states   TV2 states
-//	{1,2}                 1       78,550       57,170   always
-//	{1,2}                 3      508,360      301,047   CDCD_TEST_ALL=1
-//	{2,1,1}               2      538,237      324,009   "
-//	{1,2,1,2}             1      514,909      340,378   "
+//	source     abandoned  TV1 states  TV2 states  runs
+//	{1,2}      1              78,550      57,170  always
+//	{1,2}      3             508,360     301,047  CDCD_TEST_ALL=1
+//	{2,1,1}    2             538,237     324,009  CDCD_TEST_ALL=1
+//	{1,2,1,2}  1             514,909     340,378  CDCD_TEST_ALL=1
 //
-// All of them hold, at 1 to 4 seconds each.
+// The rules hold in all of these configurations, which take 1 to 4 seconds each.
 //
-// # What Confirm and Session are for
+// # The purpose of Confirm and Session
 //
-// Neither is what exactly once rests on. What does is that the state is read
-// behind InitProducerID: by then whatever an earlier epoch sent is decided, and
-// nobody can commit without fencing who reads. Without Session, without Confirm
-// and without both no record is lost, doubled or torn (TestVariants_Hold), and
-// neither does it matter whether Session comes before or after the read. A state
-// read before InitProducerID is not safe even with both: the commit in doubt may
-// become visible after it was read.
+// Exactly-once delivery depends on neither. It depends on reading the state after
+// InitProducerID: by then every transaction of an earlier epoch is decided, and no other owner
+// can commit without fencing the reader. Without Session, Confirm or both, no record is lost or
+// duplicated and no transaction is torn (TestVariants_Hold). Session may come before or after
+// the read. Reading the state before InitProducerID is unsafe even with both, because an
+// in-doubt commit may become visible after the read.
 //
-// Without Session the order of owners is lost: one that was confirmed, then
-// paused, takes over from its successor and commits behind it, for a generation
-// that is over. That is what tables and mirrors in raft are protected from. And
-// an owner that keeps its batch in memory and writes it again, once it is refused
-// and has re-initialised, doubles it. cdcd's owners keep nothing. If one ever
-// does, the Session saves it only if raft refuses a session as soon as the
-// connector is placed anew (Strict). Package offsets refuses it once a later
-// generation has opened one, which lets an owner of before in between:
+// Session preserves the order of owners. Without it, an owner that pauses after Confirm can
+// take over from its successor and commit under an obsolete generation. Session protects the
+// tables and mirrors in raft from that.
 //
-//	A  Confirm(1): yes;  raft places the connector on B, 2;  B  Confirm(2): yes
-//	B  InitProducerID;   A  InitProducerID, Session(1): done, because B has none yet
-//	B  Session(2): done; A  commits;   B  is refused, and would write the same again
+// An owner that keeps a rejected batch in memory and resends it after reinitialising duplicates
+// the batch. cdcd's owners keep nothing. If one ever did, Session would prevent the duplicate
+// only if raft rejected a session as soon as the connector moved (Strict). Package offsets
+// rejects it only once a later generation has opened a session, which allows this sequence:
 //
-// Confirm keeps a zombie from aborting its successor's transaction in most cases.
-// It cannot in all, since the pause may follow it.
+//	A Confirm(1): yes; raft places the connector on B, 2; B Confirm(2): yes
+//	B InitProducerID; A InitProducerID, Session(1): done, because B has none yet
+//	B Session(2): done; A commits; B is rejected, and would resend its batch
 //
-// The number of a session is chosen behind the read, above the one of the last
-// state, for the sake of a raft cluster that lost its disks: one that counts from
-// 1 again would let sessions decrease (ReadLast with RaftLost).
+// Confirm usually keeps a zombie from aborting its successor's transaction. It cannot always do
+// so, because the zombie may pause after Confirm.
+//
+// The session ID is chosen after the read, and exceeds that of the last state. Otherwise a raft
+// cluster that lost its disks would count from 1 again, and sessions would decrease (ReadLast
+// with RaftLost).
 //
 // # Comparing raft and Kafka
 //
-// An owner halts the connector when raft's mirror is ahead of the state that it
-// read, or the state's session ahead of raft's. Neither may happen while nothing
-// was lost, and whether it does depends on when raft is asked:
+// An owner halts the connector if raft's mirror is ahead of the state that it read, or if the
+// state's session is ahead of raft's. Neither may happen unless data was lost. Avoiding false
+// alarms depends on when raft is queried:
 //
-//   - the mirror must be that of before InitProducerID (ComparedEarly). One asked
-//     for behind the read may have gone on (ComparedLate): an owner that pauses in
-//     between finds what its successor committed. To ask for confirmation before
-//     halting helps with a Strict raft only (ComparedConfirmed): otherwise the one
-//     that wrote may be a predecessor, and the rightful owner halts;
-//   - the newest session must be asked for behind the read. One of before may be
-//     older than that of the state (ComparedTooEarly).
+//   - The mirror must be read before InitProducerID (ComparedEarly). If it is read after the
+//     state (ComparedLate), an owner that pauses in between sees its successor's commits.
+//     Confirming ownership before halting (ComparedConfirmed) helps only with a Strict raft;
+//     otherwise a predecessor may have written, and the rightful owner halts.
+//   - The newest session must be read after the state. An earlier value may be older than the
+//     state's session (ComparedTooEarly).
 //
-// # What is left out, and why that is sound
+// # Simplifications, and why they are sound
 //
-//   - Confirm, and the read of the last state, are one step each: what comes before
-//     or after the instant at which they are answered is a pause.
-//   - A broker checks a Produce and appends it in one step, and knows the epoch of
-//     the coordinator: brokers since 3.6 verify every first batch with it (KIP-890),
-//     older ones the sink refuses.
-//   - One record is one batch, records and their state are written one after the
-//     other, and the partitions of the records are one. Nothing reads them before
-//     all are acknowledged, and what they may not do, the coordinator decides for
-//     all of them. A first batch of an epoch may have any sequence, which is more
-//     than a broker that knows the producer allows.
-//   - Markers of all partitions are written at once: who reads waits for all.
-//   - Consensus: raft is one copy, and its commands are applied in one order.
-//     A stale follower that confirms nothing is an owner that pauses.
-//   - Epochs that run out, expiry of producer ids and of the transactional id,
-//     compaction, and loss of what Kafka acknowledged.
-//   - Time: there are no clocks, so that nothing can rest on one.
+//   - Confirm and the read of the last state are one step each. Any delay before or after the
+//     instant of their answer is equivalent to a pause.
+//   - A broker validates and appends a Produce in one step, and knows the coordinator's epoch.
+//     Brokers since 3.6 verify every first batch with the coordinator (KIP-890), and the sink
+//     rejects older brokers.
+//   - Each record is one batch, the records and their state are written sequentially, and there
+//     is one data partition. Nothing reads the records before all are acknowledged, and the
+//     coordinator decides for all partitions together. The first batch of an epoch may have any
+//     sequence number, which is more permissive than a broker that knows the producer.
+//   - The markers of all partitions are written at once, because the reader waits for all of
+//     them.
+//   - Raft is a single copy that applies commands in one order. A stale follower that confirms
+//     nothing is equivalent to a paused owner.
+//   - Epoch exhaustion, expiry of producer IDs and of the transactional ID, compaction, and
+//     loss of acknowledged Kafka writes are not modelled.
+//   - There are no clocks, so nothing can depend on time.
 package model

@@ -5,33 +5,33 @@ import (
 	"slices"
 )
 
-// Result is what an exploration found.
+// Result is the outcome of an exploration.
 type Result struct {
-	States   int   // all of them, if nothing is broken
-	Steps    int   // transitions between them
-	Depth    int   // of the state farthest from the start
-	Broken   Rule  // None, or what the trace breaks
-	Trace    Trace // the shortest way there
+	States   int   // states found; all reachable ones if no rule is broken
+	Steps    int   // transitions explored
+	Depth    int   // distance of the farthest state from the start
+	Broken   Rule  // the violated rule, or None
+	Trace    Trace // the shortest run that violates the rule
 	Finished bool  // a state is reachable in which the whole source is committed
 }
 
-// Explore visits every state that can be reached, nearest first, and ends at the
-// first that breaks a rule.
+// Explore visits every reachable state breadth-first, and stops at the first that breaks a
+// rule.
 func (m *Model) Explore() Result {
-	x := &exploration{m: m, seen: newSet()}
+	x := &exploration{m: m, seen: newStateSet()}
 	return x.run()
 }
 
 type exploration struct {
 	m    *Model
-	seen *set
+	seen *stateSet
 	r    Result
-	edge func(from, to int) // told each transition, unless nil
+	edge func(from, to int) // optional callback for each transition
 }
 
 func (x *exploration) run() Result {
-	x.add(0, start())
-	level := 1 // the first state that is farther away than the one in hand
+	x.addState(0, initialState())
+	level := 1 // index of the first state of the next depth
 	for i := 0; i < x.seen.len(); i++ {
 		if i == level {
 			x.r.Depth++
@@ -40,47 +40,49 @@ func (x *exploration) run() Result {
 		s := x.seen.states[i]
 		if s.broken != None {
 			x.r.Broken = s.broken
-			x.r.Trace = x.m.replay(x.seen.path(i))
+			x.r.Trace = x.m.buildTrace(x.seen.pathTo(i))
 			break
 		}
-		x.r.Finished = x.r.Finished || x.m.finished(&s)
-		x.m.successors(&s, func(_ step, t *state) {
+		x.r.Finished = x.r.Finished || x.m.isFinished(&s)
+		x.m.visitSuccessors(&s, func(_ step, t *state) {
 			x.r.Steps++
-			x.add(i, *t)
+			x.addState(i, *t)
 		})
 	}
 	x.r.States = x.seen.len()
 	return x.r
 }
 
-func (x *exploration) add(from int, s state) {
-	to := x.seen.add(x.m.canonical(s), uint32(from))
+func (x *exploration) addState(from int, s state) {
+	to := x.seen.add(x.m.canonicalize(s), uint32(from))
 	if x.edge != nil {
 		x.edge(from, to)
 	}
 }
 
-func (m *Model) finished(s *state) bool { return s.done.count == m.total }
+func (m *Model) isFinished(s *state) bool { return s.done.count == m.total }
 
-// set is the states in the order of their discovery. It compares whole states,
-// so that two are never taken for one.
-type set struct {
+// stateSet holds states in discovery order. It compares whole states, so a hash collision never
+// merges two.
+type stateSet struct {
 	states []state
-	from   []uint32 // where each was first reached from
+	from   []uint32 // index of each state's first predecessor
 	slots  []uint32 // hash table: 1 + index, 0 is free; its length is a power of two
 	seed   maphash.Seed
 }
 
-func newSet() *set { return &set{slots: make([]uint32, 1<<12), seed: maphash.MakeSeed()} }
+func newStateSet() *stateSet {
+	return &stateSet{slots: make([]uint32, 1<<12), seed: maphash.MakeSeed()}
+}
 
-func (s *set) len() int { return len(s.states) }
+func (s *stateSet) len() int { return len(s.states) }
 
-// add takes a state in, unless it is there, and returns its index.
-func (s *set) add(x state, from uint32) int {
+// add inserts a state if it is new, and returns its index.
+func (s *stateSet) add(x state, from uint32) int {
 	if 2*s.len() > len(s.slots) {
 		s.grow()
 	}
-	slot := s.find(x)
+	slot := s.findSlot(x)
 	if *slot != 0 {
 		return int(*slot) - 1
 	}
@@ -90,8 +92,8 @@ func (s *set) add(x state, from uint32) int {
 	return s.len() - 1
 }
 
-// find returns the slot of x, or the one that it should take.
-func (s *set) find(x state) *uint32 {
+// findSlot returns the slot that holds x, or the free slot for it.
+func (s *stateSet) findSlot(x state) *uint32 {
 	mask := len(s.slots) - 1
 	for i := int(maphash.Comparable(s.seed, x)) & mask; ; i = (i + 1) & mask {
 		if at := s.slots[i]; at == 0 || s.states[at-1] == x {
@@ -100,15 +102,15 @@ func (s *set) find(x state) *uint32 {
 	}
 }
 
-func (s *set) grow() {
+func (s *stateSet) grow() {
 	s.slots = make([]uint32, 2*len(s.slots))
 	for i := range s.states {
-		*s.find(s.states[i]) = uint32(i) + 1
+		*s.findSlot(s.states[i]) = uint32(i) + 1
 	}
 }
 
-// path is the states behind the first one, up to i.
-func (s *set) path(i int) []state {
+// pathTo returns the states on the path to state i, excluding the initial state.
+func (s *stateSet) pathTo(i int) []state {
 	var back []state
 	for ; i != 0; i = int(s.from[i]) {
 		back = append(back, s.states[i])

@@ -1,10 +1,10 @@
 package model
 
-// serve is what Kafka or raft does with a request, and what it answers.
-func (m *Model) serve(s *state, q request) reply {
+// serveRequest applies a request to Kafka or raft and returns the reply.
+func (m *Model) serveRequest(s *state, q request) reply {
 	switch q.kind {
 	case openSession:
-		return m.open(s, q)
+		return m.applySession(s, q)
 	case initProducer:
 		return s.initProducer()
 	case addPartitions:
@@ -18,49 +18,49 @@ func (m *Model) serve(s *state, q request) reply {
 	return refused
 }
 
-func (t *txn) deciding() bool { return t.status == prepareCommit || t.status == prepareAbort }
+func (t *txn) awaitsMarkers() bool { return t.status == prepareCommit || t.status == prepareAbort }
 
-// bump gives the transactional id its next epoch, whose sequences start anew.
-func (t *txn) bump() {
+// bumpEpoch increments the producer epoch and resets the sequence numbers.
+func (t *txn) bumpEpoch() {
 	t.epoch++
 	t.dataNext, t.stateNext = 0, 0
 }
 
-// initProducer is InitProducerID(-1, -1): whoever sends it fences everyone else,
-// at once, though it succeeds only when no transaction is open any more.
+// initProducer models InitProducerID(-1, -1). It fences all other producers immediately, but
+// succeeds only once no transaction is open.
 func (s *state) initProducer() reply {
 	switch s.txn.status {
 	case ongoing:
-		s.expire()
+		s.abortAndFence()
 		return concurrent
 	case prepareCommit, prepareAbort:
 		return concurrent
 	case empty, completeCommit:
 	}
-	s.txn.bump()
+	s.txn.bumpEpoch()
 	s.txn.status = empty
 	return ok
 }
 
-// expire aborts the open transaction and fences who wrote it.
-func (s *state) expire() {
-	s.txn.bump()
+// abortAndFence aborts the open transaction and fences its producer.
+func (s *state) abortAndFence() {
+	s.txn.bumpEpoch()
 	s.txn.status = prepareAbort
 }
 
-// addPartitions opens the transaction, at the first level.
+// addPartitions opens the transaction under TV1.
 func (s *state) addPartitions(q request) reply {
 	switch {
 	case q.epoch != s.txn.epoch:
 		return refused
-	case s.txn.deciding():
+	case s.txn.awaitsMarkers():
 		return concurrent
 	}
 	s.txn.status = ongoing
 	return ok
 }
 
-// produce appends a batch of one record, unless it is there already.
+// produce appends a batch of one record, unless it is a duplicate.
 func (m *Model) produce(s *state, q request) reply {
 	t := &s.txn
 	next := &t.dataNext
@@ -70,11 +70,11 @@ func (m *Model) produce(s *state, q request) reply {
 	switch {
 	case q.epoch != t.epoch, m.Level == TV1 && t.status != ongoing:
 		return refused
-	case t.deciding():
+	case t.awaitsMarkers():
 		return concurrent
 	case q.seq < *next:
 		return ok
-	case q.seq > *next && *next > 0: // without a batch of this epoch any sequence is the first
+	case q.seq > *next && *next > 0: // an epoch's first batch may have any sequence number
 		return refused
 	}
 	*next = q.seq + 1
@@ -87,7 +87,7 @@ func (m *Model) appendRecord(s *state, q request) {
 	t := &s.txn
 	switch {
 	case q.kind == produceState && m.has(StateOutside):
-		m.publish(s, 0, q.state)
+		m.publishState(s, 0, q.state)
 	case q.kind == produceState:
 		t.states++
 		t.state = q.state
@@ -98,7 +98,7 @@ func (m *Model) appendRecord(s *state, q request) {
 	}
 }
 
-// endTxn decides the open transaction.
+// endTxn commits or aborts the open transaction.
 func (m *Model) endTxn(s *state, q request) reply {
 	t := &s.txn
 	if m.Level == TV2 && q.kind == commit && q.epoch+1 == t.epoch {
@@ -107,18 +107,18 @@ func (m *Model) endTxn(s *state, q request) reply {
 	switch {
 	case q.epoch != t.epoch:
 		return refused
-	case t.deciding():
+	case t.awaitsMarkers():
 		return concurrent
 	case t.status == completeCommit && q.kind == commit && m.Level == TV1:
-		return ok // taken as a retry
+		return ok // treated as a retry
 	case t.status != ongoing && (q.kind == commit || m.Level == TV1):
 		return refused
 	}
-	return m.decide(t, q.kind == commit)
+	return m.decideTxn(t, q.kind == commit)
 }
 
-// endedBefore answers an EndTxn of the epoch before, at the second level: it is
-// a retry if that epoch ended with a commit.
+// endedBefore returns the TV2 reply to an EndTxn of the previous epoch, which is treated as a
+// retry if that epoch ended with a commit.
 func (t *txn) endedBefore() reply {
 	switch t.status {
 	case prepareCommit:
@@ -130,23 +130,23 @@ func (t *txn) endedBefore() reply {
 	return refused
 }
 
-func (m *Model) decide(t *txn, commits bool) reply {
+func (m *Model) decideTxn(t *txn, commits bool) reply {
 	t.status = prepareAbort
 	if commits {
 		t.status = prepareCommit
 	}
 	if m.Level == TV2 {
-		t.bump()
+		t.bumpEpoch()
 	}
 	return ok
 }
 
-// mark writes the markers of the decided transaction, which makes its records
+// writeMarkers writes the markers of the decided transaction, which makes its records
 // readable or drops them.
-func (m *Model) mark(s *state) {
+func (m *Model) writeMarkers(s *state) {
 	t := &s.txn
 	if t.status == prepareCommit {
-		m.settle(s)
+		m.applyCommit(s)
 		t.status = completeCommit
 	} else {
 		t.status = empty
@@ -154,42 +154,42 @@ func (m *Model) mark(s *state) {
 	t.count, t.stray, t.states, t.state = 0, 0, 0, record{}
 }
 
-// settle commits the transaction, and checks what it holds.
-func (m *Model) settle(s *state) {
+// applyCommit commits the transaction and checks its contents.
+func (m *Model) applyCommit(s *state) {
 	t := &s.txn
 	switch {
 	case t.count == 0 && t.stray == 0 && t.states == 0:
-		return // an empty one changes nothing
+		return // an empty transaction changes nothing
 	case t.stray > 0:
-		m.violate(s, ExactlyOnce)
+		m.recordViolation(s, ExactlyOnce)
 	case !m.whole[s.done.count+t.count]:
-		m.violate(s, Whole)
+		m.recordViolation(s, Whole)
 	case t.states != 1 && !m.has(StateOutside):
-		m.violate(s, OneState)
+		m.recordViolation(s, OneState)
 	}
 	if t.states > 0 {
-		m.publish(s, t.count, t.state)
+		m.publishState(s, t.count, t.state)
 	}
 }
 
-// publish commits a state record, and the records before it.
-func (m *Model) publish(s *state, count uint8, r record) {
+// publishState commits a state record, and the records before it.
+func (m *Model) publishState(s *state, count uint8, r record) {
 	last := s.done.last
 	s.done.count += count
 	s.done.last = r
 	switch {
 	case r.pos != s.done.count:
-		m.violate(s, Position)
+		m.recordViolation(s, Position)
 	case r.n != last.n+1:
-		m.violate(s, Chain)
+		m.recordViolation(s, Chain)
 	case r.id < last.id:
-		m.violate(s, SessionOrder)
+		m.recordViolation(s, SessionOrder)
 	case r.gen < last.gen:
-		m.violate(s, RaftOrder)
+		m.recordViolation(s, RaftOrder)
 	}
 }
 
-func (m *Model) violate(s *state, r Rule) {
+func (m *Model) recordViolation(s *state, r Rule) {
 	if s.broken == None && r != m.Waive {
 		s.broken = r
 	}

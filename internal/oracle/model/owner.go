@@ -1,97 +1,96 @@
 package model
 
-// begin is an idle owner that is told to run the connector, and has it confirmed.
-// That takes two calls to raft. Both answer at one instant here, because if the
-// connector moves in between, the second one says no, and the owner is idle again.
-func (m *Model) begin(s *state, i uint8) {
+// startOwner models an idle owner that is assigned the connector and confirms the assignment.
+// These two raft calls are one step here: if the connector moved in between, Confirm would fail
+// and the owner would be idle again.
+func (m *Model) startOwner(s *state, i uint8) {
 	o := &s.owners[i]
 	*o = owner{at: confirm, gen: s.place.gen}
 	if m.has(NoConfirm) {
-		m.enter(s, o, 0)
+		m.enterStep(s, o, 0)
 		return
 	}
-	m.confirmed(s, o)
+	m.handleConfirmed(s, o)
 }
 
-func (m *Model) confirmed(s *state, o *owner) {
+func (m *Model) handleConfirmed(s *state, o *owner) {
 	switch m.Compare {
 	case ComparedTooEarly:
-		o.mirror, o.heard = s.mirror, s.session.id
+		o.mirror, o.seenSession = s.mirror, s.session.id
 	case ComparedEarly:
 		o.mirror = s.mirror
 	case NotCompared, ComparedLate, ComparedConfirmed:
 	}
-	m.passed(s, o)
+	m.completeStep(s, o)
 }
 
-// takeover starts again from the first step, because what happened is not known
-// or somebody else took over. An owner that is about to ask for confirmation is
-// an idle one, unless it keeps something in memory.
-func (m *Model) takeover(s *state, o *owner, isRefused bool) {
+// restartTakeover returns an owner to the first step, after an unknown outcome or another
+// owner's takeover. An owner that is about to call Confirm is represented as idle, unless it
+// keeps state in memory.
+func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
 	keeps := m.has(KeepBatch) && (o.keepBatch == 1 || isRefused && o.at >= join && o.at < end)
 	switch {
 	case keeps:
-		*o = owner{gen: o.gen, n: o.n, id: m.kept(o), base: o.base, keepBatch: 1}
+		*o = owner{gen: o.gen, n: o.n, id: m.keptSession(o), base: o.base, keepBatch: 1}
 	case m.has(NoConfirm):
 		*o = owner{gen: o.gen}
 	default:
 		*o = owner{}
 		return
 	}
-	m.enter(s, o, 0)
+	m.enterStep(s, o, 0)
 }
 
-// kept is the session that an owner keeps together with its batch: none, if it
-// will open a new one.
-func (m *Model) kept(o *owner) uint8 {
+// keptSession returns the session that an owner keeps with its batch, or 0 if it will open a
+// new one.
+func (m *Model) keptSession(o *owner) uint8 {
 	if m.has(NoSession) {
 		return o.id
 	}
 	return 0
 }
 
-// enter goes to a step of the takeover, or beyond the last.
-func (m *Model) enter(s *state, o *owner, step int) {
+// enterStep moves an owner to a takeover step, or finishes the takeover after the last step.
+func (m *Model) enterStep(s *state, o *owner, step int) {
 	if step < len(m.steps) && m.steps[step] == read && o.keepBatch == 1 {
 		step++
 	}
 	if step == len(m.steps) {
-		m.ready(s, o)
+		m.finishTakeover(s, o)
 		return
 	}
 	o.at = m.steps[step]
 	if o.at == session {
-		o.number(s)
+		o.chooseSession(s)
 	}
 }
 
-// number chooses the session: above every one that is known.
-func (o *owner) number(s *state) { o.id = max(s.session.id, o.id) + 1 }
+// chooseSession chooses a session ID above every known one.
+func (o *owner) chooseSession(s *state) { o.id = max(s.session.id, o.id) + 1 }
 
-// passed goes on behind a step of the takeover that succeeded.
-func (m *Model) passed(s *state, o *owner) {
+// completeStep advances an owner after a successful takeover step.
+func (m *Model) completeStep(s *state, o *owner) {
 	for step, p := range m.steps {
 		if p == o.at {
-			m.enter(s, o, step+1)
+			m.enterStep(s, o, step+1)
 			return
 		}
 	}
 }
 
-// ready ends the takeover.
-func (m *Model) ready(s *state, o *owner) {
+func (m *Model) finishTakeover(s *state, o *owner) {
 	switch {
 	case o.keepBatch == 1:
 		o.pos, o.keepBatch = o.base, 0
 	case m.has(NoSession):
-		o.number(s)
+		o.chooseSession(s)
 	}
-	m.next(o)
+	m.beginTxn(o)
 }
 
-// next begins a Kafka transaction. An owner that has written everything sends
-// nothing any more, which is what an idle one does.
-func (m *Model) next(o *owner) {
+// beginTxn begins a Kafka transaction. An owner that has written everything sends no more
+// requests, so it becomes idle.
+func (m *Model) beginTxn(o *owner) {
 	switch {
 	case o.pos == m.total:
 		*o = owner{}
@@ -106,49 +105,50 @@ func (m *Model) next(o *owner) {
 	}
 }
 
-// recall reads the last committed state. Once it has a session of its own, the
-// one of that state is of no interest.
-func (m *Model) recall(s *state, o *owner) {
+// readState reads the last committed state. An owner that already has a session ignores the
+// state's session.
+func (m *Model) readState(s *state, o *owner) {
 	last := s.done.last
 	o.n, o.pos = last.n, last.pos
 	if m.Order != ReadLast || m.has(NoSession) {
 		o.id = last.id
 	}
-	if m.atOdds(s, o) {
-		m.violate(s, NoAlarm)
+	if m.detectsMismatch(s, o) {
+		m.recordViolation(s, NoAlarm)
 	}
-	o.mirror, o.heard = 0, 0
-	m.passed(s, o)
+	o.mirror, o.seenSession = 0, 0
+	m.completeStep(s, o)
 }
 
-// atOdds compares what was read with what was heard at Confirm, and its session
-// with the newest one, which later ones only exceed.
-func (m *Model) atOdds(s *state, o *owner) bool {
+// detectsMismatch reports whether the mirror from Confirm is ahead of the state that was read,
+// or the state's session is ahead of raft's newest. Querying raft later could only return a
+// higher session.
+func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	if m.Compare == NotCompared || m.has(RaftLost) {
 		return false
 	}
 	newest := s.session.id
 	if m.Compare == ComparedTooEarly {
-		newest = o.heard
+		newest = o.seenSession
 	}
 	return o.mirror > o.n || newest > 0 && s.done.last.id > newest
 }
 
-// check compares raft's mirror with the state that was read.
-func (m *Model) check(s *state, i uint8) {
+// checkMirror compares raft's mirror with the state that was read.
+func (m *Model) checkMirror(s *state, i uint8) {
 	o := &s.owners[i]
 	switch {
 	case s.mirror <= o.n:
-		m.passed(s, o)
-	case m.Compare == ComparedConfirmed && !s.confirms(i):
+		m.completeStep(s, o)
+	case m.Compare == ComparedConfirmed && !s.confirmOwner(i):
 		*o = owner{}
 	default:
-		m.violate(s, NoAlarm)
+		m.recordViolation(s, NoAlarm)
 	}
 }
 
-// request is what an owner waits for the answer to, none where it does not wait.
-func (m *Model) request(o owner) request {
+// pendingRequest returns the request that an owner is waiting on, or the zero request.
+func (m *Model) pendingRequest(o owner) request {
 	switch o.at {
 	case initialise:
 		return request{kind: initProducer}
@@ -176,24 +176,23 @@ func (m *Model) stateOf(o owner) record {
 	return r
 }
 
-// answered is an owner's reaction to a reply.
-func (m *Model) answered(s *state, o *owner, r reply) {
+func (m *Model) handleReply(s *state, o *owner, r reply) {
 	switch {
 	case r == refused, r == concurrent && o.at == initialise:
-		m.takeover(s, o, true) // each InitProducerID after a Confirm of its own
-	case r == concurrent: // the same request again
+		m.restartTakeover(s, o, true) // each InitProducerID needs its own Confirm
+	case r == concurrent: // retry the request
 	case o.at == initialise:
 		o.epoch, o.dataSeq, o.stateSeq = s.txn.epoch, 0, 0
-		m.passed(s, o)
+		m.completeStep(s, o)
 	case o.at == session:
-		m.passed(s, o)
+		m.completeStep(s, o)
 	default:
-		m.wrote(s, o)
+		m.advanceTxn(s, o)
 	}
 }
 
-// wrote goes on behind a request of a transaction.
-func (m *Model) wrote(s *state, o *owner) {
+// advanceTxn advances an owner after a successful request within a transaction.
+func (m *Model) advanceTxn(s *state, o *owner) {
 	switch o.at {
 	case join:
 		o.at = data
@@ -204,29 +203,28 @@ func (m *Model) wrote(s *state, o *owner) {
 		o.stateSeq++
 		o.at = end
 	case end:
-		m.ended(s, o)
+		m.finishTxn(s, o)
 	case idle, confirm, initialise, read, compare, session:
 	}
 }
 
-// ended goes on behind a commit. At the second level its reply brought the epoch
-// of the next transaction.
-func (m *Model) ended(s *state, o *owner) {
+// finishTxn advances an owner after a commit. Under TV2 the reply contains the epoch of the
+// next transaction.
+func (m *Model) finishTxn(s *state, o *owner) {
 	o.n++
 	if m.Level == TV2 {
 		o.epoch, o.dataSeq, o.stateSeq = s.txn.epoch, 0, 0
 	}
-	m.next(o)
+	m.beginTxn(o)
 }
 
-// mayCut tells whether a transaction may end behind the record just written, and
-// mayGoOn whether another one may follow in it.
-func (m *Model) mayCut(o owner) bool  { return m.whole[o.pos] || m.has(CutAnywhere) }
-func (m *Model) mayGoOn(o owner) bool { return o.pos < m.total }
+// mayCut reports whether a transaction may end after the record just written. mayContinue
+// reports whether another record may follow in it.
+func (m *Model) mayCut(o owner) bool      { return m.whole[o.pos] || m.has(CutAnywhere) }
+func (m *Model) mayContinue(o owner) bool { return o.pos < m.total }
 
-// mayRepeat tells whether a request without an answer may be sent again. A batch
-// is recognised by its sequence, and an EndTxn by its epoch, but at the second
-// level only.
+// mayRepeat reports whether an unanswered request may be resent. The broker recognises a
+// repeated batch by its sequence number and, under TV2 only, a repeated EndTxn by its epoch.
 func (m *Model) mayRepeat(p point) bool {
 	switch p {
 	case join, data, stateRecord:
@@ -238,5 +236,5 @@ func (m *Model) mayRepeat(p point) bool {
 	return false
 }
 
-// mayGiveUp tells whether an owner may take over instead.
+// mayGiveUp reports whether an owner may abandon an unanswered request and take over again.
 func (m *Model) mayGiveUp(p point) bool { return p != end || !m.has(RetryEnd) }

@@ -1,39 +1,39 @@
 package model
 
-// move is the leader placing the connector.
-func (s *state) move(owner uint8) {
+// moveConnector models the leader placing the connector on an owner.
+func (s *state) moveConnector(owner uint8) {
 	s.place.owner = owner
 	s.place.gen++
 }
 
-// confirms is Confirm: linearizable, so it is one step.
-func (s *state) confirms(i uint8) bool {
+// confirmOwner models Confirm, which is linearizable and therefore one step.
+func (s *state) confirmOwner(i uint8) bool {
 	return s.place == placement{owner: i, gen: s.owners[i].gen}
 }
 
-// open applies a Session. As package offsets has it, a generation is stale once a
-// later one has a session. A raft that compares with the placement, too, is the
-// Strict one: it refuses more, which to the sender is like a crash.
-func (m *Model) open(s *state, q request) reply {
+// applySession applies a Session command. As in package offsets, a generation is stale once a
+// later one has opened a session. A Strict raft also compares it with the placement; for the
+// sender, the additional rejections are equivalent to a crash.
+func (m *Model) applySession(s *state, q request) reply {
 	stale := q.state.gen < s.session.gen || m.Strict && q.state.gen < s.place.gen
 	if stale || q.state.id <= s.session.id {
 		return refused
 	}
-	s.session = opened{gen: q.state.gen, id: q.state.id}
+	s.session = raftSession{gen: q.state.gen, id: q.state.id}
 	return ok
 }
 
-// lose is the loss of all disks of raft. A cluster is built anew under the same
-// name; what was sent to the old one does not reach it.
-func (s *state) lose() {
-	s.move(s.place.owner)
-	s.session = opened{gen: s.place.gen}
+// loseRaft models the loss of all raft disks. The cluster is rebuilt under the same name, and
+// requests sent to the old cluster do not reach it.
+func (s *state) loseRaft() {
+	s.moveConnector(s.place.owner)
+	s.session = raftSession{gen: s.place.gen}
 	s.mirror = 0
 }
 
-// mirrored returns what raft may be told next: the last commit, of which its
-// owner knows before the markers are written. Only the newest session is heard.
-func (s *state) mirrored() uint8 {
+// nextMirror returns the N that raft's mirror may advance to: that of the last commit, which
+// the owner knows before the markers are written. Raft accepts it only from the newest session.
+func (s *state) nextMirror() uint8 {
 	last := s.done.last
 	if s.txn.status == prepareCommit && s.txn.states > 0 {
 		last = s.txn.state

@@ -2,27 +2,27 @@ package model
 
 import "cmp"
 
-// state is everything that the rest of a run can depend on. All of it are small
-// numbers, so that it can be compared and hashed as it is.
+// state holds everything that the rest of a run can depend on. It contains only small integers,
+// so it can be compared and hashed directly.
 type state struct {
-	place   placement // raft: who is to run the connector
-	session opened    // raft: the newest Session
-	mirror  uint8     // raft: the last N that it was told of
-	txn     txn       // Kafka: the coordinator, and the open transaction
-	done    committed // Kafka: what a reader of committed records sees
-	owners  [2]owner
-	old     [maxOld]request // under way, given up by their client
-	broken  Rule
+	place     placement   // raft: the connector's placement
+	session   raftSession // raft: the newest Session
+	mirror    uint8       // raft: the last mirrored N
+	txn       txn         // Kafka: the coordinator, and the open transaction
+	done      committed   // Kafka: the committed records
+	owners    [2]owner
+	abandoned [maxOld]request // abandoned requests in flight
+	broken    Rule
 }
 
-// placement is where the leader wants the connector.
+// placement is the owner and generation that the leader assigned.
 type placement struct{ owner, gen uint8 }
 
-// opened is a Session.
-type opened struct{ gen, id uint8 }
+// raftSession is a session that was opened in raft.
+type raftSession struct{ gen, id uint8 }
 
-// record is a state record. gen is not part of the real one: it is there to
-// check that sessions follow each other as raft's generations do.
+// record is a state record. The real record has no gen; the model uses it to check that
+// sessions follow the order of raft's generations.
 type record struct{ n, id, gen, pos uint8 }
 
 // txn is the coordinator's view of the transactional id, and the records that
@@ -30,17 +30,17 @@ type record struct{ n, id, gen, pos uint8 }
 type txn struct {
 	epoch     uint8
 	status    status
-	dataNext  uint8 // sequence after the last one of this epoch, 0 before the first
+	dataNext  uint8 // next sequence number in this epoch
 	stateNext uint8
 
-	count  uint8 // records that continue what is committed
-	stray  uint8 // 1 + the first record that does not
-	states uint8 // state records, the last of which is
+	count  uint8 // records that correctly extend the committed prefix
+	stray  uint8 // 1 + the first out-of-order record; 0 for none
+	states uint8 // number of state records; state is the last
 	state  record
 }
 
-// status is the state of the transaction. Complete-abort is not told apart from
-// empty: every request has the same effect in both.
+// status is the state of the transaction. CompleteAbort is represented as empty, because every
+// request has the same effect in both.
 type status uint8
 
 const (
@@ -51,15 +51,15 @@ const (
 	completeCommit
 )
 
-// committed is the log, in short: as long as no rule is broken, the records are
-// the first count of the source, and the states 1 to last.n.
+// committed summarizes the committed log. While no rule is broken, it contains the first count
+// source records and the states 1 to last.n.
 type committed struct {
 	count uint8
 	last  record
 }
 
-// point is where an owner is. At initialise, session and from join on it waits
-// for the answer to a request.
+// point is an owner's current protocol step. At initialise, at session, and from join onwards,
+// the owner is waiting for a reply.
 type point uint8
 
 const (
@@ -75,20 +75,20 @@ const (
 	end
 )
 
-// owner is a process that may run the connector: what it has in memory.
+// owner is the in-memory state of a process that may run the connector.
 type owner struct {
-	at        point
-	gen       uint8
-	epoch     uint8
-	id        uint8 // of its session
-	n         uint8 // of the last committed state that it knows of
-	base      uint8 // position of that state; kept with KeepBatch only
-	pos       uint8 // next record to be written
-	dataSeq   uint8
-	stateSeq  uint8
-	mirror    uint8 // raft's, at Confirm
-	heard     uint8 // the newest session, at Confirm
-	keepBatch uint8 // 1 while it takes over with its batch in hand
+	at          point
+	gen         uint8
+	epoch       uint8
+	id          uint8 // session ID
+	n           uint8 // N of the last known committed state
+	base        uint8 // position of that state; kept with KeepBatch only
+	pos         uint8 // next record to be written
+	dataSeq     uint8
+	stateSeq    uint8
+	mirror      uint8 // raft's mirror at the time of Confirm
+	seenSession uint8 // the newest session at the time of Confirm
+	keepBatch   uint8 // 1 during a takeover that keeps the batch
 }
 
 // request is a message to Kafka or raft.
@@ -96,7 +96,7 @@ type request struct {
 	kind  kind
 	epoch uint8
 	seq   uint8
-	state record // of a record of the source: pos; of a Session: gen and id
+	state record // produce uses pos; openSession uses gen and id
 }
 
 type kind uint8
@@ -117,41 +117,40 @@ type reply uint8
 
 const (
 	ok         reply = iota
-	refused          // a stale epoch or generation, a transaction in another state
-	concurrent       // CONCURRENT_TRANSACTIONS: nothing was done, ask again
+	refused          // stale epoch or generation, or wrong transaction state
+	concurrent       // CONCURRENT_TRANSACTIONS: no effect; retry
 )
 
-// Rule is what must hold in every state.
+// Rule is an invariant that must hold in every state.
 type Rule uint8
 
-// The rules.
+// The invariants of the protocol.
 const (
 	None         Rule = iota
-	ExactlyOnce       // committed records are the first of the source: in order, none missing, none twice
+	ExactlyOnce       // committed records are a prefix of the source, without duplicates
 	Whole             // a committed Kafka transaction holds whole source transactions
-	OneState          // and one state record, unless it is empty
-	Position          // the last committed state's position is the end of what is committed
+	OneState          // a non-empty committed transaction holds one state record
+	Position          // the last state's position is the end of the committed records
 	Chain             // N grows by one
 	SessionOrder      // sessions never decrease along the committed states
-	RaftOrder         // nor do the generations of their owners
-	NoAlarm           // no owner finds raft ahead of Kafka, or Kafka of raft, while neither has lost anything
+	RaftOrder         // generations never decrease along the committed states
+	NoAlarm           // no owner reports a raft/Kafka mismatch unless data was lost
 )
 
 var ruleNames = [...]string{
-	"nothing", "committed records are the first of the source: in order, none missing, none twice",
+	"nothing", "committed records are a prefix of the source, without duplicates",
 	"a committed Kafka transaction holds whole source transactions", "a committed Kafka transaction holds one state record",
-	"the last state's position is the end of what is committed", "N grows by one",
-	"sessions never decrease along the committed states", "an owner commits nothing after a later generation's did",
-	"no owner finds raft and Kafka at odds, since neither has lost anything",
+	"the last state's position is the end of the committed records", "N grows by one",
+	"sessions never decrease along the committed states", "no owner commits after an owner of a later generation",
+	"no owner reports a mismatch between raft and Kafka unless data was lost",
 }
 
 func (r Rule) String() string { return ruleNames[r] }
 
-// firstEpoch leaves room below it for two that are older.
+// firstEpoch is the initial epoch. It leaves room for two older epochs.
 const firstEpoch = 2
 
-// start is the state before anything happened.
-func start() state {
+func initialState() state {
 	return state{place: placement{gen: 1}, txn: txn{epoch: firstEpoch}}
 }
 
@@ -159,7 +158,7 @@ func (o *owner) compare(p *owner) int {
 	return cmp.Or(
 		cmp.Compare(o.at, p.at), cmp.Compare(o.gen, p.gen), cmp.Compare(o.epoch, p.epoch), cmp.Compare(o.id, p.id),
 		cmp.Compare(o.n, p.n), cmp.Compare(o.base, p.base), cmp.Compare(o.pos, p.pos),
-		cmp.Compare(o.dataSeq, p.dataSeq), cmp.Compare(o.stateSeq, p.stateSeq), cmp.Compare(o.keepBatch, p.keepBatch), cmp.Compare(o.mirror, p.mirror), cmp.Compare(o.heard, p.heard),
+		cmp.Compare(o.dataSeq, p.dataSeq), cmp.Compare(o.stateSeq, p.stateSeq), cmp.Compare(o.keepBatch, p.keepBatch), cmp.Compare(o.mirror, p.mirror), cmp.Compare(o.seenSession, p.seenSession),
 	)
 }
 

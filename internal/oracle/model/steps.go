@@ -1,133 +1,133 @@
 package model
 
-// step is one transition, as far as a reader needs it to follow.
+// step describes one transition for a trace.
 type step struct {
-	act   act
-	who   uint8 // owner
-	q     request
-	reply reply
-	again bool // the owner sends the request again
+	act     act
+	owner   uint8 // index into state.owners
+	q       request
+	reply   reply
+	retries bool // the owner sends the request again
 }
 
 type act uint8
 
 const (
-	starts act = iota // none: nothing happened yet
+	starts act = iota // zero value: no action
 	moves
 	loses
 	marks
 	expires
-	arrives // a request whose client gave up
-	asks    // Confirm
+	arrives // an abandoned request arrives
+	asks    // the owner calls Confirm
 	reads
 	compares
 	mirrors
-	exchanges  // request and reply
+	exchanges  // a request gets its reply
 	unanswered // the reply is lost
 	drops      // the request is lost
-	delays     // the request is left under way
+	delays     // the request is abandoned in flight
 	crashes
 	stops
 )
 
-// visit is told each transition of a state. It must not keep the pointer.
+// visit is called for each transition of a state. It must not keep the pointer.
 type visit func(step, *state)
 
-// successors tells every transition of s.
-func (m *Model) successors(s *state, tell visit) {
+// visitSuccessors calls f for every transition of s.
+func (m *Model) visitSuccessors(s *state, f visit) {
 	yield := func(e step, t *state) {
-		t.forget()
-		tell(e, t)
+		t.dropDeadRequests()
+		f(e, t)
 	}
-	m.cluster(s, yield)
-	m.broker(s, yield)
-	for i, q := range s.old {
+	m.visitCluster(s, yield)
+	m.visitBroker(s, yield)
+	for i, q := range s.abandoned {
 		if q.kind != none {
 			t := *s
-			t.old[i] = request{}
-			yield(step{act: arrives, q: q, reply: m.serve(&t, q)}, &t)
+			t.abandoned[i] = request{}
+			yield(step{act: arrives, q: q, reply: m.serveRequest(&t, q)}, &t)
 		}
 	}
 	for i := range uint8(len(s.owners)) {
-		m.owner(s, i, yield)
+		m.visitOwner(s, i, yield)
 	}
 }
 
-func (m *Model) cluster(s *state, yield visit) {
+func (m *Model) visitCluster(s *state, yield visit) {
 	for i := range uint8(len(s.owners)) {
 		t := *s
-		t.move(i)
-		yield(step{act: moves, who: i}, &t)
+		t.moveConnector(i)
+		yield(step{act: moves, owner: i}, &t)
 	}
-	if n := s.mirrored(); n > s.mirror && m.Compare != NotCompared {
+	if n := s.nextMirror(); n > s.mirror && m.Compare != NotCompared {
 		t := *s
 		t.mirror = n
 		yield(step{act: mirrors}, &t)
 	}
 	if m.has(RaftLost) {
 		t := *s
-		t.lose()
+		t.loseRaft()
 		yield(step{act: loses}, &t)
 	}
 }
 
-func (m *Model) broker(s *state, yield visit) {
+func (m *Model) visitBroker(s *state, yield visit) {
 	t := *s
 	switch {
-	case s.txn.deciding():
-		m.mark(&t)
+	case s.txn.awaitsMarkers():
+		m.writeMarkers(&t)
 		yield(step{act: marks}, &t)
 	case s.txn.status == ongoing:
-		t.expire()
+		t.abortAndFence()
 		yield(step{act: expires}, &t)
 	}
 }
 
-// owner tells what owner i may do.
-func (m *Model) owner(s *state, i uint8, yield visit) {
+// visitOwner yields the transitions of owner i.
+func (m *Model) visitOwner(s *state, i uint8, yield visit) {
 	t := *s
 	switch o := &t.owners[i]; o.at {
 	case idle:
 		if s.place.owner == i {
-			m.begin(&t, i)
-			yield(step{act: asks, who: i}, &t)
+			m.startOwner(&t, i)
+			yield(step{act: asks, owner: i}, &t)
 		}
 		return
 	case confirm:
-		m.ask(&t, i, yield)
+		m.visitConfirm(&t, i, yield)
 	case read:
-		m.recall(&t, o)
-		yield(step{act: reads, who: i, q: request{state: s.done.last}}, &t)
+		m.readState(&t, o)
+		yield(step{act: reads, owner: i, q: request{state: s.done.last}}, &t)
 	case compare:
-		m.check(&t, i)
-		yield(step{act: compares, who: i}, &t)
+		m.checkMirror(&t, i)
+		yield(step{act: compares, owner: i}, &t)
 	case initialise, session, join, data, stateRecord, end:
-		m.exchange(s, i, yield)
-		m.doubt(s, i, yield)
+		m.visitAnswered(s, i, yield)
+		m.visitUnanswered(s, i, yield)
 	}
-	m.leave(s, i, yield)
+	m.visitExits(s, i, yield)
 }
 
-func (m *Model) ask(s *state, i uint8, yield visit) {
+func (m *Model) visitConfirm(s *state, i uint8, yield visit) {
 	r := refused
-	if s.confirms(i) {
+	if s.confirmOwner(i) {
 		r = ok
-		m.confirmed(s, &s.owners[i])
+		m.handleConfirmed(s, &s.owners[i])
 	} else {
 		s.owners[i] = owner{}
 	}
-	yield(step{act: asks, who: i, reply: r}, s)
+	yield(step{act: asks, owner: i, reply: r}, s)
 }
 
-// exchange is a request that is answered.
-func (m *Model) exchange(s *state, i uint8, yield visit) {
+// visitAnswered yields the transitions in which a request gets its reply.
+func (m *Model) visitAnswered(s *state, i uint8, yield visit) {
 	t := *s
 	o := &t.owners[i]
 	was := o.at
-	e := step{act: exchanges, who: i, q: m.request(*o)}
-	e.reply = m.serve(&t, e.q)
-	m.answered(&t, o, e.reply)
-	if was != data || e.reply != ok || m.mayGoOn(*o) {
+	e := step{act: exchanges, owner: i, q: m.pendingRequest(*o)}
+	e.reply = m.serveRequest(&t, e.q)
+	m.handleReply(&t, o, e.reply)
+	if was != data || e.reply != ok || m.mayContinue(*o) {
 		u := t
 		yield(e, &u)
 	}
@@ -137,62 +137,62 @@ func (m *Model) exchange(s *state, i uint8, yield visit) {
 	}
 }
 
-// doubt is a request without an answer: the reply or the request is lost, or it
-// is still under way when its client gives up.
-func (m *Model) doubt(s *state, i uint8, yield visit) {
-	q := m.request(s.owners[i])
+// visitUnanswered yields the transitions in which the reply is lost, the request is lost, or
+// the client abandons the request in flight.
+func (m *Model) visitUnanswered(s *state, i uint8, yield visit) {
+	q := m.pendingRequest(s.owners[i])
 	t := *s
-	r := m.serve(&t, q)
-	m.resolve(&t, step{act: unanswered, who: i, q: q, reply: r}, yield)
+	r := m.serveRequest(&t, q)
+	m.visitReactions(&t, step{act: unanswered, owner: i, q: q, reply: r}, yield)
 	t = *s
-	m.resolve(&t, step{act: drops, who: i, q: q}, yield)
+	m.visitReactions(&t, step{act: drops, owner: i, q: q}, yield)
 	t = *s
-	if m.keep(&t, q) {
-		m.resolve(&t, step{act: delays, who: i, q: q}, yield)
+	if m.abandonRequest(&t, q) {
+		m.visitReactions(&t, step{act: delays, owner: i, q: q}, yield)
 	}
 }
 
-// resolve is what an owner may do about a request without an answer.
-func (m *Model) resolve(s *state, e step, yield visit) {
-	at := s.owners[e.who].at
-	if m.mayRepeat(at) && e.act != drops { // sending again what was lost changes nothing
+// visitReactions yields an owner's possible reactions to an unanswered request.
+func (m *Model) visitReactions(s *state, e step, yield visit) {
+	at := s.owners[e.owner].at
+	if m.mayRepeat(at) && e.act != drops { // resending a lost request leads to no new state
 		t := *s
-		e.again = true
+		e.retries = true
 		yield(e, &t)
 	}
 	if m.mayGiveUp(at) {
-		m.takeover(s, &s.owners[e.who], false)
-		e.again = false
+		m.restartTakeover(s, &s.owners[e.owner], false)
+		e.retries = false
 		yield(e, s)
 	}
 }
 
-// leave is an owner that goes: a crash, with or without a request left under
-// way, or a stop in good order, which aborts the open transaction.
-func (m *Model) leave(s *state, i uint8, yield visit) {
+// visitExits yields the ways in which an owner exits: a crash, with or without a request in
+// flight, or a graceful stop, which aborts the open transaction.
+func (m *Model) visitExits(s *state, i uint8, yield visit) {
 	o := s.owners[i]
-	q := m.request(o)
-	m.leaving(s, step{act: crashes, who: i}, yield)
-	m.leaving(s, step{act: crashes, who: i, q: q}, yield)
+	q := m.pendingRequest(o)
+	m.visitExit(s, step{act: crashes, owner: i}, yield)
+	m.visitExit(s, step{act: crashes, owner: i, q: q}, yield)
 	if o.at >= join && o.at < end {
-		m.leaving(s, step{act: stops, who: i, q: request{kind: abort, epoch: o.epoch}}, yield)
+		m.visitExit(s, step{act: stops, owner: i, q: request{kind: abort, epoch: o.epoch}}, yield)
 	}
 }
 
-func (m *Model) leaving(s *state, e step, yield visit) {
+func (m *Model) visitExit(s *state, e step, yield visit) {
 	t := *s
-	t.owners[e.who] = owner{}
-	if e.q.kind == none && e.act == crashes || m.keep(&t, e.q) {
+	t.owners[e.owner] = owner{}
+	if e.q.kind == none && e.act == crashes || m.abandonRequest(&t, e.q) {
 		yield(e, &t)
 	}
 }
 
-// keep leaves a request under way, if the bound allows.
-func (m *Model) keep(s *state, q request) bool {
+// abandonRequest leaves a request in flight. It returns false if that would exceed Config.Old.
+func (m *Model) abandonRequest(s *state, q request) bool {
 	free := -1
 	room := m.Old
-	for i := range s.old {
-		if s.old[i].kind == none {
+	for i := range s.abandoned {
+		if s.abandoned[i].kind == none {
 			free = i
 		} else {
 			room--
@@ -201,6 +201,6 @@ func (m *Model) keep(s *state, q request) bool {
 	if room <= 0 {
 		return false
 	}
-	s.old[free] = q
+	s.abandoned[free] = q
 	return true
 }

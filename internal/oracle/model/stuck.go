@@ -1,19 +1,19 @@
 package model
 
-// Stuck counts the states from which, whatever happens, the source can never be
-// committed to its end. It keeps every transition in memory.
+// Stuck counts the states from which no run can commit the whole source. It keeps every
+// transition in memory.
 func (m *Model) Stuck() int {
 	g := graph{}
-	x := &exploration{m: m, seen: newSet(), edge: g.edge}
+	x := &exploration{m: m, seen: newStateSet(), edge: g.addEdge}
 	x.run()
-	hope := make([]bool, x.seen.len())
-	for i := range hope {
-		hope[i] = m.finished(&x.seen.states[i])
+	canFinish := make([]bool, x.seen.len())
+	for i := range canFinish {
+		canFinish[i] = m.isFinished(&x.seen.states[i])
 	}
-	for g.spread(hope) {
+	for g.propagateBackwards(canFinish) {
 	}
 	stuck := 0
-	for _, h := range hope {
+	for _, h := range canFinish {
 		if !h {
 			stuck++
 		}
@@ -21,15 +21,14 @@ func (m *Model) Stuck() int {
 	return stuck
 }
 
-// graph is the transitions, by where they start: to[ends[i-1]:ends[i]] are those
-// of state i.
+// graph holds adjacency lists: to[ends[i-1]:ends[i]] are the successors of state i.
 type graph struct {
 	to   []uint32
 	ends []int
 }
 
-// edge is told transitions in the order of their starts.
-func (g *graph) edge(from, to int) {
+// addEdge adds a transition. Calls must be ordered by from.
+func (g *graph) addEdge(from, to int) {
 	for len(g.ends) <= from {
 		g.ends = append(g.ends, len(g.to))
 	}
@@ -37,16 +36,16 @@ func (g *graph) edge(from, to int) {
 	g.ends[from] = len(g.to)
 }
 
-// spread gives hope to every state that leads to one with hope, and reports
-// whether there was any. States found late come first: most steps lead there.
-func (g *graph) spread(hope []bool) (changed bool) {
+// propagateBackwards marks every state that has a marked successor, and reports whether it
+// marked any. It visits later states first, because most transitions lead to them.
+func (g *graph) propagateBackwards(canFinish []bool) (changed bool) {
 	for i := len(g.ends) - 1; i >= 0; i-- {
-		if hope[i] {
+		if canFinish[i] {
 			continue
 		}
-		for _, to := range g.from(i) {
-			if hope[to] {
-				hope[i], changed = true, true
+		for _, to := range g.successorsOf(i) {
+			if canFinish[to] {
+				canFinish[i], changed = true, true
 				break
 			}
 		}
@@ -54,7 +53,7 @@ func (g *graph) spread(hope []bool) (changed bool) {
 	return changed
 }
 
-func (g *graph) from(i int) []uint32 {
+func (g *graph) successorsOf(i int) []uint32 {
 	begin := 0
 	if i > 0 {
 		begin = g.ends[i-1]

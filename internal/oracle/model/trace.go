@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Trace is a run, told step by step.
+// Trace describes a run, with one line for each step.
 type Trace []string
 
 func (t Trace) String() string {
@@ -16,84 +16,84 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// replay finds the steps between canonical states, and tells them with names and
-// numbers that stay what they are.
-func (m *Model) replay(path []state) Trace {
-	var told Trace
-	s := start()
+// buildTrace finds the steps between canonical states, and describes them without renaming or
+// renumbering.
+func (m *Model) buildTrace(path []state) Trace {
+	var trace Trace
+	s := initialState()
 	for _, want := range path {
-		e, next := m.toward(s, want)
-		told = append(told, tell(e, &s, &next))
+		e, next := m.findStep(s, want)
+		trace = append(trace, describeStep(e, &s, &next))
 		s = next
 	}
-	return told
+	return trace
 }
 
-// toward returns the first transition from s to what want stands for.
-func (m *Model) toward(s, want state) (found step, next state) {
-	m.successors(&s, func(e step, t *state) {
-		if found.act == starts && m.canonical(*t) == want {
+// findStep returns the first transition from s to a state whose canonical form is want.
+func (m *Model) findStep(s, want state) (found step, next state) {
+	m.visitSuccessors(&s, func(e step, t *state) {
+		if found.act == starts && m.canonicalize(*t) == want {
 			found, next = e, *t
 		}
 	})
 	return found, next
 }
 
-func tell(e step, before, after *state) string {
+func describeStep(e step, before, after *state) string {
 	switch e.act {
 	case moves:
-		return fmt.Sprintf("raft   the connector is placed on %s, generation %d", name(e.who), after.place.gen)
+		return fmt.Sprintf("raft   the connector is placed on %s, generation %d", ownerName(e.owner), after.place.gen)
 	case loses:
-		return fmt.Sprintf("raft   all disks are lost; in the new cluster the connector is on %s, generation %d, and no session is known", name(after.place.owner), after.place.gen)
+		return fmt.Sprintf("raft   all disks are lost; in the new cluster the connector is on %s, generation %d, and no session is known", ownerName(after.place.owner), after.place.gen)
 	case mirrors:
-		return fmt.Sprintf("raft   is told of state %d", after.mirror)
+		return fmt.Sprintf("raft   mirrors state %d", after.mirror)
 	case marks:
-		return "kafka  " + tellMarkers(before, after)
+		return "kafka  " + describeMarkers(before, after)
 	case expires:
 		return fmt.Sprintf("kafka  the transaction has timed out and is aborted, epoch %d", after.txn.epoch)
 	case arrives:
-		return fmt.Sprintf("net    a request that its client gave up arrives: %s: %s", e.q, e.outcome(after))
+		return fmt.Sprintf("net    an abandoned request arrives: %s: %s", e.q, e.describeReply(after))
 	case starts, asks, reads, compares, exchanges, unanswered, drops, delays, crashes, stops:
 	}
-	return fmt.Sprintf("%s      %s", name(e.who), tellOwner(e, before, after))
+	return fmt.Sprintf("%s      %s", ownerName(e.owner), describeOwnerStep(e, before, after))
 }
 
-func name(who uint8) string { return string(rune('A' + who)) }
+func ownerName(index uint8) string { return string(rune('A' + index)) }
 
-func tellMarkers(before, after *state) string {
+func describeMarkers(before, after *state) string {
 	t := before.txn
 	if t.status == prepareAbort {
-		return "the markers of the abort are written"
+		return "the abort markers are written"
 	}
-	what := fmt.Sprintf("%d records", t.count)
+	contents := fmt.Sprintf("%d records", t.count)
 	if t.stray > 0 {
-		what += fmt.Sprintf(", then record %d where %d should follow", t.stray-1, before.done.count+t.count)
+		contents += fmt.Sprintf(", then record %d where %d should follow", t.stray-1, before.done.count+t.count)
 	}
-	return fmt.Sprintf("the markers of the commit are written: %s, %d state records; committed are %d records and %s",
-		what, t.states, after.done.count, after.done.last)
+	return fmt.Sprintf("the commit markers are written: %s, %d state records; the log now has %d records and %s",
+		contents, t.states, after.done.count, after.done.last)
 }
 
-func tellOwner(e step, before, after *state) string {
-	o := after.owners[e.who]
+func describeOwnerStep(e step, before, after *state) string {
+	o := after.owners[e.owner]
 	switch e.act {
 	case asks:
-		return fmt.Sprintf("Confirm(generation %d): %s", max(o.gen, before.owners[e.who].gen), yesNo(e.reply == ok))
+		return fmt.Sprintf("Confirm(generation %d): %s", max(o.gen, before.owners[e.owner].gen), yesNo(e.reply == ok))
 	case reads:
 		return fmt.Sprintf("reads the last state: %s", e.q.state)
 	case compares:
-		return fmt.Sprintf("compares state %d with raft's mirror, which has %d", before.owners[e.who].n, before.mirror)
+		return fmt.Sprintf("compares state %d with raft's mirror, which has %d", before.owners[e.owner].n, before.mirror)
 	case exchanges:
-		return fmt.Sprintf("%s: %s", e.q, e.outcome(after))
+		return fmt.Sprintf("%s: %s", e.q, e.describeReply(after))
 	case unanswered:
-		return fmt.Sprintf("%s: %s, but the reply is lost%s", e.q, e.outcome(after), e.reaction())
+		return fmt.Sprintf("%s: %s, but the reply is lost%s", e.q, e.describeReply(after), e.describeReaction())
 	case drops:
-		return fmt.Sprintf("%s: lost on the way%s", e.q, e.reaction())
+		return fmt.Sprintf("%s: the request is lost%s", e.q, e.describeReaction())
 	case delays:
-		return fmt.Sprintf("%s: delayed, and given up%s", e.q, e.reaction())
+		return fmt.Sprintf("%s: delayed and abandoned%s", e.q, e.describeReaction())
 	case crashes:
-		return "crashes" + e.leaves()
+		return "crashes" + e.describeInFlight()
 	case stops:
-		return "stops" + e.leaves()
+		return "stops" + e.describeInFlight()
 	case starts, moves, loses, mirrors, marks, expires, arrives:
 	}
 	return ""
@@ -106,8 +106,8 @@ func yesNo(b bool) string {
 	return "no"
 }
 
-// outcome is the reply to a request that was served.
-func (e step) outcome(after *state) string {
+// describeReply describes the reply to a request that was served.
+func (e step) describeReply(after *state) string {
 	switch {
 	case e.reply == concurrent:
 		return "CONCURRENT_TRANSACTIONS"
@@ -119,21 +119,21 @@ func (e step) outcome(after *state) string {
 	return "done"
 }
 
-func (e step) reaction() string {
-	if e.again {
-		return "; it sends it again"
+func (e step) describeReaction() string {
+	if e.retries {
+		return "; the owner retries"
 	}
-	return "; it takes over anew"
+	return "; the owner takes over again"
 }
 
-func (e step) leaves() string {
+func (e step) describeInFlight() string {
 	if e.q.kind == none {
 		return ""
 	}
-	return fmt.Sprintf(", %s is still under way", e.q)
+	return fmt.Sprintf(", %s is still in flight", e.q)
 }
 
-// String tells a request as one would in a log.
+// String formats a request for a trace.
 func (q request) String() string {
 	switch q.kind {
 	case initProducer:

@@ -32,7 +32,7 @@ func Overlay(root, dir string, bugs ...Bug) (string, error) {
 		case d.IsDir() && path != root && (d.Name() == "testdata" || d.Name() == "clients" || d.Name()[0] == '.'):
 			return fs.SkipDir
 		case d.Name() == mutationsFile:
-			return o.apply(path)
+			return o.applyMutations(path)
 		}
 		return nil
 	})
@@ -50,12 +50,12 @@ func Overlay(root, dir string, bugs ...Bug) (string, error) {
 type overlay struct {
 	bugs, applied []Bug
 	fset          *token.FileSet
-	changed       map[string]*ast.File // by path
+	changed       map[string]*ast.File // modified files, keyed by path
 }
 
-// apply turns the selected replacements of a mutations file into function declarations, and adds
+// applyMutations turns the selected replacements of a mutations file into function declarations, and adds
 // the file to its package.
-func (o *overlay) apply(path string) error {
+func (o *overlay) applyMutations(path string) error {
 	file, err := parser.ParseFile(o.fset, path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (o *overlay) apply(path string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.fset.Position(call.Pos()), err)
 		}
-		file.Decls = append(file.Decls, substitute(original, literal))
+		file.Decls = append(file.Decls, substituteFunc(original, literal))
 		o.changed[strings.TrimSuffix(path, "_test.go")+".go"] = file
 		o.applied = append(o.applied, bug)
 	}
@@ -118,8 +118,8 @@ func funcName(f *ast.FuncDecl) string {
 	return "(" + types.ExprString(f.Recv.List[0].Type) + ")." + f.Name.Name
 }
 
-// substitute renames original, and returns a declaration of literal under the original's name.
-func substitute(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl {
+// substituteFunc renames original, and returns a declaration of literal under the original's name.
+func substituteFunc(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl {
 	name := original.Name.Name
 	original.Name.Name += originalSuffix
 	decl, callee := &ast.FuncDecl{Name: ast.NewIdent(name), Type: literal.Type, Body: literal.Body}, name

@@ -1,11 +1,11 @@
-// Package watch looks on while faults happen.
+// Package watch observes a cluster while a test injects faults.
 //
-//	Tap      reads as a consumer does: which transactions came, and when
-//	Tally    counts faults, and how long each kept committed records away
-//	Stable   I9: no partition's last stable offset stands still for too long
-//	Honest   I10: no two nodes say that they run one placement, and who fails
-//	         says why
+//	Tap     consumes topics, and records which transactions arrived and when
+//	Tally   counts faults and the outage that each caused
+//	Stable  I9: no partition's last stable offset stalls for too long
+//	Honest  I10: no two nodes report running the same placement, and every
+//	        failure has a reason
 //
-// What a run leaves behind is for package checker to judge; these are the
-// invariants that only somebody decides who looks all the time.
+// Package checker verifies the final result of a run. The invariants here need continuous
+// observation.
 package watch

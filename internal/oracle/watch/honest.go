@@ -11,16 +11,15 @@ import (
 	"cdcd/internal/testenv/daemontest"
 )
 
-// Honest decides I10: of all that nodes ever say, at most one runs a connector in
-// a generation, and one that has failed says why. Generations are not given
-// twice, so it does not matter who was asked when. Its methods may be called
-// concurrently.
+// Honest verifies I10: at most one node ever reports running a given generation of a connector,
+// and every failed connector has a reason. Generations are never reused, so the timing of the
+// samples does not matter. Its methods may be called concurrently.
 type Honest struct {
-	mu      sync.Mutex // guards what follows
-	owners  map[placement]string
-	silent  map[placement]bool // those that failed without a reason, told of
-	samples int
-	found   []string
+	mu         sync.Mutex // guards the fields below
+	owners     map[placement]string
+	reported   map[placement]bool // failures without a reason that were already reported
+	samples    int
+	violations []string
 }
 
 type placement struct {
@@ -28,18 +27,18 @@ type placement struct {
 	generation uint64
 }
 
-// NewHonest is told by Observe only.
+// NewHonest returns an Honest that does not poll; the caller must call Observe.
 func NewHonest() *Honest {
-	return &Honest{owners: map[placement]string{}, silent: map[placement]bool{}}
+	return &Honest{owners: map[placement]string{}, reported: map[placement]bool{}}
 }
 
-// StartHonest asks nodes, by their ids, ten times a second until the test ends.
-// Each is asked for itself: one that does not answer keeps nobody waiting.
+// StartHonest polls the nodes, keyed by ID, ten times a second until the test ends. Each node
+// is polled separately, so an unresponsive one does not delay the others.
 func StartHonest(t testing.TB, nodes map[string]*daemontest.Daemon) *Honest {
 	t.Helper()
 	h := NewHonest()
 	for id, d := range nodes {
-		every(t, 100*time.Millisecond, func(context.Context) {
+		runPeriodically(t, 100*time.Millisecond, func(context.Context) {
 			if s, ok := d.Status(); ok {
 				h.Observe(id, s)
 			}
@@ -48,50 +47,50 @@ func StartHonest(t testing.TB, nodes map[string]*daemontest.Daemon) *Honest {
 	return h
 }
 
-// Observe is told what a node says.
+// Observe checks one status response of a node.
 func (h *Honest) Observe(node string, s daemontest.Status) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.samples++
 	for connector, part := range s.Connectors() {
 		p := placement{connector, part.Generation}
-		h.reasoned(p, node, part.Phase, part.Error)
+		h.checkFailureReason(p, node, part.Phase, part.Error)
 		if part.Phase != "running" {
 			continue
 		}
 		if owner, known := h.owners[p]; known && owner != node {
-			h.find("I10: connector %s, generation %d: %s says that it runs it, and so did %s", connector, part.Generation, node, owner)
+			h.addViolation("I10: connector %s, generation %d: both %s and %s reported running it", connector, part.Generation, node, owner)
 			continue
 		}
 		h.owners[p] = node
 	}
 	for connector, p := range s.Cluster.Connectors {
-		h.reasoned(placement{connector, p.Generation}, node, p.Phase, p.Error)
+		h.checkFailureReason(placement{connector, p.Generation}, node, p.Phase, p.Error)
 	}
 }
 
-// reasoned finds failures that nobody explains, each once.
-func (h *Honest) reasoned(p placement, node, phase, reason string) {
-	if phase == "failed" && reason == "" && !h.silent[p] {
-		h.silent[p] = true
-		h.find("I10: connector %s, generation %d: %s says that it has failed, and not why", p.connector, p.generation, node)
+// checkFailureReason reports a failure without a reason, once for each placement.
+func (h *Honest) checkFailureReason(p placement, node, phase, reason string) {
+	if phase == "failed" && reason == "" && !h.reported[p] {
+		h.reported[p] = true
+		h.addViolation("I10: connector %s, generation %d: %s reported a failure without a reason", p.connector, p.generation, node)
 	}
 }
 
-func (h *Honest) find(format string, args ...any) {
-	h.found = append(h.found, fmt.Sprintf(format, args...))
+func (h *Honest) addViolation(format string, args ...any) {
+	h.violations = append(h.violations, fmt.Sprintf(format, args...))
 }
 
-// Violations are what was found so far.
+// Violations returns the violations found so far.
 func (h *Honest) Violations() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.found)
+	return slices.Clone(h.violations)
 }
 
-// Summary is how much was seen, in a line.
+// Summary returns the number of samples and placements in one line.
 func (h *Honest) Summary() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return fmt.Sprintf("%d answers of nodes, %d placements that ran", h.samples, len(h.owners))
+	return fmt.Sprintf("%d status responses, %d placements that ran", h.samples, len(h.owners))
 }

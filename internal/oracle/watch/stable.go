@@ -12,23 +12,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// grace is how much longer than a transaction's timeout its end may take: what
-// the coordinator needs to notice, to abort and to write its markers.
-const grace = 15 * time.Second
+// abortGrace is the time allowed after a transaction's timeout for the coordinator to notice
+// it, abort the transaction and write the markers.
+const abortGrace = 15 * time.Second
 
-// blind is for how long nobody may have looked before a wait is counted anew: a
-// broker that is down aborts nothing.
-const blind = 3 * time.Second
+// maxSampleGap is the longest gap between observations that does not restart the measurement of
+// a stall. A broker that is down cannot abort anything.
+const maxSampleGap = 3 * time.Second
 
-// Stable decides I9: where a transaction is open, the last stable offset of its
-// partition does not stand still for longer than the transaction's timeout and
-// 15 s. Its methods may be called concurrently.
+// Stable verifies I9: an open transaction does not stall a partition's last stable offset for
+// longer than the transaction timeout plus 15 s. Its methods may be called concurrently.
 type Stable struct {
-	limit time.Duration
-	mu    sync.Mutex // guards what follows
-	since map[partition]standing
-	worst time.Duration
-	found []string
+	limit      time.Duration
+	mu         sync.Mutex // guards the fields below
+	stalls     map[partition]stall
+	worst      time.Duration
+	violations []string
 }
 
 type partition struct {
@@ -36,21 +35,20 @@ type partition struct {
 	number int32
 }
 
-// standing is a last stable offset, below the end of its partition, and since
-// when it is seen there.
-type standing struct {
+// stall records how long a last stable offset has stayed at one value below the end offset.
+type stall struct {
 	offset      int64
 	began, last time.Time
-	told        bool
+	reported    bool
 }
 
-// NewStable is told by Observe only.
+// NewStable returns a Stable that does not poll; the caller must call Observe.
 func NewStable(timeout time.Duration) *Stable {
-	return &Stable{limit: timeout + grace, since: map[partition]standing{}}
+	return &Stable{limit: timeout + abortGrace, stalls: map[partition]stall{}}
 }
 
-// StartStable looks at topics a few times a second until the test ends. Topics
-// that there are not yet are looked at when they come.
+// StartStable polls the topics four times a second until the test ends. The topics need not
+// exist yet.
 func StartStable(t testing.TB, brokers []string, timeout time.Duration, topics ...string) *Stable {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.MetadataMinAge(100*time.Millisecond), kgo.RequestRetries(1))
@@ -58,16 +56,16 @@ func StartStable(t testing.TB, brokers []string, timeout time.Duration, topics .
 		t.Fatal(err)
 	}
 	s := NewStable(timeout)
-	every(t, 250*time.Millisecond, func(ctx context.Context) { s.look(ctx, kadm.NewClient(cl), topics) }, cl.Close)
+	runPeriodically(t, 250*time.Millisecond, func(ctx context.Context) { s.pollOffsets(ctx, kadm.NewClient(cl), topics) }, cl.Close)
 	return s
 }
 
-// every calls f again and again until the test ends, and then end.
-func every(t testing.TB, d time.Duration, f func(context.Context), end func()) {
+// runPeriodically calls f at interval d until the test ends, and then calls end.
+func runPeriodically(t testing.TB, d time.Duration, f func(context.Context), end func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	var looking sync.WaitGroup
-	looking.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() {
 		tick := time.NewTicker(d)
 		defer tick.Stop()
 		for ctx.Err() == nil {
@@ -80,14 +78,14 @@ func every(t testing.TB, d time.Duration, f func(context.Context), end func()) {
 	})
 	t.Cleanup(func() {
 		cancel()
-		looking.Wait()
+		wg.Wait()
 		end()
 	})
 }
 
-// look observes all partitions, those of which the brokers tell. The ends are
-// asked for first: what is stable then moves on only.
-func (s *Stable) look(ctx context.Context, admin *kadm.Client, topics []string) {
+// pollOffsets observes every partition that the brokers report. It reads the end offsets first,
+// so that new records cannot look like an open transaction.
+func (s *Stable) pollOffsets(ctx context.Context, admin *kadm.Client, topics []string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	ends, err := admin.ListEndOffsets(ctx, topics...)
@@ -106,33 +104,33 @@ func (s *Stable) look(ctx context.Context, admin *kadm.Client, topics []string) 
 	})
 }
 
-// Observe is told where a partition's last stable offset and its end are.
+// Observe records a partition's last stable offset and end offset.
 func (s *Stable) Observe(now time.Time, topic string, number int32, stable, end int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := partition{topic, number}
-	at, known := s.since[p]
-	if stable >= end || !known || at.offset != stable || now.Sub(at.last) > blind {
-		at = standing{offset: stable, began: now}
+	at, known := s.stalls[p]
+	if stable >= end || !known || at.offset != stable || now.Sub(at.last) > maxSampleGap {
+		at = stall{offset: stable, began: now}
 	}
 	at.last = now
-	stood := now.Sub(at.began)
-	s.worst = max(s.worst, stood)
-	if stood > s.limit && !at.told {
-		s.found = append(s.found, fmt.Sprintf("I9: the last stable offset of %s-%d stands at %d, below %d, for %s", topic, number, stable, end, stood))
-		at.told = true
+	stalledFor := now.Sub(at.began)
+	s.worst = max(s.worst, stalledFor)
+	if stalledFor > s.limit && !at.reported {
+		s.violations = append(s.violations, fmt.Sprintf("I9: the last stable offset of %s-%d has stalled at %d, below %d, for %s", topic, number, stable, end, stalledFor))
+		at.reported = true
 	}
-	s.since[p] = at
+	s.stalls[p] = at
 }
 
-// Violations are what was found so far.
+// Violations returns the violations found so far.
 func (s *Stable) Violations() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.found)
+	return slices.Clone(s.violations)
 }
 
-// Worst is the longest that one stood below the end of its partition.
+// Worst returns the longest stall that was observed.
 func (s *Stable) Worst() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

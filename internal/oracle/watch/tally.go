@@ -10,37 +10,37 @@ import (
 	"time"
 )
 
-// Tally counts faults by kind, and how long each kept committed records away.
-// Its methods may be called concurrently.
+// Tally counts faults by kind and records the outage that each caused. Its methods may be
+// called concurrently.
 type Tally struct {
-	// Title says what the times are. It is set before the first of them.
+	// Title describes the measured durations. Set it before recording any.
 	Title string
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	outages map[string][]time.Duration
 	faults  map[string]int
 }
 
-// NewTally counts from nothing.
+// NewTally returns an empty Tally.
 func NewTally() *Tally {
 	return &Tally{Title: "outages: from the fault until a transaction committed after it has arrived", outages: map[string][]time.Duration{}, faults: map[string]int{}}
 }
 
-// Fault notes one.
+// Fault counts one fault of a kind.
 func (y *Tally) Fault(kind string) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	y.faults[kind]++
 }
 
-// Outage notes how long one lasted.
+// Outage records the duration of an outage.
 func (y *Tally) Outage(kind string, d time.Duration) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	y.outages[kind] = append(y.outages[kind], d)
 }
 
-// Total is how many faults there were.
+// Total returns the number of faults.
 func (y *Tally) Total() int {
 	y.mu.Lock()
 	defer y.mu.Unlock()
@@ -51,14 +51,14 @@ func (y *Tally) Total() int {
 	return n
 }
 
-// Print logs the table, and fails nothing.
+// Print logs the statistics as a table.
 func (y *Tally) Print(t testing.TB) {
 	t.Helper()
-	t.Log(y.table())
+	t.Log(y.formatTable())
 }
 
-// table has a line for each kind, and one for all.
-func (y *Tally) table() string {
+// formatTable returns one line for each kind of fault, and a total.
+func (y *Tally) formatTable() string {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	var b strings.Builder
@@ -66,15 +66,15 @@ func (y *Tally) table() string {
 	var all []time.Duration
 	faults := 0
 	for _, kind := range slices.Sorted(maps.Keys(y.faults)) {
-		row(&b, kind, y.faults[kind], y.outages[kind])
+		writeRow(&b, kind, y.faults[kind], y.outages[kind])
 		all = append(all, y.outages[kind]...)
 		faults += y.faults[kind]
 	}
-	row(&b, "all", faults, all)
+	writeRow(&b, "all", faults, all)
 	return b.String()
 }
 
-func row(b *strings.Builder, kind string, n int, outages []time.Duration) {
+func writeRow(b *strings.Builder, kind string, n int, outages []time.Duration) {
 	slices.Sort(outages)
 	at := func(percent int) time.Duration {
 		if len(outages) == 0 {

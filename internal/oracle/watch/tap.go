@@ -13,18 +13,18 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 )
 
-// Tap reads topics as a consumer of committed records does, all the while, and
-// notes which rows came and when. A row is known by its column id, and is told
-// about in one record a topic. Its methods may be called concurrently.
+// Tap continuously consumes committed records, and tracks which rows arrived and when. A row is
+// identified by its id column and should appear once in each topic. Its methods may be called
+// concurrently.
 type Tap struct {
-	topics int
-	mu     sync.Mutex // guards what follows
-	came   map[int]map[string]int
-	whole  map[int]time.Time // when a row had come in all topics
-	wrong  error
+	topics    int
+	mu        sync.Mutex // guards the fields below
+	counts    map[int]map[string]int
+	arrivedAt map[int]time.Time // when each row had arrived in all topics
+	err       error
 }
 
-// StartTap reads until the test ends. The topics exist.
+// StartTap consumes the topics until the test ends. They must already exist.
 func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.ConsumeTopics(topics...),
@@ -33,7 +33,7 @@ func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Tap{topics: len(topics), came: map[int]map[string]int{}, whole: map[int]time.Time{}}
+	p := &Tap{topics: len(topics), counts: map[int]map[string]int{}, arrivedAt: map[int]time.Time{}}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	var reading sync.WaitGroup
 	reading.Go(func() { p.read(ctx, cl) })
@@ -47,41 +47,41 @@ func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
 
 func (p *Tap) read(ctx context.Context, cl *kgo.Client) {
 	for ctx.Err() == nil {
-		cl.PollFetches(ctx).EachRecord(p.note)
+		cl.PollFetches(ctx).EachRecord(p.handleRecord)
 	}
 }
 
-func (p *Tap) note(r *kgo.Record) {
+func (p *Tap) handleRecord(r *kgo.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var e struct{ After struct{ ID int } }
 	if err := json.Unmarshal(r.Value, &e); err != nil || e.After.ID == 0 {
-		p.wrong = fmt.Errorf("record %d of %s: no row in %.100s: %w", r.Offset, r.Topic, r.Value, err)
+		p.err = fmt.Errorf("record %d of %s: no row in %.100s: %w", r.Offset, r.Topic, r.Value, err)
 		return
 	}
 	id := e.After.ID
-	if p.came[id] == nil {
-		p.came[id] = map[string]int{}
+	if p.counts[id] == nil {
+		p.counts[id] = map[string]int{}
 	}
-	p.came[id][r.Topic]++
-	if len(p.came[id]) == p.topics && p.whole[id].IsZero() {
-		p.whole[id] = time.Now()
+	p.counts[id][r.Topic]++
+	if len(p.counts[id]) == p.topics && p.arrivedAt[id].IsZero() {
+		p.arrivedAt[id] = time.Now()
 	}
 }
 
-// Arrived is when a row had come in all topics.
+// Arrived returns the time by which a row had arrived in all topics.
 func (p *Tap) Arrived(id int) (at time.Time, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at, ok = p.whole[id]
+	at, ok = p.arrivedAt[id]
 	return at, ok
 }
 
-// Records is how many records came.
+// Records returns the number of records received.
 func (p *Tap) Records() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, topics := range p.came {
+	for _, topics := range p.counts {
 		for _, times := range topics {
 			n += times
 		}
@@ -89,18 +89,18 @@ func (p *Tap) Records() (n int) {
 	return n
 }
 
-// Complete tells whether the rows 1 to last have come.
+// Complete reports whether the rows 1 to last have arrived.
 func (p *Tap) Complete(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.whole) >= last
+	return len(p.arrivedAt) >= last
 }
 
-// Beyond tells whether a row above last has come.
+// Beyond reports whether a row with an ID above last has arrived.
 func (p *Tap) Beyond(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for id := range p.came {
+	for id := range p.counts {
 		if id > last {
 			return true
 		}
@@ -108,11 +108,11 @@ func (p *Tap) Beyond(last int) bool {
 	return false
 }
 
-// Twice are the rows that came more than once in a topic.
+// Twice returns the rows that arrived more than once in a topic.
 func (p *Tap) Twice() (ids []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for id, topics := range p.came {
+	for id, topics := range p.counts {
 		for _, n := range topics {
 			if n > 1 {
 				ids = append(ids, id)
@@ -123,20 +123,20 @@ func (p *Tap) Twice() (ids []int) {
 	return ids
 }
 
-// Check fails the test unless the rows 1 to last came, and nothing else.
+// Check fails the test unless exactly the rows 1 to last have arrived.
 func (p *Tap) Check(t testing.TB, last int) {
 	t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.wrong != nil {
-		t.Error(p.wrong)
+	if p.err != nil {
+		t.Error(p.err)
 	}
 	for id := 1; id <= last; id++ {
-		if p.whole[id].IsZero() {
-			t.Errorf("row %d: %v", id, p.came[id])
+		if p.arrivedAt[id].IsZero() {
+			t.Errorf("row %d did not arrive in every topic: %v", id, p.counts[id])
 		}
 	}
-	if len(p.came) > last {
-		t.Errorf("%d rows came, and %d were committed", len(p.came), last)
+	if len(p.counts) > last {
+		t.Errorf("%d rows arrived, but %d were committed", len(p.counts), last)
 	}
 }

@@ -64,10 +64,10 @@ func TestHonest(t *testing.T) {
 	}
 	f("one owner after the other", "", says{"n1", "running", "", 1}, says{"n2", "running", "", 2}, says{"n1", "running", "", 2 + 1})
 	f("the next owner starts", "", says{"n1", "running", "", 1}, says{"n2", "starting", "", 1})
-	f("two of one generation", "n2 says that it runs it, and so did n1",
+	f("two of one generation", "both n2 and n1 reported running it",
 		says{"n1", "running", "", 4}, says{"n2", "running", "", 5}, says{"n2", "running", "", 4})
 	f("failed and says why", "", says{"n1", "failed", "no such table", 1})
-	f("failed and does not", "and not why", says{"n1", "failed", "", 1})
+	f("failed and does not", "a failure without a reason", says{"n1", "failed", "", 1})
 }
 
 // TestHonest_Cluster has the view of the cluster hold a failure without a reason.
@@ -95,7 +95,7 @@ a                                               100       51s     1m40s     1m40
 b                                                 1        0s        0s        0s
 all                                             101       51s     1m40s     1m40s
 `
-	if got := y.table(); got != want {
+	if got := y.formatTable(); got != want {
 		t.Errorf("got\n%s", got)
 	}
 	if y.Total() != 101 {

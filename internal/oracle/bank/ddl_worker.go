@@ -11,20 +11,20 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// surveyor makes, alters and drops tables all the time, and writes to drift in
-// between. It asks the server how things stand before each step, so that it
-// need not know what came of the one before.
-type surveyor struct {
+// ddlWorker continually creates, alters and drops tables, and writes to drift in between. It
+// queries the current schema before each step, so it does not need the outcome of the previous
+// step.
+type ddlWorker struct {
 	*Bank
 	rng *rand.Rand
 }
 
-func (s *surveyor) work(ctx context.Context) error {
+func (s *ddlWorker) run(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		if err := s.step(context.WithoutCancel(ctx)); err != nil {
-			return fmt.Errorf("surveyor: %w", err)
+			return fmt.Errorf("DDL worker: %w", err)
 		}
 		select {
 		case <-tick.C:
@@ -34,34 +34,34 @@ func (s *surveyor) work(ctx context.Context) error {
 	return nil
 }
 
-// step makes one, unless the server is away.
-func (s *surveyor) step(ctx context.Context) error {
-	columns, err := s.names(ctx, "COLUMN_NAME", "COLUMNS", s.db, "drift")
+// step executes one random statement. An unavailable server is not an error.
+func (s *ddlWorker) step(ctx context.Context) error {
+	columns, err := s.queryNames(ctx, "COLUMN_NAME", "COLUMNS", s.db, "drift")
 	if err != nil {
-		_, err = outcome(err)
+		_, err = classifyOutcome(err)
 		return err
 	}
-	stmt, ddl := s.write(columns), false
+	stmt, ddl := s.writeStatement(columns), false
 	switch s.rng.IntN(8) {
 	case 0:
-		stmt, ddl = s.alter(columns), true
+		stmt, ddl = s.alterStatement(columns), true
 	case 1:
-		if stmt, err = s.beside(ctx); err != nil {
-			_, err = outcome(err)
+		if stmt, err = s.sideTableStatement(ctx); err != nil {
+			_, err = classifyOutcome(err)
 			return err
 		}
 		ddl = true
 	}
-	came, err := outcome(s.exec(ctx, stmt))
-	if ddl && came == done {
+	state, err := classifyOutcome(s.exec(ctx, stmt))
+	if ddl && state == outcomeCommitted {
 		s.altered.Add(1)
 	}
 	return err
 }
 
-// names asks the server for the names of columns or tables, by their order.
-func (s *surveyor) names(ctx context.Context, column, table, database, of string) ([]string, error) {
-	query := fmt.Sprintf("SELECT %s FROM information_schema.%s WHERE TABLE_SCHEMA='%s' AND TABLE_NAME LIKE '%s'", column, table, database, of)
+// queryNames returns sorted column or table names from information_schema.
+func (s *ddlWorker) queryNames(ctx context.Context, column, table, database, pattern string) ([]string, error) {
+	query := fmt.Sprintf("SELECT %s FROM information_schema.%s WHERE TABLE_SCHEMA='%s' AND TABLE_NAME LIKE '%s'", column, table, database, pattern)
 	rows, err := mysqltest.Query(ctx, s.sql, query)
 	var names []string
 	for _, row := range rows {
@@ -71,15 +71,16 @@ func (s *surveyor) names(ctx context.Context, column, table, database, of string
 	return names, err
 }
 
-// added are the columns of drift that it was not made with. Their names say
-// what they hold.
-func added(columns []string) []string {
+// addedColumns returns the columns that were added to drift. The prefix of a name indicates the
+// column's type.
+func addedColumns(columns []string) []string {
 	return slices.DeleteFunc(slices.Clone(columns), func(name string) bool { return !strings.Contains(name, "_") })
 }
 
-// alter adds a column to drift, or drops or renames one that was added.
-func (s *surveyor) alter(columns []string) string {
-	more, table := added(columns), "ALTER TABLE "+s.db+".drift "
+// alterStatement returns a statement that adds a column to drift, or drops or renames an added
+// one.
+func (s *ddlWorker) alterStatement(columns []string) string {
+	more, table := addedColumns(columns), "ALTER TABLE "+s.db+".drift "
 	name := func(kind string) string { return fmt.Sprintf("%s_%d", kind, s.rng.IntN(1e6)) }
 	if len(more) == 0 || len(more) < 6 && s.rng.IntN(2) == 0 {
 		place := []string{"", " FIRST", " AFTER n"}[s.rng.IntN(3)]
@@ -95,14 +96,14 @@ func (s *surveyor) alter(columns []string) string {
 	return table + "RENAME COLUMN " + one + " TO " + name(one[:1])
 }
 
-// write changes a row of drift.
-func (s *surveyor) write(columns []string) string {
+// writeStatement returns a statement that changes a row of drift.
+func (s *ddlWorker) writeStatement(columns []string) string {
 	id := s.rng.IntN(50)
 	if s.rng.IntN(5) == 0 {
 		return fmt.Sprintf("DELETE FROM %s.drift WHERE id=%d", s.db, id)
 	}
 	stmt := []string{fmt.Sprintf("REPLACE INTO %s.drift SET id=%d, n=%d, note='%s'", s.db, id, s.rng.IntN(1e9), strings.Repeat("d", s.rng.IntN(60)))}
-	for _, name := range added(columns) {
+	for _, name := range addedColumns(columns) {
 		if s.rng.IntN(3) > 0 {
 			stmt = append(stmt, fmt.Sprintf("%s=%d", name, s.rng.IntN(1e6)))
 		}
@@ -110,9 +111,10 @@ func (s *surveyor) write(columns []string) string {
 	return strings.Join(stmt, ", ")
 }
 
-// beside makes or drops a table that nobody captures, with a row in it.
-func (s *surveyor) beside(ctx context.Context) (string, error) {
-	tables, err := s.names(ctx, "TABLE_NAME", "TABLES", s.Beside, "side%")
+// sideTableStatement returns SQL that drops an uncaptured table, or creates one with a single
+// row.
+func (s *ddlWorker) sideTableStatement(ctx context.Context) (string, error) {
+	tables, err := s.queryNames(ctx, "TABLE_NAME", "TABLES", s.Beside, "side%")
 	if err != nil {
 		return "", err
 	}
