@@ -16,7 +16,7 @@ import (
 type Page struct {
 	Blocks     []Snippet // fenced or indented code
 	Spans      []Snippet // inline code
-	Links      []Snippet // their destinations
+	Links      []Snippet // link destinations
 	Paragraphs []Snippet
 	Anchors    map[string]bool
 }
@@ -25,7 +25,7 @@ type Page struct {
 type Snippet struct {
 	Line     int
 	Section  string // the anchor of the heading above it
-	Language string // of a fenced block
+	Language string // the language tag of a fenced block
 	Text     string
 }
 

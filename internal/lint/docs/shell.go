@@ -14,7 +14,7 @@ const Unknown = "UNKNOWN"
 
 // Command is a simple command of a shell script.
 type Command struct {
-	Args   []string // without quotes; the first is the program
+	Args   []string // unquoted arguments; the first is the program
 	Input  string   // its here-document
 	Output string   // the file that its output is redirected to
 }

@@ -1,4 +1,4 @@
-// Package layers holds no product code: its test checks that the packages of
-// cdcd import each other only as the table in docs/architecture.md says, and that each
-// third-party protocol library has the one importer that the table names.
+// Package layers contains only tests. They check that cdcd's packages import each other only as
+// the table in docs/architecture.md allows, and that each third-party protocol library is
+// imported only by the package that the table names.
 package layers

@@ -1,13 +1,12 @@
-// Package runbook holds no product code: its tests hold docs/guides/runbook.md against the
-// messages in the sources, and docs/reference/metrics.md against the metrics there.
+// Package runbook contains only tests. They compare docs/guides/runbook.md with the messages in
+// the source code, and docs/reference/metrics.md with the metrics.
 //
-// A message that an operator may look up is
+// The runbook must cover these messages:
 //
-//   - what is logged as a warning or an error,
-//   - an error that has a name: a package-level variable, or a type's text. Packages that
-//     only decode keep the names of details to themselves; their exported ones count,
-//   - what a connector finds about its server when it starts.
+//   - log messages at warning or error level;
+//   - named errors, which are package-level variables and error types (in packages that only
+//     decode, just the exported ones);
+//   - the findings that a connector reports about its server at startup.
 //
-// An error without a name says itself what to do, or adds a place or a detail to one that
-// has a name.
+// An unnamed error either includes its own fix, or adds context to a named error.
 package runbook

@@ -1,12 +1,11 @@
-// Package bench measures cdcd and its rivals in one run, in turns: Debezium as it is by
-// default, Debezium as it is tuned for speed, and the program in the folder plain. All
-// read one server and write to one broker, each in a process of its own.
+// Package bench compares cdcd with default Debezium, Debezium tuned for speed, and the baseline
+// program in the directory plain. They take turns within one run, each in its own process, and
+// use the same server and broker.
 //
-// The contestants are warmed up by a first round, which does not count. Each round after
-// it prints a line a measurement, as go test prints benchmarks, for benchstat. A run whose
-// records are not as many as there must be fails. In the end a table shows how many times
-// better cdcd is.
+// The first round is a warm-up. Each later round prints one line per measurement in the
+// benchmark format of go test, for benchstat. A run fails if its record count is wrong. A final
+// table shows the ratios between cdcd and the others.
 //
-// Without flags the test does the first round alone, with little data and without Debezium.
-// What a single stage costs is measured by the benchmarks of the packages.
+// Without flags, the test runs only the first round, with little data and without Debezium. The
+// benchmarks of the individual packages measure single stages.
 package bench

@@ -1,16 +1,15 @@
-// Package chaos holds no product code: its tests break everything around the
-// real daemon, and hold what arrives against exactly-once delivery.
+// Package chaos contains only tests. They inject faults around the real daemon and verify
+// exactly-once delivery.
 //
-// TestCrash walks the crash table of the design. A proxy before the brokers
-// holds the frame that a row of the table is about, so that each point is
-// reached for certain and without a line in the product; then a process is
-// killed, a reply lost, a frame kept until it is late.
+// TestCrash covers each row of the design's crash table. A proxy in front of the brokers holds
+// back the relevant frame, so each crash point is reached reliably and without hooks in the
+// product. The test then kills a process, drops a reply or delays the frame.
 //
-// TestRandom draws faults from a seed, which it prints and CDCD_SEED sets, while
-// a workload changes what can be added up afterwards.
+// TestRandom injects random faults while a verifiable workload runs. It prints its seed; set
+// CDCD_SEED to repeat a run.
 //
-// TestMutants builds daemons with a bug each and demands that it is found: what
-// never found anything proves nothing.
+// TestMutants builds daemons with one bug each and requires that the bug is detected, to show
+// that the checks work.
 //
-// Longer lanes run with CDCD_TEST_ALL=1 (make test-all).
+// Longer variants run with CDCD_TEST_ALL=1 (make test-all).
 package chaos

@@ -39,7 +39,7 @@ func TestClients(t *testing.T) {
 	asked := c.Others(leader)[0]
 
 	const rounds = 3
-	text, err := json.Marshal(referring(map[string]map[string]string{"": daemontest.Capturing(server, db, 1)})[""])
+	text, err := json.Marshal(withMySQLFromEnv(map[string]map[string]string{"": daemontest.Capturing(server, db, 1)})[""])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestClients(t *testing.T) {
 	if err := cmd.Wait(); err != nil || done != rounds {
 		t.Fatalf("after %d of %d rounds: %v\n%s", done, rounds, err, problems.String())
 	}
-	kept = referring(map[string]map[string]string{"": kept})[""]
+	kept = withMySQLFromEnv(map[string]map[string]string{"": kept})[""]
 	kept["max.batch.size"] = "1000"
 	if code, text := asked.Configure("kept", kept); code != http.StatusOK {
 		t.Fatalf("the connector is not changed: %d %s", code, text)

@@ -16,35 +16,35 @@ import (
 	"cdcd/internal/testenv/proxy"
 )
 
-// Config is what a cluster is started with.
+// Config describes a test cluster.
 type Config struct {
-	Binary string // "" for daemontest.Binary
-	Nodes  int    // 0 for three
+	Binary string // defaults to daemontest.Binary
+	Nodes  int    // defaults to 3
 	Timing string // cluster.timing, "" for the default
 	Kafka  *kafkatest.Cluster
 	MySQL  *mysqltest.Server
-	// Connectors are properties by name. database.hostname and database.port are
-	// set to what the node says that runs the connector.
+	// Connectors maps connector names to properties. database.hostname and database.port are
+	// replaced with references to each node's own MySQL proxy.
 	Connectors map[string]map[string]string
 }
 
-// Cluster is a number of nodes. The methods that start and end nodes are called
-// by one goroutine; the others may be called concurrently.
+// Cluster is a set of cdcd processes. Only one goroutine may start and stop nodes; the other
+// methods may be called concurrently.
 type Cluster struct {
 	Nodes []*Node
 	t     testing.TB
 }
 
-// secret is equal on all nodes.
+// secret is the cluster.secret of all nodes.
 const secret = "sixteen bytes and then some more"
 
-// Where a connector finds MySQL.
+// The environment variables that hold a node's MySQL address.
 const (
 	hostReference = "CDCD_TEST_MYSQL_HOST"
 	portReference = "CDCD_TEST_MYSQL_PORT"
 )
 
-// New makes a cluster that does not run yet. It ends with the test.
+// New creates a cluster without starting it. The cluster stops when the test ends.
 func New(t testing.TB, c Config) *Cluster {
 	t.Helper()
 	if c.Nodes == 0 {
@@ -65,13 +65,13 @@ func New(t testing.TB, c Config) *Cluster {
 		}
 	}
 	for _, n := range cl.Nodes {
-		n.make(c, listen[n.ID])
+		n.setUp(c, listen[n.ID])
 	}
 	return cl
 }
 
-// make gives a node the ways out of it, and a daemon.
-func (n *Node) make(c Config, listen string) {
+// setUp creates a node's Kafka and MySQL proxies and its daemon.
+func (n *Node) setUp(c Config, listen string) {
 	n.t.Helper()
 	n.Kafka, n.MySQL = proxy.StartKafka(n.t, c.Kafka.Brokers()...), proxy.Start(n.t, c.MySQL.Addr())
 	peers := map[string]string{n.ID: listen}
@@ -84,14 +84,15 @@ func (n *Node) make(c Config, listen string) {
 	}
 	host, port, _ := net.SplitHostPort(n.MySQL.Addr())
 	n.Daemon = daemontest.New(n.t, daemontest.Config{
-		Binary: c.Binary, Kafka: strings.Join(n.Kafka.Brokers(), ","), Connectors: referring(c.Connectors),
+		Binary: c.Binary, Kafka: strings.Join(n.Kafka.Brokers(), ","), Connectors: withMySQLFromEnv(c.Connectors),
 		Node: n.ID, Listen: listen, Peers: peers, Cluster: section, CountKills: true,
 		Environment: []string{hostReference + "=" + host, portReference + "=" + port},
 	})
 }
 
-// referring are connectors that ask the environment where MySQL is.
-func referring(connectors map[string]map[string]string) map[string]map[string]string {
+// withMySQLFromEnv returns copies of the connectors that read the MySQL address from the
+// environment.
+func withMySQLFromEnv(connectors map[string]map[string]string) map[string]map[string]string {
 	out := map[string]map[string]string{}
 	for name, props := range connectors {
 		out[name] = maps.Clone(props)
@@ -110,7 +111,7 @@ func (c *Cluster) Start() {
 	c.Ready()
 }
 
-// Ready waits until every node says that it is, and that all of them live.
+// Ready waits until every node is ready and the leader sees all members as live.
 func (c *Cluster) Ready() {
 	c.t.Helper()
 	c.Until(60*time.Second, "every node is ready", func() bool {
@@ -129,12 +130,11 @@ func (c *Cluster) Ready() {
 	})
 }
 
-// Until polls a condition, and fails the test when the time is over; what the
-// nodes say then is logged.
-func (c *Cluster) Until(limit time.Duration, what string, cond func() bool) {
+// Until polls a condition. On timeout it logs each node's status and fails the test.
+func (c *Cluster) Until(limit time.Duration, description string, cond func() bool) {
 	c.t.Helper()
 	deadline := time.Now().Add(limit)
-	daemontest.Until(c.t, limit+time.Minute, what, nil, func() bool {
+	daemontest.Until(c.t, limit+time.Minute, description, nil, func() bool {
 		if cond() {
 			return true
 		}
@@ -145,13 +145,13 @@ func (c *Cluster) Until(limit time.Duration, what string, cond func() bool) {
 			_, body := n.Get("/status")
 			c.t.Logf("%s, running %v: %s", n.ID, n.Running(), body)
 		}
-		c.t.Fatalf("not %s after %s", what, limit)
+		c.t.Fatalf("not %s after %s", description, limit)
 		return false
 	})
 }
 
-// View is the cluster as its leader knows it, by way of the first node that
-// could ask it; the zero View while nobody can.
+// View returns the leader's view of the cluster, from the first node that can reach the leader.
+// It returns the zero View if no node can.
 func (c *Cluster) View() daemontest.View {
 	views := make(chan daemontest.View, len(c.Nodes))
 	for _, n := range c.Nodes {
@@ -171,28 +171,28 @@ func (c *Cluster) View() daemontest.View {
 	return daemontest.View{}
 }
 
-// Leader is the node that leads, waited for.
+// Leader waits for a leader and returns it.
 func (c *Cluster) Leader() *Node {
 	c.t.Helper()
 	var n *Node
-	c.Until(60*time.Second, "a node leads", func() bool { n = c.node(c.View().Leader); return n != nil })
+	c.Until(60*time.Second, "a node leads", func() bool { n = c.nodeByID(c.View().Leader); return n != nil })
 	return n
 }
 
-// Owner is the node that runs a connector, waited for.
+// Owner waits until a node runs the connector, and returns that node.
 func (c *Cluster) Owner(connector string) *Node {
 	c.t.Helper()
 	var n *Node
 	c.Until(90*time.Second, "a node runs "+connector, func() bool {
 		p := c.View().Connectors[connector]
-		n = c.node(p.Node)
+		n = c.nodeByID(p.Node)
 		return n != nil && p.Phase == "running"
 	})
 	return n
 }
 
-// node is the one with an id, nil where there is none.
-func (c *Cluster) node(id string) *Node {
+// nodeByID returns the node with the given ID, or nil.
+func (c *Cluster) nodeByID(id string) *Node {
 	for _, n := range c.Nodes {
 		if n.ID == id {
 			return n
@@ -201,24 +201,24 @@ func (c *Cluster) node(id string) *Node {
 	return nil
 }
 
-// Others are the nodes but one.
-func (c *Cluster) Others(but *Node) (others []*Node) {
+// Others returns all nodes except the given one.
+func (c *Cluster) Others(except *Node) (others []*Node) {
 	for _, n := range c.Nodes {
-		if n != but {
+		if n != except {
 			others = append(others, n)
 		}
 	}
 	return others
 }
 
-// Heal ends what was done to the network.
+// Heal removes all network faults.
 func (c *Cluster) Heal() {
 	for _, n := range c.Nodes {
 		n.Heal()
 	}
 }
 
-// Daemons are the nodes' daemons, by their ids.
+// Daemons returns the nodes' daemons, keyed by node ID.
 func (c *Cluster) Daemons() map[string]*daemontest.Daemon {
 	out := map[string]*daemontest.Daemon{}
 	for _, n := range c.Nodes {
@@ -227,25 +227,25 @@ func (c *Cluster) Daemons() map[string]*daemontest.Daemon {
 	return out
 }
 
-// Hold holds the next frame of a kind that any node sends or gets, if one comes
-// while ctx lasts, and returns nil otherwise.
+// Hold holds back the next matching Kafka frame that any node sends or receives. It returns nil
+// if ctx ends first.
 func (c *Cluster) Hold(ctx context.Context, hold func(*proxy.Kafka) *proxy.Hold) *proxy.Hold {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	came := make(chan *proxy.Hold, len(c.Nodes))
+	held := make(chan *proxy.Hold, len(c.Nodes))
 	for _, n := range c.Nodes {
 		h := hold(n.Kafka)
 		go func() {
 			if h.Wait(ctx) != nil {
-				h.Release() // of one that came after all
+				h.Release() // a frame may have arrived in the meantime
 				h = nil
 			}
-			came <- h
+			held <- h
 		}()
 	}
 	var first *proxy.Hold
 	for range c.Nodes {
-		h := <-came
+		h := <-held
 		switch {
 		case h != nil && first == nil:
 			first = h

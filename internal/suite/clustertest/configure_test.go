@@ -17,7 +17,7 @@ import (
 func (r *rig) restProps(prefix string, serverID int) map[string]string {
 	props := daemontest.Capturing(r.server, r.db, 1)
 	props["topic.prefix"], props["database.server.id"] = prefix, fmt.Sprint(serverID)
-	return referring(map[string]map[string]string{prefix: props})[prefix]
+	return withMySQLFromEnv(map[string]map[string]string{prefix: props})[prefix]
 }
 
 // patchConcurrently sets one property for each request, through the given nodes, and checks

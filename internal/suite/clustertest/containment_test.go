@@ -32,7 +32,7 @@ func testContainmentInCluster(t *testing.T, binary string) {
 	r := newRig(t, options{binary: binary, timing: "wan"})
 	db := createCrashTables(t, r.server)
 	for i, table := range []string{"panics", "kills"} {
-		props := referring(map[string]map[string]string{table: capturingTable(r.server, db, table, 7100+i)})[table]
+		props := withMySQLFromEnv(map[string]map[string]string{table: capturingTable(r.server, db, table, 7100+i)})[table]
 		if code, body := r.Nodes[0].Configure(table, props); code != http.StatusCreated {
 			t.Fatalf("create %s: %d %s", table, code, body)
 		}

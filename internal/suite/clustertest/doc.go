@@ -1,17 +1,18 @@
-// Package clustertest runs a cluster of real cdcd processes with a network of
-// its own between them, and its tests break both.
+// Package clustertest runs a cluster of real cdcd processes connected through proxies. Its
+// tests inject process and network faults.
 //
-//	n1 ──▶ proxy ──▶ n2      one for each ordered pair of nodes: a node's peers
-//	n1 ◀── proxy ◀── n2      are its own address and proxies to the others
+//	n1 ──▶ proxy ──▶ n2      one proxy for each ordered pair of nodes
+//	n1 ◀── proxy ◀── n2
 //	n1 ──▶ proxy.Kafka ──▶ brokers
 //	n1 ──▶ proxy ──▶ MySQL
 //
-// The connectors are the same on all nodes; where MySQL is they learn from the
-// environment of the node that runs them.
+// A node's peers are its own address and its proxies to the other nodes. All nodes have the
+// same connectors, which read the MySQL address from the node's environment.
 //
-// TestChaos draws faults from a seed, which it prints and CDCD_SEED sets, and has
-// the checker decide in the end; CDCD_CHAOS_MINUTES is how long it goes on
-// (make chaos). TestPauses stops the owner with a transaction open and wakes it
-// when another has followed. TestFailover measures how long a failover takes
-// (make failover). TestMutants has clusters with a bug each found out.
+//   - TestChaos (make chaos) injects random faults for CDCD_CHAOS_MINUTES and then runs the
+//     checker. It prints its seed; set CDCD_SEED to repeat a run.
+//   - TestPauses suspends the owner during a transaction, and resumes it after another node has
+//     taken over.
+//   - TestFailover (make failover) measures the duration of a failover.
+//   - TestMutants verifies that injected bugs are detected.
 package clustertest

@@ -9,35 +9,35 @@ import (
 	"cdcd/internal/testenv/proxy"
 )
 
-// Node is a daemon of a cluster, with what is between it and the others.
+// Node is a daemon of a test cluster, together with its network proxies.
 type Node struct {
 	*daemontest.Daemon
 	ID    string
-	Kafka *proxy.Kafka // before the brokers
-	MySQL *proxy.Proxy // before the server
+	Kafka *proxy.Kafka // proxy in front of the brokers
+	MySQL *proxy.Proxy // proxy in front of the database server
 
 	t       testing.TB
-	in, out map[string]*proxy.Proxy // from and to the other nodes
+	in, out map[string]*proxy.Proxy // proxies from and to the other nodes
 }
 
-// Pause stops the process without ending it, and Resume has it go on.
+// Pause suspends the process with SIGSTOP.
 func (n *Node) Pause() { n.Signal(syscall.SIGSTOP) }
 
-// Resume is the end of Pause.
+// Resume continues a paused process.
 func (n *Node) Resume() { n.Signal(syscall.SIGCONT) }
 
-// stopping is how long a node may take to hand over and end.
-const stopping = 30 * time.Second
+// stopTimeout is how long a node may take to hand over its connectors and exit.
+const stopTimeout = 30 * time.Second
 
-// Stop ends the process in order, and fails the test when it does not end so.
-// The time that it took is returned.
+// Stop stops the process gracefully and returns how long that took. It fails the test if the
+// exit code is not 0.
 func (n *Node) Stop() time.Duration {
 	n.t.Helper()
-	late := time.AfterFunc(stopping, n.Kill)
-	defer late.Stop()
+	killTimer := time.AfterFunc(stopTimeout, n.Kill)
+	defer killTimer.Stop()
 	code, took := n.Daemon.Stop()
 	if code != 0 {
-		n.t.Errorf("%s: SIGTERM: code %d after %s", n.ID, code, took)
+		n.t.Errorf("%s: exit code %d, %s after SIGTERM", n.ID, code, took)
 	}
 	return took
 }
@@ -45,33 +45,33 @@ func (n *Node) Stop() time.Duration {
 // CutRaft closes the connections to and from the other nodes, and refuses new
 // ones.
 func (n *Node) CutRaft() {
-	n.each((*proxy.Proxy).Cut, (*proxy.Proxy).Cut)
+	n.forEachPeerProxy((*proxy.Proxy).Cut, (*proxy.Proxy).Cut)
 }
 
-// Silence makes vanish what the node sends to the others (Request), what they
-// send to it (Response), or both, whoever opened the connection.
+// Silence drops the data that the node sends to the other nodes (Request), receives from them
+// (Response), or both, regardless of which side opened the connection.
 func (n *Node) Silence(d proxy.Direction) {
 	back := d
 	if d != proxy.Both {
 		back = proxy.Both &^ d
 	}
-	n.each(func(p *proxy.Proxy) { p.HalfOpen(back) }, func(p *proxy.Proxy) { p.HalfOpen(d) })
+	n.forEachPeerProxy(func(p *proxy.Proxy) { p.HalfOpen(back) }, func(p *proxy.Proxy) { p.HalfOpen(d) })
 }
 
-// DelayRaft makes whatever passes between the node and the others late.
+// DelayRaft delays all traffic between the node and the other nodes.
 func (n *Node) DelayRaft(d time.Duration) {
-	late := func(p *proxy.Proxy) { p.Delay(d) }
-	n.each(late, late)
+	delay := func(p *proxy.Proxy) { p.Delay(d) }
+	n.forEachPeerProxy(delay, delay)
 }
 
-// Heal ends what was done to the node's network.
+// Heal removes the node's network faults.
 func (n *Node) Heal() {
-	n.each((*proxy.Proxy).Heal, (*proxy.Proxy).Heal)
+	n.forEachPeerProxy((*proxy.Proxy).Heal, (*proxy.Proxy).Heal)
 	n.Kafka.Heal()
 	n.MySQL.Heal()
 }
 
-func (n *Node) each(in, out func(*proxy.Proxy)) {
+func (n *Node) forEachPeerProxy(in, out func(*proxy.Proxy)) {
 	for _, p := range n.in {
 		in(p)
 	}

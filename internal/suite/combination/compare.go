@@ -15,7 +15,7 @@ type comparison struct {
 	fields     *regexp.Regexp // names of the value's fields that may differ
 	topics     *regexp.Regexp // topics on which the second session may have more records
 	skipValues bool           // a transform moves one of those fields, so values cannot be compared
-	decoder    *decoder       // needed with fields
+	decoder    *decoder       // required if fields is set
 }
 
 // diff describes the first difference, or returns "". A session that stops with an error loses

@@ -50,7 +50,7 @@ func (c schemaCache) decode(compile func(string) (decodeFunc, error), schema str
 	return v, nil
 }
 
-// decoder reads records as a consumer does that knows the connector's properties. It shares no
+// decoder decodes records like a consumer that knows the connector's properties. It shares no
 // code with the printers.
 type decoder struct {
 	properties map[string]string
@@ -142,7 +142,7 @@ func (d *decoder) decodeApicurio(r *record, side string, data []byte) (any, erro
 	default:
 		return d.decodeFramed(compileAvro, 8, data)
 	}
-	id := r.header("apicurio." + side + "." + cmp.Or(d.properties[prefix+"use-id"], "globalId"))
+	id := r.headerValue("apicurio." + side + "." + cmp.Or(d.properties[prefix+"use-id"], "globalId"))
 	if len(id) != 8 {
 		return nil, errors.New("no header with the schema id")
 	}

@@ -10,7 +10,7 @@
 //   - After a restart from any durable state, the connector writes exactly the records that
 //     follow that state. So only a sink that keeps uncommitted records has repeats.
 //
-// options.go lists what is drawn. The pipeline is not exported, so the test itself is
+// options.go lists the templates. The pipeline is not exported, so the test itself is
 // TestCombination in package connector:
 //
 //	go test ./connector -run TestCombination                  # seeds 1 to 1,000

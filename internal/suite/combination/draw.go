@@ -58,65 +58,65 @@ func (c configuration) chainMatches(expression string) bool {
 	return false
 }
 
-// without returns a copy of the configuration without the settings of a template.
-func (c configuration) without(template string) configuration {
+// withoutTemplate returns a copy of the configuration without the settings of a template.
+func (c configuration) withoutTemplate(template string) configuration {
 	return slices.DeleteFunc(slices.Clone(c), func(s setting) bool { return s.template == template })
 }
 
-// testCase is everything that a seed determines.
+// testCase holds the inputs that are generated from one seed.
 type testCase struct {
 	configuration configuration
 	workload      *workload
-	option        independentOption // the one that is toggled
+	option        independentOption // the option that the test toggles
 	optionOn      setting
-	restartAt     int // selects the state to restart from, modulo their number
+	restartAt     int // index of the restart checkpoint, modulo their count
 }
 
-// drawer draws the parts of a test case.
-type drawer struct {
+// generator generates the random parts of a test case.
+type generator struct {
 	*rand.Rand
 
 	unwrapped bool     // the chain so far turns the envelope into a row
-	added     []string // the fields that it adds
+	added     []string // the fields that the chain has added so far
 	named     []column // the extra columns that the configuration names; every table contains them
 }
 
-func newDrawer(seed uint64) *drawer { return &drawer{Rand: rand.New(rand.NewPCG(seed, 0))} }
+func newGenerator(seed uint64) *generator { return &generator{Rand: rand.New(rand.NewPCG(seed, 0))} }
 
 func drawCase(seed uint64) testCase {
-	d := newDrawer(seed)
-	c, option := d.configuration(), pick(d, independentOptions())
+	d := newGenerator(seed)
+	c, option := d.drawConfiguration(), pick(d, independentOptions())
 	if d.chance(25) { // transaction metadata interacts with the most features
 		option = independentOptions()[0]
 	}
 	return testCase{
-		configuration: c, option: option, optionOn: d.setting(option.template, "", ""), restartAt: d.IntN(1 << 20),
-		workload: d.workload(strings.Contains(c.String(), "EventRouter")),
+		configuration: c, option: option, optionOn: d.drawSetting(option.template, "", ""), restartAt: d.IntN(1 << 20),
+		workload: d.drawWorkload(strings.Contains(c.String(), "EventRouter")),
 	}
 }
 
-func (d *drawer) configuration() (c configuration) {
-	for _, o := range options() {
+func (d *generator) drawConfiguration() (c configuration) {
+	for _, o := range optionTemplates() {
 		if d.chance(o.percent) {
-			c = append(c, d.setting(o.template, "", ""))
+			c = append(c, d.drawSetting(o.template, "", ""))
 		}
 	}
 	for _, o := range independentOptions() {
 		if d.chance(o.percent) {
-			c = append(c, d.setting(o.template, "", ""))
+			c = append(c, d.drawSetting(o.template, "", ""))
 		}
 	}
-	c = append(c, d.chain()...)
+	c = append(c, d.drawChain()...)
 	return append(c,
-		d.setting(d.template(append(converters(), keyConverters()...)), "key.converter", "key.converter."),
-		d.setting(d.template(append(converters(), valueConverters()...)), "value.converter", "value.converter."))
+		d.drawSetting(d.drawTemplate(append(converterTemplates(), keyConverters()...)), "key.converter", "key.converter."),
+		d.drawSetting(d.drawTemplate(append(converterTemplates(), valueConverters()...)), "value.converter", "value.converter."))
 }
 
-func (d *drawer) chance(percent int) bool { return d.IntN(100) < percent }
+func (d *generator) chance(percent int) bool { return d.IntN(100) < percent }
 
-func pick[T any](d *drawer, list []T) T { return list[d.IntN(len(list))] }
+func pick[T any](d *generator, list []T) T { return list[d.IntN(len(list))] }
 
-func (d *drawer) template(lines []weighted) string {
+func (d *generator) drawTemplate(lines []weighted) string {
 	total := 0
 	for _, l := range lines {
 		total += l.weight
@@ -131,29 +131,29 @@ func (d *drawer) template(lines []weighted) string {
 // addedField matches the names that the templates give to new fields.
 var addedField = regexp.MustCompile(`\b(renamed|region|wrapped|added\w*)\b`)
 
-// chain draws up to five transforms. Most have a predicate, without which many would stop at
+// drawChain draws up to five transforms. Most have a predicate, without which many would stop at
 // the first heartbeat or schema change.
-func (d *drawer) chain() (chain []setting) {
+func (d *generator) drawChain() (chain []setting) {
 	for i := range pick(d, []int{0, 1, 1, 2, 2, 2, 3, 3, 4, 5}) {
-		template := d.template(transforms())
+		template := d.drawTemplate(transformTemplates())
 		if !d.unwrapped && d.chance(25) {
 			template = unwrap
 		}
 		alias := fmt.Sprint("t", i)
 		prefix := "transforms." + alias + "."
-		s := d.setting(template, prefix+"type", prefix)
+		s := d.drawSetting(template, prefix+"type", prefix)
 		if d.chance(6) {
-			d.corrupt(s)
+			d.corruptSetting(s)
 		}
 		s.properties["transforms"] = alias
-		predicate := d.template(predicates())
+		predicate := d.drawTemplate(predicateTemplates())
 		if strings.Contains(template, "EventRouter") && d.chance(90) {
 			predicate = kafka + `predicates.TopicNameMatches; pattern=.*\.outbox`
 		} else if d.chance(25) {
 			predicate = ""
 		}
 		if predicate != "" {
-			maps.Copy(s.properties, d.setting(predicate, "predicates."+alias+".type", "predicates."+alias+".").properties)
+			maps.Copy(s.properties, d.drawSetting(predicate, "predicates."+alias+".type", "predicates."+alias+".").properties)
 			s.properties["predicates"], s.properties[prefix+"predicate"] = alias, alias
 			if d.chance(10) {
 				s.properties[prefix+"negate"] = "true"
@@ -166,15 +166,15 @@ func (d *drawer) chain() (chain []setting) {
 	return chain
 }
 
-// corrupt gives one property of a setting a value that is probably invalid.
-func (d *drawer) corrupt(s setting) {
+// corruptSetting sets one property of a setting to a value that is probably invalid.
+func (d *generator) corruptSetting(s setting) {
 	s.properties[pick(d, slices.Sorted(maps.Keys(s.properties)))] = pick(d, []string{"", "x", "-1", ",", ":", ".", "(", "$9", "a:b:c:d"})
 }
 
-// setting expands a template. Its class becomes the property classProperty.
-func (d *drawer) setting(template, classProperty, prefix string) setting {
+// drawSetting expands a template. Its class becomes the property classProperty.
+func (d *generator) drawSetting(template, classProperty, prefix string) setting {
 	s := setting{template: template, properties: map[string]string{}}
-	for item := range strings.SplitSeq(d.expand(template), "; ") {
+	for item := range strings.SplitSeq(d.expandTemplate(template), "; ") {
 		name, value, isProperty := strings.Cut(item, "=")
 		switch {
 		case !isProperty:
@@ -191,8 +191,8 @@ func (d *drawer) setting(template, classProperty, prefix string) setting {
 	return s
 }
 
-// expand resolves the alternatives of a template, innermost first, and then its placeholders.
-func (d *drawer) expand(s string) string {
+// expandTemplate resolves the alternatives of a template, innermost first, and then its placeholders.
+func (d *generator) expandTemplate(s string) string {
 	for end := strings.IndexByte(s, '>'); end >= 0; end = strings.IndexByte(s, '>') {
 		start := strings.LastIndexByte(s[:end], '<')
 		s = s[:start] + pick(d, strings.Split(s[start+1:end], "|")) + s[end+1:]

@@ -14,8 +14,8 @@ type option struct {
 	template string
 }
 
-// options are the properties that may change any record.
-func options() []option {
+// optionTemplates are the properties that may change any record.
+func optionTemplates() []option {
 	return []option{
 		{15, "connector.class=io.debezium.connector.mariadb.MariaDbConnector"},
 		{25, "debezium.version=3.7; cdcd.tinyint.int16.columns=<|.*tiny>"},
@@ -53,8 +53,8 @@ func options() []option {
 	}
 }
 
-// independentOption is an option that changes only what it owns. The strings after the template
-// are regular expressions, and an empty one matches nothing.
+// independentOption is an option that changes only specific headers, fields and topics. The
+// strings after the template are regular expressions, and an empty one matches nothing.
 type independentOption struct {
 	percent  int
 	template string
@@ -100,8 +100,8 @@ const (
 	groovy      = "; language=jsr223.groovy; null.handling.mode=<||drop>"
 )
 
-// converters are drawn once for keys and once for values.
-func converters() []weighted {
+// converterTemplates are drawn once for keys and once for values.
+func converterTemplates() []weighted {
 	return []weighted{
 		{16, "org.apache.kafka.connect.json.JsonConverter; schemas.enable=<true|true|false>; " + jsonOptions},
 		{8, "io.confluent.connect.avro.AvroConverter; " + confluentURL + "; connect.meta.data=<|false>; ignore.default.for.nullables=<|true>; scrub.invalid.names=<|true>; discard.type.doc.default=<|true>"},
@@ -142,7 +142,7 @@ const unwrap = debezium + "<ExtractNewRecordState|ExtractNewRecordState|UnwrapFr
 	"add.fields=<|op,table|source.ts_ms:added; add.fields.prefix=''|transaction.id:added_transaction,transaction.total_order:added_transaction_order; add.fields.prefix=''>; add.headers=<||op,lsn|db,transaction.id>; route.by.field=<|||||name>; " +
 	"drop.fields.header.name=<||changed>; drop.fields.from.key=<|true>; drop.fields.keep.schema.compatible=<|false>"
 
-func transforms() []weighted {
+func transformTemplates() []weighted {
 	return []weighted{
 		{4, unwrap},
 		{8, debezium + "outbox.EventRouter; table.expand.json.payload=<true|true|>; table.fields.additional.placement=<|type:header|type:envelope:kind,qty:header>; route.tombstone.on.empty.payload=<|true>; table.json.payload.null.behavior=<|optional_bytes>; table.field.event.timestamp=<||created>; field.name.adjustment.mode=<|avro>"},
@@ -182,7 +182,7 @@ func transforms() []weighted {
 	}
 }
 
-func predicates() []weighted {
+func predicateTemplates() []weighted {
 	return []weighted{
 		{10, kafka + `predicates.TopicNameMatches; pattern=.*\.shop\..*`},
 		{2, kafka + `predicates.TopicNameMatches; pattern=<.*orders.*|.*\.outbox|.*transaction>`},

@@ -12,7 +12,7 @@ import (
 func TestDraw_CoversEveryClass(t *testing.T) {
 	drawn := map[string]bool{"org.apache.kafka.connect.storage.SimpleHeaderConverter": true} // the default
 	for seed := range uint64(5000) {
-		for _, value := range newDrawer(seed).configuration().properties() {
+		for _, value := range newGenerator(seed).drawConfiguration().properties() {
 			drawn[value] = true
 		}
 	}
@@ -28,7 +28,7 @@ func TestTemplates_AreValid(t *testing.T) {
 	check := func(template, classProperty, prefix string, more map[string]string) {
 		t.Helper()
 		for seed := range uint64(10) {
-			c := configuration{{properties: more}, newDrawer(seed).setting(template, classProperty, prefix)}
+			c := configuration{{properties: more}, newGenerator(seed).drawSetting(template, classProperty, prefix)}
 			_, warnings, err := config.Parse("c", c.properties())
 			if ignored := slices.ContainsFunc(warnings, func(w property.Warning) bool { return strings.Contains(w.Text, "no effect") }); err != nil || ignored {
 				t.Errorf("%s\nerror: %v\nwarnings: %v", c, err, warnings)
@@ -36,19 +36,19 @@ func TestTemplates_AreValid(t *testing.T) {
 			}
 		}
 	}
-	for _, o := range options() {
+	for _, o := range optionTemplates() {
 		check(o.template, "", "", nil)
 	}
 	for _, o := range independentOptions() {
 		check(o.template, "", "", nil)
 	}
-	for _, c := range slices.Concat(converters(), keyConverters(), valueConverters()) {
+	for _, c := range slices.Concat(converterTemplates(), keyConverters(), valueConverters()) {
 		check(c.template, "value.converter", "value.converter.", nil)
 	}
-	for _, c := range transforms() {
+	for _, c := range transformTemplates() {
 		check(c.template, "transforms.t.type", "transforms.t.", map[string]string{"transforms": "t"})
 	}
-	for _, c := range predicates() {
+	for _, c := range predicateTemplates() {
 		check(c.template, "predicates.p.type", "predicates.p.", map[string]string{"predicates": "p"})
 	}
 }

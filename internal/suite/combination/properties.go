@@ -10,7 +10,7 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 )
 
-// The properties.
+// The properties that must hold for every configuration.
 const (
 	noPanic      = "no panic"
 	decodable    = "records decode"
@@ -56,7 +56,7 @@ func (c *checker) check() (result, *violation) {
 
 // runChecked runs a configuration, and checks its error and its records.
 func (c *checker) runChecked(cfg configuration) (result, *violation) {
-	d := c.decoder(cfg)
+	d := c.newDecoder(cfg)
 	res := c.start(c.workload, d.properties)
 	if v := checkError(cfg, res.err); v != nil {
 		return res, v
@@ -70,7 +70,7 @@ func (c *checker) runChecked(cfg configuration) (result, *violation) {
 	return res, nil
 }
 
-func (c *checker) decoder(cfg configuration) *decoder {
+func (c *checker) newDecoder(cfg configuration) *decoder {
 	return &decoder{properties: cfg.properties(), registry: c.registry, cache: c.cache}
 }
 
@@ -90,7 +90,7 @@ func (c *checker) checkRecord(d *decoder, r *record) error {
 		return errors.New("the key does not select the record's partition")
 	}
 	decode := func(side string, data []byte) error {
-		id := side + string(r.header("apicurio."+side+".globalId")) + string(r.header("apicurio."+side+".contentId")) + string(data)
+		id := side + string(r.headerValue("apicurio."+side+".globalId")) + string(r.headerValue("apicurio."+side+".contentId")) + string(data)
 		if c.decoded[id] {
 			return nil
 		}
@@ -146,7 +146,7 @@ func (c *checker) checkRestart(base result) *violation {
 
 // checkIndependence toggles the drawn option and compares the records.
 func (c *checker) checkIndependence(base result) *violation {
-	offConfig := c.configuration.without(c.option.template)
+	offConfig := c.configuration.withoutTemplate(c.option.template)
 	onConfig, off, on := c.configuration, base, base
 	var v *violation
 	if len(offConfig) == len(onConfig) {
@@ -158,7 +158,7 @@ func (c *checker) checkIndependence(base result) *violation {
 	if v != nil || offConfig.chainMatches(c.option.unless) {
 		return v
 	}
-	cmp := comparison{headers: compileOptional(c.option.headers), fields: compileOptional(c.option.fields), topics: compileOptional(c.option.topics), decoder: c.decoder(onConfig)}
+	cmp := comparison{headers: compileOptional(c.option.headers), fields: compileOptional(c.option.fields), topics: compileOptional(c.option.topics), decoder: c.newDecoder(onConfig)}
 	if cmp.topics != nil && offConfig.chainMatches("(?i)route") {
 		cmp.topics = regexp.MustCompile("") // the added records may be on any topic
 	}

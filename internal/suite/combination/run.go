@@ -22,7 +22,7 @@ type suite struct {
 	cache schemaCache
 
 	refused, stopped, completed int
-	productive                  int // completed, with records
+	productive                  int // completed cases that wrote records
 	toggled, restarted          int // cases in which the comparison covered records
 	records                     int
 	reported                    map[string]bool
@@ -86,20 +86,20 @@ func (s *suite) runCase(seed uint64, verbose bool) {
 			s.t.Logf("record %d: %s", i, &res.Sink.records[i])
 		}
 	}
-	s.count(c, res)
+	s.countOutcome(c, res)
 	if v == nil {
 		return
 	}
 	// One fault usually fails many cases. Report each message once.
 	if kind := v.property + regexp.MustCompile(`\d+`).ReplaceAllString(v.summary, ""); !s.reported[kind] {
 		s.reported[kind] = true
-		v = s.reduce(c.testCase, v)
+		v = s.reduceConfiguration(c.testCase, v)
 		s.t.Errorf("property %q does not hold: %s\n%s\n\nreduced configuration:\n%s\nworkload:\n%s\nrun this case: CDCD_SEED=%d go test ./connector -run TestCombination -v",
 			v.property, v.summary, v.detail, v.configuration, c.workload, seed)
 	}
 }
 
-func (s *suite) count(c *checker, res result) {
+func (s *suite) countOutcome(c *checker, res result) {
 	switch {
 	case res.refused:
 		s.refused++
@@ -114,8 +114,8 @@ func (s *suite) count(c *checker, res result) {
 	s.restarted += min(1, c.restarted)
 }
 
-// reduce removes each setting without which the same property still fails.
-func (s *suite) reduce(c testCase, v *violation) *violation {
+// reduceConfiguration removes each setting without which the same property still fails.
+func (s *suite) reduceConfiguration(c testCase, v *violation) *violation {
 	for i := range slices.Backward(c.configuration) {
 		smaller := c
 		smaller.configuration = slices.Delete(slices.Clone(c.configuration), i, i+1)

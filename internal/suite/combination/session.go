@@ -31,7 +31,7 @@ type Session struct {
 	Tracker *schema.Tracker
 	Sink    *Sink
 
-	State    event.State // to start from
+	State    event.State // the state to start from
 	Restart  bool        // State was stored by an earlier session
 	Streamed bool        // that session had started to read the binlog
 
@@ -74,7 +74,7 @@ func (r *runner) start(w *workload, properties map[string]string) (res result) {
 		res.refused = true
 		return res
 	}
-	res.State = event.State{Position: res.position(0), Schema: res.history[len(res.history)-1].Version}
+	res.State = event.State{Position: res.positionAt(0), Schema: res.history[len(res.history)-1].Version}
 	if res.Config.Snapshot.EverCopies() {
 		res.State.Snapshot = unfinishedSnapshot(0)
 	}

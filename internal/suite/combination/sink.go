@@ -12,7 +12,7 @@ import (
 	"cdcd/sink/target"
 )
 
-const partitions = 97 // per topic
+const partitions = 97 // partitions per topic
 
 // record is a copy of a record that the pipeline wrote. A nil key or value is a Kafka null.
 type record struct {
@@ -29,7 +29,7 @@ type header struct {
 	value []byte
 }
 
-func (r *record) header(name string) []byte {
+func (r *record) headerValue(name string) []byte {
 	for _, h := range r.headers {
 		if h.name == name {
 			return h.value

@@ -21,7 +21,7 @@ const (
 // offsetOf returns the binlog offset at which transaction i begins.
 func offsetOf(i int) uint64 { return uint64(i+1) * transactionSize }
 
-func (s *Session) position(i int) event.Position {
+func (s *Session) positionAt(i int) event.Position {
 	return event.Position{Flavor: s.Config.Flavor, Server: "1", File: binlogFile, Offset: offsetOf(i)}
 }
 
@@ -67,7 +67,7 @@ func (s *Session) Snapshot(selected func(schema.ID) bool) *Source {
 	events := s.workload.snapshot
 	return &Source{next: int(s.State.Snapshot.Rows), end: len(events) + 1, load: func(i int) []event.Item {
 		if i == len(events) {
-			return []event.Item{event.Commit{Position: s.position(0), Snapshot: &event.Progress{Rows: int64(i)}}}
+			return []event.Item{event.Commit{Position: s.positionAt(0), Snapshot: &event.Progress{Rows: int64(i)}}}
 		}
 		if !selected(events[i].table) {
 			return nil
@@ -76,9 +76,9 @@ func (s *Session) Snapshot(selected func(schema.ID) bool) *Source {
 		if i == len(events)-1 {
 			marker = event.LastRow
 		}
-		items := []event.Item{s.rows(&events[i], event.Meta{File: binlogFile, Pos: offsetOf(0), Micros: startMicros, Snapshot: marker})}
+		items := []event.Item{s.newRows(&events[i], event.Meta{File: binlogFile, Pos: offsetOf(0), Micros: startMicros, Snapshot: marker})}
 		if events[i].split {
-			items = append(items, event.Commit{Position: s.position(0), Snapshot: unfinishedSnapshot(i + 1)}, nil)
+			items = append(items, event.Commit{Position: s.positionAt(0), Snapshot: unfinishedSnapshot(i + 1)}, nil)
 		}
 		return items
 	}}
@@ -92,7 +92,7 @@ func unfinishedSnapshot(done int) *event.Progress {
 func (s *Session) Binlog() *Source {
 	s.Sink.streaming = true
 	return &Source{next: int(s.State.Position.Offset/transactionSize) - 1, end: len(s.workload.binlog), load: func(i int) []event.Item {
-		items := s.transaction(i)
+		items := s.transactionItems(i)
 		if s.workload.binlog[i].pause {
 			items = append(items, nil)
 		}
@@ -100,7 +100,7 @@ func (s *Session) Binlog() *Source {
 	}}
 }
 
-func (w *workload) txn(i int) *event.Txn {
+func (w *workload) txnAt(i int) *event.Txn {
 	txn := &event.Txn{File: binlogFile, Pos: offsetOf(i), Thread: 9, HasThread: true}
 	if w.gtids {
 		txn.GTID, txn.CommitMicros = fmt.Sprint("3e11fa47-71ca-11e1-9e33-c80aa9429562:", i+1), startMicros+int64(i)
@@ -108,11 +108,11 @@ func (w *workload) txn(i int) *event.Txn {
 	return txn
 }
 
-// transaction returns the items of transaction i, as the binlog reader would yield them.
-func (s *Session) transaction(i int) []event.Item {
+// transactionItems returns the items of transaction i, as the binlog reader would yield them.
+func (s *Session) transactionItems(i int) []event.Item {
 	txn := &s.workload.binlog[i]
-	meta := event.Meta{Txn: s.workload.txn(i), ServerID: 1, File: binlogFile, Pos: offsetOf(i), Micros: startMicros + int64(i)}
-	commit := event.Commit{Position: s.position(i + 1), Micros: meta.Micros}
+	meta := event.Meta{Txn: s.workload.txnAt(i), ServerID: 1, File: binlogFile, Pos: offsetOf(i), Micros: startMicros + int64(i)}
+	commit := event.Commit{Position: s.positionAt(i + 1), Micros: meta.Micros}
 	if txn.ddl != "" {
 		ddl := schema.DDL{Database: database, Statement: txn.ddl, Group: meta.Txn.ID()}
 		changes, err := s.Tracker.Apply(ddl)
@@ -127,14 +127,14 @@ func (s *Session) transaction(i int) []event.Item {
 	}
 	if e := &txn.events[0]; e.op == event.Read {
 		meta.Txn, meta.Snapshot = nil, event.IncrementalRead
-		return []event.Item{s.rows(e, meta), commit}
+		return []event.Item{s.newRows(e, meta), commit}
 	}
 	begin := event.Begin{Txn: meta.Txn, Pos: meta.Pos, Micros: meta.Micros}
 	items, events := []event.Item{begin}, 0
 	for j := range txn.events {
 		meta.Pos += 100
 		if e := &txn.events[j]; s.Config.Filter.Table(e.table) {
-			items = append(items, s.rows(e, meta))
+			items = append(items, s.newRows(e, meta))
 			if events++; e.split {
 				s.Sink.splits[splitPoint{meta.Txn.ID(), events}] = s.Config.Oversize == config.SplitOversize && s.Config.Delivery != config.Disabled
 				items = append(items, nil)
@@ -151,7 +151,7 @@ func (s *Session) transaction(i int) []event.Item {
 	return append(items, commit)
 }
 
-func (s *Session) rows(e *rowsEvent, meta event.Meta) *event.Rows {
+func (s *Session) newRows(e *rowsEvent, meta event.Meta) *event.Rows {
 	if e.op != event.Read && s.Config.Format.Query {
 		meta.Query = "/* user='ada' */ a statement"
 	}

@@ -14,7 +14,7 @@ const database = "shop"
 // workload is the content of a server: its tables, their rows, and the binlog after them.
 type workload struct {
 	tables   map[schema.ID]string // CREATE TABLE statements
-	history  []*schema.Table      // the versions that they create
+	history  []*schema.Table      // the table versions that those statements create
 	snapshot []rowsEvent
 	binlog   []transaction
 	gtids    bool
@@ -45,10 +45,10 @@ type table struct {
 	columns []column
 }
 
-func (t *table) create() string {
+func (t *table) createStatement() string {
 	var parts []string
 	for _, c := range t.columns {
-		parts = append(parts, c.sql())
+		parts = append(parts, c.definitionSQL())
 	}
 	if t.key != nil {
 		parts = append(parts, "PRIMARY KEY ("+strings.Join(t.key, ", ")+")")
@@ -56,19 +56,19 @@ func (t *table) create() string {
 	return "CREATE TABLE " + t.id.Name + " (" + strings.Join(parts, ", ") + ")"
 }
 
-func (d *drawer) workload(outbox bool) *workload {
+func (d *generator) drawWorkload(outbox bool) *workload {
 	w := &workload{tables: map[schema.ID]string{}, gtids: d.chance(80)}
-	tables := d.tables(outbox)
+	tables := d.drawTables(outbox)
 	tracker := schema.New()
 	tracker.SetDatabase("", "utf8mb4", "utf8mb4_bin")
 	tracker.SetDatabase(database, "utf8mb4", "utf8mb4_bin")
 	for _, t := range tables {
-		w.tables[t.id] = t.create()
-		if _, err := tracker.Apply(schema.DDL{Database: database, Statement: t.create()}); err != nil {
-			panic(fmt.Sprintf("%s: %v", t.create(), err))
+		w.tables[t.id] = t.createStatement()
+		if _, err := tracker.Apply(schema.DDL{Database: database, Statement: t.createStatement()}); err != nil {
+			panic(fmt.Sprintf("%s: %v", t.createStatement(), err))
 		}
 		for range d.IntN(3) {
-			w.snapshot = append(w.snapshot, d.rowsEvent(t, event.Read, false))
+			w.snapshot = append(w.snapshot, d.drawRowsEvent(t, event.Read, false))
 		}
 	}
 	w.history = tracker.Versions()
@@ -78,12 +78,12 @@ func (d *drawer) workload(outbox bool) *workload {
 		txn := transaction{pause: d.chance(60)}
 		switch n := d.IntN(100); {
 		case n < 22:
-			txn.ddl = d.ddl(pick(d, tables))
+			txn.ddl = d.drawDDL(pick(d, tables))
 		case n < 28:
-			txn.events = []rowsEvent{d.rowsEvent(tables[0], event.Read, false)}
+			txn.events = []rowsEvent{d.drawRowsEvent(tables[0], event.Read, false)}
 		default:
 			for range 1 + d.IntN(3) {
-				txn.events = append(txn.events, d.rowsEvent(pick(d, tables), pick(d, []event.Op{event.Create, event.Update, event.Delete}), minimal))
+				txn.events = append(txn.events, d.drawRowsEvent(pick(d, tables), pick(d, []event.Op{event.Create, event.Update, event.Delete}), minimal))
 			}
 		}
 		w.binlog = append(w.binlog, txn)
@@ -91,8 +91,8 @@ func (d *drawer) workload(outbox bool) *workload {
 	return w
 }
 
-// tables draws two or three tables. The first has a primary key.
-func (d *drawer) tables(outbox bool) (tables []*table) {
+// drawTables draws two or three tables. The first has a primary key.
+func (d *generator) drawTables(outbox bool) (tables []*table) {
 	add := func(name string, key []string, columns ...column) {
 		t := &table{id: schema.ID{Database: database, Name: name}, key: key, columns: slices.Concat(commonColumns(), d.named, columns)}
 		for range d.IntN(3) {
@@ -113,14 +113,14 @@ func (d *drawer) tables(outbox bool) (tables []*table) {
 }
 
 // addColumn appends a column that the table does not have yet.
-func (d *drawer) addColumn(t *table) column {
+func (d *generator) addColumn(t *table) column {
 	unused := slices.DeleteFunc(extraColumns(), func(c column) bool { return hasColumn(t.columns, c.name) })
 	t.columns = append(t.columns, pick(d, unused))
 	return t.columns[len(t.columns)-1]
 }
 
-// ddl draws a statement and applies it to the table.
-func (d *drawer) ddl(t *table) string {
+// drawDDL draws a statement and applies it to the table.
+func (d *generator) drawDDL(t *table) string {
 	name, last := t.id.Name, len(t.columns)-1
 	switch n := d.IntN(10); {
 	case n < 3:
@@ -133,24 +133,24 @@ func (d *drawer) ddl(t *table) string {
 		t.columns = t.columns[:last]
 		return "ALTER TABLE " + name + " DROP COLUMN `" + dropped.name + "`"
 	}
-	return "ALTER TABLE " + name + " ADD COLUMN " + d.addColumn(t).sql()
+	return "ALTER TABLE " + name + " ADD COLUMN " + d.addColumn(t).definitionSQL()
 }
 
-func (d *drawer) rowsEvent(t *table, op event.Op, minimal bool) rowsEvent {
+func (d *generator) drawRowsEvent(t *table, op event.Op, minimal bool) rowsEvent {
 	e := rowsEvent{table: t.id, op: op, partial: minimal && t.key != nil && op != event.Create, tagged: d.chance(40), split: d.chance(40)}
 	for range pick(d, []int{1, 1, 2, 3}) {
 		var c change
 		if op == event.Update || op == event.Delete {
-			c.before = d.row(t, e.partial)
+			c.before = d.drawRow(t, e.partial)
 		}
 		switch op {
 		case event.Create, event.Read:
-			c.after = d.row(t, false)
+			c.after = d.drawRow(t, false)
 		case event.Update: // may change the key, or nothing
 			c.after = slices.Clone(c.before)
 			for i, column := range t.columns {
 				if d.chance(25) {
-					c.after[i] = d.value(column)
+					c.after[i] = d.drawValue(column)
 				}
 			}
 		case event.Delete, event.Truncate:
@@ -160,19 +160,19 @@ func (d *drawer) rowsEvent(t *table, op event.Op, minimal bool) rowsEvent {
 	return e
 }
 
-// row draws a row image. A minimal one lacks the nullable columns.
-func (d *drawer) row(t *table, minimal bool) []event.Value {
+// drawRow draws a row image. A minimal one lacks the nullable columns.
+func (d *generator) drawRow(t *table, minimal bool) []event.Value {
 	row := make([]event.Value, len(t.columns))
 	for i, c := range t.columns {
-		if !minimal || !c.nullable() {
-			row[i] = d.value(c)
+		if !minimal || !c.isNullable() {
+			row[i] = d.drawValue(c)
 		}
 	}
 	return row
 }
 
-func (d *drawer) value(c column) event.Value {
-	if c.nullable() && d.chance(25) {
+func (d *generator) drawValue(c column) event.Value {
+	if c.isNullable() && d.chance(25) {
 		return event.Value{Kind: event.Null}
 	}
 	return pick(d, c.values)

@@ -1,22 +1,20 @@
-// Package ddlfuzz holds no product code: its test runs random sequences of DDL
-// with changes of rows in between on real servers, reads what their binlogs
-// hold of it, and compares.
+// Package ddlfuzz contains only a test. It runs random sequences of DDL and row changes on real
+// servers, decodes the binlog, and compares the result with the server.
 //
 //	generator ──▶ server ──▶ binlog ──▶ binlog.Tailer, schema.Tracker
-//	    ▲           │                        │
-//	    └─ state ◀──┤ information_schema ──▶ = the folded tables
+//	    ▲           │                       │
+//	    └─ state ◀──┤ information_schema ──▶ = the tracked tables
 //	                └ SELECT ──────────────▶ = the decoded rows
 //
-// After each statement the tracker's tables must be what information_schema and
-// SHOW CREATE TABLE say. After the changes of rows, the content that the row
-// events make of the content before them must be what SELECT shows, in a text
-// form that is made without the code under test (render_test.go).
+// After each statement, the tracker's tables must match information_schema and SHOW CREATE
+// TABLE. After row changes, applying the row events to the previous contents must produce the
+// result of SELECT. Rows are compared in a text form that does not use the code under test
+// (render_test.go).
 //
-// What the generator writes depends on a seed and on what information_schema
-// said before, so that most statements are accepted; those that are not leave
-// nothing in the binlog, and are counted. A failure prints its seed, which
-// CDCD_SEED sets: the failed sequence is then the first one. It is made shorter
-// by leaving out statements for as long as it fails.
+// The generator uses a seed and the current information_schema, so the server accepts most
+// statements. Rejected statements leave nothing in the binlog and are counted. A failure prints
+// its seed; set CDCD_SEED to run that sequence first. A failing sequence is minimized by
+// removing statements while it still fails.
 //
-// make test runs a few sequences, make test-all 2,000 on each server.
+// make test runs a few sequences, and make test-all runs 2,000 on each server.
 package ddlfuzz

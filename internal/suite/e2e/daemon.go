@@ -7,15 +7,14 @@ import (
 	"cdcd/internal/testenv/daemontest"
 )
 
-// daemon is a cdcd in a process of its own, with what these tests ask of it.
+// daemon is a cdcd process with helper methods for these tests.
 type daemon struct {
 	*daemontest.Daemon
 	t *testing.T
 }
 
-// newDaemon writes the configuration of a daemon with one connector. Its name is
-// "it" unless a property says otherwise: who shares a Kafka with others needs a
-// name of his own, since the position is found there by it.
+// newDaemon configures a daemon with one connector, whose name defaults to "it". Tests that
+// share a Kafka cluster must use distinct names, because the position is stored under the name.
 func newDaemon(t *testing.T, kafka string, connector map[string]string) *daemon {
 	t.Helper()
 	name := cmp.Or(connector["name"], "it")

@@ -1,3 +1,3 @@
-// Package e2e runs the real binary against real servers: what arrives on Kafka
-// after all that can happen in between is compared with what MySQL holds.
+// Package e2e runs the real binary against real servers, injects faults, and compares the
+// records in Kafka with the contents of MySQL.
 package e2e

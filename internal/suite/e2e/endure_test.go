@@ -54,7 +54,7 @@ func (e *endurance) attempt(h *history, count *int) error {
 	stmts.WriteString("BEGIN;")
 	fmt.Fprintf(&stmts, "UPDATE load_db.counts SET n=n+1 WHERE name='%s';", h.name)
 	for range 1 + h.rng.IntN(60) {
-		h.change(&stmts)
+		h.writeChange(&stmts)
 	}
 	stmts.WriteString("COMMIT")
 	if _, err := e.db.ExecContext(context.Background(), stmts.String()); err == nil {

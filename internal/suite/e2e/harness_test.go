@@ -73,7 +73,7 @@ func (w *workload) consumer(kafka *kafkatest.Cluster) *consumer {
 	c := &consumer{tail: kafka.Tail(w.topics()...), tables: map[string]*replay{}}
 	for _, h := range w.tables {
 		c.tables[h.name] = newReplay()
-		c.tables[h.name].copied = w.copied
+		c.tables[h.name].hasSnapshot = w.hasSnapshot
 	}
 	return c
 }
@@ -87,7 +87,7 @@ func (c *consumer) consume(t *testing.T) []kafkatest.Record {
 		return nil
 	}
 	for _, r := range records {
-		if err := c.tables[table(r.Topic)].apply(r.Value); err != nil {
+		if err := c.tables[tableOfTopic(r.Topic)].apply(r.Value); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -101,7 +101,7 @@ func (w *workload) arrived(tables map[string]*replay) bool {
 		for key, version := range h.version {
 			_, present := r.rows[key]
 			_, seen := r.seen[key]
-			if w.copied && !seen && !h.present[key] {
+			if w.hasSnapshot && !seen && !h.present[key] {
 				continue // deleted before the copy
 			}
 			if r.seen[key] != version || present != h.present[key] {

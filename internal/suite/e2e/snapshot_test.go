@@ -13,7 +13,7 @@ import (
 // fill gives every key of the workload's tables its first row.
 func (w *workload) fill(t *testing.T) {
 	t.Helper()
-	w.copied = true
+	w.hasSnapshot = true
 	for _, h := range w.tables {
 		var values []string
 		for key := range h.version {

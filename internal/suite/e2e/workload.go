@@ -13,25 +13,24 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// workload changes rows at random so that a reader of the topics can tell
-// whether it saw every change in order: every change of a key raises the key's
-// version by one, and a row that is inserted again goes on from the version
-// that it was deleted at.
+// workload changes rows at random, in a way that lets a consumer detect missing and reordered
+// changes. Each insert or update increments the key's version, and a reinserted row continues
+// from the version at which it was deleted.
 type workload struct {
-	db     *sql.DB
-	tables []*history
-	copied bool // there are rows that no reader of the binlog sees
+	db          *sql.DB
+	tables      []*history
+	hasSnapshot bool // some rows arrive only through a snapshot
 }
 
-// history is what was done to one table. One goroutine changes one table.
+// history tracks the changes made to one table. Each table is changed by a single goroutine.
 type history struct {
 	name    string
 	rng     *rand.Rand
-	version []int  // of each key: the number of its changes so far
+	version []int  // current version of each key
 	present []bool // whether the key has a row
 }
 
-// newWorkload makes the database and its tables.
+// newWorkload creates the database and its tables.
 func newWorkload(t *testing.T, db *sql.DB, tables, keys int, seed uint64) *workload {
 	t.Helper()
 	w := &workload{db: db}
@@ -56,22 +55,22 @@ func mustExec(t *testing.T, db *sql.DB, stmt string) {
 	}
 }
 
-// A load without an end makes a pause after each transaction on a table: what matters is
-// that there is always something under way, not how much it comes to.
+// An endless workload pauses after each transaction, because tests need continuous activity
+// rather than volume.
 const (
 	endless = math.MaxInt
 	pace    = 10 * time.Millisecond
 )
 
-// run makes changes changes to each table, in transactions of 1 to 60 and with a pause
-// after each, until done or ctx ends.
+// run makes the given number of changes to each table, in transactions of 1 to 60 changes with
+// a pause after each. It stops early if ctx ends.
 func (w *workload) run(ctx context.Context, changes int, rest time.Duration) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, h := range w.tables {
 		g.Go(func() error {
 			for left := changes; left > 0 && ctx.Err() == nil; pause(ctx, rest) {
 				n := min(left, 1+h.rng.IntN(60))
-				if err := h.transaction(ctx, w.db, n); err != nil {
+				if err := h.runTransaction(ctx, w.db, n); err != nil {
 					return err
 				}
 				left -= n
@@ -82,7 +81,7 @@ func (w *workload) run(ctx context.Context, changes int, rest time.Duration) err
 	return g.Wait()
 }
 
-// pause waits, or until ctx ends.
+// pause waits for d or until ctx ends.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):
@@ -90,20 +89,20 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// transaction makes n changes. It does not follow ctx: a change whose outcome
-// is not known would make the history useless.
-func (h *history) transaction(ctx context.Context, db *sql.DB, n int) error {
+// runTransaction commits n changes. It ignores cancellation, because an unknown outcome would
+// invalidate the history.
+func (h *history) runTransaction(ctx context.Context, db *sql.DB, n int) error {
 	var stmts strings.Builder
 	stmts.WriteString("BEGIN;")
 	for range n {
-		h.change(&stmts)
+		h.writeChange(&stmts)
 	}
 	stmts.WriteString("COMMIT")
 	_, err := db.ExecContext(context.WithoutCancel(ctx), stmts.String())
 	return err
 }
 
-func (h *history) change(stmts *strings.Builder) {
+func (h *history) writeChange(stmts *strings.Builder) {
 	key := h.rng.IntN(len(h.version))
 	h.version[key]++
 	v, note := h.version[key], strings.Repeat("n", h.rng.IntN(60))
@@ -111,7 +110,7 @@ func (h *history) change(stmts *strings.Builder) {
 	case !h.present[key]:
 		fmt.Fprintf(stmts, "INSERT INTO load_db.%s VALUES (%d,%d,'%s');", h.name, key, v, note)
 	case h.rng.IntN(5) == 0:
-		// The delete's event holds the version before it; the next one follows it.
+		// A delete does not use up a version: its event contains the previous one.
 		h.version[key]--
 		fmt.Fprintf(stmts, "DELETE FROM load_db.%s WHERE id=%d;", h.name, key)
 	default:

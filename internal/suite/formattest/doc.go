@@ -1,7 +1,6 @@
-// Package formattest has other programs read what cdcd writes, with real servers on all
-// sides: MySQL, Kafka, a schema registry, and the deserializers that people use in Java
-// and in Python. What they read must be what JSON says, which the recorded cases of package
-// golden hold to Debezium byte for byte.
+// Package formattest reads cdcd's records with the common Java and Python deserializers, using
+// real MySQL, Kafka and schema registry servers. The decoded values must match cdcd's JSON
+// output, which the cases of package golden compare with Debezium byte for byte.
 //
-// It also takes the registry away while rows change.
+// It also tests a registry outage while rows change.
 package formattest

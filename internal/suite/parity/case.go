@@ -9,36 +9,36 @@ import (
 	"cdcd/internal/oracle/golden"
 )
 
-// scenario is one case.
+// scenario is one case of testdata/parity.
 type scenario struct {
 	name       string
-	setup, run string            // SQL
+	setup, run string            // contents of setup.sql and run.sql
 	again      string            // SQL for a second start, "" for none
-	props      map[string]string // of the connector
-	differs    string            // why the records differ, "" where they must not
-	live       string            // why no recording of the case is kept, "" where one is
+	props      map[string]string // connector properties
+	differs    string            // why the records differ; "" if they must be equal
+	live       string            // why no recording is kept; "" if one is
 	worker     worker
 }
 
-// worker is what runs Debezium for a case.
+// worker configures the process that runs Debezium for a case.
 type worker struct {
-	// Debezium is its release.
+	// Debezium is the Debezium release.
 	Debezium string `json:"-"`
-	// Scripting adds its transforms that take an expression.
+	// Scripting adds Debezium's scripting transforms.
 	Scripting bool `json:"scripting"`
-	// Tracing puts OpenTelemetry beside it.
+	// Tracing adds OpenTelemetry.
 	Tracing bool `json:"tracing"`
 }
 
-// load reads all cases in a folder, in the order of their names.
-func load(root string) ([]scenario, error) {
-	folders, err := filepath.Glob(filepath.Join(root, "*", "connector.json"))
+// loadScenarios reads all cases in a directory, sorted by name.
+func loadScenarios(root string) ([]scenario, error) {
+	paths, err := filepath.Glob(filepath.Join(root, "*", "connector.json"))
 	if err != nil {
 		return nil, err
 	}
 	var all []scenario
-	for _, path := range folders {
-		s, err := read(filepath.Dir(path))
+	for _, path := range paths {
+		s, err := readScenario(filepath.Dir(path))
 		if err != nil {
 			return nil, err
 		}
@@ -47,31 +47,30 @@ func load(root string) ([]scenario, error) {
 	return all, nil
 }
 
-func read(dir string) (s scenario, err error) {
+func readScenario(dir string) (s scenario, err error) {
 	s.name = filepath.Base(dir)
-	if s.setup, err = text(dir, "setup.sql"); err != nil {
+	if s.setup, err = readText(dir, "setup.sql"); err != nil {
 		return s, err
 	}
-	if s.run, err = text(dir, "run.sql"); err != nil {
+	if s.run, err = readText(dir, "run.sql"); err != nil {
 		return s, err
 	}
-	if s.again, err = text(dir, "again.sql"); err != nil && !os.IsNotExist(err) {
+	if s.again, err = readText(dir, "again.sql"); err != nil && !os.IsNotExist(err) {
 		return s, err
 	}
-	if s.differs, err = text(dir, "differs.txt"); err != nil && !os.IsNotExist(err) {
+	if s.differs, err = readText(dir, "differs.txt"); err != nil && !os.IsNotExist(err) {
 		return s, err
 	}
-	if s.live, err = text(dir, "live.txt"); err != nil && !os.IsNotExist(err) {
+	if s.live, err = readText(dir, "live.txt"); err != nil && !os.IsNotExist(err) {
 		return s, err
 	}
-	if err := parse(dir, "worker.json", &s.worker); err != nil && !os.IsNotExist(err) {
+	if err := readJSON(dir, "worker.json", &s.worker); err != nil && !os.IsNotExist(err) {
 		return s, err
 	}
-	return s, parse(dir, "connector.json", &s.props)
+	return s, readJSON(dir, "connector.json", &s.props)
 }
 
-// parse reads a file of JSON.
-func parse(dir, file string, into any) error {
+func readJSON(dir, file string, into any) error {
 	content, err := os.ReadFile(filepath.Join(dir, file))
 	if err != nil {
 		return err
@@ -82,10 +81,9 @@ func parse(dir, file string, into any) error {
 	return nil
 }
 
-func text(dir, file string) (string, error) {
+func readText(dir, file string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(dir, file))
 	return string(b), err
 }
 
-// isMariaDB tells which server the case is for.
 func (s scenario) isMariaDB() bool { return golden.IsMariaDB(s.props) }

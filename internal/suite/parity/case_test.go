@@ -14,7 +14,7 @@ var issue = regexp.MustCompile(`\nDebezium: (DBZ-\d+|dbz#\d+|debezium/debezium#\
 // TestCases_SayWhyTheyDiffer: a case in which cdcd writes something else on purpose
 // names Debezium's issue, or says that none is known, and users can read of it.
 func TestCases_SayWhyTheyDiffer(t *testing.T) {
-	all, err := load(root)
+	all, err := loadScenarios(root)
 	if err != nil {
 		t.Fatal(err)
 	}

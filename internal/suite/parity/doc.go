@@ -1,20 +1,20 @@
-// Package parity runs the real Debezium and cdcd side by side, on one server and with
-// the same connector JSON, and compares what they write: topic by topic, partition by
-// partition, record by record.
+// Package parity runs Debezium and cdcd side by side, on one server and with the same connector
+// JSON, and compares their records in every topic and partition.
 //
-// A case is a folder of testdata/parity with setup.sql, run before the connectors
-// start, connector.json, their properties, and run.sql, run while they stream, or when
-// they have copied what is there and do not stream. With a file again.sql both are
-// stopped behind that, the file is run, and both are started again. Where to find
-// servers is filled in. A file differs.txt says that cdcd writes something
-// else on purpose, and why, and has a line "Debezium: " with the issue there: then the
-// records must differ. A file worker.json asks for Debezium's transforms that take an
-// expression: see worker.
+// A case is a directory in testdata/parity. The last four of its files are optional:
 //
-// A case runs against the release of Debezium that its debezium.version names. Where it
-// names none, CDCD_PARITY_DEBEZIUM does: 3.6, the default, or 3.7.
+//   - setup.sql runs before the connectors start.
+//   - connector.json holds their properties. The test fills in the server addresses.
+//   - run.sql runs while they stream, or after their snapshot if they do not stream.
+//   - again.sql runs after that, while both are stopped; they are then restarted.
+//   - differs.txt explains why cdcd intentionally writes different records, and names the
+//     upstream issue in a line that starts with "Debezium: ". The records must then differ.
+//   - worker.json enables additions such as Debezium's scripting transforms; see worker.
+//   - live.txt explains why the case is not reproducible and has no recording.
 //
-// What Debezium wrote of an equal case can be kept beside it, with the binlog
-// (CDCD_PARITY_KEEP): [cdcd/internal/oracle/golden] reads it, for tests without Debezium. A file
-// live.txt says why nothing is kept, as it would not come again.
+// A case runs against the Debezium release in its debezium.version property, or else the one in
+// CDCD_PARITY_DEBEZIUM: 3.6 (the default) or 3.7.
+//
+// CDCD_PARITY_KEEP saves Debezium's records and the binlog of a matching case in its directory.
+// [cdcd/internal/oracle/golden] reads them for tests that run without Debezium.
 package parity

@@ -27,7 +27,7 @@ func TestParity(t *testing.T) {
 	if only == "" {
 		t.Skip("runs only with CDCD_PARITY=all, or a part of the names of cases (make parity)")
 	}
-	cases, err := load(root)
+	cases, err := loadScenarios(root)
 	if err != nil {
 		t.Fatal(err)
 	}

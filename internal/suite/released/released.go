@@ -26,7 +26,7 @@ const (
 // All returns the releases, oldest first.
 func All() []Release { return []Release{V01, V02} }
 
-func (r Release) commit() string {
+func (r Release) commitHash() string {
 	switch r {
 	case V01:
 		return "9cad730cda391aefccfa48367767625655d8157d"
@@ -42,8 +42,7 @@ func (r Release) Program(ctx context.Context) (string, error) {
 	return r.cachedFile(ctx, "", "cdcd", "go", "build", "-buildvcs=false", "-o", "{}", "./cmd/cdcd")
 }
 
-// Apidiff is the command line of the program that compares exported names, without its
-// arguments.
+// Apidiff returns the command that runs apidiff, without arguments.
 func Apidiff() []string {
 	return []string{"go", "run", "golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f"}
 }
@@ -63,9 +62,9 @@ func (r Release) PackageAPI(ctx context.Context, path string) (string, error) {
 // source tree. In command, {} stands for that path. The suffix names the cache entry.
 func (r Release) cachedFile(ctx context.Context, suffix, file string, command ...string) (string, error) {
 	got, err := fetch.Item{
-		Name: "cdcd-" + string(r) + suffix, Recipe: strings.Join(append(command, r.commit(), runtime.Version()), " "),
+		Name: "cdcd-" + string(r) + suffix, Recipe: strings.Join(append(command, r.commitHash(), runtime.Version()), " "),
 		Make: func(ctx context.Context, dir string) (string, error) {
-			return r.commit()[:12], r.build(ctx, dir, filepath.Join(dir, file), command)
+			return r.commitHash()[:12], r.build(ctx, dir, filepath.Join(dir, file), command)
 		},
 	}.Get(ctx)
 	return filepath.Join(got.Dir, file), err
@@ -80,7 +79,7 @@ func (r Release) build(ctx context.Context, dir, path string, command []string) 
 		return fmt.Errorf("%w: the git history of release %s: %w", fetch.ErrUnavailable, r, err)
 	}
 	args := strings.Split(strings.ReplaceAll(strings.Join(command, "\n"), "{}", path), "\n")
-	if err := run(ctx, source, args...); err != nil {
+	if err := runCommand(ctx, source, args...); err != nil {
 		return fmt.Errorf("build %s of release %s: %w", filepath.Base(path), r, err)
 	}
 	return errors.Join(os.RemoveAll(source), os.Remove(archive))
@@ -92,13 +91,13 @@ func (r Release) extractSource(ctx context.Context, archive, source string) erro
 	if err != nil {
 		return err
 	}
-	if err := run(ctx, strings.TrimSpace(string(top)), "git", "archive", "--output", archive, r.commit()); err != nil {
+	if err := runCommand(ctx, strings.TrimSpace(string(top)), "git", "archive", "--output", archive, r.commitHash()); err != nil {
 		return err
 	}
-	return run(ctx, source, "tar", "-xf", archive)
+	return runCommand(ctx, source, "tar", "-xf", archive)
 }
 
-func run(ctx context.Context, dir string, args ...string) error {
+func runCommand(ctx context.Context, dir string, args ...string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -1,4 +1,4 @@
-// Package rest replays against cdcd what clients send to Kafka Connect's REST interface,
-// and compares the answers with those of a real worker. testdata/connect-rest has both, the
-// rules of the comparison, and where cdcd answers otherwise on purpose.
+// Package rest replays Kafka Connect REST requests against cdcd, and compares the responses
+// with those of a real worker. testdata/connect-rest contains the requests, the responses, the
+// comparison rules and the intentional differences.
 package rest

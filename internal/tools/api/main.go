@@ -28,22 +28,22 @@ func main() {
 
 func run(ctx context.Context) (err error) {
 	for _, release := range released.All() {
-		err = errors.Join(err, compare(ctx, release))
+		err = errors.Join(err, compareWithRelease(ctx, release))
 	}
 	return err
 }
 
-// compare returns an error that lists the incompatible changes since a release.
-func compare(ctx context.Context, release released.Release) error {
+// compareWithRelease returns an error that lists the incompatible changes since a release.
+func compareWithRelease(ctx context.Context, release released.Release) error {
 	names, err := release.API(ctx)
 	if errors.Is(err, fetch.ErrUnavailable) {
-		fmt.Println("exported names are not compared:", err)
+		fmt.Println("skipping the API compatibility check:", err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	changes, err := apidiff(ctx, "-m", names, "cdcd")
+	changes, err := runApidiff(ctx, "-m", names, "cdcd")
 	if err != nil {
 		return err
 	}
@@ -58,15 +58,15 @@ func compare(ctx context.Context, release released.Release) error {
 	return nil
 }
 
-// apidiff returns a line for each incompatible change.
-func apidiff(ctx context.Context, args ...string) ([]string, error) {
+// runApidiff returns a line for each incompatible change.
+func runApidiff(ctx context.Context, args ...string) ([]string, error) {
 	args = slices.Concat(released.Apidiff(), []string{"-incompatible"}, args)
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	var said strings.Builder
-	cmd.Stderr = &said // also names the packages that it leaves out
+	var stderr strings.Builder
+	cmd.Stderr = &stderr // stderr also lists skipped packages, so show it only on failure
 	changes, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%w\n%s", err, said.String())
+		return nil, fmt.Errorf("%w\n%s", err, stderr.String())
 	}
 	return slices.Collect(strings.Lines(string(changes))), nil
 }

@@ -11,18 +11,18 @@ import (
 )
 
 var (
-	// aliased is what apidiff says of a type that became an alias into another package, and
-	// of a constant of that type.
+	// aliased matches apidiff's line for a type that became an alias into another package, or
+	// for a constant of that type.
 	aliased   = regexp.MustCompile(`^- \./([\w/]+)\.(\w+): changed from (\w+) to (cdcd/[\w/]+)\.(\w+)\n`)
 	changed   = regexp.MustCompile(`: changed from (.*) to (.*)`)
 	qualified = regexp.MustCompile(`cdcd/[\w/]+\.\w+`)
-	// subject is the name that a line is about, or the type of its field or method.
+	// subject matches the name that a line reports; for a field or method, it matches the type.
 	subject = regexp.MustCompile(`^- (?:\S+, method set of )?[(*]*(\w+)`)
 )
 
-// followMoves corrects apidiff, which does not follow an alias into another package. It reports
-// every use of such a type as changed, and does not compare the type's members and constants.
-// The result lacks the former and has the latter.
+// followMoves corrects the output of apidiff, which does not follow an alias into another
+// package. It removes the false reports for every use of such a type, and adds a comparison of
+// the type's members and constants.
 func followMoves(ctx context.Context, release released.Release, changes []string) ([]string, error) {
 	type move struct{ from, to string }
 	moves, bare := map[move][]string{}, map[string]string{}
@@ -38,7 +38,7 @@ func followMoves(ctx context.Context, release released.Release, changes []string
 		if err != nil {
 			return nil, err
 		}
-		lines, err := apidiff(ctx, old, mv.to)
+		lines, err := runApidiff(ctx, old, mv.to)
 		if err != nil {
 			return nil, err
 		}

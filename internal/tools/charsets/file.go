@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// file is the input of package column: lines of text, including one per character set with
-// the start of its tables, an empty line, and the tables. These are 16-bit numbers, the
-// lower byte first: Unicode characters, 0 where there is none.
+// file builds charsets.bin, which package column reads. The file has a text header with one
+// line of table offsets for each character set, then an empty line, then little-endian 16-bit
+// words. A character is stored as its Unicode code point, or 0 if it has none.
 //
-//	single   256 characters, by the byte
-//	double   for 32 characters each from 0x8000 on, where they stand
-//	triple   the same for what follows 0x8F
-//	quad     GB18030's four bytes, counted: how many runs; of each run the first
-//	         number and its character
+// The words start with blocks of 32 characters, many of which are shared. The tables follow:
 //
-// Blocks of 32 characters come first; many are shared.
+//	single  256 characters, indexed by byte
+//	double  the block index for every 32 two-byte codes from 0x8000
+//	triple  like double, for the two bytes after 0x8F
+//	quad    GB18030's four-byte codes: the number of runs, then the ordinal and
+//	        the character of each run's first code
 type file struct {
 	lines  strings.Builder
 	blocks [][blockSize]uint16
@@ -26,17 +26,17 @@ type file struct {
 
 const blockSize = 32
 
-func (f *file) add(set string, chars map[string]rune) {
+func (f *file) addCharset(set string, chars map[string]rune) {
 	single := make([]uint16, 256)
 	for b := range single {
 		single[b] = uint16(chars[string([]byte{byte(b)})])
 	}
-	fmt.Fprintf(&f.lines, "%s %d %d %d %d\n", set, f.table(single),
-		f.table(f.index(chars, "")), f.table(f.index(chars, "\x8f")), f.table(runs(chars)))
+	fmt.Fprintf(&f.lines, "%s %d %d %d %d\n", set, f.addTable(single),
+		f.addTable(f.buildBlockIndex(chars, "")), f.addTable(f.buildBlockIndex(chars, "\x8f")), f.addTable(fourByteRuns(chars)))
 }
 
-// table returns the place of a table behind the blocks, -1 without one.
-func (f *file) table(words []uint16) int {
+// addTable appends a table and returns its offset after the blocks, or -1 if words is nil.
+func (f *file) addTable(words []uint16) int {
 	if words == nil {
 		return -1
 	}
@@ -44,14 +44,15 @@ func (f *file) table(words []uint16) int {
 	return len(f.tables) - len(words)
 }
 
-// index has the characters of two bytes behind a prefix, nil when there are none.
-func (f *file) index(chars map[string]rune, prefix string) (index []uint16) {
-	some := false
+// buildBlockIndex returns the block indexes of the two-byte codes that follow prefix, or nil if
+// there are no such codes.
+func (f *file) buildBlockIndex(chars map[string]rune, prefix string) (index []uint16) {
+	found := false
 	for first := 0x8000; first <= 0xffff; first += blockSize {
 		var block [blockSize]uint16
 		for i := range block {
 			r, ok := chars[prefix+string(binary.BigEndian.AppendUint16(nil, uint16(first+i)))]
-			block[i], some = uint16(r), some || ok
+			block[i], found = uint16(r), found || ok
 		}
 		at := slices.Index(f.blocks, block)
 		if at < 0 {
@@ -60,14 +61,14 @@ func (f *file) index(chars map[string]rune, prefix string) (index []uint16) {
 		}
 		index = append(index, uint16(at))
 	}
-	if !some {
+	if !found {
 		return nil
 	}
 	return index
 }
 
-// runs has the characters of four bytes of the basic plane.
-func runs(chars map[string]rune) (list []uint16) {
+// fourByteRuns returns the quad table, which covers the Basic Multilingual Plane.
+func fourByteRuns(chars map[string]rune) (list []uint16) {
 	next := rune(0)
 	for n := range 4 * 10 * 126 * 10 {
 		r := chars[string([]byte{byte(0x81 + n/12600), byte(0x30 + n/1260%10), byte(0x81 + n/10%126), byte(0x30 + n%10)})]
@@ -84,7 +85,7 @@ func runs(chars map[string]rune) (list []uint16) {
 	return append([]uint16{uint16(len(list) / 2)}, list...)
 }
 
-func (f *file) bytes() []byte {
+func (f *file) encode() []byte {
 	out := []byte("Characters of MySQL's character sets. Made by go run ./internal/tools/charsets, which says what is where.\n" +
 		fmt.Sprintf("blocks %d\n", len(f.blocks)) + f.lines.String() + "\n")
 	for _, block := range f.blocks {

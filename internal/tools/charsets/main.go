@@ -49,7 +49,7 @@ func run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
-	// Names, and how many bytes a character takes at most.
+	// Query each character set's name and maximum bytes per character.
 	sets, err := mysqltest.Ask(ctx, conn, "SET NAMES utf8mb4", "SET sql_mode=''", "CREATE DATABASE charsets", "USE charsets",
 		`SELECT character_set_name, maxlen FROM information_schema.character_sets
 			WHERE character_set_name NOT REGEXP '^utf|^ucs|^binary' ORDER BY 1`)
@@ -58,19 +58,20 @@ func run(ctx context.Context) (err error) {
 	}
 	var f file
 	for _, set := range sets {
-		chars, err := read(ctx, conn, set[0].String, codes(set[1].String))
+		chars, err := convertCodes(ctx, conn, set[0].String, candidateCodes(set[1].String))
 		if err != nil {
 			return fmt.Errorf("%s: %w", set[0].String, err)
 		}
-		f.add(set[0].String, chars)
+		f.addCharset(set[0].String, chars)
 		fmt.Printf("%s: %d characters\n", set[0].String, len(chars))
 	}
-	return os.WriteFile(target, f.bytes(), 0o644)
+	return os.WriteFile(target, f.encode(), 0o644)
 }
 
-// codes are all that may be a character of at most so many bytes. Four bytes are
-// GB18030's, whose characters beyond the basic plane follow a formula.
-func codes(most string) (all []string) {
+// candidateCodes returns the byte sequences of up to maxLen bytes that may encode a character.
+// Only GB18030 has four-byte codes; those beyond the Basic Multilingual Plane follow a formula
+// and are omitted.
+func candidateCodes(maxLen string) (all []string) {
 	add := func(prefix string, from, to int, more func(string)) {
 		for b := from; b <= to; b++ {
 			more(prefix + string([]byte{byte(b)}))
@@ -78,11 +79,11 @@ func codes(most string) (all []string) {
 	}
 	end := func(code string) { all = append(all, code) }
 	add("", 0, 0xff, end)
-	if most == "1" {
+	if maxLen == "1" {
 		return all
 	}
 	add("", 0x81, 0xfe, func(a string) { add(a, 0x40, 0xfe, end) })
-	switch most {
+	switch maxLen {
 	case "3":
 		add("\x8f", 0xa1, 0xfe, func(a string) { add(a, 0xa1, 0xfe, end) })
 	case "4":
@@ -95,9 +96,9 @@ func codes(most string) (all []string) {
 	return all
 }
 
-// read stores codes as text and selects it: the result has those that are one
-// character. The server answers a question mark for what has none in Unicode.
-func read(ctx context.Context, conn *sql.Conn, set string, codes []string) (map[string]rune, error) {
+// convertCodes has the server convert codes to Unicode, and returns those that are exactly one
+// character. The server returns a question mark for a code without a Unicode mapping.
+func convertCodes(ctx context.Context, conn *sql.Conn, set string, codes []string) (map[string]rune, error) {
 	chars := map[string]rune{}
 	for len(codes) > 0 {
 		n := min(len(codes), 20000)

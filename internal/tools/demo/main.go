@@ -25,8 +25,8 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// wanted is how many events DEMO_EXIT=1 waits for.
-const wanted = 20
+// exitAfterEvents is how many events DEMO_EXIT=1 waits for.
+const exitAfterEvents = 20
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -44,31 +44,31 @@ func run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	say("fetching (once) and starting MySQL ...")
-	server, err := mysqltest.Open(ctx, mysqltest.MySQL97, say, mysqltest.FullMetadata())
+	printStatus("fetching (once) and starting MySQL ...")
+	server, err := mysqltest.Open(ctx, mysqltest.MySQL97, printStatus, mysqltest.FullMetadata())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, server.Close()) }()
-	db, err := shop(ctx, server)
+	db, err := createShop(ctx, server)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	binary := filepath.Join(dir, "cdcd")
-	say("building cdcd ...")
+	printStatus("building cdcd ...")
 	build := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/cdcd")
 	build.Stderr = os.Stderr
 	if err := build.Run(); err != nil {
 		return fmt.Errorf("build cdcd: %w", err)
 	}
-	return follow(ctx, binary, server, db)
+	return runDemo(ctx, binary, server, db)
 }
 
-func say(format string, args ...any) { fmt.Printf("# "+format+"\n", args...) }
+func printStatus(format string, args ...any) { fmt.Printf("# "+format+"\n", args...) }
 
-// shop makes the table that the demo follows.
-func shop(ctx context.Context, server *mysqltest.Server) (*sql.DB, error) {
+// createShop creates the table that the demo captures.
+func createShop(ctx context.Context, server *mysqltest.Server) (*sql.DB, error) {
 	db, err := sql.Open("mysql", server.DSN())
 	if err != nil {
 		return nil, err
@@ -85,13 +85,14 @@ func shop(ctx context.Context, server *mysqltest.Server) (*sql.DB, error) {
 	return db, nil
 }
 
-// follow runs cdcd, changes rows and prints events until it has seen enough.
-func follow(ctx context.Context, binary string, server *mysqltest.Server, db *sql.DB) error {
+// runDemo runs cdcd, changes rows and prints events until it is interrupted or DEMO_EXIT ends
+// it.
+func runDemo(ctx context.Context, binary string, server *mysqltest.Server, db *sql.DB) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	dsn := fmt.Sprintf("mysql://root@%s:%d", server.Host, server.Port)
 	args := []string{"dev", "--mysql", dsn, "--tables", "shop.orders", "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0"}
-	say("cdcd %s", strings.Join(args, " "))
+	printStatus("cdcd %s", strings.Join(args, " "))
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 10 * time.Second
@@ -106,20 +107,20 @@ func follow(ctx context.Context, binary string, server *mysqltest.Server, db *sq
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		defer cancel()
-		bootstrap, err := ready(out)
+		bootstrap, err := waitForBroker(out)
 		if err != nil {
 			return err
 		}
-		g.Go(func() error { return change(ctx, db) })
-		return watch(ctx, bootstrap)
+		g.Go(func() error { return changeOrders(ctx, db) })
+		return printEvents(ctx, bootstrap)
 	})
 	err = g.Wait()
 	return errors.Join(err, cmd.Wait())
 }
 
-// ready waits for the line in which cdcd says where its broker listens, and
-// goes on reading so that cdcd never waits for us.
-func ready(out io.Reader) (string, error) {
+// waitForBroker returns the broker address once cdcd prints it. It keeps draining the output so
+// that cdcd never blocks on a write.
+func waitForBroker(out io.Reader) (string, error) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
 		if bootstrap, ok := strings.CutPrefix(lines.Text(), "kafka.bootstrap.servers="); ok {
@@ -127,11 +128,11 @@ func ready(out io.Reader) (string, error) {
 			return bootstrap, nil
 		}
 	}
-	return "", errors.Join(errors.New("cdcd ended before it was ready"), lines.Err())
+	return "", errors.Join(errors.New("cdcd exited before it was ready"), lines.Err())
 }
 
-// change inserts, updates and deletes orders, a few a second.
-func change(ctx context.Context, db *sql.DB) error {
+// changeOrders inserts, updates and deletes a few orders per second.
+func changeOrders(ctx context.Context, db *sql.DB) error {
 	tick := time.NewTicker(150 * time.Millisecond)
 	defer tick.Stop()
 	customers := []string{"Anne", "Ben", "Çelik", "Dagny"}
@@ -156,8 +157,8 @@ func change(ctx context.Context, db *sql.DB) error {
 	}
 }
 
-// watch prints what a Kafka consumer reads.
-func watch(ctx context.Context, bootstrap string) error {
+// printEvents consumes the demo's topics and prints their records.
+func printEvents(ctx context.Context, bootstrap string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.ConsumeTopics(`^shop\.shop\..*`), kgo.ConsumeRegex(),
 		kgo.MetadataMaxAge(time.Second), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
@@ -174,8 +175,8 @@ func watch(ctx context.Context, bootstrap string) error {
 			seen++
 			fmt.Printf("%s  key=%s\n    %s\n", r.Topic, r.Key, orTombstone(r.Value))
 		}
-		if seen >= wanted && os.Getenv("DEMO_EXIT") == "1" {
-			say("%d events seen", seen)
+		if seen >= exitAfterEvents && os.Getenv("DEMO_EXIT") == "1" {
+			printStatus("%d events seen", seen)
 			return nil
 		}
 	}

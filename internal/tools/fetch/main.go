@@ -1,7 +1,7 @@
-// Command fetch downloads the servers that tests, the demo and benchmarks run,
-// so that no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, Debezium's classes and
-// Python's deserializers, and with CDCD_TEST_ALL older and newer servers too. What is in the cache already
-// is left there.
+// Command fetch downloads the dependencies of the tests, the demo and the benchmarks, so that
+// no test waits for a download: MySQL, MariaDB, Kafka, a schema registry, Debezium's classes
+// and the Python deserializers. CDCD_TEST_ALL adds older and newer servers. Cached items are
+// not downloaded again.
 package main
 
 import (
@@ -31,8 +31,8 @@ func main() {
 	}
 }
 
-// run fetches everything it can. What this machine cannot have is named, and no
-// error: its tests will be skipped.
+// run fetches every item. An item that is unavailable on this machine is reported but is not an
+// error, because its tests are skipped.
 func run(ctx context.Context) error {
 	if err := installJava(ctx); err != nil {
 		return err
@@ -68,10 +68,10 @@ func run(ctx context.Context) error {
 	return failed
 }
 
-// installJava installs Java and Maven on a Debian machine without them when it
-// may; otherwise fetching Kafka says what is missing.
+// installJava installs Java and Maven if they are missing and the process runs as root on
+// Debian. Otherwise the Kafka download reports the missing program.
 func installJava(ctx context.Context) error {
-	if has("java") && has("mvn") || !has("apt-get") || os.Getuid() != 0 {
+	if hasCommand("java") && hasCommand("mvn") || !hasCommand("apt-get") || os.Getuid() != 0 {
 		return nil
 	}
 	fmt.Println("installing Java and Maven, for Kafka ...")
@@ -88,7 +88,7 @@ func installJava(ctx context.Context) error {
 	return nil
 }
 
-func has(command string) bool {
+func hasCommand(command string) bool {
 	_, err := exec.LookPath(command)
 	return err == nil
 }

@@ -1,5 +1,5 @@
-// Command licences prints the texts that have to go with the binary: the licences and
-// notices of all modules that are linked into it. Run it in the root of the repository.
+// Command licences prints the licences and notices of all modules linked into cdcd, which must
+// be distributed with the binary. Run it in the root of the repository.
 package main
 
 import (
@@ -30,15 +30,15 @@ func main() {
 }
 
 func run(ctx context.Context, w io.Writer) error {
-	packages, err := linked(ctx)
+	packages, err := listLinkedPackages(ctx)
 	if err != nil {
 		return err
 	}
-	texts, err := collect(packages)
+	texts, err := collectLicences(packages)
 	if err != nil {
 		return err
 	}
-	_, err = w.Write(document(texts))
+	_, err = w.Write(formatDocument(texts))
 	return err
 }
 
@@ -52,8 +52,8 @@ type pkg struct {
 	}
 }
 
-// linked are the packages of the binary that is given away.
-func linked(ctx context.Context) ([]pkg, error) {
+// listLinkedPackages returns the third-party packages linked into the released binary.
+func listLinkedPackages(ctx context.Context) ([]pkg, error) {
 	cmd := exec.CommandContext(ctx, "go", "list", "-deps", "-json=Dir,Standard,Module", "./cmd/cdcd")
 	cmd.Env = append(os.Environ(), "GOOS=linux", "GOARCH=amd64", "CGO_ENABLED=0")
 	cmd.Stderr = os.Stderr
@@ -68,7 +68,7 @@ func linked(ctx context.Context) ([]pkg, error) {
 		case errors.Is(err, io.EOF):
 			return all, nil
 		case err != nil:
-			return nil, fmt.Errorf("read what go list prints: %w", err)
+			return nil, fmt.Errorf("parse the output of go list: %w", err)
 		case !p.Standard && !p.Module.Main:
 			all = append(all, p)
 		}
@@ -77,9 +77,10 @@ func linked(ctx context.Context) ([]pkg, error) {
 
 var legal = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
-// collect returns, by their text, which modules have the licences and notices that lie
-// with the packages, or in a folder above them. A module without one is an error.
-func collect(packages []pkg) (map[string][]string, error) {
+// collectLicences maps each licence or notice text to the modules that contain it. It searches
+// each package's directory and its parents within the module. A module without such a file is
+// an error.
+func collectLicences(packages []pkg) (map[string][]string, error) {
 	texts := map[string][]string{}
 	licensed := map[string]bool{}
 	seen := map[string]bool{}
@@ -97,15 +98,15 @@ func collect(packages []pkg) (map[string][]string, error) {
 			licensed[module] = licensed[module] || len(found) > 0
 		}
 	}
-	for module, is := range licensed {
-		if !is {
+	for module, hasLicence := range licensed {
+		if !hasLicence {
 			return nil, fmt.Errorf("%s has no licence", module)
 		}
 	}
 	return texts, nil
 }
 
-// legalTexts reads the licences and notices in a folder.
+// legalTexts reads the licences and notices in a directory.
 func legalTexts(dir string) (texts []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -124,12 +125,12 @@ func legalTexts(dir string) (texts []string, err error) {
 	return texts, nil
 }
 
-func document(texts map[string][]string) []byte {
+func formatDocument(texts map[string][]string) []byte {
 	var b bytes.Buffer
-	b.WriteString(`cdcd itself is under the Apache License 2.0: see LICENSE. Its binary also has the modules
-below, and Go's standard library, which is under the licence of golang.org/x/text. Each
-text is that of the modules named before it. The source of a module is what
-"go mod download MODULE@VERSION" gets.
+	b.WriteString(`cdcd is licensed under the Apache License 2.0; see LICENSE. Its binary also contains the
+modules below and Go's standard library, which has the same licence as golang.org/x/text.
+Each text applies to the modules listed above it. To get the source of a module, run
+"go mod download MODULE@VERSION".
 `)
 	for text, modules := range texts {
 		slices.Sort(modules)

@@ -1,9 +1,9 @@
-// Command python runs the Python of the tests, with the arguments that it is given:
+// Command python runs the tests' Python interpreter with the given arguments:
 //
 //	go run ./internal/tools/python -m ruff format .
 //
-// Where the machine cannot have it, it says so and succeeds: the tests that need it are
-// skipped there, too.
+// If Python is unavailable on this machine, it prints a message and succeeds, just as the tests
+// that need Python are skipped.
 package main
 
 import (

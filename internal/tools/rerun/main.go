@@ -18,7 +18,8 @@ import (
 	"strings"
 )
 
-// maxReruns is the most top-level tests that are rerun. More failures indicate a real fault.
+// maxReruns is the maximum number of top-level tests to rerun. More failures indicate a real
+// fault.
 const maxReruns = 3
 
 func main() {

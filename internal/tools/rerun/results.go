@@ -28,7 +28,7 @@ type failure struct {
 type results struct {
 	outcomes map[testID]string // "pass", "fail", "skip", or "run" if it never finished
 	failures []*failure
-	fatal    error // failures that no rerun can excuse
+	fatal    error // failures that rule out any rerun
 }
 
 // readResults reads the output of go test -json.
@@ -97,7 +97,8 @@ func (r *results) addTest(id testID, output string) {
 	r.failures[i].output += output
 }
 
-// checkPackage checks that only its tests failed a package, and that all of them ran.
+// checkPackage records a fatal failure if a package failed for a reason other than its tests,
+// or did not run all of them.
 func (r *results) checkPackage(id testID, output string) {
 	switch outcome := r.outcomes[id]; {
 	case outcome == "run":

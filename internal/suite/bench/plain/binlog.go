@@ -9,13 +9,14 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 )
 
-// read reads the binlog from a place on. Only the rows of the table are decoded.
-func (c *copier) read(ctx context.Context, from mysql.Position, changes chan<- change) error {
+// readBinlog streams the binlog from a position. It decodes only the rows of the captured
+// table.
+func (c *publisher) readBinlog(ctx context.Context, from mysql.Position, changes chan<- change) error {
 	syncer := replication.NewBinlogSyncer(replication.BinlogSyncerConfig{
 		ServerID: uint32(os.Getpid()), Host: c.host, Port: uint16(c.port), User: c.user,
 		RowsEventDecodeFunc: func(e *replication.RowsEvent, data []byte) error {
 			at, err := e.DecodeHeader(data)
-			if err != nil || !c.captures(e) {
+			if err != nil || !c.isCaptured(e) {
 				return err
 			}
 			return e.DecodeData(at, data)
@@ -35,7 +36,7 @@ func (c *copier) read(ctx context.Context, from mysql.Position, changes chan<- c
 		case *replication.RotateEvent:
 			file = string(body.NextLogName)
 		case *replication.RowsEvent:
-			err = c.rows(ctx, e.Header, body, file, changes)
+			err = c.sendRows(ctx, e.Header, body, file, changes)
 		case *replication.XIDEvent:
 			err = send(ctx, changes, change{end: &mysql.Position{Name: file, Pos: e.Header.LogPos}})
 		}
@@ -45,13 +46,13 @@ func (c *copier) read(ctx context.Context, from mysql.Position, changes chan<- c
 	}
 }
 
-func (c *copier) captures(e *replication.RowsEvent) bool {
+func (c *publisher) isCaptured(e *replication.RowsEvent) bool {
 	return string(e.Table.Schema) == c.database && string(e.Table.Table) == c.table
 }
 
-// rows sends the changes of an event.
-func (c *copier) rows(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent, file string, changes chan<- change) error {
-	if !c.captures(e) {
+// sendRows sends the changes of a rows event to the channel.
+func (c *publisher) sendRows(ctx context.Context, h *replication.EventHeader, e *replication.RowsEvent, file string, changes chan<- change) error {
+	if !c.isCaptured(e) {
 		return nil
 	}
 	s := source{TS: int64(h.Timestamp) * 1000, File: file, Position: h.LogPos}
@@ -67,9 +68,9 @@ func (c *copier) rows(ctx context.Context, h *replication.EventHeader, e *replic
 		case replication.EnumRowsEventTypeDelete:
 			op, before = "d", e.Rows[i]
 		default:
-			return fmt.Errorf("%s:%d: rows of an unknown kind", file, h.LogPos)
+			return fmt.Errorf("%s:%d: unknown rows event type", file, h.LogPos)
 		}
-		m, err := c.message(op, s, before, after)
+		m, err := c.encodeMessage(op, s, before, after)
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
-// Command plain copies the changes of one table to a Kafka topic, as a program does that
-// is made of the usual libraries for the purpose: go-mysql reads the binlog,
-// encoding/json writes the records, kafka-go sends them, and then the position is
-// stored. It is a rival in benchmarks. It delivers at least once, and follows no DDL.
+// Command plain is a baseline for benchmarks. It publishes one table's changes to a Kafka topic
+// with the usual libraries: go-mysql reads the binlog, encoding/json encodes the records and
+// kafka-go sends them. It then stores the position. It delivers at least once and ignores DDL.
 package main
 
 import (
@@ -32,43 +31,43 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	c := &copier{writer: &kafka.Writer{
+	c := &publisher{writer: &kafka.Writer{
 		Balancer: &kafka.Hash{}, RequiredAcks: kafka.RequireAll,
-		// By default a batch has 100 records, and waits a second for them.
-		BatchSize: most, BatchTimeout: time.Millisecond,
+		// The defaults are 100 records per batch and a one-second timeout.
+		BatchSize: maxBatch, BatchTimeout: time.Millisecond,
 	}}
-	flag.StringVar(&c.host, "host", "127.0.0.1", "where the server is")
-	flag.UintVar(&c.port, "port", 3306, "its port")
-	flag.StringVar(&c.user, "user", "root", "who logs in, without a password")
-	flag.StringVar(&c.database, "database", "", "the table's")
-	flag.StringVar(&c.table, "table", "", "the table")
-	flag.StringVar(&c.state, "state", "", "the file of the position; as long as it does not exist, the rows are copied first")
-	flag.StringVar(&c.writer.Topic, "topic", "", "where the records go")
-	brokers := flag.String("brokers", "", "Kafka's addresses, with commas")
+	flag.StringVar(&c.host, "host", "127.0.0.1", "MySQL host")
+	flag.UintVar(&c.port, "port", 3306, "MySQL port")
+	flag.StringVar(&c.user, "user", "root", "MySQL user, without a password")
+	flag.StringVar(&c.database, "database", "", "database of the captured table")
+	flag.StringVar(&c.table, "table", "", "table to capture")
+	flag.StringVar(&c.state, "state", "", "position file; if it does not exist, take a snapshot first")
+	flag.StringVar(&c.writer.Topic, "topic", "", "Kafka topic to write to")
+	brokers := flag.String("brokers", "", "comma-separated Kafka broker addresses")
 	flag.Parse()
 	c.writer.Addr = kafka.TCP(strings.Split(*brokers, ",")...)
-	if err := c.describe(ctx); err != nil {
+	if err := c.loadColumns(ctx); err != nil {
 		return err
 	}
-	from, err := c.position()
+	from, err := c.loadPosition()
 	if errors.Is(err, os.ErrNotExist) {
-		from, err = c.copy(ctx)
+		from, err = c.snapshotTable(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	changes := make(chan change, most)
-	g.Go(func() error { return c.read(ctx, from, changes) })
-	g.Go(func() error { return c.write(ctx, changes) })
+	changes := make(chan change, maxBatch)
+	g.Go(func() error { return c.readBinlog(ctx, from, changes) })
+	g.Go(func() error { return c.writeBatches(ctx, changes) })
 	return g.Wait()
 }
 
-// most is how many records are sent at once.
-const most = 10_000
+// maxBatch is the maximum number of records sent at once.
+const maxBatch = 10_000
 
-// copier copies one table.
-type copier struct {
+// publisher publishes one table.
+type publisher struct {
 	host            string
 	port            uint
 	user            string
@@ -79,14 +78,14 @@ type copier struct {
 	writer          *kafka.Writer
 }
 
-// change is a record, and the place behind its transaction once that is over.
+// change holds either a record or the end position of a transaction.
 type change struct {
 	message kafka.Message
 	end     *mysql.Position
 }
 
-// position is what was stored last.
-func (c *copier) position() (p mysql.Position, err error) {
+// loadPosition returns the last stored position.
+func (c *publisher) loadPosition() (p mysql.Position, err error) {
 	text, err := os.ReadFile(c.state)
 	if err != nil {
 		return p, err
@@ -94,7 +93,7 @@ func (c *copier) position() (p mysql.Position, err error) {
 	return p, json.Unmarshal(text, &p)
 }
 
-func (c *copier) store(p mysql.Position) error {
+func (c *publisher) storePosition(p mysql.Position) error {
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -105,12 +104,12 @@ func (c *copier) store(p mysql.Position) error {
 	return os.Rename(c.state+".new", c.state)
 }
 
-// write sends what is there, as much of it as possible at once, and stores the position.
-func (c *copier) write(ctx context.Context, changes <-chan change) error {
-	batch := make([]kafka.Message, 0, most)
+// writeBatches sends the queued changes in batches, and stores the position after each batch.
+func (c *publisher) writeBatches(ctx context.Context, changes <-chan change) error {
+	batch := make([]kafka.Message, 0, maxBatch)
 	for {
 		var end *mysql.Position
-		take := func(one change) {
+		add := func(one change) {
 			if one.end != nil {
 				end = one.end
 			} else {
@@ -119,12 +118,12 @@ func (c *copier) write(ctx context.Context, changes <-chan change) error {
 		}
 		select {
 		case one := <-changes:
-			take(one)
+			add(one)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		for len(changes) > 0 && len(batch) < most {
-			take(<-changes)
+		for len(changes) > 0 && len(batch) < maxBatch {
+			add(<-changes)
 		}
 		if err := c.writer.WriteMessages(ctx, batch...); err != nil {
 			return err
@@ -133,7 +132,7 @@ func (c *copier) write(ctx context.Context, changes <-chan change) error {
 		if end == nil {
 			continue
 		}
-		if err := c.store(*end); err != nil {
+		if err := c.storePosition(*end); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/segmentio/kafka-go"
 )
 
-// record is the value of a record.
+// record is the JSON value of a Kafka record.
 type record struct {
 	Op     string         `json:"op"`
 	TS     int64          `json:"ts_ms"`
@@ -16,7 +16,7 @@ type record struct {
 	After  map[string]any `json:"after"`
 }
 
-// source says where a change comes from.
+// source identifies the origin of a change.
 type source struct {
 	Database string `json:"db"`
 	Table    string `json:"table"`
@@ -25,9 +25,9 @@ type source struct {
 	Position uint32 `json:"pos"`
 }
 
-// message makes the record of a change; before and after may be nil.
-func (c *copier) message(op string, s source, before, after []any) (m kafka.Message, err error) {
-	r := record{Op: op, TS: time.Now().UnixMilli(), Source: s, Before: c.row(before), After: c.row(after)}
+// encodeMessage encodes a change as a Kafka record. before and after may be nil.
+func (c *publisher) encodeMessage(op string, s source, before, after []any) (m kafka.Message, err error) {
+	r := record{Op: op, TS: time.Now().UnixMilli(), Source: s, Before: c.rowToMap(before), After: c.rowToMap(after)}
 	r.Source.Database, r.Source.Table = c.database, c.table
 	row, key := r.After, map[string]any{}
 	if row == nil {
@@ -43,8 +43,8 @@ func (c *copier) message(op string, s source, before, after []any) (m kafka.Mess
 	return m, err
 }
 
-// row names the values of a row. Bytes are text here.
-func (c *copier) row(values []any) map[string]any {
+// rowToMap maps column names to a row's values. It converts byte slices to strings.
+func (c *publisher) rowToMap(values []any) map[string]any {
 	if values == nil {
 		return nil
 	}

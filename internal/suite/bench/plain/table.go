@@ -11,12 +11,12 @@ import (
 	"github.com/segmentio/kafka-go"
 )
 
-func (c *copier) open() (*sql.DB, error) {
+func (c *publisher) open() (*sql.DB, error) {
 	return sql.Open("mysql", fmt.Sprintf("%s@tcp(%s:%d)/%s", c.user, c.host, c.port, c.database))
 }
 
-// describe asks for the columns.
-func (c *copier) describe(ctx context.Context) error {
+// loadColumns queries the table's columns and primary key.
+func (c *publisher) loadColumns(ctx context.Context) error {
 	db, err := c.open()
 	if err != nil {
 		return err
@@ -42,9 +42,9 @@ func (c *copier) describe(ctx context.Context) error {
 	return rows.Err()
 }
 
-// copy sends the rows that are there, stores the place in the binlog from before they
-// were read, and returns it.
-func (c *copier) copy(ctx context.Context) (from mysql.Position, err error) {
+// snapshotTable publishes the existing rows. It stores and returns the binlog position from
+// before they were read.
+func (c *publisher) snapshotTable(ctx context.Context) (from mysql.Position, err error) {
 	db, err := c.open()
 	if err != nil {
 		return from, err
@@ -59,13 +59,13 @@ func (c *copier) copy(ctx context.Context) (from mysql.Position, err error) {
 		return from, err
 	}
 	defer rows.Close()
-	batch := make([]kafka.Message, 0, most)
+	batch := make([]kafka.Message, 0, maxBatch)
 	for rows.Next() {
-		m, err := c.scan(rows, source{File: from.Name, Position: from.Pos})
+		m, err := c.scanRow(rows, source{File: from.Name, Position: from.Pos})
 		if err != nil {
 			return from, err
 		}
-		if batch = append(batch, m); len(batch) < most {
+		if batch = append(batch, m); len(batch) < maxBatch {
 			continue
 		}
 		if err := c.writer.WriteMessages(ctx, batch...); err != nil {
@@ -73,10 +73,10 @@ func (c *copier) copy(ctx context.Context) (from mysql.Position, err error) {
 		}
 		batch = batch[:0]
 	}
-	return from, errors.Join(rows.Err(), c.writer.WriteMessages(ctx, batch...), c.store(from))
+	return from, errors.Join(rows.Err(), c.writer.WriteMessages(ctx, batch...), c.storePosition(from))
 }
 
-func (c *copier) scan(rows *sql.Rows, s source) (m kafka.Message, err error) {
+func (c *publisher) scanRow(rows *sql.Rows, s source) (m kafka.Message, err error) {
 	row, into := make([]any, len(c.columns)), make([]any, len(c.columns))
 	for i := range row {
 		into[i] = &row[i]
@@ -84,5 +84,5 @@ func (c *copier) scan(rows *sql.Rows, s source) (m kafka.Message, err error) {
 	if err := rows.Scan(into...); err != nil {
 		return m, err
 	}
-	return c.message("r", s, nil, row)
+	return c.encodeMessage("r", s, nil, row)
 }
