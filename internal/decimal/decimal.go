@@ -10,7 +10,7 @@ import (
 	"cdcd/schema"
 )
 
-var errDecimal = errors.New("the packed decimal holds something else than digits")
+var errDecimal = errors.New("the packed decimal contains invalid digits")
 
 // MaxSmall is the precision up to which a decimal fits an int64.
 const MaxSmall = 18
@@ -20,8 +20,8 @@ const MaxPrecision = 65
 
 // Layout is the layout of packed decimals of one precision and scale.
 type Layout struct {
-	Size   int // bytes
-	n      int // groups
+	Size   int // size in bytes
+	n      int // number of groups in use
 	groups [16]digitGroup
 }
 
@@ -39,18 +39,18 @@ func (s *Layout) Set(precision, scale int) bool {
 		return false
 	}
 	whole := precision - scale
-	s.add(whole % 9)
+	s.addGroup(whole % 9)
 	for range whole / 9 {
-		s.add(9)
+		s.addGroup(9)
 	}
 	for range scale / 9 {
-		s.add(9)
+		s.addGroup(9)
 	}
-	s.add(scale % 9)
+	s.addGroup(scale % 9)
 	return true
 }
 
-func (s *Layout) add(width int) {
+func (s *Layout) addGroup(width int) {
 	if width > 0 {
 		s.groups[s.n] = digitGroup{digits: uint8(width), size: digitBytes[width]}
 		s.Size += int(digitBytes[width])
@@ -58,9 +58,9 @@ func (s *Layout) add(width int) {
 	}
 }
 
-// group returns the value of group i, which starts at b[at], and where the
+// readGroup returns the value of group i, which starts at b[at], and where the
 // next one starts. flip inverts the bits of a negative number.
-func (s *Layout) group(b []byte, i, at int, flip byte) (uint64, int) {
+func (s *Layout) readGroup(b []byte, i, at int, flip byte) (uint64, int) {
 	g := s.groups[i]
 	end := at + int(g.size)
 	var x uint64
@@ -68,7 +68,7 @@ func (s *Layout) group(b []byte, i, at int, flip byte) (uint64, int) {
 		x = x<<8 | uint64(c^flip)
 	}
 	if i == 0 {
-		x &^= 1 << (8*uint(g.size) - 1) // the sign, always set by now
+		x &^= 1 << (8*uint(g.size) - 1) // clear the sign bit, which is always set here
 	}
 	return x, end
 }
@@ -80,8 +80,8 @@ func decimalFlip(b []byte) byte {
 	return 0
 }
 
-// Unscaled returns the number without its point, which is right up to a
-// precision of 18, and checks the digits of any precision.
+// Unscaled returns the number without its decimal point. The result is valid up to a precision
+// of 18, but the digits are validated at any precision.
 func (s *Layout) Unscaled(b []byte) (int64, error) {
 	if s.Size <= 8 {
 		return s.unscaledWord(b[:s.Size])
@@ -89,7 +89,7 @@ func (s *Layout) Unscaled(b []byte) (int64, error) {
 	flip := decimalFlip(b)
 	var sum, x uint64
 	for i, at := 0, 0; i < s.n; i++ {
-		x, at = s.group(b, i, at, flip)
+		x, at = s.readGroup(b, i, at, flip)
 		pow := Powers[s.groups[i].digits]
 		if x >= pow {
 			return 0, errDecimal
@@ -109,7 +109,7 @@ func (s *Layout) unscaledWord(b []byte) (int64, error) {
 		w = w<<8 | uint64(c)
 	}
 	w = w<<(uint(-8*len(b))&63) ^ 1<<63
-	sign := int64(w) >> 63 // -1 where it is negative
+	sign := int64(w) >> 63 // -1 if the number is negative
 	w ^= uint64(sign)
 	for _, g := range s.groups[:s.n] {
 		bits := 8 * g.size & 63
@@ -132,7 +132,7 @@ func AppendScaled(dst []byte, unscaled int64, scale int) []byte {
 		return dst
 	}
 	point := len(dst)
-	dst = digits.AppendUint(dst, one+n%one) // its first digit holds the place of the point
+	dst = digits.AppendUint(dst, one+n%one) // the leading 1 is a placeholder for the point
 	dst[point] = '.'
 	return dst
 }
@@ -152,7 +152,7 @@ func (s *Layout) AppendDigits(dst, b []byte) (_ []byte, negative bool) {
 	flip, start := decimalFlip(b), len(dst)
 	var x uint64
 	for i, at := 0, 0; i < s.n; i++ {
-		x, at = s.group(b, i, at, flip)
+		x, at = s.readGroup(b, i, at, flip)
 		if len(dst) > start {
 			for w := s.groups[i].digits - 1; w > 0 && x < Powers[w]; w-- {
 				dst = append(dst, '0')
@@ -194,7 +194,7 @@ func (s *Layout) TwosComplement(dst *[40]byte, b []byte) {
 	var limbs [5]uint64 // least significant first
 	var x uint64
 	for i, at := 0, 0; i < s.n; i++ {
-		x, at = s.group(b, i, at, flip)
+		x, at = s.readGroup(b, i, at, flip)
 		multiplyAdd(&limbs, Powers[s.groups[i].digits], x)
 	}
 	if flip != 0 {

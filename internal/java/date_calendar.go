@@ -12,7 +12,7 @@ const (
 	fieldEra calendarField = iota // 0 for BC, 1 for AD
 	fieldYear
 	fieldWeekYear
-	fieldMonth // from 1
+	fieldMonth // 1 for January
 	fieldWeekOfYear
 	fieldWeekOfMonth
 	fieldDayOfYear
@@ -72,7 +72,7 @@ func (c *calendar) wallMillis() int64 {
 		year = 1 - year
 	}
 	timeOfDay := c.timeOfDay()
-	millis := c.date(year).UnixMilli() + timeOfDay
+	millis := c.resolveDate(year).UnixMilli() + timeOfDay
 	if c.stamps[fieldWeekYear] <= c.stamps[fieldYear] {
 		return millis
 	}
@@ -119,7 +119,7 @@ func (c *calendar) dayField() calendarField {
 }
 
 // Source: GregorianCalendar.getFixedDate.
-func (c *calendar) date(year int) time.Time {
+func (c *calendar) resolveDate(year int) time.Time {
 	month, dayOfWeek := c.valueOr(fieldMonth, 1), c.valueOr(fieldDayOfWeek, 1)
 	field := c.dayField()
 	n := c.valueOr(field, 1)

@@ -14,7 +14,7 @@ import (
 // the Julian calendar before 15 October 1582.
 type DateFormat struct {
 	parts        []DatePart
-	centuryStart time.Time // of two-digit years
+	centuryStart time.Time // start of the range of two-digit years
 }
 
 // DatePart is a run of one pattern letter, or literal text.
@@ -93,10 +93,10 @@ func (f *DateFormat) Append(dst []byte, millis int64) []byte {
 	t := time.UnixMilli(millis).UTC()
 	for _, p := range f.parts {
 		if !p.isNumber() {
-			dst = append(dst, p.name(t)...)
+			dst = append(dst, p.textValue(t)...)
 			continue
 		}
-		n := p.number(t)
+		n := p.numericValue(t)
 		if n < 0 {
 			dst, n = append(dst, '-'), -n
 		}
@@ -118,8 +118,8 @@ const (
 	utcLongName     = "Coordinated Universal Time"
 )
 
-// name returns the text of a part that is not a number.
-func (p DatePart) name(t time.Time) string {
+// textValue returns the text of a part that is not a number.
+func (p DatePart) textValue(t time.Time) string {
 	choose := func(condition bool, yes, no string) string {
 		if condition {
 			return yes
@@ -146,9 +146,9 @@ func (p DatePart) name(t time.Time) string {
 	return p.Text
 }
 
-// number returns the value of a numeric part. A week starts on Sunday, and the first week of a
+// numericValue returns the value of a numeric part. A week starts on Sunday, and the first week of a
 // month or year is the one that contains its first day.
-func (p DatePart) number(t time.Time) int {
+func (p DatePart) numericValue(t time.Time) int {
 	switch p.Letter {
 	case 'y':
 		return max(t.Year(), 1-t.Year()) // the year of the era

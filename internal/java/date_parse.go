@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// The errors of parsing do not contain the text, which is a row value.
+// Parse errors do not quote the input, because it is a row value.
 var (
 	errDateMismatch = errors.New("the string does not match")
 	errDateNumber   = errors.New("a number is too large, has an exponent or has non-ASCII digits")
@@ -23,7 +23,7 @@ type dateParser struct {
 	calendar
 	zone          zone
 	hasZone       bool // an earlier field was a zone
-	ambiguousYear bool // the two-digit year is that of the century's start
+	ambiguousYear bool // the two-digit year equals that of centuryStart
 }
 
 // Parse returns the time at the start of text, in milliseconds since the epoch. It ignores the

@@ -14,7 +14,7 @@ var (
 
 // zone is a parsed time zone.
 type zone struct {
-	minutes int // east of UTC
+	minutes int // offset east of UTC
 	since   int // the first year in which minutes is valid; 0 for all years
 }
 

@@ -38,8 +38,8 @@ func appendPlainFloat(dst []byte, f float64, size int) []byte {
 	return dst
 }
 
-// appendScientific prints d.dddEn. Java never prints fewer than two digits and
-// takes the nearest number of that length: 4.9E-324 where 5e-324 would do.
+// appendScientific appends d.dddEn. Java prints at least two digits and chooses the nearest
+// number of that length: 4.9E-324 instead of 5e-324.
 func appendScientific(dst []byte, f float64, size int) []byte {
 	var buf [32]byte
 	text := strconv.AppendFloat(buf[:0], f, 'e', -1, size)

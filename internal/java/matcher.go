@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Matcher is a compiled list of regular expressions. The nil Matcher is the
-// list that was not given. It is immutable.
+// Matcher is an immutable, compiled list of regular expressions. A nil Matcher represents an
+// unset list.
 //
-// It ignores the case of all letters, and Debezium only that of ASCII letters. Following Debezium
-// would publish columns that a running connector excludes or masks.
+// Matcher ignores the case of all letters, while Debezium ignores only that of ASCII letters.
+// Following Debezium would publish columns that a running connector excludes or masks.
 //
 // A method without an error result passes a [*MatchError] to panics.Abort, which fails the
 // connector or the check.
@@ -50,9 +50,9 @@ func (b *PatternBudget) ParseMatcher(list string) (*Matcher, error) {
 	return m, nil
 }
 
-// splitPatterns splits a list of regular expressions at its commas. A
-// backslash takes the next character with it, so that "\," does not split; it
-// then stands for a plain comma.
+// splitPatterns splits a list of regular expressions at its commas. A backslash escapes the
+// next character, so "\," is a literal comma.
+//
 // Source: Strings.RegExSplitter.
 func splitPatterns(text string) ([]string, error) {
 	var items []string
@@ -82,15 +82,15 @@ func (m *Matcher) Match(name string) bool { return must(m.TryMatch(name)) }
 
 // TryMatch is like [Matcher.Match], but returns the error.
 func (m *Matcher) TryMatch(name string) (bool, error) {
-	i, err := m.index(name)
+	i, err := m.findIndex(name)
 	return m != nil && i < len(m.items), err
 }
 
 // Index returns the position of the first expression that matches the whole name. It returns
 // the length of the list if none does, and 0 for the nil Matcher.
-func (m *Matcher) Index(name string) int { return must(m.index(name)) }
+func (m *Matcher) Index(name string) int { return must(m.findIndex(name)) }
 
-func (m *Matcher) index(name string) (int, error) {
+func (m *Matcher) findIndex(name string) (int, error) {
 	if m == nil {
 		return 0, nil
 	}

@@ -18,7 +18,7 @@ import (
 type Regexp struct {
 	pattern string
 	traits
-	groups      []captureGroup // from group 1
+	groups      []captureGroup // groups[0] is group 1
 	whole, part engines
 }
 
@@ -54,7 +54,7 @@ func patternError(pattern string, err error) error {
 }
 
 func (b *PatternBudget) compile(pattern string, flags regexpFlags) (*Regexp, error) {
-	t, err := translate(pattern, flags)
+	t, err := translatePattern(pattern, flags)
 	if err == nil {
 		err = b.chargeProgram(t, len(pattern))
 	}
@@ -88,8 +88,8 @@ func newEngines(t *translation, prefix, suffix string) engines {
 	}
 }
 
-// isLinear reports whether package regexp decides like Java if the pattern matches text, or
-// a part of it if whole is false.
+// isLinear reports whether package regexp returns the same result as Java for this text. whole
+// selects a full match instead of a search.
 func (re *Regexp) isLinear(text string, whole bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(text)
 	switch {

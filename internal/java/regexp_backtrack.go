@@ -12,7 +12,7 @@ import (
 // Limits of one backtracking match. docs/reference/limits.md lists them.
 const (
 	matchTimeout      = time.Second
-	maxBacktrackSlots = 4 << 20 // of 8 bytes
+	maxBacktrackSlots = 4 << 20 // a slot is 8 bytes
 )
 
 var (

@@ -15,8 +15,8 @@ import (
 // parseClass reads a character class after its "[".
 // Source: Pattern.clazz.
 func (p *regexpParser) parseClass() (runeSet, error) {
-	defer p.leave()
-	if err := p.enter(); err != nil {
+	defer p.leaveNested()
+	if err := p.enterNested(); err != nil {
 		return nil, err
 	}
 	negated := p.accept("^")
@@ -92,12 +92,12 @@ func (p *regexpParser) parseClassItem() (runeSet, error) {
 	case hi < lo:
 		return nil, errors.New("invalid character class range")
 	}
-	set := p.fold(runeRange{lo, hi})
+	set := p.foldCase(runeRange{lo, hi})
 	return set, p.countRanges(set)
 }
 
-// fold returns the characters that match r under the current flags.
-func (p *regexpParser) fold(r runeRange) runeSet {
+// foldCase returns the characters that match r under the current flags.
+func (p *regexpParser) foldCase(r runeRange) runeSet {
 	switch {
 	case !p.flags.ignoreCase:
 		return runeSet{r}

@@ -31,7 +31,7 @@ func (p *regexpParser) markGroups(first int, state groupState) {
 }
 
 // checkGroupReference rejects a reference to a group whose text differs between the engines.
-// Java keeps what an atomic construct captured in a failed attempt, and it matches a lookbehind
+// Java keeps the captures of an atomic construct after a failure, and it matches a lookbehind
 // from left to right.
 func checkGroupReference(groups []captureGroup, number int) error {
 	if number > len(groups) {
@@ -128,8 +128,8 @@ func (p *regexpParser) openGroup() (string, error) {
 
 // Source: Pattern.group0.
 func (p *regexpParser) parseGroup() (fragment, error) {
-	defer p.leave()
-	if err := p.enter(); err != nil {
+	defer p.leaveNested()
+	if err := p.enterNested(); err != nil {
 		return fragment{}, err
 	}
 	flags, inLookbehind, firstGroup, quantifiers := p.flags, p.inLookbehind, len(p.groups), p.quantifiers

@@ -13,7 +13,7 @@ import (
 const (
 	maxRepeat  = 1000
 	maxNesting = 1000
-	maxRanges  = 4 << 20 // of characters, in all its classes and literals
+	maxRanges  = 4 << 20 // character ranges in all classes and literals
 )
 
 // rangesPerInstruction lets a large character class, such as \pL, count as several instructions.
@@ -35,7 +35,7 @@ type traits struct {
 	needsBacktracking  bool // a lookaround, atomic group, possessive quantifier or back-reference
 	hasLineAnchor      bool // (?m)^ or (?m)$
 	hasInputEnd        bool // $ or \Z, which also match before a final line terminator
-	hasInnerInputEnd   bool // one of them is not the last element of the pattern
+	hasInnerInputEnd   bool // a $ or \Z is not the last element of the pattern
 	hasLineStart       bool // (?m)^, which does not match an empty text
 	hasWordBoundary    bool
 	hasFoldedReference bool // a back-reference that ignores the case of ASCII letters only
@@ -71,7 +71,7 @@ type regexpParser struct {
 	quantifiers   int
 }
 
-func translate(pattern string, flags regexpFlags) (*translation, error) {
+func translatePattern(pattern string, flags regexpFlags) (*translation, error) {
 	if !utf8.ValidString(pattern) {
 		return nil, errors.New("invalid UTF-8")
 	}
@@ -115,14 +115,14 @@ func (p *regexpParser) emit(text string) {
 	p.backtracking.WriteString(text)
 }
 
-func (p *regexpParser) enter() error {
+func (p *regexpParser) enterNested() error {
 	if p.depth++; p.depth > maxNesting {
 		return errors.New("expression nests too deeply")
 	}
 	return nil
 }
 
-func (p *regexpParser) leave() { p.depth-- }
+func (p *regexpParser) leaveNested() { p.depth-- }
 
 // countRanges bounds the work on character classes before the budget is charged.
 func (p *regexpParser) countRanges(set runeSet) error {
@@ -170,7 +170,7 @@ func (p *regexpParser) parseSequence() (fragment, error) {
 	return all, nil
 }
 
-// parseAtom translates what a quantifier can follow, and emits it as one atom.
+// parseAtom translates one element that may take a quantifier, and emits it as one atom.
 func (p *regexpParser) parseAtom() (fragment, error) {
 	switch {
 	case p.atQuantifier():
@@ -214,7 +214,7 @@ func (p *regexpParser) parseSet() (runeSet, error) {
 		return set, err
 	}
 	r, err := p.parseCharacter()
-	return p.fold(runeRange{r, r}), err
+	return p.foldCase(runeRange{r, r}), err
 }
 
 // Java's anchors in the syntax of regexp2. No anchor matches between \r and \n. A combining
@@ -347,7 +347,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 		}
 		p.markGroups(firstGroup, groupInLoop)
 	}
-	const tooLarge = 1 << 30 // for any budget, and safe to multiply and add
+	const tooLarge = 1 << 30 // exceeds every budget, but cannot overflow
 	size := min(body.size*max(least, most, 1)+max(most-least, 1), tooLarge)
 	return fragment{size, body.nullable || least == 0, body.earlyEmpty}, err
 }

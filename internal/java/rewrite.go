@@ -23,8 +23,8 @@ type replacementPart struct {
 	group int // -1 for text
 }
 
-// ParseRewrite compiles a Java regular expression and a replacement, in which $1 and
-// ${name} stand for groups, and a backslash takes the next character as it is.
+// ParseRewrite compiles a Java regular expression and a replacement, in which $1 and ${name}
+// refer to groups and a backslash escapes the next character.
 func ParseRewrite(regex, replacement string) (*Rewrite, error) {
 	return new(PatternBudget).ParseRewrite(regex, replacement)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// QuotedString matches what %q prints. Callers use it to redact a message.
+// QuotedString matches a string formatted with %q. Callers use it to redact a message.
 var QuotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
 // List joins at most limit names with commas, and adds the number of the others.

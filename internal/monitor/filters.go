@@ -13,10 +13,10 @@ import (
 	"cdcd/schema"
 )
 
-// nameList is a filter as the server prints it: names with commas between them.
+// nameList is a comma-separated replication filter, as the server prints it.
 type nameList string
 
-// contains also finds a name that contains commas.
+// contains reports whether the list contains name, even if the name itself contains commas.
 func (l nameList) contains(name string, foldCase bool) bool {
 	list, item := ","+string(l)+",", ","+name+","
 	if foldCase {
@@ -25,8 +25,8 @@ func (l nameList) contains(name string, foldCase bool) bool {
 	return l != "" && strings.Contains(list, item)
 }
 
-// patterns compiles a list of LIKE patterns. It returns nil for an empty list.
-func (l nameList) patterns(foldCase bool) *regexp.Regexp {
+// compilePatterns compiles a list of LIKE patterns. It returns nil for an empty list.
+func (l nameList) compilePatterns(foldCase bool) *regexp.Regexp {
 	if l == "" {
 		return nil
 	}
@@ -65,7 +65,7 @@ type filters struct {
 // caseRules says which filters ignore letter case.
 type caseRules struct{ databases, tables, patterns bool }
 
-// caseRules returns the rules of the server.
+// caseRules returns the case sensitivity of the server's replication filters.
 func (c *checker) caseRules() caseRules {
 	fold := c.info.LowerCaseTables != 0
 	switch {
@@ -81,7 +81,7 @@ func (c *checker) caseRules() caseRules {
 // if they are applied. The order of the rules is that of the MySQL manual, "How Servers
 // Evaluate Replication Filtering Rules".
 func (f filters) compile(fold caseRules) func(schema.ID) string {
-	wildDo, wildIgnore := f.wildDo.patterns(fold.patterns), f.wildIgnore.patterns(fold.patterns)
+	wildDo, wildIgnore := f.wildDo.compilePatterns(fold.patterns), f.wildIgnore.compilePatterns(fold.patterns)
 	rewritten := f.rewrittenDatabases()
 	return func(id schema.ID) string {
 		name := id.Database + "." + id.Name
@@ -127,8 +127,8 @@ func (f filters) ignoredNames() (ids []schema.ID) {
 
 var rewriteRule = regexp.MustCompile(`\(([^,]*),([^)]*)\)|([^,]*)->([^,]*)`)
 
-// rewrittenDatabases returns the databases whose changes are applied to another database, and
-// that receive none in their place.
+// rewrittenDatabases returns the databases that are the source of a replicate-rewrite-db rule
+// and not the target of one.
 func (f filters) rewrittenDatabases() map[string]bool {
 	rules := rewriteRule.FindAllStringSubmatch(f.rewrite, -1)
 	rewritten := map[string]bool{}
@@ -159,13 +159,13 @@ func (c *checker) checkFilters(ctx context.Context) error {
 			same := func(t schema.ID) bool {
 				return strings.EqualFold(t.Name, id.Name) && strings.EqualFold(t.Database, id.Database)
 			}
-			if c.cfg.Filter.HasIncludeList() && !c.ignores(id) && !slices.ContainsFunc(tables, same) {
+			if c.cfg.Filter.HasIncludeList() && !c.ignoresTable(id) && !slices.ContainsFunc(tables, same) {
 				tables = append(slices.Clip(tables), id)
 			}
 		}
 	}
 	var excluded []string
-	certain := false // an excluded name is that of a table, and not a pattern
+	certain := false // at least one excluded name is a table, not a pattern
 	options := map[string]bool{}
 	for _, id := range tables {
 		if slices.ContainsFunc(rules, func(excludes func(schema.ID) string) bool { return excludes(id) == "" }) {
@@ -182,12 +182,12 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	}
 	slices.Sort(excluded)
 	names := message.List(excluded, maxNames)
-	p := c.warn("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
+	p := c.addProblem("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
-		fix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
+		withFix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
 	// Without an include list, the connector is meant to capture whatever the replica replicates.
 	if certain && c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
-		p.blocking()
+		p.markBlocking()
 	}
 	return nil
 }
@@ -203,9 +203,9 @@ type tableList struct {
 
 const tableListTTL = time.Minute
 
-// ignores reports whether a table is not captured, or is the signal table, which may be written
+// ignoresTable reports whether a table is not captured, or is the signal table, which may be written
 // on the replica itself.
-func (c *checker) ignores(id schema.ID) bool {
+func (c *checker) ignoresTable(id schema.ID) bool {
 	return !c.cfg.Filter.Table(id) || c.cfg.Filter.Signals(id)
 }
 
@@ -228,7 +228,7 @@ func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 			ids = append(ids, id)
 		}
 	}
-	ids = slices.Clone(slices.DeleteFunc(ids, c.ignores))
+	ids = slices.Clone(slices.DeleteFunc(ids, c.ignoresTable))
 	*c.tables = tableList{ids, time.Now().Add(tableListTTL)}
 	return ids, nil
 }

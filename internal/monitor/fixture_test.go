@@ -71,7 +71,7 @@ func (f *fixture) Config(refresh bool) (*Config, error) {
 func (f *fixture) Position() event.Position { return f.pos }
 
 func (f *fixture) check() *Status {
-	f.monitor.check(f.t.Context())
+	f.monitor.updateStatus(f.t.Context())
 	return f.monitor.Status()
 }
 

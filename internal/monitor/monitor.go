@@ -59,12 +59,12 @@ type Problem struct {
 	key string // identifies the problem while the numbers in its text change
 }
 
-func (p *Problem) fix(text string) *Problem {
+func (p *Problem) withFix(text string) *Problem {
 	p.Fix = text
 	return p
 }
 
-func (p *Problem) blocking() { p.Blocking = true }
+func (p *Problem) markBlocking() { p.Blocking = true }
 
 // Config is the part of a connector's configuration that the checks need.
 type Config struct {
@@ -107,7 +107,7 @@ type Monitor struct {
 	logged  map[string]loggedProblem
 }
 
-// loginState limits what a persistent failure to log in costs: calls to a secret store, and
+// loginState holds the backoff after failed logins. It limits calls to a secret store and
 // rejected passwords, which may lock the account. It is zero after a successful login.
 type loginState struct {
 	err     error
@@ -132,7 +132,7 @@ func (m *Monitor) Status() *Status { return m.status.Load() }
 // Run checks the server periodically until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		m.check(ctx)
+		m.updateStatus(ctx)
 		select {
 		case <-time.After(interval):
 		case <-m.wake:
@@ -150,15 +150,14 @@ func (m *Monitor) CheckNow() {
 	}
 }
 
-// check updates the status.
-func (m *Monitor) check(ctx context.Context) {
+func (m *Monitor) updateStatus(ctx context.Context) {
 	c := &checker{tables: &m.tables, status: &Status{}}
 	if last := m.Status(); last != nil {
 		c.status.Purge = last.Purge
 	}
 	pos := m.connector.Position()
 	var err error
-	if panicked := panics.Catch(func() { err = m.inspect(ctx, c, pos) }); panicked != nil {
+	if panicked := panics.Catch(func() { err = m.inspectServer(ctx, c, pos) }); panicked != nil {
 		m.log.Error("the check of the database server failed", zap.Error(panicked), zap.String("stack", panicked.Stack))
 		err = panicked
 	}
@@ -169,7 +168,7 @@ func (m *Monitor) check(ctx context.Context) {
 		m.status.Store(nil)
 		return
 	case err != nil:
-		c.warn("failed", "cannot check replication and binlog retention: %v", err)
+		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
 	}
 	c.warnOfPurge(pos)
 	m.status.Store(c.status)
@@ -201,8 +200,8 @@ func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error
 	return server, err
 }
 
-// inspect runs all checks of the server.
-func (m *Monitor) inspect(ctx context.Context, c *checker, pos event.Position) error {
+// inspectServer runs all checks of the server.
+func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Position) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("%w within %v", source.ErrTimeout, checkTimeout))
 	defer cancel()
 	server, err := m.connect(ctx)
@@ -222,8 +221,8 @@ func (m *Monitor) inspect(ctx context.Context, c *checker, pos event.Position) e
 	}
 	err = c.checkReplication(ctx)
 	if len(c.status.Channels) > 0 && !c.info.LogsReplicated { // the connector detects this only if replication runs when it starts
-		c.warn("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
-			fix("enable it in the server's option file, and restart the server")
+		c.addProblem("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
+			withFix("enable it in the server's option file, and restart the server")
 	}
 	if pos.IsZero() {
 		c.status.Purge, c.status.RetentionChecked = nil, true
@@ -267,7 +266,7 @@ func CheckReplication(ctx context.Context, server *source.Server, info source.Se
 		err = c.checkReplication(ctx)
 	}
 	if err != nil {
-		c.warn("failed", "cannot check replication: %v", err)
+		c.addProblem("failed", "cannot check replication: %v", err)
 	}
 	return c.status
 }
@@ -293,7 +292,7 @@ func (c *checker) readVariables(ctx context.Context) error {
 	return err
 }
 
-func (c *checker) warn(key, format string, args ...any) *Problem {
+func (c *checker) addProblem(key, format string, args ...any) *Problem {
 	p := &Problem{Finding: event.Finding{Text: fmt.Sprintf(format, args...)}, key: key}
 	c.status.Problems = append(c.status.Problems, p)
 	return p

@@ -21,8 +21,8 @@ const maxReplicaLag = time.Minute
 type Channel struct {
 	Name    string // "" for the default channel
 	IO, SQL Thread
-	Lag     time.Duration // behind the source, including Delay; negative if unknown
-	Delay   time.Duration // configured
+	Lag     time.Duration // lag including Delay; negative if unknown
+	Delay   time.Duration // the configured replication delay
 
 	filters filters
 }
@@ -31,7 +31,8 @@ type Channel struct {
 type Thread struct {
 	Running    bool
 	Connecting bool
-	// ErrorCode is that of the last error. Its text is never read: it may contain row values.
+	// ErrorCode is the code of the last error. The error message is never read, because it may
+	// contain row values.
 	ErrorCode int
 }
 
@@ -56,11 +57,11 @@ func parseChannel(row map[string]sql.NullString) Channel {
 		}
 		return ""
 	}
-	number := func(otherwise int, columns ...string) int {
+	number := func(fallback int, columns ...string) int {
 		if n, err := strconv.Atoi(text(columns...)); err == nil {
 			return n
 		}
-		return otherwise
+		return fallback
 	}
 	thread := func(kind string) Thread {
 		state := text("Replica_"+kind+"_Running", "Slave_"+kind+"_Running")
@@ -90,7 +91,8 @@ func statusStatement(info source.ServerInfo) string {
 	return "SHOW SLAVE STATUS"
 }
 
-// checkReplication reads the replication channels and reports what withholds changes.
+// checkReplication reads the replication channels and reports the problems that keep changes
+// from reaching the binlog.
 func (c *checker) checkReplication(ctx context.Context) error {
 	rows, err := c.server.QueryNamed(ctx, statusStatement(c.info))
 	if source.HasCode(err, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR) {
@@ -106,8 +108,8 @@ func (c *checker) checkReplication(ctx context.Context) error {
 	}
 	clustered := c.info.Galera || c.variables["group_replication_group_name"] != ""
 	if len(rows) == 0 && c.readOnly() && !clustered {
-		c.warn("no channel", "the server is read-only and has no replication channel, so it receives no changes").
-			fix("configure replication, or point database.hostname to another server")
+		c.addProblem("no channel", "the server is read-only and has no replication channel, so it receives no changes").
+			withFix("configure replication, or point database.hostname to another server")
 	}
 	if err := c.checkFilters(ctx); err != nil {
 		return err
@@ -122,7 +124,7 @@ func (c *checker) readOnly() bool {
 }
 
 func (c *checker) checkChannel(channel Channel) {
-	io, applier := channel.IO.describe("I/O"), channel.SQL.describe("SQL")
+	io, applier := channel.IO.describeState("I/O"), channel.SQL.describeState("SQL")
 	switch {
 	case !channel.Running():
 		reason := io + applier
@@ -133,19 +135,19 @@ func (c *checker) checkChannel(channel Channel) {
 		if channel.IO.Connecting || channel.IO.ErrorCode != 0 || channel.SQL.ErrorCode != 0 {
 			fix = statusStatement(c.info) + " shows the error; correct its cause, then START REPLICA"
 		}
-		c.warn("stopped "+channel.Name+reason, "replication is not running on %s: %s; changes made on the source are not published", channel, reason).
-			fix(fix).blocking()
+		c.addProblem("stopped "+channel.Name+reason, "replication is not running on %s: %s; changes made on the source are not published", channel, reason).
+			withFix(fix).markBlocking()
 	case channel.Lag > channel.Delay+maxReplicaLag:
-		c.warn("lag "+channel.Name, "replication lags on %s: the replica is %v behind its source, and changes are published that much later", channel, channel.Lag).
-			fix("check the replica's load, and look for locks that block its SQL thread").blocking()
+		c.addProblem("lag "+channel.Name, "replication lags on %s: the replica is %v behind its source, and changes are published that much later", channel, channel.Lag).
+			withFix("check the replica's load, and look for locks that block its SQL thread").markBlocking()
 	}
 	if channel.Delay > 0 {
-		c.warn("delay "+channel.Name, "replication has a configured delay of %v on %s; changes are published that much later", channel.Delay, channel)
+		c.addProblem("delay "+channel.Name, "replication has a configured delay of %v on %s; changes are published that much later", channel.Delay, channel)
 	}
 }
 
-// describe returns "" for a running thread.
-func (t Thread) describe(name string) string {
+// describeState describes a thread that is not running. It returns "" for a running thread.
+func (t Thread) describeState(name string) string {
 	state := "stopped"
 	switch {
 	case t.Running:
@@ -181,7 +183,7 @@ func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 			privilege = "REPLICATION SLAVE ADMIN"
 		}
 	}
-	c.warn("privilege", "cannot check replication without the %s privilege; a stopped replica would look like an idle server", privilege).
-		fix(fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account))
+	c.addProblem("privilege", "cannot check replication without the %s privilege; a stopped replica would look like an idle server", privilege).
+		withFix(fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account))
 	return nil
 }

@@ -20,8 +20,8 @@ type Purge struct {
 	// Deadline is the earliest time of the purge, by the local clock.
 	Deadline time.Time
 
-	file    string // "" if it was purged
-	written bool   // the server still writes to it
+	file    string // the needed file; "" if it was purged
+	written bool   // the server is still writing to the file
 }
 
 // Seconds returns the time until the deadline. It is not negative, and infinite for Never.
@@ -36,7 +36,7 @@ func (p Purge) Seconds() float64 {
 type fileHistory struct {
 	server, name string
 	active       time.Time // when the server was last seen writing to it, by the server's clock
-	lastWrite    time.Time // zero until it has a successor
+	lastWrite    time.Time // zero until the next binlog file exists
 }
 
 // checkRetention computes when the server may purge the oldest file that pos needs. A server
@@ -61,8 +61,8 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	switch {
 	case file.Name == "":
 	case c.info.RDS.Silent:
-		c.warn("rds", "cannot read 'binlog retention hours', so the time until the binlog is purged is unknown").
-			fix("GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO " + c.info.Account + ";")
+		c.addProblem("rds", "cannot read 'binlog retention hours', so the time until the binlog is purged is unknown").
+			withFix("GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO " + c.info.Account + ";")
 		c.status.Purge = nil
 		return nil
 	case !purge.written && c.exceedsSizeLimit(file):
@@ -83,8 +83,9 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	return nil
 }
 
-// oldestNeeded avoids listing the files for a connector that has caught up: the server opens
-// each of them, and cannot rotate its binlog meanwhile.
+// oldestNeeded returns the oldest binlog file that pos needs. It avoids listing the files for a
+// connector that has caught up: the server opens each of them, and cannot rotate its binlog
+// meanwhile.
 func (c *checker) oldestNeeded(ctx context.Context, pos event.Position) (binlog.NeededFile, error) {
 	if err := source.InspectBinlogEnd(ctx, c.server, &c.info); err != nil {
 		return binlog.NeededFile{}, err
@@ -104,7 +105,7 @@ func (c *checker) serverTime(ctx context.Context) (time.Time, error) {
 	return time.Unix(seconds, 0), err
 }
 
-// readLastWrite opens a dump only once for each file.
+// readLastWrite sets history.lastWrite. It opens a binlog dump only once for each file.
 func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, history *fileHistory, serverNow time.Time) error {
 	if !history.lastWrite.IsZero() {
 		return nil
@@ -134,8 +135,8 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 	for _, variable := range []string{"max_binlog_total_size", "binlog_space_limit"} {
 		if limit, _ := strconv.ParseUint(c.variables[variable], 10, 64); limit > 0 && file.Bytes > limit/2 {
-			c.warn("size", "the binlog files that the connector needs take %d of the %d bytes that %s allows", file.Bytes, limit, variable).
-				fix("resume the connector, or raise " + variable)
+			c.addProblem("size", "the binlog files that the connector needs take %d of the %d bytes that %s allows", file.Bytes, limit, variable).
+				withFix("resume the connector, or raise " + variable)
 			return true
 		}
 	}
@@ -152,14 +153,14 @@ func (c *checker) warnOfPurge(pos event.Position) {
 	const fix = "resume the connector, or raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora)"
 	switch left := time.Until(p.Deadline); {
 	case p.file == "":
-		c.warn("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
-			fix("point database.hostname to a server that has it, or take a new snapshot with cdcd offsets reset --to now or a new connector")
+		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
+			withFix("point database.hostname to a server that has it, or take a new snapshot with cdcd offsets reset --to now or a new connector")
 	case left > p.Retention/2:
 	case left > 0:
-		c.warn("purge soon", "the server may purge binlog file %s from %s on, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).fix(fix)
+		c.addProblem("purge soon", "the server may purge binlog file %s from %s on, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)
 	case p.written && p.Retention == 0:
-		c.warn("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").fix(fix)
+		c.addProblem("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").withFix(fix)
 	default:
-		c.warn("purge now", "the server may purge binlog file %s at any time, and the connector still needs it", p.file).fix(fix)
+		c.addProblem("purge now", "the server may purge binlog file %s at any time, and the connector still needs it", p.file).withFix(fix)
 	}
 }

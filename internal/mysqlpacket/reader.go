@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// A packet of MySQL's protocol has three bytes of length and one of sequence. A message is
-// packets of the largest length, and a shorter one that ends it.
+// A MySQL packet header has a three-byte length and a one-byte sequence number. A message
+// consists of any number of maximum-length packets, followed by a shorter one.
 const (
 	HeaderSize = 4
 	MaxPayload = 1<<24 - 1
@@ -28,23 +28,24 @@ type Options struct {
 	ReuseLarge           bool // reuse the memory of messages that exceed MaxBuffer
 }
 
-// Reader frames the messages of a connection, in one buffer that is used again. A read that
-// fails loses nothing: Next may be called again.
+// Reader splits a connection's stream into messages, reusing one buffer. A failed read loses no
+// data, so Next may be called again.
 type Reader struct {
 	in       io.Reader
 	opts     Options
-	sequence byte // of the next packet
+	sequence byte // expected sequence number of the next packet
 
 	buf        []byte
-	start, end int // of what was read into buf, and not handed out
+	start, end int // buf[start:end] is the unconsumed data
 
-	large   []byte // a message that does not fit into buf, so far
-	missing int    // bytes of its current packet
-	last    bool   // that packet ends it
+	large   []byte // partial message that does not fit into buf
+	missing int    // unread bytes of large's current packet
+	last    bool   // the current packet is the last of large
 	spare   []byte // memory for the next large message
 }
 
-// NewReader reads the answer to a command that took so many packets.
+// NewReader returns a reader for the response to a command. sequence is the number of packets
+// that the command used.
 func NewReader(in io.Reader, sequence byte, opts Options) *Reader {
 	return &Reader{in: in, opts: opts, sequence: sequence, buf: make([]byte, opts.MinBuffer)}
 }
@@ -71,10 +72,10 @@ func (p *Reader) Next() ([]byte, error) {
 		head := p.buf[p.start:][:HeaderSize]
 		length := Length(head)
 		if head[3] != p.sequence && !p.opts.IgnoreSequence {
-			return nil, fmt.Errorf("packet %d came in place of %d", head[3], p.sequence)
+			return nil, fmt.Errorf("packet out of order: got sequence number %d, want %d", head[3], p.sequence)
 		}
 		if p.large == nil && HeaderSize+length <= p.opts.MaxBuffer {
-			return p.lend(length)
+			return p.readInPlace(length)
 		}
 		if p.opts.MaxMessage > 0 && len(p.large) > p.opts.MaxMessage {
 			return nil, ErrTooLarge
@@ -108,8 +109,8 @@ func (p *Reader) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte)
 	return n, buf[:at]
 }
 
-// lend returns the packet that is next, where it lies.
-func (p *Reader) lend(length int) ([]byte, error) {
+// readInPlace returns the next packet's payload without copying it out of buf.
+func (p *Reader) readInPlace(length int) ([]byte, error) {
 	if err := p.fill(HeaderSize + length); err != nil {
 		return nil, err
 	}
@@ -119,11 +120,11 @@ func (p *Reader) lend(length int) ([]byte, error) {
 
 // readLarge reads more of the current packet of a large message.
 func (p *Reader) readLarge() error {
-	room := p.large[len(p.large):][:p.missing]
-	n := copy(room, p.buf[p.start:p.end])
+	dst := p.large[len(p.large):][:p.missing]
+	n := copy(dst, p.buf[p.start:p.end])
 	if p.start += n; n == 0 {
 		var err error
-		if n, err = io.ReadAtLeast(p.in, room, 1); err != nil {
+		if n, err = io.ReadAtLeast(p.in, dst, 1); err != nil {
 			return err
 		}
 	}
@@ -131,7 +132,7 @@ func (p *Reader) readLarge() error {
 	return nil
 }
 
-// fill reads until n bytes wait in buf.
+// fill reads until buf holds at least n unconsumed bytes.
 func (p *Reader) fill(n int) error {
 	if p.end-p.start >= n {
 		return nil

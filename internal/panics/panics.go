@@ -27,7 +27,7 @@ type Error struct {
 type abort struct{ error }
 
 // Abort fails the connector or request with err. It is for a function that cannot return an
-// error because its signature is released. err must not contain row values.
+// error because its signature is part of a released API. err must not contain row values.
 func Abort(err error) { panic(abort{err}) }
 
 // RecoverAbort stores the error of an [Abort] in *err, and lets any other panic continue. It
@@ -47,7 +47,7 @@ func (e *Error) Unwrap() error { return e.aborted }
 
 // newError must be called from the deferred function, while the stack is that of the panic.
 func newError(value any, location string) *Error {
-	e := &Error{Stack: stack(), reason: fmt.Sprintf("value of type %T", value), location: location}
+	e := &Error{Stack: captureStack(), reason: fmt.Sprintf("value of type %T", value), location: location}
 	switch v := value.(type) {
 	case runtime.Error:
 		e.reason = v.Error()
@@ -72,7 +72,7 @@ func (e *Error) Error() string {
 // maxFrames limits the length of a stack in the log.
 const maxFrames = 64
 
-func stack() string {
+func captureStack() string {
 	var callers [maxFrames]uintptr
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers[:])])
 	var text strings.Builder
@@ -95,18 +95,18 @@ type handlerKey struct{}
 // panic then continues, because nothing else would show it.
 func Recover(ctx context.Context, err *error) {
 	if value := recover(); value != nil {
-		report(ctx, err, value, "")
+		reportPanic(ctx, err, value, "")
 	}
 }
 
 // RecoverAt is like [Recover], and adds a description of the data that was in use.
 func RecoverAt(ctx context.Context, err *error, location func() string) {
 	if value := recover(); value != nil {
-		report(ctx, err, value, location())
+		reportPanic(ctx, err, value, location())
 	}
 }
 
-func report(ctx context.Context, err *error, value any, location string) {
+func reportPanic(ctx context.Context, err *error, value any, location string) {
 	e := newError(value, location)
 	handle, supervised := ctx.Value(handlerKey{}).(func(*Error))
 	switch {

@@ -11,7 +11,7 @@ const (
 // api.Config accepts values of any type.
 type Response[Cluster, Part any] struct {
 	Ready   bool              `json:"ready"`
-	Reasons map[string]string `json:"reasons,omitempty"` // for each part that is not ready
+	Reasons map[string]string `json:"reasons,omitempty"` // the error of each part that is not ready
 	Cluster Cluster           `json:"cluster,omitempty"`
 	Parts   map[string]Part   `json:"parts"`
 }
