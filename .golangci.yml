@@ -1,5 +1,5 @@
-# Run by `make lint`. Nothing is on by default: each linter is named here with
-# what it is for, and each exclusion with its reason.
+# Configuration for `make lint`. No linter is enabled by default. Linters are
+# grouped by purpose, and each exclusion has a reason.
 version: "2"
 
 run:
@@ -42,7 +42,7 @@ linters:
     - gochecknoinits
     - iface
     - interfacebloat
-    # size: ceilings for review, not targets
+    # size: upper limits, not targets
     - funlen
     - gocognit
     # logging
@@ -62,32 +62,32 @@ linters:
     # hygiene
     - nolintlint
 
-  # Left out on purpose, because they make code worse to please them: err113,
+  # Intentionally disabled, because satisfying them makes the code worse: err113,
   # exhaustruct, ireturn, lll, mnd, nlreturn, paralleltest, testpackage, tparallel,
   # varnamelen, wrapcheck, wsl.
 
   settings:
     depguard:
-      # Who may import which package of ours, and which protocol library, is
-      # one table in docs/architecture.md that internal/lint/layers enforces.
+      # A table in docs/architecture.md lists the allowed imports of our packages
+      # and of protocol libraries. internal/lint/layers enforces it.
       rules:
         everywhere:
           list-mode: lax
           deny:
-            - {pkg: log$, desc: a zap logger is passed in}
-            - {pkg: log/slog, desc: a zap logger is passed in}
-            - {pkg: github.com/pkg/errors, desc: errors and fmt.Errorf do}
-            - {pkg: github.com/stretchr/testify, desc: the standard library and go-cmp do}
-            - {pkg: math/rand$, desc: math/rand/v2}
+            - {pkg: log$, desc: use the zap logger that is passed in}
+            - {pkg: log/slog, desc: use the zap logger that is passed in}
+            - {pkg: github.com/pkg/errors, desc: use errors and fmt.Errorf}
+            - {pkg: github.com/stretchr/testify, desc: use the standard library and go-cmp}
+            - {pkg: math/rand$, desc: use math/rand/v2}
         product:
           list-mode: lax
           files: ["!$test", "!**/internal/{testenv,oracle,suite,lint,tools}/**", "!**/cmd/**"]
           deny:
-            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: the independent consumer of tests}
-            - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: metrics go to the registry that is passed in}
+            - {pkg: github.com/twmb/franz-go/pkg/kgo, desc: kgo is reserved for the independent consumer in tests}
+            - {pkg: github.com/prometheus/client_golang/prometheus/promauto, desc: use the registry that is passed in}
     errcheck:
       exclude-functions:
-        # A connection that is being given up: there is nobody left to tell.
+        # An error from a connection that is being discarded is not actionable.
         - (net.Conn).Close
         - (*net.TCPConn).Close
         - (net.Listener).Close
@@ -97,14 +97,14 @@ linters:
         - (*database/sql.Rows).Close
         - (*database/sql.Tx).Rollback
     exhaustive:
-      # A default does not excuse a missing case of our own enums ...
+      # A switch on one of our enums must list every case, even if it has a default.
       default-signifies-exhaustive: false
       check: [switch]
       ignore-types:
-        # ... while other people's may grow without us,
+        # External enums may gain values at any time.
         - '^([^/]+\.|(crypto|database|encoding|go|net|text)/)'
-        # and most questions about the forty column types, and the kinds of values, concern two or three;
-        # where all must be told apart, the default is an error.
+        # Most switches on the forty column types, or on value kinds, need two or three cases.
+        # Those that must handle every case return an error in their default.
         - '^cdcd/schema\.(Type|DefaultKind)$'
         - '^cdcd/(event|sink/shape)\.Kind$'
         - '^cdcd/sink/transform/internal/expression\.class$'
@@ -112,14 +112,14 @@ linters:
       analyze-types: true
       forbid:
         - {pattern: '^fmt\.Print(|f|ln)$', msg: write to the writer that is passed in}
-        - {pattern: '^time\.Sleep$', msg: wait in a select that the context ends}
-        - {pattern: '^context\.(Background|TODO)$', msg: the context is passed in}
-        - {pattern: '^os\.Exit$', msg: 'main maps the error of run to the exit code'}
-        - {pattern: '^zap\.(L|S|ReplaceGlobals)$', msg: a zap logger is passed in}
-        - {pattern: '^prometheus\.(MustRegister|Register|DefaultRegisterer)$', msg: metrics go to the registry that is passed in}
+        - {pattern: '^time\.Sleep$', msg: wait in a select that also watches the context}
+        - {pattern: '^context\.(Background|TODO)$', msg: use the context that is passed in}
+        - {pattern: '^os\.Exit$', msg: 'return an error; main maps it to the exit code'}
+        - {pattern: '^zap\.(L|S|ReplaceGlobals)$', msg: use the zap logger that is passed in}
+        - {pattern: '^prometheus\.(MustRegister|Register|DefaultRegisterer)$', msg: use the registry that is passed in}
     funlen:
       lines: 80
-      statements: -1 # lines are ceiling enough
+      statements: -1 # the line limit is sufficient
       ignore-comments: true
     gochecksumtype:
       default-signifies-exhaustive: false
@@ -129,25 +129,25 @@ linters:
       enabled-tags: [diagnostic, performance]
       disabled-checks:
         # Small immutable structs (Position, Table ids, options) are passed by
-        # value so that nobody can change them behind the caller.
+        # value so that the callee cannot modify them.
         - hugeParam
         - rangeValCopy
-        # `return c, c.load()` of a pointer is the ordinary way to say it.
+        # `return c, c.load()` is idiomatic if c is a pointer.
         - evalOrder
     godoclint:
       default: basic
     gosec:
       excludes:
-        - G104 # errcheck does this
-        - G115 # a decoder of binary formats is made of integer conversions
-        - G304 # opening a file the user named is what the program is for
-        - G301 # file modes: data folders follow the umask
+        - G104 # covered by errcheck
+        - G115 # decoding binary formats needs many integer conversions
+        - G304 # the program must open files that the user names
+        - G301 # file modes: data directories follow the umask
         - G302
         - G306
     govet:
       enable-all: true
       disable:
-        - fieldalignment # field order follows meaning
+        - fieldalignment # fields are ordered for readability
         - shadow # err in an inner scope is idiomatic
     iface:
       enable: [identical, opaque]
@@ -176,10 +176,10 @@ linters:
     staticcheck:
       checks:
         - all
-        - -ST1000 # godoclint and doc.go files do this
+        - -ST1000 # covered by godoclint and the doc.go files
     thelper:
       # Helpers take testing.TB so that benchmarks and fuzz targets can call
-      # them too, under the name everyone knows.
+      # them too. The parameter keeps the familiar name t.
       tb: {name: false}
     usetesting:
       context-background: true
@@ -188,20 +188,20 @@ linters:
   exclusions:
     generated: strict
     rules:
-      # A test may be long, tell a story with many branches, name only the cases
-      # it is about, wait, print, and talk to a server it started itself.
+      # Tests may be long and complex, switch on only the relevant cases, sleep,
+      # print, and connect to servers that they started.
       - path: _test\.go$
         linters: [exhaustive, forbidigo, funlen, gocognit, gosec, noctx]
-      # One signature for all that make a transform.
+      # All transform constructors share one signature.
       - path: ^sink/transform/
         text: "^opaque: 'new"
         linters: [iface]
-      # A deferred Close ends what was only read. What was written is closed, and
-      # asked for its error, in plain sight.
+      # Close is deferred only for resources that are not written. After a write,
+      # the code calls Close explicitly and checks its error.
       - source: ^\s*defer .*\.Close\(\)$
         linters: [errcheck]
-      # These serve tests, the demo and the benchmarks: they start processes with
-      # their own arguments and report on the terminal.
+      # These packages support the tests, the demo and the benchmarks. They start
+      # processes with trusted arguments and print to the terminal.
       - path: ^internal/(testenv|oracle|suite|lint|tools)/
         linters: [forbidigo, gosec]
       # main owns the terminal, the root context and the exit code.

@@ -7,8 +7,8 @@ COPY . .
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
     CGO_ENABLED=0 go build -trimpath -o /out/usr/bin/cdcd ./cmd/cdcd \
  && mkdir -p /out/usr/share/doc/cdcd && go run ./internal/tools/licences > /out/usr/share/doc/cdcd/licences.txt
-# What a static binary still takes from its machine: trusted certificates, time
-# zones, and folders that the user below may write to. The licences go with it.
+# Add the files that the static binary needs at run time: CA certificates, time zone
+# data and directories that the unprivileged user can write to. Also add the licence.
 RUN mkdir -p /out/etc/ssl/certs /out/var/lib/cdcd /out/tmp \
  && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/ \
  && cp LICENSE /out/usr/share/doc/cdcd/ \

@@ -1,30 +1,30 @@
-# cdcd: the commands a developer needs. `make` alone lists them.
+# Development commands for cdcd. Run `make` to list them.
 
 GO    ?= go
 TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
-# The Python of the tests, which also checks their scripts.
+# The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
-# What make test tests. Those that take longest begin, for the others to run beside them.
+# The packages for make test. The slowest come first, so that the others run alongside them.
 PKGS ?= ./connector ./sink/kafka ./binlog ./cluster ./cmd/cdcd ./snapshot \
 	./internal/suite/e2e ./internal/suite/clustertest ./internal/suite/chaos ./internal/suite/rest ./...
 LIST = $(shell $(GO) list $(PKGS))
-# The race detector has nothing to see there: one thing happens after the other, or, in
-# internal, cdcd is tested as a process of its own.
+# These packages are tested without the race detector. Their code is sequential or, under
+# internal, they test cdcd as a separate process.
 PLAIN := cdcd/internal/% cdcd/digits cdcd/event cdcd/offsets cdcd/connector/property cdcd/connector/signal \
 	cdcd/sink/format cdcd/sink/printer/% cdcd/sink/shape cdcd/sink/transform cdcd/textfile
-# The race detector needs a C compiler; without one the tests still run. It does not watch
-# inside of what reads JSON, patterns and SQL, nor of what only tests use: that takes most
-# of the time, to compile and to run, and is not ours. Nothing is inlined there (-l): what
-# the others do to synchronise is to be seen.
+# The race detector needs a C compiler; without one the tests still run. Third-party parsers
+# (JSON, regexp, SQL) and test-only libraries are not instrumented, because they would take most
+# of the compile and run time. Inlining is disabled in them (-l), so that the detector still
+# sees the synchronisation in the packages that they call.
 UNWATCHED := encoding/json regexp strconv github.com/pingcap/tidb/pkg/parser/... \
 	github.com/twmb/franz-go/... github.com/ory/dockertest/... github.com/docker/... \
 	github.com/gogo/... google.golang.org/protobuf/...
 RACE ?= $(if $(shell command -v "$${CC:-gcc}"),-race $(UNWATCHED:%='-gcflags=%=-race=false -l'))
-# Packages under test at once, and tests of each. Most of them wait most of the time. Each
-# may start servers of its own.
+# The number of packages tested in parallel, and of parallel tests in each package. Most tests
+# spend their time waiting, and each may start its own servers.
 PROCS ?= 3
 PARALLEL ?= 2
-# How long the tests of one package may take.
+# The timeout for the tests of one package.
 TIMEOUT ?= 40m
 # The name of the only test to run.
 ONLY =
@@ -43,13 +43,13 @@ COMBINATION = $(and $(RACE),$(filter TestCombination,$(or $(ONLY),TestCombinatio
 help: ## list these commands
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{printf "  make %-9s %s\n", $$1, $$2}'
 
-demo: ## start a real MySQL and cdcd, change rows, watch the events (DEMO_EXIT=1 ends after 20)
+demo: ## start MySQL and cdcd, change rows and print the events (DEMO_EXIT=1 exits after 20)
 	$(GO) run ./internal/tools/demo
 
-# The servers keep their data in memory where 8 GB are free there. The long runs write too much.
+# Test servers keep their data in /dev/shm if it has 8 GB free. make test-all writes too much for that.
 IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
 
-test: fetch ## run every test on real servers (PKGS=./binlog narrows it)
+test: fetch ## run the tests against real servers (PKGS=./binlog selects packages)
 	$(if $(RACE),,@echo 'no C compiler found: the tests run without the race detector')
 	@$(TOOL) gotestsum --version
 	@failed=; export CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))}; \
@@ -62,7 +62,7 @@ test: fetch ## run every test on real servers (PKGS=./binlog narrows it)
 
 test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
-test-all: test combinations differential ## the same, on older servers too (MySQL 5.6 and 5.7, MariaDB 10.5 and 11.4), and an hour of faults
+test-all: test combinations differential ## run the tests on older servers too (MySQL 5.6 and 5.7, MariaDB 10.5 and 11.4), with an hour of fault injection
 
 combinations: ## run 50,000 random connector configurations in process (CDCD_COMBINATIONS, CDCD_SEED)
 	CDCD_COMBINATIONS=$${CDCD_COMBINATIONS:-50000} $(GO) test ./connector -run '^TestCombination$$' -count=1 -v -timeout=1h
@@ -70,24 +70,24 @@ combinations: ## run 50,000 random connector configurations in process (CDCD_COM
 differential: ## compare 20,000 random cases of transforms with the real Java classes (CDCD_CASES, CDCD_SEED, CDCD_CLASS)
 	CDCD_CASES=$${CDCD_CASES:-20000} CDCD_SEED=$${CDCD_SEED:-$$(date +%s)} $(GO) test ./internal/suite/differential -count=1 -v -timeout=1h
 
-# How long make chaos goes on, and with how many brokers.
+# The duration and the number of brokers for make chaos.
 CHAOS_MINUTES ?= 20
 CHAOS_BROKERS ?= 1
 
-chaos: fetch ## break a cluster of three at random (CHAOS_MINUTES, CHAOS_BROKERS=3, CDCD_SEED)
+chaos: fetch ## inject random faults into a three-node cluster (CHAOS_MINUTES, CHAOS_BROKERS=3, CDCD_SEED)
 	CDCD_CHAOS_MINUTES=$(CHAOS_MINUTES) CDCD_CHAOS_BROKERS=$(CHAOS_BROKERS) \
 		$(GO) test ./internal/suite/clustertest -run '^TestChaos$$' -count=1 -v -timeout=$$(($(CHAOS_MINUTES) + 20))m
 
-failover: fetch ## measure failovers (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS a second, _BINLOG_MB)
+failover: fetch ## measure failover times (CDCD_FAILOVER_KILLS, _STOPS, _ROLLS, _ROWS per second, _BINLOG_MB)
 	CDCD_FAILOVER=1 $(GO) test ./internal/suite/clustertest -run '^TestFailover$$' -count=1 -v -timeout=1h
 
 scale: fetch ## measure 10,000 tables and 200 connectors (CDCD_SCALE_TABLES, _CONNECTORS)
 	CDCD_SCALE=1 $(GO) test ./internal/suite/clustertest -run '^TestScale' -count=1 -v -timeout=1h
 
-parity: fetch ## run the real Debezium beside cdcd, and compare (CASES=part of the names; KEEP=1 records)
+parity: fetch ## run Debezium and cdcd and compare their records (CASES=part of a name; KEEP=1 saves recordings)
 	CDCD_PARITY=$(or $(CASES),all) CDCD_PARITY_KEEP=$(KEEP) $(GO) test ./internal/suite/parity -count=1 -v -timeout=90m
 
-lint: ## formatting, vet, linters, exported names and dead code: prints nothing to mend when clean
+lint: ## run the format, vet, lint, API compatibility and dead code checks
 	$(TOOL) golangci-lint config verify
 	$(TOOL) golangci-lint fmt --diff
 	$(GO) vet ./...
@@ -99,40 +99,40 @@ lint: ## formatting, vet, linters, exported names and dead code: prints nothing 
 	shellcheck deploy/package/*.sh
 	$(MAKE) -C clients lint
 
-fmt: ## rewrite the Go and Python files in the house format
+fmt: ## format the Go and Python files
 	$(TOOL) golangci-lint fmt
 	$(PYTHON) -m ruff format --quiet .
 
-# What the benchmarks do, as flags of the test: see internal/suite/bench.
+# Extra flags for the benchmark test; see internal/suite/bench.
 BENCH ?=
 contest = cd internal/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=1h -args $1 $(BENCH)
 
-bench: fetch ## measure Debezium, a plain program and cdcd in turns, in 15 minutes (BENCH=-scale=0.01 to try)
+bench: fetch ## benchmark cdcd against Debezium and a baseline program, in 15 minutes (BENCH=-scale=0.01 for a trial)
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Latency|Start|Idle')
 
-bench-quick: fetch ## measure cdcd alone in two minutes, stage by stage and as a whole
+bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes
 	$(GO) test -run='^$$' -bench='Rows/table=ten|Append/config=plain|Pipeline|Broker/codec=none' \
 		-benchtime=100ms -count=6 ./binlog ./sink/format ./connector ./sink/kafka
 	$(call contest,-scale=0.5 -by=cdcd -only='txn100$$|big|Latency')
 
-# Where make build, make install and make package write.
+# Output settings for make build, make install and make package.
 BIN = bin
 PREFIX ?= /usr/local
 DIST = dist
 FORMATS = tar deb rpm
 MAINTAINER = cdcd maintainers
 
-build: ## the static binary, bin/cdcd, and the licences that go with it
+build: ## build the static binary bin/cdcd and its licence file
 	CGO_ENABLED=0 $(GO) build -trimpath -o "$(BIN)/cdcd" ./cmd/cdcd
 	$(GO) run ./internal/tools/licences > "$(BIN)/licences.txt"
 
 install: build ## install the binary, systemd unit, completion, man page and docs (PREFIX, DESTDIR)
 	deploy/package/install.sh "$(BIN)" "$(PREFIX)" "$(DESTDIR)$(PREFIX)"
 
-package: build ## a tarball, a deb and an rpm in dist (FORMATS=deb for one of them)
+package: build ## build a tarball, a deb and an rpm in dist (FORMATS=deb builds only one)
 	GO="$(GO)" MAINTAINER="$(MAINTAINER)" deploy/package/build.sh "$(BIN)" "$(DIST)" $(FORMATS)
 
-fetch: ## download the test servers into the cache, once
+fetch: ## download the test servers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
 .PHONY: help demo test test-all combinations differential chaos failover scale parity lint fmt bench bench-quick build install package fetch

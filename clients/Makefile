@@ -1,15 +1,15 @@
-# The consumer libraries. Each target downloads what it needs.
+# Tests and lints the consumer libraries. Each target downloads its dependencies.
 
 GO ?= go
 # Runs in the root of the repository, with the packages of internal/testenv/pythontest.
 PYTHON := $(GO) -C .. run ./internal/tools/python
-# Short runs do not pay for Java's optimizing compiler.
+# These runs are too short to benefit from Java's optimizing compiler.
 JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 MVN := MAVEN_OPTS="$(JVM) $$MAVEN_OPTS" mvn -q -B -f java/pom.xml
-# The system's SQLite, where there is one, saves a minute of compiling.
+# Use the system's SQLite if it is installed, which saves a minute of compiling.
 TAGS := $(if $(wildcard /usr/include/sqlite3.h),libsqlite3)
 
-test: test-go test-java test-python ## the scenarios of testdata, or of the folder CDCD_SCENARIOS
+test: test-go test-java test-python ## run the scenarios in testdata, or in the directory CDCD_SCENARIOS
 lint: lint-go lint-java lint-python
 
 test-go:
@@ -33,10 +33,10 @@ lint-python:
 	$(PYTHON) -m ruff format --quiet --diff clients/python
 	$(PYTHON) -m mypy --no-error-summary clients/python/src clients/python/tests clients/python/example
 
-example-go: ## builds go/example/example
+example-go: ## build go/example/example
 	$(GO) -C go/example build -tags=$(TAGS) -buildvcs=false
 
-example-java: ## compiles the example, and lists its jars in java/target/classpath
+example-java: ## compile the example and list its jars in java/target/classpath
 	$(MVN) test-compile dependency:build-classpath -Dmdep.outputFile=target/classpath
 
 .PHONY: test test-go test-java test-python lint lint-go lint-java lint-python example-go example-java
