@@ -18,7 +18,7 @@ func TestCases_SayWhyTheyDiffer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	differences, err := os.ReadFile("../../../docs/reference/differences.md")
+	differences, err := os.ReadFile("../../../testdata/parity/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,11 +38,11 @@ func TestCases_SayWhyTheyDiffer(t *testing.T) {
 		case m == nil:
 			t.Errorf("%s: differs.txt does not end with a line that %s matches", s.name, issue)
 		case !strings.Contains(listed[s.name], m[1]):
-			t.Errorf("%s: no line of docs/reference/differences.md has the case with %q", s.name, m[1])
+			t.Errorf("%s: no line of testdata/parity/README.md has the case with %q", s.name, m[1])
 		}
 		delete(listed, s.name)
 	}
 	for name := range listed {
-		t.Errorf("docs/reference/differences.md has %s, which is no case", name)
+		t.Errorf("testdata/parity/README.md has %s, which is no case", name)
 	}
 }
