@@ -103,7 +103,7 @@ const pageIntro = "# Connector properties\n\n" +
 	"- **Refused**: a non-default value prevents startup, because ignoring it would change the records.\n" +
 	"- **Warning**: a non-default value is ignored with a warning at startup.\n" +
 	"- **No effect**: accepted and ignored.\n" +
-	"- **since**: the release that added it. After upgrading, [finalize](../guides/cluster.md#to-a-new-release) the cluster before setting it.\n\n" +
+	"- **since**: the release that added it. After upgrading, [finalize](../guides/cluster.md#upgrade-to-a-new-release) the cluster before setting it.\n\n" +
 	"Unknown names cause a warning, or an error if they resemble a masking, truncation or capture property. " +
 	"Any value may be a [reference](../guides/secrets.md), such as `${env:NAME}` or `${file:/path}`. " +
 	"Java regular expressions match whole database, table and column names, ignoring case; [a few constructs](transforms.md#regular-expressions) are refused.\n"
