@@ -9,8 +9,8 @@ import (
 	"cdcd/event"
 )
 
-// Cover is the set of transactions that precede a position. It is safe for concurrent use.
-type Cover struct {
+// ExecutedSet is the set of transactions that precede a position. It is safe for concurrent use.
+type ExecutedSet struct {
 	flavor event.Flavor
 	mysql  *gtid.MySQLSet  // nil without GTIDs
 	maria  gtid.MariaDBSet // nil without GTIDs
@@ -18,9 +18,9 @@ type Cover struct {
 	offset uint64
 }
 
-// NewCover returns the Cover of p. Any error wraps [ErrBadGTID].
-func NewCover(p event.Position) (Cover, error) {
-	c := Cover{flavor: p.Flavor, file: p.File, offset: p.Offset}
+// NewCover returns the ExecutedSet of p. Any error wraps [ErrBadGTID].
+func NewCover(p event.Position) (ExecutedSet, error) {
+	c := ExecutedSet{flavor: p.Flavor, file: p.File, offset: p.Offset}
 	if p.GTIDs == nil {
 		return c, nil
 	}
@@ -36,7 +36,7 @@ func NewCover(p event.Position) (Cover, error) {
 // Has reports whether the transaction with the given [event.Txn.ID] precedes the position.
 // Without GTIDs it compares files and offsets, which is valid only if the transaction and the
 // position come from the same server.
-func (c Cover) Has(id string) (bool, error) {
+func (c ExecutedSet) Has(id string) (bool, error) {
 	switch {
 	case c.mysql == nil && c.maria == nil:
 		return c.hasFileOffset(id)
@@ -51,7 +51,7 @@ func (c Cover) Has(id string) (bool, error) {
 	return err == nil && c.mysql.Includes(one), err
 }
 
-func (c Cover) hasFileOffset(id string) (bool, error) {
+func (c ExecutedSet) hasFileOffset(id string) (bool, error) {
 	i := strings.LastIndexByte(id, ':')
 	offset, err := strconv.ParseUint(id[i+1:], 10, 64)
 	if i < 0 || err != nil {
@@ -61,7 +61,7 @@ func (c Cover) hasFileOffset(id string) (bool, error) {
 }
 
 // PassedBy reports whether every transaction in c also precedes p.
-func (c Cover) PassedBy(p event.Position) (bool, error) {
+func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
 	if p.GTIDs == nil || c.mysql == nil && c.maria == nil {
 		return ComparePlaces(p.File, p.Offset, c.file, c.offset) >= 0, nil
 	}

@@ -235,7 +235,7 @@ func TestLive_StatementFormat(t *testing.T) {
 			l := onShared(t, v)
 			l.session(t, "CREATE TABLE t (id INT PRIMARY KEY)", "CREATE TABLE skip (id INT PRIMARY KEY)")
 			s := l.tail(t, func(c *Config) {
-				c.Named = func(context.Context, schema.ID) (Named, error) { return Named{There: true}, nil }
+				c.Named = func(context.Context, schema.ID) (TableLookup, error) { return TableLookup{There: true}, nil }
 			})
 			l.session(t, "SET binlog_format=STATEMENT", "INSERT INTO skip VALUES (1)", "INSERT INTO t VALUES (123456)")
 			_, err := s.read(t, l.position(t))

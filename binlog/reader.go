@@ -52,7 +52,7 @@ type readerConfig struct {
 	undone          map[string]bool
 	startVerified   bool // the start file and offset were verified on the server
 	// lookupTable is Config.Named. It is nil if the server cannot be queried.
-	lookupTable func(context.Context, schema.ID) (Named, error)
+	lookupTable func(context.Context, schema.ID) (TableLookup, error)
 	xa          *xaBuffer   // rows of XA branches; outlives the reader
 	tempTables  *tempTables // temporary tables per session; outlives the reader
 	tagger      *tagger     // outlives the reader; nil for no tags
@@ -103,7 +103,7 @@ type reader struct {
 	xa             *xaBuffer            // rows of unresolved XA branches
 
 	tempTables *tempTables
-	lookups    map[schema.ID]Named // cached results of lookupTable; cleared by DDL
+	lookups    map[schema.ID]TableLookup // cached results of lookupTable; cleared by DDL
 
 	// The stream cannot return an event twice, so an event that was not handled stays here.
 	deferred *deferredEvent // the event whose table lookup must be retried, or nil
@@ -123,7 +123,7 @@ type reader struct {
 func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*tableBinding{}, prepared: start.Prepared, xa: cfg.xa,
-		tempTables: cfg.tempTables, lookups: map[schema.ID]Named{}, rows: &rowsAllocator{},
+		tempTables: cfg.tempTables, lookups: map[schema.ID]TableLookup{}, rows: &rowsAllocator{},
 	}
 	if r.xa == nil {
 		r.xa = newXABuffer(0, "")

@@ -16,9 +16,9 @@ func TestReader_CanceledQuestion(t *testing.T) {
 		t.Helper()
 		r := of(h.gtid(2).begin().insert("t", 1).xid()).open(t)
 		asked := 0
-		r.cfg.lookupTable = func(_ context.Context, id schema.ID) (Named, error) {
+		r.cfg.lookupTable = func(_ context.Context, id schema.ID) (TableLookup, error) {
 			if asked++; asked < 3 {
-				return Named{}, context.Canceled
+				return TableLookup{}, context.Canceled
 			}
 			return says(id), nil
 		}

@@ -82,7 +82,7 @@ func (r *reader) bindTable(b *tableBinding, body []byte) error {
 	if b.plan, err = compileRows(m, b.table); err != nil {
 		return err
 	}
-	b.plan.mismatch = UnreadError{Table: b.id, Map: m, Before: event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server}}
+	b.plan.mismatch = SchemaError{Table: b.id, Map: m, Before: event.Position{Flavor: r.cfg.flavor, Server: r.cfg.server}}
 	if times, ok := b.table.RowTimes(); ok && r.cfg.flavor == event.MariaDB {
 		b.period = (*event.Period)(&times)
 	}

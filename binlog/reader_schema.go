@@ -9,9 +9,9 @@ import (
 	"cdcd/schema"
 )
 
-// UnreadError means that schema tracking failed in a transaction: a DDL statement could not be
+// SchemaError means that schema tracking failed in a transaction: a DDL statement could not be
 // applied, or rows have no matching table definition. It is wrapped with the position.
-type UnreadError struct {
+type SchemaError struct {
 	Group  string           // the transaction's Txn.ID
 	Before event.Position   // the position at which the transaction begins
 	Table  schema.ID        // the table that the rows belong to
@@ -20,15 +20,15 @@ type UnreadError struct {
 }
 
 // Error returns the message of the underlying error.
-func (e *UnreadError) Error() string { return e.Err.Error() }
+func (e *SchemaError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the underlying error.
-func (e *UnreadError) Unwrap() error { return e.Err }
+func (e *SchemaError) Unwrap() error { return e.Err }
 
 // wrapSchemaError wraps a schema tracker error with the position at which a table definition is
 // needed.
 func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) error {
-	e := &UnreadError{Table: id, Map: m, Err: err}
+	e := &SchemaError{Table: id, Map: m, Err: err}
 	if r.txn == nil {
 		return e
 	}
@@ -40,7 +40,7 @@ func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) er
 	return e
 }
 
-// classifyError returns an [UnreadError] for an ENUM or SET value that has no label in the
+// classifyError returns an [SchemaError] for an ENUM or SET value that has no label in the
 // table definition: a label was added outside the binlog, which the table map does not show.
 // Any other decoding error is reported as [event.ErrDamaged].
 func (r *rowsReader) classifyError(err error) error {

@@ -21,7 +21,7 @@ func TestReader_UnreadError(t *testing.T) {
 	p := of(h)
 	got, err := p.run(t)
 	same(t, "items", got, "ddl @2 7:d.t", "commit @3 U:1", "begin @3 U:2", "c d.u @6 1")
-	u, ok := errors.AsType[*UnreadError](err)
+	u, ok := errors.AsType[*SchemaError](err)
 	if !ok || !errors.Is(err, schema.ErrUnknownTable) {
 		t.Fatalf("error %v", err)
 	}
@@ -59,7 +59,7 @@ func TestReader_AdoptsWhatIsGiven(t *testing.T) {
 func TestReader_UnreadErrorWithoutGTIDs(t *testing.T) {
 	h := mysqlHistory().anonymous().query("FROBNICATE TABLE t")
 	_, err := of(h).run(t)
-	u, ok := errors.AsType[*UnreadError](err)
+	u, ok := errors.AsType[*SchemaError](err)
 	if want := (&event.Txn{File: testFile, Pos: h.starts[1].pos}).ID(); !ok || u.Group != want || u.Map != nil || !errors.Is(err, schema.ErrDDL) {
 		t.Errorf("%+v, %v, want it named %s", u, err, want)
 	}

@@ -15,8 +15,8 @@ import (
 var ErrStatementUnsure = errors.New("a change in statement format may have changed captured tables; set binlog_format=ROW in all sessions. " +
 	"If it did not change them, skip this transaction with cdcd offsets reset; otherwise take a new snapshot")
 
-// Named is the result of looking up a table that statement-format DML refers to.
-type Named struct {
+// TableLookup is the result of looking up a table that statement-format DML refers to.
+type TableLookup struct {
 	There bool   // the table or view exists
 	Doubt string // why changing it may affect other tables; "" if it cannot
 }

@@ -10,18 +10,18 @@ import (
 
 // says answers as a server does that has the tables d.skip, d.old and other.t, the view
 // d.v, and a trigger on d.fires.
-func says(id schema.ID) Named {
+func says(id schema.ID) TableLookup {
 	switch id.Name {
 	case "skip", "old":
-		return Named{There: true}
+		return TableLookup{There: true}
 	case "t":
-		return Named{There: true}
+		return TableLookup{There: true}
 	case "v":
-		return Named{There: true, Doubt: "it is a view"}
+		return TableLookup{There: true, Doubt: "it is a view"}
 	case "fires":
-		return Named{There: true, Doubt: "it has triggers"}
+		return TableLookup{There: true, Doubt: "it has triggers"}
 	}
-	return Named{}
+	return TableLookup{}
 }
 
 // changedDatabases is MySQL's status variable that names them.

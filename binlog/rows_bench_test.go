@@ -198,7 +198,7 @@ func (c *benchCase) own(b *testing.B) {
 }
 
 func (c *benchCase) printed(b *testing.B) {
-	j, err := format.NewJSON(format.Config{TopicPrefix: "shop", Connector: "mysql", Version: "3.6.1.Final"})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: "shop", Connector: "mysql", Version: "3.6.1.Final"})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -92,7 +92,7 @@ func printRows(t *testing.T, c *golden.Case, m *schema.TableMap, table *schema.T
 		t.Fatal(err)
 	}
 	h, _ := parseRowsHeader(uint8(e.header.Type), e.body, e.post)
-	f, err := format.NewJSON(format.Config{
+	f, err := format.NewEncoder(format.Config{
 		TopicPrefix: "p", Connector: strings.Split(c.Config["connector.class"], ".")[3], ValueSchemas: true, TimeAdjuster: true,
 		DecimalMode: format.DecimalMode(c.Config["decimal.handling.mode"]),
 		TimeMode:    format.TimeMode(c.Config["time.precision.mode"]),

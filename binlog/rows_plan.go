@@ -19,7 +19,7 @@ type rowsPlan struct {
 	scratch sync.Pool        // *column.Workspace, lent to readers
 
 	// mismatch is the error template for an ENUM or SET value that the table definition lacks.
-	mismatch UnreadError
+	mismatch SchemaError
 }
 
 // compileRows builds the plan for decoding rows of t. It is called once per table map and table

@@ -87,7 +87,7 @@ type replay struct {
 	undone  map[string]bool
 	leaves  func(*event.Rows, error) bool
 	sources func(string) bool
-	named   func(schema.ID) Named
+	named   func(schema.ID) TableLookup
 	end     error // how the stream ends
 	polled  bool  // it is read as polls read it
 }
@@ -148,9 +148,9 @@ func (p *replay) open(t testing.TB) *reader {
 			p.start.Offset = p.history.starts[0].pos
 		}
 	}
-	var named func(context.Context, schema.ID) (Named, error)
+	var named func(context.Context, schema.ID) (TableLookup, error)
 	if p.named != nil {
-		named = func(_ context.Context, id schema.ID) (Named, error) { return p.named(id), nil }
+		named = func(_ context.Context, id schema.ID) (TableLookup, error) { return p.named(id), nil }
 	}
 	r, err := newReader(readerConfig{
 		lookupTable: named,

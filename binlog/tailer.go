@@ -60,7 +60,7 @@ type Config struct {
 	// Named is called from Next to look up an uncaptured table that statement-format DML
 	// changes, and reports whether other tables may be affected. If Named is nil, the stream
 	// stops unless the binlog alone rules that out.
-	Named func(context.Context, schema.ID) (Named, error)
+	Named func(context.Context, schema.ID) (TableLookup, error)
 
 	// Rows of unresolved XA branches are buffered in memory up to HoldBytes (default 16 MiB).
 	// The rest spills to an unlinked file in SpillDir (default [os.TempDir]).

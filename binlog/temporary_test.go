@@ -104,7 +104,7 @@ func TestReader_TemporaryPassedOver(t *testing.T) {
 func TestReader_TemporaryAsks(t *testing.T) {
 	p, asked := of(mariaHistory().alone(1, "INSERT INTO skip VALUES (1)", "!CREATE TEMPORARY TABLE x (a INT)", "INSERT INTO skip VALUES (2)",
 		"!DROP TEMPORARY TABLE x", "INSERT INTO skip VALUES (3)", "CREATE TRIGGER r AFTER INSERT ON skip FOR EACH ROW SET @a=1", "INSERT INTO skip VALUES (4)")), 0
-	p.named = func(id schema.ID) Named {
+	p.named = func(id schema.ID) TableLookup {
 		asked++
 		return says(id)
 	}

@@ -45,20 +45,20 @@ func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (off
 	return packed, nil
 }
 
-// Kept is a stored table version with a compressed definition.
-type Kept struct {
+// StoredTable is a stored table version with a compressed definition.
+type StoredTable struct {
 	table      offsets.Table
 	compressor *compressor
 }
 
 // Version returns the version number.
-func (k Kept) Version() offsets.TableVersion { return k.table.Version }
+func (k StoredTable) Version() offsets.TableVersion { return k.table.Version }
 
 // Hash returns the hash of the definition. Equal definitions have equal hashes.
-func (k Kept) Hash() offsets.Hash { return k.table.Hash }
+func (k StoredTable) Hash() offsets.Hash { return k.table.Hash }
 
 // Definition returns the decompressed definition, or [offsets.ErrCorrupt].
-func (k Kept) Definition() ([]byte, error) {
+func (k StoredTable) Definition() ([]byte, error) {
 	content, err := k.compressor.dec.DecodeAll(k.table.Definition, nil)
 	if err != nil {
 		return nil, fmt.Errorf("%w: decompress the definition of table version %d: %w", offsets.ErrCorrupt, k.table.Version, err)

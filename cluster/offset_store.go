@@ -92,8 +92,8 @@ func (a *offsetStore) currentSession() sessionKey {
 }
 
 // History returns all table versions, in order.
-func (a *offsetStore) History(ctx context.Context) ([]Kept, error) {
-	var all []Kept
+func (a *offsetStore) History(ctx context.Context) ([]StoredTable, error) {
+	var all []StoredTable
 	q := tablesRequest{Connector: a.connector}
 	for {
 		page, err := a.backend.loadTables(ctx, q)
@@ -101,7 +101,7 @@ func (a *offsetStore) History(ctx context.Context) ([]Kept, error) {
 			return nil, fmt.Errorf("load the tables of connector %s: %w", a.connector, err)
 		}
 		for _, t := range page.Tables {
-			all = append(all, Kept{t, a.compressor})
+			all = append(all, StoredTable{t, a.compressor})
 			q.After = t.Version
 		}
 		if !page.More {

@@ -63,7 +63,7 @@ func TestRemoteStore_Tables(t *testing.T) {
 }
 
 // contents are kept tables with their definitions, as sorted prints them.
-func contents(t *testing.T, kept []Kept) (out []string) {
+func contents(t *testing.T, kept []StoredTable) (out []string) {
 	t.Helper()
 	for _, k := range kept {
 		definition, err := k.Definition()

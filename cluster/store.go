@@ -89,17 +89,17 @@ func (s *Store) hasDefinition(h offsets.Hash) (ok bool) {
 }
 
 // Tables returns the table versions up to upTo, in order, and deletes later ones.
-func (s *Store) Tables(ctx context.Context, upTo offsets.TableVersion) ([]Kept, error) {
+func (s *Store) Tables(ctx context.Context, upTo offsets.TableVersion) ([]StoredTable, error) {
 	if err := s.node.Sync(ctx); err != nil {
 		return nil, fmt.Errorf("load the tables of connector %s: %w", s.connector, err)
 	}
 	if err := s.truncateTables(ctx, upTo); err != nil {
 		return nil, err
 	}
-	var tables []Kept
+	var tables []StoredTable
 	s.node.Read(func(st *offsets.State) {
 		for _, t := range st.Tables(s.connector, upTo) {
-			tables = append(tables, Kept{t, s.node.compressor})
+			tables = append(tables, StoredTable{t, s.node.compressor})
 		}
 	})
 	return tables, nil

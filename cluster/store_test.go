@@ -215,7 +215,7 @@ func TestUnpack_NoticesOtherContent(t *testing.T) {
 	}
 	a.Definition = b.Definition
 	for _, wrong := range []offsets.Table{a, {Version: 1, Definition: []byte("no zstd")}, {Version: 1}} {
-		if _, err := (Kept{wrong, p}).Definition(); !errors.Is(err, offsets.ErrCorrupt) {
+		if _, err := (StoredTable{wrong, p}).Definition(); !errors.Is(err, offsets.ErrCorrupt) {
 			t.Fatalf("unpack: %v", err)
 		}
 	}

@@ -34,7 +34,7 @@ func classifyError(err error) (class string, retryable bool) {
 	var network net.Error
 	var classified target.Error
 	var rollback *pipeline.RollbackError
-	var unavailable *registry.AwayError
+	var unavailable *registry.UnavailableError
 	switch {
 	case errors.As(err, &unavailable):
 		return "registry", true

@@ -32,7 +32,7 @@ func (s combinationStore) PutTables(ctx context.Context, tables []*schema.Table)
 // runCombination follows [session.run], without the steps that need a server.
 func runCombination(ctx context.Context, s *combination.Session) (err error) {
 	c := testSession(s.Config, Deps{Store: combinationStore{session: s}, Metrics: NewMetrics("c", nil), Workers: 2})
-	c.json, c.out = s.Encoder, legacySink{s.Sink}
+	c.encoder, c.out = s.Encoder, legacySink{s.Sink}
 	if c.revisions, err = c.openRevisions(s.State); err != nil {
 		return err
 	}

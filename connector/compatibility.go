@@ -28,9 +28,9 @@ type compatChecker struct {
 	log         *zap.Logger
 	capture     func(schema.ID) bool
 	transforms  transform.Chain
-	transformed *format.JSON                // the encoder with transforms, which can add columns to a key
+	transformed *format.Encoder             // the encoder with transforms, which can add columns to a key
 	tables      map[schema.ID]*schema.Table // the last known definitions, including dropped tables
-	json        *format.JSON                // the encoder without transforms; it compiles into the probes below
+	encoder     *format.Encoder             // the encoder without transforms; it compiles into the probes below
 	key, value  converterProbe
 }
 
@@ -56,11 +56,11 @@ func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 	plain := cfg.Format
 	plain.KeyPrinter, plain.ValuePrinter = &f.key.probePrinter, &f.value.probePrinter
 	var err error
-	if f.transformed, err = format.NewJSON(plain); err != nil {
+	if f.transformed, err = format.NewEncoder(plain); err != nil {
 		return nil, err
 	}
 	plain.Transforms = nil
-	f.json, err = format.NewJSON(plain)
+	f.encoder, err = format.NewEncoder(plain)
 	return f, err
 }
 
@@ -135,7 +135,7 @@ type recordLayout struct {
 // on row values or the table cannot be encoded; encoding a row reports that error.
 func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
 	f.key.nodes, f.value.nodes = nil, nil
-	if _, err := f.json.Plan(t); err != nil || len(f.value.nodes) == 0 {
+	if _, err := f.encoder.Plan(t); err != nil || len(f.value.nodes) == 0 {
 		return out, false
 	}
 	r := transform.Record{Topic: f.value.topic, Value: f.value.nodes[0]}

@@ -309,7 +309,7 @@ func KafkaSink(base kafka.Config, cluster string) SinkOpener {
 // Examine checks a connector that writes to Kafka.
 //
 // Deprecated: use [ExamineWith].
-func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster string) []Examined {
+func Examine(ctx context.Context, cfg config.Config, base kafka.Config, cluster string) []CheckResult {
 	return ExamineWith(ctx, cfg, cfg.KafkaTarget(base, cluster, nil))
 }
 
@@ -418,9 +418,24 @@ func (l legacySink) Tables(ctx context.Context) ([]target.TableRecord, error) {
 
 func (l legacySink) Abort(context.Context) error { return l.Close() }
 
-// Encoder compiles plans; *format.JSON implements it.
+// Encoder compiles plans; *format.Encoder implements it.
 //
 // Deprecated: nothing in this package accepts an Encoder.
 type Encoder interface {
 	Plan(t *schema.Table) (format.Plan, error)
 }
+
+// Examined is the former name of [CheckResult].
+//
+// Deprecated: use [CheckResult].
+type Examined = CheckResult
+
+// LaterError is the former name of [DeferredBuildError].
+//
+// Deprecated: use [DeferredBuildError].
+type LaterError = DeferredBuildError
+
+// Notified is the former name of [Notification].
+//
+// Deprecated: use [Notification].
+type Notified = Notification

@@ -52,14 +52,14 @@ func inTransaction(gtid string, events ...*event.Rows) []event.Item {
 }
 
 // encoderWith returns the encoder of a connector with provide.transaction.metadata and one transform.
-func encoderWith(t *testing.T, class string, options map[string]string) *format.JSON {
+func encoderWith(t *testing.T, class string, options map[string]string) *format.Encoder {
 	t.Helper()
 	o := transform.NewOptions(options)
 	step, err := transform.New(class, o)
 	if err != nil || o.Errors() != nil {
 		t.Fatal(err, o.Errors())
 	}
-	j, err := format.NewJSON(format.Config{
+	j, err := format.NewEncoder(format.Config{
 		TopicPrefix: "p", Connector: "mysql", Tombstones: true, Counted: true,
 		Transforms: transform.Chain{{Name: "a", Transform: step}},
 	})
@@ -70,7 +70,7 @@ func encoderWith(t *testing.T, class string, options map[string]string) *format.
 }
 
 // runWithMetadata returns the records of a pipeline. A snapshot's pipeline has no txnMetadata.
-func runWithMetadata(t *testing.T, j *format.JSON, streaming bool, items []event.Item) []string {
+func runWithMetadata(t *testing.T, j *format.Encoder, streaming bool, items []event.Item) []string {
 	t.Helper()
 	s := &pipelinetest.Transcript{}
 	p := testConfig(&pipelinetest.Scripted{Items: items}, s, j, 1<<20)

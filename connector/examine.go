@@ -14,22 +14,22 @@ import (
 	"cdcd/source"
 )
 
-// Examined is the result of checking one system that a connector depends on.
-type Examined struct {
+// CheckResult is the result of checking one system that a connector depends on.
+type CheckResult struct {
 	Part string // server, kafka or schema registry
 	target.Report
 }
 
 // ExamineWith runs the checks of a connector's start on its server, its target and its schema
 // registries. It changes nothing.
-func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Examined {
+func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []CheckResult {
 	server, tables := examineServer(ctx, cfg)
-	all := []Examined{{"server", server}}
+	all := []CheckResult{{"server", server}}
 	needs, err := targetNeeds(ctx, cfg, tables)
 	if err != nil {
-		return append(all, Examined{out.Name(), fatalReport(err)})
+		return append(all, CheckResult{out.Name(), fatalReport(err)})
 	}
-	all = append(all, Examined{out.Name(), out.Examine(ctx, needs)})
+	all = append(all, CheckResult{out.Name(), out.Examine(ctx, needs)})
 	return append(all, examineRegistries(ctx, cfg)...)
 }
 
@@ -129,11 +129,11 @@ func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed b
 		r, _ := f.describeRecords(t)
 		return r.topic, r.key != nil
 	}
-	topic, err := f.json.Topic(t)
+	topic, err := f.encoder.Topic(t)
 	if err != nil { // the table's first row stops the connector with this error
 		return "", false
 	}
-	return topic, f.json.Keyed(t)
+	return topic, f.encoder.Keyed(t)
 }
 
 // targetNeeds returns the topics and features that a connector with these tables requires of

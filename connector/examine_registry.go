@@ -14,18 +14,18 @@ import (
 )
 
 // examineRegistries checks the schema registries of a connector's converters.
-func examineRegistries(ctx context.Context, cfg config.Config) (all []Examined) {
+func examineRegistries(ctx context.Context, cfg config.Config) (all []CheckResult) {
 	var checked []string // keys and values usually share a registry
 	for _, p := range []shape.Printer{cfg.Format.KeyPrinter, cfg.Format.ValuePrinter} {
 		_, err := config.OpenRegistry(ctx, p, func(c registry.Config) (config.SchemaIDs, error) {
 			if !slices.Contains(checked, c.URLs[0]) {
 				checked = append(checked, c.URLs[0])
-				all = append(all, Examined{"schema registry", examineRegistry(ctx, c)})
+				all = append(all, CheckResult{"schema registry", examineRegistry(ctx, c)})
 			}
 			return &fakeSchemaIDs{known: map[string]int64{}}, nil
 		})
 		if err != nil {
-			all = append(all, Examined{"schema registry", fatalReport(err)})
+			all = append(all, CheckResult{"schema registry", fatalReport(err)})
 		}
 	}
 	return all
@@ -38,7 +38,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 	s, err := client.Settings(ctx)
 	if refused, ok := errors.AsType[*registry.RefusedError](err); ok {
 		err = fmt.Errorf("%d %s; check the URL and the credentials of %s", refused.Status, refused.Reason, c.Name)
-	} else if unavailable, ok := errors.AsType[*registry.AwayError](err); ok {
+	} else if unavailable, ok := errors.AsType[*registry.UnavailableError](err); ok {
 		err = unavailable.Err
 	}
 	if err != nil {

@@ -111,13 +111,13 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	if err := config.OpenRegistries(t.Context(), &cfg.Format, nil); err != nil {
 		t.Fatal(err)
 	}
-	encoder, err := format.NewJSON(cfg.Format)
+	encoder, err := format.NewEncoder(cfg.Format)
 	if err != nil {
 		t.Fatal(err)
 	}
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
 	conn := testSession(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
-	conn.json, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects
+	conn.encoder, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects
 	conn.at, conn.out = &startPoint{tracker: tracker, initial: true}, legacySink{out}
 	p, err := conn.streamPipeline(t.Context(), source)
 	if err != nil {

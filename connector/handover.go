@@ -19,8 +19,8 @@ type handover struct {
 	Source
 	dial func(context.Context) (*source.Server, error) // opens a connection for comparing keys
 
-	progress *event.Progress // nil once the stream has passed all views
-	covers   []binlog.Cover  // the transactions that each view contains
+	progress *event.Progress      // nil once the stream has passed all views
+	covers   []binlog.ExecutedSet // the transactions that each view contains
 	tables   map[schema.ID][]event.Part
 	inView   []bool // for each view, whether it contains the current transaction
 	server   *source.Server
@@ -110,7 +110,7 @@ func (h *handover) filterRows(ctx context.Context, r *event.Rows) error {
 		h.ready = append(h.ready, r)
 		return nil
 	}
-	rest, err := snapshot.Held{Parts: parts, Views: h.inView}.Rest(ctx, h.openSession, r)
+	rest, err := snapshot.ChangeFilter{Parts: parts, Views: h.inView}.Rest(ctx, h.openSession, r)
 	for _, r := range rest {
 		h.ready = append(h.ready, r)
 	}

@@ -21,7 +21,7 @@ func (s *session) newHeartbeats() *pipeline.Heartbeats {
 	if cfg.Interval == 0 {
 		return nil
 	}
-	h := &pipeline.Heartbeats{Printer: s.json.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.initial, Now: time.Now}
+	h := &pipeline.Heartbeats{Printer: s.encoder.Heartbeats(cfg.Topic), Interval: cfg.Interval, Immediate: s.at.initial, Now: time.Now}
 	if cfg.Query != "" {
 		h.Action = (&heartbeatAction{statement: &heartbeatStatement{cfg: s.cfg}, confirm: s.deps.Store.Confirm, log: s.deps.Logger}).runWhenDue
 	}

@@ -75,7 +75,7 @@ func TestAction_Failures(t *testing.T) {
 
 // Each heartbeat runs the action once; the failure that ends it ends the pipeline.
 func TestHeartbeats_ActionEndsThePipeline(t *testing.T) {
-	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql"})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql"})
 	if err != nil {
 		t.Fatal(err)
 	}

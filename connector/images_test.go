@@ -171,7 +171,7 @@ func follow(t *testing.T, server *mysqltest.Server, db string) func() map[string
 
 func imagesUntil(t *testing.T, source Source, connector string, end event.Position) map[string][]imageChange {
 	t.Helper()
-	encoder, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: connector})
+	encoder, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: connector})
 	if err != nil {
 		t.Fatal(err)
 	}

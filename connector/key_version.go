@@ -30,7 +30,7 @@ func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, er
 	if err := s.switchFormat(legacy); err != nil {
 		return false, err
 	}
-	s.json, err = s.newEncoder(ctx)
+	s.encoder, err = s.newEncoder(ctx)
 	return changed, err
 }
 

@@ -53,7 +53,7 @@ func TestKeysAsStreamed_Values(t *testing.T) {
 	table := applyDDL(t, schema.New(), "CREATE TABLE t (k TIMESTAMP(3) PRIMARY KEY, v TIMESTAMP(3))")[0].Table
 	f := func(wantKey, wantRow string, props ...string) {
 		t.Helper()
-		encoder, err := format.NewJSON(parsed(t, props...).Format)
+		encoder, err := format.NewEncoder(parsed(t, props...).Format)
 		if err != nil {
 			t.Fatal(err)
 		}

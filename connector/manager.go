@@ -153,7 +153,7 @@ func (m *Manager) startLocked(j Job) {
 	s := &slot{job: j, cancel: cancel}
 	m.slots[j.Name] = s
 	s.connector, s.buildErr = m.build(j)
-	later, deferred := errors.AsType[*LaterError](s.buildErr)
+	later, deferred := errors.AsType[*DeferredBuildError](s.buildErr)
 	if s.buildErr != nil && !deferred {
 		s.done = true
 		return

@@ -8,19 +8,19 @@ import (
 	"cdcd/retry"
 )
 
-// LaterError is returned by a build function that must contact a remote service first. The
+// DeferredBuildError is returned by a build function that must contact a remote service first. The
 // [Manager] calls Build without holding its lock, and retries while the service is unavailable.
-type LaterError struct{ Build func() (*Connector, error) }
+type DeferredBuildError struct{ Build func() (*Connector, error) }
 
 // Error describes the pending work.
-func (*LaterError) Error() string { return "reading the configuration's secrets" }
+func (*DeferredBuildError) Error() string { return "reading the configuration's secrets" }
 
 // minBuildBackoff and maxBuildBackoff bound the delay between calls of Build.
 const minBuildBackoff, maxBuildBackoff = time.Second, 15 * time.Second
 
 // retryBuild builds a slot's connector, retrying until it succeeds or fails permanently. It
 // reports whether it succeeded.
-func (m *Manager) retryBuild(ctx context.Context, s *slot, later *LaterError) bool {
+func (m *Manager) retryBuild(ctx context.Context, s *slot, later *DeferredBuildError) bool {
 	if ctx.Err() != nil {
 		return false
 	}

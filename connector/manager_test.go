@@ -200,7 +200,7 @@ func TestManager_Later(t *testing.T) {
 	tried := make(chan error, 1)
 	inner := s.m.build
 	s.m.build = func(j Job) (*Connector, error) {
-		return nil, &LaterError{func() (*Connector, error) {
+		return nil, &DeferredBuildError{func() (*Connector, error) {
 			_, _, err := config.Parse("shop", shop("database.user", "${vault:kv/db:user}"))
 			if err != nil {
 				tried <- err

@@ -14,7 +14,7 @@ func (s *session) checkMasks(tables []*schema.Table) error {
 	if !s.cfg.Format.Masks() {
 		return nil
 	}
-	e, err := format.NewJSON(s.cfg.Format)
+	e, err := format.NewEncoder(s.cfg.Format)
 	if err != nil {
 		return err
 	}

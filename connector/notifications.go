@@ -20,8 +20,8 @@ import (
 	"cdcd/snapshot"
 )
 
-// Notified is a retained notification. It contains no row values.
-type Notified struct {
+// Notification is a retained notification. It contains no row values.
+type Notification struct {
 	ID        string            `json:"id"`
 	Aggregate string            `json:"aggregateType"`
 	Type      string            `json:"type"`
@@ -54,7 +54,7 @@ func (s *session) newNotifier() *notifier {
 		n.webhook = &webhook{cfg: cfg.Webhook, queue: &s.notifications.posts, log: s.deps.Logger}
 	}
 	if cfg.Topic != "" {
-		n.printer = s.json.Notifications(cfg.Topic)
+		n.printer = s.encoder.Notifications(cfg.Topic)
 	}
 	if cfg.Log {
 		n.log = s.deps.Logger
@@ -78,12 +78,12 @@ func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline
 		n.log.Info("notification", zap.String("id", item.ID), zap.String("about", item.Aggregate), zap.String("type", item.Type), zap.Any("data", data))
 	}
 	if n.buffer != nil {
-		n.buffer.add(Notified{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: data, Millis: ms})
+		n.buffer.add(Notification{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: data, Millis: ms})
 	}
 	if n.webhook != nil {
 		all := map[string]string{"connector_name": n.prefix}
 		maps.Copy(all, item.Data)
-		n.webhook.send(ctx, Notified{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: all, Millis: ms})
+		n.webhook.send(ctx, Notification{ID: item.ID, Aggregate: item.Aggregate, Type: item.Type, Data: all, Millis: ms})
 	}
 	if n.printer == nil {
 		return nil
@@ -184,7 +184,7 @@ func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
 
 // initialNotices returns the notification settings for the initial snapshot, or nil if
 // notifications are disabled. For a resumed snapshot they also list the finished tables.
-func (s *session) initialNotices() *snapshot.Notices {
+func (s *session) initialNotices() *snapshot.NotificationConfig {
 	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (s *session) initialNotices() *snapshot.Notices {
 // case.
 // Source: RelationalSnapshotChangeEventSource.createLegacyDataEvents and
 // createChunkedDataEvents.
-func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *snapshot.Notices {
+func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *snapshot.NotificationConfig {
 	if !s.cfg.Notifications.Enabled() {
 		return nil
 	}
@@ -220,7 +220,7 @@ func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *s
 		}
 		return names
 	}
-	n := &snapshot.Notices{Parts: s.cfg.Snapshot.Divides(), Gone: gone}
+	n := &snapshot.NotificationConfig{Parts: s.cfg.Snapshot.Divides(), Gone: gone}
 	s.cfg.Filter.Sort(tables)
 	n.Ends = strings.Join(names(), ",")
 	tables = slices.DeleteFunc(tables, s.cfg.Filter.Signals)
@@ -239,20 +239,20 @@ const maxRetainedNotifications = 64
 // notificationBuffer holds the latest notifications and the pending HTTP posts. It outlives
 // sessions.
 type notificationBuffer struct {
-	mu     sync.Mutex // guards recent
-	recent []Notified // oldest first; never modified in place
+	mu     sync.Mutex     // guards recent
+	recent []Notification // oldest first; never modified in place
 
 	posts postQueue
 }
 
-func (k *notificationBuffer) add(n Notified) {
+func (k *notificationBuffer) add(n Notification) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	first := max(0, len(k.recent)+1-maxRetainedNotifications)
 	k.recent = append(slices.Clone(k.recent[first:]), n)
 }
 
-func (k *notificationBuffer) list() []Notified {
+func (k *notificationBuffer) list() []Notification {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.recent

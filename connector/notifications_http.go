@@ -87,7 +87,7 @@ type webhook struct {
 }
 
 // send returns at once. A notification that cannot be delivered is logged and dropped.
-func (w *webhook) send(ctx context.Context, n Notified) {
+func (w *webhook) send(ctx context.Context, n Notification) {
 	deadline := time.Now().Add(postTimeout)
 	done := func(err error) {
 		if err != nil {
@@ -104,7 +104,7 @@ func (w *webhook) send(ctx context.Context, n Notified) {
 	}
 }
 
-func (w *webhook) postWithRetries(ctx context.Context, n Notified) error {
+func (w *webhook) postWithRetries(ctx context.Context, n Notification) error {
 	body, err := json.Marshal(n)
 	if err != nil {
 		return err

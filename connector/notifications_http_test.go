@@ -17,10 +17,10 @@ import (
 )
 
 func TestWebhook_InOrderAndBesideTheStream(t *testing.T) {
-	got, release := make(chan Notified, 2), make(chan struct{})
+	got, release := make(chan Notification, 2), make(chan struct{})
 	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		<-release
-		var n Notified
+		var n Notification
 		if err := json.NewDecoder(r.Body).Decode(&n); err != nil {
 			t.Error(err)
 		}
@@ -56,7 +56,7 @@ func TestWebhook_Failures(t *testing.T) {
 		}))
 		defer endpoint.Close()
 		cfg.URL = property.NewSecret(endpoint.URL + "/s3cret")
-		text := fmt.Sprint((&webhook{cfg: cfg}).postWithRetries(t.Context(), Notified{Type: kind}))
+		text := fmt.Sprint((&webhook{cfg: cfg}).postWithRetries(t.Context(), Notification{Type: kind}))
 		if n.Load() != requests || !strings.Contains(text, want) || strings.Contains(text, "s3cret") {
 			t.Errorf("%d requests and %q, want %d and %q", n.Load(), text, requests, want)
 		}

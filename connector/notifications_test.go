@@ -25,7 +25,7 @@ import (
 // A notification becomes durable with the state after it, at its place, in no
 // transaction; and neither the log nor what is kept has its row values.
 func TestNotifications_AtTheirPlace(t *testing.T) {
-	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql"})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestNotifications_Off(t *testing.T) {
 func TestKeptNotifications_TheNewest(t *testing.T) {
 	k := &notificationBuffer{}
 	for i := range maxRetainedNotifications + 5 {
-		k.add(Notified{ID: fmt.Sprint(i)})
+		k.add(Notification{ID: fmt.Sprint(i)})
 	}
 	if all := k.list(); len(all) != maxRetainedNotifications || all[0].ID != "5" || all[maxRetainedNotifications-1].ID != fmt.Sprint(maxRetainedNotifications+4) {
 		t.Errorf("%d kept, %s to %s", len(all), all[0].ID, all[len(all)-1].ID)
@@ -108,7 +108,7 @@ func TestParseConfig_Notifications(t *testing.T) {
 func TestTellFirst_InPlaceOfAnother(t *testing.T) {
 	c := testSession(parsed(t, "notification.enabled.channels", "sink", "notification.sink.topic.name", "told"), Deps{})
 	var err error
-	if c.json, err = c.newEncoder(t.Context()); err != nil {
+	if c.encoder, err = c.newEncoder(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	f := func(b *startPoint, want ...string) {

@@ -75,7 +75,7 @@ func BenchmarkPipeline(b *testing.B) {
 		{Kind: event.String, Bytes: []byte("Lorem ipsum dolor sit amet, consectetur")},
 		{Kind: event.Timestamp, Num: 1787393730000000},
 	}
-	encoder, err := format.NewJSON(format.Config{TopicPrefix: "demo", Connector: "mysql", Version: "v", ContextHeaders: true, RunID: "run"})
+	encoder, err := format.NewEncoder(format.Config{TopicPrefix: "demo", Connector: "mysql", Version: "v", ContextHeaders: true, RunID: "run"})
 	if err != nil {
 		b.Fatal(err)
 	}

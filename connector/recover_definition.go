@@ -22,7 +22,7 @@ var errDefinitionRead = errors.New("a missing table definition was requested fro
 // transaction onward. It is not stored until then, so it is read again after a crash. Otherwise
 // the returned error explains how an operator can supply the definition.
 func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
-	u, ok := errors.AsType[*binlog.UnreadError](err)
+	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
 	case !ok, c.deps.Earliest, errors.Is(err, schema.ErrRows):
 		return err
@@ -60,7 +60,7 @@ func schemaSetCommand(connector, table, group string) string {
 
 // alreadyRecovered reports whether a definition has already been recovered for the table and
 // transaction of u.
-func (c *Connector) alreadyRecovered(u *binlog.UnreadError) bool {
+func (c *Connector) alreadyRecovered(u *binlog.SchemaError) bool {
 	for _, t := range c.recovered {
 		if t.ID == u.Table && t.From == u.Group {
 			return true
@@ -72,7 +72,7 @@ func (c *Connector) alreadyRecovered(u *binlog.UnreadError) bool {
 // verifyDefinition reads a table definition from the server. A definition that matches the rows
 // is accepted if they were logged with full metadata, or if no later statement can have changed
 // the table. rejection explains why it is not accepted; err is a failure to query the server.
-func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.UnreadError) (t *schema.Table, rejection, err error) {
+func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
 		return nil, nil, err
@@ -101,7 +101,7 @@ func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.UnreadError)
 }
 
 // readTable returns the server's current definition of the table if it matches the rows of u.
-func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u *binlog.UnreadError) (t *schema.Table, rejection, err error) {
+func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	switch err := schema.LoadTable(ctx, q, tracker, u.Table); {
 	case err == nil:
 		t, rejection = tracker.Resolve(u.Map)
@@ -122,7 +122,7 @@ func isDefinitionUnavailable(err error) bool {
 
 // checkUnchanged returns a rejection if a statement between the rows of u and end may have
 // changed their table.
-func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.UnreadError, end source.ServerInfo) (rejection, err error) {
+func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
 	flavor := c.cfg.Flavor.Dialect()
 	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}
 	found, err := c.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool { return schema.Touches(d, flavor, u.Table) })

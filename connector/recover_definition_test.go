@@ -16,7 +16,7 @@ import (
 // What no server can help with ends the connector with the command that does.
 func TestDefine_NobodyAsked(t *testing.T) {
 	id := schema.ID{Database: "d", Name: "t"}
-	rows := &binlog.UnreadError{Group: "g:7", Table: id, Map: &schema.TableMap{}, Err: schema.ErrMismatch}
+	rows := &binlog.SchemaError{Group: "g:7", Table: id, Map: &schema.TableMap{}, Err: schema.ErrMismatch}
 	f := func(what string, c *Connector, err error, parts ...string) {
 		t.Helper()
 		got := c.recoverDefinition(t.Context(), fmt.Errorf("binlog f.1:4: %w", err))
@@ -34,8 +34,8 @@ func TestDefine_NobodyAsked(t *testing.T) {
 	}
 	plain := func() *Connector { return New(config.Config{Name: "shop"}, Deps{}) }
 	f("another error", plain(), source.ErrTimeout)
-	f("rows as text", plain(), &binlog.UnreadError{Group: "g:7", Err: schema.ErrRows})
-	f("a statement", plain(), &binlog.UnreadError{Group: "g:7", Err: schema.ErrDDL},
+	f("rows as text", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrRows})
+	f("a statement", plain(), &binlog.SchemaError{Group: "g:7", Err: schema.ErrDDL},
 		"binlog f.1:4", "Cannot determine which tables", "cdcd schema set --connector shop --table DB.TABLE --from g:7 --file definition.sql")
 	given := plain()
 	given.recovered = []*schema.Table{{ID: id, From: "g:7"}}
@@ -45,7 +45,7 @@ func TestDefine_NobodyAsked(t *testing.T) {
 
 // unreadIn reads a database from a position on, and returns where a table is met
 // that is not known.
-func unreadIn(t *testing.T, cfg config.Config, from source.ServerInfo, database string) *binlog.UnreadError {
+func unreadIn(t *testing.T, cfg config.Config, from source.ServerInfo, database string) *binlog.SchemaError {
 	t.Helper()
 	nothing := schema.New(schema.WithFilter(func(schema.ID) bool { return false }))
 	tail, err := binlog.Open(t.Context(), binlog.Config{
@@ -58,7 +58,7 @@ func unreadIn(t *testing.T, cfg config.Config, from source.ServerInfo, database 
 	defer func() { _ = tail.Close() }()
 	for {
 		_, err := tail.Next(t.Context())
-		if u, ok := errors.AsType[*binlog.UnreadError](err); ok {
+		if u, ok := errors.AsType[*binlog.SchemaError](err); ok {
 			return u
 		}
 		if err != nil {

@@ -22,11 +22,11 @@ type schemaChanges struct {
 	flavor  schema.Flavor
 }
 
-func newSchemaChanges(cfg config.Config, j *format.JSON, t *schema.Tracker) *schemaChanges {
+func newSchemaChanges(cfg config.Config, enc *format.Encoder, t *schema.Tracker) *schemaChanges {
 	if !cfg.SchemaChanges.Publish {
 		return nil
 	}
-	return &schemaChanges{printer: j.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
+	return &schemaChanges{printer: enc.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
 }
 
 // encoderFor returns the function that encodes a statement's records, or nil if it has none.

@@ -42,7 +42,7 @@ func published(t *testing.T, items []event.Item, from event.State, changes ...st
 		"include.schema.changes", "true", "key.converter", "JsonConverter", "key.converter.schemas.enable", "false",
 		"value.converter", "JsonConverter", "value.converter.schemas.enable", "false",
 	}, changes...)...)
-	j, err := format.NewJSON(cfg.Format)
+	j, err := format.NewEncoder(cfg.Format)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,7 @@ const schemaBatchBytes = 64 << 10
 // It publishes nothing if an operator set the position. No snapshot rows follow then,
 // and a consumer that applied the statements would be left with empty tables.
 func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error {
-	changes := newSchemaChanges(s.cfg, s.json, b.tracker)
+	changes := newSchemaChanges(s.cfg, s.encoder, b.tracker)
 	if changes == nil || b.setByOperator {
 		return nil
 	}
@@ -150,7 +150,7 @@ func (s *schemaChanges) createTablePart(t *schema.Table, create string) ddlPart 
 // its rows and share a Kafka transaction with the first rows.
 // Source: BinlogSnapshotChangeEventSource.readTableStructure, for an on-demand task.
 func (s *session) publishBlockingSchema(ctx context.Context) error {
-	changes := newSchemaChanges(s.cfg, s.json, s.at.tracker)
+	changes := newSchemaChanges(s.cfg, s.encoder, s.at.tracker)
 	if changes == nil {
 		return nil
 	}

@@ -25,7 +25,7 @@ type session struct {
 	srv       *source.Server
 	info      source.ServerInfo // the server's settings at the start of the session
 	out       target.Sink
-	json      *format.JSON
+	encoder   *format.Encoder
 	revisions pipeline.Revisions
 	at        *startPoint         // the start point of the next pipeline; nil until start has returned
 	rowCounts map[schema.ID]int64 // the server's estimates for the current snapshot
@@ -45,7 +45,7 @@ func (s *session) run(ctx context.Context) (err error) {
 		return err
 	}
 	s.stability.beginSession(s.info.Position)
-	if s.json, err = s.newEncoder(ctx); err != nil {
+	if s.encoder, err = s.newEncoder(ctx); err != nil {
 		return err
 	}
 	opened, err := s.deps.OpenSink(ctx, s.cfg, target.Hooks{Committed: s.onCommit, Health: s.setSinkHealth})
@@ -113,7 +113,7 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 
 // newEncoder creates the session's encoder. Each session needs its own, because Debezium's run
 // ID changes at each start and ctx cancels waits for a schema registry.
-func (s *session) newEncoder(ctx context.Context) (*format.JSON, error) {
+func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 	cfg := s.cfg.Format
 	id, err := uuid.NewV7()
 	if err != nil {
@@ -123,7 +123,7 @@ func (s *session) newEncoder(ctx context.Context) (*format.JSON, error) {
 	if err := s.registries.open(ctx, &cfg, s.Status().Err); err != nil {
 		return nil, err
 	}
-	return format.NewJSON(cfg)
+	return format.NewEncoder(cfg)
 }
 
 // drainTimeout limits how long a stopping connector waits for Kafka to acknowledge its records.

@@ -39,7 +39,7 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 }
 
 // warnNotSnapshotted warns that the initial snapshot missed a table that was unknown until now.
-func (c *Connector) warnNotSnapshotted(u *binlog.UnreadError) {
+func (c *Connector) warnNotSnapshotted(u *binlog.SchemaError) {
 	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() { // an error without a reason means that the table was never known
 		c.deps.Logger.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
 			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(c.cfg.Name, collectionPattern(u.Table))))

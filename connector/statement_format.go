@@ -13,46 +13,46 @@ import (
 // inspectStatementTable queries the server about a table that a statement-format event changed,
 // to learn whether the change can have affected other tables. The result describes the table
 // now, which is normally soon after the statement.
-func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (binlog.Named, error) {
+func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (binlog.TableLookup, error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
-		return binlog.Named{}, err
+		return binlog.TableLookup{}, err
 	}
 	defer func() { _ = srv.Close() }()
 	info, err := srv.Inspect(ctx)
 	if err != nil {
-		return binlog.Named{}, err
+		return binlog.TableLookup{}, err
 	}
 	return queryStatementTable(ctx, srv, info, id)
 }
 
-func queryStatementTable(ctx context.Context, s source.Querier, info source.ServerInfo, id schema.ID) (binlog.Named, error) {
+func queryStatementTable(ctx context.Context, s source.Querier, info source.ServerInfo, id schema.ID) (binlog.TableLookup, error) {
 	tables, err := s.Query(ctx, fmt.Sprintf("SELECT TABLE_TYPE, ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s",
 		hexText(id.Database), hexText(id.Name)))
 	if err != nil {
-		return binlog.Named{}, fmt.Errorf("look up the table: %w", err)
+		return binlog.TableLookup{}, fmt.Errorf("look up the table: %w", err)
 	}
 	switch {
 	case len(tables) == 0 && info.Grants.HasOn(source.PrivilegeSelect, id):
-		return binlog.Named{}, nil
+		return binlog.TableLookup{}, nil
 	case len(tables) == 0:
-		return binlog.Named{There: true, Doubt: "the account lacks the privileges to see it"}, nil
+		return binlog.TableLookup{There: true, Doubt: "the account lacks the privileges to see it"}, nil
 	case strings.Contains(tables[0][0].String, "VIEW"):
-		return binlog.Named{There: true, Doubt: "it is a view"}, nil
+		return binlog.TableLookup{There: true, Doubt: "it is a view"}, nil
 	case strings.EqualFold(tables[0][1].String, "MRG_MyISAM"):
-		return binlog.Named{There: true, Doubt: "it is a MERGE table"}, nil
+		return binlog.TableLookup{There: true, Doubt: "it is a MERGE table"}, nil
 	case !info.Grants.HasOn(source.PrivilegeTrigger, id):
-		return binlog.Named{There: true, Doubt: fmt.Sprintf("the account lacks the privilege to list its triggers: GRANT TRIGGER ON *.* TO %s", info.Account)}, nil
+		return binlog.TableLookup{There: true, Doubt: fmt.Sprintf("the account lacks the privilege to list its triggers: GRANT TRIGGER ON *.* TO %s", info.Account)}, nil
 	}
 	triggers, err := s.Query(ctx, fmt.Sprintf("SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = %s AND EVENT_OBJECT_TABLE = %s LIMIT 1",
 		hexText(id.Database), hexText(id.Name)))
 	if err != nil {
-		return binlog.Named{}, fmt.Errorf("look up triggers: %w", err)
+		return binlog.TableLookup{}, fmt.Errorf("look up triggers: %w", err)
 	}
 	if len(triggers) > 0 {
-		return binlog.Named{There: true, Doubt: "it has triggers"}, nil
+		return binlog.TableLookup{There: true, Doubt: "it has triggers"}, nil
 	}
-	return binlog.Named{There: true}, nil
+	return binlog.TableLookup{There: true}, nil
 }
 
 // hexText returns an SQL string expression for s that needs no escaping.

@@ -31,7 +31,7 @@ type Status struct {
 	Unlogged error
 	State    event.State // the last durable state
 	// Notifications holds the latest notifications, oldest first, if they are retained.
-	Notifications []Notified
+	Notifications []Notification
 	// Copy is the snapshot progress, or nil if this process has taken no snapshot.
 	Copy *snapshot.Status
 }

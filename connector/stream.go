@@ -64,7 +64,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 // snapshotPipeline configures the pipeline for a snapshot's rows.
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	p := pipeline.Config{
-		Source: src, Encoder: s.json, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
+		Source: src, Encoder: s.encoder, Sink: s.out, Metrics: pipelineMetrics{s.deps.Metrics}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.isTransactional(), EventIDs: s.cfg.EventIDs, Revisions: s.revisions,
 		Version: s.at.tracker.Version, StoreTables: s.storeTables, Capture: s.cfg.Filter.Table,
 	}
@@ -84,9 +84,9 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 	p.Heartbeats, p.SkipRows = s.newHeartbeats(), s.skipFunc()
 	p.OnTableChange, p.OnRead = compat.checkChanges, s.stability.recordRead
 	if topic := s.cfg.TransactionTopic; topic != "" {
-		p.Transactions = s.json.Transactions(topic)
+		p.Transactions = s.encoder.Transactions(topic)
 	}
-	if changes := newSchemaChanges(s.cfg, s.json, s.at.tracker); changes != nil {
+	if changes := newSchemaChanges(s.cfg, s.encoder, s.at.tracker); changes != nil {
 		p.SchemaChanges = changes.encoderFor
 	}
 	return p, nil

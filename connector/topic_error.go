@@ -21,7 +21,7 @@ func (s *session) annotateTopicError(err error, tables []*schema.Table) error {
 	}
 	var names []string
 	for _, t := range tables {
-		if !s.cfg.Filter.Table(t.ID) || !s.json.Feeds(t, rejected.RejectedTopic()) {
+		if !s.cfg.Filter.Table(t.ID) || !s.encoder.Feeds(t, rejected.RejectedTopic()) {
 			continue
 		}
 		if len(names) == maxListedTables {
@@ -29,7 +29,7 @@ func (s *session) annotateTopicError(err error, tables []*schema.Table) error {
 			break
 		}
 		name := t.ID.String()
-		if !s.json.Keyed(t) {
+		if !s.encoder.Keyed(t) {
 			name += " (without a key)"
 		}
 		names = append(names, name)

@@ -33,7 +33,7 @@ func TestClassify_Kafka(t *testing.T) {
 
 // TestOfTables names the table of a topic that takes no record without a key.
 func TestOfTables(t *testing.T) {
-	json, err := format.NewJSON(format.Config{Connector: "mysql", TopicPrefix: "p"})
+	json, err := format.NewEncoder(format.Config{Connector: "mysql", TopicPrefix: "p"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestOfTables(t *testing.T) {
 		{ID: schema.ID{Database: "d", Name: "nokey"}},
 	}
 	c := testSession(config.Config{Filter: &config.Filter{}}, Deps{})
-	c.json = json
+	c.encoder = json
 	err = c.annotateTopicError(&kafka.ProduceError{Topic: "p.d.nokey", Class: kafka.Fatal, Err: kafkago.InvalidRecord}, tables)
 	if !strings.HasSuffix(err.Error(), "the topic receives the records of d.nokey (without a key)") {
 		t.Error(err)

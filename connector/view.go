@@ -101,12 +101,12 @@ type snapshotPlan struct {
 	progress  *event.Progress        // its last view is the embedded one
 	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
 	sameTable func(*schema.Table, string) (bool, error)
-	meta      event.Meta          // the source metadata of the rows
-	end       event.Position      // the position after all transactions that may be missing from the view, or zero
-	wrap      func(Source) Source // wraps the row source; may be nil
-	signal    *string             // the requesting signal's ID; nil for the initial snapshot
-	notices   *snapshot.Notices   // nil if notifications are disabled
-	ordered   []schema.ID         // tables whose statement has an ORDER BY
+	meta      event.Meta                   // the source metadata of the rows
+	end       event.Position               // the position after all transactions that may be missing from the view, or zero
+	wrap      func(Source) Source          // wraps the row source; may be nil
+	signal    *string                      // the requesting signal's ID; nil for the initial snapshot
+	notices   *snapshot.NotificationConfig // nil if notifications are disabled
+	ordered   []schema.ID                  // tables whose statement has an ORDER BY
 }
 
 // isEmpty reports whether a quick check shows that the snapshot has no rows. It returns false
@@ -285,7 +285,7 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 // being opened.
 type viewWatch struct {
 	*schema.Tracker
-	cover      binlog.Cover // the transactions that the view is known to contain
+	cover      binlog.ExecutedSet // the transactions that the view is known to contain
 	loaded     bool
 	blocking   bool
 	unfinished map[schema.ID]bool // the unfinished tables

@@ -126,7 +126,7 @@ func (g *crashGuard) isSettled() bool {
 
 // isReadingSecrets recognizes the reason that is a normal step of a start, and not an outage.
 func isReadingSecrets(reason error) bool {
-	_, ok := errors.AsType[*connector.LaterError](reason)
+	_, ok := errors.AsType[*connector.DeferredBuildError](reason)
 	return ok
 }
 

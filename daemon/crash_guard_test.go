@@ -163,7 +163,7 @@ func TestCrashGuard_BlockedSuspect(t *testing.T) {
 }
 
 func TestCrashGuard_SlowStartKeepsItsTurn(t *testing.T) {
-	for wait, reason := range map[time.Duration]error{time.Minute: &connector.LaterError{}, yieldAfter / 2: errors.New("connection refused")} {
+	for wait, reason := range map[time.Duration]error{time.Minute: &connector.DeferredBuildError{}, yieldAfter / 2: errors.New("connection refused")} {
 		n := newGuardedNode(t, "a", "b")
 		n.crash()
 		n.runs["a"] = connector.Run{Status: connector.Status{Phase: connector.Starting, Err: reason}}

@@ -120,7 +120,7 @@ func (c ConnectorComponent) Status() any {
 
 // Notifications returns the connector's most recent notifications in this process.
 func (c ConnectorComponent) Notifications() any {
-	return append([]connector.Notified{}, c.Run.Notifications...)
+	return append([]connector.Notification{}, c.Run.Notifications...)
 }
 
 // ConnectorPrefix is the prefix of a connector's component name.

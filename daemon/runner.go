@@ -71,7 +71,7 @@ func (r *runner) Assign(all []cluster.Assignment, granted bool) {
 }
 
 // buildConnector creates a connector from its stored configuration. If the configuration refers
-// to an external secret store, it defers the work by returning a [connector.LaterError].
+// to an external secret store, it defers the work by returning a [connector.DeferredBuildError].
 func (r *runner) buildConnector(j connector.Job) (*connector.Connector, error) {
 	return r.buildSafely(j, func() (*connector.Connector, error) {
 		props, err := openConfig(r.key, j.Name, j.Config)
@@ -80,7 +80,7 @@ func (r *runner) buildConnector(j connector.Job) (*connector.Connector, error) {
 		}
 		create := func() (*connector.Connector, error) { return r.newConnector(j, props) }
 		if property.Asks(props) {
-			return nil, &connector.LaterError{Build: func() (*connector.Connector, error) { return r.buildSafely(j, create) }}
+			return nil, &connector.DeferredBuildError{Build: func() (*connector.Connector, error) { return r.buildSafely(j, create) }}
 		}
 		return create()
 	})

@@ -33,7 +33,7 @@ func (s Settings) sinkTarget(cfg config.Config) target.Target {
 }
 
 // Examine checks a connector's server, target and schema registries. It changes nothing.
-func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.Examined {
+func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.CheckResult {
 	return connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
 }
 

@@ -51,7 +51,7 @@ type offsetStore interface {
 
 // tableStore reads and edits a connector's table versions in the cluster.
 type tableStore interface {
-	History(ctx context.Context) ([]cluster.Kept, error)
+	History(ctx context.Context) ([]cluster.StoredTable, error)
 	// Forget and PutTables need a session.
 	Forget(ctx context.Context, v offsets.TableVersion) error
 	PutTables(ctx context.Context, tables []cluster.Table) error

@@ -30,7 +30,7 @@ func (d *tableCache) saveMemory() (end func()) {
 	return d.gc.lowerPercent()
 }
 
-func (d *tableCache) decodeTables(stored []cluster.Kept) (out []*schema.Table, err error) {
+func (d *tableCache) decodeTables(stored []cluster.StoredTable) (out []*schema.Table, err error) {
 	out = make([]*schema.Table, len(stored))
 	for i, k := range stored {
 		if out[i], err = d.decodeTable(k); err != nil {
@@ -42,7 +42,7 @@ func (d *tableCache) decodeTables(stored []cluster.Kept) (out []*schema.Table, e
 
 // decodeTable returns a table version, from the cache if possible. Tables with the same
 // definition share everything except the version number, so callers must not modify them.
-func (d *tableCache) decodeTable(k cluster.Kept) (*schema.Table, error) {
+func (d *tableCache) decodeTable(k cluster.StoredTable) (*schema.Table, error) {
 	version := schema.Version(k.Version())
 	switch t := d.lookup(k.Hash()); {
 	case t == nil:

@@ -1,5 +1,5 @@
 // Package snapshot reads the existing rows of tables, either completely from a consistent view
-// ([Reader]) or chunk by chunk while streaming continues ([Increment]).
+// ([Reader]) or chunk by chunk while streaming continues ([ChunkReader]).
 //
 // Rows are read with SELECT statements over the text protocol. The raw row packets are
 // concatenated in a buffer and decoded only when their [event.Rows] are encoded. Decoding

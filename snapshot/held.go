@@ -7,8 +7,8 @@ import (
 	"cdcd/event"
 )
 
-// Held determines which changes of a streamed transaction a table's snapshot already contains.
-type Held struct {
+// ChangeFilter determines which changes of a streamed transaction a table's snapshot already contains.
+type ChangeFilter struct {
 	Parts []event.Part
 	// Views records, for each view, whether it contains the transaction.
 	Views []bool
@@ -16,7 +16,7 @@ type Held struct {
 
 // uniformResult reports whether all parts contain the transaction (held), and whether they all
 // agree (same).
-func (h Held) uniformResult() (held, same bool) {
+func (h ChangeFilter) uniformResult() (held, same bool) {
 	for i, p := range h.Parts {
 		v := h.partContains(p)
 		if i > 0 && v != held {
@@ -27,12 +27,12 @@ func (h Held) uniformResult() (held, same bool) {
 	return held, true
 }
 
-func (h Held) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
+func (h ChangeFilter) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
 
 // Rest returns the changes in r that the snapshot does not already contain. If an update moves
 // a row between a part that contains the transaction and one that does not, only its delete or
 // insert half remains. session is called only if the server must compare keys.
-func (h Held) Rest(ctx context.Context, session func(context.Context) (Session, error), r *event.Rows) ([]*event.Rows, error) {
+func (h ChangeFilter) Rest(ctx context.Context, session func(context.Context) (Session, error), r *event.Rows) ([]*event.Rows, error) {
 	held, same := h.uniformResult()
 	switch {
 	case same && held:
@@ -57,7 +57,7 @@ func (h Held) Rest(ctx context.Context, session func(context.Context) (Session, 
 
 // rowFilter removes the changes that the snapshot contains from one row event.
 type rowFilter struct {
-	held Held
+	held ChangeFilter
 	rows *event.Rows
 	keys keyCodec
 
@@ -131,7 +131,7 @@ func cloneRow(row []event.Value) []event.Value {
 }
 
 // partBounds returns the upper bound of every part except the last.
-func (h Held) partBounds() (keys []Key) {
+func (h ChangeFilter) partBounds() (keys []Key) {
 	for _, p := range h.Parts[:len(h.Parts)-1] {
 		keys = append(keys, p.To)
 	}

@@ -21,9 +21,9 @@ var (
 	ErrSurrogate = errors.New("rows cannot be read in the order of the surrogate key")
 )
 
-// Increment reads one version of a table chunk by chunk while streaming continues. It is
+// ChunkReader reads one version of a table chunk by chunk while streaming continues. It is
 // immutable.
-type Increment struct {
+type ChunkReader struct {
 	table   *schema.Table
 	filter  string // a predicate; "" for all rows
 	decoder *decoder
@@ -34,8 +34,8 @@ type Increment struct {
 // NewIncrement prepares to read the rows of t that match filter, ordered by the surrogate
 // column, if any, and then by the key. It returns ErrNoKey, ErrSurrogate, or an error for a
 // column that cannot be decoded.
-func NewIncrement(t *schema.Table, surrogate, filter string) (*Increment, error) {
-	i := &Increment{table: t, filter: filter, unique: len(t.Key) > 0}
+func NewIncrement(t *schema.Table, surrogate, filter string) (*ChunkReader, error) {
+	i := &ChunkReader{table: t, filter: filter, unique: len(t.Key) > 0}
 	columns := t.Key
 	if surrogate != "" {
 		at := t.Column(surrogate)
@@ -58,7 +58,7 @@ func NewIncrement(t *schema.Table, surrogate, filter string) (*Increment, error)
 
 // WithFloats returns a copy of i that reads FLOAT columns at full precision instead of the six
 // digits that the server prints.
-func (i *Increment) WithFloats() (*Increment, error) {
+func (i *ChunkReader) WithFloats() (*ChunkReader, error) {
 	all := *i
 	exact := make([]int, len(i.order.parts))
 	for n, p := range i.order.parts {
@@ -71,7 +71,7 @@ func (i *Increment) WithFloats() (*Increment, error) {
 
 // Chunk holds consecutive rows of a table. It is not safe for concurrent use.
 type Chunk struct {
-	increment *Increment
+	increment *ChunkReader
 	packets   [][]byte // each row in appendPacket's format; nil if the row was dropped
 	keys      []string // each row's key, for matching streamed changes
 	last      Key
@@ -90,7 +90,7 @@ func (c *Chunk) Full() bool { return c.full }
 func (c *Chunk) Read() int { return len(c.packets) }
 
 // LastKey returns the table's greatest key, or nil if the table is empty.
-func (i *Increment) LastKey(ctx context.Context, s Session) (Key, error) {
+func (i *ChunkReader) LastKey(ctx context.Context, s Session) (Key, error) {
 	rows, err := s.Query(ctx, i.addWhere(i.order.selectKeys(nil, nil), nil, nil)+" "+i.order.orderByDescending()+" LIMIT 1")
 	if err != nil || len(rows) == 0 {
 		return nil, redactError(err)
@@ -99,7 +99,7 @@ func (i *Increment) LastKey(ctx context.Context, s Session) (Key, error) {
 }
 
 // Count counts the rows up to a key, and stops at a limit.
-func (i *Increment) Count(ctx context.Context, s Session, to Key, limit int) (int64, error) {
+func (i *ChunkReader) Count(ctx context.Context, s Session, to Key, limit int) (int64, error) {
 	rows, err := s.Query(ctx, "SELECT COUNT(*) FROM ("+i.addWhere("SELECT 1 FROM "+i.order.fromClause(), nil, to)+" LIMIT "+strconv.Itoa(limit)+") AS counted")
 	if err != nil || len(rows) == 0 {
 		return 0, redactError(err)
@@ -109,7 +109,7 @@ func (i *Increment) Count(ctx context.Context, s Session, to Key, limit int) (in
 
 // Chunk reads the rows with keys in (after, to], up to the limits rows and bytes. The first row
 // is exempt from the byte limit.
-func (i *Increment) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
+func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
 	if after != nil && len(after) != len(i.order.parts) {
 		return nil, fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
 	}
@@ -137,7 +137,7 @@ func (i *Increment) Chunk(ctx context.Context, s Session, after, to Key, rows, b
 }
 
 // addWhere appends the key range and the filter to a query as a WHERE clause.
-func (i *Increment) addWhere(query string, after, to Key) string {
+func (i *ChunkReader) addWhere(query string, after, to Key) string {
 	var conditions []string
 	if where := i.order.rangeCondition(after, to); where != "" {
 		conditions = append(conditions, where)
@@ -189,7 +189,7 @@ func (c *Chunk) trimLastKey() error {
 
 // Drop removes the rows whose keys are in t, because the stream publishes them. It returns
 // ErrWindow if the changed keys are unknown.
-func (c *Chunk) Drop(t *Touched) error {
+func (c *Chunk) Drop(t *ChangedKeys) error {
 	switch {
 	case t == nil:
 		return nil

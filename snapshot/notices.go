@@ -8,10 +8,10 @@ import (
 	"cdcd/schema"
 )
 
-// Notices configures a snapshot's notifications. Parts are renumbered when a new session
+// NotificationConfig configures a snapshot's notifications. Parts are renumbered when a new session
 // resumes the snapshot.
 // Source: RelationalSnapshotChangeEventSource.
-type Notices struct {
+type NotificationConfig struct {
 	Begins string // the value of data_collections when a table starts
 	Ends   string // the value of data_collections when a table or part completes
 	Parts  bool   // also send notifications for each part
@@ -25,7 +25,7 @@ func (r *Reader) notify(kind string, data map[string]string) {
 	r.ready = append(r.ready, event.Notification{Aggregate: event.InitialSnapshot, Type: kind, Data: data})
 }
 
-// notifySkippedTables reports the tables in Notices.Gone as completed.
+// notifySkippedTables reports the tables in NotificationConfig.Gone as completed.
 func (r *Reader) notifySkippedTables() {
 	if r.cfg.Notices == nil {
 		return

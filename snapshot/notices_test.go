@@ -75,7 +75,7 @@ func (s served) gone(t *testing.T, p *event.Progress, parts bool, commits int) (
 	t.Helper()
 	cfg := Config{
 		Sessions: []Session{s}, Progress: p.WithView(event.View{}, nil), Rows: 2,
-		Notices: &Notices{Begins: "begins", Ends: "ends", Parts: parts},
+		Notices: &NotificationConfig{Begins: "begins", Ends: "ends", Parts: parts},
 		Same:    func(*schema.Table, string) (bool, error) { return true, nil },
 	}
 	for _, table := range p.Tables {
@@ -215,7 +215,7 @@ func TestNotices_Gone(t *testing.T) {
 	cfg := Config{
 		Sessions: []Session{served{"c": 1}}, Tables: []Table{{Table: of("c")}},
 		Progress: p.WithView(event.View{}, map[schema.ID]bool{p.Tables[0].ID: true, p.Tables[1].ID: true}),
-		Notices:  &Notices{Begins: "begins", Ends: "ends", Gone: p.Tables[:2]},
+		Notices:  &NotificationConfig{Begins: "begins", Ends: "ends", Gone: p.Tables[:2]},
 		Same:     func(*schema.Table, string) (bool, error) { return true, nil },
 	}
 	r, err := Open(t.Context(), cfg)

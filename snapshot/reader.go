@@ -49,7 +49,7 @@ type Config struct {
 	// Repeats allows commits in the middle of a table without a key. After a crash, all of that
 	// table's rows are published again.
 	Repeats bool
-	Notices *Notices // nil disables notifications
+	Notices *NotificationConfig // nil disables notifications
 	// Before is this process's status of the same snapshot in earlier views, or the zero
 	// Status.
 	Before Status
@@ -61,7 +61,7 @@ type Table struct {
 	Query  string // a user-defined SELECT; "" reads the whole table
 	Parts  int    // the maximum number of key ranges to split the table into
 	Rows   int64  // the estimated row count
-	Window *Touched
+	Window *ChangedKeys
 }
 
 // Reader takes a snapshot of tables. It yields Rows with the Read operation, Commits at which

@@ -16,12 +16,12 @@ var ErrWindow = errors.New("cannot determine which changes the consistent view c
 // Window collects the keys that transactions changed while a view was being opened. The view
 // may or may not contain those changes. A Window is not safe for concurrent use.
 type Window struct {
-	tables map[schema.ID]*Touched
-	open   map[schema.ID]*Touched // the keys of the uncommitted transaction
+	tables map[schema.ID]*ChangedKeys
+	open   map[schema.ID]*ChangedKeys // the keys of the uncommitted transaction
 }
 
-// Touched is the set of changed keys of one table.
-type Touched struct {
+// ChangedKeys is the set of changed keys of one table.
+type ChangedKeys struct {
 	keys map[string]struct{} // nil if unknown is set
 	// unknown means that the set is unusable: a changed row had no key or only a partial image,
 	// or there were too many keys.
@@ -53,12 +53,12 @@ func (w *Window) commitOpen() {
 	w.open = nil
 }
 
-func ensureTouched(in *map[schema.ID]*Touched, id schema.ID) *Touched {
+func ensureTouched(in *map[schema.ID]*ChangedKeys, id schema.ID) *ChangedKeys {
 	if *in == nil {
-		*in = map[schema.ID]*Touched{}
+		*in = map[schema.ID]*ChangedKeys{}
 	}
 	if (*in)[id] == nil {
-		(*in)[id] = &Touched{keys: map[string]struct{}{}}
+		(*in)[id] = &ChangedKeys{keys: map[string]struct{}{}}
 	}
 	return (*in)[id]
 }
@@ -87,7 +87,7 @@ func (w *Window) addRows(r *event.Rows) error {
 }
 
 // addChange records the keys of one row change.
-func (t *Touched) addChange(r *event.Rows, keys keyCodec, before, after []event.Value) error {
+func (t *ChangedKeys) addChange(r *event.Rows, keys keyCodec, before, after []event.Value) error {
 	op, err := r.Shown(before, after)
 	if err == nil && r.Partial && (op == event.Create || op == event.Update) && !isFullImage(r.Table, after) {
 		err = errors.New("the row image is partial")
@@ -133,7 +133,7 @@ func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 
 // Of returns a table's changed keys, or nil if there are none. It returns ErrWindow if they are
 // unknown.
-func (w *Window) Of(id schema.ID) (*Touched, error) {
+func (w *Window) Of(id schema.ID) (*ChangedKeys, error) {
 	t := w.tables[id]
 	if t != nil && t.unknown {
 		return nil, fmt.Errorf("%w: rows of %s changed while the view was being opened", ErrWindow, id)
@@ -143,10 +143,10 @@ func (w *Window) Of(id schema.ID) (*Touched, error) {
 
 // Touched returns a table's changed keys even if the set is incomplete, or nil if there are
 // none.
-func (w *Window) Touched(id schema.ID) *Touched { return w.tables[id] }
+func (w *Window) Touched(id schema.ID) *ChangedKeys { return w.tables[id] }
 
 // add records a key. It marks the set as unknown if there are too many.
-func (t *Touched) add(key string) {
+func (t *ChangedKeys) add(key string) {
 	if t.unknown {
 		return
 	}
@@ -156,16 +156,16 @@ func (t *Touched) add(key string) {
 }
 
 // markKeysUnknown discards the keys and marks the set as unknown.
-func (t *Touched) markKeysUnknown() { t.unknown, t.keys = true, nil }
+func (t *ChangedKeys) markKeysUnknown() { t.unknown, t.keys = true, nil }
 
 // Merge adds the keys of other to t and returns t. If t is nil, it allocates a new set as
 // needed.
-func (t *Touched) Merge(other *Touched) *Touched {
+func (t *ChangedKeys) Merge(other *ChangedKeys) *ChangedKeys {
 	if other == nil {
 		return t
 	}
 	if t == nil {
-		t = &Touched{keys: map[string]struct{}{}}
+		t = &ChangedKeys{keys: map[string]struct{}{}}
 	}
 	for key := range other.keys {
 		t.add(key)
@@ -177,12 +177,12 @@ func (t *Touched) Merge(other *Touched) *Touched {
 }
 
 // Size returns the number of recorded keys.
-func (t *Touched) Size() int { return len(t.keys) }
+func (t *ChangedKeys) Size() int { return len(t.keys) }
 
 // hasKeys reports whether the set is non-empty. The keys must be known; see [Window.Of].
-func (t *Touched) hasKeys() bool { return t != nil && len(t.keys) > 0 }
+func (t *ChangedKeys) hasKeys() bool { return t != nil && len(t.keys) > 0 }
 
-func (t *Touched) contains(k Key) bool {
+func (t *ChangedKeys) contains(k Key) bool {
 	if !t.hasKeys() {
 		return false
 	}

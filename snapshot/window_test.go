@@ -30,7 +30,7 @@ func TestWindow_Bounded(t *testing.T) {
 	table := of("t")
 	f := func(name string, vague bool, transactions ...int64) {
 		t.Helper()
-		w, from, all := &Window{}, int64(0), (*Touched)(nil)
+		w, from, all := &Window{}, int64(0), (*ChangedKeys)(nil)
 		for _, rows := range transactions {
 			one := &Window{}
 			for _, w := range []*Window{w, one} {
@@ -47,11 +47,11 @@ func TestWindow_Bounded(t *testing.T) {
 		if errors.Is(err, ErrWindow) != vague || !vague && touched.Size() != int(from) {
 			t.Errorf("%s: %v", name, err)
 		}
-		for _, touched := range []*Touched{w.Touched(table.ID), all} {
+		for _, touched := range []*ChangedKeys{w.Touched(table.ID), all} {
 			if vague && touched.keys != nil {
 				t.Errorf("%s: %d keys are kept", name, touched.Size())
 			}
-			if err := (&Chunk{increment: &Increment{table: table}}).Drop(touched); errors.Is(err, ErrWindow) != vague {
+			if err := (&Chunk{increment: &ChunkReader{table: table}}).Drop(touched); errors.Is(err, ErrWindow) != vague {
 				t.Errorf("%s: a chunk beside it: %v", name, err)
 			}
 		}

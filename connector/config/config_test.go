@@ -58,7 +58,7 @@ func TestParseConfig_Defaults(t *testing.T) {
 		f.TaskID != "0" || !f.TimeAdjuster || f.Query || f.Comments || f.CaptureColumn != nil || f.Mappers != nil || f.Convert != nil {
 		t.Errorf("format: %+v", f)
 	}
-	if _, err := format.NewJSON(f); err != nil {
+	if _, err := format.NewEncoder(f); err != nil {
 		t.Error(err)
 	}
 	if s := c.Sink; s != (SinkOverrides{}) {
@@ -203,7 +203,7 @@ func TestParseConfig_Modes(t *testing.T) {
 		t.Helper()
 		for _, value := range values {
 			c := parsed(t, name, strings.ToUpper(value))
-			j, err := format.NewJSON(c.Format)
+			j, err := format.NewEncoder(c.Format)
 			if err != nil || got(c.Format) != value {
 				t.Errorf("%s=%s: read as %q, %v", name, value, got(c.Format), err)
 				continue
@@ -362,7 +362,7 @@ func FuzzParseConfig(f *testing.F) {
 		if c.Host == "" || c.ServerID == 0 || c.Port == 0 || c.Filter == nil {
 			t.Errorf("accepted without what it needs: %+v", c)
 		}
-		if _, err := format.NewJSON(c.Format); err != nil {
+		if _, err := format.NewEncoder(c.Format); err != nil {
 			t.Errorf("accepted what the format refuses: %v", err)
 		}
 	})

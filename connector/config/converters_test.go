@@ -16,7 +16,7 @@ func convertedSchema(t *testing.T, c schema.Column, changes ...string) string {
 	t.Helper()
 	cfg := parsed(t, changes...).Format
 	cfg.Skip = nil
-	j, err := format.NewJSON(cfg)
+	j, err := format.NewEncoder(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func TestParseConfig_Naming(t *testing.T) {
 		if got != want {
 			t.Errorf("%q: got %s, want %s", changes, got, want)
 		}
-		j, err := format.NewJSON(c.Format)
+		j, err := format.NewEncoder(c.Format)
 		if err != nil {
 			t.Fatal(err)
 		}

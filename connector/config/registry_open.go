@@ -26,7 +26,7 @@ func OpenRegistries(ctx context.Context, cfg *format.Config, last error) error {
 
 // OpenRegistryClients is [OpenRegistries], and also returns the clients that the printers use.
 func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error) (clients []*registry.Client, err error) {
-	unavailable, _ := errors.AsType[*registry.AwayError](last)
+	unavailable, _ := errors.AsType[*registry.UnavailableError](last)
 	open := func(c registry.Config) (SchemaIDs, error) {
 		client, err := openClient(ctx, c, unavailable)
 		clients = append(clients, client)
@@ -85,7 +85,7 @@ func (n schemaIDFunc) ID(topic, schema string) (int64, error) { return n(topic, 
 
 // openClient creates a registry client. If the previous session failed on this registry, it
 // retries the failed request.
-func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.AwayError) (*registry.Client, error) {
+func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.UnavailableError) (*registry.Client, error) {
 	client := registry.New(cfg)
 	if unavailable == nil || unavailable.Name != cfg.Name {
 		return client, nil

@@ -41,7 +41,7 @@ func TestRegistryConverters_HoistedTombstoneIsNull(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.Format.ValuePrinter = printer
-			encoder, err := format.NewJSON(c.Format)
+			encoder, err := format.NewEncoder(c.Format)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -20,7 +20,7 @@ import (
 type pendingChunk struct {
 	table     *event.Incremental // the table's entry in the snapshot queue
 	version   *schema.Table
-	increment *snapshot.Increment
+	increment *snapshot.ChunkReader
 	watermark string // the ID of the chunk's watermarks; "" without watermarks
 	closed    bool   // the stream has read the closing watermark
 	stale     bool   // DDL has changed the table since the chunk started
@@ -35,7 +35,7 @@ type txnKeys struct {
 	group   string         // the transaction's ID
 	branch  bool           // an XA branch, whose commit is logged before it is visible
 	end     event.Position // the file and offset after the transaction
-	touched *snapshot.Touched
+	touched *snapshot.ChangedKeys
 }
 
 // chunkResult is the result of a chunk query.
@@ -251,7 +251,7 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 // dropStreamedRows removes the rows that the stream has changed since the chunk started, unless
 // the query is known to have seen the change.
 func (c *pendingChunk) dropStreamedRows() error {
-	var all *snapshot.Touched
+	var all *snapshot.ChangedKeys
 	for _, n := range c.txns {
 		if seen, err := c.sawTransaction(n); seen || err != nil {
 			if err != nil {

@@ -29,7 +29,7 @@ type chunkReader interface {
 
 // chunkJob describes the rows of one chunk.
 type chunkJob struct {
-	increment  *snapshot.Increment
+	increment  *snapshot.ChunkReader
 	table      *schema.Table
 	after, max snapshot.Key // the key range; max is nil until it has been queried
 	filtered   bool         // the signal has a filter for the table

@@ -81,11 +81,11 @@ type scratch struct {
 	event         shape.Event
 	clock         clock
 	row           shape.Row
-	room          shape.Room // memory for the values of the current row
+	room          shape.Arena // memory for the values of the current row
 
 	// feedRoom is separate from room, which may hold the key and value that are passed to a
 	// feed.
-	feedRoom shape.Room
+	feedRoom shape.Arena
 	feedMeta event.Meta // always zero
 
 	states     [feedRecord + 1][]formState // indexed by recordKind

@@ -138,7 +138,7 @@ func benchmarkAppend(b *testing.B, config format.Config, op event.Op, n int) {
 func BenchmarkPlan(b *testing.B) {
 	config := plainConfig()
 	config.KeySchemas, config.ValueSchemas, config.ContextHeaders = true, true, true
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -12,8 +12,8 @@ import (
 // binaryColumn maps BINARY, VARBINARY and the BLOB types according to binary.handling.mode. It
 // restores the trailing zeros that the server strips from BINARY(n).
 // Source: JdbcValueConverters.convertBinary, BinlogValueConverters.
-func (j *JSON) binaryColumn(c *schema.Column) column {
-	placeholder := shape.Raw([]byte(j.cfg.Placeholder))
+func (enc *Encoder) binaryColumn(c *schema.Column) column {
+	placeholder := shape.Raw([]byte(enc.cfg.Placeholder))
 	col := column{
 		schema:   shape.Schema{Kind: shape.Bytes},
 		accepts:  shape.KindsOf(event.Binary, event.String),
@@ -27,7 +27,7 @@ func (j *JSON) binaryColumn(c *schema.Column) column {
 	if c.Type == schema.TypeBinary {
 		col.streamed = shape.PaddedReading{Size: min(max(c.Length, 1), shape.MaxPadded)}
 	}
-	if encode := j.binaryEncoder(); encode != nil {
+	if encode := enc.binaryEncoder(); encode != nil {
 		col.schema.Kind, col.zero = shape.String, shape.Text("")
 		placeholder = shape.Value{Kind: shape.String, Bytes: encode(nil, placeholder.Bytes)}
 		col.streamed = encodedReading(col.streamed, encode)
@@ -37,8 +37,8 @@ func (j *JSON) binaryColumn(c *schema.Column) column {
 
 // binaryEncoder returns the hex or base64 encoder for binary.handling.mode, or nil in bytes
 // mode.
-func (j *JSON) binaryEncoder() func(dst, b []byte) []byte {
-	switch j.cfg.BinaryMode {
+func (enc *Encoder) binaryEncoder() func(dst, b []byte) []byte {
+	switch enc.cfg.BinaryMode {
 	case BinaryHex:
 		return hex.AppendEncode
 	case BinaryBase64:
@@ -56,7 +56,7 @@ func encodedReading(r shape.Reading, encode func(dst, b []byte) []byte) shape.Re
 	if padded, ok := r.(shape.PaddedReading); ok {
 		size = padded.Size
 	}
-	return shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+	return shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		if len(v.Bytes) >= size {
 			return encode(dst, v.Bytes), true
 		}

@@ -23,7 +23,7 @@ func bitColumn(c *schema.Column) column {
 	return column{
 		schema:  *shape.Logical(shape.Bytes, "io.debezium.data.Bits", shape.Param{Key: "length", Value: strconv.Itoa(c.Length)}),
 		accepts: shape.KindsOf(event.Bit),
-		streamed: shape.MadeReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+		streamed: shape.ComputedReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 			var b [8]byte
 			binary.LittleEndian.PutUint64(b[:], v.Num)
 			return append(dst, b[:size]...), true

@@ -48,7 +48,7 @@ func textRow(values ...string) []event.Value {
 // encodeChange is encode, but also returns the error of compiling the plan.
 func encodeChange(t *testing.T, config format.Config, table *schema.Table, op event.Op, row []event.Value) (*format.Batch, error) {
 	t.Helper()
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		t.Fatal(err)
 	}

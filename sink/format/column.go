@@ -9,7 +9,7 @@ import (
 )
 
 // column maps a table column to a Kafka Connect field. The constructor for each type family
-// sets the type-specific fields, and [JSON.compileColumn] applies the nullability and the
+// sets the type-specific fields, and [Encoder.compileColumn] applies the nullability and the
 // DEFAULT clause.
 type column struct {
 	schema  shape.Schema
@@ -47,14 +47,14 @@ func (col *column) applyNotNull(c *schema.Column) {
 
 // compileColumn compiles one column. An error names the column.
 // Source: BinlogValueConverters.schemaBuilder, TableSchemaBuilder.addField.
-func (j *JSON) compileColumn(id schema.ID, c *schema.Column) (column, error) {
-	col, err := j.columnForType(id, c)
+func (enc *Encoder) compileColumn(id schema.ID, c *schema.Column) (column, error) {
+	col, err := enc.columnForType(id, c)
 	if err != nil {
 		return column{}, err
 	}
 	col.schema.Optional = col.schema.Optional || c.Nullable
-	col.field = shape.AdjustFieldName(string(j.cfg.FieldNames), c.Name)
-	if j.comments && c.Commented() {
+	col.field = shape.AdjustFieldName(string(enc.cfg.FieldNames), c.Name)
+	if enc.comments && c.Commented() {
 		col.schema.Doc = &c.Comment
 	}
 	if col.snapshot == nil {
@@ -69,7 +69,7 @@ func (j *JSON) compileColumn(id schema.ID, c *schema.Column) (column, error) {
 }
 
 // readValue converts a value that is not part of a row, such as a default.
-func readValue(r shape.Reading, v event.Value) shape.Value { return r.Read(&v, new(shape.Room)) }
+func readValue(r shape.Reading, v event.Value) shape.Value { return r.Read(&v, new(shape.Arena)) }
 
 // setDefault converts the DEFAULT clause like a snapshot value. If the result is null, a
 // nullable column gets no default, and a NOT NULL column gets the type's zero value.
@@ -129,52 +129,52 @@ func (col *column) newNode(image shape.Image, index int, r shape.Reading, o subs
 
 // columnForType maps a column with its custom converter, or else with the constructor for its
 // type.
-func (j *JSON) columnForType(id schema.ID, c *schema.Column) (column, error) {
-	if j.cfg.Convert != nil {
-		conversion, err := j.cfg.Convert(id, c)
+func (enc *Encoder) columnForType(id schema.ID, c *schema.Column) (column, error) {
+	if enc.cfg.Convert != nil {
+		conversion, err := enc.cfg.Convert(id, c)
 		if err != nil {
 			return column{}, fmt.Errorf("column %s: %w", c.Name, err)
 		}
 		if conversion.column != nil {
-			return conversion.column(j, c)
+			return conversion.column(enc, c)
 		}
 	}
 	switch c.Type {
 	case schema.TypeBool:
 		return booleanColumn(), nil
 	case schema.TypeTinyInt, schema.TypeSmallInt, schema.TypeMediumInt, schema.TypeInt, schema.TypeBigInt:
-		return j.integerColumn(id, c), nil
+		return enc.integerColumn(id, c), nil
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
 		return floatColumn(c), nil
 	case schema.TypeDecimal:
-		return j.decimalColumn(c), nil
+		return enc.decimalColumn(c), nil
 	case schema.TypeBit:
 		return bitColumn(c), nil
 	case schema.TypeYear:
-		return j.yearColumn(), nil
+		return enc.yearColumn(), nil
 	case schema.TypeDate:
-		return j.dateColumn(), nil
+		return enc.dateColumn(), nil
 	case schema.TypeTime:
-		return j.timeColumn(c), nil
+		return enc.timeColumn(c), nil
 	case schema.TypeDatetime:
-		return j.datetimeColumn(c), nil
+		return enc.datetimeColumn(c), nil
 	case schema.TypeTimestamp:
-		return j.timestampColumn(c), nil
+		return enc.timestampColumn(c), nil
 	case schema.TypeChar, schema.TypeVarchar, schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:
-		return j.textColumn(), nil
+		return enc.textColumn(), nil
 	case schema.TypeBinary, schema.TypeVarbinary, schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob:
-		return j.binaryColumn(c), nil
+		return enc.binaryColumn(c), nil
 	case schema.TypeEnum:
-		return j.enumColumn(c), nil
+		return enc.enumColumn(c), nil
 	case schema.TypeSet:
-		return j.setColumn(c), nil
+		return enc.setColumn(c), nil
 	case schema.TypeJSON:
-		return j.jsonColumn(), nil
+		return enc.jsonColumn(), nil
 	case schema.TypePoint:
 		return pointColumn(), nil
 	case schema.TypeGeometry, schema.TypeLineString, schema.TypePolygon, schema.TypeMultiPoint,
 		schema.TypeMultiLineString, schema.TypeMultiPolygon, schema.TypeGeometryCollection:
-		return j.geometryColumn(), nil
+		return enc.geometryColumn(), nil
 	case schema.TypeVector:
 		return vectorColumn(), nil
 	case schema.TypeUUID:

@@ -14,7 +14,7 @@ import (
 // Conversion replaces the standard schema and encoder of a column, in both keys and values. The
 // zero Conversion changes nothing.
 type Conversion struct {
-	column func(j *JSON, c *schema.Column) (column, error)
+	column func(enc *Encoder, c *schema.Column) (column, error)
 }
 
 // IsZero reports whether c is the zero Conversion.
@@ -25,8 +25,8 @@ func (c Conversion) IsZero() bool { return c.column == nil }
 // Debezium 3.7, every nonzero value is true.
 // Source: TinyIntOneToBooleanConverter.
 func TinyIntToBoolean() Conversion {
-	return Conversion{func(j *JSON, _ *schema.Column) (column, error) {
-		if j.cfg.Release == Debezium37 {
+	return Conversion{func(enc *Encoder, _ *schema.Column) (column, error) {
+		if enc.cfg.Release == Debezium37 {
 			return booleanColumn(), nil
 		}
 		return positiveFlagColumn(shape.Boolean), nil
@@ -49,7 +49,7 @@ const jdbcSink = "JdbcSinkDataTypesConverter"
 // BooleanToInt16 converts values above 0 to 1, and all others to 0.
 // Source: JdbcSinkDataTypesConverter.getBooleanConverter.
 func BooleanToInt16() Conversion {
-	return Conversion{func(_ *JSON, c *schema.Column) (column, error) {
+	return Conversion{func(_ *Encoder, c *schema.Column) (column, error) {
 		if c.Type != schema.TypeTinyInt && c.Type != schema.TypeBool {
 			return column{}, unsupportedTypeError(c, jdbcSink+".selector.boolean", "TINYINT and BOOLEAN")
 		}
@@ -62,7 +62,7 @@ func BooleanToInt16() Conversion {
 // Source: JdbcSinkDataTypesConverter.getRealConverterDouble, getRealConverterFloat.
 func RealToFloat(bits int) Conversion {
 	kind := map[int]shape.Kind{32: shape.Float32, 64: shape.Float64}[bits]
-	return Conversion{func(_ *JSON, c *schema.Column) (column, error) {
+	return Conversion{func(_ *Encoder, c *schema.Column) (column, error) {
 		if c.Type != schema.TypeFloat && c.Type != schema.TypeDouble && c.Type != schema.TypeReal {
 			return column{}, unsupportedTypeError(c, jdbcSink+".selector.real", "FLOAT, DOUBLE and REAL")
 		}
@@ -79,11 +79,11 @@ func RealToFloat(bits int) Conversion {
 // StringWithCharset adds the character set of a text column to its schema.
 // Source: JdbcSinkDataTypesConverter.getStringConverter.
 func StringWithCharset() Conversion {
-	return Conversion{func(j *JSON, c *schema.Column) (column, error) {
+	return Conversion{func(enc *Encoder, c *schema.Column) (column, error) {
 		if !isText(c.Type) || c.Type == schema.TypeEnum || c.Type == schema.TypeSet {
 			return column{}, unsupportedTypeError(c, jdbcSink+".selector.string", "CHAR, VARCHAR and TEXT")
 		}
-		col := j.textColumn()
+		col := enc.textColumn()
 		col.schema.Params = []shape.Param{{Key: "__debezium.source.column.character_set", Value: c.Charset}}
 		return col, nil
 	}}
@@ -110,8 +110,8 @@ func ZeroDate(t schema.Type, text string) (Conversion, error) {
 		}
 		at = &parsed
 	}
-	return Conversion{func(j *JSON, c *schema.Column) (column, error) {
-		standard := &JSON{cfg: Config{TimeMode: TimeAdaptive, Connector: j.cfg.Connector}}
+	return Conversion{func(enc *Encoder, c *schema.Column) (column, error) {
+		standard := &Encoder{cfg: Config{TimeMode: TimeAdaptive, Connector: enc.cfg.Connector}}
 		col := standard.datetimeColumn(c)
 		switch t {
 		case schema.TypeTimestamp:

@@ -11,50 +11,50 @@ import (
 
 // dateColumn maps DATE: days since the epoch, or text in isostring mode.
 // Source: io.debezium.time.Date, IsoDate.
-func (j *JSON) dateColumn() column {
+func (enc *Encoder) dateColumn() column {
 	col := column{
 		accepts:  shape.KindsOf(event.Date, event.Datetime),
-		streamed: shape.IntegerReading{Kind: shape.Int32, Get: j.epochDays},
+		streamed: shape.IntegerReading{Kind: shape.Int32, Get: enc.epochDays},
 		literal:  dateLiteral,
 		zero:     shape.Integer(shape.Int32, 0),
 	}
-	switch j.cfg.TimeMode {
+	switch enc.cfg.TimeMode {
 	case TimeStructured:
-		return j.structuredDate()
+		return enc.structuredDate()
 	case TimeConnect:
 		col.schema = *shape.Logical(shape.Int32, shape.DateName)
 	case TimeISOString:
 		col.schema = *shape.Logical(shape.String, "io.debezium.time.IsoDate")
-		col.streamed, col.zero = shape.MadeReading{Kind: shape.String, Append: j.appendISODate, Plain: true}, shape.Text("1970-01-01Z")
+		col.streamed, col.zero = shape.ComputedReading{Kind: shape.String, Append: enc.appendISODate, Plain: true}, shape.Text("1970-01-01Z")
 	case TimeAdaptive, TimeMicroseconds, TimeNanoseconds:
 		col.schema = *shape.Logical(shape.Int32, "io.debezium.time.Date")
 	}
 	return col
 }
 
-func (j *JSON) epochDays(v *event.Value) (int64, bool) {
+func (enc *Encoder) epochDays(v *event.Value) (int64, bool) {
 	c := event.UnpackCivil(v.Num)
 	if !c.IsDate() {
 		return 0, false
 	}
-	c.Year = j.adjustYear(c.Year)
+	c.Year = enc.adjustYear(c.Year)
 	return c.Days(), true
 }
 
-func (j *JSON) appendISODate(dst []byte, v *event.Value) ([]byte, bool) {
+func (enc *Encoder) appendISODate(dst []byte, v *event.Value) ([]byte, bool) {
 	c := event.UnpackCivil(v.Num)
 	if !c.IsDate() {
 		return dst, false
 	}
-	c.Year = j.adjustYear(c.Year)
+	c.Year = enc.adjustYear(c.Year)
 	return append(c.AppendDate(dst), 'Z'), true
 }
 
 // adjustYear expands a two-digit year to four digits if enable.time.adjuster is set.
 // Source: BinlogValueConverters.adjustTemporal.
-func (j *JSON) adjustYear(year int) int {
+func (enc *Encoder) adjustYear(year int) int {
 	switch {
-	case !j.cfg.TimeAdjuster || year < 0 || year > 99:
+	case !enc.cfg.TimeAdjuster || year < 0 || year > 99:
 		return year
 	case year < 70:
 		return year + 2000

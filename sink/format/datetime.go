@@ -10,21 +10,21 @@ import (
 
 // datetimeColumn maps DATETIME, read as if it were UTC.
 // Source: io.debezium.time.Timestamp, MicroTimestamp, NanoTimestamp, IsoTimestamp.
-func (j *JSON) datetimeColumn(c *schema.Column) column {
+func (enc *Encoder) datetimeColumn(c *schema.Column) column {
 	col := column{
 		accepts: shape.KindsOf(event.Datetime, event.Date),
 		literal: datetimeLiteral,
 		zero:    shape.Integer(shape.Int64, 0),
 	}
 	var unit func(us int64) (int64, bool)
-	switch j.cfg.TimeMode {
+	switch enc.cfg.TimeMode {
 	case TimeStructured:
-		return j.structuredDatetime(c)
+		return enc.structuredDatetime(c)
 	case TimeConnect:
 		col.schema, unit = *shape.Logical(shape.Int64, shape.TimestampName), inMillis
 	case TimeISOString:
 		col.schema, col.zero = *shape.Logical(shape.String, "io.debezium.time.IsoTimestamp"), shape.Text("1970-01-01T00:00:00Z")
-		col.streamed, col.snapshot = j.isoReading(streamedDatetime), j.isoReading(jdbcDatetime)
+		col.streamed, col.snapshot = enc.isoReading(streamedDatetime), enc.isoReading(jdbcDatetime)
 		return col
 	case TimeNanoseconds:
 		col.schema, unit = *shape.Logical(shape.Int64, "io.debezium.time.NanoTimestamp"), inNanos
@@ -36,31 +36,31 @@ func (j *JSON) datetimeColumn(c *schema.Column) column {
 			col.schema, unit = *shape.Logical(shape.Int64, "io.debezium.time.Timestamp"), inMillis
 		}
 	}
-	col.streamed, col.snapshot = j.epochReading(streamedDatetime, unit), j.epochReading(jdbcDatetime, unit)
+	col.streamed, col.snapshot = enc.epochReading(streamedDatetime, unit), enc.epochReading(jdbcDatetime, unit)
 	return col
 }
 
 // epochReading reads a DATETIME as the time since the epoch. calendar validates and may adjust
 // the date, and unit converts from microseconds.
-func (j *JSON) epochReading(calendar func(*event.Civil) bool, unit func(us int64) (int64, bool)) shape.Reading {
+func (enc *Encoder) epochReading(calendar func(*event.Civil) bool, unit func(us int64) (int64, bool)) shape.Reading {
 	return shape.IntegerReading{Kind: shape.Int64, Get: func(v *event.Value) (int64, bool) {
 		c := event.UnpackCivil(v.Num)
 		if !calendar(&c) {
 			return 0, false
 		}
-		c.Year = j.adjustYear(c.Year)
+		c.Year = enc.adjustYear(c.Year)
 		return unit(c.Micros())
 	}}
 }
 
 // isoReading is like epochReading, but produces an ISO 8601 string.
-func (j *JSON) isoReading(calendar func(*event.Civil) bool) shape.Reading {
-	return shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+func (enc *Encoder) isoReading(calendar func(*event.Civil) bool) shape.Reading {
+	return shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		c := event.UnpackCivil(v.Num)
 		if !calendar(&c) {
 			return dst, false
 		}
-		c.Year = j.adjustYear(c.Year)
+		c.Year = enc.adjustYear(c.Year)
 		return appendInstant(dst, c.Micros()), true
 	}}
 }

@@ -12,7 +12,7 @@ import (
 
 // decimalColumn maps DECIMAL by decimal.handling.mode.
 // Source: JdbcValueConverters.decimalBuilder, SpecialValueDecimal.
-func (j *JSON) decimalColumn(c *schema.Column) column {
+func (enc *Encoder) decimalColumn(c *schema.Column) column {
 	layout := shape.DecimalReading{Precision: c.Length, Scale: max(c.Scale, 0)}
 	if c.Length <= 0 { // MySQL treats DECIMAL and DECIMAL(0) as DECIMAL(10)
 		layout.Precision = 10
@@ -21,13 +21,13 @@ func (j *JSON) decimalColumn(c *schema.Column) column {
 		accepts: shape.KindsOf(event.Decimal, event.BigDecimal),
 		literal: func(d schema.Default) (event.Value, bool) { return decimalLiteral(layout, d) },
 	}
-	switch j.cfg.DecimalMode {
+	switch enc.cfg.DecimalMode {
 	case DecimalDouble:
 		col.schema.Kind, col.zero = shape.Float64, shape.Real(shape.Float64, 0)
 		col.streamed = shape.FloatReading{Kind: shape.Float64, Get: layout.Float}
 	case DecimalString:
 		col.schema.Kind, col.zero = shape.String, shape.Text("")
-		col.streamed = shape.MadeReading{Kind: shape.String, Append: layout.AppendPlain, Plain: true}
+		col.streamed = shape.ComputedReading{Kind: shape.String, Append: layout.AppendPlain, Plain: true}
 	case DecimalPrecise:
 		col.schema, col.zero = decimalSchema(layout.Scale, layout.Precision), shape.Raw([]byte{0})
 		col.streamed = layout

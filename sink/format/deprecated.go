@@ -46,3 +46,13 @@ func (c *Counts) appendLegacyValue(dst, value []byte, r *Record, table int) []by
 	dst = c.block.write(append(dst, value[:at]...), c.lastBlock(table))
 	return append(dst, value[at+c.block.size:]...)
 }
+
+// JSON is the former name of [Encoder].
+//
+// Deprecated: use [Encoder].
+type JSON = Encoder
+
+// NewJSON is the former name of [NewEncoder].
+//
+// Deprecated: use [NewEncoder].
+func NewJSON(cfg Config) (*Encoder, error) { return NewEncoder(cfg) }

@@ -12,3 +12,10 @@ func TestMovedFunctions(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestNewJSON(t *testing.T) {
+	_, want := NewEncoder(Config{})
+	if _, err := NewJSON(Config{}); err == nil || err.Error() != want.Error() {
+		t.Errorf("got %v, want %v", err, want)
+	}
+}

@@ -3,7 +3,7 @@
 // A [Plan] is compiled once per table version and configuration, and does not allocate per row.
 // It appends to a [Batch], whose records refer to the batch's memory until it is reset.
 //
-// [JSON] compiles the plans. By default, their output is byte for byte that of Debezium's MySQL
+// [Encoder] compiles the plans. By default, their output is byte for byte that of Debezium's MySQL
 // and MariaDB connectors with Kafka Connect's JsonConverter. Each family of column types has
 // its own file (integer.go, decimal.go, …) with its Connect schema, defaults and encoders.
 // column.go builds a column from them, and envelope.go and source.go build the change event

@@ -10,9 +10,9 @@ import (
 
 // enumColumn maps an ENUM to its label, as stored by the server.
 // Source: io.debezium.data.Enum, BinlogValueConverters.convertEnumToString.
-func (j *JSON) enumColumn(c *schema.Column) column {
+func (enc *Encoder) enumColumn(c *schema.Column) column {
 	return column{
-		schema:   j.enumSchema("io.debezium.data.Enum", c.Members),
+		schema:   enc.enumSchema("io.debezium.data.Enum", c.Members),
 		accepts:  shape.KindsOf(event.Enum, event.String),
 		streamed: shape.LabelReading{Members: c.Members},
 		literal:  textLiteral,
@@ -26,9 +26,9 @@ func (j *JSON) enumColumn(c *schema.Column) column {
 
 // setColumn maps SET to its chosen labels, joined by commas.
 // Source: io.debezium.data.EnumSet, BinlogValueConverters.convertSetToString.
-func (j *JSON) setColumn(c *schema.Column) column {
+func (enc *Encoder) setColumn(c *schema.Column) column {
 	return column{
-		schema:   j.enumSchema("io.debezium.data.EnumSet", c.Members),
+		schema:   enc.enumSchema("io.debezium.data.EnumSet", c.Members),
 		accepts:  shape.KindsOf(event.Set, event.String),
 		streamed: shape.LabelsReading{Members: c.Members},
 		literal:  textLiteral,
@@ -40,8 +40,8 @@ func (j *JSON) setColumn(c *schema.Column) column {
 	}
 }
 
-func (j *JSON) enumSchema(name string, members []string) shape.Schema {
-	return *shape.Logical(shape.String, name, shape.Param{Key: "allowed", Value: j.joinAllowedLabels(members)})
+func (enc *Encoder) enumSchema(name string, members []string) shape.Schema {
+	return *shape.Logical(shape.String, name, shape.Param{Key: "allowed", Value: enc.joinAllowedLabels(members)})
 }
 
 // memberIndex returns the index of a default's label, or -1 if there is none. It ignores case
@@ -75,9 +75,9 @@ func memberBits(members []string, labels string) (bits uint64, ok bool) {
 // joinAllowedLabels returns the schema's "allowed" parameter. It escapes commas and backslashes
 // with a backslash.
 // Source: Debezium 3.7.1, io.debezium.data.EnumeratedValues.
-func (j *JSON) joinAllowedLabels(members []string) string {
+func (enc *Encoder) joinAllowedLabels(members []string) string {
 	backslash := `\\`
-	if j.cfg.Release == Debezium37 { // 3.7 escapes a label that is already SQL-escaped
+	if enc.cfg.Release == Debezium37 { // 3.7 escapes a label that is already SQL-escaped
 		backslash += backslash
 	}
 	escaped := make([]string, len(members))

@@ -13,7 +13,7 @@ import (
 // compile builds the key and value nodes of the table's records, and initializes p.forms.
 // Source: TableSchemaBuilder, Envelope.
 func (p *plan) compile(columns []column) error {
-	name := shape.AdjustSchemaName(string(p.json.cfg.SchemaNames), p.topic)
+	name := shape.AdjustSchemaName(string(p.encoder.cfg.SchemaNames), p.topic)
 	changes, err := p.buildEnvelopes(name, columns)
 	if err != nil {
 		return err
@@ -24,22 +24,22 @@ func (p *plan) compile(columns []column) error {
 	}
 	after := changes[createRecord].Parts[afterIndex]
 	p.after = after.Parts
-	if !p.json.rewritesRecords() {
+	if !p.encoder.rewritesRecords() {
 		p.preEscapeJSON = p.canPreEscapeJSON(after)
 	} else {
 		for kind, change := range changes {
-			if !p.json.cfg.Counted || recordKind(kind) == readRecord { // transforms must see that the block is null
-				change.Parts[blockIndex] = &shape.Node{Schema: p.json.block.Schema, Source: shape.Constant{}}
+			if !p.encoder.cfg.Counted || recordKind(kind) == readRecord { // transforms must see that the block is null
+				change.Parts[blockIndex] = &shape.Node{Schema: p.encoder.block.Schema, Source: shape.Constant{}}
 			}
 		}
 	}
-	return p.json.initFormSets(p.forms[:], p.formInputs(changes, streamed, snapshot), p.table.ID.String())
+	return p.encoder.initFormSets(p.forms[:], p.formInputs(changes, streamed, snapshot), p.table.ID.String())
 }
 
 // canPreEscapeJSON reports whether the table has JSON columns and their only use is to be
 // written unchanged by the JSON value converter.
 func (p *plan) canPreEscapeJSON(row *shape.Node) bool {
-	if _, ok := p.json.value.(json.Converter); !ok || p.json.cfg.SkipUnchanged {
+	if _, ok := p.encoder.value.(json.Converter); !ok || p.encoder.cfg.SkipUnchanged {
 		return false
 	}
 	isDocument := func(c *shape.Column) bool { return p.table.Columns[c.Index].Type == schema.TypeJSON }
@@ -62,14 +62,14 @@ func (p *plan) buildEnvelopes(name string, columns []column) ([]*shape.Node, err
 	names, collisions := fieldNames{}, map[string]error{}
 	for i, c := range columns {
 		def := &p.table.Columns[i]
-		if def.Implicit || !p.json.isCaptured(p.table.ID, def.Name) {
+		if def.Implicit || !p.encoder.isCaptured(p.table.ID, def.Name) {
 			continue
 		}
-		c, err := p.json.applyMapper(p.table.ID, def, c)
+		c, err := p.encoder.applyMapper(p.table.ID, def, c)
 		if err != nil {
 			return nil, err
 		}
-		if err := names.add(c.field, def.Name); err != nil && len(p.json.cfg.Transforms) == 0 {
+		if err := names.add(c.field, def.Name); err != nil && len(p.encoder.cfg.Transforms) == 0 {
 			return nil, err
 		} else if err != nil {
 			collisions[c.field] = err
@@ -79,9 +79,9 @@ func (p *plan) buildEnvelopes(name string, columns []column) ([]*shape.Node, err
 		node := c.newNode(shape.After, i, c.streamed, c.afterSubstitutes(def))
 		after.Parts = append(after.Parts, node)
 		snapshot.Parts = append(snapshot.Parts, c.newNode(shape.After, i, c.snapshot, substitutes{}))
-		if p.json.cfg.SkipUnchanged {
+		if p.encoder.cfg.SkipUnchanged {
 			p.valueColumns = append(p.valueColumns, node.Source.(*shape.Column))
-			if def.Generated && p.json.cfg.Connector == "mariadb" {
+			if def.Generated && p.encoder.cfg.Connector == "mariadb" {
 				p.unlogged = append(p.unlogged, i)
 			}
 		}
@@ -95,7 +95,7 @@ func (p *plan) buildEnvelopes(name string, columns []column) ([]*shape.Node, err
 		}
 	}
 	none := &shape.Node{Schema: row, Source: shape.Constant{}}
-	e := p.json.newEnvelope(name, row, p.json.tableSource(p.table.ID))
+	e := p.encoder.newEnvelope(name, row, p.encoder.tableSource(p.table.ID))
 	return []*shape.Node{
 		createRecord:   e.newNode(event.Create, none, after),
 		updateRecord:   e.newNode(event.Update, before, after),
@@ -111,7 +111,7 @@ func (p *plan) buildKeys(name string, columns []column) (streamed, snapshot *sha
 	key := &shape.Schema{Kind: shape.Struct, Name: name + ".Key"}
 	streamed, snapshot = &shape.Node{Schema: key}, &shape.Node{Schema: key}
 	names := fieldNames{}
-	for _, i := range p.json.keyColumns(p.table) {
+	for _, i := range p.encoder.keyColumns(p.table) {
 		c := &columns[i]
 		if err := names.add(c.field, p.table.Columns[i].Name); err != nil {
 			return nil, nil, err
@@ -155,18 +155,18 @@ type envelope struct {
 }
 
 // newEnvelope builds a table's envelope, with schema version 2.
-func (j *JSON) newEnvelope(name string, row *shape.Schema, source *shape.Node) envelope {
+func (enc *Encoder) newEnvelope(name string, row *shape.Schema, source *shape.Node) envelope {
 	s := &shape.Schema{Kind: shape.Struct, Name: name + ".Envelope", Version: 2, Fields: []shape.Field{
 		{Name: "before", Schema: row},
 		{Name: "after", Schema: row},
 		{Name: "source", Schema: source.Schema},
-		j.block,
+		enc.block,
 		{Name: "op", Schema: shape.Plain(shape.String)},
 	}}
 	for i, name := range []string{"ts_ms", "ts_us", "ts_ns"} {
-		s.Fields = append(s.Fields, shape.Field{Name: name, Schema: j.times[i].Schema})
+		s.Fields = append(s.Fields, shape.Field{Name: name, Schema: enc.times[i].Schema})
 	}
-	return envelope{schema: s, source: source, times: j.times}
+	return envelope{schema: s, source: source, times: enc.times}
 }
 
 // Indexes of the after and transaction fields in an envelope.
@@ -188,7 +188,7 @@ func processingTimeNodes() (nodes []*shape.Node) {
 	for _, unit := range []int64{1e6, 1e3, 1} {
 		nodes = append(nodes, &shape.Node{
 			Schema: shape.Plain(shape.Int64).Maybe(),
-			Source: shape.Number(func(e *shape.Event) (int64, bool) { return e.Time / unit, true }),
+			Source: shape.EventInt(func(e *shape.Event) (int64, bool) { return e.Time / unit, true }),
 		})
 	}
 	return nodes

@@ -9,20 +9,20 @@ import (
 
 // feed writes the records of a topic that belongs to no table, such as heartbeats.
 type feed struct {
-	json  *JSON
-	topic string
-	forms [1]formSet
-	err   error // set if a converter rejects the schemas
+	encoder *Encoder
+	topic   string
+	forms   [1]formSet
+	err     error // set if a converter rejects the schemas
 }
 
 // newFeed returns the writer of a topic. If pinned is true, all records go to partition 0.
-func (j *JSON) newFeed(topic string, key, value *shape.Schema, pinned bool, headers ...transform.Header) *feed {
+func (enc *Encoder) newFeed(topic string, key, value *shape.Schema, pinned bool, headers ...transform.Header) *feed {
 	r := transform.Record{Topic: topic, Key: givenNode(key, 0), Value: givenNode(value, 1), Headers: headers}
 	if pinned {
 		r.Partition = &shape.Node{Schema: shape.Plain(shape.Int32), Source: shape.Constant{Value: shape.Integer(shape.Int32, 0)}}
 	}
-	f := &feed{json: j, topic: topic}
-	f.err = j.initFormSets(f.forms[:], []formInput{{Record: r}}, "")
+	f := &feed{encoder: enc, topic: topic}
+	f.err = enc.initFormSets(f.forms[:], []formInput{{Record: r}}, "")
 	return f
 }
 
@@ -32,8 +32,8 @@ func givenNode(s *shape.Schema, i int) *shape.Node {
 }
 
 // commonSchema returns the schema of a struct that all Debezium connectors share.
-func (j *JSON) commonSchema(name string, fields ...shape.Field) *shape.Schema {
-	return shape.StructOf(shape.AdjustSchemaName(string(j.cfg.SchemaNames), "io.debezium.connector.common."+name), fields...)
+func (enc *Encoder) commonSchema(name string, fields ...shape.Field) *shape.Schema {
+	return shape.StructOf(shape.AdjustSchemaName(string(enc.cfg.SchemaNames), "io.debezium.connector.common."+name), fields...)
 }
 
 // appendRecord appends a record. number is its index among the records of one binlog position.
@@ -42,7 +42,7 @@ func (f *feed) appendRecord(b *Batch, key, value *shape.Value, number int) error
 		return f.err
 	}
 	s := &b.scratch
-	s.event = shape.Event{Meta: &s.feedMeta, Time: f.json.now(s)}
+	s.event = shape.Event{Meta: &s.feedMeta, Time: f.encoder.now(s)}
 	s.feedRoom.Reset()
 	row := s.beginEvent(&s.feedRoom)
 	row.Given[0], row.Given[1] = *key, *value

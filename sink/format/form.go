@@ -45,9 +45,9 @@ type formSet struct {
 
 // rewritesRecords reports whether a transform or the value converter sees whole records. Then a
 // row can decide the form, and a form may be invalid for a kind of record that never occurs.
-func (j *JSON) rewritesRecords() bool {
-	_, envelops := j.value.(shape.Enveloper)
-	return envelops || len(j.cfg.Transforms) > 0
+func (enc *Encoder) rewritesRecords() bool {
+	_, envelops := enc.value.(shape.Enveloper)
+	return envelops || len(enc.cfg.Transforms) > 0
 }
 
 // initFormSets initializes a set for each input. All inputs have the same topic. table is for
@@ -55,10 +55,10 @@ func (j *JSON) rewritesRecords() bool {
 //
 // Records that nothing rewrites are compiled now, so errors surface early. They are compiled
 // together, so they share schema text and column encoders.
-func (j *JSON) initFormSets(sets []formSet, inputs []formInput, table string) (err error) {
-	if j.rewritesRecords() {
+func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table string) (err error) {
+	if enc.rewritesRecords() {
 		for i := range inputs {
-			sets[i].tree = &formTree{json: j, table: table, input: inputs[i]}
+			sets[i].tree = &formTree{encoder: enc, table: table, input: inputs[i]}
 		}
 		return nil
 	}
@@ -66,7 +66,7 @@ func (j *JSON) initFormSets(sets []formSet, inputs []formInput, table string) (e
 	for i := range inputs {
 		keys, values = append(keys, inputs[i].Key), append(values, inputs[i].Value)
 	}
-	c := j.newCompiler(inputs[0].Topic)
+	c := enc.newCompiler(inputs[0].Topic)
 	if err := c.keys.compile(keys...); err != nil { // register the key schema first, as Kafka Connect does
 		return fmt.Errorf("key.converter: %w", err)
 	}
@@ -84,33 +84,33 @@ func (j *JSON) initFormSets(sets []formSet, inputs []formInput, table string) (e
 
 // compiler compiles records of one topic. It compiles a node only once.
 type compiler struct {
-	json         *JSON
+	encoder      *Encoder
 	topic        string
 	keys, values outputCache
 	headers      map[transform.Header]*header
 	lists        []*headerList
 }
 
-func (j *JSON) newCompiler(topic string) *compiler {
+func (enc *Encoder) newCompiler(topic string) *compiler {
 	return &compiler{
-		json: j, topic: topic, headers: map[transform.Header]*header{}, lists: j.commonLists,
-		keys:   outputCache{printer: j.key, topic: topic, outputs: map[*shape.Node]output{}},
-		values: outputCache{printer: j.value, topic: topic, outputs: map[*shape.Node]output{}},
+		encoder: enc, topic: topic, headers: map[transform.Header]*header{}, lists: enc.commonLists,
+		keys:   outputCache{printer: enc.key, topic: topic, outputs: map[*shape.Node]output{}},
+		values: outputCache{printer: enc.value, topic: topic, outputs: map[*shape.Node]output{}},
 	}
 }
 
 // compileForm compiles a record after the transforms. images is as in [formInput].
 func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *form, err error) {
-	j := c.json
-	r.Key, r.Value = writableBy(j.key, r.Key), writableBy(j.value, r.Value)
-	if err := j.checkLate(r); err != nil {
+	enc := c.encoder
+	r.Key, r.Value = writableBy(enc.key, r.Key), writableBy(enc.value, r.Value)
+	if err := enc.checkLate(r); err != nil {
 		return nil, err
 	}
-	f := &form{topic: j.internTopic(r.Topic), topicHash: keyHash([]byte(r.Topic)), partition: r.Partition, timestamp: r.Timestamp}
+	f := &form{topic: enc.internTopic(r.Topic), topicHash: keyHash([]byte(r.Topic)), partition: r.Partition, timestamp: r.Timestamp}
 	if err := c.keys.compile(r.Key); err != nil {
 		return nil, fmt.Errorf("key.converter: topic %s: %w", r.Topic, err)
 	}
-	if e, ok := j.value.(shape.Enveloper); ok {
+	if e, ok := enc.value.(shape.Enveloper); ok {
 		err = f.applyEnvelope(e, r)
 	}
 	if err == nil {
@@ -125,8 +125,8 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	if images != nil && f.value.program != nil && containsNode(r.Value, images[0]) && containsNode(r.Value, images[1]) {
 		f.value.program = f.value.program.Repeating()
 	}
-	if j.cfg.Counted && r.Value != nil {
-		f.lateFields = j.appendLateFields(nil, r.Value, shape.Field{Schema: r.Value.Schema})
+	if enc.cfg.Counted && r.Value != nil {
+		f.lateFields = enc.appendLateFields(nil, r.Value, shape.Field{Schema: r.Value.Schema})
 	}
 	f.headers, err = c.compileHeaders(r.Headers)
 	return f, err

@@ -13,10 +13,10 @@ import (
 // formTree is a decision tree that selects a form by the row values that the transforms ask
 // for. It compiles a form when the first row needs it.
 type formTree struct {
-	json  *JSON
-	table string
-	input formInput
-	root  atomic.Pointer[decisionNode]
+	encoder *Encoder
+	table   string
+	input   formInput
+	root    atomic.Pointer[decisionNode]
 
 	mu     sync.Mutex // held while nodes are added or evicted; guards the fields below
 	leaves int
@@ -103,7 +103,7 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		}
 		r.Headers = appendTags(r.Headers, f.input.tags, mask.Num)
 	}
-	switch keep, err := f.json.cfg.Transforms.ForTable(f.table).Apply(&c, &r); {
+	switch keep, err := f.encoder.cfg.Transforms.ForTable(f.table).Apply(&c, &r); {
 	case err != nil:
 		return nil, err
 	case c.Asked != nil:
@@ -117,7 +117,7 @@ func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 		}
 		return nil, err
 	}
-	compiled, err := f.json.newCompiler(r.Topic).compileForm(&r, f.input.images)
+	compiled, err := f.encoder.newCompiler(r.Topic).compileForm(&r, f.input.images)
 	if err != nil && slices.ContainsFunc(answers, func(v shape.Value) bool { return v.Kind == shape.Struct || v.Kind == shape.Array }) {
 		return nil, payloadSchemaError{err}
 	}

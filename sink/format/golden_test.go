@@ -257,7 +257,7 @@ func (g *goldenCase) keyed(t *schema.Table) *schema.Table {
 }
 
 func (g *goldenCase) try(table *schema.Table, want []golden.Record, e, create *envelope) string {
-	j, err := format.NewJSON(g.config)
+	j, err := format.NewEncoder(g.config)
 	if err != nil {
 		g.Fatal(err)
 	}

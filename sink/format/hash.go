@@ -33,7 +33,7 @@ func Hash(form HashForm, algorithm, salt string) (Action, error) {
 		return Action{}, fmt.Errorf("unknown hash algorithm %q; use MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256 or SHA3-224 to SHA3-512", algorithm)
 	}
 	hash := hashRewriter(form, sum, []byte(salt))
-	return Action{masks: true, apply: func(_ *JSON, c *schema.Column, col *column) {
+	return Action{masks: true, apply: func(_ *Encoder, c *schema.Column, col *column) {
 		col.schema.Params = append(col.schema.Params, maskedParam)
 		col.rewriteValues(c, hash)
 		if n := typeLength(c); n > 0 {

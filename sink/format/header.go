@@ -12,13 +12,13 @@ import (
 
 // contextHeaders returns the headers that are added to every record of a table.
 // Source: io.debezium.connector.common.DebeziumHeaderProducer.
-func (j *JSON) contextHeaders() []transform.Header {
-	if !j.cfg.ContextHeaders {
+func (enc *Encoder) contextHeaders() []transform.Header {
+	if !enc.cfg.ContextHeaders {
 		return nil
 	}
 	var list []transform.Header
 	for _, h := range [][2]string{
-		{"connectorLogicalName", j.cfg.TopicPrefix}, {"taskId", j.cfg.TaskID}, {"connectorName", j.cfg.Connector}, {"runId", j.cfg.RunID},
+		{"connectorLogicalName", enc.cfg.TopicPrefix}, {"taskId", enc.cfg.TaskID}, {"connectorName", enc.cfg.Connector}, {"runId", enc.cfg.RunID},
 	} {
 		value := &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Constant{Value: shape.Text(h[1])}}
 		list = append(list, transform.Header{Name: "__debezium.context." + h[0], Value: value})
@@ -48,21 +48,21 @@ type headerList struct {
 }
 
 // compileCommonHeaders compiles the context and tag headers, which all tables share.
-func (j *JSON) compileCommonHeaders() (err error) {
-	c := j.newCompiler("")
-	for _, headers := range [][]transform.Header{j.context, slices.Concat(j.context, j.tags)} {
+func (enc *Encoder) compileCommonHeaders() (err error) {
+	c := enc.newCompiler("")
+	for _, headers := range [][]transform.Header{enc.context, slices.Concat(enc.context, enc.tags)} {
 		if _, err := c.compileHeaders(headers); err != nil {
 			return err
 		}
 	}
-	for i, tag := range j.tags {
+	for i, tag := range enc.tags {
 		h := c.headers[tag]
 		h.program, h.tagIndex = nil, i
-		if h.writeTag, err = j.header.Writer("", tag.Value.Schema); err != nil {
+		if h.writeTag, err = enc.header.Writer("", tag.Value.Schema); err != nil {
 			return fmt.Errorf("header.converter: header %s: %w", tag.Name, err)
 		}
 	}
-	j.commonHeaders, j.commonLists = c.headers, slices.Clip(c.lists)
+	enc.commonHeaders, enc.commonLists = c.headers, slices.Clip(c.lists)
 	return nil
 }
 
@@ -78,7 +78,7 @@ func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, erro
 		compiled, err := c.compileHeader(h)
 		if err == nil && isLate(h.Value) {
 			late := lateHeader{index: i, field: h.Value.Source.(shape.Late).Field}
-			late.write, err = c.json.header.Writer(c.topic, h.Value.Schema)
+			late.write, err = c.encoder.header.Writer(c.topic, h.Value.Schema)
 			list.late = append(list.late, late)
 		}
 		if err != nil {
@@ -103,21 +103,21 @@ func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, erro
 }
 
 func (c *compiler) compileHeader(h transform.Header) (*header, error) {
-	if cached := cmp.Or(c.json.commonHeaders[h], c.headers[h]); cached != nil {
+	if cached := cmp.Or(c.encoder.commonHeaders[h], c.headers[h]); cached != nil {
 		return cached, nil
 	}
 	if h.Value == nil || isLate(h.Value) {
 		return &header{constant: appendNullHeader(nil, h.Name)}, nil
 	}
-	programs, err := c.json.header.Compile(c.topic, h.Value)
+	programs, err := c.encoder.header.Compile(c.topic, h.Value)
 	if err != nil {
 		return nil, err
 	}
-	_, isWord := h.Value.Source.(shape.Word)
-	_, isNumber := h.Value.Source.(shape.Number)
+	_, isWord := h.Value.Source.(shape.EventString)
+	_, isNumber := h.Value.Source.(shape.EventInt)
 	compiled := &header{name: h.Name, program: programs[0], perRow: !isWord && !isNumber}
 	if _, known := h.Value.Known(); known {
-		s, shared := new(scratch), new(shape.Shared)
+		s, shared := new(scratch), new(shape.EventCache)
 		compiled.program.Share(shared, s.beginEvent(&s.room).Event)
 		constant, err := s.appendHeaderValue(nil, compiled, shared)
 		if err != nil {
@@ -137,7 +137,7 @@ func (s *scratch) prepareHeaders(state *formState) (err error) {
 		return nil
 	}
 	if missing := len(list.all) - len(state.header); missing > 0 {
-		state.header = append(state.header, make([]shape.Shared, missing)...)
+		state.header = append(state.header, make([]shape.EventCache, missing)...)
 	}
 	for i, h := range list.all {
 		if h.program != nil {
@@ -178,7 +178,7 @@ func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
 }
 
 // appendHeaderValue runs the program of a header, and appends its name and value.
-func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.Shared) (_ []byte, err error) {
+func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.EventCache) (_ []byte, err error) {
 	s.row.Null = false
 	if s.header, _, err = h.program.Append(s.header[:0], shared, &s.row); err != nil || s.row.Null {
 		return appendNullHeader(dst, h.name), err

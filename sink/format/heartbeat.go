@@ -11,10 +11,10 @@ type Heartbeats struct {
 }
 
 // Heartbeats returns the writer of a heartbeat topic.
-func (j *JSON) Heartbeats(topic string) *Heartbeats {
-	return &Heartbeats{server: shape.Fields(shape.Text(j.cfg.TopicPrefix)), feed: j.newFeed(topic,
-		j.commonSchema("ServerNameKey", shape.Field{Name: "serverName", Schema: shape.Plain(shape.String)}),
-		j.commonSchema("Heartbeat", shape.Field{Name: "ts_ms", Schema: shape.Plain(shape.Int64)}), true)}
+func (enc *Encoder) Heartbeats(topic string) *Heartbeats {
+	return &Heartbeats{server: shape.Fields(shape.Text(enc.cfg.TopicPrefix)), feed: enc.newFeed(topic,
+		enc.commonSchema("ServerNameKey", shape.Field{Name: "serverName", Schema: shape.Plain(shape.String)}),
+		enc.commonSchema("Heartbeat", shape.Field{Name: "ts_ms", Schema: shape.Plain(shape.Int64)}), true)}
 }
 
 // Append appends a heartbeat of the given time, for partition 0.

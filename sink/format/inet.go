@@ -13,7 +13,7 @@ func inetColumn(size int) column {
 	return column{
 		schema:  shape.Schema{Kind: shape.String},
 		accepts: shape.KindsOf(event.String, event.Binary),
-		streamed: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+		streamed: shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 			if v.Kind == event.String { // the server has already formatted the address
 				return append(dst, v.Bytes...), true
 			}

@@ -13,9 +13,9 @@ import (
 // integerColumn maps the types TINYINT through BIGINT. UNSIGNED uses the next wider type.
 // BIGINT UNSIGNED wraps around in INT64 or becomes a Decimal, as configured.
 // Source: BinlogValueConverters, JdbcValueConverters.
-func (j *JSON) integerColumn(id schema.ID, c *schema.Column) column {
+func (enc *Encoder) integerColumn(id schema.ID, c *schema.Column) column {
 	kind := integerKind(c.Type, c.Unsigned || c.Zerofill)
-	if j.isJDBCTinyInt(id, c) && !c.Unsigned && !c.Zerofill {
+	if enc.isJDBCTinyInt(id, c) && !c.Unsigned && !c.Zerofill {
 		kind = shape.Int8
 	}
 	col := column{
@@ -26,7 +26,7 @@ func (j *JSON) integerColumn(id schema.ID, c *schema.Column) column {
 		zero:     shape.Integer(kind, 0),
 	}
 	if c.Type == schema.TypeBigInt && (c.Unsigned || c.Zerofill) {
-		if j.cfg.BigintUnsignedMode == BigintUnsignedPrecise {
+		if enc.cfg.BigintUnsignedMode == BigintUnsignedPrecise {
 			return preciseUnsigned()
 		}
 		col.literal, col.exactLiteral = clampedLiteral, integerLiteral

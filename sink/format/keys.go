@@ -11,8 +11,8 @@ import (
 // streamKeyColumns makes snapshot records write key columns as streamed records do. It
 // applies to the value too, because consumers match the columns of a row against its key.
 // If a transform derives keys from values, any column may be a key column.
-func (j *JSON) streamKeyColumns(t *schema.Table, columns []column) {
-	key, all := j.keyColumns(t), j.cfg.Transforms.KeysFromValues()
+func (enc *Encoder) streamKeyColumns(t *schema.Table, columns []column) {
+	key, all := enc.keyColumns(t), enc.cfg.Transforms.KeysFromValues()
 	for i := range columns {
 		if all || slices.Contains(key, i) {
 			columns[i].snapshot = columns[i].asStreamed()
@@ -45,21 +45,21 @@ type KeyHazards struct {
 }
 
 // KeyHazards checks the key columns of t, and the columns that transforms add to the key.
-func (j *JSON) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
-	key := slices.Concat(j.keyColumns(t), added)
+func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
+	key := slices.Concat(enc.keyColumns(t), added)
 	slices.Sort(key)
 	for _, i := range slices.Compact(key) {
 		c := &t.Columns[i]
-		col, err := j.compileColumn(t.ID, c)
+		col, err := enc.compileColumn(t.ID, c)
 		if c.Implicit || err != nil {
 			continue // Plan reports the error
 		}
 		// A snapshot selects all digits of the columns in the table's own key.
 		rounded := (c.Type == schema.TypeFloat || c.Type == schema.TypeDouble || c.Type == schema.TypeReal) && !slices.Contains(t.Key, i)
 		switch {
-		case c.Type == schema.TypeJSON && j.cfg.Connector != "mariadb", rounded && c.Type != schema.TypeFloat && c.Scale >= 0:
+		case c.Type == schema.TypeJSON && enc.cfg.Connector != "mariadb", rounded && c.Type != schema.TypeFloat && c.Scale >= 0:
 			h.Text = append(h.Text, i)
-		case j.cfg.KeysAsStreamed:
+		case enc.cfg.KeysAsStreamed:
 		case rounded && c.Type == schema.TypeFloat, col.differsInSnapshot(c):
 			h.Snapshot = append(h.Snapshot, i)
 		}
@@ -67,7 +67,7 @@ func (j *JSON) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 			h.Adjusted = append(h.Adjusted, i)
 		}
 	}
-	h.HexDefault = j.keptHexDefaults(t)
+	h.HexDefault = enc.keptHexDefaults(t)
 	return h
 }
 

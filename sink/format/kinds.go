@@ -26,7 +26,7 @@ const (
 // formInputs returns the table's records by kind. changes are the envelopes of the first five
 // kinds. The keys are nil for a table without a key.
 func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node) []formInput {
-	context := p.json.context
+	context := p.encoder.context
 	toNew, toOld := context, context
 	if streamed != nil {
 		other := otherKey(streamed)
@@ -47,7 +47,7 @@ func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node)
 	inputs := make([]formInput, len(records))
 	for kind, r := range &records {
 		r.Topic = p.topic
-		inputs[kind] = formInput{Record: r, tags: p.json.tags}
+		inputs[kind] = formInput{Record: r, tags: p.encoder.tags}
 	}
 	inputs[readRecord].tags = nil // a snapshot row has no statement
 	inputs[updateRecord].images = changes[updateRecord].Parts[:afterIndex+1]

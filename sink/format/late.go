@@ -53,10 +53,10 @@ func isLate(n *shape.Node) bool {
 }
 
 // checkLate returns an error if a record has the transaction block where it cannot be filled in.
-func (j *JSON) checkLate(r *transform.Record) error {
+func (enc *Encoder) checkLate(r *transform.Record) error {
 	// Only the JSON converter can leave a gap for a whole value. A key must precede the gap,
 	// because offset 0 means no gap.
-	_, isJSON := j.value.(json.Converter)
+	_, isJSON := enc.value.(json.Converter)
 	switch {
 	case containsLate(r.Key):
 		return fmt.Errorf("key: %w", shape.ErrLate)
@@ -72,15 +72,15 @@ func (j *JSON) checkLate(r *transform.Record) error {
 }
 
 // appendLateFields appends the late fields of n. at describes the location of n in the value.
-func (j *JSON) appendLateFields(dst []lateField, n *shape.Node, at shape.Field) []lateField {
+func (enc *Encoder) appendLateFields(dst []lateField, n *shape.Node, at shape.Field) []lateField {
 	if late, ok := n.Source.(shape.Late); ok {
 		f := lateField{field: late.Field}
-		f.size, f.write = j.value.Gap(at)
+		f.size, f.write = enc.value.Gap(at)
 		return append(dst, f)
 	}
 	for i, part := range n.Parts {
 		if containsLate(part) {
-			dst = j.appendLateFields(dst, part, shape.Field{Name: n.Schema.Fields[i].Name, Schema: part.Schema, Path: append(slices.Clip(at.Path), i)})
+			dst = enc.appendLateFields(dst, part, shape.Field{Name: n.Schema.Fields[i].Name, Schema: part.Schema, Path: append(slices.Clip(at.Path), i)})
 		}
 	}
 	return dst

@@ -24,17 +24,17 @@ type Mapper struct {
 // Action is the change that a [Mapper] applies. Printing an Action does not reveal its salt.
 type Action struct {
 	masks bool // true if the action hides the original value
-	apply func(j *JSON, c *schema.Column, col *column)
+	apply func(enc *Encoder, c *schema.Column, col *column)
 }
 
 // applyMapper applies the first mapper that matches a column, as Debezium does. It returns an
 // error if a mask would have no effect, either because another mapper takes precedence or
 // because Debezium does not mask the column's type.
 // Source: ColumnMappers.mapperFor, MaskStrings.create.
-func (j *JSON) applyMapper(id schema.ID, c *schema.Column, col column) (column, error) {
+func (enc *Encoder) applyMapper(id schema.ID, c *schema.Column, col column) (column, error) {
 	var first *Mapper
-	for i := range j.cfg.Mappers {
-		m := &j.cfg.Mappers[i]
+	for i := range enc.cfg.Mappers {
+		m := &enc.cfg.Mappers[i]
 		if !m.Matches(id, c.Name, typeName(c)) {
 			continue
 		}
@@ -53,7 +53,7 @@ func (j *JSON) applyMapper(id schema.ID, c *schema.Column, col column) (column, 
 			"remove the column from the property, or exclude the column", c.Name, first.Property, c.TypeText)
 	}
 	col.schema.Params = slices.Clip(col.schema.Params)
-	first.Action.apply(j, c, &col)
+	first.Action.apply(enc, c, &col)
 	return col, nil
 }
 
@@ -71,7 +71,7 @@ func isText(t schema.Type) bool {
 // the column type. A column whose declared length is at most n is unchanged.
 // Source: TruncateColumn.
 func Truncate(n int) Action {
-	return Action{apply: func(_ *JSON, c *schema.Column, col *column) {
+	return Action{apply: func(_ *Encoder, c *schema.Column, col *column) {
 		if length := typeLength(c); length >= 0 && length <= n {
 			return
 		}
@@ -89,7 +89,7 @@ func Truncate(n int) Action {
 // Source: MaskStrings.MaskingValueConverter.
 func Mask(n int) Action {
 	stars := shape.Text(strings.Repeat("*", n))
-	return Action{masks: true, apply: func(_ *JSON, _ *schema.Column, col *column) {
+	return Action{masks: true, apply: func(_ *Encoder, _ *schema.Column, col *column) {
 		col.schema.Params = append(col.schema.Params, maskedParam)
 		col.streamed = shape.ConstantReading{Value: stars}
 		col.snapshot, col.null, col.placeholder = col.streamed, stars, &stars

@@ -16,7 +16,7 @@ import (
 // printText prints a text by a mapper, and reads it as a JSON string.
 func printText(t *testing.T, a format.Action) func(s string) (string, error) {
 	t.Helper()
-	j, err := format.NewJSON(mapping(a))
+	j, err := format.NewEncoder(mapping(a))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -261,7 +261,7 @@ func TestMappers_Order(t *testing.T) {
 // errorOr prints a value, or what is wrong with the plan.
 func errorOr(t *testing.T, config format.Config, c schema.Column, v event.Value) string {
 	t.Helper()
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -322,7 +322,7 @@ func TestAppend_MappersDoNotAllocate(t *testing.T) {
 	for i, a := range []format.Action{v1, v2, format.Mask(5), format.Truncate(3)} {
 		config := mapping(a)
 		config.SkipUnchanged = true
-		j, err := format.NewJSON(config)
+		j, err := format.NewEncoder(config)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -85,7 +85,7 @@ func (n Naming) sanitiseTopic(name string) string {
 // not configured.
 // Source: AbstractRegexTopicNamingStrategy.keySchemaAugment, keyValueAugment.
 func (p *plan) addTableKeyField(key *shape.Schema) (*shape.Node, error) {
-	n := &p.json.cfg.Naming
+	n := &p.encoder.cfg.Naming
 	if n.KeyField == "" {
 		return nil, nil
 	}
@@ -94,7 +94,7 @@ func (p *plan) addTableKeyField(key *shape.Schema) (*shape.Node, error) {
 			return nil, fmt.Errorf("key column %s conflicts with topic.key.field.name; set that property to another name", f.Name)
 		}
 	}
-	value := p.json.cfg.rawTopic(p.table.ID)
+	value := p.encoder.cfg.rawTopic(p.table.ID)
 	if n.KeyValue != nil {
 		value = n.KeyValue(value)
 	}

@@ -83,7 +83,7 @@ func TestNaming_KeyMoves(t *testing.T) {
 func TestNaming_KeyTaken(t *testing.T) {
 	config := sharded()
 	config.Naming.KeyField = "id"
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,12 +18,12 @@ type Notifications struct {
 }
 
 // Notifications returns the writer of a notification topic.
-func (j *JSON) Notifications(topic string) *Notifications {
+func (enc *Encoder) Notifications(topic string) *Notifications {
 	text := shape.Plain(shape.String)
 	id := shape.Field{Name: "id", Schema: text}
-	return &Notifications{name: j.cfg.TopicPrefix, feed: j.newFeed(topic,
-		j.commonSchema("NotificationKey", id),
-		j.commonSchema("Notification", id,
+	return &Notifications{name: enc.cfg.TopicPrefix, feed: enc.newFeed(topic,
+		enc.commonSchema("NotificationKey", id),
+		enc.commonSchema("Notification", id,
 			shape.Field{Name: "type", Schema: text},
 			shape.Field{Name: "aggregate_type", Schema: text},
 			shape.Field{Name: "additional_data", Schema: &shape.Schema{Kind: shape.Map, Keys: text, Items: text, Optional: true}},

@@ -45,7 +45,7 @@ func reprint(t *testing.T, c *golden.Case, want golden.Record, schemas bool) {
 	decode(t, payload(*want.Value), &n)
 	name := n.Data["connector_name"]
 	delete(n.Data, "connector_name") // it is added
-	j, err := format.NewJSON(format.Config{TopicPrefix: name, Connector: "mysql", KeySchemas: schemas, ValueSchemas: schemas, ContextHeaders: true})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: name, Connector: "mysql", KeySchemas: schemas, ValueSchemas: schemas, ContextHeaders: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func reprint(t *testing.T, c *golden.Case, want golden.Record, schemas bool) {
 func TestNotifications_Chunks(t *testing.T) {
 	f := func(want string, data map[string]string) {
 		t.Helper()
-		j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql"})
+		j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -132,7 +132,7 @@ func (p *plan) addRowImageHint(err error) error {
 	switch {
 	case !ok:
 		return err
-	case p.json.cfg.Connector == "mariadb" && p.table.Columns[e.Column].Generated:
+	case p.encoder.cfg.Connector == "mariadb" && p.table.Columns[e.Column].Generated:
 		return fmt.Errorf("%w: MariaDB 11.8 and later log generated columns only for inserts; "+
 			"choose other columns in message.key.columns, or set binlog_row_image=FULL on an older server", err)
 	}

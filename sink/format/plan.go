@@ -19,7 +19,7 @@ type Plan interface {
 
 // plan writes the records of one table version. It is immutable.
 type plan struct {
-	json          *JSON
+	encoder       *Encoder
 	table         *schema.Table
 	topic         string // the topic before transforms
 	forms         [tableKinds]formSet
@@ -64,7 +64,7 @@ type writer struct {
 func (w *writer) beginEvent(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
-	s.event.Meta, s.event.Time, b.Dropped = &r.Meta, p.json.now(s), 0
+	s.event.Meta, s.event.Time, b.Dropped = &r.Meta, p.encoder.now(s), 0
 	w.plan, w.Batch, w.Row = p, b, s.beginEvent(&s.room)
 	w.op, w.partial = r.Op, r.Partial
 }
@@ -89,7 +89,7 @@ func (w *writer) setChange(before, after []event.Value) {
 }
 
 func (w *writer) writeRows(r *event.Rows) error {
-	skip := slices.Contains(w.json.cfg.Skip, w.op)
+	skip := slices.Contains(w.encoder.cfg.Skip, w.op)
 	before, after := w.scratch.before, w.scratch.after
 	switch {
 	case w.op == event.Truncate:
@@ -140,7 +140,7 @@ func (w *writer) writeChange(before, after []event.Value) error {
 }
 
 func (w *writer) writeUpdate(before, after []event.Value) error {
-	if w.json.cfg.SkipUnchanged && !w.mayHaveUnloggedChange(after) {
+	if w.encoder.cfg.SkipUnchanged && !w.mayHaveUnloggedChange(after) {
 		if same, err := w.columnsEqual(w.valueColumns, before, after); same || err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func (w *writer) writeKeyChange(before, after []event.Value) error {
 
 // writeDelete writes a delete and its tombstone.
 func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
-	if err := w.writeRecord(kind); err != nil || !w.json.cfg.Tombstones {
+	if err := w.writeRecord(kind); err != nil || !w.encoder.cfg.Tombstones {
 		return err
 	}
 	w.Room.Reset()
@@ -223,12 +223,12 @@ func (w *writer) writeRecord(kind recordKind) error {
 	}
 	state, err := w.selectForm(&w.forms[kind], kind)
 	if state == nil || err != nil {
-		if w.json.cfg.Counted { // Debezium counts a change before the transforms run
+		if w.encoder.cfg.Counted { // Debezium counts a change before the transforms run
 			w.Dropped++
 		}
 		return err
 	}
-	err = w.appendRecord(state, w.row, nil, w.json.cfg.Counted)
+	err = w.appendRecord(state, w.row, nil, w.encoder.cfg.Counted)
 	if w.partial && err == nil && w.Images[shape.After] != nil {
 		w.markUnavailable(w.Images[shape.After])
 	}

@@ -24,7 +24,7 @@ func plainConfig() format.Config {
 // planOf compiles a table.
 func planOf(t testing.TB, config format.Config, table *schema.Table) format.Plan {
 	t.Helper()
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,7 +206,7 @@ func TestWrongKindIsRefused(t *testing.T) {
 }
 
 func TestPlan_NamesTableAndColumn(t *testing.T) {
-	j, err := format.NewJSON(plainConfig())
+	j, err := format.NewEncoder(plainConfig())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +221,7 @@ func TestNewJSON_RefusesWrongProperties(t *testing.T) {
 		t.Helper()
 		c := plainConfig()
 		set(&c)
-		if _, err := format.NewJSON(c); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := format.NewEncoder(c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
@@ -336,7 +336,7 @@ func TestKeyless(t *testing.T) {
 func TestAppend_NoAllocation(t *testing.T) {
 	for name, printer := range map[string]shape.Printer{"JSON": nil, "Avro": avro.Converter{}} {
 		t.Run(name, func(t *testing.T) {
-			j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", ContextHeaders: true, Tombstones: true, KeyPrinter: printer, ValuePrinter: printer})
+			j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql", ContextHeaders: true, Tombstones: true, KeyPrinter: printer, ValuePrinter: printer})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -345,7 +345,7 @@ func TestAppend_NoAllocation(t *testing.T) {
 	}
 }
 
-func noAllocation(t *testing.T, j *format.JSON) {
+func noAllocation(t *testing.T, j *format.Encoder) {
 	t.Helper()
 	table := benchTable()
 	plan, err := j.Plan(table)
@@ -376,7 +376,7 @@ func noAllocation(t *testing.T, j *format.JSON) {
 
 // TestTopic_Interned: a sink compares topics by their pointers.
 func TestTopic_Interned(t *testing.T) {
-	j, err := format.NewJSON(plainConfig())
+	j, err := format.NewEncoder(plainConfig())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,13 +19,13 @@ var (
 // formState is the text that a form writes for all rows of the current event.
 type formState struct {
 	form       *form
-	key, value shape.Shared
-	header     []shape.Shared // one entry for each header
-	headers    []byte         // the encoded headers, unless they depend on the row
+	key, value shape.EventCache
+	header     []shape.EventCache // one entry for each header
+	headers    []byte             // the encoded headers, unless they depend on the row
 }
 
 // beginEvent invalidates the form states and starts a row of an event.
-func (s *scratch) beginEvent(room *shape.Room) *shape.Row {
+func (s *scratch) beginEvent(room *shape.Arena) *shape.Row {
 	s.statesUsed, s.lastList = [len(s.statesUsed)]int32{}, nil
 	gaps := s.row.Gaps[:0]
 	s.row = shape.Row{}
@@ -116,7 +116,7 @@ func (b *Batch) appendRecord(state *formState, row int, keyOf *Record, counted b
 
 // appendOutput appends a key or a value. It returns the length, which is -1 for null, and the
 // offset in b.Data at which the transaction block is missing, if any.
-func (b *Batch) appendOutput(p *shape.Program, shared *shape.Shared) (length int32, blockAt int, err error) {
+func (b *Batch) appendOutput(p *shape.Program, shared *shape.EventCache) (length int32, blockAt int, err error) {
 	if p == nil {
 		return -1, 0, nil
 	}

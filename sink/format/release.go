@@ -22,6 +22,6 @@ func (r Release) Version() string {
 // isJDBCTinyInt reports whether a column has the JDBC type TINYINT. Debezium 3.6 treats every
 // TINYINT as a SMALLINT. Debezium 3.7 does so only for columns that 3.6 wrote to the schema
 // history.
-func (j *JSON) isJDBCTinyInt(id schema.ID, c *schema.Column) bool {
-	return c.Type == schema.TypeTinyInt && j.cfg.Release == Debezium37 && (j.cfg.KeepInt16 == nil || !j.cfg.KeepInt16(id, c.Name))
+func (enc *Encoder) isJDBCTinyInt(id schema.ID, c *schema.Column) bool {
+	return c.Type == schema.TypeTinyInt && enc.cfg.Release == Debezium37 && (enc.cfg.KeepInt16 == nil || !enc.cfg.KeepInt16(id, c.Name))
 }

@@ -20,7 +20,7 @@ func TestRelease_ListedColumnStaysInt16(t *testing.T) {
 		if got := field(t, config, c); !strings.Contains(got, kind) {
 			t.Errorf("%s, want %s", got, kind)
 		}
-		j, err := format.NewJSON(config)
+		j, err := format.NewEncoder(config)
 		if err != nil {
 			t.Fatal(err)
 		}

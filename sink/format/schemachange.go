@@ -25,31 +25,31 @@ type SchemaChange struct {
 type SchemaChanges struct {
 	*feed
 
-	json    *JSON
+	encoder *Encoder
 	charset func(string) string
 }
 
 // SchemaChanges returns the writer of the schema change topic.
-func (j *JSON) SchemaChanges() *SchemaChanges {
-	return j.SchemaChangesNaming(func(charset string) string { return charset })
+func (enc *Encoder) SchemaChanges() *SchemaChanges {
+	return enc.SchemaChangesNaming(func(charset string) string { return charset })
 }
 
 // SchemaChangesNaming is like SchemaChanges. charset maps the character set names of package
 // schema to those of the server.
-func (j *JSON) SchemaChangesNaming(charset func(string) string) *SchemaChanges {
+func (enc *Encoder) SchemaChangesNaming(charset func(string) string) *SchemaChanges {
 	text, long := shape.Plain(shape.String), shape.Plain(shape.Int64)
 	name := func(kind string) string {
-		return shape.AdjustSchemaName(string(j.cfg.SchemaNames), "io.debezium.connector."+j.cfg.Connector+".SchemaChange"+kind)
+		return shape.AdjustSchemaName(string(enc.cfg.SchemaNames), "io.debezium.connector."+enc.cfg.Connector+".SchemaChange"+kind)
 	}
 	key := shape.StructOf(name("Key"), shape.Field{Name: "databaseName", Schema: text})
 	value := shape.StructOf(name("Value"),
-		shape.Field{Name: "source", Schema: j.source.Schema},
+		shape.Field{Name: "source", Schema: enc.source.Schema},
 		shape.Field{Name: "ts_ms", Schema: long},
 		shape.Field{Name: "databaseName", Schema: text.Maybe()},
 		shape.Field{Name: "schemaName", Schema: text.Maybe()},
 		shape.Field{Name: "ddl", Schema: text.Maybe()},
 		shape.Field{Name: "tableChanges", Schema: shape.ArrayOf(changeSchema())})
-	return &SchemaChanges{json: j, charset: charset, feed: j.newFeed(j.cfg.TopicPrefix, key, value, true, j.context...)}
+	return &SchemaChanges{encoder: enc, charset: charset, feed: enc.newFeed(enc.cfg.TopicPrefix, key, value, true, enc.context...)}
 }
 
 // changeSchema is the schema of an entry of tableChanges.
@@ -93,7 +93,7 @@ func (s *SchemaChanges) Append(b *Batch, c *SchemaChange, number int) error {
 	if c.Type != "" {
 		changes = shape.List(s.changeValue(c))
 	}
-	value := shape.Fields(source, shape.Integer(shape.Int64, event.FloorDiv(s.json.cfg.Clock(), 1e6)),
+	value := shape.Fields(source, shape.Integer(shape.Int64, event.FloorDiv(s.encoder.cfg.Clock(), 1e6)),
 		database, shape.Value{}, shape.Text(c.DDL), changes)
 	return s.appendRecord(b, new(shape.Fields(database)), &value, number)
 }
@@ -112,7 +112,7 @@ func (s *SchemaChanges) sourceValue(c *SchemaChange) (shape.Value, error) {
 		txn.CommitMicros = 0
 		meta.Txn = &txn
 	}
-	return s.json.newSource(c.SourceDB, tables).Value(&shape.Row{Event: &shape.Event{Meta: &meta}, Room: new(shape.Room)})
+	return s.encoder.newSource(c.SourceDB, tables).Value(&shape.Row{Event: &shape.Event{Meta: &meta}, Room: new(shape.Arena)})
 }
 
 func (s *SchemaChanges) changeValue(c *SchemaChange) shape.Value {
@@ -140,11 +140,11 @@ func (s *SchemaChanges) tableValue(t *schema.Table) shape.Value {
 
 func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int) shape.Value {
 	code := jdbcType(c)
-	if s.json.isJDBCTinyInt(id, c) {
+	if s.encoder.isJDBCTinyInt(id, c) {
 		code = jdbcTinyInt
 	}
 	name := shape.Text(typeName(c))
-	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.json.cfg.Connector == "mysql") // matches Debezium's MySQL parser
+	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.encoder.cfg.Connector == "mysql") // matches Debezium's MySQL parser
 	return shape.Fields(
 		shape.Text(c.Name), shape.Integer(shape.Int32, int64(code)), shape.Value{}, name, name,
 		shape.TextOrNull(s.charset(c.Charset)), int32OrNull(typeLength(c)), int32OrNull(typeScale(c)),
@@ -175,7 +175,7 @@ func int32OrNull(n int) shape.Value {
 
 // commentValue returns the comment, or null if there is none or comments are disabled.
 func (s *SchemaChanges) commentValue(comment string, present bool) shape.Value {
-	if !present || !s.json.comments {
+	if !present || !s.encoder.comments {
 		return shape.Value{}
 	}
 	return shape.Text(comment)

@@ -10,12 +10,12 @@ import (
 // PropagateType adds the source type of a column to its schema.
 // Source: PropagateSourceMetadataToSchemaParameter.
 func PropagateType() Action {
-	return Action{apply: func(j *JSON, c *schema.Column, col *column) {
-		col.schema.Params = append(col.schema.Params, j.sourceType(c)...)
+	return Action{apply: func(enc *Encoder, c *schema.Column, col *column) {
+		col.schema.Params = append(col.schema.Params, enc.sourceType(c)...)
 	}}
 }
 
-func (j *JSON) sourceType(c *schema.Column) []shape.Param {
+func (enc *Encoder) sourceType(c *schema.Column) []shape.Param {
 	const prefix = "__debezium.source.column."
 	list := []shape.Param{{Key: prefix + "type", Value: typeName(c)}}
 	if n := typeLength(c); n >= 0 {
@@ -24,7 +24,7 @@ func (j *JSON) sourceType(c *schema.Column) []shape.Param {
 	if n := typeScale(c); n >= 0 {
 		list = append(list, shape.Param{Key: prefix + "scale", Value: strconv.Itoa(n)})
 	}
-	if j.comments && c.Commented() {
+	if enc.comments && c.Commented() {
 		list = append(list, shape.Param{Key: prefix + "comment", Value: c.Comment})
 	}
 	return append(list, shape.Param{Key: prefix + "name", Value: c.Name})

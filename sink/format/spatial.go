@@ -14,11 +14,11 @@ const sridSize = 4
 // geometryColumn maps all spatial types except POINT. The schema is always optional. NULL in a
 // NOT NULL column becomes an empty collection.
 // Source: io.debezium.data.geometry.Geometry.
-func (j *JSON) geometryColumn() column {
+func (enc *Encoder) geometryColumn() column {
 	s := shape.StructOf("io.debezium.data.geometry.Geometry", shape.Field{Name: "wkb", Schema: &shape.Schema{Kind: shape.Bytes, Array: true}}, sridField())
 	s.Doc, s.Optional = new("Geometry"), true
 	fields, zero := []shape.Reading{wkb, srid}, []shape.Value{shape.Raw([]byte{1, 7, 8: 0}), {}}
-	if j.cfg.Release == Debezium37 { // a field that only PostgreSQL's connector fills
+	if enc.cfg.Release == Debezium37 { // a field that only PostgreSQL's connector fills
 		text := shape.Plain(shape.String)
 		s.Version = 2
 		s.Fields = append(s.Fields, shape.Field{Name: "extensions", Schema: &shape.Schema{Kind: shape.Map, Keys: text, Items: text, Optional: true}})
@@ -61,7 +61,7 @@ func doubleAt(offset int) shape.Reading {
 }
 
 var (
-	wkb = shape.MadeReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+	wkb = shape.ComputedReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		return append(dst, v.Bytes[sridSize:]...), true
 	}}
 	// srid reads an SRID of 0 as null.

@@ -74,10 +74,10 @@ func asStored(v *event.Value) event.Civil { return event.UnpackCivil(v.Num) }
 
 // withAdjustedYear is the calendar for streamed values. It leaves a zero or invalid date
 // unchanged.
-func (j *JSON) withAdjustedYear(v *event.Value) event.Civil {
+func (enc *Encoder) withAdjustedYear(v *event.Value) event.Civil {
 	c := asStored(v)
 	if c.IsDate() {
-		c.Year = j.adjustYear(c.Year)
+		c.Year = enc.adjustYear(c.Year)
 	}
 	return c
 }
@@ -92,18 +92,18 @@ func inUTC(v *event.Value) event.Civil {
 
 // structuredDate maps DATE.
 // Source: io.debezium.time.StructuredDate.
-func (j *JSON) structuredDate() column {
+func (enc *Encoder) structuredDate() column {
 	components := func(at calendar) []component { return append(at.dateComponents(), specialValue()) }
-	col := structuredColumn("StructuredDate", shape.KindsOf(event.Date, event.Datetime), dateLiteral, components(j.withAdjustedYear))
+	col := structuredColumn("StructuredDate", shape.KindsOf(event.Date, event.Datetime), dateLiteral, components(enc.withAdjustedYear))
 	col.snapshot = structReading(components(asStored))
 	return col
 }
 
 // structuredDatetime maps DATETIME.
 // Source: io.debezium.time.StructuredTimestamp.
-func (j *JSON) structuredDatetime(c *schema.Column) column {
+func (enc *Encoder) structuredDatetime(c *schema.Column) column {
 	components := func(at calendar) []component { return at.datetimeComponents(specialValue(), precisionComponent(c)) }
-	col := structuredColumn("StructuredTimestamp", shape.KindsOf(event.Date, event.Datetime), datetimeLiteral, components(j.withAdjustedYear))
+	col := structuredColumn("StructuredTimestamp", shape.KindsOf(event.Date, event.Datetime), datetimeLiteral, components(enc.withAdjustedYear))
 	col.snapshot = structReading(components(asStored))
 	return col
 }

@@ -9,7 +9,7 @@ import (
 // headers of its records. A tag that the statement does not set has no header.
 func tagHeaders(names []string) (list []transform.Header) {
 	for i, name := range names {
-		value := &shape.Node{Schema: shape.Plain(shape.String), Source: shape.Word(func(e *shape.Event) (string, bool) {
+		value := &shape.Node{Schema: shape.Plain(shape.String), Source: shape.EventString(func(e *shape.Event) (string, bool) {
 			tag := tagValue(e, i)
 			return tag, tag != ""
 		})}

@@ -8,8 +8,8 @@ import (
 
 // textColumn maps the character types. The source has already converted their values to UTF-8.
 // Source: JdbcValueConverters.convertString.
-func (j *JSON) textColumn() column {
-	placeholder := shape.Text(j.cfg.Placeholder)
+func (enc *Encoder) textColumn() column {
+	placeholder := shape.Text(enc.cfg.Placeholder)
 	return column{
 		schema:      shape.Schema{Kind: shape.String},
 		accepts:     shape.KindsOf(event.String, event.Binary),
@@ -23,8 +23,8 @@ func (j *JSON) textColumn() column {
 // jsonColumn maps JSON. An empty document, which old servers wrote, becomes NULL, or "{}" in a
 // NOT NULL column.
 // Source: io.debezium.data.Json, BinlogValueConverters.convertJson.
-func (j *JSON) jsonColumn() column {
-	col := j.textColumn()
+func (enc *Encoder) jsonColumn() column {
+	col := enc.textColumn()
 	col.schema = *shape.Logical(shape.String, "io.debezium.data.Json")
 	col.accepts = shape.KindsOf(event.JSON, event.String)
 	col.streamed = shape.StoredReading{Kind: shape.String, Document: true}

@@ -10,9 +10,9 @@ import (
 // withTextDefault returns a column of t, with its default decoded if that is text in hex.
 // MySQL shows a default in hex if utf8mb3 cannot represent it, as with an emoji. The table
 // version keeps the literal, because a connector with legacy keys still publishes it.
-func (j *JSON) withTextDefault(t *schema.Table, i int) *schema.Column {
-	d, ok := j.decodeDefault(&t.Columns[i])
-	if !ok || j.keepsLegacyBytes(t, i) {
+func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
+	d, ok := enc.decodeDefault(&t.Columns[i])
+	if !ok || enc.keepsLegacyBytes(t, i) {
 		return &t.Columns[i]
 	}
 	c := t.Columns[i]
@@ -21,9 +21,9 @@ func (j *JSON) withTextDefault(t *schema.Table, i int) *schema.Column {
 }
 
 // keptHexDefaults returns the columns whose default is not decoded because of legacy keys.
-func (j *JSON) keptHexDefaults(t *schema.Table) (columns []int) {
+func (enc *Encoder) keptHexDefaults(t *schema.Table) (columns []int) {
 	for i := range t.Columns {
-		if _, ok := j.decodeDefault(&t.Columns[i]); ok && j.keepsLegacyBytes(t, i) {
+		if _, ok := enc.decodeDefault(&t.Columns[i]); ok && enc.keepsLegacyBytes(t, i) {
 			columns = append(columns, i)
 		}
 	}
@@ -32,14 +32,14 @@ func (j *JSON) keptHexDefaults(t *schema.Table) (columns []int) {
 
 // keepsLegacyBytes reports whether a column may reach a key that must stay as in release 0.2.
 // A default is part of the key's schema, and replaces NULL.
-func (j *JSON) keepsLegacyBytes(t *schema.Table, i int) bool {
-	return j.cfg.LegacyKeys && (slices.Contains(j.keyColumns(t), i) || j.cfg.Transforms.KeysFromValues())
+func (enc *Encoder) keepsLegacyBytes(t *schema.Table, i int) bool {
+	return enc.cfg.LegacyKeys && (slices.Contains(enc.keyColumns(t), i) || enc.cfg.Transforms.KeysFromValues())
 }
 
 // decodeDefault returns the text of a hex literal that is the default of a text column, and
 // false for any other default. Bytes that are not valid text yield no default.
-func (j *JSON) decodeDefault(c *schema.Column) (schema.Default, bool) {
-	if c.Default.Kind != schema.DefaultLiteral || c.Default.Quoted || j.cfg.DecodeText == nil || !holdsText(c.Type) {
+func (enc *Encoder) decodeDefault(c *schema.Column) (schema.Default, bool) {
+	if c.Default.Kind != schema.DefaultLiteral || c.Default.Quoted || enc.cfg.DecodeText == nil || !holdsText(c.Type) {
 		return schema.Default{}, false
 	}
 	stored, ok := hexLiteral(c.Default.Text)
@@ -58,7 +58,7 @@ func (j *JSON) decodeDefault(c *schema.Column) (schema.Default, bool) {
 	for len(stored)%unit != 0 { // the server pads a short literal on the left
 		stored = slices.Insert(stored, 0, 0)
 	}
-	text, ok := j.cfg.DecodeText(charset, stored)
+	text, ok := enc.cfg.DecodeText(charset, stored)
 	if !ok {
 		return schema.Default{Kind: schema.DefaultExpression}, true
 	}

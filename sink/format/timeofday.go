@@ -13,9 +13,9 @@ import (
 // support only a time of day. Other values become NULL. In a NOT NULL column they are published
 // unchanged, whereas Debezium fails or publishes the DEFAULT.
 // Source: io.debezium.time.MicroTime, NanoTime, IsoTime.
-func (j *JSON) timeColumn(c *schema.Column) column {
+func (enc *Encoder) timeColumn(c *schema.Column) column {
 	col := column{accepts: shape.KindsOf(event.Time), literal: timeLiteral, zero: shape.Integer(shape.Int64, 0)}
-	switch j.cfg.TimeMode {
+	switch enc.cfg.TimeMode {
 	case TimeStructured:
 		return structuredTime(c)
 	case TimeConnect:
@@ -24,8 +24,8 @@ func (j *JSON) timeColumn(c *schema.Column) column {
 		col.required, col.errInvalid = shape.IntegerReading{Kind: shape.Int32, Get: durationMillis}, errLongTime
 	case TimeISOString:
 		col.schema, col.zero = *shape.Logical(shape.String, "io.debezium.time.IsoTime"), shape.Text("00:00:00Z")
-		col.streamed = shape.MadeReading{Kind: shape.String, Append: appendISOTime, Plain: true}
-		col.required = shape.MadeReading{Kind: shape.String, Append: appendISODuration, Plain: true}
+		col.streamed = shape.ComputedReading{Kind: shape.String, Append: appendISOTime, Plain: true}
+		col.required = shape.ComputedReading{Kind: shape.String, Append: appendISODuration, Plain: true}
 	case TimeNanoseconds:
 		col.schema = *shape.Logical(shape.Int64, "io.debezium.time.NanoTime")
 		col.streamed = shape.IntegerReading{Kind: shape.Int64, Get: func(v *event.Value) (int64, bool) { return v.Int64() * 1000, true }}

@@ -10,21 +10,21 @@ import (
 // digits as the column, whereas a snapshot value omits trailing zeros. The zero timestamp
 // becomes NULL.
 // Source: io.debezium.time.ZonedTimestamp.
-func (j *JSON) timestampColumn(c *schema.Column) column {
-	if j.cfg.TimeMode == TimeStructured {
+func (enc *Encoder) timestampColumn(c *schema.Column) column {
+	if enc.cfg.TimeMode == TimeStructured {
 		return structuredTimestamp(c)
 	}
 	digits := max(c.Scale, 0)
 	return column{
 		schema:  *shape.Logical(shape.String, zonedTimestamp),
 		accepts: shape.KindsOf(event.Timestamp),
-		streamed: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+		streamed: shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 			if v.Num == 0 {
 				return dst, false
 			}
 			return event.CivilAt(v.Int64()).AppendInstant(dst, digits), true
 		}},
-		snapshot: shape.MadeReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+		snapshot: shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 			if v.Num == 0 {
 				return dst, false
 			}

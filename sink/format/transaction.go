@@ -16,22 +16,22 @@ import (
 type Transactions struct {
 	*feed
 
-	json *JSON
+	encoder *Encoder
 }
 
 // Transactions returns the writer of the transaction topic. name is the value of
 // topic.transaction, which is appended to the topic prefix.
-func (j *JSON) Transactions(name string) *Transactions {
+func (enc *Encoder) Transactions(name string) *Transactions {
 	id, count := shape.Field{Name: "id", Schema: shape.Plain(shape.String)}, shape.Plain(shape.Int64)
 	collection := shape.StructOf("event.collection",
 		shape.Field{Name: "data_collection", Schema: id.Schema}, shape.Field{Name: "event_count", Schema: count}).Maybe()
-	key := j.commonSchema("TransactionMetadataKey", id)
-	value := j.commonSchema("TransactionMetadataValue",
+	key := enc.commonSchema("TransactionMetadataKey", id)
+	value := enc.commonSchema("TransactionMetadataValue",
 		shape.Field{Name: "status", Schema: id.Schema}, id,
 		shape.Field{Name: "event_count", Schema: count.Maybe()},
 		shape.Field{Name: "data_collections", Schema: shape.ArrayOf(collection).Maybe()},
 		shape.Field{Name: "ts_ms", Schema: count})
-	return &Transactions{json: j, feed: j.newFeed(j.cfg.TopicPrefix+j.cfg.TopicDelimiter+name, key, value, false)}
+	return &Transactions{encoder: enc, feed: enc.newFeed(enc.cfg.TopicPrefix+enc.cfg.TopicDelimiter+name, key, value, false)}
 }
 
 // Begin appends the record that opens transaction id.
@@ -59,9 +59,9 @@ func (t *Transactions) appendBoundary(b *Batch, status, id string, ms int64, c *
 // Counts returns the counters for transaction id, resuming from the counts in tables.
 func (t *Transactions) Counts(id string, tables []event.TableCount) *Counts {
 	c := NewCounts(id, tables)
-	block := t.json.block
+	block := t.encoder.block
 	block.Path = []int{blockIndex}
-	c.block.size, c.block.write = t.json.value.Gap(block)
+	c.block.size, c.block.write = t.encoder.value.Gap(block)
 	return c
 }
 
@@ -74,7 +74,7 @@ type Counts struct {
 	index  map[schema.ID]int // index into Tables
 
 	block lateField // fills in the placeholder at [Record].Block
-	room  shape.Room
+	room  shape.Arena
 	last  shape.Value // the result of lastBlock
 }
 
@@ -108,7 +108,7 @@ func (c *Counts) tableIndex(id schema.ID) int {
 }
 
 // dataCollections returns the per-table counts for an END record.
-func (c *Counts) dataCollections(room *shape.Room) shape.Value {
+func (c *Counts) dataCollections(room *shape.Arena) shape.Value {
 	tables := hashOrder(c.Tables)
 	list := room.Values(len(tables))
 	for i, t := range tables {

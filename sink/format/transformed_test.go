@@ -46,7 +46,7 @@ func chain(t testing.TB, steps []step) transform.Chain {
 func TestAppend_TransformsDoNotAllocate(t *testing.T) {
 	config := plainConfig()
 	config.Transforms = chain(t, four())
-	j, err := format.NewJSON(config)
+	j, err := format.NewEncoder(config)
 	if err != nil {
 		t.Fatal(err)
 	}

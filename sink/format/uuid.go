@@ -16,8 +16,8 @@ func uuidColumn() column {
 	return column{
 		schema:     *shape.Logical(shape.String, "io.debezium.data.Uuid"),
 		accepts:    shape.KindsOf(event.String, event.Binary),
-		streamed:   shape.MadeReading{Kind: shape.String, Append: appendUUID, Plain: true},
-		restreamed: shape.MadeReading{Kind: shape.String, Append: appendShiftedUUID, Plain: true},
+		streamed:   shape.ComputedReading{Kind: shape.String, Append: appendUUID, Plain: true},
+		restreamed: shape.ComputedReading{Kind: shape.String, Append: appendShiftedUUID, Plain: true},
 		zero:       shape.Text(""),
 	}
 }

@@ -18,7 +18,7 @@ func (w *writer) writeVersioned(r *event.Rows) error {
 		if w.op, err = r.Shown(before, after); err != nil {
 			return err
 		}
-		if w.op == 0 || slices.Contains(w.json.cfg.Skip, w.op) {
+		if w.op == 0 || slices.Contains(w.encoder.cfg.Skip, w.op) {
 			continue
 		}
 		if w.op == event.Delete && r.Op == event.Update {

@@ -10,7 +10,7 @@ import (
 // changes to 2000.
 // Source: io.debezium.time.Year, BinlogValueConverters.convertYearToInt, and
 // SqlDateValueFactory.createFromYear of Connector/J.
-func (j *JSON) yearColumn() column {
+func (enc *Encoder) yearColumn() column {
 	return column{
 		schema:  *shape.Logical(shape.Int32, "io.debezium.time.Year"),
 		accepts: shape.KindsOf(event.Year, event.Int, event.Uint),
@@ -18,13 +18,13 @@ func (j *JSON) yearColumn() column {
 			if v.Num == 0 {
 				return 1900, true
 			}
-			return int64(j.adjustYear(int(v.Num))), true
+			return int64(enc.adjustYear(int(v.Num))), true
 		}},
 		snapshot: shape.IntegerReading{Kind: shape.Int32, Get: func(v *event.Value) (int64, bool) {
 			if v.Kind == event.Year && v.Num == 0 {
 				return 2000, true
 			}
-			return int64(j.adjustYear(int(v.Num))), true
+			return int64(enc.adjustYear(int(v.Num))), true
 		}},
 		literal: integerLiteral,
 		zero:    shape.Integer(shape.Int32, 0),

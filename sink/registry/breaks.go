@@ -9,20 +9,20 @@ import (
 	"github.com/twmb/avro"
 )
 
-// Break is an incompatibility that prevents a new schema from reading values written with an
+// Incompatibility is an incompatibility that prevents a new schema from reading values written with an
 // old one.
-type Break struct {
+type Incompatibility struct {
 	Field string // the field's dotted path; "" for the whole value
 	Rule  string // Avro's name for the incompatibility
 	Why   string
 }
 
 // String returns the reason, followed by the rule in parentheses.
-func (b Break) String() string { return b.Why + " (" + b.Rule + ")" }
+func (b Incompatibility) String() string { return b.Why + " (" + b.Rule + ")" }
 
 // Column returns the table column that contains the field, without a "before." or "after."
 // prefix.
-func (b Break) Column() string {
+func (b Incompatibility) Column() string {
 	field := strings.TrimPrefix(strings.TrimPrefix(b.Field, "before."), "after.")
 	name, _, _ := strings.Cut(field, ".")
 	return name
@@ -33,7 +33,7 @@ func (b Break) Column() string {
 // returns nil if either schema is invalid.
 //
 // Source: schema resolution in the Avro specification; org.apache.avro.SchemaCompatibility.
-func Breaks(written, next string) []Break {
+func Breaks(written, next string) []Incompatibility {
 	w, errW := parseAvro(written)
 	r, errR := parseAvro(next)
 	if errW != nil || errR != nil {
@@ -74,7 +74,7 @@ const (
 )
 
 // compareTypes returns the incompatibilities between a reader's type and a writer's type.
-func (c comparison) compareTypes(reader, writer *avro.SchemaNode, at string) (all []Break) {
+func (c comparison) compareTypes(reader, writer *avro.SchemaNode, at string) (all []Incompatibility) {
 	switch {
 	case writer.Type == "union":
 		for _, branch := range writer.Branches {
@@ -87,7 +87,7 @@ func (c comparison) compareTypes(reader, writer *avro.SchemaNode, at string) (al
 		if slices.Contains(promotions[reader.Type], writer.Type) {
 			return nil
 		}
-		return []Break{{Field: at, Rule: ruleTypeMismatch, Why: typeName(writer) + " cannot be read as " + reader.Type}}
+		return []Incompatibility{{Field: at, Rule: ruleTypeMismatch, Why: typeName(writer) + " cannot be read as " + reader.Type}}
 	case reader.Type == "array", reader.Type == "map":
 		return c.compareTypes(cmp.Or(reader.Items, reader.Values), cmp.Or(writer.Items, writer.Values), at)
 	case reader.Type == "record":
@@ -102,8 +102,8 @@ var promotions = map[string][]string{
 }
 
 // compareUnion returns nil if any branch of the reader's union can read the writer's type.
-func (c comparison) compareUnion(reader, writer *avro.SchemaNode, at string) []Break {
-	missing := []Break{{Field: at, Rule: ruleMissingBranch, Why: typeName(writer) + " can no longer be read"}}
+func (c comparison) compareUnion(reader, writer *avro.SchemaNode, at string) []Incompatibility {
+	missing := []Incompatibility{{Field: at, Rule: ruleMissingBranch, Why: typeName(writer) + " can no longer be read"}}
 	for _, branch := range reader.Branches {
 		found := c.compareTypes(&branch, writer, at)
 		if len(found) == 0 {
@@ -123,14 +123,14 @@ func typeName(t *avro.SchemaNode) string {
 	return t.Type
 }
 
-func (c comparison) compareRecords(reader, writer *avro.SchemaNode, at string) (all []Break) {
+func (c comparison) compareRecords(reader, writer *avro.SchemaNode, at string) (all []Incompatibility) {
 	pair := [2]string{fullName(reader), fullName(writer)}
 	if c[pair] {
 		return nil
 	}
 	c[pair] = true
 	if a, b := shortName(reader.Name), shortName(writer.Name); a != b {
-		return []Break{{Field: at, Rule: ruleNameMismatch, Why: fmt.Sprintf("the record %s was renamed to %s", b, a)}}
+		return []Incompatibility{{Field: at, Rule: ruleNameMismatch, Why: fmt.Sprintf("the record %s was renamed to %s", b, a)}}
 	}
 	for _, f := range reader.Fields {
 		within := strings.TrimPrefix(at+"."+f.Name, ".")
@@ -139,7 +139,7 @@ func (c comparison) compareRecords(reader, writer *avro.SchemaNode, at string) (
 		case i >= 0:
 			all = append(all, c.compareTypes(&f.Type, &writer.Fields[i].Type, within)...)
 		case !hasDefault:
-			all = append(all, Break{Field: within, Rule: ruleMissingDefault, Why: "it is new, NOT NULL, and has no default"})
+			all = append(all, Incompatibility{Field: within, Rule: ruleMissingDefault, Why: "it is new, NOT NULL, and has no default"})
 		}
 	}
 	return all

@@ -26,7 +26,7 @@ type Client struct {
 	http     *http.Client
 	urlIndex atomic.Uint32 // selects the current URL; incremented after each failure
 
-	unavailable atomic.Pointer[AwayError] // once set, all uncached lookups fail with this error
+	unavailable atomic.Pointer[UnavailableError] // once set, all uncached lookups fail with this error
 
 	lookupMu sync.Mutex // held during a lookup, so that concurrent callers share the result
 
@@ -75,7 +75,7 @@ func (c Config) dialTLS(ctx context.Context, network, address string) (net.Conn,
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // ID returns the ID of s, resolved according to Config.Find. It blocks until the registry
-// responds, ctx is done or Config.Patience elapses. After an [AwayError] all uncached lookups
+// responds, ctx is done or Config.Patience elapses. After an [UnavailableError] all uncached lookups
 // fail immediately, so that queued callers do not each wait for the timeout.
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	key := s
@@ -99,7 +99,7 @@ func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	}
 	if err != nil {
 		err = c.annotateConflict(ctx, s, err)
-		if unavailable, ok := errors.AsType[*AwayError](err); ok {
+		if unavailable, ok := errors.AsType[*UnavailableError](err); ok {
 			c.unavailable.Store(unavailable)
 		}
 		return 0, err
@@ -162,7 +162,7 @@ func (c *Client) retryRequest(ctx context.Context, s Schema, r request, result a
 	if !retryable {
 		return err
 	}
-	return cmp.Or[error](context.Cause(ctx), &AwayError{Name: c.cfg.Name, Schema: s, Err: lastErr})
+	return cmp.Or[error](context.Cause(ctx), &UnavailableError{Name: c.cfg.Name, Schema: s, Err: lastErr})
 }
 
 // sendOnce sends r to the current URL, and reports whether a failure is retryable.

@@ -38,7 +38,7 @@ type Config struct {
 	// between underscores, or _default_.
 	DisabledRules map[string]bool
 
-	Find      Find
+	Find      LookupStrategy
 	ID        int64 // the schema ID to use with [Fixed]
 	Normalize bool  // normalize.schemas
 	// GlobalID selects Apicurio's global ID instead of its content ID.
@@ -56,15 +56,15 @@ const (
 	Apicurio      // Apicurio's native API, version 2
 )
 
-// Find is a strategy for resolving a schema's ID.
-type Find uint8
+// LookupStrategy is a strategy for resolving a schema's ID.
+type LookupStrategy uint8
 
 // The strategies for resolving a schema's ID.
 const (
-	Register Find = iota // register the schema if it is new
-	LookUp               // the schema must already be registered
-	Latest               // use the subject's latest schema, which must have the same encoding
-	Fixed                // use the schema Config.ID, which must have the same encoding
+	Register LookupStrategy = iota // register the schema if it is new
+	LookUp                         // the schema must already be registered
+	Latest                         // use the subject's latest schema, which must have the same encoding
+	Fixed                          // use the schema Config.ID, which must have the same encoding
 )
 
 // defaultTimeout is much shorter than the Kafka transaction timeout, because a transaction may

@@ -1,7 +1,7 @@
 // Package registry resolves schema IDs with Confluent's or Apicurio's schema registry API.
 //
 // Transient failures, such as a registry restart, are retried for [Config.Patience] and then
-// reported as an [AwayError]. Permanent failures are reported as a [RefusedError].
+// reported as an [UnavailableError]. Permanent failures are reported as a [RefusedError].
 //
 // [Breaks] lists the schema changes that violate backward compatibility. [Reader] decodes
 // values for display. [Memory] is an in-process registry.

@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// AwayError reports that a registry is unavailable.
-type AwayError struct {
+// UnavailableError reports that a registry is unavailable.
+type UnavailableError struct {
 	Name   string // the converter's name
 	Schema Schema // the requested schema
 	Err    error  // the last attempt's error
 }
 
 // Error returns the subject and the reason.
-func (e *AwayError) Error() string {
+func (e *UnavailableError) Error() string {
 	return fmt.Sprintf("the schema registry of %s is unavailable for subject %s: %v", e.Name, e.Schema.Subject, e.Err)
 }
 
 // Unwrap returns the last attempt's error.
-func (e *AwayError) Unwrap() error { return e.Err }
+func (e *UnavailableError) Unwrap() error { return e.Err }
 
 // RefusedError reports a registry failure that retrying cannot fix.
 type RefusedError struct {
@@ -32,7 +32,7 @@ type RefusedError struct {
 	Reason  string // the registry's message, with schemas removed
 	// Breaks lists the incompatibilities with the subject's latest schema, if a compatibility
 	// check failed.
-	Breaks []Break
+	Breaks []Incompatibility
 
 	hint string // the fix for the registry's error code; overrides statusHints
 }

@@ -172,7 +172,7 @@ func TestRules(t *testing.T) {
 		encrypt = `"domainRules":[{"name":"r","kind":"TRANSFORM","type":"ENCRYPT","mode":"WRITEREAD","tags":["PII"]}]`
 		check   = `"domainRules":[{"name":"r","kind":"CONDITION","type":"CEL","mode":"WRITE"}]`
 	)
-	for _, find := range []Find{Register, LookUp, Latest, Fixed} {
+	for _, find := range []LookupStrategy{Register, LookUp, Latest, Fixed} {
 		f(Config{Find: find}, encrypt, true)
 		f(Config{Find: find}, `"encodingRules":[{"name":"r","type":"ENCRYPT_PAYLOAD","mode":"WRITEREAD"}]`, true)
 		f(Config{Find: find}, check, find != LookUp)
@@ -188,7 +188,7 @@ func TestRules(t *testing.T) {
 
 // A subject that has a schema in another spelling must keep its id.
 func TestOtherSpelling(t *testing.T) {
-	f := func(find Find, existing map[string]int, want int64) {
+	f := func(find LookupStrategy, existing map[string]int, want int64) {
 		t.Helper()
 		url := server(t, func(w http.ResponseWriter, r *http.Request) {
 			var body struct{ Schema string }
@@ -209,7 +209,7 @@ func TestOtherSpelling(t *testing.T) {
 			t.Errorf("find %d in %v: %d, %v", find, existing, id, err)
 		}
 	}
-	for _, find := range []Find{Register, LookUp} {
+	for _, find := range []LookupStrategy{Register, LookUp} {
 		f(find, map[string]int{"other": 1}, 1)
 		f(find, map[string]int{"other": 1, "own": 2}, 2)
 	}
@@ -248,7 +248,7 @@ func TestAway(t *testing.T) {
 			t.Parallel()
 			c := New(Config{Name: "key.converter", URLs: urls, Patience: 3 * time.Second})
 			_, err := c.ID(t.Context(), key)
-			away, ok := errors.AsType[*AwayError](err)
+			away, ok := errors.AsType[*UnavailableError](err)
 			if !ok || away.Schema != key || away.Name != "key.converter" || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %s", err, want)
 			}

@@ -28,17 +28,17 @@ func (b *Builder) Begin(text []byte) {
 
 // FactNumber adds an integer that all rows of an event share. If the integer is unknown, the
 // program writes null.
-func (b *Builder) FactNumber(from Number, null []byte, write func(dst []byte, n int64) []byte) {
+func (b *Builder) FactNumber(from EventInt, null []byte, write func(dst []byte, n int64) []byte) {
 	b.addEventField(eventField{number: from, null: null, digits: write})
 }
 
 // FactDecimal is like FactNumber, but writes the integer in decimal digits.
-func (b *Builder) FactDecimal(from Number, null []byte) {
+func (b *Builder) FactDecimal(from EventInt, null []byte) {
 	b.addEventField(eventField{number: from, null: null, digits: digits.AppendInt, decimal: true})
 }
 
 // FactWord is like FactNumber, but adds a string.
-func (b *Builder) FactWord(from Word, null []byte, write func(dst []byte, text string) []byte) {
+func (b *Builder) FactWord(from EventString, null []byte, write func(dst []byte, text string) []byte) {
 	b.addEventField(eventField{word: from, null: null, quoted: write})
 }
 

@@ -22,8 +22,8 @@ const (
 )
 
 // Read implements [Reading].
-func (l DecimalReading) Read(v *event.Value, room *Room) Value {
-	return MadeReading{Kind: Bytes, Append: l.AppendUnscaled}.Read(v, room)
+func (l DecimalReading) Read(v *event.Value, room *Arena) Value {
+	return ComputedReading{Kind: Bytes, Append: l.AppendUnscaled}.Read(v, room)
 }
 
 // AppendUnscaled appends the unscaled number in its shortest two's complement form.

@@ -57,3 +57,28 @@ func TextLength(text []byte) int { return java.StringLength(text) }
 //
 // Deprecated: cdcd no longer uses this function.
 func AppendValid(dst, text []byte) []byte { return java.AppendUTF8(dst, text) }
+
+// Room is the former name of [Arena].
+//
+// Deprecated: use [Arena].
+type Room = Arena
+
+// Word is the former name of [EventString].
+//
+// Deprecated: use [EventString].
+type Word = EventString
+
+// Number is the former name of [EventInt].
+//
+// Deprecated: use [EventInt].
+type Number = EventInt
+
+// MadeReading is the former name of [ComputedReading].
+//
+// Deprecated: use [ComputedReading].
+type MadeReading = ComputedReading
+
+// Shared is the former name of [EventCache].
+//
+// Deprecated: use [EventCache].
+type Shared = EventCache

@@ -5,7 +5,7 @@
 // table version, transforms may change them, and a [Printer] compiles them into a [Program],
 // which is run for each row.
 //
-// A node's [Source] is a [Column] of the row before or after the change, a [Number] or a [Word]
+// A node's [Source] is a [Column] of the row before or after the change, a [EventInt] or a [EventString]
 // that all rows of an event share, the [RowNumber], a [Constant], a [Computed] function, or
 // [Late], which is known only when the records are put in order. A node without a source is a
 // struct that consists of its parts.

@@ -113,7 +113,7 @@ func (n *Node) Defaulted() *Node {
 		return &Node{Schema: n.Schema, Source: &column}
 	case Constant:
 		return &Node{Schema: n.Schema, Source: Constant{Value: *n.Schema.Or(&from.Value)}}
-	case Computed, Number, Word, RowNumber, Late:
+	case Computed, EventInt, EventString, RowNumber, Late:
 	}
 	return &Node{Schema: n.Schema, Source: Computed(func(r *Row) (Value, error) {
 		v, err := n.Value(r)

@@ -56,13 +56,13 @@ func appendJoined(dst []byte, v *Value) []byte {
 func appendDigits(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) }
 
 // Number returns a String that holds n, formatted by write.
-func (r *Room) Number(n int64, write func(dst []byte, n int64) []byte) Value {
+func (r *Arena) Number(n int64, write func(dst []byte, n int64) []byte) Value {
 	start := len(r.bytes)
 	return Value{Kind: String, Bytes: r.keepBytes(write(r.bytes, n), start)}
 }
 
 // Written returns a Bytes value that holds v, encoded by w.
-func (r *Room) Written(v *Value, w Writer) Value {
+func (r *Arena) Written(v *Value, w Writer) Value {
 	start := len(r.bytes)
 	return Value{Kind: Bytes, Bytes: r.keepBytes(w(r.bytes, v), start)}
 }

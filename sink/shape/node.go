@@ -28,11 +28,11 @@ type Event struct {
 type (
 	// Constant is a value that is the same in every record.
 	Constant struct{ Value Value }
-	// Number returns an integer that all rows of an event share, or false for null. If the
+	// EventInt returns an integer that all rows of an event share, or false for null. If the
 	// node's schema is a String, the integer is written in decimal.
-	Number func(e *Event) (int64, bool)
-	// Word returns a string that all rows of an event share, or false for null.
-	Word func(e *Event) (string, bool)
+	EventInt func(e *Event) (int64, bool)
+	// EventString returns a string that all rows of an event share, or false for null.
+	EventString func(e *Event) (string, bool)
 	// Computed computes a value from a row.
 	Computed func(r *Row) (Value, error)
 	// RowNumber is the number of the row within its event.
@@ -47,13 +47,13 @@ type (
 var ErrLate = errors.New("cannot use the transaction block here, because it is filled in after the transforms; " +
 	"copy it unchanged to a header, or to a field of a JSON, Avro or Protobuf value")
 
-func (*Column) isSource()   {}
-func (Constant) isSource()  {}
-func (Number) isSource()    {}
-func (Word) isSource()      {}
-func (Computed) isSource()  {}
-func (RowNumber) isSource() {}
-func (Late) isSource()      {}
+func (*Column) isSource()     {}
+func (Constant) isSource()    {}
+func (EventInt) isSource()    {}
+func (EventString) isSource() {}
+func (Computed) isSource()    {}
+func (RowNumber) isSource()   {}
+func (Late) isSource()        {}
 
 // Image selects one of the row images of a change.
 type Image uint8
@@ -103,7 +103,7 @@ func (k Kinds) Has(kind event.Kind) bool { return k&(1<<(kind&31)) != 0 }
 func (c *Column) Omits(v *event.Value) bool { return isUnknown(v.Kind, c.Given != nil) }
 
 // Value returns the column's value in a row.
-func (c *Column) Value(row []event.Value, room *Room) (Value, error) {
+func (c *Column) Value(row []event.Value, room *Arena) (Value, error) {
 	v := &row[c.Index]
 	if c.Accepts.Has(v.Kind) {
 		switch read := c.Reading.Read(v, room); {
@@ -132,7 +132,7 @@ func (n *Node) Value(r *Row) (Value, error) {
 		return from.Value(r.Images[from.Image], r.Room)
 	case Constant:
 		return from.Value, nil
-	case Number:
+	case EventInt:
 		switch i, ok := from(r.Event); {
 		case !ok:
 			return Value{}, nil
@@ -141,7 +141,7 @@ func (n *Node) Value(r *Row) (Value, error) {
 		default:
 			return Integer(n.Schema.Kind, i), nil
 		}
-	case Word:
+	case EventString:
 		if text, ok := from(r.Event); ok {
 			return r.Room.Text(text), nil
 		}

@@ -41,7 +41,7 @@ type Row struct {
 	Images [imageCount][]event.Value
 	Number int64
 	Event  *Event
-	Room   *Room
+	Room   *Arena
 	// Given holds the key and value of a record that has no table row, such as a heartbeat.
 	Given [2]Value
 	// Whole holds the value that a [Builder.Whole] step is writing. Late is the output offset
@@ -59,7 +59,7 @@ type Gap struct{ At, Field int }
 
 // Append appends a row to dst. [Program.Share] must have prepared s for the row's event. late
 // is the offset in dst of the placeholder for the transaction block, or 0 if there is none.
-func (p *Program) Append(dst []byte, s *Shared, r *Row) (out []byte, late int, err error) {
+func (p *Program) Append(dst []byte, s *EventCache, r *Row) (out []byte, late int, err error) {
 	r.Late = 0
 	steps := p.steps
 	for i := range steps {

@@ -11,11 +11,11 @@ import (
 type Reading interface {
 	// Read returns the converted value, or null if Kafka Connect cannot represent v. The result
 	// may refer to the memory of the row or of room.
-	Read(v *event.Value, room *Room) Value
+	Read(v *event.Value, room *Arena) Value
 }
 
-// Room is an arena for the values of one row. The zero value is ready to use.
-type Room struct {
+// Arena is an arena for the values of one row. The zero value is ready to use.
+type Arena struct {
 	bytes  []byte
 	items  []Value
 	opened []int // start offsets of the open length-prefixed sections
@@ -30,7 +30,7 @@ type cachedValue struct {
 }
 
 // Reset empties r for the next row and keeps its memory.
-func (r *Room) Reset() {
+func (r *Arena) Reset() {
 	r.bytes, r.items, r.opened = r.bytes[:0], r.items[:0], r.opened[:0]
 	if len(r.cached) > 0 {
 		clear(r.cached)
@@ -39,22 +39,22 @@ func (r *Room) Reset() {
 }
 
 // keepBytes stores the extended buffer in r and returns the part that begins at start.
-func (r *Room) keepBytes(bytes []byte, start int) []byte {
+func (r *Arena) keepBytes(bytes []byte, start int) []byte {
 	r.bytes = bytes
 	return bytes[start:len(bytes):len(bytes)]
 }
 
 // Text returns a String that holds a copy of s.
-func (r *Room) Text(s string) Value {
+func (r *Arena) Text(s string) Value {
 	start := len(r.bytes)
 	return Value{Kind: String, Bytes: r.keepBytes(append(r.bytes, s...), start)}
 }
 
 // Fields returns a Struct of n fields, which are null.
-func (r *Room) Fields(n int) Value { return Value{Kind: Struct, Items: r.Values(n)} }
+func (r *Arena) Fields(n int) Value { return Value{Kind: Struct, Items: r.Values(n)} }
 
 // Values allocates n null values.
-func (r *Room) Values(n int) []Value {
+func (r *Arena) Values(n int) []Value {
 	start := len(r.items)
 	for range n {
 		r.items = append(r.items, Value{})
@@ -85,8 +85,8 @@ type (
 		// read as null.
 		Document bool
 	}
-	// MadeReading computes a string or bytes from the row value.
-	MadeReading struct {
+	// ComputedReading computes a string or bytes from the row value.
+	ComputedReading struct {
 		Kind Kind
 		// Append appends the result to dst. It returns false if it cannot convert the value.
 		Append Appender
@@ -118,7 +118,7 @@ type (
 const MaxPadded = 255
 
 // Read implements [Reading].
-func (r IntegerReading) Read(v *event.Value, _ *Room) Value {
+func (r IntegerReading) Read(v *event.Value, _ *Arena) Value {
 	n, ok := v.Int64(), true
 	if r.Get != nil {
 		n, ok = r.Get(v)
@@ -133,7 +133,7 @@ func (r IntegerReading) Read(v *event.Value, _ *Room) Value {
 }
 
 // Read implements [Reading].
-func (r FloatReading) Read(v *event.Value, _ *Room) Value {
+func (r FloatReading) Read(v *event.Value, _ *Arena) Value {
 	if r.Get == nil {
 		return Real(r.Kind, v.Float())
 	}
@@ -145,7 +145,7 @@ func (r FloatReading) Read(v *event.Value, _ *Room) Value {
 }
 
 // Read implements [Reading].
-func (r StoredReading) Read(v *event.Value, _ *Room) Value {
+func (r StoredReading) Read(v *event.Value, _ *Arena) Value {
 	if r.Document && len(v.Bytes) == 0 {
 		return Value{}
 	}
@@ -153,7 +153,7 @@ func (r StoredReading) Read(v *event.Value, _ *Room) Value {
 }
 
 // Read implements [Reading].
-func (r MadeReading) Read(v *event.Value, room *Room) Value {
+func (r ComputedReading) Read(v *event.Value, room *Arena) Value {
 	start := len(room.bytes)
 	out, ok := r.Append(room.bytes, v)
 	if !ok {
@@ -163,11 +163,11 @@ func (r MadeReading) Read(v *event.Value, room *Room) Value {
 }
 
 // Read implements [Reading].
-func (r PaddedReading) Read(v *event.Value, room *Room) Value {
+func (r PaddedReading) Read(v *event.Value, room *Arena) Value {
 	if len(v.Bytes) >= r.Size {
 		return Value{Kind: Bytes, Bytes: v.Bytes}
 	}
-	return MadeReading{Kind: Bytes, Append: r.Append}.Read(v, room)
+	return ComputedReading{Kind: Bytes, Append: r.Append}.Read(v, room)
 }
 
 // Append appends the bytes to dst.
@@ -178,8 +178,8 @@ func (r PaddedReading) Append(dst []byte, v *event.Value) ([]byte, bool) {
 }
 
 // Read implements [Reading].
-func (r LabelReading) Read(v *event.Value, room *Room) Value {
-	return MadeReading{Kind: String, Append: r.Append}.Read(v, room)
+func (r LabelReading) Read(v *event.Value, room *Arena) Value {
+	return ComputedReading{Kind: String, Append: r.Append}.Read(v, room)
 }
 
 // Append appends the label to dst.
@@ -196,8 +196,8 @@ func (r LabelReading) Append(dst []byte, v *event.Value) ([]byte, bool) {
 }
 
 // Read implements [Reading].
-func (r LabelsReading) Read(v *event.Value, room *Room) Value {
-	return MadeReading{Kind: String, Append: r.Append}.Read(v, room)
+func (r LabelsReading) Read(v *event.Value, room *Arena) Value {
+	return ComputedReading{Kind: String, Append: r.Append}.Read(v, room)
 }
 
 // Append appends the labels to dst.
@@ -219,7 +219,7 @@ func (r LabelsReading) Append(dst []byte, v *event.Value) ([]byte, bool) {
 }
 
 // Read implements [Reading].
-func (VectorReading) Read(v *event.Value, room *Room) Value {
+func (VectorReading) Read(v *event.Value, room *Arena) Value {
 	list := room.Values(len(v.Bytes) / 4)
 	for i := range list {
 		list[i] = Real(Float32, FloatAt(v.Bytes, i))
@@ -233,7 +233,7 @@ func FloatAt(b []byte, i int) float64 {
 }
 
 // Read implements [Reading].
-func (r StructReading) Read(v *event.Value, room *Room) Value {
+func (r StructReading) Read(v *event.Value, room *Arena) Value {
 	if len(v.Bytes) < r.Least {
 		return Value{}
 	}
@@ -245,4 +245,4 @@ func (r StructReading) Read(v *event.Value, room *Room) Value {
 }
 
 // Read implements [Reading].
-func (r ConstantReading) Read(*event.Value, *Room) Value { return r.Value }
+func (r ConstantReading) Read(*event.Value, *Arena) Value { return r.Value }

@@ -5,8 +5,8 @@ import "cdcd/digits"
 // eventField is literal text followed by a value that all rows of an event share.
 type eventField struct {
 	text    []byte
-	number  Number // at most one of number and word is set
-	word    Word
+	number  EventInt // at most one of number and word is set
+	word    EventString
 	null    []byte
 	digits  func(dst []byte, n int64) []byte
 	decimal bool // digits writes only decimal digits, which [digits.Replace] can update
@@ -14,7 +14,7 @@ type eventField struct {
 	late    *Gap // the placeholder for a [Late] value in text, if any
 }
 
-// fieldValue is the value of an eventField for one event, with its offsets in Shared.text.
+// fieldValue is the value of an eventField for one event, with its offsets in EventCache.text.
 type fieldValue struct {
 	known   bool
 	number  int64
@@ -42,9 +42,9 @@ func (f *eventField) appendValue(dst []byte, value *fieldValue) []byte {
 	return f.quoted(dst, value.word)
 }
 
-// Shared caches the output of a program that is the same for all rows of an event. When it is
+// EventCache caches the output of a program that is the same for all rows of an event. When it is
 // reused for the next event, only the changed values are rewritten.
-type Shared struct {
+type EventCache struct {
 	program *Program
 	text    []byte
 	parts   [][]byte     // slices of text, one for each step that has event fields
@@ -64,7 +64,7 @@ type lateField struct {
 
 // recordGaps adds the placeholders of a step to r.Gaps. start is the output offset of the
 // step's shared text.
-func (s *Shared) recordGaps(step, start int, r *Row) {
+func (s *EventCache) recordGaps(step, start int, r *Row) {
 	for _, f := range s.fields {
 		if f.step == step {
 			r.Gaps = append(r.Gaps, Gap{At: start + f.At, Field: f.Field})
@@ -73,7 +73,7 @@ func (s *Shared) recordGaps(step, start int, r *Row) {
 }
 
 // Share encodes into s the values that all rows of e share.
-func (p *Program) Share(s *Shared, e *Event) {
+func (p *Program) Share(s *EventCache, e *Event) {
 	if s.program == p && p.updateShared(s, e) {
 		return
 	}
@@ -107,7 +107,7 @@ func (p *Program) Share(s *Shared, e *Event) {
 
 // updateShared overwrites the values in s that changed since the previous event. It returns
 // false if a new value has a different length.
-func (p *Program) updateShared(s *Shared, e *Event) bool {
+func (p *Program) updateShared(s *EventCache, e *Event) bool {
 	fields, values := p.eventFields, s.values[:len(p.eventFields)]
 	for i := range fields {
 		f, old := &fields[i], &values[i]
@@ -142,7 +142,7 @@ func (p *Program) updateShared(s *Shared, e *Event) bool {
 }
 
 // addGap records a placeholder in the shared text of a step.
-func (s *Shared) addGap(step int, g Gap) {
+func (s *EventCache) addGap(step int, g Gap) {
 	if g.Field > 0 {
 		s.fields = append(s.fields, lateField{Gap: g, step: step})
 		return

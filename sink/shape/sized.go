@@ -12,12 +12,12 @@ func (b *Builder) Open() { b.addStep(step{kind: stepOpen}) }
 // Close ends the section that Open started.
 func (b *Builder) Close() { b.addStep(step{kind: stepClose}) }
 
-func (r *Room) openSection(dst []byte) []byte {
+func (r *Arena) openSection(dst []byte) []byte {
 	r.opened = append(r.opened, len(dst))
 	return append(dst, 0)
 }
 
-func (r *Room) closeSection(dst []byte) []byte {
+func (r *Arena) closeSection(dst []byte) []byte {
 	last := len(r.opened) - 1
 	start := r.opened[last]
 	r.opened = r.opened[:last]

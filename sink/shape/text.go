@@ -6,9 +6,9 @@ import (
 
 // Rewritten returns a reading that modifies the string or bytes that r reads. change must
 // rewrite dst[start:] and return the updated dst.
-func Rewritten(r Reading, change func(dst []byte, start int) []byte) MadeReading {
+func Rewritten(r Reading, change func(dst []byte, start int) []byte) ComputedReading {
 	kind, read := appenderFor(r)
-	return MadeReading{Kind: kind, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
+	return ComputedReading{Kind: kind, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		start := len(dst)
 		dst, ok := read(dst, v)
 		if !ok {
@@ -25,7 +25,7 @@ func appenderFor(r Reading) (Kind, Appender) {
 		return r.Kind, func(dst []byte, v *event.Value) ([]byte, bool) {
 			return append(dst, v.Bytes...), !r.Document || len(v.Bytes) > 0
 		}
-	case MadeReading:
+	case ComputedReading:
 		return r.Kind, r.Append
 	case PaddedReading:
 		return Bytes, r.Append

@@ -21,7 +21,7 @@ func changeRow() *shape.Node {
 	f.add("id", constantNode(shape.Plain(shape.Int32), shape.Integer(shape.Int32, -1)))
 	f.add("full name", stringNode("5"))
 	f.add("aggregatetype", stringNode("order"))
-	f.add("aggregateid", &shape.Node{Schema: shape.Plain(shape.String).Maybe(), Source: shape.Word(func(*shape.Event) (string, bool) { return "", false })})
+	f.add("aggregateid", &shape.Node{Schema: shape.Plain(shape.String).Maybe(), Source: shape.EventString(func(*shape.Event) (string, bool) { return "", false })})
 	f.add("payload", stringNode("[1]"))
 	f.add("note", nullWithDefault(shape.Plain(shape.String), shape.Text("dflt")))
 	f.add("part", nullWithDefault(shape.Plain(shape.Int32), shape.Integer(shape.Int32, 3)))
@@ -80,7 +80,7 @@ func transformChange(op string, legacyKeys bool, specs ...string) (string, error
 		return "", err
 	}
 	chain.KeepLegacyKeys(func(string) bool { return legacyKeys })
-	row := &shape.Row{Room: new(shape.Room), Event: &shape.Event{Meta: new(event.Meta)}}
+	row := &shape.Row{Room: new(shape.Arena), Event: &shape.Event{Meta: new(event.Meta)}}
 	var answers []shape.Value
 	for {
 		c, r := &Context{Answers: answers}, changeRecord(op)

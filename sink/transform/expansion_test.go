@@ -30,7 +30,7 @@ func expandPayload(t testing.TB, payload string) (s *shape.Schema, v shape.Value
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err = node.Value(&shape.Row{Room: new(shape.Room)}); err != nil {
+	if v, err = node.Value(&shape.Row{Room: new(shape.Arena)}); err != nil {
 		t.Fatal(err)
 	}
 	for _, entry := range logs.All() {

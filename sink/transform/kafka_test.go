@@ -53,7 +53,7 @@ func printKey(chain Chain, r Record, schemas bool) string {
 	if r.Key == nil {
 		return "no key"
 	}
-	v, err := r.Key.Value(&shape.Row{Room: new(shape.Room)})
+	v, err := r.Key.Value(&shape.Row{Room: new(shape.Arena)})
 	if err != nil {
 		return err.Error()
 	}
@@ -133,7 +133,7 @@ func TestChain_NullColumnIsTombstone(t *testing.T) {
 	if _, err := chain.Apply(asking, &Record{Value: computedRow()}); err != nil || asking.Asked == nil {
 		t.Fatalf("the chain does not ask whether the value is null: %v", err)
 	}
-	answer, _ := asking.Asked(&shape.Row{Room: new(shape.Room)})
+	answer, _ := asking.Asked(&shape.Row{Room: new(shape.Arena)})
 	if keep, err := chain.Apply(&Context{Answers: []shape.Value{answer}}, &Record{Value: computedRow()}); keep || err != nil {
 		t.Errorf("the null value is kept: %v", err)
 	}

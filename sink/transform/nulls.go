@@ -26,7 +26,7 @@ func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 	switch n.Source.(type) {
 	case nil, shape.Constant, shape.Late:
 		return n, nil
-	case *shape.Column, shape.Computed, shape.Number, shape.Word, shape.RowNumber:
+	case *shape.Column, shape.Computed, shape.EventInt, shape.EventString, shape.RowNumber:
 	}
 	if !n.Schema.Optional {
 		return n, nil

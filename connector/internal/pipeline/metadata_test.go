@@ -31,7 +31,7 @@ func (s *ticking) Next(ctx context.Context) (event.Item, error) {
 // beating runs items, one each 400 ms, with a heartbeat each second.
 func beating(t *testing.T, immediate bool, items []event.Item, from event.State) *pipelinetest.Transcript {
 	t.Helper()
-	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", KeySchemas: false})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql", KeySchemas: false})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -70,7 +70,7 @@ func TestPipeline_RowErrorNamesTableAndPositionButNoValue(t *testing.T) {
 	f := func(want string, value int64, use useColumn) {
 		t.Helper()
 		for snapshot, position := range map[event.Snapshot]string{"": "binlog f:7, GTID g:1", event.AnyRow: "snapshot", event.IncrementalRead: "incremental snapshot"} {
-			encoder, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", Transforms: transform.Chain{{Name: "x", Transform: use}}})
+			encoder, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql", Transforms: transform.Chain{{Name: "x", Transform: use}}})
 			if err != nil {
 				t.Fatal(err)
 			}

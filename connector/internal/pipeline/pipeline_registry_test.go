@@ -64,7 +64,7 @@ func TestPipeline_RegistersVersionsInOrder(t *testing.T) {
 	}
 	registry := &fieldCounter{}
 	cfg.Format.ValuePrinter = json.Converter{Registry: registry}
-	encoder, err := format.NewJSON(cfg.Format)
+	encoder, err := format.NewEncoder(cfg.Format)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 // tell runs items through a pipeline that counts transactions.
 func tell(t *testing.T, items []event.Item, from event.State, count bool) *pipelinetest.Transcript {
 	t.Helper()
-	j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql"})
+	j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,11 +10,11 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 )
 
-// TestStartStable looks at a transaction that is open, on a topic that comes
+// TestStartStableOffsetWatcher looks at a transaction that is open, on a topic that comes
 // later than the look.
-func TestStartStable(t *testing.T) {
+func TestStartStableOffsetWatcher(t *testing.T) {
 	kafka := kafkatest.Fake(t)
-	s := StartStable(t, kafka.Brokers(), time.Hour, "open", "never")
+	s := StartStableOffsetWatcher(t, kafka.Brokers(), time.Hour, "open", "never")
 	kafka.CreateTopic(t, "open", 1, nil)
 	cl, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.TransactionalID("open"), kgo.DefaultProduceTopic("open"))
 	if err != nil {

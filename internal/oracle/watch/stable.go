@@ -20,9 +20,9 @@ const abortGrace = 15 * time.Second
 // a stall. A broker that is down cannot abort anything.
 const maxSampleGap = 3 * time.Second
 
-// Stable verifies I9: an open transaction does not stall a partition's last stable offset for
+// StableOffsetWatcher verifies I9: an open transaction does not stall a partition's last stable offset for
 // longer than the transaction timeout plus 15 s. Its methods may be called concurrently.
-type Stable struct {
+type StableOffsetWatcher struct {
 	limit      time.Duration
 	mu         sync.Mutex // guards the fields below
 	stalls     map[partition]stall
@@ -42,20 +42,20 @@ type stall struct {
 	reported    bool
 }
 
-// NewStable returns a Stable that does not poll; the caller must call Observe.
-func NewStable(timeout time.Duration) *Stable {
-	return &Stable{limit: timeout + abortGrace, stalls: map[partition]stall{}}
+// NewStableOffsetWatcher returns a Stable that does not poll; the caller must call Observe.
+func NewStableOffsetWatcher(timeout time.Duration) *StableOffsetWatcher {
+	return &StableOffsetWatcher{limit: timeout + abortGrace, stalls: map[partition]stall{}}
 }
 
-// StartStable polls the topics four times a second until the test ends. The topics need not
+// StartStableOffsetWatcher polls the topics four times a second until the test ends. The topics need not
 // exist yet.
-func StartStable(t testing.TB, brokers []string, timeout time.Duration, topics ...string) *Stable {
+func StartStableOffsetWatcher(t testing.TB, brokers []string, timeout time.Duration, topics ...string) *StableOffsetWatcher {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.MetadataMinAge(100*time.Millisecond), kgo.RequestRetries(1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewStable(timeout)
+	s := NewStableOffsetWatcher(timeout)
 	runPeriodically(t, 250*time.Millisecond, func(ctx context.Context) { s.pollOffsets(ctx, kadm.NewClient(cl), topics) }, cl.Close)
 	return s
 }
@@ -85,7 +85,7 @@ func runPeriodically(t testing.TB, d time.Duration, f func(context.Context), end
 
 // pollOffsets observes every partition that the brokers report. It reads the end offsets first,
 // so that new records cannot look like an open transaction.
-func (s *Stable) pollOffsets(ctx context.Context, admin *kadm.Client, topics []string) {
+func (s *StableOffsetWatcher) pollOffsets(ctx context.Context, admin *kadm.Client, topics []string) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	ends, err := admin.ListEndOffsets(ctx, topics...)
@@ -105,7 +105,7 @@ func (s *Stable) pollOffsets(ctx context.Context, admin *kadm.Client, topics []s
 }
 
 // Observe records a partition's last stable offset and end offset.
-func (s *Stable) Observe(now time.Time, topic string, number int32, stable, end int64) {
+func (s *StableOffsetWatcher) Observe(now time.Time, topic string, number int32, stable, end int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := partition{topic, number}
@@ -124,14 +124,14 @@ func (s *Stable) Observe(now time.Time, topic string, number int32, stable, end 
 }
 
 // Violations returns the violations found so far.
-func (s *Stable) Violations() []string {
+func (s *StableOffsetWatcher) Violations() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.violations)
 }
 
 // Worst returns the longest stall that was observed.
-func (s *Stable) Worst() time.Duration {
+func (s *StableOffsetWatcher) Worst() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.worst

@@ -16,7 +16,7 @@ func TestStable(t *testing.T) {
 	}
 	f := func(name string, want int, samples ...sample) {
 		t.Helper()
-		s, began := NewStable(20*time.Second), time.Now()
+		s, began := NewStableOffsetWatcher(20*time.Second), time.Now()
 		for _, x := range samples {
 			for _, topic := range []string{"a", "b"} { // b is always at its end
 				end := x.end
@@ -52,7 +52,7 @@ func TestHonest(t *testing.T) {
 	}
 	f := func(name, want string, all ...says) {
 		t.Helper()
-		h := NewHonest()
+		h := NewOwnershipWatcher()
 		for _, s := range all {
 			part := daemontest.Part{Phase: s.phase, Error: s.reason, Generation: s.generation}
 			h.Observe(s.node, daemontest.Status{Parts: map[string]daemontest.Part{"connector shop": part, "cluster": {Phase: "running"}}})
@@ -72,7 +72,7 @@ func TestHonest(t *testing.T) {
 
 // TestHonest_Cluster has the view of the cluster hold a failure without a reason.
 func TestHonest_Cluster(t *testing.T) {
-	h := NewHonest()
+	h := NewOwnershipWatcher()
 	s := daemontest.Status{Cluster: daemontest.View{Connectors: map[string]daemontest.Placement{"shop": {Phase: "failed", Generation: 3}}}}
 	h.Observe("n1", s)
 	h.Observe("n2", s)

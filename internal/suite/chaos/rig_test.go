@@ -43,7 +43,7 @@ type rig struct {
 	proxy *proxy.Kafka
 	d     *daemontest.Daemon
 	props map[string]string
-	tap   *watch.Tap
+	tap   *watch.ArrivalTracker
 	tally *watch.Tally
 
 	kind    string // of the faults
@@ -70,7 +70,7 @@ func newRig(t *testing.T, g ground, kind, binary string, extra map[string]string
 	for _, topic := range r.topics() {
 		r.kafka.CreateTopic(t, topic, 3, map[string]string{"min.insync.replicas": fmt.Sprint(max(1, len(r.kafka.Brokers())-1))})
 	}
-	r.tap = watch.StartTap(t, r.kafka, r.topics()...)
+	r.tap = watch.StartArrivalTracker(t, r.kafka, r.topics()...)
 	r.proxy = proxy.StartKafka(t, r.kafka.Brokers()...)
 	r.props = connector(r.mysql, r.mysql.Addr(), r.db, serverID(r.db), min(3, len(r.kafka.Brokers())))
 	maps.Copy(r.props, extra)

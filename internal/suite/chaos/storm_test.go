@@ -32,7 +32,7 @@ type storm struct {
 	front  *proxy.Kafka // before the brokers
 	source *proxy.Proxy // before the server
 	d      *daemontest.Daemon
-	tap    *watch.Tap
+	tap    *watch.ArrivalTracker
 	tally  *watch.Tally
 	sql    *sql.DB
 	db     string
@@ -50,7 +50,7 @@ func newStorm(t *testing.T, server *mysqltest.Server, kafka *kafkatest.Cluster, 
 	for _, name := range bank.Tables() {
 		kafka.CreateTopic(t, s.topic(name), 4, nil)
 	}
-	s.tap = watch.StartTap(t, kafka, s.topic("ledger"))
+	s.tap = watch.StartArrivalTracker(t, kafka, s.topic("ledger"))
 	s.front = proxy.StartKafka(t, kafka.Brokers()...)
 	s.source = proxy.Start(t, server.Addr())
 	s.d = daemontest.New(t, daemontest.Config{

@@ -55,7 +55,7 @@ func TestFailover(t *testing.T) {
 // rows, due at fixed times.
 type measurement struct {
 	*rig
-	pulses   *watch.Tap
+	pulses   *watch.ArrivalTracker
 	ages     *watch.Tally
 	perPulse int // rows
 
@@ -75,7 +75,7 @@ func newMeasurement(t *testing.T, rows, megabytes int) *measurement {
 			r.swell(megabytes)
 		},
 	})
-	m.pulses = watch.StartTap(t, m.kafka, m.topic("pulse"))
+	m.pulses = watch.StartArrivalTracker(t, m.kafka, m.topic("pulse"))
 	return m
 }
 

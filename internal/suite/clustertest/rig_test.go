@@ -49,10 +49,10 @@ type rig struct {
 	sql    *sql.DB
 	db     string // which names the connector too
 	bank   *bank.Bank
-	tap    *watch.Tap
+	tap    *watch.ArrivalTracker
 	tally  *watch.Tally
-	stable *watch.Stable
-	honest *watch.Honest
+	stable *watch.StableOffsetWatcher
+	honest *watch.OwnershipWatcher
 	small  *Node // whose disk can be filled, nil where there is none
 }
 
@@ -107,13 +107,13 @@ func newRig(t *testing.T, o options) *rig {
 // look has everybody look on from before the start.
 func (r *rig) look() {
 	r.t.Helper()
-	r.tap = watch.StartTap(r.t, r.kafka, r.topic("ledger"))
+	r.tap = watch.StartArrivalTracker(r.t, r.kafka, r.topic("ledger"))
 	topics := []string{r.stateTopic()}
 	for _, table := range bank.Tables() {
 		topics = append(topics, r.topic(table))
 	}
-	r.stable = watch.StartStable(r.t, r.kafka.Brokers(), daemontest.TransactionTimeout, topics...)
-	r.honest = watch.StartHonest(r.t, r.Daemons())
+	r.stable = watch.StartStableOffsetWatcher(r.t, r.kafka.Brokers(), daemontest.TransactionTimeout, topics...)
+	r.honest = watch.StartOwnershipWatcher(r.t, r.Daemons())
 }
 
 func (r *rig) topic(table string) string { return r.db + "." + r.db + "." + table }

@@ -27,7 +27,7 @@ const panicPrefix = "internal error: panic"
 // Session is the input of one connector session.
 type Session struct {
 	Config  config.Config
-	Encoder *format.JSON
+	Encoder *format.Encoder
 	Tracker *schema.Tracker
 	Sink    *Sink
 
@@ -116,7 +116,7 @@ func (r *runner) runSession(s *Session) (err error) {
 	return err
 }
 
-func (r *runner) newEncoder(ctx context.Context, cfg format.Config) (_ *format.JSON, err error) {
+func (r *runner) newEncoder(ctx context.Context, cfg format.Config) (_ *format.Encoder, err error) {
 	cfg.RunID = "run"
 	open := func(registry.Config) (config.SchemaIDs, error) { return r.registry, nil }
 	for _, printer := range []*shape.Printer{&cfg.KeyPrinter, &cfg.ValuePrinter} {
@@ -124,7 +124,7 @@ func (r *runner) newEncoder(ctx context.Context, cfg format.Config) (_ *format.J
 			return nil, err
 		}
 	}
-	return format.NewJSON(cfg)
+	return format.NewEncoder(cfg)
 }
 
 func recoverPanic(err *error) {

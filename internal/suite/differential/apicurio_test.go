@@ -122,7 +122,7 @@ func (r *round) runWithRegistry(c *testCase, count *tally) {
 	check(config.OpenRegistries(r.t.Context(), &cfg.Format, nil))
 	cfg.Format.RunID, cfg.Format.Clock = "run", func() int64 { return (eventMicros + 5_000_000) * 1000 }
 	ours := &encoder{table: table}
-	ours.json, err = format.NewJSON(cfg.Format)
+	ours.json, err = format.NewEncoder(cfg.Format)
 	check(err)
 	ours.plan, ours.planErr = ours.json.Plan(table)
 

@@ -16,7 +16,7 @@ const eventMicros = 1_700_000_000_123_456
 
 // encoder is cdcd's side of a case.
 type encoder struct {
-	json    *format.JSON
+	json    *format.Encoder
 	table   *schema.Table
 	plan    format.Plan
 	planErr error
@@ -30,7 +30,7 @@ func newEncoder(properties map[string]string, table *schema.Table) (*encoder, er
 	}
 	cfg.Format.RunID, cfg.Format.Clock = "run", func() int64 { return (eventMicros + 5_000_000) * 1000 }
 	e := &encoder{table: table}
-	if e.json, err = format.NewJSON(cfg.Format); err != nil {
+	if e.json, err = format.NewEncoder(cfg.Format); err != nil {
 		return nil, err
 	}
 	e.plan, e.planErr = e.json.Plan(table)

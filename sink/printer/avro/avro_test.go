@@ -72,9 +72,9 @@ func record(t *testing.T, c avro.Converter, n *shape.Node, v shape.Value) string
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := &shape.Row{Room: new(shape.Room)}
+	row := &shape.Row{Room: new(shape.Arena)}
 	row.Images[shape.After] = []event.Value{{Kind: event.Int}}
-	compiled, _, err := programs[0].Append(nil, new(shape.Shared), row)
+	compiled, _, err := programs[0].Append(nil, new(shape.EventCache), row)
 	if err != nil || !bytes.Equal(compiled, whole) {
 		t.Errorf("compiled %x, %v; whole %x", compiled, err, whole)
 	}

@@ -20,7 +20,7 @@ func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder
 		return floatEncoder(r)
 	case shape.StoredReading:
 		return storedEncoder(r)
-	case shape.MadeReading:
+	case shape.ComputedReading:
 		return computedEncoder(r.Append, r.Kind == shape.String && !r.Plain)
 	case shape.PaddedReading:
 		return computedEncoder(r.Append, false)

@@ -151,7 +151,7 @@ func (c *compiler) compileNode(n *shape.Node) {
 		c.Cells(from.Image, []shape.Cell{c.compileColumn(s, from)})
 	case shape.Constant:
 		c.Text(c.appendValue(nil, s, &from.Value)...)
-	case shape.Number:
+	case shape.EventInt:
 		c.FactNumber(from, c.appendNull(nil, s), func(dst []byte, n int64) []byte {
 			dst = append(dst, branch.value...)
 			if s.Kind == shape.String {
@@ -160,7 +160,7 @@ func (c *compiler) compileNode(n *shape.Node) {
 			v := shape.Integer(s.Kind, n)
 			return c.appendBare(dst, s, &v)
 		})
-	case shape.Word:
+	case shape.EventString:
 		c.FactWord(from, c.appendNull(nil, s), func(dst []byte, text string) []byte {
 			return appendText(append(dst, branch.value...), []byte(text))
 		})

@@ -40,15 +40,15 @@ func (e *composer) convertAttribute(name string, n *shape.Node) *shape.Node {
 	return &shape.Node{Schema: s, Source: withDefault(n).Source}
 }
 
-// withDefault is like [shape.Node.Defaulted], but keeps a [shape.Word] source, which is
+// withDefault is like [shape.Node.Defaulted], but keeps a [shape.EventString] source, which is
 // evaluated only once per event.
 func withDefault(n *shape.Node) *shape.Node {
-	word, ok := n.Source.(shape.Word)
+	word, ok := n.Source.(shape.EventString)
 	if !ok || n.Schema.Default == nil {
 		return n.Defaulted()
 	}
 	fallback := string(n.Schema.Default.Bytes)
-	return &shape.Node{Schema: n.Schema, Source: shape.Word(func(e *shape.Event) (string, bool) {
+	return &shape.Node{Schema: n.Schema, Source: shape.EventString(func(e *shape.Event) (string, bool) {
 		if text, ok := word(e); ok {
 			return text, true
 		}
@@ -60,14 +60,14 @@ func withDefault(n *shape.Node) *shape.Node {
 func decimalSource(n *shape.Node) shape.Source {
 	n = n.Defaulted()
 	switch from := n.Source.(type) {
-	case shape.Number, shape.Late: // the printers convert these to strings
+	case shape.EventInt, shape.Late: // the printers convert these to strings
 		return from
 	case shape.Constant:
 		if from.Value.Null() {
 			return from
 		}
 		return shape.Constant{Value: shape.Text(strconv.FormatInt(from.Value.Int64(), 10))}
-	case *shape.Column, shape.Computed, shape.RowNumber, shape.Word:
+	case *shape.Column, shape.Computed, shape.RowNumber, shape.EventString:
 	}
 	return shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := n.Value(r)

@@ -44,7 +44,7 @@ func inAvro(connector string, events shape.Printer) cloudevents.Converter {
 func TestAppend_Allocates(t *testing.T) {
 	plain := cloudevents.Converter{Connector: "mysql", Events: json.Converter{Framed: "data"}, Extensions: true}
 	for name, c := range map[string]cloudevents.Converter{"json": plain, "json with avro": inAvro("mysql", json.Converter{}), "avro": inAvro("mysql", nil)} {
-		j, err := format.NewJSON(format.Config{TopicPrefix: "p", Connector: "mysql", ValuePrinter: c})
+		j, err := format.NewEncoder(format.Config{TopicPrefix: "p", Connector: "mysql", ValuePrinter: c})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestEnvelop_Refuses(t *testing.T) {
 		c.Connector, c.Events = "mysql", json.Converter{}
 		made, err := c.Envelop("t", value, header)
 		if err == nil { // a value may be null in another row
-			_, err = made.Value.Value(&shape.Row{Room: new(shape.Room)})
+			_, err = made.Value.Value(&shape.Row{Room: new(shape.Arena)})
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

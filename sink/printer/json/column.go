@@ -18,7 +18,7 @@ func (c Converter) columnEncoder(s *shape.Schema, r shape.Reading) shape.Encoder
 		return floatEncoder(r)
 	case shape.StoredReading:
 		return storedEncoder(r)
-	case shape.MadeReading:
+	case shape.ComputedReading:
 		return computedEncoder(r)
 	case shape.PaddedReading:
 		return func(dst []byte, v *event.Value) []byte {
@@ -109,7 +109,7 @@ func storedEncoder(r shape.StoredReading) shape.Encoder {
 // computedEncoder returns an encoder for a computed string or bytes. If the value needs
 // escaping or base64, the encoder appends the raw value, appends its encoding, and moves the
 // encoding over the raw value.
-func computedEncoder(r shape.MadeReading) shape.Encoder {
+func computedEncoder(r shape.ComputedReading) shape.Encoder {
 	read := r.Append
 	if r.Plain {
 		return func(dst []byte, v *event.Value) []byte {

@@ -114,13 +114,13 @@ func (c *compiler) compileNode(n *shape.Node) {
 		c.Cells(from.Image, []shape.Cell{c.compileColumn(nil, s, from)})
 	case shape.Constant:
 		c.Text(c.appendValue(nil, s, &from.Value)...)
-	case shape.Number:
+	case shape.EventInt:
 		if s.Kind == shape.String {
 			c.FactNumber(from, c.appendNull(nil, s), appendDigits)
 		} else {
 			c.FactDecimal(from, c.appendNull(nil, s))
 		}
-	case shape.Word:
+	case shape.EventString:
 		c.FactWord(from, c.appendNull(nil, s), func(dst []byte, text string) []byte { return appendString(dst, []byte(text)) })
 	case shape.Computed:
 		c.Computed(from, func(dst []byte, v *shape.Value) []byte { return c.appendValue(dst, s, v) })

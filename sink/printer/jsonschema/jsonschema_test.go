@@ -42,7 +42,7 @@ func TestFront(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, _, err := programs[0].Append(nil, new(shape.Shared), &shape.Row{Room: new(shape.Room)})
+	got, _, err := programs[0].Append(nil, new(shape.EventCache), &shape.Row{Room: new(shape.Arena)})
 	if err != nil || string(got) != `id:{"f":null}` || registered.Topic != "t" || registered.Name != "a.B" {
 		t.Errorf("%s, %v, %+v", got, err, registered)
 	}

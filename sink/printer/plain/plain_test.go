@@ -106,9 +106,9 @@ func TestGap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		shared := new(shape.Shared)
+		shared := new(shape.EventCache)
 		programs[0].Share(shared, new(shape.Event))
-		text, late, err := programs[0].Append([]byte("<"), shared, &shape.Row{Room: new(shape.Room)})
+		text, late, err := programs[0].Append([]byte("<"), shared, &shape.Row{Room: new(shape.Arena)})
 		if err != nil {
 			t.Fatal(err)
 		}

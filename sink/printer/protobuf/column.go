@@ -24,7 +24,7 @@ func (c Converter) columnEncoder(f field, r shape.Reading) shape.Encoder {
 		return floatEncoder(f, r)
 	case shape.StoredReading:
 		return storedEncoder(f, r)
-	case shape.MadeReading:
+	case shape.ComputedReading:
 		return computedEncoder(f, r.Append, r.Kind == shape.String && !r.Plain)
 	case shape.PaddedReading:
 		return computedEncoder(f, r.Append, false)

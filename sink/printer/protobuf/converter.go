@@ -141,7 +141,7 @@ func (c *compiler) compileNode(f field, n *shape.Node) {
 	case *shape.Column: // handled by [compiler.compileFields]
 	case shape.Constant:
 		c.Text(write(nil, &from.Value)...)
-	case shape.Number:
+	case shape.EventInt:
 		c.FactNumber(from, write(nil, &shape.Value{}), func(dst []byte, n int64) []byte {
 			if f.schema.Kind == shape.String {
 				var digits [20]byte
@@ -149,7 +149,7 @@ func (c *compiler) compileNode(f field, n *shape.Node) {
 			}
 			return write(dst, new(shape.Integer(f.schema.Kind, n)))
 		})
-	case shape.Word:
+	case shape.EventString:
 		c.FactWord(from, write(nil, &shape.Value{}), func(dst []byte, text string) []byte { return write(dst, new(shape.Text(text))) })
 	case shape.Computed:
 		c.Computed(from, write)

@@ -140,9 +140,9 @@ func record(t *testing.T, c Converter, n *shape.Node, v shape.Value) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := &shape.Row{Room: new(shape.Room)}
+	row := &shape.Row{Room: new(shape.Arena)}
 	row.Images[shape.After] = []event.Value{{Kind: event.Int}}
-	compiled, _, err := programs[0].Append(nil, new(shape.Shared), row)
+	compiled, _, err := programs[0].Append(nil, new(shape.EventCache), row)
 	if err != nil || !bytes.Equal(compiled, whole) {
 		t.Errorf("compiled %x, %v; whole %x", compiled, err, whole)
 	}
@@ -314,10 +314,10 @@ func BenchmarkColumns(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	r := &shape.Row{Room: new(shape.Room)}
+	r := &shape.Row{Room: new(shape.Arena)}
 	r.Images[shape.After] = []event.Value{{Kind: event.String, Bytes: []byte(strings.Repeat("a", 150))}, {Kind: event.Int, Num: 5}, {Kind: event.Decimal, Num: 5}, {Kind: event.Int}, {Kind: event.Int}}
 	var dst []byte
-	shared := new(shape.Shared)
+	shared := new(shape.EventCache)
 	b.ReportAllocs()
 	for b.Loop() {
 		if dst, _, err = programs[0].Append(dst[:0], shared, r); err != nil {

@@ -56,7 +56,7 @@ func NewEncoder(r shape.Reading, write shape.Writer) shape.Encoder {
 		return func(dst []byte, _ *event.Value) []byte { return append(dst, text...) }
 	}
 	return func(dst []byte, v *event.Value) []byte {
-		read := r.Read(v, new(shape.Room))
+		read := r.Read(v, new(shape.Arena))
 		if read.Null() {
 			return nil
 		}

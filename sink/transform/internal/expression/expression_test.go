@@ -25,7 +25,7 @@ func describe(source string, language Language, r *Record) (string, error) {
 		return "error", err
 	}
 	f := newFrame(e)
-	f.row = &shape.Row{Room: new(shape.Room)}
+	f.row = &shape.Row{Room: new(shape.Arena)}
 	v, err := e.Plan(r).evaluate(f)
 	switch {
 	case err != nil:
@@ -57,7 +57,7 @@ func updateShape() *Record {
 
 // updateRow is a row for updateShape in which the name changes from "old".
 func updateRow(n uint64, name string) *shape.Row {
-	r := &shape.Row{Room: new(shape.Room)}
+	r := &shape.Row{Room: new(shape.Arena)}
 	for image, name := range map[shape.Image]string{shape.Before: "old", shape.After: name} {
 		r.Images[image] = []event.Value{{Kind: event.Int, Num: n}, {Kind: event.String, Bytes: []byte(name)}, {Kind: event.Decimal, Num: 1250}}
 	}

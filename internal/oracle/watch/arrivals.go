@@ -13,10 +13,10 @@ import (
 	"cdcd/internal/testenv/kafkatest"
 )
 
-// Tap continuously consumes committed records, and tracks which rows arrived and when. A row is
+// ArrivalTracker continuously consumes committed records, and tracks which rows arrived and when. A row is
 // identified by its id column and should appear once in each topic. Its methods may be called
 // concurrently.
-type Tap struct {
+type ArrivalTracker struct {
 	topics    int
 	mu        sync.Mutex // guards the fields below
 	counts    map[int]map[string]int
@@ -24,8 +24,8 @@ type Tap struct {
 	err       error
 }
 
-// StartTap consumes the topics until the test ends. They must already exist.
-func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
+// StartArrivalTracker consumes the topics until the test ends. They must already exist.
+func StartArrivalTracker(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *ArrivalTracker {
 	t.Helper()
 	cl, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.ConsumeTopics(topics...),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(50*time.Millisecond),
@@ -33,7 +33,7 @@ func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &Tap{topics: len(topics), counts: map[int]map[string]int{}, arrivedAt: map[int]time.Time{}}
+	p := &ArrivalTracker{topics: len(topics), counts: map[int]map[string]int{}, arrivedAt: map[int]time.Time{}}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	var reading sync.WaitGroup
 	reading.Go(func() { p.read(ctx, cl) })
@@ -45,13 +45,13 @@ func StartTap(t testing.TB, kafka *kafkatest.Cluster, topics ...string) *Tap {
 	return p
 }
 
-func (p *Tap) read(ctx context.Context, cl *kgo.Client) {
+func (p *ArrivalTracker) read(ctx context.Context, cl *kgo.Client) {
 	for ctx.Err() == nil {
 		cl.PollFetches(ctx).EachRecord(p.handleRecord)
 	}
 }
 
-func (p *Tap) handleRecord(r *kgo.Record) {
+func (p *ArrivalTracker) handleRecord(r *kgo.Record) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var e struct{ After struct{ ID int } }
@@ -70,7 +70,7 @@ func (p *Tap) handleRecord(r *kgo.Record) {
 }
 
 // Arrived returns the time by which a row had arrived in all topics.
-func (p *Tap) Arrived(id int) (at time.Time, ok bool) {
+func (p *ArrivalTracker) Arrived(id int) (at time.Time, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at, ok = p.arrivedAt[id]
@@ -78,7 +78,7 @@ func (p *Tap) Arrived(id int) (at time.Time, ok bool) {
 }
 
 // Records returns the number of records received.
-func (p *Tap) Records() (n int) {
+func (p *ArrivalTracker) Records() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, topics := range p.counts {
@@ -90,14 +90,14 @@ func (p *Tap) Records() (n int) {
 }
 
 // Complete reports whether the rows 1 to last have arrived.
-func (p *Tap) Complete(last int) bool {
+func (p *ArrivalTracker) Complete(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.arrivedAt) >= last
 }
 
 // Beyond reports whether a row with an ID above last has arrived.
-func (p *Tap) Beyond(last int) bool {
+func (p *ArrivalTracker) Beyond(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id := range p.counts {
@@ -109,7 +109,7 @@ func (p *Tap) Beyond(last int) bool {
 }
 
 // Twice returns the rows that arrived more than once in a topic.
-func (p *Tap) Twice() (ids []int) {
+func (p *ArrivalTracker) Twice() (ids []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, topics := range p.counts {
@@ -124,7 +124,7 @@ func (p *Tap) Twice() (ids []int) {
 }
 
 // Check fails the test unless exactly the rows 1 to last have arrived.
-func (p *Tap) Check(t testing.TB, last int) {
+func (p *ArrivalTracker) Check(t testing.TB, last int) {
 	t.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,10 +11,10 @@ import (
 	"cdcd/internal/testenv/daemontest"
 )
 
-// Honest verifies I10: at most one node ever reports running a given generation of a connector,
+// OwnershipWatcher verifies I10: at most one node ever reports running a given generation of a connector,
 // and every failed connector has a reason. Generations are never reused, so the timing of the
 // samples does not matter. Its methods may be called concurrently.
-type Honest struct {
+type OwnershipWatcher struct {
 	mu         sync.Mutex // guards the fields below
 	owners     map[placement]string
 	reported   map[placement]bool // failures without a reason that were already reported
@@ -27,16 +27,16 @@ type placement struct {
 	generation uint64
 }
 
-// NewHonest returns an Honest that does not poll; the caller must call Observe.
-func NewHonest() *Honest {
-	return &Honest{owners: map[placement]string{}, reported: map[placement]bool{}}
+// NewOwnershipWatcher returns an Honest that does not poll; the caller must call Observe.
+func NewOwnershipWatcher() *OwnershipWatcher {
+	return &OwnershipWatcher{owners: map[placement]string{}, reported: map[placement]bool{}}
 }
 
-// StartHonest polls the nodes, keyed by ID, ten times a second until the test ends. Each node
+// StartOwnershipWatcher polls the nodes, keyed by ID, ten times a second until the test ends. Each node
 // is polled separately, so an unresponsive one does not delay the others.
-func StartHonest(t testing.TB, nodes map[string]*daemontest.Daemon) *Honest {
+func StartOwnershipWatcher(t testing.TB, nodes map[string]*daemontest.Daemon) *OwnershipWatcher {
 	t.Helper()
-	h := NewHonest()
+	h := NewOwnershipWatcher()
 	for id, d := range nodes {
 		runPeriodically(t, 100*time.Millisecond, func(context.Context) {
 			if s, ok := d.Status(); ok {
@@ -48,7 +48,7 @@ func StartHonest(t testing.TB, nodes map[string]*daemontest.Daemon) *Honest {
 }
 
 // Observe checks one status response of a node.
-func (h *Honest) Observe(node string, s daemontest.Status) {
+func (h *OwnershipWatcher) Observe(node string, s daemontest.Status) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.samples++
@@ -70,26 +70,26 @@ func (h *Honest) Observe(node string, s daemontest.Status) {
 }
 
 // checkFailureReason reports a failure without a reason, once for each placement.
-func (h *Honest) checkFailureReason(p placement, node, phase, reason string) {
+func (h *OwnershipWatcher) checkFailureReason(p placement, node, phase, reason string) {
 	if phase == "failed" && reason == "" && !h.reported[p] {
 		h.reported[p] = true
 		h.addViolation("I10: connector %s, generation %d: %s reported a failure without a reason", p.connector, p.generation, node)
 	}
 }
 
-func (h *Honest) addViolation(format string, args ...any) {
+func (h *OwnershipWatcher) addViolation(format string, args ...any) {
 	h.violations = append(h.violations, fmt.Sprintf(format, args...))
 }
 
 // Violations returns the violations found so far.
-func (h *Honest) Violations() []string {
+func (h *OwnershipWatcher) Violations() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.violations)
 }
 
 // Summary returns the number of samples and placements in one line.
-func (h *Honest) Summary() string {
+func (h *OwnershipWatcher) Summary() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return fmt.Sprintf("%d status responses, %d placements that ran", h.samples, len(h.owners))

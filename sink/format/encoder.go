@@ -1,0 +1,145 @@
+package format
+
+import (
+	"fmt"
+	"sync"
+
+	"cdcd/schema"
+	"cdcd/sink/printer/json"
+	"cdcd/sink/printer/plain"
+	"cdcd/sink/shape"
+	"cdcd/sink/transform"
+)
+
+// Encoder compiles plans that encode Debezium's change events. It supports every
+// printer; the default matches Kafka Connect's JsonConverter. It is safe for concurrent use.
+type Encoder struct {
+	cfg      Config
+	comments bool               // column comments are part of the schema
+	context  []transform.Header // the context headers of every record
+	tags     []transform.Header // the headers for statement tags
+
+	// The context and tag headers, compiled.
+	commonHeaders map[transform.Header]*header
+	commonLists   []*headerList // the context headers alone, and followed by the tags
+
+	systemTime bool // no other clock is configured
+
+	key, value, header shape.Printer
+
+	source *shape.Node   // the source block, without a table
+	block  shape.Field   // the envelope's transaction field
+	times  []*shape.Node // the envelope's ts_ms, ts_us and ts_ns
+
+	mu     sync.Mutex
+	topics map[string]*Topic // guarded by mu; interned for the life of the Encoder
+}
+
+// NewEncoder validates cfg and completes it with Debezium's defaults. An error
+// names the property that is wrong.
+func NewEncoder(cfg Config) (*Encoder, error) {
+	systemTime := cfg.Clock == nil
+	if err := cfg.setDefaultsAndValidate(); err != nil {
+		return nil, err
+	}
+	enc := &Encoder{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
+	enc.comments = cfg.Comments || cfg.Connector == "mariadb" // Debezium's MariaDB connector ignores the property
+	enc.context, enc.tags = enc.contextHeaders(), tagHeaders(cfg.Tags)
+	enc.key, enc.value = cfg.KeyPrinter, cfg.ValuePrinter
+	if enc.key == nil {
+		enc.key = json.Converter{Schemas: cfg.KeySchemas, KeepNulls: cfg.KeepNulls, DecimalNumeric: cfg.DecimalNumeric}
+	}
+	if enc.value == nil {
+		enc.value = json.Converter{Schemas: cfg.ValueSchemas, KeepNulls: cfg.KeepNulls, DecimalNumeric: cfg.DecimalNumeric}
+	}
+	if enc.header = cfg.HeaderPrinter; enc.header == nil {
+		enc.header = plain.Simple{}
+	}
+	if err := enc.compileCommonHeaders(); err != nil {
+		return nil, err
+	}
+	enc.source, enc.block, enc.times = enc.sourceBlock(), transactionBlock(), processingTimeNodes()
+	return enc, nil
+}
+
+// Plan compiles t. The plan is immutable and may be used by several goroutines, each with its
+// own Batch. An error names the table and the column that cannot be encoded.
+func (enc *Encoder) Plan(t *schema.Table) (Plan, error) {
+	columns, err := enc.compileColumns(t)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+	}
+	topic, err := enc.Topic(t)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+	}
+	p := &plan{encoder: enc, table: t, topic: topic}
+	if err := p.compile(columns); err != nil {
+		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+	}
+	return p, nil
+}
+
+func (enc *Encoder) compileColumns(t *schema.Table) ([]column, error) {
+	columns := make([]column, len(t.Columns))
+	for i := range t.Columns {
+		if t.Columns[i].Implicit {
+			continue // implicit columns are never published
+		}
+		var err error
+		if columns[i], err = enc.compileColumn(t.ID, enc.withTextDefault(t, i)); err != nil {
+			return nil, err
+		}
+	}
+	if enc.cfg.KeysAsStreamed {
+		enc.streamKeyColumns(t, columns)
+	}
+	return columns, nil
+}
+
+// Topic returns the topic of t before transforms.
+func (enc *Encoder) Topic(t *schema.Table) (string, error) { return enc.cfg.tableTopic(t.ID) }
+
+// Feeds reports whether the records of t go to topic, before transforms.
+func (enc *Encoder) Feeds(t *schema.Table, topic string) bool {
+	name, err := enc.Topic(t)
+	return err == nil && name == topic
+}
+
+// Keyed reports whether the records of t have a key.
+func (enc *Encoder) Keyed(t *schema.Table) bool { return len(enc.keyColumns(t)) > 0 }
+
+// now returns the processing time of an event, in nanoseconds.
+func (enc *Encoder) now(s *scratch) int64 {
+	if enc.systemTime {
+		return s.clock.now()
+	}
+	return enc.cfg.Clock()
+}
+
+func (enc *Encoder) internTopic(name string) *Topic {
+	enc.mu.Lock()
+	defer enc.mu.Unlock()
+	t := enc.topics[name]
+	if t == nil {
+		t = &Topic{Name: name}
+		enc.topics[name] = t
+	}
+	return t
+}
+
+// keyColumns returns the columns of the record key.
+// Source: Key.keyColumns.
+func (enc *Encoder) keyColumns(t *schema.Table) []int {
+	if enc.cfg.KeyColumns != nil {
+		if key := enc.cfg.KeyColumns(t); len(key) > 0 {
+			return key
+		}
+	}
+	return t.Key
+}
+
+// isCaptured reports whether a column is included in the value.
+func (enc *Encoder) isCaptured(id schema.ID, column string) bool {
+	return enc.cfg.CaptureColumn == nil || enc.cfg.CaptureColumn(id, column)
+}
