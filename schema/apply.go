@@ -10,9 +10,8 @@ import (
 )
 
 // ErrDDL means that a statement cannot be parsed or is unsupported. [Tracker.Follow] continues
-// after such a statement if that is safe. The text is stored in Table.Unread, so it is kept
-// stable.
-var ErrDDL = errors.New("the statement is not understood")
+// after such a statement if that is safe.
+var ErrDDL = errors.New("unsupported or invalid DDL statement")
 
 // ErrRows means that a statement changed rows but the binlog has no row events for it.
 var ErrRows = errors.New("rows were changed by a statement that was logged in statement format; set binlog_format=ROW")

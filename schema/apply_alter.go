@@ -257,7 +257,7 @@ func (a *alteration) alterColumn(def *ast.ColumnDef) error {
 // checkColumn returns an error if the table has no such column.
 func (a *alteration) checkColumn(name *ast.ColumnName) error {
 	if a.before.Column(name.Name.O) < 0 {
-		return fmt.Errorf("column %s is not known", name.Name.O)
+		return fmt.Errorf("unknown column %s", name.Name.O)
 	}
 	return nil
 }
@@ -273,7 +273,7 @@ func (a *alteration) renameIndex(from, to string) error {
 		return nil
 	}
 	if i < 0 {
-		return fmt.Errorf("index %s is not known", from)
+		return fmt.Errorf("unknown index %s", from)
 	}
 	a.after.Indexes[i].Name = to
 	return nil
@@ -304,7 +304,7 @@ func (a *alteration) apply() error {
 	}
 	a.f.appendRowEndToKeys(a.after)
 	if name, ok := a.findDuplicate(); ok {
-		return fmt.Errorf("column %s is known already", name)
+		return fmt.Errorf("duplicate column %s", name)
 	}
 	return a.after.finishIndexes()
 }
@@ -358,7 +358,7 @@ func (d *columnDefinition) insertInto(slots []columnSlot) ([]columnSlot, error) 
 	case d.after != "":
 		i := slices.IndexFunc(slots, func(p columnSlot) bool { return equalFold(p.column.Name, d.after) })
 		if i < 0 {
-			return nil, fmt.Errorf("column %s is not known", d.after)
+			return nil, fmt.Errorf("unknown column %s", d.after)
 		}
 		return slices.Insert(slots, i+1, p), nil
 	case d.old == "":

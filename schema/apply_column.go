@@ -84,7 +84,7 @@ func (c *Column) applyOption(o *ast.ColumnOption) (*Index, error) {
 	case ast.ColumnOptionCheck, ast.ColumnOptionColumnFormat, ast.ColumnOptionStorage,
 		ast.ColumnOptionSecondaryEngineAttribute:
 	default:
-		return nil, fmt.Errorf("%w: an attribute of column %s", ErrDDL, c.Name)
+		return nil, fmt.Errorf("%w: unsupported attribute of column %s", ErrDDL, c.Name)
 	}
 	return nil, nil
 }

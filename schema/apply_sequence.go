@@ -31,7 +31,7 @@ func (f *applier) makeSequence(id ID) {
 // table is unsupported, because a sequence's columns are not tracked.
 func (f *applier) alterSequence(id ID, s *ast.AlterTableStmt) error {
 	if f.src.notSequence {
-		return fmt.Errorf("%w: a sequence becomes a table", ErrDDL)
+		return fmt.Errorf("%w: cannot convert a sequence to a table", ErrDDL)
 	}
 	for _, spec := range s.Specs {
 		if spec.Tp == ast.AlterTableRenameTable {

@@ -19,7 +19,7 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 	case s.TemporaryKeyword != ast.TemporaryNone, s.IfNotExists && f.lookupEntry(id) != nil:
 		return nil
 	case s.Select != nil:
-		return fmt.Errorf("%w: CREATE TABLE ... SELECT outside of row format", ErrDDL)
+		return fmt.Errorf("%w: CREATE TABLE ... SELECT requires binlog_format=ROW", ErrDDL)
 	case s.ReferTable != nil:
 		f.createLike(id, f.lookupEntry(f.resolveName(s.ReferTable)))
 		return nil

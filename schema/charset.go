@@ -48,7 +48,7 @@ func charsetName(s string) (string, error) {
 		s = "utf8mb3"
 	}
 	if !slices.Contains(charsets, s) {
-		return "", fmt.Errorf("the character set %q is not known", s)
+		return "", fmt.Errorf("unknown character set %q", s)
 	}
 	return s, nil
 }
@@ -99,7 +99,7 @@ func (c *charsetClause) applyCollation(e encoding) (encoding, error) {
 	}
 	charset, err := charsetOf(c.collation, e.charset)
 	if err == nil && c.charset != "" && charset != e.charset {
-		err = fmt.Errorf("the collation %q is not of the character set %q", c.collation, e.charset)
+		err = fmt.Errorf("collation %q does not belong to character set %q", c.collation, e.charset)
 	}
 	return encoding{charset, canonicalCollation(c.collation, charset)}, err
 }

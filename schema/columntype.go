@@ -60,8 +60,8 @@ var typeSuffixes = []struct {
 }
 
 var (
-	errNoType  = errors.New("its type is not known")
-	errMembers = errors.New("its labels are not understood")
+	errNoType  = errors.New("unknown column type")
+	errMembers = errors.New("cannot parse the ENUM or SET labels")
 )
 
 // readType parses the type at the start of tokens, including its parenthesized arguments, into
@@ -110,7 +110,7 @@ func (c *Column) readSize(inside []token) error {
 		}
 		n, err := strconv.ParseUint(t.text, 10, 32)
 		if t.kind != tokenNumber || i > 2 || err != nil {
-			return fmt.Errorf("the size of its type %s is not a number", c.TypeText)
+			return fmt.Errorf("the size of type %s is not a number", c.TypeText)
 		}
 		numbers = append(numbers, int(n))
 	}

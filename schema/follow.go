@@ -67,7 +67,7 @@ func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 		}
 		id := t.normalizeID(to[i])
 		if t.Table(id) != nil && !renamed[id] {
-			return fmt.Errorf("%s %s: table %s is there already", k, subjectName(tokens, d.Database), id)
+			return fmt.Errorf("%s %s: table %s already exists", k, subjectName(tokens, d.Database), id)
 		}
 		renamed[t.normalizeID(from[i])] = true
 	}

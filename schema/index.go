@@ -28,7 +28,7 @@ func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 		if k.period != "" {
 			p := t.findIndex(periodPrefix + k.period)
 			if p < 0 {
-				return fmt.Errorf("period %s is not known", k.period)
+				return fmt.Errorf("unknown period %s", k.period)
 			}
 			k.Columns = append(k.Columns, t.Indexes[p].Columns[1], t.Indexes[p].Columns[0])
 		}
@@ -50,7 +50,7 @@ func (t *Table) finishIndexes() error {
 		for j, name := range ix.Columns {
 			c := t.Column(name)
 			if c < 0 {
-				return fmt.Errorf("index column %s is not known", name)
+				return fmt.Errorf("unknown index column %s", name)
 			}
 			ix.Columns[j] = t.Columns[c].Name
 		}
@@ -167,7 +167,7 @@ func (t *Table) dropIndex(name string, ifExists bool) error {
 		if ifExists {
 			return nil
 		}
-		return fmt.Errorf("index %s is not known", name)
+		return fmt.Errorf("unknown index %s", name)
 	}
 	t.Indexes = slices.Delete(t.Indexes, i, i+1)
 	return nil

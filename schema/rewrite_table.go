@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-var errSyntax = errors.New("its syntax is not understood")
+var errSyntax = errors.New("unsupported syntax")
 
 // rewriteStatement rewrites a statement for the parser, following the rules in rewrite.go.
 func rewriteStatement(kind statementKind, tokens []token, mode uint64, flavor Flavor) (*rewritten, error) {

@@ -52,7 +52,7 @@ type Table struct {
 	// Unread or From is set.
 	Dropped bool `json:"dropped,omitempty"`
 	// Unread is the reason why the table's definition became unknown, if it did. It contains
-	// the text of a DDL error, so those texts are stored data and part of the content hash.
+	// the text of a DDL error, whose wording depends on the release that stored it.
 	Unread string `json:"unread,omitempty"`
 	// From, if set, marks a supplied definition that is not current yet. It is the ID of the
 	// transaction from which the definition applies. See [Tracker.Give].
