@@ -55,13 +55,20 @@ func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 	}
 	r := &Recovery{Node: cfg.NodeID, cfg: cfg, bolt: bolt, store: bolt}
 	if err := r.planMembership(keep); err != nil {
-		return nil, errors.Join(err, bolt.Close())
+		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
 }
 
-// Close unlocks the data directory.
-func (r *Recovery) Close() error { return r.bolt.Close() }
+// Close unlocks the data directory. If the process runs as root, it first gives the new files to
+// the node's user, even if Commit failed.
+func (r *Recovery) Close() error {
+	err := restoreOwner(r.cfg.DataDir)
+	if err != nil {
+		err = fmt.Errorf("cannot restore the owner of %s; run chown -R with the node's user before you start it: %w", r.cfg.DataDir, err)
+	}
+	return errors.Join(err, r.bolt.Close())
+}
 
 func (r *Recovery) planMembership(keep []string) error {
 	var err error

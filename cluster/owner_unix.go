@@ -1,0 +1,48 @@
+//go:build unix
+
+package cluster
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+)
+
+// restoreOwner gives the files that a recovery created as root to the owner of raft.db, which
+// is the user that runs the node. That user controls the directory, so links are not followed.
+func restoreOwner(dir string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	info, err := root.Lstat("raft.db")
+	if err != nil {
+		return err
+	}
+	owner, ok := info.Sys().(*syscall.Stat_t)
+	if !ok || owner.Uid == 0 {
+		return nil
+	}
+	chown := func(path string, _ fs.DirEntry, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		info, statErr := root.Lstat(path)
+		if err := errors.Join(err, statErr); err != nil {
+			return err
+		}
+		if file, ok := info.Sys().(*syscall.Stat_t); ok && file.Uid == 0 && (info.IsDir() || file.Nlink == 1) {
+			return root.Lchown(path, int(owner.Uid), int(owner.Gid))
+		}
+		return nil
+	}
+	for _, name := range []string{"node.json", "node.json.new", "snapshots"} {
+		err = errors.Join(err, fs.WalkDir(root.FS(), name, chown))
+	}
+	return err
+}
