@@ -2,5 +2,5 @@
 //
 // A [Decoder] turns a [Record] from any Kafka client into a [Change]. A [Table] writes it to
 // a read model unless a later change was applied; a [Ledger] makes the same decision for SQL
-// of your own. An [Assembler] puts the source's transactions together again.
+// of your own. An [Assembler] reassembles source transactions.
 package cdcd

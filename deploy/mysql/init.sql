@@ -1,4 +1,4 @@
--- Run once by the MySQL image, on an empty data folder.
+-- Run once by the MySQL image, on an empty data directory.
 CREATE USER 'cdcd'@'%' IDENTIFIED BY 'cdcd';
 GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO 'cdcd'@'%';
 GRANT SELECT ON shop.* TO 'cdcd'@'%';

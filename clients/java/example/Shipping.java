@@ -23,7 +23,7 @@ public final class Shipping {
 
   private Shipping() {}
 
-  /** Consumes until the process is ended. */
+  /** Consumes until the process is stopped. */
   public static void main(String[] args) throws SQLException {
     if (args.length != 3) {
       System.err.println("usage: Shipping BROKERS TOPIC SQLITE_FILE");

@@ -31,7 +31,7 @@ import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
 
-/** Answers each line of JSON on standard input with one on standard output. */
+/** Reads JSON requests from stdin and writes responses to stdout, one per line. */
 public final class Oracle {
   private final ObjectMapper mapper = new ObjectMapper();
   private final JsonConverter reader = new JsonConverter(false);
@@ -156,7 +156,7 @@ public final class Oracle {
     return new SchemaAndValue(schema, withBuffers(schema, data.value()));
   }
 
-  /** Debezium has binary columns in buffers, and BIT values and geometries in arrays. */
+  /** Debezium uses ByteBuffer for binary columns, and byte[] for BIT values and geometries. */
   private static Schema withBuffers(Schema s) {
     if (s.type() == Schema.Type.BYTES && s.name() == null) {
       return new ConnectSchema(s.type(), s.isOptional(), withBuffers(s, s.defaultValue()), null,

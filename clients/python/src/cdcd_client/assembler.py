@@ -1,4 +1,4 @@
-"""Puts the source's transactions together again."""
+"""Reassembles source transactions."""
 
 import time
 from collections import OrderedDict
@@ -12,7 +12,7 @@ from .errors import RecordError
 
 @dataclass(frozen=True)
 class Transaction:
-    """Changes in the source's order. complete is False where the assembler stopped waiting for the rest."""
+    """Changes in the source's order. complete is False if the assembler stopped waiting for the rest."""
 
     id: str
     changes: list[Change]
@@ -22,7 +22,7 @@ class Transaction:
 @dataclass
 class _Pending:
     since: float = field(default_factory=time.monotonic)
-    # By seq, then the delete of a changed key before its create.
+    # Ordered by seq. The delete of a changed key precedes its create.
     changes: dict[tuple[int, bool], Change] = field(default_factory=dict)
     records: list[Record] = field(default_factory=list)
     expected: int | None = None
@@ -55,7 +55,7 @@ class Assembler:
         return [transaction for name in overdue for transaction in self._release(name)]
 
     def held_offsets(self) -> dict[tuple[str, int], int]:
-        """Return the first held offset by topic and partition. Commit no larger offset."""
+        """Return the first held offset by topic and partition. Do not commit beyond it."""
         offsets: dict[tuple[str, int], int] = {}
         for pending in self._pending.values():
             for r in pending.records:
@@ -70,7 +70,7 @@ class Assembler:
             if table not in self._tables:
                 raise RecordError(f"{change.record}: {table} is not among the assembler's tables")
         place = (change.seq, change.op is not Op.DELETE)
-        # A change that cdcd wrote again with a new revision is no duplicate: it must reach the ledger.
+        # A change that cdcd wrote again with a new revision is not a duplicate: it must reach the ledger.
         if self._is_duplicate((change.transaction, place, change.revision)):
             return []
         changes = self._hold(change).changes

@@ -1,4 +1,4 @@
-"""What goes into a decoder, and what comes out."""
+"""The input and output types of the decoder."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -38,7 +38,7 @@ class Record:
 
 
 class Op(StrEnum):
-    """What happened. A tombstone is a DELETE; an unwrapped row that does not say is an UPDATE."""
+    """The operation of a change. A tombstone is a DELETE; an unwrapped row defaults to UPDATE."""
 
     CREATE = "c"
     UPDATE = "u"
@@ -60,7 +60,7 @@ class Change:
     revision: int
     stream: str
     transaction: str
-    """The header cdcd.gtid. Empty for a change outside of a transaction, such as a copied row."""
+    """The header cdcd.gtid. Empty for a change outside of a transaction, such as a snapshot row."""
     seq: int
     """The index of the row in its transaction."""
     context: dict[str, str]

@@ -21,7 +21,7 @@ def read_json(data: bytes) -> Any:
 
 
 def _integer(text: str) -> int | Decimal:
-    """Keep integers to the 64 bits that database drivers take."""
+    """Limit integers to the 64 bits that database drivers accept."""
     number = int(text)
     return number if -(1 << 63) <= number < 1 << 63 else _decimal(text)
 

@@ -1,4 +1,4 @@
-"""From a record's bytes to a change."""
+"""Decodes Kafka records into changes."""
 
 import re
 from typing import Any
@@ -10,7 +10,7 @@ from .registry import Registry
 
 
 class Decoder:
-    """Reads JSON, and Avro if it has a registry. It detects the format. Threads may share it."""
+    """Reads JSON, and Avro if it has a registry. It detects the format. It is thread-safe."""
 
     def __init__(self, registry: Registry | None = None) -> None:
         self._registry = registry
@@ -78,7 +78,10 @@ class Decoder:
 
 
 def _envelope(record: Record, value: Row | None, headers: dict[str, str]) -> Row:
-    """Give tombstones and unwrapped rows an envelope. Structs tell one from a row with the same names."""
+    """Wrap tombstones and unwrapped rows in an envelope.
+
+    An existing envelope is recognized by its struct fields, because a row's columns may have the same names.
+    """
     if value is None:
         return {"op": "d"}
     if "op" in value and any(_row(value.get(name)) for name in ("source", "before", "after")):

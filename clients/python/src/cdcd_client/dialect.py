@@ -23,7 +23,7 @@ class Cursor(Protocol):
 
 @dataclass(frozen=True)
 class Dialect:
-    """One of MYSQL (for MariaDB, too), POSTGRES and SQLITE."""
+    """One of MYSQL (also used for MariaDB), POSTGRES and SQLITE."""
 
     schema: tuple[str, ...]
     lock_shared: str
@@ -48,7 +48,7 @@ class Dialect:
         return "ON DUPLICATE KEY UPDATE" if self is MYSQL else f"ON CONFLICT ({key}) DO UPDATE SET"
 
     def inserted(self, column: str) -> str:
-        """Name the value that an upsert tried to insert."""
+        """Return the SQL expression for the value that an upsert tried to insert."""
         return f"VALUES({column})" if self is MYSQL else f"excluded.{column}"
 
 

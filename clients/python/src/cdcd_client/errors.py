@@ -2,16 +2,16 @@
 
 
 class CdcdError(Exception):
-    """The base of this package's errors. Those of a database driver pass through unchanged."""
+    """The base of this package's errors. Database driver errors pass through unchanged."""
 
 
 class RecordError(CdcdError):
-    """A record cannot be read or applied. Trying again does not help."""
+    """A record cannot be read or applied. Retrying does not help."""
 
 
 class RegistryError(CdcdError):
-    """The schema registry did not return a schema. Trying again may help."""
+    """The schema registry did not return a schema. Retrying may help."""
 
 
 class StreamMismatchError(CdcdError):
-    """A change belongs to another stream than the one that the ledger follows."""
+    """A change belongs to a different stream than the ledger."""

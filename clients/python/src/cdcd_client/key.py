@@ -1,4 +1,4 @@
-"""The identity of a row, the same in all three languages."""
+"""The hash that identifies a row. The Go, Java and Python clients compute the same value."""
 
 import base64
 import hashlib
@@ -9,7 +9,7 @@ from .errors import RecordError
 
 
 def key_hash(change: Change) -> str:
-    """Hash the key's values: its bytes change with the schema and the format."""
+    """Hash the key's values, because its bytes depend on the schema and the format."""
     if not change.key:
         raise RecordError(f"{change.record}: no key: give the table a primary key, or set message.key.columns")
     digest = hashlib.sha256()

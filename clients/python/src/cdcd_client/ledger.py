@@ -1,4 +1,4 @@
-"""Which revision of each row was applied."""
+"""Tracks the last applied revision of each row."""
 
 import hashlib
 from collections.abc import Mapping, Sequence
@@ -183,7 +183,7 @@ class Ledger:
 
 
 def _check_change(change: Change) -> str:
-    """Check what needs no database, and return the key's hash. A TRUNCATE has none."""
+    """Run the checks that need no database, and return the key's hash. A TRUNCATE has none."""
     if change.revision <= 0 or not change.stream:
         raise RecordError(f"{change.record}: no revision or no stream: set cdcd.revision.headers=true")
     return "" if change.op is Op.TRUNCATE else key_hash(change)

@@ -16,7 +16,7 @@ _MAX_SCHEMA_BYTES = 16 << 20
 
 
 class Registry:
-    """Fetches each Avro schema once. Threads may share it.
+    """Fetches each Avro schema once. It is thread-safe.
 
     url is the converter's schema.registry.url or apicurio.registry.url.
     authorization is the value of that HTTP header, such as "Bearer ...".
@@ -68,7 +68,7 @@ class Registry:
 
 
 def _without_time_types(schema: dict[str, Any]) -> dict[str, Any]:
-    """Keep dates and times numbers, as they are in JSON."""
+    """Keep dates and times as numbers, as they are in JSON."""
     if schema.get("logicalType") != "decimal":
         schema.pop("logicalType", None)
     return schema

@@ -10,7 +10,7 @@ from .dialect import MYSQL, Cursor, Dialect, split_rows
 
 
 class Revisions:
-    """The rows of cdcd_revisions that have one value in the column ledger: a revision for each key."""
+    """One ledger's rows in cdcd_revisions, which hold a revision for each key."""
 
     def __init__(self, dialect: Dialect, name: str) -> None:
         self._dialect = dialect

@@ -27,7 +27,7 @@ class _Column(NamedTuple):
 
 
 class Table:
-    """Writes changes to a table of yours, through a Ledger of the same name.
+    """Writes changes to an application table, through a Ledger of the same name.
 
     The table has key as its primary key, the other columns, and cdcd_revision BIGINT NOT NULL.
     """
@@ -72,7 +72,7 @@ class Table:
         return self.apply_all(cursor, [change])[0]
 
     def apply_all(self, cursor: Cursor, changes: Iterable[Change]) -> list[bool]:
-        """Like apply for each change in order, but with few statements. A RecordError refuses all changes."""
+        """Like apply for each change in order, but with few statements. A RecordError rejects all changes."""
         changes = list(changes)
         rows, invalid = {}, {}
         for i, change in enumerate(changes):

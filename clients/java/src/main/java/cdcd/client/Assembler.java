@@ -17,8 +17,8 @@ public final class Assembler {
   public record Partition(String topic, int partition) {}
 
   /**
-   * What duplicates share. A change that cdcd wrote again with a new revision is no duplicate: it
-   * must reach the ledger.
+   * The key for detecting duplicates. A change that cdcd wrote again with a new revision is not a
+   * duplicate, because it must reach the ledger.
    *
    * @param place -1 for END
    * @param version the revision of a change, the offset of END
@@ -100,7 +100,7 @@ public final class Assembler {
     return overdue;
   }
 
-  /** Returns the first held offset of each partition. Commit no larger offset. */
+  /** Returns the first held offset of each partition. Do not commit beyond it. */
   public Map<Partition, Long> heldOffsets() {
     Map<Partition, Long> offsets = new HashMap<>();
     for (Pending transaction : pending.values()) {

@@ -9,7 +9,7 @@ import java.util.Map;
  * or an empty string. Values are null, Boolean, Long, Double, BigDecimal, String, byte[], List and
  * Map.
  *
- * @param transaction the header cdcd.gtid; empty outside of a transaction, as for a copied row
+ * @param transaction the header cdcd.gtid; empty outside of a transaction, as for a snapshot row
  * @param seq the index of the row in its transaction
  * @param context the application's headers, such as traceparent
  * @param unavailable the columns that the binlog omitted; in after, they contain null or a

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads records and detects their format. Threads may share it. Its methods throw {@link
+ * Reads records and detects their format. It is thread-safe. Its methods throw {@link
  * RecordException} and {@link RegistryException}.
  */
 public final class Decoder {
@@ -111,8 +111,8 @@ public final class Decoder {
   }
 
   /**
-   * Gives tombstones and unwrapped rows an envelope. Structs tell an envelope from a row whose
-   * columns have the same names.
+   * Wraps tombstones and unwrapped rows in an envelope. An existing envelope is recognized by its
+   * struct fields, because a row's columns may have the same names.
    */
   private static Map<String, Object> envelope(KafkaRecord record, Map<String, Object> value) {
     if (value == null) {
@@ -135,7 +135,7 @@ public final class Decoder {
     return Map.of("op", op, "after", value);
   }
 
-  @SuppressWarnings("unchecked") // ConnectJson and ConnectAvro make no other maps
+  @SuppressWarnings("unchecked") // ConnectJson and ConnectAvro create no other map types
   private static Map<String, Object> row(Object value) {
     return value instanceof Map ? (Map<String, Object>) value : null;
   }

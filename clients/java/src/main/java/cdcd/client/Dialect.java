@@ -7,7 +7,7 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The kind of database that holds the read model. MYSQL is for MariaDB, too. */
+/** The kind of database that holds the read model. Use MYSQL for MariaDB. */
 public enum Dialect {
   MYSQL,
   POSTGRES,
@@ -75,7 +75,7 @@ public enum Dialect {
     try (var statement = db.prepareStatement(sql)) {
       for (int i = 0; i < values.length; i++) {
         if (this == POSTGRES && values[i] instanceof String) {
-          statement.setObject(i + 1, values[i], Types.OTHER); // the column's type decides
+          statement.setObject(i + 1, values[i], Types.OTHER); // the server infers the type
         } else if (this == SQLITE && values[i] instanceof BigDecimal number) {
           statement.setString(i + 1, number.toPlainString());
         } else {
@@ -98,7 +98,7 @@ public enum Dialect {
         : " ON CONFLICT (" + key + ") DO UPDATE SET ";
   }
 
-  /** Names the value that an upsert tried to insert. */
+  /** Returns the SQL expression for the value that an upsert tried to insert. */
   String inserted(String column) {
     return this == MYSQL ? "VALUES(" + column + ")" : "excluded." + column;
   }

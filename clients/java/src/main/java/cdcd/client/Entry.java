@@ -1,6 +1,6 @@
 package cdcd.client;
 
-/** A change on its way through the ledger. */
+/** A change together with the ledger's decision about it. */
 final class Entry {
   final Change change;
 
@@ -15,7 +15,7 @@ final class Entry {
 
   boolean admitted;
 
-  /** Checks what needs no database. */
+  /** Runs the checks that need no database. */
   Entry(Change change) {
     if (change.revision() <= 0 || change.stream().isEmpty()) {
       throw new RecordException(

@@ -17,7 +17,7 @@ public record KafkaRecord(
     headers = headers == null ? Map.of() : headers;
   }
 
-  /** Names the record's place, and nothing of its content. */
+  /** Returns the record's topic, partition and offset, but none of its content. */
   @Override
   public String toString() {
     return topic + "[" + partition + "]@" + offset;

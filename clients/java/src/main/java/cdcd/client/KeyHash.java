@@ -9,11 +9,11 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.TreeSet;
 
-/** The identity of a row, the same in all three languages. */
+/** The hash that identifies a row. The Go, Java and Python clients compute the same value. */
 final class KeyHash {
   private KeyHash() {}
 
-  /** Hashes the key's values: its bytes change with the schema and the format. */
+  /** Hashes the key's values, because its bytes depend on the schema and the format. */
   static String of(Change change) {
     if (change.key() == null || change.key().isEmpty()) {
       throw new RecordException(

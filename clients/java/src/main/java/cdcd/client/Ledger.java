@@ -24,7 +24,7 @@ public final class Ledger {
   // Until the stream is known, locks are exclusive: upgrading shared ones would deadlock.
   private volatile boolean hasStream;
 
-  /** Refers to the ledger of a name. */
+  /** Refers to the ledger with the given name. */
   public Ledger(Dialect dialect, String name) {
     this.dialect = dialect;
     this.name = name;

@@ -1,6 +1,6 @@
 package cdcd.client;
 
-/** What happened. A tombstone is a DELETE; an unwrapped row that does not say is an UPDATE. */
+/** The operation of a change. A tombstone is a DELETE; an unwrapped row defaults to UPDATE. */
 public enum Op {
   CREATE,
   UPDATE,

@@ -1,6 +1,6 @@
 package cdcd.client;
 
-/** A record cannot be read or applied. Trying again does not help. The message holds no values. */
+/** A record cannot be read or applied. Retrying does not help. The message contains no values. */
 public final class RecordException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

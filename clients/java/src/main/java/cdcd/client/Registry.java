@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 
-/** Fetches each Avro schema once. Threads may share it. */
+/** Fetches each Avro schema once. It is thread-safe. */
 public final class Registry {
   private static final int TIMEOUT_SECONDS = 30;
 
@@ -22,13 +22,13 @@ public final class Registry {
   private final HttpClient client;
   private final Map<String, Schema> schemas = new ConcurrentHashMap<>();
 
-  /** Takes the converter's schema.registry.url or apicurio.registry.url. */
+  /** Accepts the converter's schema.registry.url or apicurio.registry.url. */
   public Registry(URI url) {
     this(url, "", HttpClient.newHttpClient());
   }
 
   /**
-   * Also takes the value of the Authorization header, or "", and a client with your TLS settings.
+   * Also accepts the value of the Authorization header, or "", and a client with your TLS settings.
    */
   public Registry(URI url, String authorization, HttpClient client) {
     if (!url.toString().matches("https?://[^@/]+(/.*)?")) {

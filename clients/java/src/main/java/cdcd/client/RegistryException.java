@@ -1,6 +1,6 @@
 package cdcd.client;
 
-/** The schema registry did not return a schema. Trying again may help. */
+/** The schema registry did not return a schema. Retrying may help. */
 public final class RegistryException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The rows of cdcd_revisions that have one value in the column ledger: a revision for each key. */
+/** One ledger's rows in cdcd_revisions, which hold a revision for each key. */
 record Revisions(Dialect dialect, String name) {
   /** Locks keys, and inserts the missing ones with revision 0. */
   void reserve(Connection db, List<String> keys) throws SQLException {

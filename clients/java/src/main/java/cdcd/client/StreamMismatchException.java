@@ -1,6 +1,6 @@
 package cdcd.client;
 
-/** A change belongs to another stream than the one that the ledger follows. */
+/** A change belongs to a different stream than the ledger. */
 public final class StreamMismatchException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Writes changes to a table of yours, through a {@link Ledger} of the same name. */
+/** Writes changes to an application table, through a {@link Ledger} of the same name. */
 public final class Table {
   private record Column(String name, String source, UnaryOperator<Object> convert) {
     Object read(Change change, Map<String, Object> row) {
@@ -91,7 +91,7 @@ public final class Table {
 
   /**
    * Works like {@link #apply} for each change in order, but needs few statements. A {@link
-   * RecordException} refuses all changes.
+   * RecordException} rejects all changes.
    */
   public List<Boolean> applyAll(Connection db, List<Change> changes) throws SQLException {
     var entries = changes.stream().map(Entry::new).toList();

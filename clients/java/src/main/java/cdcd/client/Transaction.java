@@ -5,6 +5,6 @@ import java.util.List;
 /**
  * Changes in the source's order.
  *
- * @param complete false where the assembler stopped waiting for the rest
+ * @param complete false if the assembler stopped waiting for the rest
  */
 public record Transaction(String id, List<Change> changes, boolean complete) {}
