@@ -40,9 +40,9 @@ func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) er
 	return e
 }
 
-// classifyError returns an [SchemaError] for an ENUM or SET value that has no label in the
-// table definition: a label was added outside the binlog, which the table map does not show.
-// Any other decoding error is reported as [event.ErrDamaged].
+// classifyError returns a [SchemaError] for an ENUM or SET value that has no label in the table
+// definition: a label was added outside the binlog, which the table map does not show. Any
+// other decoding error is reported as [event.ErrDamaged].
 func (r *rowsReader) classifyError(err error) error {
 	if r.txn == nil || !errors.Is(err, column.ErrMember) {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, err)

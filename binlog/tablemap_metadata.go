@@ -113,7 +113,6 @@ func (m *metadata) readField(t byte, v *fields.Reader) {
 // isCharacter reports whether the character set fields have an entry for columns of type t.
 // YEAR counts as numeric. Source: MySQL sql/log_event.cc,
 // Table_map_log_event::init_metadata_fields; YEAR and VECTOR as recorded from MySQL 9.7.
-
 func isCharacter(t uint8) bool {
 	switch t {
 	case schema.WireString, schema.WireVarString, schema.WireVarchar, schema.WireBlob, schema.WireTinyBlob, schema.WireMediumBlob, schema.WireLongBlob,

@@ -15,8 +15,8 @@ var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transacti
 
 // spillFile stores the branches that do not fit in memory. The file is created on first use and
 // is readable only by its owner. It is unlinked immediately if the operating system allows
-// that, so it does not outlive the process. After a crash, the branches are reread from the
-// binlog.
+// that, so it does not outlive the process. It need not be durable: after a crash, the branches
+// are reread from the binlog.
 type spillFile struct {
 	dir           string
 	file          *os.File

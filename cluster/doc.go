@@ -4,9 +4,8 @@
 //
 // A [Node] is one member; a single node needs no peers. A [Runner] runs a node's connectors. A
 // [Store] is a connector's interface to the cluster, and a [Client] is the command line's.
-// docs/guides/cluster.md is the operator's guide.
-// docs/internals/cluster.md explains why two owners cannot both
-// write.
+// docs/guides/cluster.md is the operator's guide, and docs/internals/cluster.md explains why
+// two owners cannot both write.
 //
 // # Layers
 //

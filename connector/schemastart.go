@@ -184,7 +184,7 @@ func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
 }
 
 // showCreateTable returns a table's CREATE TABLE statement within the view. It rolls back to a
-// savepoint so that it does not block later DDL.
+// savepoint so that, on MySQL, it does not block later DDL.
 func (v *view) showCreateTable(ctx context.Context, id schema.ID) (string, error) {
 	rows, err := source.SnapshotSession{Server: v.sessions[0]}.Query(ctx, "SAVEPOINT cdcd;"+schema.ShowCreateTable(id)+";ROLLBACK TO SAVEPOINT cdcd")
 	if err != nil {

@@ -97,7 +97,7 @@ func (w *worker) splitTable(ctx context.Context, t *table) error {
 
 // withMetadataLock calls do with the table's CREATE TABLE statement while holding the table's
 // metadata lock. It then rolls back to a savepoint, which releases the lock so that DDL can
-// proceed (MySQL manual, "Metadata Locking").
+// proceed (MySQL manual, "Metadata Locking"). MariaDB keeps the lock until the view ends.
 func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create string) error) error {
 	name := schema.Backquoted(t.Table.Table.ID)
 	rows, err := w.session.Query(ctx, "SAVEPOINT cdcd;SELECT 1 FROM "+name+" LIMIT 0;"+schema.ShowCreate+name)

@@ -47,7 +47,8 @@ func Register(t *Router, cfg Config) {
 	read("/connector-plugins", c.listPlugins)
 	read("/connector-plugins/{plugin}/config", c.pluginConfig)
 	t.add(http.MethodPut, "/connector-plugins/{plugin}/config/validate", true, http.HandlerFunc(c.serveValidation))
-	// This route, which Kafka Connect lacks, logs in to any server that the configuration names.
+	// This route, which Kafka Connect lacks, requires Administer because it logs in to any server
+	// that the configuration names.
 	t.add(http.MethodPost, "/connectors/{name}/added-tables", true, c.Access.Require(access.Administer, c.newHandler(serverTimeout, c.addedTables)))
 
 	read("/connectors", c.listConnectors)

@@ -17,7 +17,7 @@ type MoveError struct {
 	ID string
 	to signal.SetPosition
 
-	Done func() // the request's Done callback, or nil
+	Done func() // the request's Done callback; nil for a signal from the binlog or Kafka
 }
 
 func (*MoveError) Error() string {

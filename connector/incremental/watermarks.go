@@ -15,7 +15,7 @@ import (
 )
 
 // watermarks writes rows to the signal table before and after a chunk query, to mark the
-// query's position in the binlog.
+// query's position in the binlog if the server cannot report it.
 type watermarks struct {
 	enabled     bool
 	table       schema.ID // the signal table, or the zero ID

@@ -32,7 +32,7 @@ const (
 	Done    Class = iota // the batch is already in the log
 	Retry                // resend to the same broker after a delay
 	Refresh              // look up the leader or coordinator, then resend
-	Once                 // like Refresh, but Fatal on the second attempt
+	Once                 // retry, but Fatal on the second attempt
 	Renew                // the broker lost the producer state: use a new ID, unless the batch may be written
 	Resolve              // the transaction's outcome or ownership is unknown: repeat the takeover
 	Fatal                // retrying cannot succeed

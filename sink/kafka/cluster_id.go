@@ -2,8 +2,8 @@ package kafka
 
 import "context"
 
-// ClusterID returns the Kafka cluster's ID, or "" if the brokers do not report one. It returns
-// early if ctx is done.
+// ClusterID returns the Kafka cluster's ID, or "" if the brokers do not report one. It does not
+// retry a failed request.
 func ClusterID(ctx context.Context, c Config) (string, error) {
 	c, err := c.withDefaults()
 	if err != nil {

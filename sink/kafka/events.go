@@ -7,7 +7,7 @@ import "time"
 type Events struct {
 	Connected func()           // the sink obtained a producer ID, or an outage ended
 	Produced  func(Produced)   // a request was acknowledged, wholly or in part
-	Failed    func(Failure)    // an attempt failed; the sink continues unless Class is Fatal
+	Failed    func(Failure)    // an attempt failed; Class determines whether the sink retries or stops
 	Queue     func(held int64) // the number of buffered bytes changed
 }
 
