@@ -20,7 +20,7 @@ var (
 // invocation is a command line as the binary understands it.
 type invocation struct {
 	command  []string // such as cluster, drain
-	usage    string   // of its operands: "", NODE, [NODE] or FILE...
+	usage    string   // operand syntax: "", NODE, [NODE] or FILE...
 	operands int
 }
 

@@ -34,7 +34,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// checker's methods return what is wrong with a sample. They fail the test only when a check
+// checker's methods return an error for a bad sample. They fail the test only when a check
 // cannot be carried out.
 type checker struct{ *testing.T }
 

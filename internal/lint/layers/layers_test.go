@@ -12,9 +12,8 @@ import (
 	"testing"
 )
 
-// TestImportTable reads the ```imports block of docs/architecture.md and holds every
-// source file to it, whatever its build tags. Test files are free: they may
-// import whatever they need.
+// TestImportTable reads the ```imports block of docs/architecture.md and checks every
+// source file against it, regardless of build tags. Test files may import anything.
 func TestImportTable(t *testing.T) {
 	table := readTable(t)
 	for file, imports := range readImports(t) {
@@ -59,7 +58,7 @@ func readTable(t *testing.T) map[string][]string {
 	return table
 }
 
-// readImports returns what each source file of the module imports.
+// readImports returns the imports of each source file in the module.
 func readImports(t *testing.T) map[string][]string {
 	t.Helper()
 	root := os.DirFS("../../..")
@@ -111,7 +110,7 @@ func lookup(table map[string][]string, name string) ([]string, bool) {
 	return nil, false
 }
 
-// matches tells whether the names of a row cover pkg. "anything" is every
+// matches reports whether the names of a row cover pkg. "anything" is every
 // package, "product" every one outside of internal.
 func matches(row []string, pkg string) bool {
 	internal := strings.HasPrefix(pkg, "internal/")

@@ -56,8 +56,8 @@ func documentedMetrics(t *testing.T) (names []string) {
 
 // metricReader collects the metrics that a function makes.
 type metricReader struct {
-	makes  bool     // something of package prometheus is made
-	prefix string   // of the names that the function gives to a helper
+	makes  bool     // the function creates a Prometheus value
+	prefix string   // prefix of the names passed to a helper
 	short  []string // these names
 	whole  []string // names of metrics that are described by a literal of their own
 }
@@ -99,7 +99,7 @@ func isPrometheus(s *ast.SelectorExpr) bool {
 
 var metricName = regexp.MustCompile(`^\w+$`)
 
-// pair finds a name that a sentence follows.
+// pair finds a metric name followed by its help text.
 func (r *metricReader) pair(args []ast.Expr) {
 	for i := 1; i < len(args); i++ {
 		name, _ := textOf(args[i-1])

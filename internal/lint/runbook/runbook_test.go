@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// unseen are errors with a name that steer the program and are never shown.
+// unseen lists the named errors that are used only for control flow and are never shown.
 var unseen = []string{
-	"sink: closed", "sink: aborted", "sink: exchange was abandoned", "sink: the login of the connection expires",
-	"sink: printed the records asked for", "the stream is there", "the stream stops for a blocking snapshot",
-	"the connector is not to run here any more", "a transform asks for a value of the row", "the value depends on the row",
-	"the payload is not a JSON object or array with consistent types", "no credentials here", "the literal is a string",
+	"sink: closed", "sink: aborted", "sink: request was canceled", "sink: the connection's SASL session is about to expire",
+	"sink: printed the requested number of records", "the stream reached its end position", "the stream stops for a blocking snapshot",
+	"the connector's assignment to this node was removed or changed", "a transform needs a row value", "the value depends on the row",
+	"the payload is not a JSON object or array with consistent types", "no credentials in this source", "the literal is a string",
 }
 
 // TestRunbook: docs/guides/runbook.md explains each message that an operator may look up, once,
@@ -21,7 +21,7 @@ var unseen = []string{
 func TestRunbook(t *testing.T) {
 	messages, rows := readMessages(t), readRows(t)
 	for _, m := range messages {
-		if !m.counts() || isUnseen(m) {
+		if !m.needsEntry() || isUnseen(m) {
 			continue
 		}
 		var in []string
@@ -41,7 +41,7 @@ func TestRunbook(t *testing.T) {
 	for _, r := range rows {
 		for _, quote := range r.quotes {
 			if !slices.ContainsFunc(messages, func(m message) bool { return strings.Contains(m.text, quote) }) {
-				t.Errorf("docs/guides/runbook.md explains %q, which cdcd does not say", quote)
+				t.Errorf("docs/guides/runbook.md explains %q, which is not in any message", quote)
 			}
 		}
 	}
@@ -68,14 +68,13 @@ func (r row) explains(m message) bool {
 
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// readRows returns the rows of the tables whose head says that messages are quoted.
+// readRows returns the rows of the tables whose first column is headed "message".
 func readRows(t *testing.T) (rows []row) {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/guides/runbook.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	heads := []string{"the reason says", "the log says", "you see", "it does not run", "it runs, but", "the answer"}
 	quotes := false
 	for line := range strings.Lines(string(text)) {
 		cells := strings.Split(line, " | ")
@@ -83,7 +82,7 @@ func readRows(t *testing.T) (rows []row) {
 		switch {
 		case !strings.HasPrefix(line, "|"):
 			quotes = false
-		case slices.Contains(heads, first):
+		case first == "message":
 			quotes = true
 		case quotes && isRow:
 			r := row{line: strings.TrimSpace(line)}

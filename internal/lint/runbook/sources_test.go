@@ -14,29 +14,29 @@ import (
 	"testing"
 )
 
-// message is a text in the sources, with … for what differs from case to case.
+// message is a string in the source code, with … for each variable part.
 type message struct {
 	text  string
 	where string
 	kind  kind
 }
 
-// kind says where a message comes from.
+// kind is the origin of a message.
 type kind int
 
 const (
-	other  kind = iota // any text: errors without a name are among them
-	detail             // one whose name a decoding package keeps to itself
-	named              // an error with a name
+	other  kind = iota // any other string, including unnamed errors
+	detail             // an unexported error of a decoding package
+	named              // a named error
 	logged
-	found // about the server, when a connector starts
+	found // a finding of the startup checks
 )
 
-// counts tells whether the message has to be in the runbook.
-func (m message) counts() bool { return m.kind >= named }
+// needsEntry reports whether the message must be in the runbook.
+func (m message) needsEntry() bool { return m.kind >= named }
 
-// decoding are the packages whose errors say what is wrong with data or a setting. The
-// place, or the name of the setting, is added by who calls them.
+// decoding lists the packages whose errors describe invalid data or settings. The caller
+// adds the position or the setting's name.
 var decoding = []string{
 	"binlog", "schema", "event", "snapshot", "offsets", "sink/format", "connector/property", "connector/signal",
 	"binlog/internal/column", "binlog/internal/fields", "internal/decimal", "internal/mysqlpacket",
@@ -97,7 +97,7 @@ type reader struct {
 	files    *token.FileSet
 	decodes  bool
 	internal bool // exported names are not part of the API
-	checks   bool // the method that is read looks at the server
+	checks   bool // the current method checks the server
 	all      []message
 }
 
@@ -107,7 +107,7 @@ func (r *reader) add(k kind, e ast.Expr) {
 	}
 }
 
-// declaration reads variables that are errors, texts of error types, and all else.
+// declaration reads error variables, the messages of error types, and all other strings.
 func (r *reader) declaration(d ast.Decl) {
 	switch d := d.(type) {
 	case *ast.GenDecl:
@@ -165,7 +165,7 @@ func (r *reader) errorType(d *ast.FuncDecl, exported bool) {
 	ast.Inspect(d.Body, func(n ast.Node) bool {
 		if e, ok := n.(ast.Expr); ok {
 			if text, ok := textOf(e); ok {
-				if words(text) < 4 { // it says where, and a cause follows
+				if words(text) < 4 { // only a prefix for a wrapped error
 					r.add(other, e)
 				} else {
 					r.add(k, e)
@@ -177,7 +177,7 @@ func (r *reader) errorType(d *ast.FuncDecl, exported bool) {
 	})
 }
 
-// words counts those that a text always has.
+// words counts the constant words of a message.
 func words(text string) (n int) {
 	for w := range strings.FieldsSeq(text) {
 		if !strings.Contains(w, "…") {
@@ -187,7 +187,7 @@ func words(text string) (n int) {
 	return n
 }
 
-// visit reads what a function logs and finds, and any other text.
+// visit reads a function's log messages, findings and other strings.
 func (r *reader) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -241,7 +241,7 @@ func makesError(c *ast.CallExpr) bool {
 
 var verbs = regexp.MustCompile(`%[-+#0-9.\[\]]*[a-zA-Z]`)
 
-// textOf returns the text that an expression makes, as far as the sources have it.
+// textOf returns an expression's string value, with … for its non-literal parts.
 func textOf(e ast.Expr) (text string, ok bool) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
