@@ -91,7 +91,7 @@ func (r *reader) does(name string) {
 	for line := range strings.Lines(r.text(name) + "#\n") {
 		line = strings.TrimRight(line, "\n")
 		if text, ok := strings.CutPrefix(line, "    "); ok {
-			says = append(says, text)
+			says = append(says, currentWording(text))
 			continue
 		}
 		if example != "" {
@@ -149,6 +149,17 @@ func (r *reader) runner(example string) (run func() (out string, ok bool), looks
 		return func() (string, bool) { return f.out.String(), true }, true
 	}
 	return func() (string, bool) { return r.request(kind, line) }, kind == http.MethodGet
+}
+
+// currentWording translates output that a release documented to the wording of this tree.
+func currentWording(text string) string {
+	if recording() != "" { // the release's own binary is running
+		return text
+	}
+	return strings.NewReplacer(
+		"goes on", "resumes after",
+		"begins as at a first start", "follows snapshot.mode, like a new connector",
+	).Replace(text)
 }
 
 func lacking(out string, says []string) string {

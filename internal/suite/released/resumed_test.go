@@ -21,7 +21,7 @@ func TestResumed_Daemon(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, release released.Release) {
 		t.Helper()
 		d := unpacked(t, release, "alone").resume(t)
-		d.Logs("the connector was deleted, and stays so")
+		d.Logs("ignoring the file of a deleted connector")
 		stopAndCheckLog(t, d)
 	})
 }
@@ -85,7 +85,7 @@ func (k *kept) resume(t *testing.T) *daemontest.Daemon {
 // and replaced none.
 func stopAndCheckLog(t *testing.T, d *daemontest.Daemon) {
 	t.Helper()
-	for _, text := range []string{"replaces the configuration", "cannot open", "does not open"} {
+	for _, text := range []string{"replaces the configuration", "does not open", "cannot decrypt", "cannot be decrypted", "cannot be opened"} {
 		if strings.Contains(d.Log.String(), text) {
 			t.Errorf("the log says %q", text)
 		}

@@ -67,6 +67,11 @@ func flags(t *testing.T, path, command string) (all []string) {
 	}
 	all = append(all, command)
 	commands, options, _ := strings.Cut(string(help), "\nFlags:\n")
+	// Releases 0.1 and 0.2 have another placeholder, and only the first of the default files.
+	options = strings.NewReplacer(
+		"--output format ", "--output form ",
+		"(default: ./cdcd.yaml, then /etc/cdcd/cdcd.yaml)", `(default "cdcd.yaml")`,
+	).Replace(options)
 	for _, m := range flagLine.FindAllStringSubmatch(options, -1) {
 		all = append(all, command+" --"+m[1]+m[2]+m[3])
 	}

@@ -266,7 +266,8 @@ func (o *owner) takeOver(t *testing.T, broker *kafkatest.Cluster, name string) (
 	return all
 }
 
-// agrees tells whether the release said the same of where the connector goes on.
+// agrees reports whether the release printed the same next start. It matches the wording of
+// releases 0.1 and 0.2, which differs from that of this tree.
 func (o *owner) agrees(said string) bool {
 	switch {
 	case o.stops != nil:
