@@ -61,8 +61,8 @@ func TestSignal_Refused(t *testing.T) {
 	f(``, "want a JSON object")
 	f(`{"id":"s3cret"}`, "want a JSON object")
 	f(`{"type":"log","data":["s3cret"]}`, "want a JSON object")
-	f(`{"type":"unheard-of","data":"s3cret"}`, "type of the signal is not known")
-	f(`{"type":"execute-snapshot","data":{"data-collections":["s3cret("]}}`, "no regular expression")
+	f(`{"type":"unheard-of","data":"s3cret"}`, "unknown signal type")
+	f(`{"type":"execute-snapshot","data":{"data-collections":["s3cret("]}}`, "not a supported regular expression")
 	f(`{"type":"log","data":{"message":"`+strings.Repeat("x", maxSignal)+`"}}`, "the signal exceeds the limit of 1048576 bytes")
 }
 

@@ -101,7 +101,7 @@ func TestDump_FramingErrors(t *testing.T) {
 		}
 	}
 	f(nil, 1, true, "connection lost: closed by the server")
-	f(packetsOf([]byte("a")), 2, true, "connection lost: packet 1 came in place of 2")
+	f(packetsOf([]byte("a")), 2, true, "connection lost: packet out of order: got sequence number 1, want 2")
 	f(packetsOf(make([]byte, mysqlpacket.MaxPayload)), 1, false, "the server cannot send its binlog: an event exceeds the limit of 1073741824 bytes")
 }
 

@@ -96,7 +96,7 @@ func TestGaps_Live(t *testing.T) {
 	}
 	l.run(t, cfg, 2, "", nil)
 	l.wrote(t, `{"id":3}`, `{"id":4}`)
-	for _, text := range []string{replicates, ignores, "binlog_row_metadata is NO_LOG", "binlog files are kept for 2h0m0s only"} {
+	for _, text := range []string{replicates, ignores, "binlog_row_metadata is NO_LOG", "binlog retention is only 2h0m0s"} {
 		if n := l.logs.FilterLevelExact(zap.WarnLevel).FilterMessageSnippet(text).Len(); n != 1 {
 			t.Errorf("%d warnings about %s: %v", n, text, l.logs.All())
 		}

@@ -42,10 +42,10 @@ var died = map[string]struct {
 	// row, whatever inconsistent.schema.handling.mode says.
 	"schema_mismatch_warn": {
 		records: []string{`c {"id":1} null {"id":1,"customer":"a","amount":null,"note":null,"secret":null,"created":1577836800000}`},
-		stops:   []string{"binlog.000172:1727", "table schema_mismatch_warn.orders", "7 columns, not 6"},
+		stops:   []string{"binlog.000172:1727", "table schema_mismatch_warn.orders", "the column count is 7 in the binlog but 6 in the definition"},
 	},
 	// Converters that do not take what they get.
-	"key_long_of_int":         {stops: []string{"binlog.000002:1385", "key.converter", "takes the type INT64, and not INT32"}},
+	"key_long_of_int":         {stops: []string{"binlog.000002:1385", "key.converter", "supports only type INT64, not INT32"}},
 	"outbox_debezium_bytes":   {stops: []string{"value.converter", "type BYTES", "delegate.converter.type"}},
 	"ce_avro_odd_names_plain": {stops: []string{"value.converter", `"x.y" is not a valid field name`, "field.name.adjustment.mode=avro"}},
 }

@@ -166,7 +166,7 @@ func TestParseConfig_OwnCluster(t *testing.T) {
 			t.Errorf("%q: %v", props, err)
 		}
 	}
-	refused("producer.override.security.protocol: is to be set, too", login[2:]...)
+	refused("producer.override.security.protocol: is required if any ssl.* or sasl.* option is set", login[2:]...)
 	refused("producer.override.bootstrap.servers: ", prefix+"bootstrap.servers", "own:x")
 }
 

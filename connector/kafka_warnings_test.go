@@ -41,7 +41,7 @@ func TestAdviseKafka(t *testing.T) {
 			t.Error(err)
 		}
 		all := said.All()
-		const want = "topic p.shop.orders has cleanup.policy=compact and tombstones.on.delete is off: rows that are deleted stay in it for ever"
+		const want = "topic p.shop.orders has cleanup.policy=compact and tombstones.on.delete is off: compaction will never remove deleted rows"
 		if len(all) != 1 || all[0].Message != want || all[0].ContextMap()["fix"] != "tombstones.on.delete=true" {
 			t.Errorf("%s: it says %v", delivery, all)
 		}

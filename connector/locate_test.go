@@ -63,7 +63,7 @@ func TestLocate_WithoutGTIDs(t *testing.T) {
 	p.refused(fmt.Sprintf("%s:%d", p.end.File, p.end.Offset+1), "outside of")
 	p.refused(fmt.Sprintf("%s:%d", p.end.File, p.end.Offset-1), "no event begins at")
 	p.refused("binlog.999999:4", "there is no binlog file binlog.999999")
-	p.refused("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5", "gtid_mode is OFF", "give file:offset")
+	p.refused("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5", "gtid_mode is OFF", "specify file:offset")
 }
 
 // MariaDB says which set belongs to a file and an offset.
@@ -85,6 +85,6 @@ func TestLocate_Purged(t *testing.T) {
 	set := p.end.GTIDs.String()
 	p.is(set, fmt.Sprintf("GTIDs (%s)", set))
 	server.Exec(t, "INSERT INTO d.t VALUES (2)", "FLUSH LOGS", "PURGE BINARY LOGS TO 'binlog.000002'")
-	p.refused(set, "it has deleted", "not in the set")
-	p.refused("binlog.000002:4", "it has GTIDs", "SHOW BINLOG EVENTS IN 'binlog.000002'")
+	p.refused(set, "the server has purged", "not in the set")
+	p.refused("binlog.000002:4", "the server uses GTIDs", "SHOW BINLOG EVENTS IN 'binlog.000002'")
 }

@@ -97,7 +97,7 @@ func TestParseConfig_Notifications(t *testing.T) {
 	f(config.NotificationConfig{}, "")
 	f(config.NotificationConfig{Topic: "n", Log: true}, "", channels, "sink, log", topic, "n")
 	f(config.NotificationConfig{Keep: true}, "/connectors/<name>/notifications", channels, "jmx")
-	f(config.NotificationConfig{Log: true}, `"mine" is no channel`, channels, "log,mine")
+	f(config.NotificationConfig{Log: true}, `unknown channel "mine"`, channels, "log,mine")
 	f(config.NotificationConfig{Log: true}, "does not list sink", channels, "log", topic, "n")
 	if _, _, err := config.Parse("shop", shop(channels, "sink")); err == nil || !strings.Contains(err.Error(), topic) {
 		t.Errorf("sink without a topic: %v", err)

@@ -86,7 +86,7 @@ func TestProve(t *testing.T) {
 			testProof(t, server, "same shape behind", shape, "ALTER TABLE t COMMENT 'x'")
 			testProof(t, server, "default of the database behind", shape, "ALTER DATABASE CHARACTER SET latin1")
 			testProof(t, server, "another shape behind", "the rows do not match", "ALTER TABLE t ADD x INT")
-			renamed := "its name is s"
+			renamed := "the name in the binlog is s"
 			if !full {
 				renamed = "ALTER TABLE"
 			}

@@ -62,11 +62,11 @@ func TestLoadSettings_AsSaved(t *testing.T) {
 		{name: "mapping with a tag", daemon: with("a:1,b:2", "!x {a: 1}"), wrongDaemon: "[6:"},
 		{name: "list for a text", daemon: with("id: n1", "id: [n1]"), wrongDaemon: "[2:12] want a string"},
 		{name: "blank around a name", connector: with("\"db\"", "\" db\\u00a0\"")},
-		{name: "comment", connector: with("  \"config", "  // hidden\n  \"config"), refusal: "line 3, column 3: JSON has no comments"},
-		{name: "comma at the end", connector: with("shop.größe\"", "shop.größe\","), refusal: "line 6, column 3: a comma stands before the end"},
-		{name: "quotation marks", connector: with("\"shop\"", "“shop”"), refusal: "line 2, column 11: “ is no quotation mark"},
-		{name: "cut", connector: with("\n  }\n}\n", ""), refusal: "the file ends too early"},
-		{name: "number for a name", connector: with("\"shop\"", "5"), refusal: "name: want a text, not number"},
+		{name: "comment", connector: with("  \"config", "  // hidden\n  \"config"), refusal: "line 3, column 3: JSON does not allow comments"},
+		{name: "comma at the end", connector: with("shop.größe\"", "shop.größe\","), refusal: "line 6, column 3: JSON does not allow a trailing comma"},
+		{name: "quotation marks", connector: with("\"shop\"", "“shop”"), refusal: "line 2, column 11: “ is not a JSON quotation mark"},
+		{name: "cut", connector: with("\n  }\n}\n", ""), refusal: "unexpected end of file"},
+		{name: "number for a name", connector: with("\"shop\"", "5"), refusal: "name: want a string, not number"},
 		{name: "list", connector: func(s string) string { return "[" + s + "]" }, refusal: "want an object, not array"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func TestHTTPToken_EmptyIsAnError(t *testing.T) {
 	f("text", "text", "")
 	f("${env:CDCD_TOKEN}", "secret", "")
 	f("${env:CDCD_EMPTY}", "", "http.token: the reference resolves to an empty value")
-	f("${env:CDCD_NONE}", "", "http.token: ${env:CDCD_NONE}: the environment has no variable")
+	f("${env:CDCD_NONE}", "", "http.token: ${env:CDCD_NONE}: environment variable CDCD_NONE is not set")
 }
 
 // TestLoadSettings_Secrets: a program runs where cdcd.yaml names it, also for cdcd.yaml

@@ -131,7 +131,7 @@ func TestAuditLog_IgnoresLogLevel(t *testing.T) {
 	send(http.MethodDelete, "/connectors/shop", "", "proxy")
 	d.log.Error("suppressed")
 	for message, want := range map[string]int{
-		"a log level was changed over HTTP": 1, "a connector was changed over HTTP": 1, "a request was refused over HTTP": 1, "suppressed": 0,
+		"a log level was changed over HTTP": 1, "a connector was changed over HTTP": 1, "unauthorized HTTP request rejected": 1, "suppressed": 0,
 	} {
 		if got := logs.FilterMessage(message).Len(); got != want {
 			t.Errorf("%q is logged %d times, want %d", message, got, want)

@@ -217,8 +217,8 @@ func TestDefine(t *testing.T) {
 	f("CREATE TEMPORARY TABLE a (y int)", "one CREATE TABLE statement")
 	f("ALTER TABLE a ADD y int", "one CREATE TABLE statement")
 	f("", "one CREATE TABLE statement")
-	f("CREATE TABLE a (y FROBNICATE DEFAULT 'secret')", "not understood")
-	f("CREATE TABLE a (y int); DROP TABLE a", "not understood")
+	f("CREATE TABLE a (y FROBNICATE DEFAULT 'secret')", "unsupported or invalid DDL statement")
+	f("CREATE TABLE a (y int); DROP TABLE a", "unsupported or invalid DDL statement")
 	if tr.Version() != version || tr.Table(inD("a")) != before {
 		t.Error("the tracker has changed")
 	}

@@ -105,7 +105,7 @@ func TestLoad_Failures(t *testing.T) {
 	}
 	f(func(s scripted) { delete(s, "SELECT @@") }, "read the server's character set: not scripted")
 	f(func(s scripted) { s["SELECT @@"] = nil }, "unexpected number of rows or columns")
-	f(func(s scripted) { s["SELECT @@"] = [][]string{{"klingon", "", "0"}} }, "not known")
+	f(func(s scripted) { s["SELECT @@"] = [][]string{{"klingon", "", "0"}} }, "unknown character set")
 	f(func(s scripted) { delete(s, "SELECT SCHEMA_NAME") }, "list databases: not scripted")
 	f(func(s scripted) { delete(s, "SELECT TABLE_SCHEMA") }, "list tables: not scripted")
 	f(func(s scripted) { s["SELECT TABLE_SCHEMA"] = [][]string{{"d"}} }, "unexpected number of rows or columns")
@@ -134,7 +134,7 @@ func TestReload_DefinitionNotUnderstood(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, tr := range map[string]*schema.Tracker{"read": tr, "restored": restored} {
-		if why := tr.Unread()[id]; tr.Table(id) != nil || !strings.Contains(why, "CREATE TABLE d.a`b: the statement is not understood: column x") {
+		if why := tr.Unread()[id]; tr.Table(id) != nil || !strings.Contains(why, "CREATE TABLE d.a`b: unsupported or invalid DDL statement: column x") {
 			t.Errorf("%s: %v, %q", what, tr.Table(id), why)
 		}
 	}

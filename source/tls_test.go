@@ -163,8 +163,8 @@ func TestTLS_Files(t *testing.T) {
 	f("database.ssl.truststore: open ", TLS{Trust: a.path("none")})
 	password := redact.NewSecret("s3cret")
 	f("", TLS{Trust: a.path("trust.p12"), TrustPassword: password, Identity: a.path("own.p12"), IdentityPassword: password})
-	f("database.ssl.truststore: "+a.path("trust.p12")+" does not open without a password", TLS{Trust: a.path("trust.p12")})
-	f("database.ssl.keystore: "+a.path("own.p12")+" does not open: its password is wrong", TLS{Identity: a.path("own.p12"), IdentityPassword: redact.NewSecret("other")})
+	f("database.ssl.truststore: "+a.path("trust.p12")+" cannot be opened without a password", TLS{Trust: a.path("trust.p12")})
+	f("database.ssl.keystore: "+a.path("own.p12")+" cannot be opened: its password is wrong", TLS{Identity: a.path("own.p12"), IdentityPassword: redact.NewSecret("other")})
 	f("holds no certificate", TLS{Trust: a.path("empty.pem")})
 	f("database.ssl.keystore: ", TLS{Identity: a.path("ca.crt")})
 	if c, err := (TLS{Mode: TLSOff, Trust: a.path("none")}).clientConfig("h"); c != nil || err != nil {

@@ -151,7 +151,7 @@ func (s *surroundings) fault(level, says string, props ...string) {
 
 var (
 	propertyLine = regexp.MustCompile(`^[a-z.]+=\S+$`)
-	ownFile      = regexp.MustCompile(`^(.*) in the server's own file, and (a restart|restart it)`)
+	ownFile      = regexp.MustCompile(`^(.*) in the server's option file,? and restart (the server|it)`)
 	serverOption = regexp.MustCompile(`[a-z_]+=\S+`)
 )
 
@@ -206,15 +206,15 @@ func faultsOfMySQL(t *testing.T, s *surroundings) {
 	global(levelError, "binlog_format is STATEMENT", "SET GLOBAL binlog_format = 'STATEMENT'")
 	global(levelWarning, "binlog_row_image is MINIMAL", "SET GLOBAL binlog_row_image = 'MINIMAL'")
 	global(levelWarning, "binlog_row_metadata is MINIMAL", "SET GLOBAL binlog_row_metadata = 'MINIMAL'")
-	global(levelWarning, "binlog files are kept for 1h0m0s only", "SET GLOBAL binlog_expire_logs_seconds = 3600")
+	global(levelWarning, "binlog retention is only 1h0m0s", "SET GLOBAL binlog_expire_logs_seconds = 3600")
 	global(levelWarning, "the server does not log statements", "SET GLOBAL binlog_rows_query_log_events = OFF", "include.query", "true")
 	global(levelError, "lacks REPLICATION SLAVE", "REVOKE REPLICATION SLAVE ON *.* FROM cdcd@'%'")
 	global(levelError, "lacks REPLICATION CLIENT", "REVOKE REPLICATION CLIENT ON *.* FROM cdcd@'%'")
-	global(levelWarning, "may not read table shop.orders", "REVOKE SELECT ON *.* FROM cdcd@'%'; GRANT SELECT ON shop.log TO cdcd@'%'")
+	global(levelWarning, "cannot read table shop.orders", "REVOKE SELECT ON *.* FROM cdcd@'%'; GRANT SELECT ON shop.log TO cdcd@'%'")
 	global(levelError, "lacks SELECT", "REVOKE SELECT ON shop.log FROM cdcd@'%'; REVOKE SELECT ON shop.orders FROM cdcd@'%'")
 	s.fault(levelError, "is the server's own id", "database.server.id", "1")
-	s.fault(levelError, "the connector is made for mariadb", "connector.class", "io.debezium.connector.mariadb.MariaDbConnector")
-	s.fault(levelWarning, "lacks RELOAD", "snapshot.locking.mode", "minimal")
+	s.fault(levelError, "connector.class is for mariadb", "connector.class", "io.debezium.connector.mariadb.MariaDbConnector")
+	s.fault(levelWarning, "lacks the RELOAD privilege", "snapshot.locking.mode", "minimal")
 	follow(t, server, 78)
 	s.fault(levelWarning, "is in use by a replica", "database.server.id", "78")
 	s.sound()
@@ -245,7 +245,7 @@ func TestCheckConnect_MariaDB(t *testing.T) {
 	global(levelError, "lacks REPLICATION CLIENT", "REVOKE BINLOG MONITOR ON *.* FROM cdcd@'%'")
 	restarted(levelError, "the binlog is off", "--skip-log-bin")
 	restarted(levelWarning, "the server keeps captured databases out of its binlog", "--binlog-ignore-db=shop")
-	global(levelWarning, "may not ask how long binlog files are kept", "CREATE PROCEDURE mysql.rds_show_configuration() SELECT 'binlog retention hours' name, 72 value, '' description")
+	global(levelWarning, "lacks the privilege to read the binlog retention", "CREATE PROCEDURE mysql.rds_show_configuration() SELECT 'binlog retention hours' name, 72 value, '' description")
 }
 
 // faultsOfKafka are those of a broker, its topics and its ACLs.
@@ -264,14 +264,14 @@ func faultsOfKafka(t *testing.T, s *surroundings) {
 		t.Helper()
 		allowSomebody(t, kafka, kind, name)
 	}
-	s.fault(levelError, "transaction.timeout.ms is larger", "producer.override.transaction.timeout.ms", "120000")
-	s.fault(levelError, "Kafka would not make the topic p", "topic.creation.default.replication.factor", "3")
+	s.fault(levelError, "transaction.timeout.ms exceeds", "producer.override.transaction.timeout.ms", "120000")
+	s.fault(levelError, "Kafka would refuse to create topic p", "topic.creation.default.replication.factor", "3")
 	lock(kmsg.ACLResourceTypeTopic, "p.shop.log")
 	s.fault(levelError, "needs the ACL Create, Write, Describe, DescribeConfigs on topic p.shop.log", "table.include.list", `shop\.log`)
 	s.fault(levelWarning, "auto.create.topics.enable is on", "topic.creation.default.partitions", "2", "include.schema.changes", "false")
 	kafka.DeleteTopics(t, data)
 	s.fault(levelError, "topic.creation is off", "topic.creation.enable", "false", "include.schema.changes", "false")
-	s.fault(levelWarning, "has 1 partitions and not the 3", "topic.creation.default.partitions", "3", "include.schema.changes", "false")
+	s.fault(levelWarning, "has a partition count of 1, not 3", "topic.creation.default.partitions", "3", "include.schema.changes", "false")
 	topic := func(level, says, name, setting, value string, props ...string) {
 		t.Helper()
 		kafka.Configure(t, name, map[string]string{setting: value})
@@ -281,11 +281,11 @@ func faultsOfKafka(t *testing.T, s *surroundings) {
 	topic(levelWarning, "max.message.bytes of topic "+data+" is 1000", data, "max.message.bytes", "1000")
 	topic(levelWarning, "tombstones.on.delete is off", data, "cleanup.policy", "compact", "tombstones.on.delete", "false")
 	kafka.CreateTopic(t, "q.shop.log", 1, map[string]string{"cleanup.policy": "compact"})
-	s.fault(levelError, "takes no record without a key", "table.include.list", `shop\.log`, "topic.prefix", "q")
+	s.fault(levelError, "rejects records without a key", "table.include.list", `shop\.log`, "topic.prefix", "q")
 	kafka.CreateTopic(t, state, 2, nil)
 	s.fault(levelError, "has 2 partitions instead of one")
 	kafka.CreateTopic(t, state, 1, map[string]string{"cleanup.policy": "delete", "retention.ms": "1000"})
-	s.fault(levelError, "the state topic is not as it has to be")
+	s.fault(levelError, "invalid state topic")
 	lock(kmsg.ACLResourceTypeTopic, state)
 	s.fault(levelError, "needs the ACL Create, Read, Write, Describe, DescribeConfigs on topic "+state)
 	kafkaTransactions(t, kafka)
@@ -298,15 +298,15 @@ func faultsOfKafka(t *testing.T, s *surroundings) {
 func otherFaults(t *testing.T, s *surroundings) {
 	t.Helper()
 	s.on(kafkatest.Fake(t, kfake.MaxVersions(kversion.V3_5_0())))
-	s.fault(levelError, "the brokers do not show that they can do exactly-once delivery")
+	s.fault(levelError, "the brokers do not advertise the features required for exactly-once delivery")
 	s.props["exactly.once.support"] = "disabled"
 	r := &settableRegistry{mode: "READONLY", level: "BACKWARD"}
 	answers := httptest.NewServer(r)
 	defer answers.Close()
 	avro := []string{"value.converter", "io.confluent.connect.avro.AvroConverter", "value.converter.schema.registry.url", answers.URL}
-	s.fault(levelError, "has the mode READONLY", avro...)
+	s.fault(levelError, "is in mode READONLY", avro...)
 	r.level = "FULL_TRANSITIVE"
-	s.fault(levelWarning, "has the compatibility FULL_TRANSITIVE", avro...)
+	s.fault(levelWarning, "uses compatibility FULL_TRANSITIVE", avro...)
 }
 
 // settableRegistry is what a schema registry says of itself, and can be told.

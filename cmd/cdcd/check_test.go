@@ -35,11 +35,11 @@ func TestCheck(t *testing.T) {
 		"g": `, "schema.history.internal.producer.sasl.jaas.config": "${nobody:x}"`,
 	})
 	want := `a: runs
-b: runs with warnings: unheard.of: is not a property that is known, and has no effect
+b: runs with warnings: unheard.of: unknown property, which has no effect
 c: refused: tasks.max: "4": want 1 to 1
-d: runs. Differs from Debezium: errors.tolerance: "all" has no effect yet: cdcd stops at what it cannot handle, with position and table
+d: runs. Differs from Debezium: errors.tolerance: "all" has no effect yet: cdcd stops on errors and reports the position and table
 e: runs
-f: refused: database.ssl.truststore.password: ${nobody:…}: provider "nobody" is not known`
+f: refused: database.ssl.truststore.password: ${nobody:…}: unknown provider "nobody"`
 	if !strings.HasPrefix(out, want) || !strings.HasSuffix(out, "\ng: runs\n") {
 		t.Errorf("it says\n%s", out)
 	}

@@ -92,7 +92,7 @@ func TestRun_LackingNodeRunsNothing(t *testing.T) {
 		t.FailNow()
 	}
 	defer func() { _ = again.Stop(t.Context()) }()
-	if err := again.Components()["cluster"].Ready(); err == nil || !strings.HasPrefix(err.Error(), "connector shop: what its configuration refers to is not on this node") {
+	if err := again.Components()["cluster"].Ready(); err == nil || !strings.HasPrefix(err.Error(), "connector shop: a reference in the configuration cannot be resolved on this node") {
 		t.Errorf("the node is ready: %v", err)
 	}
 	daemontest.Until(t, 30*time.Second, "the connector is on the other node", nil, func() bool {

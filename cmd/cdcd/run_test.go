@@ -135,7 +135,7 @@ func TestRun_RefusedFiles(t *testing.T) {
 	f.write("twice-old.json", `{"name": "twice", "config": {}}`)
 	f.write("cut.json", `{"name": "cut", "config": {"database.password": "hidden",`)
 	f.write("typed.json", `{"name": "typed", "config": {"database.password": {"x": "hidden"}}}`)
-	problems := []string{"sometimes", "connector \"twice\" is also in", "cut.json: not a connector", "typed.json: database.password: want a text"}
+	problems := []string{"sometimes", "connector \"twice\" is also in", "cut.json: not a connector", "typed.json: database.password: want a string"}
 	logged := f.starts(func(ask func(string) string) {
 		says(t, "/readyz", ask("/readyz"), append(problems, "connector good: starting", "connector wrong: failed", "connector cut.json: failed", "connector typed: failed")...)
 		says(t, "/status", ask("/status"), "\"connector wrong\": {\n      \"phase\": \"failed\"", "\"connector cut.json\": {\n      \"phase\": \"failed\"")
@@ -145,7 +145,7 @@ func TestRun_RefusedFiles(t *testing.T) {
 
 	f.connector("good", "perhaps")
 	f.starts(func(ask func(string) string) {
-		says(t, "/readyz", ask("/readyz"), "connector good: starting", "file of connector good: refused, and the configuration that the cluster has stays", "perhaps")
+		says(t, "/readyz", ask("/readyz"), "connector good: starting", "file of connector good: the file was rejected, so the stored configuration remains in use", "perhaps")
 		says(t, "cdcd status", ask(""), "\ngood       running", "perhaps")
 	})
 }

@@ -40,7 +40,7 @@ func TestNewest(t *testing.T) {
 	}
 	const want = "-- d.a, version 2\n" +
 		"CREATE TABLE `d`.`a` (\n  `x` INT NULL,\n  `y` INT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n\n" +
-		"-- d.c, version 6: definition unknown: ALTER TABLE d.c: the statement is not understood near FROBNICATE (transaction g:5)\n\n" +
+		"-- d.c, version 6: definition unknown: ALTER TABLE d.c: unsupported or invalid DDL statement near FROBNICATE (transaction g:5)\n\n" +
 		"-- d.c, version 8: set manually, applies from transaction g:6\n" +
 		"CREATE TABLE `d`.`c` (\n  `z` INT NULL\n) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4;\n\n"
 	if text.String() != want {

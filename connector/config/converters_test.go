@@ -74,7 +74,7 @@ func TestParseConfig_JDBCSink(t *testing.T) {
 	f(float, `"double"`, "s.selector.real", ".*", "s.treat.real.as.double", "true")
 	f(float, `"float"`, "s.selector.real", ".*", "s.treat.real.as.double", "false")
 	f(float, `"float"`, "s.selector.real", ".*other")
-	f(float, "selector.boolean takes TINYINT", "s.selector.real", ".*", "s.selector.boolean", ".*")
+	f(float, "selector.boolean supports only TINYINT", "s.selector.real", ".*", "s.selector.boolean", ".*")
 	f(tiny, `"optional":false`, "s.selector.boolean", ".*")
 	f(text, `"__debezium.source.column.character_set":"latin1"`, "s.selector.string", `shop\.orders\.C`)
 }
@@ -100,10 +100,10 @@ func TestParseConfig_ZeroDate(t *testing.T) {
 	f(schema.TypeDate, `"optional":false`, "z.selector", ".*other")
 	f(schema.TypeDate, `"default":2`, "z.fallback.date", "1970-01-02", "z.column.shop.orders.c.fallback", "1970-01-03")
 	f(schema.TypeDate, `"default":1`, "z.fallback.date", "1970-01-02", "z.column.shop.orders.C.fallback", "1970-01-03")
-	f(schema.TypeDate, `column c: "x" is not written as`, "z.column.shop.orders.c.fallback", "x")
+	f(schema.TypeDate, `column c: cannot parse "x": expected the format`, "z.column.shop.orders.c.fallback", "x")
 	f(schema.TypeInt, `"int32"`)
 	_, _, err := Parse("shop", shop("converters", "z", "z.type", converterClass+"ZeroDateFallbackConverter", "z.fallback.date", "x", "z.selector", "("))
-	if err == nil || !strings.Contains(err.Error(), `z.fallback.date: "x" is not written as "2006-01-02" is, and not NULL`) || !strings.Contains(err.Error(), "z.selector: regular") {
+	if err == nil || !strings.Contains(err.Error(), `z.fallback.date: cannot parse "x": expected the format "2006-01-02" or NULL`) || !strings.Contains(err.Error(), "z.selector: regular") {
 		t.Errorf("got %v", err)
 	}
 }

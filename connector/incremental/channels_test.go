@@ -182,7 +182,7 @@ func TestSignalChannels_KafkaTopicMadeAgain(t *testing.T) {
 	k.write("demo", pauseLine)
 	end := k.run(&event.Signals{Offset: 7})
 	k.takes("1 1")
-	k.logged("reading it from its first record")
+	k.logged("reading the topic from the earliest offset")
 	end()
 }
 

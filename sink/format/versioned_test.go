@@ -105,7 +105,7 @@ func TestVersioned(t *testing.T) {
 	f("ended, of which the image before lacks columns", event.Update, []rowChange{{minimal, lived(1, 10, longAgo, longAgo+1)}},
 		`0 {"id":1} d "before":{"id":1,"c":10},"after":null`, `0 {"id":1} tombstone`)
 	f("without an end", event.Delete, []rowChange{{lived(1, 10, -1, -1), nil}},
-		"encode d.t: the end of the row's period is not in the row image: set binlog_row_image=FULL for all sessions")
+		"encode d.t: the row image of a system-versioned table lacks the row end column; set binlog_row_image=FULL for all sessions")
 
 	config.Skip = []event.Op{event.Delete}
 	f("deletes are left out", event.Update, []rowChange{

@@ -46,7 +46,7 @@ func testContainmentInCluster(t *testing.T, binary string) {
 	if !strings.Contains(reason, "internal error: panic") || !strings.Contains(reason, db+".panics") || !strings.Contains(reason, "binlog ") {
 		t.Errorf("the reason lacks the table or the position: %s", reason)
 	}
-	if log := owner.Log.String(); !strings.Contains(log, "connector.(*pipeline).encodeTask") || strings.Contains(log, "private text") {
+	if log := owner.Log.String(); !strings.Contains(log, "pipeline.(*pipeline).encodeTask") || strings.Contains(log, "private text") {
 		t.Errorf("the log must have the stack and no row value:\n%s", owner.Log.Tail(4<<10))
 	}
 

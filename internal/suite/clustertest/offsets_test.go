@@ -20,7 +20,7 @@ func TestOffsets(t *testing.T) {
 		n := r.Nodes[i+1]
 		r.verb(n, "stop")
 		r.Until(20*time.Second, "the connector has ended", func() bool { c := r.View().Connectors[r.db]; return c.Node == "" && c.Phase == "" })
-		if out, err := n.Command("offsets", "show", "--connector", r.db); err != nil || !strings.Contains(out, "next start: goes on") {
+		if out, err := n.Command("offsets", "show", "--connector", r.db); err != nil || !strings.Contains(out, "next start: resumes") {
 			t.Errorf("%v: %s", err, out)
 		}
 		if out, err := r.reset(n, to); err != nil || !strings.Contains(out, "Run cdcd connectors resume") {

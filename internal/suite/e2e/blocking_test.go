@@ -29,7 +29,7 @@ func blockingKilled(t *testing.T, version mysqltest.Version) {
 	pause(r.ctx, 100*time.Millisecond)
 	mustExec(t, r.db, `INSERT INTO load_db.signals VALUES ('1', 'execute-snapshot', '{"type":"blocking","data-collections":["load_db.t.*"]}')`)
 
-	const copying, ended = "copying rows for a blocking snapshot", "the blocking snapshot has ended"
+	const copying, ended = "starting a blocking snapshot", "the blocking snapshot has ended"
 	for n := range kills {
 		d.Until(30*time.Second, "copies", func() bool { return strings.Count(d.Log.String(), copying) > n })
 		r.soon(200)

@@ -94,7 +94,7 @@ func TestCLI_WrongConfiguration(t *testing.T) {
 		"d.json": `{"name": "c", "config": {}}`,
 		"e.json": `[]`,
 		"f.json": `{"config": {}}`,
-	}, "SMOKE", "kafka.acks", "a.json", "b.json: ", "database.password: want a text", "connector c:", "database.port", "many",
+	}, "SMOKE", "kafka.acks", "a.json", "b.json: ", "database.password: want a string", "connector c:", "database.port", "many",
 		"snapshot.mode", "table.include.list", "topic.prefix", "database.server.id", "no.such.property", `d.json: connector "c" is also in`, "e.json", "f.json: needs")
 }
 
@@ -228,7 +228,7 @@ func TestCLI_TailFromNow(t *testing.T) {
 	login(t, server, "cli", allGrants)
 	server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)")
 	cmd, out := follower(t, "tail", "--mysql", url(server), "--tables", db+".t,"+db+".u", "--format", "json")
-	eventually(t, "the warning", func() bool { return strings.Contains(out.String(), `"entry":"`+db+`.u"`) })
+	eventually(t, "the warning", func() bool { return strings.Contains(out.String(), `"entry": "`+db+`.u"`) })
 	eventually(t, "a change", func() bool {
 		server.Exec(t, "INSERT INTO "+db+".t (note) VALUES ('x')")
 		return strings.Contains(out.String(), `"op":"c"`)
@@ -250,13 +250,13 @@ func TestCLI_TailSnapshot(t *testing.T) {
 			server.Exec(t, "CREATE TABLE "+db+".t (id INT AUTO_INCREMENT PRIMARY KEY, note TEXT)", "INSERT INTO "+db+".t VALUES (1,'a'),(2,'b'),(3,'c')")
 			args := []string{"tail", "--mysql", url(server), "--tables", db + ".t", "--snapshot", "--format", "json"}
 			cmd, out := follower(t, args...)
-			eventually(t, "the copy", func() bool { return strings.Contains(out.String(), "copied the rows that were there") })
+			eventually(t, "the copy", func() bool { return strings.Contains(out.String(), "initial snapshot completed") })
 			eventually(t, "a change", func() bool {
 				server.Exec(t, "INSERT INTO "+db+".t (note) VALUES ('x')")
 				return strings.Contains(out.String(), `"op":"c"`)
 			})
 			ends(t, cmd)
-			if ops := opsOf(t, out.String()); !strings.HasPrefix(ops, "rrrc") || strings.Count(ops, "r") != 3 || strings.Contains(out.String(), "\x1b") {
+			if ops := opsOf(t, logLine.ReplaceAllString(out.String(), "")); !strings.HasPrefix(ops, "rrrc") || strings.Count(ops, "r") != 3 || strings.Contains(out.String(), "\x1b") {
 				t.Errorf("operations %s of\n%s", ops, out.String())
 			}
 			code, printed, errs := cdcd(t, append(args, "--max", "2")...)
@@ -266,6 +266,9 @@ func TestCLI_TailSnapshot(t *testing.T) {
 		})
 	}
 }
+
+// logLine matches a line of tail's text log.
+var logLine = regexp.MustCompile(`(?m)^(info|warn): .*\n`)
 
 // opsOf are the operations of the records among lines.
 func opsOf(t *testing.T, lines string) (ops string) {

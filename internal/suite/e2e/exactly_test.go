@@ -110,7 +110,7 @@ func TestExactly_TwoDeployments(t *testing.T) {
 	if failed(b) {
 		loser, winner = b, a
 	}
-	loser.fails("it", "somebody else has written to this connector's topics", "rename one of them", "cdcd offsets reset --connector it --to kafka")
+	loser.fails("it", "an unknown session has written to this connector's topics", "rename one of them", "cdcd offsets reset --connector it --to kafka")
 	insert(t, server, table, 1000)
 	want["1000"] = 1
 	winner.delivers(kafka, topic, want)
@@ -120,12 +120,12 @@ func TestExactly_TwoDeployments(t *testing.T) {
 	loser.halt()
 	insert(t, server, table, 1001)
 	want["1001"] = 1
-	loser.resets("kafka", "goes on after commit")
+	loser.resets("kafka", "resumes after commit")
 	loser.Start()
 	loser.Ready()
 	loser.delivers(kafka, topic, want)
 	winner.Start()
-	winner.fails("it", "somebody else has written")
+	winner.fails("it", "an unknown session has written")
 }
 
 // The state topic is restored from an older copy: the connector stops, and the
@@ -151,9 +151,9 @@ func TestExactly_OldState(t *testing.T) {
 
 	restore(t, kafka, old)
 	d.Start()
-	d.fails("it", "is older than the one that raft knows of", "in Kafka, commit", "--connector it --to kafka", "--to last")
+	d.fails("it", "is older than the one in raft", "in Kafka, commit", "--connector it --to kafka", "--to last")
 	d.halt()
-	d.resets("last", "goes on after commit")
+	d.resets("last", "resumes after commit")
 	d.Start()
 	d.Ready()
 	insert(t, server, table, 3)
@@ -161,7 +161,7 @@ func TestExactly_OldState(t *testing.T) {
 	d.halt()
 
 	restore(t, kafka, old)
-	d.resets("kafka", "goes on after commit")
+	d.resets("kafka", "resumes after commit")
 	d.Start()
 	d.Ready()
 	d.Until(20*time.Second, "the changes are read again", func() bool { return times(t, kafka, topic)["3"] == 2 })
@@ -258,7 +258,7 @@ func TestExactly_RecordTooLarge(t *testing.T) {
 	server.Exec(t, fmt.Sprintf("INSERT INTO %s VALUES (2,'a'),(3,'%s'),(4,'%s%s'),(5,'b')",
 		table, strings.Repeat("y", 2000), secretRow, strings.Repeat("x", 5000)))
 	insert(t, server, table, 6)
-	d.fails("it", "table "+table, "row with key (id)", "record of 5", "max.message.bytes=4000", "topic "+topic, "raise it there", "GTID")
+	d.fails("it", "table "+table, "row with key (id)", "record of 5", "max.message.bytes=4000", "topic "+topic, "raise the topic's limit", "GTID")
 	if got := times(t, kafka, topic); fmt.Sprint(got) != "map[1:1]" {
 		t.Errorf("a part of the transaction is seen: %v", got)
 	}

@@ -117,7 +117,7 @@ func TestFaults_Kafka(t *testing.T) {
 		t.Errorf("/healthz is %d while Kafka is away", code)
 	}
 	resume(t, d, kafka)
-	d.Logs("kafka takes records again")
+	d.Logs("kafka requests are succeeding again")
 	d.arrives(1000)
 	stop()
 	finish(t, d, kafka, w.workload)
@@ -235,7 +235,7 @@ func TestFaults_DiskFull(t *testing.T) {
 		t.Error("cdcd starts on a full disk and goes on")
 		d.Kill()
 	}
-	mentions(t, "cdcd", d.Log.Tail(1<<10), "free some and start again")
+	mentions(t, "cdcd", d.Log.Tail(1<<10), "free some space and restart the node")
 	if err := os.Remove(filepath.Join(dir, "filler")); err != nil {
 		t.Fatal(err)
 	}

@@ -127,7 +127,7 @@ func (d *daemon) applies(props map[string]string) {
 	says("it: changed: max.batch.size\n", "apply", file)
 	says("max.batch.size=3000\n", "show", "it")
 	says(`"server": "it"`, "offsets", "it")
-	says("it: nothing is wrong\n", "validate", file)
+	says("it: valid\n", "validate", file)
 	props["tasks.max"] = "2"
 	d.Connector("it", props)
 	if out, err := d.Command("connectors", "validate", file); err == nil || !strings.Contains(out, "it: tasks.max: ") {

@@ -29,7 +29,7 @@ func incrementalKilled(t *testing.T, version mysqltest.Version) {
 	d.Start()
 	d.Ready()
 	mustExec(t, r.db, "INSERT INTO load_db.signals VALUES ('all', 'execute-snapshot', '{\"data-collections\": [\"load_db.t.\"]}')")
-	const asked, done = "an incremental snapshot was asked for", "a table of an incremental snapshot is done"
+	const asked, done = "incremental snapshot requested", "incremental snapshot of a table finished"
 	d.Until(10*time.Second, "the signal", func() bool { return strings.Contains(d.Log.String(), asked) })
 	killed := 0
 	for range kills {

@@ -103,28 +103,28 @@ func TestReset(t *testing.T) {
 			mentions(t, "while the daemon runs", text, "Stop the daemon first")
 			d.halt()
 
-			d.resets("last", "raft:  commit ", "Kafka: nothing in __cdcd-state-it", "goes on after commit", "written again")
+			d.resets("last", "raft:  commit ", "Kafka: nothing in __cdcd-state-it", "resumes after commit", "written again")
 			d.Start()
 			d.Ready()
 			d.delivers(kafka, topic, map[string]int{"1": 1, "2": 1})
 			d.halt()
 
 			insert(t, server, table, 3)
-			d.resets("now", "begins as at a first start, by snapshot.mode", "are skipped")
+			d.resets("now", "follows snapshot.mode, like a new connector", "are skipped")
 			d.Start()
 			d.Ready()
 			insert(t, server, table, 4)
 			d.delivers(kafka, topic, map[string]int{"1": 1, "2": 1, "4": 1})
 			d.halt()
 
-			d.resets("kafka", "What raft knows is forgotten", "goes on after commit")
+			d.resets("kafka", "The position in raft is discarded", "resumes after commit")
 			d.Start()
 			d.Ready()
 			insert(t, server, table, 5)
 			d.delivers(kafka, topic, map[string]int{"1": 1, "2": 1, "4": 1, "5": 1})
 			d.halt()
 
-			d.resets(begin, "Tables must not have been altered", "with the tables as they are when the connector starts", "written again")
+			d.resets(begin, "No table may have been altered", "with table definitions read from the server at startup", "written even if they were published before")
 			d.Start()
 			d.Ready()
 			d.delivers(kafka, topic, map[string]int{"1": 1, "2": 2, "3": 1, "4": 2, "5": 2})
@@ -181,25 +181,25 @@ func TestReset_Refused(t *testing.T) {
 	if code != 1 {
 		t.Errorf("unknown connector: code %d", code)
 	}
-	mentions(t, "unknown connector", text, `no connector "shop"`, "there are: it")
+	mentions(t, "unknown connector", text, `unknown connector "shop"`, "available connectors: it")
 
 	uuid := regexp.MustCompile(`[0-9a-f-]{36}`).FindString(executed(t, server))
 	refuses("", "--to: want last, kafka, now")
 	refuses("yesterday", "GTID set is malformed", "yesterday")
-	refuses("0-1-5", "a set of mariadb", "made for mysql")
+	refuses("0-1-5", "a mariadb GTID set", "configured for mysql")
 	refuses(uuid+":9-1", "GTID set is malformed")
-	refuses(uuid+":1-999999999", "cannot be read from there", "does not have", "The server still has")
-	refuses("binlog.000001:4", "it has GTIDs", "SHOW BINLOG EVENTS")
-	refuses("last", "no terminal", "--yes")
+	refuses(uuid+":1-999999999", "cannot read the binlog from this position", "does not have", "The server still has")
+	refuses("binlog.000001:4", "the server uses GTIDs", "SHOW BINLOG EVENTS")
+	refuses("last", "no confirmation on standard input", "--yes")
 	refuses("now", "nothing was changed")
 	code, text = d.offsets("show", "--connector", "it")
-	mentions(t, "show", text, "in Kafka transactions", "next start: goes on after commit")
+	mentions(t, "show", text, "in Kafka transactions", "next start: resumes after commit")
 	if code != 0 {
 		t.Errorf("show: code %d", code)
 	}
 	if err := kafka.Kill(0); err != nil {
 		t.Fatal(err)
 	}
-	refuses("kafka", "Kafka: not known", "connection refused", "while Kafka cannot be read")
-	refuses("last", "goes on after commit", "Kafka could not be read", "repeat this while Kafka answers", "no terminal")
+	refuses("kafka", "Kafka: unknown", "connection refused", "cannot read the stored position from Kafka")
+	refuses("last", "resumes after commit", "Kafka could not be read", "repeat this command when Kafka is available", "no confirmation on standard input")
 }

@@ -38,7 +38,7 @@ func TestSignals_EveryChannel(t *testing.T) {
 		copies++
 		d.Until(20*time.Second, fmt.Sprintf("%d copies, the last by %s; log %s", copies, channel, d.Log.Tail(2000)), func() bool { return times(t, kafka, topic)["1"] == 1+copies })
 		d.Until(20*time.Second, "it is not asked again", func() bool {
-			return strings.Count(d.Log.String(), "an incremental snapshot was asked for") == copies
+			return strings.Count(d.Log.String(), "incremental snapshot requested") == copies
 		})
 	}
 	data := fmt.Sprintf(`{"data-collections": [%q], "additional-conditions": [{"data-collection": %q, "filter": "note = '%s'"}]}`, table, table, secretRow)

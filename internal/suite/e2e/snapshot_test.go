@@ -41,13 +41,13 @@ func snapshotKilled(t *testing.T, version mysqltest.Version) {
 	r := newRaid(t, version, tables, keys, with(notified, "snapshot.mode", "initial", "snapshot.max.threads", "2"))
 	d, scanned := r.d, r.scanned(t)
 	r.write()
-	const copying = "copying the rows that are there"
+	const copying = "starting the initial snapshot"
 	for n := range kills {
 		d.Start()
 		d.Until(30*time.Second, "copies", func() bool { return strings.Count(d.Log.String(), copying) > n })
 		r.soon(300)
 		d.Kill()
-		if strings.Contains(d.Log.String(), "copied the rows") {
+		if strings.Contains(d.Log.String(), "initial snapshot completed") {
 			break
 		}
 	}
@@ -56,7 +56,7 @@ func snapshotKilled(t *testing.T, version mysqltest.Version) {
 	d.Start()
 	d.Ready()
 	r.rest(t)
-	d.Until(5*time.Minute, "all rows were copied", func() bool { return strings.Contains(d.Log.String(), "copied the rows") })
+	d.Until(5*time.Minute, "all rows were copied", func() bool { return strings.Contains(d.Log.String(), "initial snapshot completed") })
 	const sessions, ahead = 2, 50_000
 	again := r.scanned(t) - scanned - tables*keys
 	t.Logf("%d rows were read again", again)

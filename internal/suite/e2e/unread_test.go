@@ -118,7 +118,7 @@ func (u *unread) sets(from, columns, then string) {
 	if code != 0 {
 		u.t.Fatalf("cdcd schema set: code %d\n%s", code, text)
 	}
-	mentions(u.t, "schema set", text, "In place of", "said to count from transaction "+from, "Done: table version", then)
+	mentions(u.t, "schema set", text, "New definition:", "set manually, applies from transaction "+from, "Done: table version", then)
 }
 
 var bothServers = []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011}
@@ -139,7 +139,7 @@ func TestUnread_FullMetadataGoesOn(t *testing.T) {
 		want := []string{`{"id":1,"a":1,"e":"x"}`, `{"id":2,"a":2,"e":"y","extra":2}`}
 		u.sql(append(slices.Clone(unfolded), "INSERT INTO t VALUES (2,2,'y',2)")...)
 		u.holds(want...)
-		u.Logs("is proven to be that of its rows")
+		u.Logs("verified it against the binlog")
 		u.halt()
 		u.sql("INSERT INTO t VALUES (3,3,'x',3)", "SET SESSION sql_log_bin=0", "ALTER TABLE t DROP extra", "SET SESSION sql_log_bin=1",
 			"INSERT INTO t VALUES (4,4,'x')", "ALTER TABLE t COMMENT 'x'", "INSERT INTO t VALUES (5,5,'y')")
@@ -183,11 +183,11 @@ func TestUnread_OperatorSaysWhatItIs(t *testing.T) {
 		u.sql(append(slices.Clone(unfolded), "INSERT INTO t VALUES (2,2,'y',2)", "ALTER TABLE t ADD late INT", "INSERT INTO t VALUES (3,3,'x',3,3)")...)
 		for range 2 {
 			u.Start()
-			u.fails("it", "table "+u.table, "binlog.0", "GTID", "ALTER TABLE "+u.table, "does not help", "cdcd schema set --connector it --table "+u.table)
+			u.fails("it", "table "+u.table, "binlog.0", "GTID", "ALTER TABLE "+u.table, "current definition cannot be used", "cdcd schema set --connector it --table "+u.table)
 			u.halt()
 		}
 		u.Start()
-		u.fails("it", "does not help")
+		u.fails("it", "current definition cannot be used")
 		from := u.asked()
 		code, text := u.schema("show")
 		if code != 1 {
@@ -198,7 +198,7 @@ func TestUnread_OperatorSaysWhatItIs(t *testing.T) {
 		u.refuses(from)
 		u.sets(from, "id INT PRIMARY KEY, a INT, e ENUM('x','y'), extra BIGINT", "Start the daemon.")
 		_, text = u.schema("show", "--table", u.table)
-		mentions(t, "schema show", text, "-- "+u.table+", version ", "`e` ENUM('x','y')", "said to count from transaction "+from, "`extra` BIGINT NULL")
+		mentions(t, "schema show", text, "-- "+u.table+", version ", "`e` ENUM('x','y')", "set manually, applies from transaction "+from, "`extra` BIGINT NULL")
 		u.Start()
 		want := []string{`{"id":1,"a":1,"e":"x"}`, `{"id":2,"a":2,"e":"y","extra":2}`, `{"id":3,"a":3,"e":"x","extra":3,"late":3}`}
 		u.holds(want...)
@@ -217,7 +217,7 @@ func TestUnread_StatementThatNamesNothing(t *testing.T) {
 	// Which FOR ends the settings is not understood where one of them has its own.
 	u.sql("SET STATEMENT sql_mode=SUBSTRING('ANSI' FROM 1 FOR 0) FOR ALTER TABLE t ADD extra BIGINT COMMENT '"+secretRow+"'",
 		"INSERT INTO t VALUES (2,2,'y',2)")
-	u.fails("it", "binlog.0", "GTID", "the statement is not understood", "Which tables it changes is not certain")
+	u.fails("it", "binlog.0", "GTID", "unsupported or invalid DDL statement", "Cannot determine which tables the statement changes")
 	from := u.asked()
 	u.halt()
 	u.sets(from, "id INT PRIMARY KEY, a INT, e ENUM('x','y'), extra BIGINT", "Start the daemon.")
@@ -258,7 +258,7 @@ func TestUnread_OperatorOfACluster(t *testing.T) {
 	}
 	mentions(t, "while it is placed", text, "stop it first, with cdcd connectors stop it")
 	_, text = u.schema("show")
-	mentions(t, "show", text, "-- "+u.table+", version ", "not known any more: ALTER TABLE "+u.table)
+	mentions(t, "show", text, "-- "+u.table+", version ", "definition unknown: ALTER TABLE "+u.table)
 	u.governs("stop", "it")
 	for _, n := range nodes {
 		n.rests("stopped")
@@ -302,14 +302,14 @@ func (u *unread) refuses(from string) {
 		}
 		mentions(u.t, text, said, parts...)
 	}
-	f("CREATE TABLE u (id INT)", "it is of ")
-	f("CREATE TABLE t (id FROBNICATE DEFAULT '"+secretRow+"')", "not understood")
+	f("CREATE TABLE u (id INT)", "the statement defines ")
+	f("CREATE TABLE t (id FROBNICATE DEFAULT '"+secretRow+"')", "unsupported or invalid DDL statement")
 	f("DROP TABLE t", "one CREATE TABLE statement")
 	code, said := u.schema("set", "--table", u.table, "--from", from, "--file", "-")
 	if code != 1 {
 		u.t.Errorf("from stdin: code %d", code)
 	}
-	mentions(u.t, "from stdin", said, "give --yes")
+	mentions(u.t, "from stdin", said, "--yes is required")
 }
 
 // Columns and labels that only changed their names or places have the same shape:

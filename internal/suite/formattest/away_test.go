@@ -53,7 +53,7 @@ func (r *rig) faults(t *testing.T) []fault {
 	t.Cleanup(func() { _ = server.Close(); serving.Wait() })
 	return []fault{
 		{name: "refusing", url: through(refusing), begin: refusing.Cut, end: refusing.Heal, reason: "connection refused"},
-		{name: "slow", url: through(slow), begin: func() { slow.Delay(20 * time.Second) }, end: slow.Heal, reason: "does not answer"},
+		{name: "slow", url: through(slow), begin: func() { slow.Delay(20 * time.Second) }, end: slow.Heal, reason: "is unreachable"},
 		{
 			name: "failing", url: "http://" + failing + registrytest.Confluent, reason: "500 Internal Server Error: as the test says",
 			begin: func() { status.Store(http.StatusInternalServerError) }, end: func() { status.Store(0) },

@@ -127,7 +127,7 @@ func (r *rig) refused(t *testing.T) {
 	d := r.start(t, map[string]map[string]string{"refused": avro(r.connector("refused", db), r.registry.URL())})
 	subject := "refused." + db + ".t-value"
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (1, 1)", "ALTER TABLE "+db+".t ADD b INT NOT NULL")
-	d.Logs("schema registries do not allow it")
+	d.Logs("violates BACKWARD compatibility")
 	r.mysql.Exec(t, "INSERT INTO "+db+".t VALUES (2, 2, 2)")
 	d.Until(time.Minute, "the connector failed", func() bool { return d.Part("refused").Phase == "failed" })
 	mentions(t, d.Part("refused").Error, subject, "table "+db+".t", "column b", "READER_FIELD_MISSING_DEFAULT_VALUE", "409", "compatibility")
