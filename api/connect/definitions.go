@@ -28,7 +28,7 @@ func describeExtra(config property.Map, standard []property.Described) (all []pr
 	for _, name := range names {
 		prefix, group, kind := pluginSlot(name)
 		i := slices.IndexFunc(plugins, func(p property.Plugin) bool { return p.Kind == kind && hasName(p, config[name]) })
-		if i < 0 {
+		if i < 0 || len(name) > maxSlotName || len(all) > maxExtraDefinitions {
 			continue
 		}
 		add(describeGeneric(name, property.Class, group))
@@ -47,6 +47,13 @@ func describeExtra(config property.Map, standard []property.Described) (all []pr
 	}
 	return all
 }
+
+// Every option repeats its plugin's prefix, so these limits keep a small request from causing a
+// huge response. Beyond them, only the properties in the request are defined.
+const (
+	maxSlotName         = 256
+	maxExtraDefinitions = 1000
+)
 
 // otherGroup is the form group of properties without a specific definition.
 const otherGroup = "Other"

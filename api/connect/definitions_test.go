@@ -84,3 +84,24 @@ func TestValidate_WrongTokenIsChallenged(t *testing.T) {
 		t.Errorf("got %d with challenges %q", w.Code, got)
 	}
 }
+
+func TestValidate_ResponseIsBounded(t *testing.T) {
+	for _, c := range []struct{ transforms, aliasBytes, code int }{{1, 50_000, 200}, {980, 1, 200}, {1, 70_000, 413}} {
+		var extra strings.Builder
+		for i := range c.transforms {
+			fmt.Fprintf(&extra, `"transforms.%s%d.type":"EventRouter",`, strings.Repeat("<", c.aliasBytes), i)
+		}
+		if code, text := newMemory().sends(t, false, validateRoute, "{"+extra.String()+shop[1:]); code != c.code || len(text) > 2<<20 {
+			t.Errorf("%+v: got %d with %d bytes", c, code, len(text))
+		}
+	}
+}
+
+func TestValidate_LegacyPrefixIsNotRequired(t *testing.T) {
+	for name, want := range map[string]bool{"topic.prefix": true, "database.server.name": false} {
+		_, text := newMemory().sends(t, true, validateRoute, strings.Replace(shop, "topic.prefix", name, 1))
+		if !strings.Contains(text, fmt.Sprintf(`"name":"topic.prefix","type":"STRING","required":%t`, want)) {
+			t.Errorf("with %s, topic.prefix should have required=%t", name, want)
+		}
+	}
+}

@@ -175,9 +175,14 @@ func (c rest) validateConfig(r *http.Request) (reply, error) {
 // definitions to display a configuration. Validation would resolve references and log in to any
 // server that the caller names. The response has an error, so that no script takes it as success.
 func describeWithoutValidation(config property.Map) (reply, error) {
-	const maxProperties = 1000 // bounds the response, which is much larger than the request
-	if len(config) > maxProperties {
-		return reply{}, newProblem(http.StatusRequestEntityTooLarge, "a configuration with more than %d properties requires the administer role", maxProperties)
+	const maxProperties, maxNameBytes = 1000, 64 << 10 // the response is much larger than the request
+	nameBytes := 0
+	for name := range config {
+		nameBytes += len(name)
+	}
+	if len(config) > maxProperties || nameBytes > maxNameBytes {
+		return reply{}, newProblem(http.StatusRequestEntityTooLarge,
+			"a configuration with more than %d properties or %d bytes of names requires the administer role", maxProperties, maxNameBytes)
 	}
 	return ok(newValidation(config, []configError{{"connector.class", "The configuration was not validated: validation requires http.token or a user with the administer role."}})), nil
 }
@@ -198,6 +203,9 @@ func newValidation(config property.Map, errs []configError) validation {
 	}
 	standard, masked := property.Describe(), property.Mask(config)
 	for _, d := range standard {
+		if d.Name == "topic.prefix" && config[d.Name] == "" && property.TopicPrefix(config) != "" {
+			d.Required = false // a Debezium 1.x configuration has database.server.name instead
+		}
 		add(d, shownValue(masked, d))
 	}
 	for _, d := range describeExtra(config, standard) {
