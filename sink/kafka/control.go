@@ -283,7 +283,7 @@ func (k *Kafka) reportFailure(f Failure) {
 	if k.failingSince.IsZero() {
 		k.failingSince = now
 	}
-	if f.isTransient() && max(k.streaks.extend(f, now), now.Sub(k.failingSince)) < transientGracePeriod {
+	if f.isTransient() && max(k.streaks.extend(f, now), now.Sub(k.failingSince)) < f.gracePeriod() {
 		return
 	}
 	if now.Before(k.logNext) {

@@ -10,6 +10,9 @@ import (
 const (
 	// transientGracePeriod is how long a transient error must last before it is logged.
 	transientGracePeriod = time.Second
+	// coordinatorGracePeriod is longer, because a new Kafka cluster creates and loads its
+	// transaction log at the first request.
+	coordinatorGracePeriod = 5 * time.Second
 	// maxStreakGap is the longest pause between two failures of one streak. It is well above the
 	// maximum retry delay.
 	maxStreakGap = 2 * time.Second
@@ -23,6 +26,13 @@ func (f Failure) isTransient() bool {
 		return false
 	}
 	return Refused(f.Err) && (f.Class == Retry || f.Class == Refresh)
+}
+
+func (f Failure) gracePeriod() time.Duration {
+	if errors.Is(f.Err, kafkago.GroupCoordinatorNotAvailable) || errors.Is(f.Err, kafkago.GroupLoadInProgress) || errors.Is(f.Err, kafkago.NotCoordinatorForGroup) {
+		return coordinatorGracePeriod
+	}
+	return transientGracePeriod
 }
 
 // failureStreaks tracks repeated failures per operation and partition. Kafka.failingSince alone

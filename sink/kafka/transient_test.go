@@ -33,7 +33,8 @@ func TestReportFailure_GracePeriod(t *testing.T) {
 		})
 	}
 	const gap = 300 * time.Millisecond
-	f("starting coordinator", kafkago.GroupCoordinatorNotAvailable, Retry, 4, gap, false, 0)
+	f("starting coordinator", kafkago.GroupCoordinatorNotAvailable, Retry, 17, gap, false, 0)
+	f("missing coordinator", kafkago.GroupCoordinatorNotAvailable, Retry, 18, gap, false, 1)
 	f("new topic", kafkago.NotLeaderForPartition, Refresh, 4, gap, false, 0)
 	f("separate leader changes", kafkago.NotLeaderForPartition, Refresh, 3, time.Minute, true, 0)
 	f("persistent error", kafkago.NotLeaderForPartition, Refresh, 5, gap, false, 1)
