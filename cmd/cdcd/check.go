@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -26,7 +25,7 @@ ${file:/path}, so it works on any machine.
 
 With --connect it also checks the database server, the Kafka cluster in --config
 and the schema registry, without changing them. Each finding is ok, a warning or
-an error, and includes the statement, command or setting that fixes it. To test
+an error, usually with the statement, command or setting that fixes it. To test
 only the database login, from a running node, use "cdcd connectors validate".
 
 FILE is one of these, or a directory of them:
@@ -112,13 +111,13 @@ func checkCommand() *cobra.Command {
 // cannot be read.
 func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) {
 	var worker config.Worker
-	var ignored []string
+	var unusable map[string]error
 	if yamlPath != "" {
 		c, err := daemon.LoadConfig(yamlPath)
 		if err != nil {
 			return nil, err
 		}
-		worker, ignored = c.ConnectorWorker(), ignoredFiles(c, yamlPath)
+		worker, unusable = c.ConnectorWorker(), unusableFiles(c, yamlPath)
 	}
 	for _, path := range paths {
 		files, err := readConnectors(path, yamlPath)
@@ -126,20 +125,36 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 			return nil, err
 		}
 		for _, f := range files {
-			all = append(all, checkConnector(worker, f, ignored))
+			for other, reason := range unusable {
+				if f.Err == nil && isSameFile(other, f.Path) {
+					f.Err = reason
+				}
+			}
+			all = append(all, checkConnector(worker, f))
 		}
 	}
 	return all, nil
 }
 
-// ignoredFiles returns the paths of the files that the daemon skips in its connectors directory.
-func ignoredFiles(c daemon.Config, yamlPath string) (paths []string) {
+// unusableFiles maps the files that the daemon skips or rejects in its connectors directory to
+// the reason. By default the daemon accepts fewer formats than cdcd check.
+func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
 	reader := configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all")}
 	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath) // the directory may exist only on the node
-	for _, name := range dir.PassedOver {
-		paths = append(paths, filepath.Join(c.Connectors.Directory, name))
+	fix := "set connectors: {directory: DIR, formats: all} in cdcd.yaml, or convert it to a *.json file with name and config"
+	if reader.All {
+		fix = "use the extension .json, .properties or .yaml"
 	}
-	return paths
+	reasons := map[string]error{}
+	for _, name := range dir.PassedOver {
+		reasons[filepath.Join(c.Connectors.Directory, name)] = fmt.Errorf("the daemon ignores %s; %s", name, fix)
+	}
+	for _, f := range dir.Connectors {
+		if f.Err != nil && !reader.All {
+			reasons[f.Path] = fmt.Errorf("the daemon rejects %w", f.Err)
+		}
+	}
+	return reasons
 }
 
 func isSameFile(a, b string) bool {
@@ -167,15 +182,11 @@ func readConnectors(path, config string) ([]configfile.Connector, error) {
 }
 
 // checkConnector checks a connector's configuration without connecting to a server.
-func checkConnector(worker config.Worker, f configfile.Connector, ignored []string) checkResult {
+func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 	c := checkResult{Connector: f.Name, File: f.Path, config: f.Config, Result: resultRuns, Errors: []string{}, Warnings: []string{}, Differences: []string{}}
 	if f.Err != nil {
 		c.Result, c.Errors = resultRefused, []string{strings.TrimPrefix(f.Err.Error(), f.Path+": ")}
 		return c
-	}
-	if slices.ContainsFunc(ignored, func(path string) bool { return isSameFile(path, f.Path) }) {
-		c.Warnings = append(c.Warnings, "the daemon ignores "+filepath.Base(f.Path)+" because of its name; it reads only *.json files, "+
-			"and also *.properties and *.yaml files with connectors: {directory: DIR, formats: all} in cdcd.yaml")
 	}
 	warnings, err := worker.Inspect(f.Name, f.Config)
 	for _, w := range warnings {
@@ -192,7 +203,7 @@ func checkConnector(worker config.Worker, f configfile.Connector, ignored []stri
 		c.Warnings = append(c.Warnings, w)
 	}
 	if f.Config["value.converter"] == "" && worker.Properties["value.converter"] == "" {
-		c.Differences = append(c.Differences, "value.converter: not set; cdcd defaults to JSON with schemas")
+		c.Differences = append(c.Differences, "value.converter: not set; cdcd uses JSON with schemas, not your Connect worker's converter")
 	}
 	for _, problem := range splitErrors(err) {
 		if errors.Is(problem, fs.ErrNotExist) { // the file may exist on the node
@@ -256,7 +267,10 @@ func (c *checkResult) summaryLine() string {
 		line += ": " + strings.Join(c.Warnings, "; ")
 	}
 	if len(c.Differences) > 0 {
-		line += ". Differs from Debezium: " + strings.Join(c.Differences, "; ")
+		if !strings.HasSuffix(line, "?") {
+			line += "."
+		}
+		line += " Differs from Debezium: " + strings.Join(c.Differences, "; ")
 	}
 	return line
 }

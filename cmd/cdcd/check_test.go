@@ -100,6 +100,7 @@ func TestCheck_Misuse(t *testing.T) {
 func TestCheck_FileThatTheDaemonIgnores(t *testing.T) {
 	f := folder{t: t, path: t.TempDir()}
 	f.write("shop.properties", "connector.class=MySql\ntopic.prefix=p\ndatabase.hostname=db\ndatabase.user=u\ndatabase.server.id=7\n")
+	f.write("flat.json", `{"connector.class":"MySql","topic.prefix":"q","database.hostname":"db","database.user":"u","database.server.id":"8"}`)
 	for connectors, want := range map[string]bool{".": true, "{directory: ., formats: all}": false, "elsewhere": false} {
 		f.write("cdcd.yaml", `node: {id: n1, data: ./data}
 http: {listen: "127.0.0.1:0"}
@@ -108,7 +109,8 @@ kafka: {bootstrap.servers: "127.0.0.1:1"}
 connectors: `+connectors)
 		var out strings.Builder
 		err := run(t.Context(), []string{"check", "--config", filepath.Join(f.path, "cdcd.yaml"), f.path}, &out, &out)
-		if err != nil || strings.HasPrefix(out.String(), "shop: runs with warnings: the daemon ignores shop.properties") != want {
+		if (err != nil) != want || strings.Contains(out.String(), "shop: refused: the daemon ignores shop.properties") != want ||
+			strings.Contains(out.String(), "flat: refused: the daemon rejects ") != want {
 			t.Errorf("connectors: %s: %s, %v", connectors, &out, err)
 		}
 	}

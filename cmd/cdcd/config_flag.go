@@ -19,15 +19,14 @@ func addConfigFlag(flags *pflag.FlagSet, path *string) {
 	*path = chooseConfig(localConfig, systemConfig)
 }
 
-// chooseConfig returns system if it exists and local does not. An inaccessible file counts as
-// existing, so that the user sees the permission error.
+// chooseConfig returns system if local is not visible and system may exist. If system is
+// inaccessible, the user then sees the permission error.
 func chooseConfig(local, system string) string {
-	missing := func(path string) bool {
-		_, err := os.Lstat(path)
-		return errors.Is(err, fs.ErrNotExist)
+	if _, err := os.Lstat(local); err == nil {
+		return local
 	}
-	if missing(local) && !missing(system) {
-		return system
+	if _, err := os.Lstat(system); errors.Is(err, fs.ErrNotExist) {
+		return local
 	}
-	return local
+	return system
 }

@@ -169,7 +169,7 @@ func connectorsShowCommand(config *string) *cobra.Command {
 		return nil
 	})
 	jsonFlags(cmd, &asJSON, "print JSON, including the secrets that the node returns")
-	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "do not mask passwords in the text output")
+	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "do not mask passwords and other values that may be secret, such as transform options")
 	return cmd
 }
 

@@ -60,7 +60,24 @@ func rootCommand() *cobra.Command {
 	}
 	root.AddCommand(runCommand(), checkCommand(), tailCommand(), devCommand(), clusterCommand(), connectorsCommand(), statusCommand(), offsetsCommand(), schemaCommand(), versionCommand(), manCommand())
 	root.SetVersionTemplate("{{.Version}}")
+	addUsageToArgErrors(root)
 	return root
+}
+
+// addUsageToArgErrors replaces cobra's terse errors about positional arguments with the usage line.
+func addUsageToArgErrors(parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		addUsageToArgErrors(cmd)
+		if validate := cmd.Args; !cmd.HasSubCommands() {
+			cmd.Args = func(cmd *cobra.Command, args []string) error {
+				err := validate(cmd, args)
+				if _, specific := errors.AsType[usageError](err); err == nil || specific {
+					return err
+				}
+				return fmt.Errorf("wrong number of arguments; usage: %s", cmd.UseLine())
+			}
+		}
+	}
 }
 
 // newCommandGroup returns a parent for subcommands. Run by itself, it prints its help.

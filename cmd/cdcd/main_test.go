@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -63,5 +64,13 @@ func TestDev_SnapshotAndFormat(t *testing.T) {
 	f.format.text = pretty
 	if _, err := f.properties(); err == nil {
 		t.Error("--format pretty was accepted")
+	}
+}
+
+func TestArgs_ErrorShowsUsage(t *testing.T) {
+	for line, want := range map[string]string{"connectors pause": "cdcd connectors pause NAME", "offsets show shop": "cdcd offsets show --connector NAME"} {
+		if err := run(t.Context(), strings.Fields(line), io.Discard, io.Discard); err == nil || exitCode(err) != 1 || !strings.Contains(err.Error(), "usage: "+want) {
+			t.Errorf("cdcd %s: %v", line, err)
+		}
 	}
 }

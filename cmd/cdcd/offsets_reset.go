@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -64,6 +65,9 @@ func confirmReset(cmd *cobra.Command, stored *daemon.StoredConnector, f resetFla
 	to := connector.Target(f.to)
 	state, err := stored.PlanReset(cmd.Context(), to)
 	if err != nil {
+		if !strings.ContainsAny(f.to, ":-") && !slices.Contains([]connector.Target{connector.ToLast, connector.ToKafka, connector.ToNow}, to) {
+			err = fmt.Errorf("%w; want last, kafka, now, a GTID set or file:offset", err)
+		}
 		return fmt.Errorf("--to %s: %w", f.to, err)
 	}
 	if err := printText(out, describeReset(stored.Offsets(), to, state)); err != nil {

@@ -3,10 +3,15 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"cdcd/daemon"
+	"cdcd/internal/message"
 )
 
 func runCommand() *cobra.Command {
@@ -16,8 +21,10 @@ func runCommand() *cobra.Command {
 		Short: "Run the daemon",
 		Long: `Run a node: join or create the cluster, load the connectors directory, and serve
 HTTP. Logs are written to stderr as JSON. On SIGINT or SIGTERM, the node stores the
-positions of its connectors and stops gracefully.`,
-		Example: "  cdcd run --config /etc/cdcd/cdcd.yaml",
+positions of its connectors and stops gracefully.
+
+Run it as the user that owns node.data. With a package, use "systemctl start cdcd".`,
+		Example: "  cdcd run --config cdcd.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runDaemon(cmd.Context(), cmd, config)
@@ -34,6 +41,9 @@ func runDaemon(ctx context.Context, cmd *cobra.Command, path string) error {
 		return err
 	}
 	d, err := daemon.Start(ctx, s, log)
+	if file, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(file, fs.ErrPermission) && strings.HasPrefix(file.Path, s.Config.Node.Data) {
+		return fmt.Errorf("%w; the node's user must own its data directory: chown -R %d %s", err, os.Geteuid(), message.ShellQuote(s.Config.Node.Data))
+	}
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,8 @@ With --snapshot, every run first prints the existing rows (op r). If stdout is
 redirected, the snapshot's progress appears on stderr.
 
 The formats avro, jsonschema and protobuf use an in-memory schema registry, unless
---registry is set. Avro records are decoded and printed as JSON.`,
+--registry is set. Avro records are decoded and printed as JSON. The format extjson
+needs the option apicurio.registry.url.`,
 		Example: `  cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders
   cdcd tail --mysql 'mysql://cdcd:${env:PASSWORD}@localhost' --tables shop.orders --snapshot --format json`,
 		Args: cobra.NoArgs,
