@@ -50,6 +50,7 @@ func followMoves(ctx context.Context, release released.Release, changes []string
 	}
 	slices.Sort(changes)
 	return slices.DeleteFunc(changes, func(line string) bool {
+		line = resolveRenames(line)
 		m := changed.FindStringSubmatch(qualified.ReplaceAllStringFunc(line, func(name string) string { return cmp.Or(bare[name], name) }))
 		return len(m) > 0 && m[1] == m[2]
 	}), nil
