@@ -11,7 +11,7 @@ import (
 )
 
 // ErrSpill means that the rows of an unresolved XA branch could not be buffered on disk.
-var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the spill directory or use another one")
+var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the data directory (node.data)")
 
 // spillFile stores the branches that do not fit in memory. The file is created on first use and
 // is readable only by its owner. It is unlinked immediately if the operating system allows

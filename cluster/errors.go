@@ -38,8 +38,8 @@ var (
 	ErrTwin = errors.New("two nodes have the same id")
 	// ErrPeers means that the nodes of a new cluster have different peer lists.
 	ErrPeers = errors.New("cluster.peers must list the same nodes on every node")
-	// ErrQuorum means that the change would leave the cluster without a majority.
-	ErrQuorum = errors.New("the cluster would lose its majority")
+	// ErrQuorum means that the change would leave the cluster without a majority or a leader.
+	ErrQuorum = errors.New("unsafe cluster change")
 	// ErrOldRelease means that not every node runs the required release.
 	ErrOldRelease = errors.New("the cluster cannot be finalized yet")
 	// ErrUnknownNode means that the node is not a member of the cluster.

@@ -194,7 +194,7 @@ func (h *heartbeater) isLeaving() bool {
 	return h.leave || h.cordoned
 }
 
-// StandAside, while on is true, asks the leader to move this node's connectors and place no new
+// StandAside asks the leader, while on is true, to move this node's connectors and place no new
 // ones on it, as during shutdown. Use it if this node cannot run connectors but others can.
 func (n *Node) StandAside(on bool) {
 	n.heartbeater.mu.Lock()

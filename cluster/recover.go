@@ -65,7 +65,7 @@ func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 func (r *Recovery) Close() error {
 	err := restoreOwner(r.cfg.DataDir)
 	if err != nil {
-		err = fmt.Errorf("cannot restore the owner of %s; run chown -R with the node's user before you start it: %w", r.cfg.DataDir, err)
+		err = fmt.Errorf("cannot restore the owner of %s; run chown -R with the node's user before you start the node: %w", r.cfg.DataDir, err)
 	}
 	return errors.Join(err, r.bolt.Close())
 }

@@ -82,7 +82,7 @@ func testFailover(t *testing.T, p pair) {
 	l.wrote(t, `{"id":1}`, `{"id":2}`)
 	p.write("INSERT INTO d.t VALUES (3)")
 
-	const again = "session ended, starting again from the last state"
+	const again = "session ended; restarting from the last stored state"
 	l.run(t, at(p.source), 3, again, nil)
 	l.wrote(t, `{"id":1}`, `{"id":2}`)
 	if errs := l.logged(again); len(errs) == 0 || !strings.Contains(errs[0], source.ErrLagging.Error()) {

@@ -157,7 +157,7 @@ func TestFirst_TablesChangeEachTime(t *testing.T) {
 		t.Errorf("%d loads", n)
 	}
 	l.live.wrote(t, `{"id":2,"z":6}`)
-	const again = "session ended, starting again from the last state"
+	const again = "session ended; restarting from the last stored state"
 	if errs := l.live.logged(again); len(errs) != 1 || errs[0] != errConcurrentDDL.Error() {
 		t.Errorf("sessions ended with %q", errs)
 	}

@@ -52,8 +52,8 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts(name, help)), f)
 	}
 	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog.")
-	m.records = counter("records_total", "Records handed to the sink, tombstones included.")
-	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values handed to the sink.")
+	m.records = counter("records_total", "Records passed to the Kafka producer, tombstones included.")
+	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
 	m.transactions = counter("transactions_total", "Source transactions read, captured or not.")
 	m.errors = vector("class", "errors_total", "Errors that ended a session, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
@@ -70,7 +70,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 		gauge("lag_seconds", "Age of the last event read from the binlog, 0 while the server is idle.", m.lagSeconds),
 		gauge("commit_lag_seconds", "Age of the oldest change that was read and is not committed in Kafka, 0 while there is none.", m.commits.seconds),
 		gauge("position_offset", "Offset in the binlog file of the last stored position.", func() float64 { return float64(m.offset.Load()) }),
-		gauge("queue_bytes", "Bytes of binlog read and not yet handed to the sink.", m.queuedBytes),
+		gauge("queue_bytes", "Bytes of binlog read and not yet passed to the Kafka producer.", m.queuedBytes),
 	}
 	return m
 }

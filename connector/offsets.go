@@ -36,8 +36,8 @@ const (
 	ToNow   Target = "now"   // the current end of the binlog, as at a first start
 )
 
-// ErrNoReset means that there is no position to reset to or resume from.
-var ErrNoReset = errors.New("cannot determine the resume position")
+// ErrNoReset means that a reset, a recovery or a new table definition cannot be applied.
+var ErrNoReset = errors.New("cannot set the connector's state")
 
 // Reset returns the state that resets the connector to a target. Raft must store it in an
 // operator session numbered above that of Kafka's state record. position is used if to is not a
@@ -76,7 +76,7 @@ func (s Offsets) checkKafkaPosition() error {
 	case s.Unread != nil:
 		return fmt.Errorf("%w: cannot read the stored position from Kafka: %w", ErrNoReset, s.Unread)
 	case s.Kafka.Last == nil:
-		return fmt.Errorf("%w: %s holds no position; choose last, now or a position", ErrNoReset, target.StateTopic(s.Connector))
+		return fmt.Errorf("%w: %s contains no position; choose last, now or a position", ErrNoReset, target.StateTopic(s.Connector))
 	}
 	return nil
 }

@@ -185,7 +185,7 @@ func (c *Connector) runSession(ctx context.Context, backoff *retry.Backoff) (ret
 		return false, err
 	}
 	c.setPhase(Starting, err)
-	c.deps.Logger.Warn("session ended, starting again from the last state", zap.String("class", class), zap.Error(err))
+	c.deps.Logger.Warn("session ended; restarting from the last stored state", zap.String("class", class), zap.Error(err))
 	if time.Since(started) > backoffResetAfter || madeProgress(before, c.Status().State) || errors.Is(err, errDefinitionRead) || errors.Is(err, errPositionSet) {
 		backoff.Reset()
 	}

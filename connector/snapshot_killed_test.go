@@ -150,7 +150,7 @@ func TestCopy_ServerDisturbs(t *testing.T) {
 							t.Fatalf("row %d came %d times", id, n)
 						}
 					}
-					const again = "session ended, starting again from the last state"
+					const again = "session ended; restarting from the last stored state"
 					t.Logf("%d queries; %v", m.asked(), m.live.logged(again))
 				})
 			}

@@ -161,7 +161,7 @@ func (a *advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.Serve
 		return
 	}
 	if columns := unloggedColumns(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
-		a.log.Warn("MariaDB 11.8 and later logs generated columns for inserts only; updates publish null or the placeholder for them, and list them in the cdcd.unavailable header",
+		a.log.Warn("MariaDB 11.8 and later log generated columns for inserts only; updates publish null or the placeholder for them, and list them in the cdcd.unavailable header",
 			zap.Strings("columns", columns))
 	}
 }

@@ -140,7 +140,7 @@ func (d *Daemon) startHTTP(ctx context.Context, s Settings, rules access.Rules, 
 	if err != nil {
 		return fmt.Errorf("http: %w", err)
 	}
-	d.log.Info("answering HTTP", zap.String("address", d.server.Addr()))
+	d.log.Info("HTTP server started", zap.String("address", d.server.Addr()))
 	return nil
 }
 

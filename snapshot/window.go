@@ -106,7 +106,7 @@ func (t *ChangedKeys) addChange(r *event.Rows, keys keyCodec, before, after []ev
 }
 
 // isFullImage reports whether a row has a value for every non-generated column. Generated
-// columns may be missing: MariaDB 11.8 and later logs them only for inserts, so they are
+// columns may be missing: MariaDB 11.8 and later log them only for inserts, so they are
 // unavailable after an update whether or not the row was snapshotted.
 func isFullImage(t *schema.Table, row []event.Value) bool {
 	for i := range row {

@@ -93,7 +93,7 @@ func (c *checker) checkIdentity() {
 	}
 	for _, r := range i.Replicas {
 		if r.ID == c.cfg.ServerID {
-			c.warn(c.serverIDFix(), "database.server.id %d is in use by a replica on %s; unless that is this connector, the two will disconnect each other", r.ID, r.Host)
+			c.warn(c.serverIDFix(), "database.server.id %d is in use by a replica on %s; unless that is this connector, the two may disconnect each other", r.ID, r.Host)
 		}
 	}
 }

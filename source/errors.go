@@ -23,11 +23,11 @@ var (
 	// ErrInClear reports that logging in would expose the password on the network.
 	ErrInClear = errors.New("the login would expose the password on the network; set database.ssl.mode to use TLS (required, or preferably verify_ca or verify_identity; MariaDB: trust, verify-ca or verify-full), or set driver.allowPublicKeyRetrieval=true on a trusted network")
 
-	// ErrRefused reports that the server refused the connection for a reason other than
+	// ErrRefused reports that the server rejected the connection for a reason other than
 	// authentication or TLS.
-	ErrRefused = errors.New("the server refused the connection")
+	ErrRefused = errors.New("the server rejected the connection")
 	// ErrTimeout reports that the login took longer than connect.timeout.ms.
-	ErrTimeout  = errors.New("no answer from the server")
+	ErrTimeout  = errors.New("timed out waiting for the server")
 	errNotMySQL = errors.New("cannot parse the server's response; is this the port of MySQL or MariaDB?")
 )
 

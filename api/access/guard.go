@@ -82,7 +82,7 @@ func (g *Guard) Require(want Role, next http.HandlerFunc) http.HandlerFunc {
 // Check returns nil if the caller has the role want, and the refusal otherwise.
 func (g *Guard) Check(r *http.Request, want Role) *Refusal {
 	if err := g.crossOrigin.Check(r); err != nil {
-		return &Refusal{http.StatusForbidden, err.Error()}
+		return &Refusal{http.StatusForbidden, "cross-origin request rejected; list the page's origin in http.origins"}
 	}
 	if want == Read && !g.Closed {
 		return nil
@@ -93,6 +93,8 @@ func (g *Guard) Check(r *http.Request, want Role) *Refusal {
 		return nil
 	case known:
 		return &Refusal{http.StatusForbidden, fmt.Sprintf("%s has the role %s, but this request requires %s", u.Name, u.Role, want)}
+	case len(g.Users) > 0 && requestToken(r) != "":
+		return &Refusal{http.StatusUnauthorized, "invalid token: it matches neither http.token nor a user's token"}
 	case want == Read:
 		return &Refusal{http.StatusUnauthorized, "authentication required: send a user's token in the header Authorization: Bearer"}
 	case len(g.Users) > 0:

@@ -64,7 +64,7 @@ func rootCommand() *cobra.Command {
 	return root
 }
 
-// addUsageToArgErrors replaces cobra's terse errors about positional arguments with the usage line.
+// addUsageToArgErrors appends the usage line to errors about positional arguments.
 func addUsageToArgErrors(parent *cobra.Command) {
 	for _, cmd := range parent.Commands() {
 		addUsageToArgErrors(cmd)
@@ -74,7 +74,7 @@ func addUsageToArgErrors(parent *cobra.Command) {
 				if _, specific := errors.AsType[usageError](err); err == nil || specific {
 					return err
 				}
-				return fmt.Errorf("wrong number of arguments; usage: %s", cmd.UseLine())
+				return fmt.Errorf("%w; usage: %s", err, cmd.UseLine())
 			}
 		}
 	}

@@ -87,6 +87,9 @@ func between(low, high int64) func(string) error {
 	return func(value string) error {
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil || n < low || n > high {
+			if low == high {
+				return fmt.Errorf("must be %d", low)
+			}
 			return fmt.Errorf("want %d to %d", low, high)
 		}
 		return nil

@@ -56,7 +56,7 @@ func TestParse_Refuses(t *testing.T) {
 	f(`database.port: "0": want 1 to 65535`, "database.port", "0")
 	f(`database.server.id: "4294967296": want 1 to 4294967295`, "database.server.id", "4294967296")
 	f(`include.query: "yes": want one of true, false`, "include.query", "yes")
-	f(`tasks.max: "2": want 1 to 1`, "tasks.max", "2")
+	f(`tasks.max: "2": must be 1`, "tasks.max", "2")
 	f(`topic.prefix: is required`, "topic.prefix", "")
 	f(`topic.prefix: "a b": letters, digits, '_', '.' and '-' are allowed`, "topic.prefix", "a b")
 	f(`snapshot.mode: "custom": this mode requires a Java class, which cdcd cannot run; choose another mode, or reproduce the class's behaviour with configuration_based`, "snapshot.mode", "custom")

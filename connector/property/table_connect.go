@@ -76,7 +76,7 @@ func converterRows() []Definition {
 		others := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return class == jsonConverter || class == "JsonConverter" })
 		rows = append(rows,
 			refused(name, Class, jsonConverter, "cdcd implements only its built-in converters").supportsOnly(classes...).adds(2, others...),
-			supported(name+".schemas.enable", Bool, "true"),
+			supported(name+".schemas.enable", Bool, "true").note("applies only if the same configuration names the converter, as in Kafka Connect"),
 			supported(name+".decimal.format", Choice, "BASE64").withChoices("BASE64", "NUMERIC"),
 			supported(name+".replace.null.with.default", Bool, "true"),
 			supported(name+".delegate.converter.type", Class, "").checked(checkBasicConverter).note("the converter that `BinaryDataConverter` uses for non-binary data"),

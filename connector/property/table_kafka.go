@@ -47,7 +47,7 @@ func securityNames(prefix string) string {
 
 // securityPurposes returns a description of each property in [KafkaSecurity].
 func securityPurposes() map[string]string {
-	return map[string]string{
+	return map[string]string{ //nolint:gosec // descriptions, not credentials
 		"security.protocol":                                 "Protocol for connections to the brokers.",
 		"sasl.mechanism":                                    "SASL mechanism for authenticating to the brokers.",
 		"sasl.jaas.config":                                  "JAAS configuration that contains the SASL credentials.",

@@ -75,6 +75,8 @@ func unsupportedClassError(class, name string) error {
 		return fmt.Errorf("%q is for MongoDB; use ExtractNewRecordState or EventRouter for MySQL and MariaDB", class)
 	case "DecodeLogicalDecodingMessageContent", "TimescaleDb":
 		return fmt.Errorf("%q is for PostgreSQL: MySQL and MariaDB have no such events", class)
+	case "":
+		return fmt.Errorf("%q is not a transform; set the transform's class", class)
 	case "OpenLineage":
 		return fmt.Errorf("%q is not supported: cdcd does not emit OpenLineage events", class)
 	}

@@ -28,7 +28,7 @@ func newHeaderToValue(o *Options) Transform {
 	case len(t.fields) == 0:
 		o.addError("fields", "is required")
 	case len(t.headers) != len(t.fields):
-		o.addError("headers", "must list as many names as the option fields: got %d, want %d", len(t.headers), len(t.fields))
+		o.addError("headers", "must list as many names as there are fields: got %d, want %d", len(t.headers), len(t.fields))
 	}
 	t.move = o.readEnum("operation", "move", "copy") == "move"
 	o.requiredString("operation")

@@ -64,7 +64,7 @@ func newHeaderFrom(o *Options, s side) Transform {
 func parseFieldHeaders(o *Options) (fields, headers []string, moves bool) {
 	fields, headers = o.requiredList("fields"), o.requiredList("headers")
 	if len(fields) != len(headers) {
-		o.addError("headers", "must list as many names as the option fields: got %d, want %d", len(headers), len(fields))
+		o.addError("headers", "must list as many names as there are fields: got %d, want %d", len(headers), len(fields))
 	}
 	moves = o.readEnum("operation", "move", "copy") == "move"
 	o.requiredString("operation")

@@ -381,9 +381,9 @@ func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, erro
 	c, err := w.connect(ctx, node, p)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return nil, fmt.Errorf("connect to node %s for %s: %w (%w)", node, p, context.Cause(ctx), err)
+		return nil, fmt.Errorf("connect to node %s (%s): %w (%w)", node, p, context.Cause(ctx), err)
 	case err != nil:
-		return nil, fmt.Errorf("connect to node %s for %s: %w", node, p, err)
+		return nil, fmt.Errorf("connect to node %s (%s): %w", node, p, err)
 	}
 	return c, nil
 }
