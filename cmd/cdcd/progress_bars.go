@@ -149,7 +149,7 @@ func alignCells(cells []string, widths []int) string {
 
 // snapshotSummary returns the line that replaces the bars when a snapshot ends.
 func snapshotSummary(p *daemon.SnapshotProgress) string {
-	text := fmt.Sprintf("read %s rows from %s, %s, in %s (%s rows/s)", formatCount(p.Rows), plural(p.Tables, "table"), formatBytes(p.Bytes), formatSeconds(p.Seconds), formatCount(int64(p.RowsPerSecond)))
+	text := fmt.Sprintf("read %s from %s, %s, in %s (%s rows/s)", plural(int(p.Rows), "row"), plural(p.Tables, "table"), formatBytes(p.Bytes), formatSeconds(p.Seconds), formatCount(int64(p.RowsPerSecond)))
 	if p.Complete {
 		return text
 	}
