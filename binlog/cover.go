@@ -12,8 +12,8 @@ import (
 // ExecutedSet is the set of transactions that precede a position. It is safe for concurrent use.
 type ExecutedSet struct {
 	flavor event.Flavor
-	mysql  *gtid.MySQLSet  // nil without GTIDs
-	maria  gtid.MariaDBSet // nil without GTIDs
+	mysql  *gtid.MySQLSet  // nil unless the position has MySQL GTIDs
+	maria  gtid.MariaDBSet // nil unless the position has MariaDB GTIDs
 	file   string
 	offset uint64
 }
@@ -60,7 +60,7 @@ func (c ExecutedSet) hasFileOffset(id string) (bool, error) {
 	return ComparePlaces(id[:i], offset, c.file, c.offset) < 0, nil
 }
 
-// PassedBy reports whether every transaction in c also precedes p.
+// PassedBy reports whether position p lies after every transaction in c.
 func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
 	if p.GTIDs == nil || c.mysql == nil && c.maria == nil {
 		return ComparePlaces(p.File, p.Offset, c.file, c.offset) >= 0, nil

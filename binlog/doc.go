@@ -32,25 +32,25 @@
 //   - resume.go plans which dump to request and which groups to skip. resume_verify.go
 //     detects a binlog reset. resume_mysql.go and resume_mariadb.go verify that a file and
 //     offset match the position's GTIDs. resume_fallback.go switches between resuming by
-//     offset and by GTIDs. gtid_guard.go prevents a group from being yielded twice.
+//     offset and by GTIDs. gtid_guard.go prevents a group from being emitted twice.
 //
-// Events are yielded as they arrive, so a transaction of any size needs little memory.
+// Events are emitted as they arrive, so a transaction of any size needs little memory.
 // However, Poll returns a small transaction as one item (reader_yield.go), and an XA
 // branch is buffered until it commits or rolls back.
 // This is the only package that imports go-mysql's replication package.
 //
 // # Replays
 //
-// Regardless of the start position, a group yields the same *event.Rows items in
+// Regardless of the start position, a group emits the same *event.Rows items in
 // the same order, with the same event.Txn.ID. A caller may therefore count them and
 // skip those that it has already written. This also holds for XA branches and after
 // savepoints. Only Config.Undone changes the items.
 //
 // # XA branches
 //
-// An XA PREPARE group yields only event.Commit. Its rows are yielded at XA COMMIT,
+// An XA PREPARE group emits only event.Commit. Its rows are emitted at XA COMMIT,
 // after the Begin of the group that prepared them, and are dropped at XA ROLLBACK.
-// A one-phase commit yields its rows immediately. Until a branch is resolved, the
+// A one-phase commit emits its rows immediately. Until a branch is resolved, the
 // Tailer buffers its rows in memory up to Config.HoldBytes, and then in an unlinked
 // file in Config.SpillDir. The buffer is not durable. Instead, event.Position lists
 // each prepared branch with the start of its group, so that it can be read again.
@@ -58,7 +58,7 @@
 //	failure                           buffer contents          recovery
 //	disconnect between groups         all listed branches      resume by file and offset
 //	disconnect inside a branch        also a partial branch    drop the partial branch and reread it
-//	disconnect while yielding rows    (cannot occur: the connection is not read meanwhile)
+//	disconnect while emitting rows    (cannot occur: the connection is not read meanwhile)
 //	process crash                     nothing                  reread only the listed groups
 //	server crash, branch prepared     all listed branches      resume; the server keeps the branch
 //	server crash inside a branch      also a partial branch    drop the partial branch, as the server does
@@ -74,19 +74,19 @@
 //   - A different MariaDB server starts at the GTID position before that group.
 //
 // In the last two cases, other groups that were already read are skipped: they are
-// not decoded, yielded or applied to the schema. No heartbeats are yielded during
+// not decoded, emitted or applied to the schema. No heartbeats are emitted during
 // that time, because there is no position to report.
 //
 // A prepared branch holds the metadata locks of its tables, even across a server
 // restart (measured with MySQL 9.7 and MariaDB 10.11), so no DDL changes them before
 // the branch is resolved. Its rows are decoded with the table definitions that
 // applied when they were read. The rows of a branch prepared before the connector's
-// first position are unknown: its XA COMMIT logs a warning and yields no rows.
+// first position are unknown: its XA COMMIT logs a warning and emits no rows.
 //
 // # Rollbacks
 //
 // In a group that ends in ROLLBACK, only changes to non-transactional tables persist.
-// If other rows were already yielded, event.Rollback reports the group's ID. A Tailer
+// If other rows were already emitted, event.Rollback reports the group's ID. A Tailer
 // opened at the last position with that ID in Config.Undone skips those rows and ends
 // the group with event.Commit. A group truncated by a server crash is reported without
 // an ID, because the server has discarded it and may reuse its GTID.

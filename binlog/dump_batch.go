@@ -19,10 +19,11 @@ type eventBatch struct {
 	count  int
 }
 
-// The CRC-32 of any data followed by its own CRC-32 is crcResidue. Appending crcReset then
-// returns the CRC to its initial state. With each event prefix replaced by crcReset, the CRC of
-// a batch equals that of its last event. It detects a corrupt event as reliably as the event's
-// own CRC would.
+// These constants let one CRC-32 pass verify a whole batch of events. The CRC-32 of any data
+// followed by its own CRC-32 is always crcResidue, and appending the bytes of crcReset then
+// returns the CRC to its initial state. So if the packet prefix between events is overwritten
+// with crcReset, the CRC of an intact batch is crcResidue too. This detects a corrupt event as
+// reliably as checking each event separately.
 const (
 	crcResidue = 0x2144df1c
 	crcReset   = "\x00\x80\xfd\xfb\xab"

@@ -8,21 +8,22 @@ import (
 	"time"
 )
 
-// dumpConn is the socket of a binlog dump. A read fails when the watched context ends or the
-// server is silent for idleTimeout. The timeout starts with each read, so time spent waiting
-// for Kafka between reads does not count. Only one goroutine may read at a time.
+// dumpConn is the socket of a binlog dump. A read fails when the context passed to watchContext
+// ends, or when the server is silent for idleTimeout. The timeout starts with each read, so
+// time spent waiting for Kafka between reads does not count. Only one goroutine may read at a
+// time.
 type dumpConn struct {
 	net.Conn
 	idleTimeout time.Duration
 	deadline    time.Time // reads time out at this time; zero for no deadline
 
-	// readAhead is the maximum size of buf. Reads are buffered because TLS requests one record
-	// at a time.
+	// readAhead is the maximum size of buf. Reads are buffered because crypto/tls would
+	// otherwise make a system call for each TLS record.
 	readAhead int
 	buf       []byte
 	unread    []byte // the part of buf that Read has not returned yet
 
-	done    <-chan struct{} // the watched context's Done channel
+	done    <-chan struct{} // Done channel of the context passed to watchContext
 	unwatch func() bool
 }
 
@@ -47,7 +48,7 @@ func (c *dumpConn) Read(b []byte) (int, error) {
 		if len(b) >= c.readAhead {
 			return c.readSocket(b)
 		}
-		if size := len(c.buf); size < c.readAhead && cap(c.unread) == 0 { // the last read filled the buffer
+		if size := len(c.buf); size < c.readAhead && cap(c.unread) == 0 { // grow buf, because the last read filled it
 			c.buf = make([]byte, min(max(2*size, minReadBuffer), c.readAhead))
 		}
 		n, err := c.readSocket(c.buf)
@@ -71,19 +72,22 @@ func (c *dumpConn) readSocket(b []byte) (int, error) {
 			return 0, err
 		}
 		select {
-		case <-c.done: // SetReadDeadline may have overwritten the cancellation
+		// Check for cancellation here, because the call above may have overwritten the expired
+		// deadline that watchContext sets to interrupt reads.
+		case <-c.done:
 			return 0, os.ErrDeadlineExceeded
 		default:
 		}
 		if n, err := c.Conn.Read(b); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
-		// Retry, because a previously watched context may have caused the timeout.
+		// Retry until the deadline, because the timeout may have been caused by the
+		// cancellation of a context from an earlier watchContext call.
 	}
 	return 0, os.ErrDeadlineExceeded
 }
 
-// Close may be called more than once.
+// Close closes the socket. It may be called more than once.
 func (c *dumpConn) Close() error {
 	c.unwatch()
 	if err := c.Conn.Close(); !errors.Is(err, net.ErrClosed) {

@@ -13,8 +13,8 @@ import (
 // Errors that a Tailer does not retry. After ErrMoved, ErrLogin or ErrRefused, a new Tailer
 // with current credentials may succeed. The others need operator action.
 var (
-	// ErrPurged means that the server no longer has the binlog needed to resume at the
-	// position.
+	// ErrPurged means that the server no longer has the binlog files needed to resume at the
+	// requested position.
 	ErrPurged = errors.New("the server no longer has this part of its binlog")
 	// ErrServerID means that another replica uses Config.ServerID.
 	ErrServerID = errors.New("another replica uses the same server id; give each connector a unique database.server.id")

@@ -22,7 +22,8 @@ import (
 // connection. Its default of 60 s is shorter than a Kafka broker's restart.
 const netWriteTimeout = 10 * time.Minute
 
-// requestDump sets up c as a replica connection and requests the dump that plan describes.
+// requestDump sets up c as a replica connection and requests a binlog dump that starts at
+// plan.request.
 func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePlan) error {
 	for _, statement := range append(slices.Clone(cfg.Session), replicaSettings(cfg)) {
 		if _, err := c.Execute(statement); err != nil {
@@ -47,18 +48,19 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePla
 }
 
 // replicaSettings returns the statement that sets a replica's session variables, under both
-// their old and new names. NONE declares support for checksums but omits the checksum of the
-// first rotate event; other events are sent as stored. Capability 4 makes MariaDB send its GTID
-// events.
+// their old (master, slave) and new (source, replica) names. Setting the binlog checksum
+// variable to NONE declares that this client supports checksums: the server sends the first
+// rotate event without one, and all other events as stored. mariadb_slave_capability=4 makes
+// MariaDB send its GTID events.
 func replicaSettings(cfg Config) string {
 	return fmt.Sprintf("SET SESSION net_write_timeout=%d, @master_binlog_checksum='NONE', @source_binlog_checksum='NONE', "+
 		"@master_heartbeat_period=%[2]d, @source_heartbeat_period=%[2]d, @slave_uuid='%[3]s', @replica_uuid='%[3]s', @mariadb_slave_capability=4",
 		int(netWriteTimeout.Seconds()), cfg.Heartbeat.Nanoseconds(), uuid.New())
 }
 
-// checkServer verifies that c is connected to the server that the position belongs to. After a
-// failover the address may reach another server, on which the same file and offset identify
-// different events.
+// checkServer verifies that c is connected to cfg.Server, the server on which the binlog
+// position was recorded. After a failover the address may reach another server, on which the
+// same file and offset identify different events.
 func checkServer(c *client.Conn, cfg Config) error {
 	if cfg.Server == "" {
 		return nil
@@ -92,7 +94,7 @@ func checkServer(c *client.Conn, cfg Config) error {
 func registerReplica(c *client.Conn, cfg Config) error {
 	host, _ := os.Hostname() // the host name is optional
 	body := binary.LittleEndian.AppendUint32(nil, cfg.ServerID)
-	for _, text := range []string{host, cfg.User, ""} { // no password
+	for _, text := range []string{host, cfg.User, ""} { // the password field is left empty
 		n := min(len(text), math.MaxUint8)
 		body = append(append(body, byte(n)), text[:n]...)
 	}

@@ -14,9 +14,11 @@ import (
 // events that follow.
 type formatDescription struct {
 	serverVersion string
-	created       uint32 // server start time; 0 unless this is the first file after startup, read from its start
-	checksum      int    // bytes of checksum after every event, 0 or 4
-	postHeader    []byte
+	// created is the server's start time. It is 0 unless this is the first binlog file after a
+	// server start and the dump begins at the start of the file.
+	created    uint32
+	checksum   int // bytes of checksum after every event, 0 or 4
+	postHeader []byte
 }
 
 // parseFormat decodes a FORMAT_DESCRIPTION body. Since MySQL 5.6.1 and MariaDB 5.3, the event
@@ -78,7 +80,7 @@ func (d *formatDescription) verifyChecksum(h *header, raw []byte) (end int, err 
 }
 
 var (
-	errNoFormat = errors.New("the stream does not begin with a format description")
+	errNoFormat = errors.New("the binlog stream does not begin with a format description event")
 	errChecksum = errors.New("corrupt event: checksum mismatch")
 )
 

@@ -11,16 +11,18 @@ import (
 // gtidEvent is a decoded MySQL or MariaDB GTID event.
 type gtidEvent struct {
 	gtid         gtid.ID    // nil for an anonymous transaction
-	mysql        gtid.MySQL // MySQL: the value that gtid points to
+	mysql        gtid.MySQL // MySQL: storage that the gtid field points to
 	commitMicros int64
-	standalone   bool // MariaDB: the group is a single statement without COMMIT
-	preparesXA   bool // MariaDB: the group is an XA branch and ends in XA PREPARE
-	resolvesXA   bool // MariaDB: the group is XA COMMIT or XA ROLLBACK
-	noOpAlter    bool // MariaDB: the group is START ALTER or ROLLBACK ALTER, whose statement changes no table
+	standalone   bool // MariaDB: a single statement without COMMIT follows
+	preparesXA   bool // MariaDB: an XA branch that ends in XA PREPARE follows
+	resolvesXA   bool // MariaDB: XA COMMIT or XA ROLLBACK follows
+	// noOpAlter is true for the START ALTER and ROLLBACK ALTER steps of MariaDB's two-phase
+	// ALTER. They log the statement but do not change the table.
+	noOpAlter bool
 }
 
-// originalFollows is set in the immediate commit timestamp if the original commit timestamp
-// follows it. Source: MySQL control_events.h, Gtid_event.
+// originalFollows is a flag bit in a GTID event's immediate_commit_timestamp. It is set if an
+// original_commit_timestamp field follows. Source: MySQL control_events.h, Gtid_event.
 const originalFollows = 1 << 55
 
 // parse decodes a GTID event of any type.
@@ -38,7 +40,7 @@ func (e *gtidEvent) parse(h *header, body []byte) error {
 // parseMySQL decodes GTID_LOG_EVENT and ANONYMOUS_GTID_LOG_EVENT. Servers
 // before 8.0.1 send no commit timestamps.
 func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
-	const uuid, number, clock, times = 1, 17, 25, 42 // field offsets
+	const uuid, number, clock, times = 1, 17, 25, 42 // byte offsets of the fields in body
 	if len(body) < clock {
 		return fmt.Errorf("GTID event: %w", fields.ErrTruncated)
 	}
@@ -75,9 +77,9 @@ const (
 	taggedOriginal
 )
 
-// parseTagged decodes GTID_TAGGED_LOG_EVENT (MySQL 8.3), which is written
-// with mysql::serialization: version, size and last required field of the
-// message, then each field after its number.
+// parseTagged decodes GTID_TAGGED_LOG_EVENT (MySQL 8.3), which uses the mysql::serialization
+// format. The body starts with three integers: the format version, the size and the id of the
+// last required field. Each field then follows as an id and a value.
 func (e *gtidEvent) parseTagged(body []byte) error {
 	f := fields.Reader{Data: body}
 	f.Serial()
@@ -95,7 +97,7 @@ func (e *gtidEvent) parseTagged(body []byte) error {
 				g.SID.UUID[i] = byte(f.Serial())
 			}
 		case taggedGNO:
-			g.GNO = f.Serial() >> 1 // signed: the low bit is the sign
+			g.GNO = f.Serial() >> 1 // drop the low bit, which encodes the sign
 		case taggedTag:
 			g.SID.Tag = string(f.Bytes(int(min(f.Serial(), 1<<20))))
 		case taggedImmediate, taggedOriginal:
@@ -118,17 +120,18 @@ const (
 	mariaPreparedXA = 64
 	mariaDecidedXA  = 128
 
-	// Bits of the second flags byte. A two-phase ALTER (binlog_alter_two_phase) logs its
-	// statement in two groups, at its start and at its end. Only COMMIT ALTER changes the
-	// table.
+	// Bits of the GTID event's second flags byte. A two-phase ALTER (binlog_alter_two_phase) is
+	// logged twice: as START ALTER, and later as COMMIT ALTER or ROLLBACK ALTER. Only COMMIT
+	// ALTER changes the table.
 	mariaStartAlter    = 2
 	mariaCommitAlter   = 4
 	mariaRollbackAlter = 8
 )
 
-// parseMaria decodes MariaDB's GTID_EVENT, which also begins the group. The group commit id and
-// the XID lie between the two flags bytes if the first byte announces them. Short events are
-// padded with zeros. Source: MariaDB sql/log_event_server.cc, Gtid_log_event::write.
+// parseMaria decodes MariaDB's GTID_EVENT. The event has two flags bytes. The first indicates
+// whether a group commit id and an XID are stored between them. The server pads short events
+// with zeros, which read as an empty second flags byte. Source: MariaDB
+// sql/log_event_server.cc, Gtid_log_event::write.
 func (e *gtidEvent) parseMaria(body []byte, serverID uint32) error {
 	f := fields.Reader{Data: body}
 	g := gtid.MariaDB{Seq: f.U64(), Domain: f.U32(), Server: serverID}

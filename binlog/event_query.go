@@ -61,7 +61,9 @@ func parseQuery(t eventType, body []byte) (queryEvent, error) {
 // parseBegin recognises the BEGIN query that starts a MySQL transaction, without decoding the
 // whole event.
 func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
-	const database, variables, head = 8, 11, 13 // offsets of the two length fields, and the post-header size
+	// These are the byte offsets of the database name length and of the status variables
+	// length, and the size of the post-header.
+	const database, variables, head = 8, 11, 13
 	if t != typeQuery || len(body) < head {
 		return 0, false
 	}
@@ -69,9 +71,9 @@ func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
 	return binary.LittleEndian.Uint32(body), text < len(body) && string(body[text:]) == "BEGIN"
 }
 
-// inflateMaria inflates MariaDB's compressed event format: one byte of
-// algorithm and length size, the length big-endian, then zlib.
-// Source: MariaDB sql/log_event.cc, binlog_buf_uncompress.
+// inflateMaria decompresses the data of a MariaDB compressed event. The first byte encodes the
+// algorithm and the size of the length field. The big-endian uncompressed length and the zlib
+// data follow. Source: MariaDB sql/log_event.cc, binlog_buf_uncompress.
 func inflateMaria(b []byte, limit int) ([]byte, error) {
 	if len(b) == 0 || len(b) < 1+int(b[0]&7) || b[0]&0x80 == 0 {
 		return nil, fields.ErrTruncated

@@ -16,8 +16,10 @@ type statusVars struct {
 	serverCollation uint16 // collation id of collation_server, 0 when absent
 	timestamps      timestampMode
 	databases       []byte // NUL-terminated names of the changed databases; nil if not logged
-	atomic          bool   // MySQL 8.0 and later: atomic DDL on a base table, or TRUNCATE
-	unknown         uint8  // code of the unknown variable that stopped parsing; 0 for none
+	// atomic is true if the statement was logged with a DDL XID. MySQL 8.0 and later log one
+	// for atomic DDL on a base table and for TRUNCATE.
+	atomic  bool
+	unknown uint8 // code of the unknown variable that stopped parsing; 0 for none
 }
 
 // timestampMode is the value of explicit_defaults_for_timestamp. MySQL logs it only with
@@ -36,7 +38,7 @@ const (
 const (
 	varFlags2           = 0
 	varSQLMode          = 1
-	varCatalogZero      = 2 // with a trailing zero
+	varCatalogZero      = 2 // catalog name followed by a NUL byte
 	varAutoIncrement    = 3
 	varCharset          = 4
 	varTimeZone         = 5
@@ -58,7 +60,7 @@ const (
 	varCascade          = 21
 	varMariaMicros      = 128
 	varMariaXID         = 129
-	varMariaAlter       = 130 // the same ALTER flags as in the GTID event
+	varMariaAlter       = 130 // flags of a two-phase ALTER, such as mariaCommitAlter
 	varMariaCollations  = 131
 	varMariaPadding     = 255 // fills the rest of the status variables
 	maxUpdatedDatabases = 16  // above this count, the server logs no database names

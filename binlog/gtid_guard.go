@@ -8,13 +8,14 @@ import (
 	"cdcd/event"
 )
 
-// ErrRepeated means that a MariaDB server sent a transaction that the position already
-// contains.
+// ErrRepeated means that a MariaDB server sent a transaction that was already read, according
+// to the GTIDs of the start position.
 var ErrRepeated = errors.New("the server sent a transaction that was already read")
 
-// gtidGuard rejects MariaDB transactions that precede the start position. It holds the last
-// GTID of each domain until a later GTID from the same server arrives. A stream has no gaps, so
-// everything after that GTID is new.
+// gtidGuard prevents duplicates by rejecting MariaDB transactions that precede the start
+// position. It maps each replication domain to the last GTID read in it. The entry is removed
+// when a later GTID from the same server arrives, because everything that follows in that
+// domain is new.
 //
 // Sequence numbers are ordered only per server: without gtid_strict_mode, another server may
 // write lower ones to the same domain. A client that sets gtid_seq_no, as mariadb-binlog does,
@@ -35,7 +36,8 @@ func newGTIDGuard(set gtid.Set) gtidGuard {
 	return g
 }
 
-// checkNew returns an [ErrRepeated] if id was already read. Call it before yielding each group.
+// checkNew returns an [ErrRepeated] if the transaction with this GTID was already read. Call it
+// at the start of each transaction.
 func (w gtidGuard) checkNew(id gtid.ID) error {
 	if len(w) == 0 {
 		return nil
@@ -56,10 +58,11 @@ func (w gtidGuard) checkNew(id gtid.ID) error {
 		"resume at the transaction's file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
 }
 
-// wasRead reports whether the start position of a MySQL dump by offset already contains id.
-// After a failover, the new server may have logged transactions in a different order. They are
-// skipped, as a dump by GTIDs would skip them. The server's own GTIDs repeat only after a
-// binlog reset, which is an error.
+// wasRead reports whether id is in the GTID set of the start position, for a MySQL dump that
+// was requested by file and offset. This can happen after a failover, because the new server
+// may have logged transactions in a different order. The caller skips such transactions. If the
+// connected server generated the GTID itself, its binlog must have been reset, so wasRead
+// returns an error.
 func (r *reader) wasRead(id gtid.ID) (bool, error) {
 	g, ok := id.(*gtid.MySQL)
 	switch {

@@ -12,8 +12,8 @@ import (
 
 // EveryWay wraps a plaintext connection so that go-mysql can log in to MariaDB accounts with
 // several authentication plugins. The server tries each plugin until one accepts the password,
-// but go-mysql answers only one auth switch request. The wrapper answers later requests if they
-// need only a scramble, which does not reveal the password.
+// but go-mysql answers only one auth switch request. The wrapper answers the later requests if
+// the plugin needs only a challenge response (scramble), which does not reveal the password.
 func EveryWay(conn net.Conn, password string) net.Conn {
 	return &multiAuthConn{Conn: conn, password: password}
 }
@@ -25,17 +25,17 @@ type multiAuthConn struct {
 	rest     []byte // unread bytes of the current packet
 	greeted  bool
 	switches int  // number of auth switch requests received
-	answered bool // the wrapper has answered an auth switch request
+	answered bool // multiAuthConn itself answered an auth switch request
 	hidden   byte // number of packets hidden from go-mysql, to adjust sequence ids
 	done     bool // authentication has ended
 }
 
-// tlsRequiredPacket is the access-denied error passed to go-mysql if a plugin needs more than a
-// scramble.
+// tlsRequiredPacket is a synthetic access-denied packet. It is passed to go-mysql if an
+// authentication plugin asks for more than a password hash, which requires TLS.
 const tlsRequiredPacket = "\xff\x15\x04#28000one of the account's authentication plugins needs TLS"
 
-// Read filters packets during authentication, and reads directly from the connection
-// afterwards.
+// Read returns data from the server. During authentication it omits the packets that readPacket
+// handles on behalf of go-mysql.
 func (w *multiAuthConn) Read(b []byte) (int, error) {
 	for len(w.rest) == 0 {
 		if w.done {
@@ -66,7 +66,7 @@ func (w *multiAuthConn) readPacket() error {
 		return err
 	}
 	length := mysqlpacket.Length(head[:])
-	if length == 0 || length > maxLength { // not the MySQL protocol
+	if length == 0 || length > maxLength { // not a MySQL login packet, so stop intercepting
 		w.rest, w.done = head[:], true
 		return nil
 	}

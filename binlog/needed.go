@@ -14,21 +14,22 @@ import (
 
 // NeededFile is the oldest binlog file that a reader needs to resume at a position.
 type NeededFile struct {
-	// Name is "" if the server no longer has the file.
+	// Name is the file name, or "" if the server no longer has the file.
 	Name string
-	// Next is the following file. It is "" while the server still writes to Name.
+	// Next is the name of the following binlog file, or "" if the server is still writing this
+	// one.
 	Next string
 	// Bytes is the total size of this file and all later ones.
 	Bytes uint64
 
-	offset uint64 // the position's offset, if it is in this file
+	offset uint64 // byte offset at which reading resumes, if in this file
 }
 
-// OldestNeeded returns the oldest file that a server must keep for a dump from p. server
-// identifies that server, like [Config.Server].
+// OldestNeeded returns the oldest binlog file that a server must keep so that reading can
+// resume at p. The server argument is its server_uuid (MySQL) or server_id (MariaDB).
 //
-// With GTIDs, a file is not needed once all of its transactions were read. Without them, the
-// file of the position is needed even if it was read to its end.
+// With GTIDs, a file is not needed once all of its transactions were read. Without them, p.File
+// is needed even if it was read to its end.
 func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), server string, p event.Position) (NeededFile, error) {
 	files, err := listBinlogFiles(ctx, query)
 	if err != nil {
@@ -62,15 +63,18 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	return needed, nil
 }
 
-// resumePoints returns where a new dump from p starts, by file and offset and by GTIDs. Either
-// is zero if it cannot be used. Both lie before the prepared XA branches, which are read again.
+// resumePoints returns the start of a dump that resumes at p, both as a file and offset and as
+// a GTID set. A result is zero if the dump cannot be requested that way. If p lists prepared XA
+// branches, the dump starts before them, because their rows must be read again.
 func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Position, err error) {
 	branch := slices.IndexFunc(p.Prepared, hasRows)
 	switch {
 	case p.Server != server:
 	case branch < 0:
 		byFile = event.Position{File: p.File, Offset: p.Offset}
-	case p.GTIDs == nil: // with GTIDs, the branch may have been read from another server
+	// Use the XA branch's file and offset only if p has no GTIDs. With GTIDs, they may have
+	// been recorded on another server before a failover.
+	case p.GTIDs == nil:
 		byFile = branchPosition(p.Prepared[branch])
 	}
 	if p.GTIDs == nil {
@@ -84,7 +88,8 @@ func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Positi
 	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.request.GTIDs}, err
 }
 
-// countRead returns how many of the files are preceded only by transactions that p contains.
+// countRead returns the number of binlog files whose start a reader at p has reached, meaning
+// that p contains every transaction logged before the file.
 func countRead(ctx context.Context, query queryFunc, files []listedFile, p event.Position) (int, error) {
 	var failed error
 	unread := func(i int) bool {
@@ -92,7 +97,7 @@ func countRead(ctx context.Context, query queryFunc, files []listedFile, p event
 		failed = errors.Join(failed, err)
 		return !read
 	}
-	if len(files) == 0 || !unread(len(files)-1) { // a reader that has caught up needs no search
+	if len(files) == 0 || !unread(len(files)-1) { // common case: p has reached the last file
 		return len(files), failed
 	}
 	return sort.Search(len(files)-1, unread), failed
@@ -128,12 +133,14 @@ func readBefore(ctx context.Context, query queryFunc, file string, p event.Posit
 	return cover.PassedBy(p)
 }
 
-// LastWrite returns when the server last wrote to a file that has a successor, or an earlier
-// time. The server purges by that time, but no statement shows it.
+// LastWrite estimates when the server last wrote to the file, and may err on the early side.
+// The server expires binlog files by that time, but does not expose it through SQL. f.Next must
+// not be empty.
 //
-// If rotated is true, the time is the creation of the next file. Otherwise the server was
-// restarted in between, and it is the time of the first unread event, or of the file's creation.
-// LastWrite does not interrupt other dumps, and ignores cfg.ServerID.
+// If the file ended with a normal rotation, the result is the creation time of the next file,
+// and rotated is true. If it ended with a server restart, the result is the time of its first
+// unread event, or else its creation time. LastWrite does not interrupt other dumps, and
+// ignores cfg.ServerID.
 func (f NeededFile) LastWrite(ctx context.Context, cfg Config) (at time.Time, rotated bool, err error) {
 	next, err := readFileTimes(ctx, cfg, f.Next, 0)
 	if err != nil || !next.atStartup {
@@ -146,11 +153,12 @@ func (f NeededFile) LastWrite(ctx context.Context, cfg Config) (at time.Time, ro
 // fileTimes are timestamps of a binlog file, in seconds since 1970.
 type fileTimes struct {
 	created    uint32
-	atStartup  bool   // the server created the file when it started
+	atStartup  bool   // the file was created at server startup
 	firstEvent uint32 // time of the event at the requested offset; 0 if there is none
 }
 
-// readFileTimes reads the format description of a file, and the event at a nonzero offset.
+// readFileTimes reads the creation time of a binlog file from its format description event. If
+// offset is not 0, it also reads the time of the event at that offset.
 func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) (times fileTimes, err error) {
 	if offset >= 1<<32 {
 		offset = 0
@@ -184,7 +192,7 @@ func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) 
 				return times, nil
 			}
 		case described && h.Type != typeMariaStartEncryption:
-			times.firstEvent = h.Timestamp // 0 in the artificial event that announces the next file
+			times.firstEvent = h.Timestamp // 0 at the end of the file (artificial rotate event)
 			return times, nil
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"cdcd/schema"
 )
 
-// Errors that end a stream permanently. Each is wrapped with the position.
+// Errors that end a stream permanently. The reader adds the binlog file and offset to each.
 var (
 	// ErrUnknownEvent means that an event has an unknown type and is not marked as ignorable.
 	// Skipping it could lose rows.
@@ -32,7 +32,9 @@ var (
 // Tables is the part of the schema tracker that the reader uses. *schema.Tracker implements it.
 type Tables interface {
 	Follow(schema.DDL) ([]schema.Change, error)
-	// Adopt is called before the rows of a table in each statement.
+	// Adopt activates a table definition that was supplied from outside the binlog to take
+	// effect at txn, if any, and returns the resulting changes. It is called before each
+	// statement's rows for that table.
 	Adopt(txn schema.Transaction, id schema.ID) []schema.Change
 	Resolve(*schema.TableMap) (*schema.Table, error)
 	Table(schema.ID) *schema.Table
@@ -40,25 +42,32 @@ type Tables interface {
 
 // readerConfig holds the settings that are fixed for the lifetime of a reader.
 type readerConfig struct {
-	flavor          event.Flavor
-	server          string // uuid or id of the server, for positions
-	tables          Tables
-	capture         func(schema.ID) bool
-	sources         func(string) bool             // see Config.Sources; nil accepts all sources
-	queries         bool                          // fill event.Meta.Query
-	parts           bool                          // fill event.DDL.Parts
-	skipRows        func(*event.Rows, error) bool // see Config.LeaveOut; nil skips nothing
-	onUnknownBranch func(group string)            // see Config.Unknown; nil logs a warning
+	flavor  event.Flavor
+	server  string // server_uuid or server_id to record in positions
+	tables  Tables
+	capture func(schema.ID) bool
+	sources func(string) bool // filters transactions by originating server; nil accepts all
+	queries bool              // attach the original SQL to rows (event.Meta.Query)
+	parts   bool              // list the objects that DDL affects (event.DDL.Parts)
+	// skipRows reports whether to skip rows that cannot be decoded. If it is nil, such rows
+	// stop the stream.
+	skipRows func(*event.Rows, error) bool
+	// onUnknownBranch is called for an XA COMMIT whose XA PREPARE was never read. If it is nil,
+	// a warning is logged instead.
+	onUnknownBranch func(group string)
 	undone          map[string]bool
 	startVerified   bool // the start file and offset were verified on the server
-	// lookupTable is Config.Named. It is nil if the server cannot be queried.
+	// lookupTable queries the server about a table that statement-format DML changes. It is nil
+	// if the server cannot be queried.
 	lookupTable func(context.Context, schema.ID) (TableLookup, error)
-	xa          *xaBuffer   // rows of XA branches; outlives the reader
-	tempTables  *tempTables // temporary tables per session; outlives the reader
-	tagger      *tagger     // outlives the reader; nil for no tags
+	xa          *xaBuffer   // rows of XA branches; kept across reconnects
+	tempTables  *tempTables // temporary tables per session; kept across reconnects
+	tagger      *tagger     // extracts sqlcommenter tags; nil disables them
 	logger      *zap.Logger // nil disables logging
 
-	lastFile *fileIdentity // outlives the reader; nil if the stream is not a dump
+	// lastFile identifies the binlog file that was read last, so that a binlog reset is
+	// detected after a reconnect. It is nil when reading local files.
+	lastFile *fileIdentity
 }
 
 // reader is the state machine for one stream. It tracks the position, the open transaction and
@@ -72,32 +81,39 @@ type reader struct {
 	allocator txnAllocator
 	rows      *rowsAllocator
 
-	events   [][]byte // returned by the stream and not handled yet
-	verified bool     // the stream has verified the checksums of events
+	events   [][]byte // raw events received but not handled yet
+	verified bool     // the checksums in r.events are already verified
 
-	file        string
-	pos         uint64 // end of the last event
-	gtids       gtid.Set
-	lastGTID    gtidEvent      // the most recent GTID event
-	pendingGTID gtid.ID        // the open group's GTID, nil if anonymous; points into lastGTID
+	file     string
+	pos      uint64 // offset in the binlog file after the last event
+	gtids    gtid.Set
+	lastGTID gtidEvent // the most recent GTID event
+	// pendingGTID is the GTID of the current transaction, or nil if it has none. It may point
+	// into lastGTID.
+	pendingGTID gtid.ID
 	prepared    []event.Branch // XA branches awaiting commit or rollback; never modified in place
 
-	catchUp     *catchUp        // identifies groups that were already read; nil once caught up
-	action      groupAction     // how the current group is handled
-	minPosition *event.Position // the start position, reported until a new group ends
-	guard       gtidGuard       // rejects groups before the start position; may be nil
-	// startGTIDs is the GTID set at the start of a verified MySQL dump, otherwise nil.
+	// catchUp recognises already-read transactions that the server sends again after a resume.
+	// It is nil once only new ones remain.
+	catchUp *catchUp
+	action  groupAction // whether to emit, skip or reread the current transaction
+	// minPosition is the start position if the dump may begin earlier. Heartbeats report it
+	// until a new transaction ends, so that the position never moves backwards.
+	minPosition *event.Position
+	guard       gtidGuard // rejects MariaDB GTIDs that were already read; may be nil
+	// startGTIDs is the GTID set of the start position, used to skip transactions that were
+	// already read. It is nil unless a MySQL dump starts at a verified file and offset.
 	startGTIDs *gtid.MySQLSet
 
-	txn            *event.Txn           // set by a GTID event or BEGIN, nil between groups
-	inTxn          bool                 // Begin was yielded, Commit not yet
-	undone         bool                 // the group was read before, and ended in ROLLBACK
-	excludedSource bool                 // Config.Sources excludes the server that wrote the group
-	undoable       bool                 // rows were yielded that a ROLLBACK would undo
-	engine         engine               // storage engine of the last yielded rows
-	noOpAlter      bool                 // the group is START ALTER or ROLLBACK ALTER, which changes no table
+	txn            *event.Txn           // the current transaction; nil between transactions
+	inTxn          bool                 // event.Begin was emitted, but event.Commit was not yet
+	undone         bool                 // an earlier read showed that txn ends in ROLLBACK
+	excludedSource bool                 // Config.Sources excludes the server that wrote txn
+	undoable       bool                 // txn has emitted rows that a ROLLBACK would undo
+	engine         engine               // cached storage engine of the last emitted rows
+	noOpAlter      bool                 // txn is MariaDB's START ALTER or ROLLBACK ALTER, a no-op
 	origin         origin               // the statement that produced the next rows
-	session        sqlcommenter.Session // the group's sql_mode and character set, if known
+	session        sqlcommenter.Session // sql_mode and character set of txn, if known
 	micros         int64                // timestamp of the current event
 	savepoints     savepoints           // items that a ROLLBACK TO may still undo
 	xa             *xaBuffer            // rows of unresolved XA branches
@@ -105,21 +121,22 @@ type reader struct {
 	tempTables *tempTables
 	lookups    map[schema.ID]TableLookup // cached results of lookupTable; cleared by DDL
 
-	// The stream cannot return an event twice, so an event that was not handled stays here.
-	deferred *deferredEvent // the event whose table lookup must be retried, or nil
-	failure  error          // the last event's error; every later call returns it
+	// An event cannot be read from the stream twice, so the next two fields remember an event
+	// whose handling failed.
+	deferred *deferredEvent // event to retry after a failed lookupTable call, or nil
+	failure  error          // fatal error, returned by every later read
 
 	tables    map[uint64]*tableBinding
 	payload   *payloadStream    // events inside a TRANSACTION_PAYLOAD
 	fragments *fragmentedEvent  // the rows event being reassembled, or nil
-	resolved  *resolvedBranch   // a resolved XA branch to yield before reading the next event
-	smallTxn  event.Transaction // holds the Begin and Commit of the last group
-	ready     []event.Item      // items of the current event, or of a small transaction
-	returned  int               // number of items in ready that were returned
+	resolved  *resolvedBranch   // committed or rolled-back XA branch being emitted, or nil
+	smallTxn  event.Transaction // reused for each Begin and Commit, to avoid allocations
+	ready     []event.Item      // items queued for the caller
+	returned  int               // index in r.ready of the next item to return
 }
 
-// newReader returns a reader that starts at a transaction boundary. s must deliver the dump
-// that [planResume] plans for start.
+// newReader returns a reader that resumes at the given position, which must be between
+// transactions. The stream must begin at the point that [planResume] chooses for that position.
 func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error) {
 	r := &reader{
 		cfg: cfg, stream: s, file: start.File, pos: start.Offset, tables: map[uint64]*tableBinding{}, prepared: start.Prepared, xa: cfg.xa,
@@ -149,7 +166,8 @@ func newReader(cfg readerConfig, s Stream, start event.Position) (*reader, error
 	return r, r.prepareResume(start)
 }
 
-// prepareResume sets up the reader for a stream that may begin before start.
+// prepareResume sets up the reader to skip transactions that were already read. The stream may
+// begin before the start position, for example to reread prepared XA branches.
 func (r *reader) prepareResume(start event.Position) error {
 	r.xa.retainOnly(start.Prepared)
 	if start.File == "" && start.GTIDs == nil {
@@ -220,17 +238,19 @@ func (r *reader) stepEvent(ctx context.Context) (err error) {
 	return nil
 }
 
-// advancePosition moves pos past the event and returns the event's start offset. Headers hold
-// only 32 bits of the end position, and MariaDB 11.4 omits it inside a group. A dump by GTIDs
-// skips events. A server that strips checksums sends four bytes fewer than the event has in the
-// file.
+// advancePosition moves r.pos past the event and returns the event's start offset in the binlog
+// file. It uses both the end position and the size in the header, because neither is
+// sufficient:
+//   - The end position has only 32 bits, and MariaDB 11.4 omits it inside a transaction.
+//   - Sizes cannot simply be added up, because a dump by GTIDs skips events.
+//   - If the server strips checksums, an event is four bytes shorter than in the file.
 func (r *reader) advancePosition(h *header) uint64 {
 	if h.isArtificial() || h.Type == typeHeartbeat || h.Type == typeHeartbeatV2 {
 		return r.pos
 	}
 	if h.Type == typeFormatDescription {
-		// This event is at the start of the file, but is sent first even if the dump starts
-		// later.
+		// The server always sends this event from the start of the file, even if the dump
+		// starts later, so it must not move the position backwards.
 		r.pos = max(r.pos, uint64(h.LogPos))
 		return r.pos
 	}
@@ -284,7 +304,7 @@ func (r *reader) handleEvent(h *header, start uint64, body []byte) error {
 	switch h.Type {
 	case typeTableMap:
 		if r.excludedSource {
-			return nil // later groups send their own table maps
+			return nil // safe to skip: each transaction has its own table maps
 		}
 		return r.onTableMap(body)
 	case typeWriteRowsV1, typeUpdateRowsV1, typeDeleteRowsV1, typeWriteRows, typeUpdateRows, typeDeleteRows, typePartialUpdateRows,
@@ -327,9 +347,9 @@ func (r *reader) handleEvent(h *header, start uint64, body []byte) error {
 		return ErrIncident
 	case typeStop, typePreviousGTIDs, typeIgnorable, typeTransactionContext, typeViewChange,
 		typeMariaCheckpoint, typeMariaGTIDList, typeMariaStartEncryption:
-		return nil // server bookkeeping
+		return nil // these events change no data
 	case typeIntvar, typeRand, typeUserVar, typeBeginLoadQuery, typeAppendBlock, typeDeleteFile:
-		return nil // context for the following QUERY event, which is checked instead
+		return nil // these only supply values to the following QUERY event
 	}
 	if h.Flags&flagIgnorable != 0 {
 		return nil
@@ -357,8 +377,8 @@ func (r *reader) onFormat(body []byte) error {
 	return nil
 }
 
-// betweenGroups reports whether events of type t begin a group or belong to none. They are
-// handled even while a group is being skipped.
+// betweenGroups reports whether events of type t begin a transaction or occur outside of
+// transactions. They are handled even while a transaction is being skipped.
 func (t eventType) betweenGroups() bool {
 	return slices.Contains([]eventType{
 		typeGTID, typeAnonymousGTID, typeGTIDTagged, typeMariaGTID, typeRotate, typeFormatDescription, typeHeartbeat, typeHeartbeatV2,
@@ -381,8 +401,9 @@ func (r *reader) onRotate(body []byte) error {
 	return nil
 }
 
-// onHeartbeat emits a heartbeat between transactions, once the reader has caught up. It reports
-// the reader's position, because the heartbeat's own position is not safe to resume from.
+// onHeartbeat emits an event.Heartbeat, unless a transaction is open or the server is still
+// resending transactions that were already read. It reports the reader's position, because the
+// position in the server's heartbeat event is not safe to resume from.
 func (r *reader) onHeartbeat(h *header) {
 	beat := event.Heartbeat{File: r.file, Offset: extendOffset(r.pos, h.LogPos)}
 	switch {
@@ -397,7 +418,8 @@ func (r *reader) onHeartbeat(h *header) {
 	r.yieldOrBuffer(beat)
 }
 
-// catchingUp reports whether the stream may still contain groups that were already read.
+// catchingUp reports whether the stream may still contain transactions that were read before
+// the resume.
 func (r *reader) catchingUp() bool {
 	if r.catchUp == nil {
 		return false
@@ -410,8 +432,9 @@ func (r *reader) catchingUp() bool {
 }
 
 // fillPosition sets p to the current position, which is valid only between transactions. While
-// catching up it omits the file and offset: another server may order its groups differently, so
-// they are not safe to resume from.
+// the server is still resending already-read transactions, the file and offset are omitted.
+// They are not safe to resume from, because after a failover the server may have logged
+// transactions in a different order.
 func (r *reader) fillPosition(p *event.Position) {
 	p.Flavor, p.Server, p.File, p.Offset, p.GTIDs, p.Prepared = r.cfg.flavor, r.cfg.server, r.file, r.pos, r.gtids, r.prepared
 	if r.catchingUp() {

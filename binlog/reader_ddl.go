@@ -20,8 +20,8 @@ func (r *reader) buildDDL(q queryEvent) (schema.DDL, error) {
 	}, err
 }
 
-// onDDL applies a statement to the table definitions. Outside a transaction the statement is
-// its own group and commits. CREATE TABLE ... SELECT is logged inside a transaction.
+// onDDL applies a DDL statement to the table definitions. A standalone statement is committed
+// immediately. CREATE TABLE ... SELECT is logged inside a transaction and commits with it.
 func (r *reader) onDDL(h *header, start uint64, d schema.DDL, target targetKind) error {
 	if r.action == actionReread {
 		return errNotPrepared
@@ -47,7 +47,8 @@ func (r *reader) onDDL(h *header, start uint64, d schema.DDL, target targetKind)
 	return r.endStatement()
 }
 
-// endStatement commits the group if the statement is not part of a transaction.
+// endStatement commits a standalone statement. It does nothing inside a transaction or XA
+// branch.
 func (r *reader) endStatement() error {
 	if r.inTxn || r.xa.current != nil {
 		return nil
@@ -55,7 +56,8 @@ func (r *reader) endStatement() error {
 	return r.commitGroup()
 }
 
-// ddlParts returns the parts of a statement to publish, or nil unless Config.Parts is set.
+// ddlParts splits a DDL statement into one entry per affected object, for schema change
+// records. It returns nil unless Config.Parts is set.
 func (r *reader) ddlParts(d schema.DDL) []schema.Part {
 	if !r.cfg.parts {
 		return nil

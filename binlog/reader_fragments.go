@@ -15,8 +15,8 @@ import (
 type fragmentedEvent struct {
 	count, read uint32
 	size        int
-	raw         []byte // the event, with its own header
-	start       uint64 // offset of the first fragment
+	raw         []byte // the bytes reassembled so far, including the event header
+	start       uint64 // binlog offset of the first fragment
 }
 
 var errFragments = errors.New("incomplete or invalid fragmented rows event")
@@ -31,7 +31,7 @@ func (r *reader) onFragment(start uint64, body []byte) error {
 	if number == 1 && r.fragments == nil && flags&sizeFollows != 0 {
 		size := f.U64()
 		if size < headerSize || size > math.MaxUint32 {
-			return fmt.Errorf("%w: declared size is %d", errFragments, size)
+			return fmt.Errorf("%w: the first fragment declares an invalid event size of %d", errFragments, size)
 		}
 		r.fragments = &fragmentedEvent{count: count, size: int(size), start: start}
 	}
@@ -48,8 +48,9 @@ func (r *reader) onFragment(start uint64, body []byte) error {
 	return r.onReassembled(p)
 }
 
-// onReassembled handles a fully reassembled event. The size in its header may include a
-// checksum, although only the fragments have one.
+// onReassembled handles a rows event after its last fragment has arrived. The size in the
+// event's header may count a four-byte checksum that the reassembled event lacks, so the size
+// is corrected first.
 func (r *reader) onReassembled(p *fragmentedEvent) error {
 	if len(p.raw) != p.size {
 		return errFragments

@@ -15,17 +15,18 @@ import (
 	"cdcd/binlog/internal/fields"
 )
 
-// payloadStream reads the events inside a TRANSACTION_PAYLOAD event one by one;
-// inflated, they may be far larger than memory.
+// payloadStream reads the events inside a TRANSACTION_PAYLOAD event one at a time, because the
+// decompressed transaction may not fit in memory.
 type payloadStream struct {
 	z     *zstd.Decoder
 	in    io.Reader
-	start uint64 // offset of the payload event, also used for the events inside it
+	start uint64 // binlog offset reported for every event in the payload
 	max   uint64 // maximum accepted event size
 }
 
-// Fields of the payload header, type then length then value, each a packed
-// integer. Source: MySQL codecs/binary.h, Transaction_payload.
+// Field types and compression algorithms of the TRANSACTION_PAYLOAD header. Each field consists
+// of three length-encoded integers: type, length and value. Source: MySQL codecs/binary.h,
+// Transaction_payload.
 const (
 	payloadEnd         = 0
 	payloadSize        = 1
@@ -55,7 +56,7 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 	case compressionZstd:
 		p.z, err = zstd.NewReader(p.in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {
-			return errors.New("compressed transaction cannot be read")
+			return errors.New("cannot create a zstd decoder for a compressed transaction")
 		}
 		p.in = p.z
 	default:
@@ -67,7 +68,7 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 
 func parsePayload(body []byte) (algorithm uint64, data []byte, err error) {
 	f := fields.Reader{Data: body}
-	size := uint64(math.MaxUint64) // means that the header has no size field
+	size := uint64(math.MaxUint64) // stays MaxUint64 if the header has no size field
 	for f.Err == nil {
 		kind := f.Packed()
 		if kind == payloadEnd {
@@ -153,8 +154,9 @@ func (p *payloadStream) close() {
 	}
 }
 
-// readSized returns head followed by data from in, size bytes in total. Above 1 MiB the buffer
-// grows as data arrives, so a corrupt size cannot cause a large allocation.
+// readSized returns a whole event of the given size: the header bytes that were already read,
+// followed by the rest from the reader. Above 1 MiB the buffer grows as data arrives, so a
+// corrupt size cannot cause a large allocation.
 func readSized(in io.Reader, head []byte, size int) ([]byte, error) {
 	const trusted = 1 << 20
 	raw := make([]byte, min(size, trusted))

@@ -9,17 +9,18 @@ import (
 )
 
 var (
-	// ErrUndone means that a group listed in Config.Undone ended in COMMIT when it was read
-	// again.
+	// ErrUndone means that a transaction that Config.Undone lists as rolled back ended in
+	// COMMIT when it was read again.
 	ErrUndone = errors.New("a transaction that was rolled back when first read is now committed; start the connector under a new name with snapshot.mode=initial to take a new snapshot")
 	// ErrEngine means that a rolled-back transaction changed a table whose storage engine may
 	// or may not be transactional.
 	ErrEngine = errors.New("cannot determine whether a rollback undid the table's changes, because its storage engine is unknown; do not change such tables in transactions that are rolled back")
 )
 
-// onRollback handles a group that ends in ROLLBACK. The server logs such a group if some of its
-// changes may persist: those to non-transactional tables. If transactional rows were already
-// yielded, the caller must discard the group's items and read the group again.
+// onRollback handles a transaction that ends in ROLLBACK. The server logs such a transaction if
+// it changed non-transactional tables, because those changes persist. If rows of transactional
+// tables were already emitted, the Tailer's caller must discard the transaction's items and
+// read it again.
 func (r *reader) onRollback() error {
 	if err := r.checkGroupOpen(); err != nil {
 		return err
@@ -31,8 +32,9 @@ func (r *reader) onRollback() error {
 	return r.rollbackGroup(r.txn.ID())
 }
 
-// rollbackGroup ends an open group whose transactional rows were rolled back. If any were
-// already yielded, it yields an event.Rollback that names the group to read again.
+// rollbackGroup ends the current transaction after a rollback. If rolled-back rows were already
+// emitted, it emits an event.Rollback with the given transaction ID. Otherwise it emits the
+// changes that persist, followed by an event.Commit.
 func (r *reader) rollbackGroup(group string) error {
 	if r.undoable {
 		r.yield(event.Rollback{Group: group, Position: r.endGroupWithPosition()})
@@ -52,8 +54,8 @@ func (r *reader) rollbackGroup(group string) error {
 	return nil
 }
 
-// abortTruncatedGroup drops an incomplete group. The server crashed while writing it and rolled
-// it back.
+// abortTruncatedGroup drops a transaction whose end is missing from the binlog. The server
+// crashed while writing it and rolled it back.
 func (r *reader) abortTruncatedGroup() error {
 	r.xa.abortCurrent()
 	r.pendingGTID = nil
@@ -72,7 +74,7 @@ func (r *reader) abortTruncatedGroup() error {
 // last storage engine.
 func (r *reader) mayRollBack(t *schema.Table) bool {
 	if t.Engine != r.engine.name {
-		persists, _ := outlivesRollback(t) // false for an unknown engine
+		persists, _ := outlivesRollback(t) // on error, assume that the engine is transactional
 		r.engine = engine{name: t.Engine, nonTransactional: persists}
 	}
 	return !r.engine.nonTransactional

@@ -9,15 +9,16 @@ import (
 	"cdcd/schema"
 )
 
-// tableBinding links a binlog table id to a table definition and a decoding plan. The server
-// resends the table map before every statement, so the binding is cached and reused while the
-// raw map is unchanged.
+// tableBinding links a binlog table id to a table definition and its column decoders. The
+// server resends the TABLE_MAP event before every statement, so the binding is cached and
+// reused while the event's bytes are unchanged.
 type tableBinding struct {
 	raw   []byte
 	id    schema.ID
-	table *schema.Table // nil when the table is not captured, or a sequence, or err is set
+	table *schema.Table // nil for an uncaptured table or a sequence, or if err is set
 	plan  *rowsPlan
-	// period is nil unless the table is system-versioned.
+	// period identifies the row start and row end columns of a MariaDB system-versioned table.
+	// It is nil for other tables.
 	period *event.Period
 	err    error // why rows of a captured table cannot be read
 }
@@ -49,19 +50,21 @@ func (r *reader) onTableMap(body []byte) error {
 	return nil
 }
 
-// maxBindings limits the size of the binding cache. A table map always precedes its rows, so an
-// eviction costs only a recompilation.
+// maxBindings limits the number of cached tableBinding values. Eviction is safe, because the
+// server sends a TABLE_MAP event before each statement's rows, from which the binding is
+// rebuilt.
 const maxBindings = 4096
 
-// trimBindings empties a full cache. It may be called only between statements: a statement
-// logs the maps of all its tables before its first rows.
+// trimBindings empties the table map cache if it is full. It may be called only between
+// statements, because a statement logs all its TABLE_MAP events before its first rows.
 func (r *reader) trimBindings() {
 	if len(r.tables) >= maxBindings {
 		clear(r.tables)
 	}
 }
 
-// isCurrent reports whether the tracker still has the version that b decodes.
+// isCurrent reports whether b can be reused: it has no error, and the table definition has not
+// changed since b was built.
 func (b *tableBinding) isCurrent(t Tables) bool {
 	return b.err == nil && (b.table == nil || t.Table(b.id) == b.table)
 }
@@ -89,7 +92,7 @@ func (r *reader) bindTable(b *tableBinding, body []byte) error {
 	return nil
 }
 
-// tableMapID reads the table's number and name only.
+// tableMapID reads only the numeric table id and the table name from a TABLE_MAP event.
 func tableMapID(body []byte, postHeaderLen int) (uint64, schema.ID, error) {
 	f := fields.Reader{Data: body}
 	number := tableNumber(&f, postHeaderLen)
@@ -111,8 +114,8 @@ func tableNumber(f *fields.Reader, postHeaderLen int) uint64 {
 	return f.Uint(6)
 }
 
-// dummyTable is the number that a rows event without rows carries; it only
-// ends a statement. Source: MySQL log_event.cc, Rows_log_event::do_apply_event.
+// dummyTable is the table id of an empty rows event that only marks the end of a statement.
+// Source: MySQL log_event.cc, Rows_log_event::do_apply_event.
 const dummyTable = 0xffffff
 
 func (r *reader) onRows(h *header, start uint64, body []byte) error {
@@ -125,7 +128,9 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	held.header, held.postHeader, held.start, held.origin, held.body = h, postHeader, start, r.origin, body
 	b := r.tables[number]
 	if flags&endsStatement != 0 {
-		r.origin.tags = nil // the next statement may be logged without its text, and must not inherit these tags
+		// Clear the sqlcommenter tags. Otherwise the next statement would inherit them if it is
+		// logged without its SQL text.
+		r.origin.tags = nil
 		r.trimBindings()
 	}
 	if b == nil {
@@ -159,8 +164,8 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	return nil
 }
 
-// skipOrFail returns nil if Config.LeaveOut skips the undecodable rows. Otherwise it returns
-// err, which stops the stream.
+// skipOrFail handles a rows event that cannot be decoded. It returns nil if the Config.LeaveOut
+// callback chooses to skip the event. Otherwise it returns err, which stops the stream.
 func (r *reader) skipOrFail(txn *event.Txn, e rawRows, err error) error {
 	if r.cfg.skipRows == nil {
 		return err

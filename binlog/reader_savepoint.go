@@ -10,40 +10,47 @@ import (
 	"cdcd/event"
 )
 
-// ErrSavepoint means that ROLLBACK TO SAVEPOINT undid rows that were already yielded.
+// ErrSavepoint means that ROLLBACK TO SAVEPOINT undid rows that were already returned to the
+// caller.
 var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint and the binlog contains the rolled-back rows; " +
 	"make such transactions smaller, or do not mix storage engines or temporary tables in them")
 
-// savepoints buffers the items that follow a transaction's first savepoint. The server usually
-// omits rolled-back rows from the binlog. If the transaction also changed a non-transactional
-// or temporary table (both observed on MariaDB), it logs the rows followed by ROLLBACK TO. In
-// row format, those rows belong to transactional tables only. XA branches do not use this
-// buffer, because all their rows are buffered anyway.
+// savepoints buffers the items that follow a transaction's first savepoint, so that ROLLBACK TO
+// can discard them. The server usually omits rolled-back rows from the binlog. But if the
+// transaction also changed a non-transactional or temporary table (both observed on MariaDB),
+// it logs the rows followed by ROLLBACK TO. In row format, those rows belong to transactional
+// tables only, so all of them can be discarded. XA branches do not use this buffer, because all
+// their rows are buffered anyway.
 type savepoints struct {
-	marks savepointList // indexes into held
+	marks savepointList // len(held) at the time of each savepoint
 	held  []event.Item
-	bytes int // total size of held
+	bytes int // total size of the buffered rows
 }
 
-// savepointList records the buffer position of each savepoint in a transaction. There may be a
-// savepoint for every row, so an operation visits only the entries that it removes.
+// savepointList records how much row data was buffered at each savepoint of a transaction. A
+// transaction may set a savepoint for every row, so the list is linked and indexed by name to
+// avoid scans.
 type savepointList struct {
 	byName map[string]*savepoint
 	last   *savepoint // nil if the list is empty
-	epoch  int        // incremented when the buffer is flushed, which invalidates earlier savepoints
+	// epoch counts the overflows of the row buffer. A savepoint from an earlier epoch cannot be
+	// rolled back to, because its rows were already emitted.
+	epoch int
 }
 
 // savepoint is an element of a savepointList, which is in statement order.
 type savepoint struct {
-	key        string // key in savepointList.byName
-	name       string // case-folded; "" if it replaced a name that differs only in accents
+	key string // key in savepointList.byName
+	// name is the case-folded name. It is "" if an earlier savepoint's name differed only in
+	// accents, which makes a rollback to either name fail as ambiguous.
+	name       string
 	at         int64
 	epoch      int
 	prev, next *savepoint
 }
 
-// maxHeld limits the bytes buffered after a savepoint. Above it the items are yielded, and a
-// rollback to that savepoint fails.
+// maxHeld limits the bytes of rows buffered after a savepoint. If it is exceeded, the rows are
+// emitted, and a later rollback to that savepoint fails with ErrSavepoint.
 const maxHeld = 16 << 20
 
 // set adds a savepoint, replacing any with the same name.
@@ -80,8 +87,9 @@ func (m *savepointList) remove(k *savepoint) {
 // foldName returns the same string for names that differ only in case.
 func foldName(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// foldAccents returns the same string for names that the server may treat as equal. Its
-// collation ignores most accents but not all, so a rollback to such a name is an error.
+// foldAccents removes case and accents from a savepoint name, so that names that the server may
+// treat as equal give the same string. The server's collation ignores most accents but not all,
+// so rollbackTo rejects a name that matches only without its accents.
 func foldAccents(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -94,7 +102,8 @@ func foldAccents(name string) string {
 	}, norm.NFD.String(foldName(name)))
 }
 
-// rollbackTo removes all savepoints after the named one and returns its buffer position.
+// rollbackTo removes all savepoints after the named one. It returns the length that the row
+// buffer had when that savepoint was set.
 func (m *savepointList) rollbackTo(name string) (at int64, err error) {
 	k := m.byName[foldAccents(name)]
 	if k == nil || k.name != foldName(name) || k.epoch != m.epoch {

@@ -25,8 +25,8 @@ func (e *SchemaError) Error() string { return e.Err.Error() }
 // Unwrap returns the underlying error.
 func (e *SchemaError) Unwrap() error { return e.Err }
 
-// wrapSchemaError wraps a schema tracker error with the position at which a table definition is
-// needed.
+// wrapSchemaError wraps a schema tracker error in a [SchemaError]. It records where the current
+// transaction starts, because a replacement table definition must be valid at that position.
 func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) error {
 	e := &SchemaError{Table: id, Map: m, Err: err}
 	if r.txn == nil {
@@ -40,9 +40,9 @@ func (r *reader) wrapSchemaError(id schema.ID, m *schema.TableMap, err error) er
 	return e
 }
 
-// classifyError returns a [SchemaError] for an ENUM or SET value that has no label in the table
-// definition: a label was added outside the binlog, which the table map does not show. Any
-// other decoding error is reported as [event.ErrDamaged].
+// classifyError classifies a row decoding error. An ENUM or SET value that has no label in the
+// table definition becomes a [SchemaError]: the label was added by DDL that is not in the
+// binlog, so the definition is outdated. Any other error is reported as [event.ErrDamaged].
 func (r *rowsReader) classifyError(err error) error {
 	if r.txn == nil || !errors.Is(err, column.ErrMember) {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, err)
@@ -53,8 +53,8 @@ func (r *rowsReader) classifyError(err error) error {
 	return &e
 }
 
-// adoptDefinition yields a schema change if a table definition was supplied to take effect at
-// this transaction.
+// adoptDefinition activates a table definition that was supplied from outside the binlog to
+// take effect at the current transaction, if there is one. It emits the change as an event.DDL.
 func (r *reader) adoptDefinition(id schema.ID) {
 	if r.txn == nil {
 		return

@@ -18,15 +18,17 @@ var ErrStatementUnsure = errors.New("a change in statement format may have chang
 // TableLookup is the result of looking up a table that statement-format DML refers to.
 type TableLookup struct {
 	There bool   // the table or view exists
-	Doubt string // why changing it may affect other tables; "" if it cannot
+	Doubt string // why DML on this table may change others; "" if it cannot
 }
 
-// catalog is an optional extension of [Tables], implemented by *schema.Tracker. Without it,
-// statement-format DML is checked only against the tables that it names.
+// catalog is an optional extension of [Tables], implemented by *schema.Tracker. If it is not
+// implemented, the reader checks only the tables that statement-format DML names, and misses
+// indirect changes such as those by triggers.
 type catalog interface {
-	// Stored returns a name as the server stores it.
+	// Stored returns a table name in the letter case that the server stores
+	// (lower_case_table_names).
 	Stored(schema.ID) schema.ID
-	// Holds reports whether any table in the database satisfies match.
+	// Holds reports whether the match function returns true for any table in the database.
 	Holds(database string, match func(schema.ID) bool) bool
 }
 
@@ -65,7 +67,8 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 	return r.onDDL(h, start, d, target)
 }
 
-// normalizeNames converts the table names in e to the form that the server stores.
+// normalizeNames converts the table names in e to the letter case that the server stores
+// (lower_case_table_names).
 func (r *reader) normalizeNames(e *schema.Effects) {
 	c, ok := r.cfg.tables.(catalog)
 	if !ok {
@@ -99,7 +102,8 @@ func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) 
 }
 
 // changesCaptured reports whether any of the databases that a statement changes contains a
-// captured table. It returns true if they are not logged, as on MariaDB.
+// captured table. If the event does not list the databases, as on MariaDB, it assumes that one
+// does.
 func (r *reader) changesCaptured(c catalog, databases []byte) bool {
 	if databases == nil {
 		return true
@@ -130,7 +134,7 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 	case !cached:
 		named.Doubt = "its effect on other tables is unknown"
 	case !named.There && s.threadSpecific:
-		return nil // a temporary table
+		return nil // assume a temporary table, which is never captured
 	case !named.There:
 		named.Doubt = "the table no longer exists"
 	case named.Doubt == "" && t == nil && r.cfg.capture(id):
@@ -150,8 +154,9 @@ func (q *lookupNeededError) Error() string {
 	return "table " + q.table.String() + " has not been looked up on the server"
 }
 
-// deferredEvent is an event whose table lookup failed or was canceled. Its body and the
-// reader's header stay valid, because no other event is read until the lookup succeeds.
+// deferredEvent is a statement-format DML event that must be retried, because querying the
+// server about its table failed or was canceled. Its body and reader.header stay valid, because
+// no other event is read until the query succeeds.
 type deferredEvent struct {
 	lookup *lookupNeededError
 	start  uint64

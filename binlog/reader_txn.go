@@ -11,8 +11,9 @@ import (
 	"cdcd/event"
 )
 
-// onGTID opens a group. On MySQL, Begin is yielded later, at the BEGIN query, because DDL has
-// none. On MariaDB the GTID event also acts as BEGIN.
+// onGTID handles the GTID event that starts a transaction or standalone statement. On MySQL,
+// event.Begin is not emitted until the BEGIN query, because a DDL statement may follow instead.
+// On MariaDB the GTID event also acts as BEGIN.
 func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	g := &r.lastGTID
 	r.pendingGTID = nil
@@ -43,13 +44,16 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	switch {
 	case g.preparesXA:
 		r.xa.beginBranch(r.txn)
-	case h.Type == typeMariaGTID && !g.standalone && !g.resolvesXA: // an XA branch yields its Begin together with its rows
+	// XA COMMIT and XA ROLLBACK are excluded because yieldBranchRows emits their event.Begin,
+	// just before the buffered rows.
+	case h.Type == typeMariaGTID && !g.standalone && !g.resolvesXA:
 		return r.beginTxn(start)
 	}
 	return nil
 }
 
-// chooseGroupAction sets r.action for the group that begins at start.
+// chooseGroupAction decides whether to emit, skip or reread the transaction at the given binlog
+// offset, and stores the result in r.action.
 func (r *reader) chooseGroupAction(start uint64, id gtid.ID) (err error) {
 	r.action = actionYield
 	if r.catchUp == nil {
@@ -77,8 +81,8 @@ func (r *reader) beginTxn(start uint64) error {
 	return nil
 }
 
-// onBegin handles BEGIN and XA START. Servers without GTID events (MySQL 5.5,
-// and 5.6 with GTIDs off) open the group here.
+// onBegin handles BEGIN and XA START. It creates r.txn if no GTID event has done so, as on
+// MySQL 5.5, and on 5.6 with GTIDs off.
 func (r *reader) onBegin(start uint64, thread uint32, branch bool) error {
 	if r.inTxn || r.xa.current != nil {
 		return nil
@@ -86,7 +90,7 @@ func (r *reader) onBegin(start uint64, thread uint32, branch bool) error {
 	if r.txn == nil {
 		r.txn = &event.Txn{File: r.file, Pos: start}
 	}
-	if branch { // Debezium reports no thread id for XA branches
+	if branch { // as in Debezium, XA branches get no thread id
 		r.xa.beginBranch(r.txn)
 		return nil
 	}
@@ -105,7 +109,8 @@ func (r *reader) txnMicros() int64 {
 	return r.micros
 }
 
-// commitGroup closes the group and moves the position past it.
+// commitGroup ends the current transaction or standalone statement, and emits an event.Commit
+// with the position after it.
 func (r *reader) commitGroup() error {
 	if err := r.checkGroupOpen(); err != nil {
 		return err
@@ -127,7 +132,8 @@ func (r *reader) commitGroup() error {
 
 var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction")
 
-// checkGroupOpen returns an error unless COMMIT or ROLLBACK is valid at this point.
+// checkGroupOpen returns an error if a COMMIT or ROLLBACK is unexpected: no transaction is
+// open, or the open one should end in XA PREPARE.
 func (r *reader) checkGroupOpen() error {
 	switch {
 	case r.txn == nil:
@@ -138,21 +144,23 @@ func (r *reader) checkGroupOpen() error {
 	return nil
 }
 
-// endGroup records the group as executed and clears its state.
+// endGroup adds the current transaction's GTID to the executed set and clears the
+// per-transaction state.
 func (r *reader) endGroup() {
 	r.recordGTID()
 	r.resetGroup()
 	r.minPosition = nil
 }
 
-// endGroupWithPosition ends the group and returns the position after it.
+// endGroupWithPosition ends the current transaction and returns the position after it.
 func (r *reader) endGroupWithPosition() (p event.Position) {
 	r.endGroup()
 	r.fillPosition(&p)
 	return p
 }
 
-// resetGroup clears the group's state without recording its GTID.
+// resetGroup clears the per-transaction state without adding the transaction's GTID to the
+// executed set.
 func (r *reader) resetGroup() {
 	r.txn, r.pendingGTID, r.savepoints, r.action = nil, nil, savepoints{}, actionYield
 	r.origin, r.session = origin{}, sqlcommenter.Session{}
@@ -160,9 +168,9 @@ func (r *reader) resetGroup() {
 	r.trimBindings()
 }
 
-// recordGTID adds the group's GTID to the executed set, if the position has one. Otherwise
-// gtid_mode is not ON and no set is created: it would lack the earlier transactions, so another
-// server would resend them.
+// recordGTID adds the current transaction's GTID to the executed set. If the reader started
+// without a set, because gtid_mode was not ON, none is created. Such a set would lack all
+// earlier transactions, so resuming from it would make a server resend them.
 func (r *reader) recordGTID() {
 	if r.pendingGTID != nil && r.gtids != nil {
 		r.gtids = r.gtids.Add(r.pendingGTID)
@@ -175,7 +183,7 @@ func (r *reader) onRowsQuery(h *header, body []byte) {
 		return
 	}
 	if h.Type == typeRowsQuery && len(body) > 0 {
-		body = body[1:] // a length byte that wraps at 256
+		body = body[1:] // skip the length byte, which overflows for long statements
 	}
 	text := string(body)
 	r.origin = origin{tags: r.cfg.tagger.extractTags(text, r.session)}
@@ -186,7 +194,9 @@ func (r *reader) onRowsQuery(h *header, body []byte) {
 
 // onQuery handles a QUERY event: transaction control, XA, statement-format DML or DDL.
 func (r *reader) onQuery(h *header, start uint64, body []byte) error {
-	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.isEnabled() { // only tags need the session variables
+	// Skip the full parse of BEGIN, unless its sql_mode and character set are needed to extract
+	// sqlcommenter tags.
+	if thread, ok := parseBegin(h.Type, body); ok && !r.cfg.tagger.isEnabled() {
 		return r.onBegin(start, thread, false)
 	}
 	q, err := parseQuery(h.Type, body)
@@ -220,7 +230,7 @@ func (r *reader) onRollbackQuery(stmt string) error {
 	return r.onRollback()
 }
 
-// eventMeta returns the source metadata of the event at offset start.
+// eventMeta returns the source metadata of the event that starts at the given binlog offset.
 func (r *reader) eventMeta(h *header, start uint64) (m event.Meta) {
 	setMeta(&m, r.txn, r.file, h, start, &r.origin)
 	return m

@@ -13,12 +13,13 @@ import (
 	"cdcd/event"
 )
 
-// An XA branch is logged as two groups. The first contains XA START, the rows, XA END and XA
-// PREPARE. The second, possibly in a later file, contains XA COMMIT or XA ROLLBACK. Between
-// them the rows are buffered, and positions list the branch. Source: MySQL WL#6860, manual
-// "Restrictions on XA Transactions".
+// An XA branch is logged as two separate event groups. The first contains XA START, the rows,
+// XA END and XA PREPARE. The second, possibly in a later file, contains XA COMMIT or XA
+// ROLLBACK. Between the two, the reader buffers the rows and lists the branch in
+// event.Position.Prepared. Source: MySQL WL#6860, manual "Restrictions on XA Transactions".
 
-// errNotPrepared means that a group no longer prepares an XA branch when it is read again.
+// errNotPrepared means that a transaction that was read again to recover the rows of a prepared
+// XA branch does not end in XA PREPARE.
 var errNotPrepared = fmt.Errorf("the transaction that prepared an XA branch has changed since it was first read: %w", ErrBranchLost)
 
 // onXA handles the XA statements.
@@ -46,8 +47,8 @@ func (r *reader) onXA(start uint64, q queryEvent, stmt string) error {
 	}
 }
 
-// onPrepared ends an XA PREPARE group and keeps its rows buffered. For a one-phase commit it
-// yields the rows.
+// onPrepared handles XA PREPARE. The branch's rows stay buffered until XA COMMIT or XA
+// ROLLBACK. For a one-phase commit they are emitted immediately.
 func (r *reader) onPrepared(x xid, onePhase bool) error {
 	b := r.xa.detachCurrent()
 	switch {
@@ -72,13 +73,14 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 	return nil
 }
 
-// withoutBranch returns a copy of prepared without branch x.
+// withoutBranch returns a copy of the list without the XA branch whose XID is x.
 func withoutBranch(prepared []event.Branch, x xid) []event.Branch {
 	return slices.DeleteFunc(slices.Clone(prepared), func(b event.Branch) bool { return b.XID == string(x) })
 }
 
-// restoreBranch buffers the reread rows of a branch that the position lists. It updates the
-// branch's file and offset, which differ on another server.
+// restoreBranch buffers the rows of a prepared XA branch that was read again after a resume. It
+// also updates the branch's binlog file and offset in r.prepared, because they change after a
+// failover.
 func (r *reader) restoreBranch(x xid, b *branch) error {
 	if err := r.catchUp.markFound(b.txn, x); err != nil {
 		return err
@@ -94,7 +96,7 @@ func (r *reader) restoreBranch(x xid, b *branch) error {
 	return nil
 }
 
-// onResolved ends the group of XA COMMIT or XA ROLLBACK.
+// onResolved handles XA COMMIT and XA ROLLBACK.
 func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	if r.action == actionReread {
 		return errNotPrepared
@@ -120,8 +122,8 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	return nil
 }
 
-// reportUnknownBranch reports the commit of a branch that the position does not list. The
-// branch was prepared before the connector's first position, so its rows were never read.
+// reportUnknownBranch reports the XA COMMIT of a branch that is not in r.prepared. The branch
+// was prepared before the connector first started reading, so its rows were never read.
 func (r *reader) reportUnknownBranch(x xid) {
 	if r.cfg.onUnknownBranch != nil {
 		r.cfg.onUnknownBranch(r.txn.ID())
@@ -134,18 +136,19 @@ func (r *reader) reportUnknownBranch(x xid) {
 		zap.String("xid", string(x)), zap.String("file", r.file), zap.Uint64("pos", r.txn.Pos), zap.String("gtid", r.txn.GTID))
 }
 
-// resolvedBranch is a committed or rolled-back XA branch whose rows are being yielded.
+// resolvedBranch is a committed or rolled-back XA branch whose rows are being emitted.
 type resolvedBranch struct {
 	branch *branch
-	group  string // ID of the XA COMMIT or XA ROLLBACK group
+	group  string // Txn.ID of the XA COMMIT or XA ROLLBACK statement
 	commit bool
 	rows   *branchReader
 	last   event.Item
 	begun  bool
 }
 
-// resolveBranch ends the group and schedules the branch's rows to be yielded: all of them after
-// a commit, and only those of non-transactional tables after a rollback.
+// resolveBranch ends the current transaction and schedules the buffered rows of XA branch b to
+// be emitted: all of them after a commit, and only those of non-transactional tables after a
+// rollback.
 func (r *reader) resolveBranch(b *branch, commit bool) {
 	group := ""
 	if r.txn != nil {
@@ -162,8 +165,8 @@ func (r *reader) resolveBranch(b *branch, commit bool) {
 	}
 }
 
-// mayOutliveRollback reports whether any of the branch's changes may persist after a rollback.
-// Usually none do, and the rows need not be read.
+// mayOutliveRollback reports whether the XA branch may have changed a non-transactional table.
+// If not, which is usual, a rollback can discard the buffered rows without reading them.
 func (b *branch) mayOutliveRollback() bool {
 	return slices.ContainsFunc(b.bindings, func(bound *tableBinding) bool {
 		persists, err := outlivesRollback(bound.table)
@@ -171,8 +174,8 @@ func (b *branch) mayOutliveRollback() bool {
 	})
 }
 
-// stepResolvedBranch yields the branch's next rows event. It yields Begin before the first
-// event and Commit after the last.
+// stepResolvedBranch emits the next buffered rows event of the XA branch in r.resolved. It
+// emits event.Begin before the first event and event.Commit after the last.
 func (r *reader) stepResolvedBranch() error {
 	out := r.resolved
 	held, err := out.rows.next()
@@ -183,7 +186,7 @@ func (r *reader) stepResolvedBranch() error {
 		r.yield(out.last)
 		return nil
 	case err != nil:
-		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%v)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, err) //nolint:errorlint // see spillFile.wrapError
+		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%v)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, err) //nolint:errorlint // a wrapped I/O error could be retried like a network error
 	}
 	if err := r.yieldBranchRows(held); err != nil {
 		return fmt.Errorf("binlog %s:%d, GTID %s: %w", out.branch.txn.File, held.start, cmp.Or(out.branch.txn.GTID, "none"), err)

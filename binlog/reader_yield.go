@@ -6,7 +6,7 @@ import (
 	"cdcd/event"
 )
 
-// yieldOrBuffer yields an item, or buffers it if a ROLLBACK TO may still undo it.
+// yieldOrBuffer emits an item, or buffers it if a ROLLBACK TO may still undo it.
 func (r *reader) yieldOrBuffer(i event.Item) {
 	if r.savepoints.marks.last == nil {
 		r.yield(i)
@@ -55,15 +55,17 @@ func (r *reader) clearReady() {
 	r.ready, r.returned = r.ready[:0], 0
 }
 
-// A transaction is small if its rows events are below both of these limits.
+// Poll returns a transaction as a single item if it has fewer than smallRows rows events, with
+// fewer than smallBytes bytes in total.
 const (
 	smallRows  = 32
 	smallBytes = 16 << 10
 )
 
-// nextSmall is like next, but returns a small transaction that contains only rows as a single
-// item. It stops reading ahead at any other item, because DDL has already changed the table
-// definitions by then.
+// nextSmall is like [reader.next], but combines the Begin, rows and Commit of a small
+// transaction into one event.Transaction. If it meets any other item, such as DDL, it stops
+// reading ahead and returns the items one by one, because reading DDL changes the table
+// definitions.
 func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
 	t, bytes := &r.smallTxn, 0
 	t.Rows = t.Rows[:0]
@@ -82,7 +84,7 @@ func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
 				continue
 			}
 		case *event.Commit:
-			if at > 0 { // Commit is always the last queued item
+			if at > 0 { // no item follows Commit, so the queue can be cleared
 				r.clearReady()
 				return t, nil
 			}

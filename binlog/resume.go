@@ -9,26 +9,26 @@ import (
 	"cdcd/event"
 )
 
-// ErrBranchLost means that the group that prepared an XA branch is missing from its recorded
-// position.
+// ErrBranchLost means that the rows of a prepared XA branch cannot be read again, because the
+// transaction that prepared it is no longer at its recorded binlog position.
 var ErrBranchLost = errors.New("the server did not resend the rows of a prepared XA branch; start the connector under a new name with snapshot.mode=initial to take a new snapshot")
 
-// resumePlan describes how to resume at a position: which dump to request, and which of its
-// groups were already read.
+// resumePlan describes how to resume at a position: where the binlog dump must start, and which
+// of the transactions in it were already read.
 type resumePlan struct {
 	request   event.Position   // start of the dump: file and offset, or GTIDs if File is ""
-	catchUp   *catchUp         // nil if the dump contains only new groups
-	mayRewind bool             // the dump does not start at the position's file and offset
-	verify    event.Position   // the position to verify before the dump; zero for none
-	abandoned *abandonedOffset // the file and offset that an earlier attempt requested, or nil
+	catchUp   *catchUp         // recognises already-read transactions; nil if there are none
+	mayRewind bool             // the dump may start before the resume position
+	verify    event.Position   // position to check against the server's binlog; may be zero
+	abandoned *abandonedOffset // file and offset given up in favour of GTIDs, or nil
 }
 
-// planResume plans how to resume at start. Prepared XA branches whose rows are no longer
-// buffered are read again.
+// planResume chooses the binlog dump that resumes at the given position. Prepared XA branches
+// whose rows are no longer buffered must be read again.
 //
-// MySQL with GTIDs is sent the executed set minus those branches, so it resends only them.
-// Other servers resend everything from the first such branch, and the reader skips the groups
-// that it has already read.
+// MySQL with GTIDs is sent the executed set minus those branches, so they are the only old
+// transactions that it resends. Other servers resend everything from the first such branch, and
+// the reader skips the transactions that it has already read.
 func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 	missing := h.missingBranches(start.Prepared)
 	switch {
@@ -39,14 +39,17 @@ func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 	case start.GTIDs != nil && !slices.ContainsFunc(missing, func(b event.Branch) bool { return b.GTID == "" }):
 		return planMySQL(start, missing)
 	case missing[0].Offset < 1<<32:
-		end := event.Position{Flavor: start.Flavor, File: start.File, Offset: start.Offset} // this dump cannot fall back to GTIDs
+		// Omit the GTIDs from the position to verify, because this dump can be requested only
+		// by file and offset.
+		end := event.Position{Flavor: start.Flavor, File: start.File, Offset: start.Offset}
 		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(end)}, nil
 	}
 	return resumePlan{}, offsetTooLargeError(branchPosition(missing[0]))
 }
 
-// planPlain plans a dump that rereads no XA branch. It prefers the file and offset, which saves
-// the server a scan of the file. The reader maintains the executed GTID set itself.
+// planPlain chooses where the dump starts if no XA branch must be read again. It prefers the
+// file and offset to GTIDs, which saves the server a scan of the file. Positions still include
+// GTIDs, because the reader maintains the executed set itself.
 func planPlain(start event.Position) (resumePlan, error) {
 	switch {
 	case start.File != "" && start.Offset < 1<<32:
@@ -57,8 +60,9 @@ func planPlain(start event.Position) (resumePlan, error) {
 	return resumePlan{request: event.Position{GTIDs: start.GTIDs}, mayRewind: true}, nil
 }
 
-// positionToVerify returns the position to verify before a dump by file and offset. MariaDB can verify
-// only one with GTIDs.
+// positionToVerify returns the position to check against the server's binlog before a dump by
+// file and offset. It returns the zero position for MariaDB without GTIDs, because the MariaDB
+// check compares GTIDs.
 func positionToVerify(start event.Position) event.Position {
 	if start.Flavor == event.MariaDB && start.GTIDs == nil {
 		return event.Position{}
@@ -82,9 +86,10 @@ func planMySQL(start event.Position, missing []event.Branch) (resumePlan, error)
 	return resumePlan{request: event.Position{GTIDs: set}, catchUp: replay, mayRewind: true}, nil
 }
 
-// planMaria requests a dump by file and offset on the same server. On another server it
-// requests the GTID position before the missing group that was read first, which precedes the
-// other missing groups in their domains too.
+// planMaria chooses where a MariaDB dump starts so that the missing XA branches are read again.
+// On the server that they were read from, it uses the file and offset of the earliest branch.
+// After a failover it uses the GTID position just before that branch, which also precedes the
+// other branches in every replication domain.
 func planMaria(start event.Position, missing []event.Branch) (resumePlan, error) {
 	if start.File != "" && missing[0].Offset < 1<<32 {
 		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(start)}, nil
@@ -142,28 +147,35 @@ func (r resumePlan) purgeAdvice() string {
 		"before binlog_expire_logs_seconds purges them", b.XID, b.File, b.Offset, b.GTID)
 }
 
-// groupAction selects how the reader handles a group.
+// groupAction selects how the reader handles an event group: a transaction or standalone
+// statement.
 type groupAction uint8
 
 const (
-	actionYield  groupAction = iota // the group is new
-	actionSkip                      // the group was already read
-	actionReread                    // the group was already read, but its XA rows must be buffered again
+	actionYield  groupAction = iota // emit the transaction, which is new
+	actionSkip                      // skip the transaction, which was already read
+	actionReread                    // buffer the rows of an already-read XA branch again
 )
 
-// catchUp distinguishes already-read groups from new ones after a resume.
+// catchUp distinguishes already-read transactions from new ones, in a dump that starts before
+// the resume position to reread prepared XA branches.
 type catchUp struct {
-	missing []event.Branch          // XA branches that have not been reread yet
-	until   event.Position          // in a dump by offset, the position at which new groups begin
-	reached bool                    // the stream has reached until; always true in a dump by GTIDs
-	behind  map[uint32]gtid.MariaDB // MariaDB: the last GTID already read, for each domain still catching up
+	missing []event.Branch // XA branches that have not been reread yet
+	until   event.Position // file and offset at which new transactions begin, if known
+	// reached is true once the stream is at or past catchUp.until. It is always true in a dump
+	// requested by GTIDs.
+	reached bool
+	// behind maps a MariaDB replication domain to the last GTID read before the resume. The
+	// entry is removed when the stream reaches that GTID.
+	behind map[uint32]gtid.MariaDB
 }
 
 func newCatchUp(start event.Position, missing []event.Branch) *catchUp {
 	return &catchUp{missing: missing, until: start}
 }
 
-// chooseAction returns the action for the group that begins at file and pos.
+// chooseAction decides whether to emit, skip or reread the transaction that begins at the given
+// binlog file and offset.
 func (c *catchUp) chooseAction(file string, pos uint64, id gtid.ID) (groupAction, error) {
 	c.advanceTo(file, pos)
 	action := actionYield
@@ -188,7 +200,7 @@ func (c *catchUp) chooseAction(file string, pos uint64, id gtid.ID) (groupAction
 	return action, nil
 }
 
-// wasRead reports whether a MariaDB group was already read.
+// wasRead reports whether the MariaDB transaction g was read before the resume.
 func (c *catchUp) wasRead(g gtid.MariaDB) (bool, error) {
 	last, behind := c.behind[g.Domain]
 	switch {
@@ -197,20 +209,22 @@ func (c *catchUp) wasRead(g gtid.MariaDB) (bool, error) {
 	case g == last:
 		delete(c.behind, g.Domain)
 	case g.Server == last.Server && g.Seq > last.Seq:
-		return false, fmt.Errorf("the server does not have GTID %s, which was read before", last)
+		return false, fmt.Errorf("the server does not have GTID %s, which the connector has already read", last)
 	}
 	return true, nil
 }
 
-// advanceTo records the reader's position between two groups.
+// advanceTo sets c.reached if the given binlog file and offset are at or past c.until.
 func (c *catchUp) advanceTo(file string, pos uint64) {
 	c.reached = c.reached || file == c.until.File && pos >= c.until.Offset
 }
 
-// finishFile records that the stream has rotated out of file.
+// finishFile is called at the end of a binlog file. It sets c.reached if c.until lies in that
+// file.
 func (c *catchUp) finishFile(file string) { c.reached = c.reached || file == c.until.File }
 
-// indexMissing returns the group's index in c.missing, or -1.
+// indexMissing returns the index in c.missing of the XA branch that the given transaction
+// prepares, or -1.
 func (c *catchUp) indexMissing(file string, pos uint64, id gtid.ID) int {
 	return slices.IndexFunc(c.missing, func(b event.Branch) bool {
 		if b.GTID != "" {
@@ -220,7 +234,7 @@ func (c *catchUp) indexMissing(file string, pos uint64, id gtid.ID) int {
 	})
 }
 
-// markFound removes a branch from c.missing.
+// markFound records that XA branch x has been read again, by removing it from c.missing.
 func (c *catchUp) markFound(txn *event.Txn, x xid) error {
 	i := slices.IndexFunc(c.missing, func(b event.Branch) bool { return b.XID == string(x) })
 	if i < 0 {
@@ -230,5 +244,5 @@ func (c *catchUp) markFound(txn *event.Txn, x xid) error {
 	return nil
 }
 
-// done reports whether all remaining groups are new.
+// done reports whether all remaining transactions in the stream are new.
 func (c *catchUp) done() bool { return c.reached && len(c.missing) == 0 && len(c.behind) == 0 }

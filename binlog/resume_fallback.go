@@ -26,11 +26,12 @@ var errAnonymous = fmt.Errorf("%w from a GTID set", ErrDump)
 // to GTIDs.
 type abandonedOffset struct {
 	at  event.Position
-	err error // MySQL's error for the dump by offset
+	err error // MySQL's error for the missing file; nil on MariaDB
 }
 
-// prepareFallback prepares a dump from the other form of the last position, and reports whether
-// to try it.
+// prepareFallback reports whether a dump that failed with err can be requested another way: by
+// GTIDs if the binlog file is missing, or by file and offset if a transaction has no GTID. In
+// the first case it also switches t.last to GTIDs.
 func (t *Tailer) prepareFallback(err error) bool {
 	if t.reader.inTxn || t.last.File == "" || t.last.GTIDs == nil {
 		return false
@@ -47,7 +48,8 @@ func (t *Tailer) prepareFallback(err error) bool {
 	return planErr == nil && plan.request.File != ""
 }
 
-// fallBackToGTIDs removes the file and offset from the last position.
+// fallBackToGTIDs removes the file and offset from t.last, so that the next dump is requested
+// by GTIDs.
 func (t *Tailer) fallBackToGTIDs(err error) {
 	if t.cfg.Flavor == event.MariaDB {
 		err = nil
@@ -56,9 +58,10 @@ func (t *Tailer) fallBackToGTIDs(err error) {
 	t.last.File, t.last.Offset = "", 0
 }
 
-// verifyPurged verifies that MySQL purged the file and was not reset. After a purge,
-// gtid_purged contains every transaction read so far. If unread transactions were purged too,
-// the server itself rejects the dump.
+// verifyPurged verifies that a MySQL binlog file is missing because it was purged, and not
+// because the binlog was reset. After a purge, gtid_purged contains every transaction read so
+// far. Purged transactions that were not read need no check here, because the server then
+// rejects the dump.
 func (l *abandonedOffset) verifyPurged(c *client.Conn) error {
 	if l.err == nil {
 		return nil

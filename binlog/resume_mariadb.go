@@ -24,8 +24,9 @@ func quoteFile(name string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(name) + "'"
 }
 
-// IsPlace reports whether the file and offset of a MariaDB position match its GTIDs. result is
-// the result of [PlaceQuery], and valid is false if it was NULL.
+// IsPlace reports whether the file and offset of a MariaDB position match its GTIDs on the
+// server. The caller passes the value that the [PlaceQuery] statement returned, with
+// valid=false for NULL.
 func IsPlace(p event.Position, result string, valid bool) (bool, error) {
 	if !valid {
 		return false, nil

@@ -17,19 +17,21 @@ import (
 )
 
 // MySQL keeps its server_uuid when its binlog is reset, and uses the same file names and
-// offsets again. A file and offset are therefore verified before a dump starts there. A dump
-// by GTIDs needs no verification, but the server scans the file from its start, which takes
-// seconds. Verification reads only events after the offset, usually one page of them.
+// offsets again. A file and offset are therefore verified before a dump starts there. A dump by
+// GTIDs would need no verification, but makes the server scan the file from its start, which
+// takes seconds. Verification is faster: it usually lists only a few events after the offset
+// with SHOW BINLOG EVENTS.
 
 // queryFunc runs one statement and returns its rows.
 type queryFunc = func(ctx context.Context, statement string) ([][]sql.NullString, error)
 
-// VerifyOffset reports whether a dump of a MySQL server from the file and offset of p sends
-// exactly the transactions after p. If it returns false, only a dump by GTIDs does. The error
-// is an [ErrPurged] if the binlog was reset and no dump can resume at p.
+// VerifyOffset reports whether it is safe to resume on a MySQL server at the file and offset of
+// p, meaning that the dump would send exactly the transactions after p. If it returns false,
+// the caller must resume by GTIDs. The error is an [ErrPurged] if the binlog was reset and no
+// dump can resume at p.
 //
-// For a position without a file it reports whether the server has all GTIDs of p. For one
-// without GTIDs it can only verify that an event starts at the offset.
+// If p has no file, VerifyOffset reports whether the server has all GTIDs of p. If p has no
+// GTIDs, it can only verify that an event starts at the offset.
 func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), p event.Position) (bool, error) {
 	none := &gtid.MySQLSet{}
 	v := &offsetVerifier{query: query, at: p, read: none, executed: none, committing: none, purged: none}
@@ -44,14 +46,16 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 	case v.byGTID && (p.File == "" || !missing.Empty()):
 		return missing.Empty(), nil
 	case p.File == "":
-		return true, nil // The server refuses the dump, and gives the reason.
+		// The position has only GTIDs, but gtid_mode is not ON. Let the dump request fail, so
+		// that the server's error explains the problem.
+		return true, nil
 	}
 	result, err := v.verify(ctx)
 	if _, refused := errors.AsType[*mysql.MyError](err); refused {
 		result, err = offsetUnknown, nil
 	}
 	if result == offsetFileGone && v.byGTID {
-		err = v.loadGTIDs(ctx) // The file may have been purged since gtid_purged was read.
+		err = v.loadGTIDs(ctx) // reload gtid_purged: the file may have just been purged
 	}
 	switch {
 	case err != nil:
@@ -59,14 +63,16 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 	case result == offsetValid, !v.byGTID && result != offsetInvalid:
 		return true, nil
 	case !v.byGTID, result != offsetUnknown && v.hasOwn(v.read.Without(v.purged)):
-		// After a reset the server gives its own GTIDs to new transactions, unless they are
-		// in gtid_purged. A dump by GTIDs would skip those transactions.
+		// After a binlog reset, the server reuses GTID numbers that are not in gtid_purged for
+		// new transactions. Falling back to GTIDs would skip those as already read, so fail
+		// instead.
 		return false, binlogResetError(p)
 	}
 	return false, nil
 }
 
-// binlogResetError reports a reset after which no dump can resume at p.
+// binlogResetError returns the error for a binlog that was reset, so that reading cannot resume
+// at p.
 func binlogResetError(p event.Position) error {
 	return fmt.Errorf("%w: its binlog was reset or replaced, and new transactions cannot be distinguished from those before %s. %s",
 		ErrPurged, p, resumePlan{}.purgeAdvice())
@@ -90,9 +96,11 @@ type offsetVerifier struct {
 	byGTID bool   // the position has GTIDs and gtid_mode is ON
 	uuid   string // server_uuid
 
-	read       *gtid.MySQLSet // the position's GTIDs
-	executed   *gtid.MySQLSet
-	committing *gtid.MySQLSet // gtid_owned: a transaction is sent before it is in gtid_executed
+	read     *gtid.MySQLSet // GTIDs of the transactions that were already read
+	executed *gtid.MySQLSet
+	// committing is gtid_owned. It is needed because the server may send a transaction to
+	// replicas before adding it to gtid_executed.
+	committing *gtid.MySQLSet
 	purged     *gtid.MySQLSet
 }
 
@@ -101,8 +109,9 @@ var (
 	ownerThread = regexp.MustCompile(`#\d+`)
 )
 
-// parseOwned parses gtid_owned, which has a thread id after each number and no separator
-// between sources. A value that cannot be parsed counts as empty, which makes the check stricter.
+// parseOwned parses gtid_owned, which has "#thread_id" after each transaction number and no
+// separator before the next server UUID. It returns an empty set if parsing fails, which can
+// only make [VerifyOffset] stricter.
 func parseOwned(text string) *gtid.MySQLSet {
 	set, err := gtid.ParseMySQLSet(ownerThread.ReplaceAllString(ownedSource.ReplaceAllString(text, ",$0"), ""))
 	if err != nil {
@@ -115,7 +124,8 @@ func (v *offsetVerifier) loadGTIDs(ctx context.Context) (err error) {
 	if v.read, err = gtid.ParseMySQLSet(v.at.GTIDs.String()); err != nil {
 		return err
 	}
-	// A GTID moves from gtid_owned to gtid_executed, so they are read in that order.
+	// A GTID moves from gtid_owned to gtid_executed on commit. Reading them in that order
+	// ensures that it appears in at least one.
 	rows, err := v.query(ctx, "SELECT @@GLOBAL.gtid_owned, @@GLOBAL.gtid_executed, @@GLOBAL.gtid_purged, @@GLOBAL.gtid_mode, @@GLOBAL.server_uuid")
 	if err != nil {
 		return err
@@ -167,10 +177,10 @@ func (v *offsetVerifier) verify(ctx context.Context) (offsetResult, error) {
 	return v.compareGTIDs(ctx, files[i:], offset)
 }
 
-// compareGTIDs verifies that the read transactions lie before an offset of the first file, and
-// the unread ones after it.
+// compareGTIDs verifies that the given offset in files[0] agrees with the position's GTIDs:
+// transactions that were already read must lie before the offset, and unread ones after it.
 func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, offset uint64) (offsetResult, error) {
-	logged := v.executed // up to the end of the first file
+	logged := v.executed // GTIDs logged up to the end of files[0]
 	if len(files) > 1 {
 		var err error
 		if logged, err = previousGTIDs(ctx, v.query, files[1].name); err != nil || logged == nil {
@@ -182,13 +192,14 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	case result != offsetValid:
 		return result, err
 	case len(files) > 1 && !logged.Includes(v.read.Without(v.purged)):
-		return offsetUnknown, nil // A later file has transactions that were read.
+		return offsetUnknown, nil // some already-read transactions are in a later file
 	case v.read.Includes(v.purged), !v.purged.Includes(v.read):
 		return offsetValid, nil
 	}
-	// gtid_purged contains unread transactions, and no file contains one that was read. The
-	// server was reloaded, unless this binlog once logged the transactions that were read; in
-	// that case gtid_purged was only extended.
+	// gtid_purged contains all transactions that were read, and some that were not. Either the
+	// server was restored from a backup, or GTIDs were only added to gtid_purged. Accept the
+	// offset only in the second case, in which the file's Previous_gtids set is non-empty and
+	// was read completely.
 	previous, err := previousGTIDs(ctx, v.query, v.at.File)
 	if err != nil || previous == nil || previous.Empty() || !v.read.Includes(previous) {
 		return offsetUnknown, err
@@ -196,18 +207,20 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	return offsetValid, nil
 }
 
-// SHOW BINLOG EVENTS is slow and returns whole statements, so verification reads little of a
-// backlog. If that is inconclusive, a dump by GTIDs is faster than reading on.
+// Limits on how much of the binlog is listed to verify an offset. SHOW BINLOG EVENTS is slow
+// and returns whole statements, so beyond these limits it is faster to give up and request the
+// dump by GTIDs.
 const (
-	windowEvents    = 256 // a replica commits out of order only within this many events
+	windowEvents    = 256 // assumed limit on how far a replica reorders commits
 	maxListedEvents = 4 * windowEvents
 	maxListedBytes  = 8 << 20
 	smallPage       = 16 // events per query if the rest of the file exceeds maxListedBytes
 )
 
-// findUnread verifies that all unread transactions in the position's file lie after offset.
-// remaining is the number of bytes after offset. It stops once it has seen the earliest unread
-// transactions of every source without a gap.
+// findUnread verifies that the unread transactions of the position's binlog file all lie after
+// the given offset, by listing the events there. It stops early once it has seen, for every
+// server UUID, the lowest unread GTIDs without a gap. The remaining argument is the number of
+// bytes between the offset and the end of the file.
 func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *gtid.MySQLSet) (offsetResult, error) {
 	page, start, seen := windowEvents, offset, &gtid.MySQLSet{}
 	if remaining > maxListedBytes {
@@ -240,7 +253,8 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 	}
 }
 
-// collectUnread adds the GTIDs of events to seen. The result is offsetValid if none was read before.
+// collectUnread adds the GTIDs of the listed events to the given set. It returns offsetValid if
+// the connector has not read any of these transactions yet.
 func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet) (offsetResult, error) {
 	for _, e := range events {
 		_, id, ok := strings.Cut(e.info, "'")
@@ -254,20 +268,25 @@ func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet
 		case v.read.Includes(one) && seen.Empty() && v.hasOwn(one):
 			return offsetInvalid, nil
 		case v.read.Includes(one):
-			return offsetUnknown, nil // The position may come from a server with a different commit order.
+			// An already-read transaction follows the offset. This is inconclusive, because the
+			// position may come from a server with a different commit order.
+			return offsetUnknown, nil
 		}
 		seen.Merge(one)
 	}
 	return offsetValid, nil
 }
 
-// skipsOwn reports whether rest has a GTID of the server itself below one that was seen. The
-// server logs its own GTIDs in order, so that transaction lies before the offset.
+// skipsOwn reports whether resuming at the offset being verified would skip a transaction that
+// this server generated. The arguments are the unread GTIDs that were not found after the
+// offset, and those that were. A server logs its own GTIDs in order, so a missing GTID that is
+// lower than a found one must lie before the offset.
 func (v *offsetVerifier) skipsOwn(rest, seen *gtid.MySQLSet) bool {
 	return rest.StartsBefore(seen, v.uuid)
 }
 
-// previousGTIDs returns the GTIDs that were logged before a file, or nil if it does not list them.
+// previousGTIDs returns the GTIDs that were logged before a binlog file, or nil if the file has
+// no Previous_gtids event.
 func previousGTIDs(ctx context.Context, query queryFunc, file string) (*gtid.MySQLSet, error) {
 	events, err := listEvents(ctx, query, file, uint64(len(magic)), 2)
 	if err != nil || len(events) < 2 || events[1].kind != "Previous_gtids" {
@@ -276,7 +295,8 @@ func previousGTIDs(ctx context.Context, query queryFunc, file string) (*gtid.MyS
 	return gtid.ParseMySQLSet(events[1].info)
 }
 
-// listedEvent is a row of SHOW BINLOG EVENTS. Its info may contain row values.
+// listedEvent is a row of SHOW BINLOG EVENTS. The info field may contain row values, so it must
+// not be logged.
 type listedEvent struct {
 	kind, info string
 	end        uint64
@@ -316,8 +336,8 @@ type listedFile struct {
 	encrypted bool
 }
 
-// endsAt reports whether the last event ends at an offset. Offsets do not count the header of
-// an encrypted file.
+// endsAt reports whether the given offset is the end of the binlog file. The size of an
+// encrypted file includes an encryption header, which event offsets do not count.
 func (f listedFile) endsAt(offset uint64) bool {
 	const encryptionHeader = 512
 	return offset == f.size || f.encrypted && offset+encryptionHeader == f.size

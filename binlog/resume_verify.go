@@ -27,7 +27,8 @@ func (positionMismatchError) Is(target error) bool { return target == ErrMoved }
 // errUnreadable is an [ErrDump] for a binlog file that disappeared during the dump.
 var errUnreadable = fmt.Errorf("%w, which may have been reset", ErrDump)
 
-// verifyPosition verifies the position on the connection that is about to request the dump.
+// verifyPosition checks that the resume position still matches the server's binlog. It uses the
+// connection that is about to request the dump.
 func (r resumePlan) verifyPosition(ctx context.Context, c *client.Conn, flavor event.Flavor) error {
 	if r.abandoned != nil {
 		if err := r.abandoned.verifyPurged(c); err != nil {
@@ -56,7 +57,8 @@ func verifyMariaDBOffset(ctx context.Context, query queryFunc, p event.Position)
 	return IsPlace(p, rows[0][0].String, rows[0][0].Valid)
 }
 
-// queryOn runs statements on a dump connection, whose socket already watches the context.
+// queryOn returns a queryFunc that runs statements on a dump connection. The function ignores
+// its context argument, because dumpConn already handles cancellation.
 func queryOn(c *client.Conn) queryFunc {
 	return func(_ context.Context, statement string) ([][]sql.NullString, error) {
 		result, err := c.Execute(statement)
@@ -78,14 +80,16 @@ func queryOn(c *client.Conn) queryFunc {
 	}
 }
 
-// resetError returns the error for a dump whose binlog was reset, or may have been. With GTIDs
-// the caller can resume, but offsets that it remembers are no longer comparable.
+// resetError returns the error for a dump whose binlog was reset, or may have been. If the
+// caller can still resume by GTIDs, the error is an [ErrMoved], because file offsets from
+// before the reset cannot be compared with new ones.
 func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	if t.last.GTIDs == nil {
 		return cause
 	}
-	// The next session cannot see that the server reuses its own GTIDs if the new transactions
-	// happen to end at the old offset. A failed check leaves the decision to that session.
+	// Check now whether the server will reuse GTIDs that were already read. The verification
+	// before the next dump would miss this if the new transactions happen to end at the old
+	// offset. If the query fails, rely on that verification anyway.
 	v := &offsetVerifier{at: t.last}
 	if t.cfg.Flavor == event.MySQL && onNewConnection(ctx, t.cfg, func(q queryFunc) error { v.query = q; return v.loadGTIDs(ctx) }) == nil &&
 		v.hasOwn(v.read.Without(v.purged)) {
@@ -94,16 +98,17 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	return fmt.Errorf("%w (position %s): %w", errPositionMismatch, t.last, cause)
 }
 
-// checkIdleDump detects a reset that an idle dump does not notice. If the new file has the name
-// of the old one, MySQL sends heartbeats until the new file has grown to the old offset. Only
-// the first file of a binlog can have that name.
+// checkIdleDump detects a binlog reset during an idle dump. If the file created by the reset
+// has the same name as the file being read, MySQL reports no error and sends heartbeats until
+// the new file reaches the old offset. A reset restarts the numbering, so only files that end
+// in .000001 are checked.
 func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error {
 	if t.fromFiles || t.cfg.Flavor != event.MySQL || !strings.HasSuffix(beat.File, ".000001") || time.Since(t.checkedAt) < 2*t.cfg.ReadTimeout {
 		return nil
 	}
 	t.checkedAt = time.Now()
 	sent := max(t.reader.pos, uint64(uint32(beat.Offset)))
-	// A failed check proves nothing, and is repeated later.
+	// Ignore errors from listing the files, because a later heartbeat repeats the check.
 	var files []listedFile
 	_ = onNewConnection(ctx, t.cfg, func(q queryFunc) (err error) {
 		files, err = listBinlogFiles(ctx, q)
@@ -115,7 +120,7 @@ func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error 
 	if t.last.GTIDs == nil {
 		return binlogResetError(t.last)
 	}
-	return t.resetError(ctx, fmt.Errorf("%s is shorter than the %d bytes that were read", beat.File, sent))
+	return t.resetError(ctx, fmt.Errorf("binlog file %s is shorter than the %d bytes that were read from it", beat.File, sent))
 }
 
 // onNewConnection calls f with a short-lived connection to the server of the dump.
@@ -127,7 +132,7 @@ func onNewConnection(ctx context.Context, cfg Config, f func(queryFunc) error) e
 	if err = checkServer(c, cfg); err == nil {
 		err = f(queryOn(c))
 	}
-	_ = c.Quit() // The result of f stands, whether or not the server sees a clean end.
+	_ = c.Quit() // a failed disconnect does not affect the result of f
 	_ = conn.Close()
 	return err
 }
@@ -139,7 +144,9 @@ type fileIdentity struct {
 	created uint32
 }
 
-// checkFileIdentity handles the format description event, which has the creation time.
+// checkFileIdentity detects a binlog reset on a server without GTIDs. It returns an error if
+// the current file has the same name as the file read last but a different creation time, which
+// it takes from the format description event.
 func (r *reader) checkFileIdentity() error {
 	last, now := r.cfg.lastFile, fileIdentity{r.file, r.header.Timestamp}
 	if last == nil || r.gtids != nil {

@@ -10,15 +10,15 @@ import (
 	"cdcd/event"
 )
 
-var errRowLong = errors.New("the row images do not end where the event ends")
+var errRowLong = errors.New("the rows event has extra bytes after its last row")
 
 // rowsHeader is the decoded header of a rows event. Its slices alias the event.
 type rowsHeader struct {
 	op      event.Op
 	table   uint64
 	columns int
-	before  columnBitmap // set for Update and Delete
-	after   columnBitmap // set for Create and Update
+	before  columnBitmap // columns in the before image (Update and Delete)
+	after   columnBitmap // columns in the after image (Create and Update)
 	partial bool         // the after images may contain JSON diffs
 	images  []byte       // the row images, decompressed
 }
@@ -54,9 +54,9 @@ var rowsEvents = [256]rowsEvent{
 	typeMariaDeleteRowsZ2: {op: event.Delete, compressed: true},
 }
 
-// parse decodes the body of a rows event up to its row images into an empty header, and
-// inflates the images of MariaDB's compressed events.
-// Source: MySQL rows_event.cpp, Rows_event::Rows_event.
+// parse decodes the fields that precede the row images of a rows event into h, which must be
+// zero. For MariaDB's compressed events it also decompresses the images. Source: MySQL
+// rows_event.cpp, Rows_event::Rows_event.
 func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err error) {
 	kind := &rowsEvents[t]
 	if kind.op == 0 {
@@ -66,7 +66,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 	h.op, h.partial, h.table = kind.op, kind.partial, tableNumber(f, postHeaderLen)
 	f.Skip(2) // flags
 	if postHeaderLen == 10 {
-		f.Skip(int(f.U16()) - 2) // extra data; the length counts itself
+		f.Skip(int(f.U16()) - 2) // extra data; its length includes the 2-byte length field
 	}
 	h.readColumnBitmaps(f)
 	if f.Err != nil {
@@ -103,7 +103,7 @@ func (h *rowsHeader) readColumnBitmaps(f *fields.Reader) {
 func (p *columnBitmap) read(f *fields.Reader, columns int) {
 	bitmap, count := f.Bytes((columns+7)/8), 0
 	for i, b := range bitmap {
-		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // the last byte's spare bits may be set
+		count += bits.OnesCount8(b << max(0, 8*(i+1)-columns)) // shift out the last byte's unused bits, which may be set
 	}
 	p.bitmap, p.count = bitmap, count
 }

@@ -8,14 +8,15 @@ import (
 	"cdcd/event"
 )
 
-// rowsItem holds a yielded rows event and its reader. The event's bytes are stored separately.
+// rowsItem combines an event.Rows and its row decoder in one allocation. The event's bytes are
+// stored separately.
 type rowsItem struct {
 	rows   event.Rows
 	reader rowsReader
 }
 
-// newItem converts the rows event to an item of txn. The item stays valid after the next event
-// is read.
+// newItem converts the raw rows event to an event.Rows that belongs to txn. The result stays
+// valid after the next event is read.
 func (e *rawRows) newItem(txn *event.Txn, memory *rowsAllocator) (*event.Rows, error) {
 	b := e.binding
 	item, body := memory.allocItem(e.body)
@@ -34,20 +35,20 @@ func (e *rawRows) newItem(txn *event.Txn, memory *rowsAllocator) (*event.Rows, e
 	return r, nil
 }
 
-// rowsAllocator stores rows events contiguously in blocks. Three goroutines read each event in
-// turn, and the CPU prefetches only sequential memory. A block is reused once all its events
-// are recycled; otherwise it is garbage collected.
+// rowsAllocator stores rows events contiguously in blocks. This helps the CPU prefetch them,
+// which matters because each event passes through three goroutines. A block is reused once
+// Recycle was called for all its events; otherwise it is garbage collected.
 type rowsAllocator struct {
 	block *rowsBlock // the block being filled, or nil
 	used  int        // number of items allocated from block
-	pool  sync.Pool  // *rowsBlock
+	pool  sync.Pool  // free *rowsBlock values
 }
 
 // rowsBlock stores consecutive rows events.
 type rowsBlock struct {
 	items  [blockItems]rowsItem
 	bodies []byte
-	refs   atomic.Int32 // number of items not yet recycled or released
+	refs   atomic.Int32 // items still in use or unallocated; at 0 the block is reused
 	pool   *sync.Pool
 }
 
@@ -56,7 +57,8 @@ const (
 	blockBytes = 16 << 10 // minimum capacity of rowsBlock.bodies
 )
 
-// allocItem returns an empty item and a body that stays valid after the next event is read.
+// allocItem returns an empty rowsItem and the event body, which it copies if the next read from
+// the stream could overwrite it.
 func (m *rowsAllocator) allocItem(body []byte) (*rowsItem, []byte) {
 	if len(body) > maxBorrowedEvent {
 		return new(rowsItem), body
@@ -71,8 +73,9 @@ func (m *rowsAllocator) allocItem(body []byte) (*rowsItem, []byte) {
 	return item, b.bodies[start:len(b.bodies):len(b.bodies)]
 }
 
-// startBlock switches to a block with room for size bytes. Oversized buffers are not reused,
-// because queue limits count event sizes rather than capacity.
+// startBlock switches to a block with room for an event of the given size. A pooled buffer that
+// is much larger than needed is replaced, because the memory limits on queued events do not
+// count spare capacity.
 func (m *rowsAllocator) startBlock(size int) {
 	m.finishBlock()
 	b, ok := m.pool.Get().(*rowsBlock)
@@ -87,7 +90,8 @@ func (m *rowsAllocator) startBlock(size int) {
 	m.block, m.used, b.bodies = b, 0, b.bodies[:0]
 }
 
-// finishBlock releases the unused items of the current block.
+// finishBlock stops allocating from the current block. It releases the unallocated items, so
+// that the block can return to the pool.
 func (m *rowsAllocator) finishBlock() {
 	if m.block != nil && m.used < blockItems {
 		m.block.release(blockItems - m.used)

@@ -10,13 +10,15 @@ import (
 	"cdcd/event"
 )
 
-// partialJSON is the only defined row value option. It means that some JSON columns of the
-// after image contain diffs. Source: MySQL rows_event.h, enum_binlog_row_value_options.
+// partialJSON is the flag for binlog_row_value_options=PARTIAL_JSON, the only defined option.
+// It means that some JSON columns of the after image contain diffs. Source: MySQL rows_event.h,
+// enum_binlog_row_value_options.
 const partialJSON = 1
 
-var errValueOptions = errors.New("the row has value options that this version of cdcd does not support")
+var errValueOptions = errors.New("the row was logged with binlog_row_value_options that this version of cdcd does not support")
 
-// compileRawDecoders creates the decoders for partial updates, which leave JSON in binary form.
+// compileRawDecoders creates the column decoders for partial JSON updates. They leave JSON in
+// MySQL's binary format, so that diffs can be applied to it.
 func (p *rowsPlan) compileRawDecoders() {
 	p.raw = slices.Clone(p.columns)
 	for _, i := range p.json {

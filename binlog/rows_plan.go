@@ -9,21 +9,22 @@ import (
 	"cdcd/schema"
 )
 
-// rowsPlan decodes the row images for one table map and table version. Readers in different
-// goroutines may share it.
+// rowsPlan holds the column decoders for one TABLE_MAP event and one version of the table
+// definition. Readers in different goroutines may share it.
 type rowsPlan struct {
 	columns []column.Decoder
 	hidden  int              // number of MariaDB's hidden columns at the end of each image
-	raw     []column.Decoder // like columns, but JSON stays in binary form
+	raw     []column.Decoder // decoders for partial updates, which leave JSON in binary
 	json    []int            // indexes of the binary JSON columns
-	scratch sync.Pool        // *column.Workspace, lent to readers
+	scratch sync.Pool        // reusable decoding buffers (*column.Workspace)
 
 	// mismatch is the error template for an ENUM or SET value that the table definition lacks.
 	mismatch SchemaError
 }
 
-// compileRows builds the plan for decoding rows of t. It is called once per table map and table
-// version. It fails if m does not match t or a column cannot be decoded.
+// compileRows builds the column decoders for rows of table t. It is called once per table map
+// and version of the table definition. It fails if m does not match t or a column cannot be
+// decoded.
 func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 	hidden := t.Hidden(m)
 	if len(m.Columns)-hidden != len(t.Columns) {
@@ -46,8 +47,8 @@ func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 	return p, nil
 }
 
-// initReader prepares r to decode its event's row images in place. Only r.header must be set
-// beforehand.
+// initReader prepares r to decode the row images in r.header without copying them. The caller
+// must have parsed r.header.
 func (p *rowsPlan) initReader(r *rowsReader) error {
 	h := &r.header
 	if all := len(p.columns) + p.hidden; h.columns != all {

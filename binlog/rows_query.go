@@ -12,8 +12,8 @@ import (
 
 // origin holds the text and tags of the statement that produced a rows event.
 type origin struct {
-	query string   // see [event.Meta]
-	tags  []string // see [event.Tags]
+	query string   // original SQL; "" unless Config.Queries is set
+	tags  []string // values of the configured sqlcommenter tags, or nil
 }
 
 // eventTags returns the tags for event.Meta, or nil if there are none.
@@ -25,11 +25,12 @@ func (o *origin) eventTags() *event.Tags {
 	return &tags
 }
 
-// tagger extracts sqlcommenter tags from statements. It outlives the readers of a Tailer.
+// tagger extracts sqlcommenter tags from SQL statements. A Tailer keeps the same tagger across
+// reconnects.
 type tagger struct {
 	names  []string // the tags to extract; empty disables extraction
 	logger *zap.Logger
-	warned bool // an oversized value has been logged
+	warned bool // the warning about an oversized tag value was logged
 }
 
 func newTagger(names []string, logger *zap.Logger) *tagger {

@@ -10,13 +10,13 @@ import (
 // rowsReader is the [event.RowReader] of one rows event.
 type rowsReader struct {
 	plan    *rowsPlan
-	txn     *event.Txn // nil if unknown
+	txn     *event.Txn // the event's transaction; nil if unknown
 	header  rowsHeader
 	missing event.Kind // the kind assigned to columns that the image omits
 	cursor  column.Cursor
 	read    int // number of rows decoded
 	err     error
-	block   *rowsBlock // the block that contains this reader; nil if it must not be reused
+	block   *rowsBlock // pooled memory that holds this reader; nil prevents reuse
 }
 
 // Next decodes one row change. See [event.RowReader].
@@ -38,9 +38,9 @@ func (r *rowsReader) Next(before, after []event.Value) (bool, error) {
 	return true, nil
 }
 
-// Again returns a reader of the same event. See [event.RowReader].
+// Again returns an independent reader of the same rows event. It must be called before Next.
 func (r *rowsReader) Again() event.RowReader {
-	r.block = nil // two readers now share the bytes, so the block must not be reused
+	r.block = nil // the copy shares the event's memory, so never recycle it
 	clone := *r
 	return &clone
 }
@@ -71,7 +71,8 @@ func (r *rowsReader) decodeRow(before, after []event.Value) error {
 	return nil
 }
 
-// fillUnchanged copies the columns that an update's after image omits from its before image.
+// fillUnchanged completes an update's after image: each omitted column gets its value from the
+// before image.
 func (r *rowsReader) fillUnchanged(before, after []event.Value) {
 	for i := range after {
 		if !bitAt(r.header.after.bitmap, i) {
@@ -97,10 +98,10 @@ func (r *rowsReader) decodeImages(before, after []event.Value) error {
 	return nil
 }
 
-// decodeImage decodes one row image into out.
+// decodeImage decodes one row image, storing one value per column in the output slice.
 func (r *rowsReader) decodeImage(columns []column.Decoder, p *columnBitmap, out []event.Value) error {
 	if len(out) != len(columns) {
-		return fmt.Errorf("value buffer has length %d, but the column count is %d", len(out), len(columns))
+		return fmt.Errorf("cannot decode row: the output slice has length %d, but the table's column count is %d", len(out), len(columns))
 	}
 	nulls, ok := r.cursor.Take((p.count + 7) / 8)
 	if !ok {
@@ -129,7 +130,8 @@ func (r *rowsReader) decodeImage(columns []column.Decoder, p *columnBitmap, out 
 	return r.skipHidden(p, nulls, bit)
 }
 
-// skipHidden skips the hidden columns of an image. Their NULL bits start at index bit.
+// skipHidden skips the hidden columns that MariaDB appends to a row image. The last argument is
+// the index of the first such column in the NULL bitmap.
 func (r *rowsReader) skipHidden(p *columnBitmap, nulls []byte, bit int) error {
 	for i := len(r.plan.columns); i < r.header.columns; i++ {
 		if !bitAt(p.bitmap, i) {

@@ -7,9 +7,9 @@ import (
 	"cdcd/event"
 )
 
-// Elsewhere returns the GTID set to resume from after a failover, for a connector that captures
-// only some sources. set was read from the old server; executed and purged are the new server's
-// sets.
+// Elsewhere returns the GTID set to resume from after a failover, for a connector that filters
+// transactions by source (the server that generated the GTID). The three sets are the GTIDs
+// read from the old server, and the new server's gtid_executed and gtid_purged.
 //
 // GTIDs of included sources are kept. GTIDs of excluded sources are kept only if the new server
 // has executed them, so that their DDL is not applied twice. Purged GTIDs of excluded sources

@@ -17,19 +17,20 @@ type Stream interface {
 	//
 	// The next call may overwrite the slice and the events, except those larger than 256 KiB.
 	Next(ctx context.Context) ([][]byte, error)
-	// Verified reports whether all events of the last Next are known to end in a correct
-	// CRC-32. If it returns false, the caller verifies each event.
+	// Verified reports whether the stream has verified the CRC-32 of all events that the last
+	// call to Next returned. If not, the caller must verify each event.
 	Verified() bool
 	// SetDeadline limits how long Next waits. The zero time removes the limit.
 	SetDeadline(time.Time)
-	// Pending reports whether more events, or the end of the stream, are known to follow
-	// even if the server logs nothing new.
+	// Pending reports whether Next is known to have more to return, either events or io.EOF,
+	// without waiting for the server to log anything new.
 	Pending() bool
 	// Close releases the stream. It may be called more than once.
 	Close() error
 }
 
-// maxBorrowedEvent is the size of the largest event that a [Stream] may overwrite.
+// maxBorrowedEvent is the size of the largest event whose memory a [Stream] may reuse on the
+// next read. Larger events have their own allocation and need not be copied.
 const maxBorrowedEvent = maxReadBuffer
 
 // retainBytes returns b, a part of an event, copying it if the stream may overwrite it.

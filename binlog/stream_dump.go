@@ -23,10 +23,10 @@ const (
 	maxReadBuffer = 256 << 10
 )
 
-// dumpStream is the [Stream] of a dump connection. go-mysql logs in and runs the setup
-// statements. Events are then framed in the caller's goroutine, so a discarded event costs no
-// copy, allocation or channel operation. Unread data stays in the socket, which applies
-// backpressure to the server.
+// dumpStream is the [Stream] of a binlog dump connection. go-mysql only logs in and runs the
+// setup statements. Events are then read from the socket in the caller's goroutine, so a
+// discarded event costs no copy, allocation or channel operation. Unread data stays in the
+// socket, which applies backpressure to the server.
 type dumpStream struct {
 	conn    *dumpConn
 	client  *client.Conn
@@ -36,7 +36,7 @@ type dumpStream struct {
 	err     error // the error that ended the dump
 }
 
-// openDump connects and requests the dump that plan describes.
+// openDump connects to the server and requests a binlog dump that starts at plan.request.
 func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, error) {
 	conn, c, err := dialServer(ctx, cfg)
 	if err != nil {
@@ -47,7 +47,8 @@ func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, er
 		return nil, errors.Join(classifyDumpError(err, plan), s.Close())
 	}
 	options := dumpOptions(cfg.QueueBytes)
-	// go-mysql has no buffered data, because the server sends nothing before the dump request.
+	// Read directly from the connection from here on. No data is left in go-mysql's buffer,
+	// because the server sends no events before the dump request.
 	s.packets = mysqlpacket.NewReader(s.client.Conn.Conn, s.client.Sequence, options)
 	if cfg.TLS != nil {
 		s.conn.readAhead = options.MaxBuffer
@@ -55,7 +56,8 @@ func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, er
 	return s, nil
 }
 
-// dumpOptions returns the limits of a dump that reads up to queueBytes ahead.
+// dumpOptions returns the packet reader's buffer and message size limits, for a read-ahead of
+// up to queueBytes.
 func dumpOptions(queueBytes int64) mysqlpacket.Options {
 	limit := min(max(queueBytes, minReadBuffer), maxReadBuffer)
 	return mysqlpacket.Options{MinBuffer: minReadBuffer, MaxBuffer: int(limit), MaxMessage: maxInnerEvent}
@@ -116,7 +118,7 @@ func (s *dumpStream) Next(ctx context.Context) ([][]byte, error) {
 		return nil, s.err
 	}
 	r := &s.batch
-	clear(r.events[:max(r.count, 1)]) // An idle dump must not keep a large event or an old buffer.
+	clear(r.events[:max(r.count, 1)]) // let old events be garbage collected while the dump is idle
 	if r.count, r.buf = s.packets.ReadBuffered(r.events[:], mysql.OK_HEADER); r.count == 0 {
 		return s.awaitEvent(ctx)
 	}

@@ -18,7 +18,7 @@ import (
 type fileStream struct {
 	paths []string
 	file  *os.File
-	batch [1][]byte // the result of Next
+	batch [1][]byte // backing array for the slice that Next returns
 	seek  int64     // the offset to seek to after the first event, or 0
 }
 

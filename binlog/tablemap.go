@@ -48,7 +48,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 		m.Columns[i].Nullable = bitAt(nullable, i)
 	}
 	if meta.Err != nil || len(meta.Data) != 0 {
-		return nil, fmt.Errorf("%w: %s: column types and their metadata do not agree", errTableMap, m.ID)
+		return nil, fmt.Errorf("%w: table %s: the column metadata does not match the column types", errTableMap, m.ID)
 	}
 	if err := parseMetadata(flavor, f.Rest(), m); err != nil {
 		return nil, fmt.Errorf("table map of %s: %w", m.ID, err)
@@ -84,10 +84,10 @@ func wireColumn(t byte, meta *fields.Reader) schema.WireColumn {
 	}
 }
 
-// parseStringMeta reads the real type and length of a STRING column. A CHAR longer than 255
-// bytes stores the upper two bits of its length, inverted, in bits 4 and 5 of the type byte,
-// which are set in every string type. Source: MySQL sql/field.cc,
-// Field_string::do_save_field_metadata.
+// parseStringMeta reads the real type (CHAR, ENUM or SET) and the length of a column that is
+// logged as STRING. Bits 4 and 5 of the type byte are 1 in all these types, so MySQL reuses
+// them: for a CHAR longer than 255 bytes they hold the upper two bits of the length, inverted.
+// Source: MySQL sql/field.cc, Field_string::do_save_field_metadata.
 func parseStringMeta(meta *fields.Reader) schema.WireColumn {
 	folded, length := meta.U8(), uint16(meta.U8())
 	c := schema.WireColumn{Type: folded | 0x30, Meta: uint16(^folded&0x30)<<4 | length}

@@ -14,8 +14,9 @@ func (m *metadata) mergeCollations(collations []uint64) {
 	}
 }
 
-// defaultCollations reads the default collation of the matching columns, followed by an (index,
-// collation) pair for each exception. The index counts only matching columns.
+// defaultCollations reads the collations of the columns whose type the match function accepts.
+// They are stored as a default collation, followed by an (index, collation) pair for each
+// exception. The index counts only the accepted columns.
 func (m *metadata) defaultCollations(v *fields.Reader, match func(uint8) bool) []uint64 {
 	idx, out := m.matchingColumns(match), make([]uint64, len(m.columns))
 	common := v.Packed()
@@ -33,7 +34,8 @@ func (m *metadata) defaultCollations(v *fields.Reader, match func(uint8) bool) [
 	return out
 }
 
-// columnCollations reads one collation per matching column.
+// columnCollations reads one collation id for each column whose type the match function
+// accepts.
 func (m *metadata) columnCollations(v *fields.Reader, match func(uint8) bool) []uint64 {
 	out := m.readNumbers(v, match)
 	if len(v.Data) > 0 {

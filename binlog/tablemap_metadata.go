@@ -35,7 +35,7 @@ var errMetadata = errors.New("optional metadata is malformed")
 type metadata struct {
 	schema.Metadata
 	columns     []schema.WireColumn
-	isCharacter func(uint8) bool // differs between MySQL and MariaDB
+	isCharacter func(uint8) bool // reports whether a column type has a collation entry
 	seen        [metaVectorDimension + 1]bool
 }
 
@@ -64,7 +64,8 @@ func parseMetadata(flavor event.Flavor, b []byte, m *schema.TableMap) error {
 	return nil
 }
 
-// readFieldOnce reads a known field and rejects a duplicate.
+// readFieldOnce reads the optional metadata field of type t. It ignores unknown types, and
+// returns an error if a type occurs twice.
 func (m *metadata) readFieldOnce(t byte, v *fields.Reader) error {
 	if int(t) >= len(m.seen) {
 		return nil
@@ -73,7 +74,7 @@ func (m *metadata) readFieldOnce(t byte, v *fields.Reader) error {
 		m.readField(t, v)
 	}
 	if v.Err != nil || m.seen[t] {
-		return fmt.Errorf("%w: field %d", errMetadata, t)
+		return fmt.Errorf("%w: field %d is invalid or repeated", errMetadata, t)
 	}
 	m.seen[t] = true
 	return nil
@@ -110,9 +111,10 @@ func (m *metadata) readField(t byte, v *fields.Reader) {
 	}
 }
 
-// isCharacter reports whether the character set fields have an entry for columns of type t.
-// YEAR counts as numeric. Source: MySQL sql/log_event.cc,
-// Table_map_log_event::init_metadata_fields; YEAR and VECTOR as recorded from MySQL 9.7.
+// isCharacter reports whether a table map's character set metadata has an entry for columns of
+// type t. YEAR has none, because it counts as numeric. Source: MySQL sql/log_event.cc,
+// Table_map_log_event::init_metadata_fields; the handling of YEAR and VECTOR was observed on
+// MySQL 9.7.
 func isCharacter(t uint8) bool {
 	switch t {
 	case schema.WireString, schema.WireVarString, schema.WireVarchar, schema.WireBlob, schema.WireTinyBlob, schema.WireMediumBlob, schema.WireLongBlob,
@@ -129,7 +131,7 @@ func isEnumOrSet(t uint8) bool { return t == schema.WireEnum || t == schema.Wire
 func isGeometry(t uint8) bool  { return t == schema.WireGeometry }
 func isVector(t uint8) bool    { return t == schema.WireVector }
 
-// matchingColumns returns the indexes of the columns whose type satisfies match.
+// matchingColumns returns the indexes of the columns whose type the match function accepts.
 func (m *metadata) matchingColumns(match func(uint8) bool) []int {
 	var idx []int
 	for i, c := range m.columns {
@@ -140,7 +142,8 @@ func (m *metadata) matchingColumns(match func(uint8) bool) []int {
 	return idx
 }
 
-// readFlags reads one bit per matching column, most significant bit first.
+// readFlags reads one bit for each column whose type the match function accepts, most
+// significant bit first.
 func (m *metadata) readFlags(v *fields.Reader, match func(uint8) bool) []bool {
 	idx := m.matchingColumns(match)
 	bits := v.Bytes((len(idx) + 7) / 8)
@@ -154,7 +157,8 @@ func (m *metadata) readFlags(v *fields.Reader, match func(uint8) bool) []bool {
 	return out
 }
 
-// readNumbers reads one packed integer per matching column.
+// readNumbers reads one length-encoded integer for each column whose type the match function
+// accepts.
 func (m *metadata) readNumbers(v *fields.Reader, match func(uint8) bool) []uint64 {
 	out := make([]uint64, len(m.columns))
 	for _, i := range m.matchingColumns(match) {
@@ -177,13 +181,15 @@ func (m *metadata) readNames(v *fields.Reader) {
 	}
 }
 
-// readMembers reads the labels of all columns of type t.
+// readMembers reads the labels of all ENUM columns or all SET columns, depending on t.
 func (m *metadata) readMembers(v *fields.Reader, t uint8) {
 	if m.Members == nil {
 		m.Members = make([][]string, len(m.columns))
 	}
 	for _, i := range m.matchingColumns(func(c uint8) bool { return c == t }) {
-		n := v.PackedLen() // a label has at least its length byte
+		// PackedLen rejects a number above the remaining bytes. That limit also holds for the
+		// label count, because each label takes at least one byte.
+		n := v.PackedLen()
 		if n < 0 {
 			v.Err = errMetadata
 			return

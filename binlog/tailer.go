@@ -27,39 +27,45 @@ type Config struct {
 	Session  []string    // statements to run on each new connection
 
 	Start  event.Position
-	Server string // id of the server at Host, written into positions
-	// Instance distinguishes MariaDB servers that share a server_id. It is "hostname:port" from
-	// the server's variables, or "" to skip the check.
+	Server string // expected server_uuid or server_id; recorded in positions
+	// Instance is the expected "@@hostname:@@port" of a MariaDB server. It is checked on each
+	// connection, because several servers may share a server_id. If it is "", the check is
+	// skipped.
 	Instance string
 
 	Tables  Tables
-	Capture func(schema.ID) bool // tables whose rows are yielded
-	// Sources reports whether to yield row changes from a source: the server UUID of a MySQL
-	// GTID, or MariaDB's domain and server id, such as "0-1". DDL from all sources is applied.
-	// If Sources is nil, all sources are included.
+	Capture func(schema.ID) bool // reports whether a table's rows are captured
+	// Sources filters row changes by the server that generated the GTID, and returns true to
+	// include them. Its argument is a MySQL server UUID, or MariaDB's domain and server id,
+	// such as "0-1". DDL is applied regardless of the result. If Sources is nil, all row
+	// changes are included.
 	Sources func(source string) bool
-	Queries bool     // fill event.Meta.Query
-	Tags    []string // names of the tags to extract into event.Meta.Tags
-	Parts   bool     // fill event.DDL.Parts, also for statements that change no table
+	Queries bool     // attach the original SQL to rows (event.Meta.Query)
+	Tags    []string // sqlcommenter tags to extract into event.Meta.Tags
+	// Parts enables event.DDL.Parts, from which schema change records are built. DDL is then
+	// emitted even if it changes no table.
+	Parts bool
 
-	// Undone contains the [event.Txn.ID] of each group that an [event.Rollback] reported. In
-	// these groups, rows of transactional tables are skipped and the last item is event.Commit.
-	// If such a group ends in COMMIT in the binlog, the stream fails with [ErrUndone].
+	// Undone contains the [event.Txn.ID] of each transaction that an earlier [event.Rollback]
+	// reported. When such a transaction is read again, its rows of transactional tables are
+	// skipped and it ends with event.Commit. If it ends in COMMIT in the binlog, the stream
+	// fails with [ErrUndone].
 	Undone map[string]bool
 
-	// LeaveOut is called for rows of a captured table that cannot be decoded. It returns true
-	// to skip them, or false to end the stream with err. rows has no Reader, and its Table has
-	// only a name. If LeaveOut is nil, nothing is skipped.
+	// LeaveOut is called for a rows event of a captured table that cannot be decoded. It
+	// returns true to skip the event, or false to end the stream with err. In its argument,
+	// Reader is nil and Table has only a name. If LeaveOut is nil, nothing is skipped.
 	LeaveOut func(rows *event.Rows, err error) bool
 
-	// Unknown is called from Next with the [event.Txn.ID] of a group that commits an XA branch
-	// prepared before Start. The rows of that branch were never read. If Unknown is nil, a
-	// warning is logged.
+	// Unknown is called from Next with the [event.Txn.ID] of an XA COMMIT whose branch was
+	// prepared before the Start position, so that its rows were never read. If Unknown is nil,
+	// a warning is logged.
 	Unknown func(group string)
 
-	// Named is called from Next to look up an uncaptured table that statement-format DML
-	// changes, and reports whether other tables may be affected. If Named is nil, the stream
-	// stops unless the binlog alone rules that out.
+	// Named is called from Next when statement-format DML changes an uncaptured table. It
+	// queries the server to determine whether the change may affect other tables, for example
+	// through a trigger. If Named is nil, such DML stops the stream unless the binlog shows
+	// that no captured table is affected.
 	Named func(context.Context, schema.ID) (TableLookup, error)
 
 	// Rows of unresolved XA branches are buffered in memory up to HoldBytes (default 16 MiB).
@@ -93,7 +99,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// ErrInterrupted means that the connection was lost after part of a transaction was yielded.
+// ErrInterrupted means that the connection was lost after part of a transaction was emitted.
 // The caller must discard that part and open a new Tailer at the last committed position.
 var ErrInterrupted = errors.New("the connection to the server was lost in the middle of a transaction")
 
@@ -102,10 +108,10 @@ type Tailer struct {
 	cfg         Config
 	reader      *reader     // nil when not connected
 	xa          *xaBuffer   // rows of the XA branches in last.Prepared; missing ones are read again
-	tempTables  *tempTables // the temporary tables that exist at position last
+	tempTables  *tempTables // the sessions' temporary tables as of Tailer.last
 	tagger      *tagger
-	last        event.Position   // the last boundary between transactions
-	abandoned   *abandonedOffset // the file and offset removed from last by a fallback to GTIDs, or nil
+	last        event.Position   // position after the last complete transaction
+	abandoned   *abandonedOffset // file and offset given up in favour of GTIDs, or nil
 	connectedAt time.Time
 	closed      bool
 	fromFiles   bool // opened by OpenFiles
@@ -115,8 +121,8 @@ type Tailer struct {
 }
 
 // Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
-// login or a purged position, are returned unchanged; see [Retryable]. If the start's file and
-// offset do not match its GTIDs, the dump starts by GTIDs.
+// login or a purged position, are returned unchanged; see [Retryable]. If the file and offset
+// of cfg.Start do not match its GTIDs on the server, the dump is requested by GTIDs.
 func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	t := newTailer(cfg)
@@ -134,7 +140,7 @@ func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 func OpenFiles(cfg Config, paths ...string) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	if len(cfg.Start.Prepared) > 0 {
-		return nil, errors.New("files cannot be read from a position with prepared XA branches")
+		return nil, errors.New("cannot replay binlog files from a start position with prepared XA branches")
 	}
 	s, err := openFiles(int64(cfg.Start.Offset), paths...)
 	if err != nil {
@@ -166,8 +172,9 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	plan.abandoned = t.abandoned
 	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && !t.connectedAt.IsZero() {
-		// A replica that is being reloaded accepts a dump by GTIDs before its gtid_purged is
-		// set, and would then never report the transactions that it lacks.
+		// On a reconnect, verify that the server still has the GTIDs that were read. A replica
+		// that is being restored from a backup accepts a dump by GTIDs before its gtid_purged
+		// is set, and would then never report the transactions missing from its binlog.
 		plan.verify = event.Position{GTIDs: t.last.GTIDs}
 	}
 	s, err := openDump(ctx, t.cfg, plan)
@@ -207,13 +214,13 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 	}
 }
 
-// Poll is like Next, but does not wait for an idle server. It returns a nil item immediately if
-// the server has sent its whole binlog. It returns a nil item with more set if data is pending
-// but does not arrive by the deadline. A small transaction is returned as one item, except
-// after [OpenFiles].
+// Poll is like Next, but does not wait for an idle server. If the server has sent its whole
+// binlog, Poll immediately returns a nil item. If data is pending but does not arrive by the
+// deadline, it returns a nil item and more=true. A small transaction is returned as one
+// event.Transaction, except by a Tailer from [OpenFiles].
 //
-// The server flushes when its buffer is full and when it reaches the end of its binlog. A pause
-// within an event or a group therefore means that more data is pending.
+// Data counts as pending if the stream pauses inside an event or a transaction, because the
+// server flushes only when its buffer is full or it reaches the end of its binlog.
 func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item, more bool, err error) {
 	if t.reader == nil {
 		return nil, false, nil
@@ -243,7 +250,7 @@ func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item,
 // handleStreamError returns nil if the stream can resume on a new connection after err.
 func (t *Tailer) handleStreamError(ctx context.Context, err error) error {
 	switch {
-	case ctx.Err() != nil && Retryable(err): // The next call gets the error again.
+	case ctx.Err() != nil && Retryable(err): // Do not reconnect with a canceled context. The next read returns the same error, and it is handled then.
 		return err
 	case t.prepareFallback(err):
 		return t.disconnect()
@@ -269,7 +276,9 @@ func (t *Tailer) recordPosition(item event.Item) {
 	case event.Rollback:
 		t.last, t.abandoned = i.Position, nil
 	case event.Heartbeat:
-		if t.last.File != "" { // otherwise a later dump by offset would resend transactions skipped by GTID
+		// Do not add a file and offset to a GTID-only position. A later dump from that offset
+		// would resend transactions that the server skipped by GTID.
+		if t.last.File != "" {
 			t.last = i.Position
 		}
 	}
@@ -308,7 +317,7 @@ func (t *Tailer) reconnect(ctx context.Context) error {
 	})
 }
 
-var errClosed = errors.New("the tailer is closed")
+var errClosed = errors.New("the binlog reader is closed")
 
 // Close closes the connection. It may be called more than once.
 func (t *Tailer) Close() error {

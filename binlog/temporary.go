@@ -6,17 +6,18 @@ import (
 	"cdcd/schema"
 )
 
-// tempTables tracks each session's temporary tables from the statements that create them. The
-// server logs statements on temporary tables in STATEMENT format, and MariaDB also in MIXED,
-// but most of them look like statements on base tables. Tables created before the Tailer
-// started are unknown; for them, only a header flag shows that a statement may use a temporary
-// table. A tempTables belongs to one Tailer and outlives its readers.
+// tempTables tracks the temporary tables of each MySQL session, so that statements on them are
+// not mistaken for statements on base tables. The server logs such statements with
+// binlog_format=STATEMENT, and MariaDB also with MIXED. Tables created before the Tailer
+// started are unknown; for them, only LOG_EVENT_THREAD_SPECIFIC_F shows that a statement may
+// use a temporary table. A Tailer keeps its tempTables across reconnects.
 type tempTables struct {
 	tables   map[tempTableKey]struct{}
-	complete bool // tables lists every existing temporary table
+	complete bool // no temporary table is missing from the map
 }
 
-// tempTableKey identifies a temporary table. Replicas log the original server id and thread id.
+// tempTableKey identifies a temporary table by its session and name. It includes the server id
+// because a replica's binlog contains the thread ids of several servers.
 type tempTableKey struct {
 	server, thread uint32
 	id             schema.ID
@@ -27,8 +28,9 @@ const maxTempTables = 1 << 14
 
 func newTempTables() *tempTables { return &tempTables{tables: map[tempTableKey]struct{}{}} }
 
-// onServerRestart clears all tables, because a restart ends every session. complete is true if
-// every group after the restart will be read.
+// onServerRestart forgets all temporary tables, because a server restart ends every session.
+// The argument is true if every statement after the restart will be read, so that no new
+// temporary table can be missed.
 func (t *tempTables) onServerRestart(complete bool) {
 	clear(t.tables)
 	t.complete = complete
@@ -37,7 +39,8 @@ func (t *tempTables) onServerRestart(complete bool) {
 // dbSession identifies the database session that ran a statement.
 type dbSession struct {
 	server, thread uint32
-	// threadSpecific is true if the statement uses a temporary table or the connection id.
+	// threadSpecific is the event's LOG_EVENT_THREAD_SPECIFIC_F flag. The server sets it if the
+	// statement uses a temporary table or CONNECTION_ID().
 	threadSpecific bool
 }
 
@@ -67,8 +70,9 @@ const (
 	targetUncertain
 )
 
-// trackStatement records a statement's effect on temporary tables and returns the kind of its
-// target.
+// trackStatement records which temporary tables a statement creates, drops or renames. It
+// returns whether the statement operates on a base table or a temporary table, or that this is
+// uncertain.
 func (t *tempTables) trackStatement(s dbSession, e schema.Effects) targetKind {
 	switch {
 	case e.Makes || e.Drops:
@@ -84,7 +88,7 @@ func (t *tempTables) trackStatement(s dbSession, e schema.Effects) targetKind {
 		if t.classifyTable(s, e.Like) == targetBase {
 			return targetBase
 		}
-		return targetUncertain // the definition may be copied from a temporary table
+		return targetUncertain // CREATE TABLE ... LIKE may copy a temporary table
 	case e.Fills || len(e.Tables) == 0:
 		return targetBase
 	case e.Renames:
@@ -97,8 +101,9 @@ func (t *tempTables) trackStatement(s dbSession, e schema.Effects) targetKind {
 	return kind
 }
 
-// classifyTable returns the kind of table that id refers to. A statement on a base table is
-// also thread-specific if a column's default is the connection id.
+// classifyTable determines whether id refers to a base table or a temporary table in session s.
+// The thread-specific flag alone does not prove the latter, because the server also sets it for
+// a base table with a column that defaults to CONNECTION_ID().
 func (t *tempTables) classifyTable(s dbSession, id schema.ID) targetKind {
 	switch {
 	case !s.threadSpecific:

@@ -8,8 +8,9 @@ import (
 	"cdcd/schema"
 )
 
-// DecodeText converts text in a character set of the server to UTF-8, as for a row. It
-// returns false if the character set is unknown, or if text is invalid UTF-8.
+// DecodeText converts text from the named MySQL character set to UTF-8, in the same way as
+// column values. It returns false if the character set is unknown or the result is not valid
+// UTF-8.
 func DecodeText(charsetName string, text []byte) (string, bool) {
 	decoded, err := column.ToUTF8(charsetName, string(text))
 	if err != nil {

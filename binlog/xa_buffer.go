@@ -29,14 +29,14 @@ func newXABuffer(limit int, dir string) *xaBuffer {
 	return &xaBuffer{limit: cmp.Or(limit, defaultHoldBytes), spill: spillFile{dir: dir}, branches: map[xid]*branch{}}
 }
 
-// branch stores the rows events of one XA branch as consecutive records. Once a record does not
-// fit in memory, the whole branch moves to the spill file.
+// branch stores the serialized rows events of one XA branch. If an event would exceed the
+// memory limit, the whole branch moves to the spill file.
 type branch struct {
 	txn      *event.Txn
-	bindings []*tableBinding // records refer to these by index
+	bindings []*tableBinding // tables that the stored events refer to by index
 	memory   []byte
-	extent   *extent       // nil when in memory
-	marks    savepointList // the branch's length at each savepoint
+	extent   *extent       // location in the spill file; nil while in memory
+	marks    savepointList // number of bytes stored at each savepoint
 }
 
 func (b *branch) len() int64 {
@@ -60,8 +60,8 @@ func (h *xaBuffer) abortCurrent() {
 	h.current = nil
 }
 
-// detachCurrent returns the current branch and clears it. The caller must store or free the
-// branch.
+// detachCurrent returns the XA branch being read and sets h.current to nil. The caller must
+// store or free the branch.
 func (h *xaBuffer) detachCurrent() *branch {
 	b := h.current
 	h.current = nil
@@ -83,7 +83,8 @@ func (h *xaBuffer) dropBranch(x xid) {
 	}
 }
 
-// retainOnly discards the current branch and all branches that are not in prepared.
+// retainOnly discards the partially read XA branch and all buffered branches that are not in
+// the given list.
 func (h *xaBuffer) retainOnly(prepared []event.Branch) {
 	h.abortCurrent()
 	known := map[xid]bool{}
@@ -117,10 +118,12 @@ type rawRows struct {
 	body       []byte
 }
 
-// recordHeaderSize is the size of the fields before a record's query, tags and body.
+// recordHeaderSize is the size of the fixed fields of a serialized rows event in the XA buffer.
+// The SQL text, the tags and the event body follow them.
 const recordHeaderSize = 34
 
-// tagSeparator joins tags in a record. Tags never contain control characters.
+// tagSeparator separates sqlcommenter tag values in the XA buffer. It is unambiguous because
+// the values never contain control characters.
 const tagSeparator = "\x00"
 
 // addRows appends a rows event to the current branch.
@@ -139,8 +142,8 @@ func (h *xaBuffer) addRows(r rawRows) error {
 	return h.write(b, head, []byte(r.origin.query), []byte(tags), r.body)
 }
 
-// bindingIndex returns the index of bound in b.bindings, adding it if needed. It searches
-// backwards, because consecutive events usually belong to the same table.
+// bindingIndex returns the index of the given table binding in b.bindings, adding it if needed.
+// It searches backwards, because consecutive events usually belong to the same table.
 func (b *branch) bindingIndex(bound *tableBinding) uint32 {
 	for i, known := range slices.Backward(b.bindings) {
 		if known == bound {
@@ -195,11 +198,11 @@ func (h *xaBuffer) truncateCurrent(length int64) {
 	b.memory = b.memory[:length]
 }
 
-// branchReader reads the records of a branch in order.
+// branchReader reads the buffered rows events of an XA branch in order.
 type branchReader struct {
 	bindings []*tableBinding
 	memory   []byte
-	file     io.Reader // nil when in memory
+	file     io.Reader // reads the spill file; nil if the branch is in memory
 }
 
 func (h *xaBuffer) openBranch(b *branch) *branchReader {

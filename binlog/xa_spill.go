@@ -24,7 +24,7 @@ type spillFile struct {
 	extents       []*extent
 }
 
-// extent is a branch's part of the file.
+// extent is the byte range of the spill file that holds one XA branch.
 type extent struct{ start, length int64 }
 
 func (e *extent) end() int64 { return e.start + e.length }
@@ -57,10 +57,10 @@ func (s *spillFile) create() error {
 	return nil
 }
 
-// wrapError returns an ErrSpill. It does not wrap err, because some file errors would be
-// mistaken for a lost connection.
+// wrapError returns an ErrSpill with the text of err. It keeps err out of the error chain,
+// because [Retryable] would mistake some file errors for a lost connection.
 func (s *spillFile) wrapError(err error) error {
-	return fmt.Errorf("directory %s: %w (%v)", cmp.Or(s.dir, os.TempDir()), ErrSpill, err) //nolint:errorlint // see above
+	return fmt.Errorf("directory %s: %w (%v)", cmp.Or(s.dir, os.TempDir()), ErrSpill, err) //nolint:errorlint // a wrapped I/O error could be retried like a network error
 }
 
 func (s *spillFile) append(e *extent, parts ...[]byte) error {
@@ -85,8 +85,9 @@ func (s *spillFile) openExtent(e *extent) io.Reader {
 // minCompact is the minimum number of unused bytes before the file is compacted.
 const minCompact = 64 << 20
 
-// freeExtent removes an extent, and truncates or compacts the file. If that fails, the next
-// call retries.
+// freeExtent releases an XA branch's range of the spill file, and shrinks the file by
+// truncating or compacting it. Errors are ignored, because the next call shrinks the file
+// again.
 func (s *spillFile) freeExtent(e *extent) {
 	if e == nil {
 		return

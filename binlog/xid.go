@@ -16,8 +16,8 @@ type xid string
 
 var errXID = errors.New("cannot parse the xid of an XA statement")
 
-// newXID prints an xid. XA_PREPARE_LOG_EVENT holds the low 32 bits of the
-// formatID, which is up to 63 bits long in MySQL's statements.
+// newXID formats an xid. It keeps only the low 32 bits of formatID, so that the xid in an XA
+// statement (up to 63 bits) equals the one in XA_PREPARE_LOG_EVENT (32 bits).
 func newXID(formatID uint64, gtrid, bqual []byte) xid {
 	return xid(fmt.Sprintf("X'%x',X'%x',%d", gtrid, bqual, uint32(formatID)))
 }

@@ -1,6 +1,7 @@
-// Package digits formats integers in decimal. A record contains about twenty integers, and
-// strconv formats each in a temporary buffer, two digits at a time. This package computes eight
-// digits in one register and writes them directly to the destination.
+// Package digits formats integers in decimal faster than strconv, which matters because a
+// change record contains about twenty integers. strconv formats two digits at a time in a
+// temporary buffer. This package computes eight digits in one register and writes them directly
+// to the destination.
 //
 // The Append functions may overwrite any of the slice's spare capacity.
 package digits
@@ -19,7 +20,8 @@ func AppendInt(dst []byte, n int64) []byte {
 	return AppendUint(dst, uint64(n))
 }
 
-// maxWrite is the space needed for the largest number: three 8-byte words.
+// maxWrite is the spare capacity that AppendUint needs: it writes up to 20 digits in three
+// 8-byte stores.
 const maxWrite = 24
 
 // AppendUint is strconv.AppendUint(dst, n, 10).
@@ -55,8 +57,9 @@ func AppendUint(dst []byte, n uint64) []byte {
 	return dst[:at+int(size)]
 }
 
-// Replace changes text from the digits of old to those of n, if old has more than eight digits
-// and only the last eight differ, as in consecutive timestamps. It reports whether it did.
+// Replace updates the decimal text of a number in place, from the old value to n, and reports
+// whether it did. It does so only if both numbers have more than eight digits and differ only
+// in the last eight, as consecutive timestamps do.
 func Replace(text []byte, old, n int64) bool {
 	if old < 1e8 || n < 0 || uint64(n)/1e8 != uint64(old)/1e8 {
 		return false

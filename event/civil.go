@@ -8,8 +8,8 @@ type Civil struct {
 	Hour, Minute, Second, Us int // Us is microseconds, 0-999999
 }
 
-// Pack returns the number that Date and Datetime values carry. Packed numbers
-// order as the civil times do.
+// Pack encodes c as the [Value.Num] of a Date or Datetime. Packed numbers sort in chronological
+// order.
 func (c Civil) Pack() uint64 {
 	return uint64(c.Year)<<46 | uint64(c.Month)<<42 | uint64(c.Day)<<37 |
 		uint64(c.Hour)<<32 | uint64(c.Minute)<<26 | uint64(c.Second)<<20 | uint64(c.Us)
@@ -30,8 +30,9 @@ const (
 	MicrosPerDay = secondsPerDay * 1e6
 )
 
-// Days counts the days from 1970-01-01 to the date, in the proleptic Gregorian calendar.
-// The count starts in March, so that leap days end a year.
+// Days returns the number of days from 1970-01-01 to the date, in the proleptic Gregorian
+// calendar. The calculation treats March as the first month, so that a leap day is the last day
+// of its year.
 func (c Civil) Days() int64 {
 	y := int64(c.Year)
 	if c.Month <= 2 {
@@ -43,11 +44,12 @@ func (c Civil) Days() int64 {
 	return era*146097 + yearOfEra*365 + yearOfEra/4 - yearOfEra/100 + dayOfYear - 719468
 }
 
-// dateOf is the inverse of Days. It uses unsigned divisions, which need no sign correction.
+// dateOf converts days since 1970-01-01 to a date. It uses unsigned division, which is faster
+// than signed division.
 func dateOf(n int64) (year, month, day int) {
 	n += 719468
 	era := FloorDiv(n, 146097)
-	quarters := 4*uint32(n-era*146097) + 3 // quarter days
+	quarters := 4*uint32(n-era*146097) + 3 // time within the 400-year era, in quarter days
 	century := quarters / 146097
 	quarters = quarters%146097 | 3
 	dayOfYear := quarters % 1461 / 4
@@ -59,7 +61,7 @@ func dateOf(n int64) (year, month, day int) {
 	return year, month, int(dayOfYear-(153*m+2)/5) + 1
 }
 
-// Micros counts the microseconds from the epoch to the time in UTC.
+// Micros returns the microseconds since the Unix epoch, interpreting c as UTC.
 func (c Civil) Micros() int64 {
 	seconds := c.Days()*secondsPerDay + int64(c.Hour*3600+c.Minute*60+c.Second)
 	return seconds*1e6 + int64(c.Us)
@@ -75,8 +77,8 @@ func CivilAt(us int64) (c Civil) {
 	return c
 }
 
-// IsDate reports whether c is a valid calendar date. MySQL also allows zero parts and, with
-// ALLOW_INVALID_DATES, day 31 in any month.
+// IsDate reports whether c is a valid calendar date. A MySQL value may not be one: it can have
+// zero parts and, with ALLOW_INVALID_DATES, day 31 in any month.
 func (c Civil) IsDate() bool {
 	return c.Year > 0 && c.Month > 0 && c.Month <= 12 && c.Day > 0 && c.Day <= daysIn(c.Year, c.Month)
 }
@@ -115,8 +117,8 @@ func (c Civil) AppendClock(dst []byte) []byte {
 	return append(dst, h[0], h[1], ':', m[0], m[1], ':', s[0], s[1])
 }
 
-// AppendFraction appends a decimal point and the first count fractional digits. It appends
-// nothing if count is 0.
+// AppendFraction appends a decimal point and the given number of fractional-second digits. It
+// appends nothing if that number is 0.
 func (c Civil) AppendFraction(dst []byte, count int) []byte {
 	if count <= 0 {
 		return dst
@@ -126,7 +128,8 @@ func (c Civil) AppendFraction(dst []byte, count int) []byte {
 	return dst[:len(dst)-6+count]
 }
 
-// AppendInstant appends yyyy-mm-ddThh:mm:ss[.f…]Z with count fractional digits.
+// AppendInstant appends yyyy-mm-ddThh:mm:ss[.f…]Z with the given number of fractional-second
+// digits.
 func (c Civil) AppendInstant(dst []byte, count int) []byte {
 	dst = c.AppendClock(append(c.AppendDate(dst), 'T'))
 	return append(c.AppendFraction(dst, count), 'Z')

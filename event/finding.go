@@ -1,11 +1,11 @@
 package event
 
-// Finding is a problem with a connector's server, target, registry or privileges. A fatal one
-// prevents the connector from working.
+// Finding is a problem that a check found with a connector's database server, output
+// destination, schema registry or privileges. A fatal one prevents the connector from working.
 type Finding struct {
 	Fatal bool
 	Text  string
-	Fix   string // the statement, command or setting that fixes it
+	Fix   string // SQL, command or setting that fixes the problem
 }
 
 // String returns the text followed by the fix, if any.

@@ -12,7 +12,7 @@ import (
 type Item interface{ isItem() }
 
 // Txn is the metadata shared by all events of one source transaction. It is immutable once its
-// Begin was yielded.
+// Begin was emitted.
 type Txn struct {
 	GTID string // "" when the server has GTIDs off
 	// CommitMicros is the original commit time in microseconds since the
@@ -25,8 +25,8 @@ type Txn struct {
 	Pos          uint64
 }
 
-// ID returns an identifier that is stable across replays: the GTID, or "file:pos" without one.
-// It is visible to consumers.
+// ID returns an identifier that stays the same if the transaction is read again: the GTID, or
+// "file:pos" without one. It appears in published records.
 func (t *Txn) ID() string {
 	if t.GTID != "" {
 		return t.GTID
@@ -34,42 +34,45 @@ func (t *Txn) ID() string {
 	return t.File + ":" + strconv.FormatUint(t.Pos, 10)
 }
 
-// Begin opens a source transaction. An XA branch is yielded at the position of its XA COMMIT,
-// with the Txn of the group that prepared it.
+// Begin opens a source transaction. An XA branch is delivered when its XA COMMIT is read, but
+// its Txn describes the earlier transaction that ended in XA PREPARE.
 type Begin struct {
 	Txn    *Txn
-	Pos    uint64 // offset of the BEGIN event, which may follow an anonymous GTID event
+	Pos    uint64 // binlog offset of the BEGIN event; may be after Txn.Pos
 	Micros int64  // transaction time, in microseconds since the epoch
 	Branch bool   // true for an XA branch; Pos and Micros are then unset
-	// Decided is the [Txn.ID] of the group that committed an XA branch.
+	// Decided is the [Txn.ID] of the XA COMMIT or XA ROLLBACK statement that ended an XA
+	// branch. It is "" for other transactions.
 	Decided string
 }
 
-// Group returns the ID of the binlog event group that committed the rows.
+// Group returns the [Txn.ID] under which the rows were committed: that of the XA COMMIT for an
+// XA branch, and otherwise that of the transaction itself.
 func (b Begin) Group() string { return cmp.Or(b.Decided, b.Txn.ID()) }
 
-// DDL is a statement that was applied to the schema tracker, or that is published although it
-// changed no table. It occurs outside transactions, except for CREATE TABLE ... SELECT.
+// DDL is a statement that changed table definitions, or that changed none but is published as a
+// schema change record. It occurs outside transactions, except for CREATE TABLE ... SELECT.
 type DDL struct {
 	Meta     Meta
 	Database string // default database of the session
-	Text     string // may hold literals: never logged
+	Text     string // the SQL; must not be logged, as it may contain literals
 	Changes  []schema.Change
-	Parts    []schema.Part // the parts to publish; set only if the source was configured to provide them
+	Parts    []schema.Part // one entry per schema change record; nil unless enabled
 }
 
 // Commit ends a source transaction; Position is just after it. A Commit also occurs without a
-// Begin: for a transaction that changed no captured rows, and between snapshot rows, where
-// Position is the start of the stream.
+// Begin: for a transaction that changed no captured rows, and between snapshot rows. During a
+// snapshot, Position is the point at which binlog streaming will start.
 type Commit struct {
 	Position Position
 	Micros   int64     // commit time, in microseconds since the epoch
-	Snapshot *Progress // nil if snapshot progress is no longer needed
-	Signals  *Signals  // nil if unchanged
+	Snapshot *Progress // snapshot progress to store; nil once no longer needed
+	Signals  *Signals  // updated pending signal requests; nil if unchanged
 }
 
-// Transaction combines the items of a small source transaction. It is valid until the next read
-// from its source; the Txn and Rows values that it points to stay valid.
+// Transaction combines the Begin, Rows and Commit of a small source transaction in one item.
+// The source reuses the struct on its next read, but the Txn and Rows values that it points to
+// stay valid.
 type Transaction struct {
 	Begin  Begin
 	Rows   []*Rows
@@ -87,7 +90,7 @@ func (t *Transaction) Items() []Item {
 
 // Rollback retracts the rows of the open transaction, although changes to non-transactional
 // tables may persist. It occurs only after at least one row of a transactional table was
-// yielded.
+// emitted.
 type Rollback struct {
 	// Group is the ID of the transaction, which must be read again without the rolled-back
 	// rows. It is "" if the server crashed while logging the transaction; the server has then
@@ -98,8 +101,9 @@ type Rollback struct {
 
 // Heartbeat reports that the server is alive. Position is the reader's position between
 // transactions, and may be committed. File and Offset are the server's own position, which is
-// not safe to resume from. A busy server also sends a heartbeat after it skips transactions by
-// GTID (MySQL sql/rpl_binlog_sender.cc, Binlog_sender::send_events).
+// not safe to resume from. A heartbeat does not prove that the server is idle: it also sends
+// one after it skips transactions by GTID (MySQL sql/rpl_binlog_sender.cc,
+// Binlog_sender::send_events).
 type Heartbeat struct {
 	Position Position
 	File     string
@@ -118,31 +122,34 @@ func (Heartbeat) isItem()    {}
 // schema.
 type TableVersion = schema.Version
 
-// State is the connector state that is committed together with the preceding records.
+// State is the progress from which a connector resumes. It is committed together with the
+// records produced up to that point.
 type State struct {
 	N        uint64       `json:"n"`      // sequence number of the commit, from 1
 	Position Position     `json:"pos"`    // the position to resume from
-	Schema   TableVersion `json:"schema"` // newest table version used
-	// Split is the committed part of the transaction after Position. It is usually nil, meaning
-	// none.
+	Schema   TableVersion `json:"schema"` // newest version of the table definitions in use
+	// Split records how much of the transaction after Position is already committed, if that
+	// transaction was too large for one commit. It is nil otherwise.
 	Split *Split `json:"split,omitempty"`
-	// Snapshot is the snapshot progress, or nil once the stream no longer needs it.
+	// Snapshot is the snapshot progress. It is nil once it is no longer needed to resume the
+	// snapshot or to skip binlog changes that the snapshot rows already reflect.
 	Snapshot *Progress `json:"snapshot,omitempty"`
 	// Signals holds the pending signal requests. It is nil if no signal was ever received.
 	Signals *Signals `json:"signals,omitempty"`
-	// Revision is the counter for revision headers. It is 0 if revisions are not counted, as in
-	// release 0.1.
+	// Revision is the counter from which the optional revision header of each record is
+	// assigned. It is 0 if revisions are not counted, as in release 0.1.
 	Revision int64 `json:"revision,omitempty"`
-	// Keys records which keys the connector writes. It is empty in the states of releases 0.1
-	// and 0.2, and until the cluster is finalized. A store must keep it.
+	// Keys records whether the connector writes record keys as release 0.2 did or as Debezium
+	// does. It is empty if release 0.1 or 0.2 wrote the state, and until the upgrade from them
+	// is finalized. Code that stores a State must preserve it.
 	Keys KeyVersion `json:"keys,omitempty"`
-	// Boundary is the sequence number of Position among those that this process has read. It is
-	// not stored.
+	// Boundary numbers the positions that this process has read, in order, and holds the number
+	// of Position. It exists only in memory.
 	Boundary uint64 `json:"-"`
 }
 
-// KeyVersion selects the key bytes, partitions and framing of a connector, in the
-// configurations in which release 0.2 differs from Debezium.
+// KeyVersion selects whether a connector's record keys, partitioning and wire format follow
+// cdcd 0.2 or Debezium. The two differ only in some configurations.
 type KeyVersion string
 
 // The key versions, which are also values of cdcd.key.compatibility.
@@ -151,13 +158,13 @@ const (
 	DebeziumKeys KeyVersion = "debezium"
 )
 
-// Split is a position inside a source transaction that was too large for one commit. It is
-// immutable.
+// Split is a position inside a source transaction that is too large for one sink commit and is
+// therefore committed in parts. It is immutable.
 type Split struct {
 	Group  string `json:"group"`  // Txn.ID of the transaction
 	Part   int    `json:"part"`   // number of the last committed part, starting at 1
-	Events int    `json:"events"` // number of committed Rows items
-	Rows   int64  `json:"rows"`   // number of rows in those items
+	Events int    `json:"events"` // number of rows events committed so far
+	Rows   int64  `json:"rows"`   // number of rows committed so far
 	// Counts holds the number of committed change events per table, in order of first
 	// appearance. It is nil if events are not counted.
 	Counts []TableCount `json:"counts,omitempty"`

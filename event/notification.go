@@ -5,7 +5,8 @@ type Notification struct {
 	ID        string // ID of the triggering signal; "" to generate one
 	Aggregate string // InitialSnapshot or IncrementalSnapshot
 	Type      string // the status, such as Started or Completed
-	// Data holds additional fields. connector_name is added on publication.
+	// Data holds the notification's additional fields, except connector_name, which is added
+	// when the notification is published.
 	Data map[string]string
 }
 

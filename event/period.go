@@ -3,8 +3,8 @@ package event
 import "errors"
 
 // Period holds the indexes of the row start and row end columns of a MariaDB system-versioned
-// table. Their order does not matter: only the row end of a current row equals the maximum
-// TIMESTAMP.
+// table. They may be in either order, because a row is current if either column holds the
+// maximum TIMESTAMP, which only the row end can.
 type Period [2]int
 
 // The maximum TIMESTAMP(6) values, in microseconds since the epoch. Tables created before an
@@ -17,9 +17,9 @@ const (
 // errNoPeriod means that a row image does not show whether the row is current or historical.
 var errNoPeriod = errors.New("the row image of a system-versioned table lacks the row end column; set binlog_row_image=FULL for all sessions")
 
-// Shown returns the operation as a SELECT would observe it, or 0 if the change is invisible. It
-// differs from Op only for system-versioned tables: MariaDB logs a DELETE as an update of the
-// row end, and also logs inserts and deletes of history rows.
+// Shown returns the effect of a row change on the rows that a plain SELECT returns, or 0 if it
+// has none. It differs from r.Op only for system-versioned tables: MariaDB logs a DELETE as an
+// update of the row end column, and also logs inserts and deletes of history rows.
 func (r *Rows) Shown(before, after []Value) (Op, error) {
 	if r.Period == nil {
 		return r.Op, nil
@@ -45,8 +45,9 @@ func (r *Rows) Shown(before, after []Value) (Op, error) {
 	return 0, nil
 }
 
-// isCurrent reports whether row is current rather than historical. If the image has only one
-// period column, it is the row end, which is part of every unique key.
+// isCurrent reports whether a row of a system-versioned table is current rather than
+// historical. One of the two period columns is enough: a partial row image that has only one
+// has the row end, because that is part of every unique key.
 func (p *Period) isCurrent(row []Value) (bool, error) {
 	known := false
 	for _, column := range p {

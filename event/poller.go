@@ -9,8 +9,8 @@ import (
 // items without delaying any while the server is idle.
 type Poller interface {
 	// Poll waits until the deadline for a pending item, and returns immediately if none is
-	// pending. If item is nil, more reports whether one is still pending. Several items may be
-	// combined into one [Transaction].
+	// pending. If it returns no item, the boolean result reports whether one is still pending.
+	// Several items may be combined into one [Transaction].
 	Poll(ctx context.Context, deadline time.Time) (item Item, more bool, err error)
 }
 

@@ -40,7 +40,7 @@ type Position struct {
 	Flavor Flavor
 	Server string  // server uuid (MySQL) or server id (MariaDB) that wrote File
 	File   string  // binlog file
-	Offset uint64  // byte offset in File, counted in 64 bits
+	Offset uint64  // byte offset in File; may exceed 4 GiB
 	GTIDs  GTIDSet // nil when the server has no GTIDs
 	// Prepared lists the XA branches that await commit or rollback at this position, in the
 	// order in which they were prepared. Positions share the slice, so it must not be modified.
@@ -51,10 +51,10 @@ type Position struct {
 // has no captured rows.
 type Branch struct {
 	XID    string `json:"xid"`
-	GTID   string `json:"gtid,omitempty"`   // GTID of the XA PREPARE group
-	File   string `json:"file,omitempty"`   // binlog file that contains the group
-	Offset uint64 `json:"offset,omitempty"` // start of the group in File
-	Before string `json:"before,omitempty"` // MariaDB: the GTID position before the group
+	GTID   string `json:"gtid,omitempty"`   // GTID of the transaction that ends in XA PREPARE
+	File   string `json:"file,omitempty"`   // binlog file that contains the branch's rows
+	Offset uint64 `json:"offset,omitempty"` // byte offset in File at which the branch starts
+	Before string `json:"before,omitempty"` // MariaDB: the GTID position just before the branch
 }
 
 // IsZero reports whether p has neither a file nor GTIDs.

@@ -9,17 +9,18 @@ import (
 // Progress records which rows a snapshot has read, and which binlog transactions those rows
 // already reflect. It is immutable.
 type Progress struct {
-	// Views are the read views that the snapshot used, oldest first. Streaming starts at the
-	// first one.
+	// Views lists the consistent read views in which the snapshot read rows, oldest first. A
+	// resumed snapshot adds one. Binlog streaming starts at the position of the first.
 	Views []View `json:"views"`
-	// Tables lists, in snapshot order, the tables that were not read entirely in the first
-	// view: those that are unfinished or were also read in later views.
+	// Tables lists, in snapshot order, the tables that are unfinished or were at least partly
+	// read after the snapshot resumed. Tables that were read entirely in Views[0] are omitted.
 	Tables []*TableProgress `json:"tables,omitempty"`
 	Rows   int64            `json:"rows"` // number of rows read so far
 }
 
-// View is a read view of a snapshot. It reflects every transaction before Low and possibly a
-// few later ones. The stream delivers the changes that the snapshot missed.
+// View is a consistent read view in which a snapshot reads rows. It reflects every transaction
+// before the binlog position Low, and possibly a few later ones. Changes that it does not
+// reflect are read from the binlog.
 type View struct {
 	Low Position `json:"low"`
 }
@@ -33,13 +34,14 @@ type TableProgress struct {
 	Rows  int64  `json:"rows,omitempty"` // rows read so far; set only while the table is unfinished
 }
 
-// Part is a key range of a table. It starts after the previous part.
+// Part is a range of a table's keys in a snapshot. It starts after the last key of the previous
+// Part.
 type Part struct {
 	To   []string `json:"to,omitempty"` // key of the last row, as SQL literals; nil if unbounded
-	View int      `json:"view"`         // index of the view in which the range was read, or Unread
+	View int      `json:"view"`         // index in Progress.Views of the read view used, or Unread
 }
 
-// Unread is the View of a part that the snapshot has not read yet.
+// Unread is the value of [Part.View] for a key range that the snapshot has not read yet.
 const Unread = -1
 
 // Copied reports whether the snapshot has read all tables.
@@ -65,16 +67,17 @@ func (t *TableProgress) Copied() bool {
 // Begun reports whether the snapshot has read any part of the table.
 func (t *TableProgress) Begun() bool { return len(t.Parts) > 1 || t.Copied() }
 
-// WithView returns a copy of p with a new view in which to read the remaining rows. Tables in
-// streamed are marked as complete, because the stream delivers all their rows.
+// WithView returns a copy of p with a new consistent read view in which to read the remaining
+// rows. The tables in the given set are marked as complete, because all their rows will be read
+// from the binlog.
 func (p *Progress) WithView(v View, streamed map[schema.ID]bool) *Progress {
 	next := p.Streamed(streamed)
 	next.Views = append(slices.Clone(p.Views[:p.viewsInUse()]), v)
 	return next
 }
 
-// Streamed returns a copy of p with the given tables marked as complete, because the stream
-// delivers all their rows.
+// Streamed returns a copy of p with the given tables marked as complete, because all their rows
+// will be read from the binlog.
 func (p *Progress) Streamed(tables map[schema.ID]bool) *Progress {
 	return p.updateTables(tables, (*TableProgress).markStreamed)
 }
@@ -84,7 +87,8 @@ func (p *Progress) Anew(tables map[schema.ID]bool) *Progress {
 	return p.updateTables(tables, func(t *TableProgress) *TableProgress { return &TableProgress{ID: t.ID} })
 }
 
-// updateTables returns a copy of p with change applied to the given tables.
+// updateTables returns a copy of p in which the function has been applied to the progress of
+// each given table.
 func (p *Progress) updateTables(tables map[schema.ID]bool, change func(*TableProgress) *TableProgress) *Progress {
 	next := *p
 	next.Tables = make([]*TableProgress, len(p.Tables))
@@ -96,8 +100,9 @@ func (p *Progress) updateTables(tables map[schema.ID]bool, change func(*TablePro
 	return &next
 }
 
-// markStreamed returns a copy of t with its unread parts assigned to the first view, which
-// leaves them to the stream.
+// markStreamed returns a copy of t with its unread key ranges marked as read at the start of
+// the snapshot (view 0). The snapshot then skips them, and all their later changes are
+// published from the binlog.
 func (t *TableProgress) markStreamed() *TableProgress {
 	if len(t.Parts) == 0 {
 		return &TableProgress{ID: t.ID, Parts: []Part{{}}}
@@ -111,8 +116,8 @@ func (t *TableProgress) markStreamed() *TableProgress {
 	return &TableProgress{ID: t.ID, Parts: parts}
 }
 
-// viewsInUse returns the number of views to keep: the first, and all up to the last one in
-// which rows were read.
+// viewsInUse returns the length of p.Views without trailing read views in which no rows were
+// read. The first view always counts.
 func (p *Progress) viewsInUse() int {
 	n := min(1, len(p.Views))
 	for _, t := range p.Tables {
@@ -123,9 +128,10 @@ func (p *Progress) viewsInUse() int {
 	return n
 }
 
-// WithoutKeys returns a copy of p for stores that must not contain row values. An unfinished
-// table is reset to unread. A table that was read in several views is assigned to the first, so
-// the stream repeats some of its changes, in order.
+// WithoutKeys returns a copy of p without key values, for storage that must not contain row
+// data. An unfinished table is reset to unread. A table that was read in several read views is
+// recorded as read in the first, so binlog streaming repeats, in order, some changes that its
+// snapshot rows already reflect.
 func (p *Progress) WithoutKeys() *Progress {
 	if p == nil {
 		return nil

@@ -25,7 +25,7 @@ const (
 // change.
 type Snapshot string
 
-// The markers, as Debezium's SnapshotRecord prints them.
+// Values of source.snapshot, as defined by Debezium's SnapshotRecord.
 const (
 	FirstRow        Snapshot = "first"
 	FirstOfTable    Snapshot = "first_in_data_collection"
@@ -43,7 +43,7 @@ type Meta struct {
 	Pos      uint64 // offset where the event starts in File
 	Micros   int64  // event time in microseconds since the epoch
 	Query    string // the original statement, when the server logs it
-	Tags     *Tags  // nil if the statement has no tags
+	Tags     *Tags  // the statement's sqlcommenter tags; nil if it has none
 	Snapshot Snapshot
 }
 
@@ -70,9 +70,10 @@ type Rows struct {
 	Table   *schema.Table
 	Op      Op
 	Meta    Meta
-	Size    int  // bytes of the event, for accounting
-	Partial bool // images lack columns: values may be Absent or Default
-	// Period is set for changes of a system-versioned table: see Shown.
+	Size    int  // size of the event in bytes, for buffer limits
+	Partial bool // row images may omit columns (kinds Absent and Default)
+	// Period identifies the row start and row end columns of a MariaDB system-versioned table,
+	// for [Rows.Shown]. It is nil for other tables.
 	Period *Period
 	Reader RowReader
 }
@@ -88,13 +89,14 @@ type Recycler interface {
 // Escaper is a [RowReader] that can return JSON values already escaped, which saves a JSON
 // encoder a second pass.
 type Escaper interface {
-	// EscapeJSON allows the reader to return JSON values in [Escaped] form. It must be called
-	// before Next.
+	// EscapeJSON allows the reader to return JSON values already escaped for embedding in a
+	// JSON string; see [Escaped]. It must be called before Next.
 	EscapeJSON()
 }
 
-// Escaped is the Num of a JSON value whose Bytes can be embedded directly in a JSON string.
-// Quotes and backslashes are escaped, and the text is valid UTF-8 without four-byte characters.
+// Escaped, as the [Value.Num] of a JSON value, means that its Bytes can be embedded directly in
+// a JSON string. Quotes and backslashes are escaped, and the text is valid UTF-8 without
+// four-byte characters.
 const Escaped = 1
 
 // Again returns a copy of r that another goroutine can read. It must be called before Next.
@@ -104,6 +106,7 @@ func (r *Rows) Again() *Rows {
 	return &clone
 }
 
-// Next fills before (Update, Delete) and after (Create, Update, Read); both
-// must have a length of len(Table.Columns). It returns false at the end.
+// Next decodes one row change into the before image (Update, Delete) and the after image
+// (Create, Update, Read). Both slices must have length len(r.Table.Columns). It returns false
+// after the last row.
 func (r *Rows) Next(before, after []Value) (bool, error) { return r.Reader.Next(before, after) }

@@ -11,8 +11,8 @@ import (
 type Signals struct {
 	// Offset is the next offset to read from the Kafka signal topic; 0 means the beginning.
 	Offset int64 `json:"offset,omitempty"`
-	// Taken counts the processed signals from channels that have no position of their own.
-	// Their effects are committed with this state.
+	// Taken counts the processed signals from channels that, unlike the Kafka signal topic,
+	// have no read offset. The effects of these signals are committed together with the count.
 	Taken uint64 `json:"taken,omitempty"`
 	// Moved lists the IDs of recent signals that changed the connector's position, so that they
 	// are not applied twice if read again.
@@ -30,7 +30,8 @@ type Incremental struct {
 	ID     schema.ID `json:"id"`
 	Signal string    `json:"signal"` // ID of the signal that requested the snapshot
 	Filter string    `json:"filter,omitempty"`
-	// Surrogate is the column by which rows are ordered before their key, "" for none.
+	// Surrogate is the surrogate key column. Rows are ordered by it first, and then by the
+	// table's key. It is "" if there is none.
 	Surrogate string `json:"surrogate,omitempty"`
 	// After is the key of the last row read, and Max is the last key to read, both as SQL
 	// literals. They are nil until the table's snapshot starts.
@@ -46,8 +47,9 @@ type Incremental struct {
 type Blocking struct {
 	Signal string          `json:"signal"` // ID of the signal that requested the snapshot
 	Tables []BlockingTable `json:"tables"`
-	// Progress is nil until the first rows are committed. It has a single view, because all
-	// rows are attributed to the position at which the stream stopped.
+	// Progress records which rows were read, and is nil until the first ones are committed. Its
+	// Views has one entry, because all rows are attributed to the binlog position at which
+	// streaming stopped.
 	Progress *Progress `json:"progress,omitempty"`
 	// GTID and Thread identify the last transaction before the snapshot, and appear in the
 	// metadata of its rows. They are zero if unknown.
@@ -69,7 +71,7 @@ func (s *Signals) Asked() *Blocking {
 	return s.Blocking[0]
 }
 
-// WithAsked returns a copy of s in which b replaces the snapshot that [Signals.Asked] returns.
+// WithAsked returns a copy of s in which b replaces the first blocking snapshot in the queue.
 // If b is nil, that snapshot is removed.
 func (s *Signals) WithAsked(b *Blocking) *Signals {
 	next := *s
@@ -81,9 +83,9 @@ func (s *Signals) WithAsked(b *Blocking) *Signals {
 	return &next
 }
 
-// WithoutKeys returns a copy of s for stores that must not contain row values. Unfinished
-// tables restart from the beginning. Tables with a filter are dropped, because the filter
-// cannot be stored.
+// WithoutKeys returns a copy of s without key values, for storage that must not contain row
+// data. The snapshot of an unfinished table then restarts from its first row. Tables with a
+// filter condition are removed from the queue, because the condition may contain row data too.
 func (s *Signals) WithoutKeys() *Signals {
 	if s == nil {
 		return nil

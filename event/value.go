@@ -24,21 +24,23 @@ const (
 	Enum       // Num is the 1-based index, 0 for the invalid empty label
 	Set        // Num is the bitmap, bit 0 the first member
 	Year       // Num is the year, 0 for 0000
-	Date       // Num is a packed Civil without time; zero parts are kept
+	Date       // Num is Civil.Pack of the date; month or day may be 0
 	Time       // Num is a signed int64 of microseconds
-	Datetime   // Num is a packed Civil; zero parts are kept
+	Datetime   // Num is Civil.Pack of the value; month or day may be 0
 	Timestamp  // Num is an int64 of microseconds since the epoch; 0 is the zero timestamp
 	String     // Bytes is UTF-8 text, not validated
-	Binary     // Bytes is raw; BINARY(n) without its trailing zero bytes
-	JSON       // Bytes is JSON text in Debezium's format, or the server's in a snapshot; see [Escaped]
-	Geometry   // Bytes is 4 bytes of SRID, little-endian, then WKB
-	Vector     // Bytes is little-endian float32 values
-	Default    // no data; the value is the column's DEFAULT
+	Binary     // Bytes is the data; BINARY(n) lacks its trailing zero bytes
+	// JSON means that Bytes is JSON text, formatted as by Debezium in binlog rows and as by the
+	// server in snapshot rows. Num is [Escaped] if the text is pre-escaped.
+	JSON
+	Geometry // Bytes is 4 bytes of SRID, little-endian, then WKB
+	Vector   // Bytes is little-endian float32 values
+	Default  // no data; the value is the column's DEFAULT
 )
 
-// Value is one column of one row, unboxed. Bytes aliases the event's buffer or
-// the reader's scratch space and is valid until the next call of Rows.Next on
-// the same Rows.
+// Value is one column value of one row, stored without an interface allocation. Bytes points
+// into the event or into a buffer of the reader, so it is valid only until the next call of
+// [Rows.Next] on the same Rows.
 type Value struct {
 	Kind  Kind
 	Num   uint64

@@ -61,7 +61,7 @@ func buildChain(key any, certs []*x509.Certificate) (tls.Certificate, error) {
 	pair := tls.Certificate{PrivateKey: key}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return pair, errors.New("has a key that cannot sign")
+		return pair, errors.New("has a private key of a type that cannot sign TLS handshakes")
 	}
 	public, ok := signer.Public().(interface{ Equal(x crypto.PublicKey) bool })
 	if !ok {

@@ -22,7 +22,8 @@ type Store struct {
 	KeyPassword string
 }
 
-// Format prints the path for every verb and flag.
+// Format prints only the path, for every fmt verb and flag, so that the passwords are never
+// printed.
 func (s Store) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.Path) }
 
 // Trusted reads the file and returns its certificates as a pool of trusted CAs. Errors never
@@ -69,7 +70,8 @@ func (s Store) Renewed() func(*tls.CertificateRequestInfo) (*tls.Certificate, er
 	}
 }
 
-// reader reads one store format. Its error messages are worded to follow the file name.
+// reader reads one key store format. Its error messages have no subject, as in "has no private
+// key", because the caller prepends the file name.
 type reader interface {
 	trustedCerts() ([]*x509.Certificate, error)
 	keyPair() (tls.Certificate, error)
@@ -106,7 +108,7 @@ func (s Store) open() (reader, error) {
 			return nil, fmt.Errorf("%s %w", s.Path, err)
 		}
 		return r, nil
-	case b[0] == 0x30: // an ASN.1 SEQUENCE, so this is not a PEM file
+	case b[0] == 0x30: // PKCS #12 data starts with an ASN.1 SEQUENCE tag
 		return pkcs{b, s.Password}, nil
 	}
 	text := textfile.Decode(b)

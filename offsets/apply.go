@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Apply applies the command at the given log index. An error means that the command was
-// rejected and only Index changed. A [PartialError] means that it was rejected only for the
-// listed connectors.
+// Apply applies the command at the given raft log index. An error means that the command was
+// rejected, and nothing changed except [State.Index]. A [PartialError] means that it was
+// rejected only for the listed connectors.
 func (s *State) Apply(index uint64, c Command) error {
 	s.index = index
 	switch c := c.(type) {
@@ -73,20 +73,21 @@ func (s *State) deleteConnector(c DeleteConnector) error {
 	return nil
 }
 
-// Owns returns nil if node may open a session in generation g: g must be the placement's
-// generation, and the connector must be placed on that node or on none. If the connector was
-// never placed, as in logs that predate placements, only an earlier generation is rejected.
+// Owns returns nil if the node may take ownership of the named connector by opening a
+// [Session]. The generation g must be that of the connector's current assignment, which must
+// name this node or no node. If the connector was never assigned, as in old raft logs, g only
+// has to be at least the newest session's generation.
 func (s *State) Owns(node, name string, g Generation) error {
 	conn := s.lookupConnector(name)
 	switch p := conn.placement; {
 	case g < conn.currentGeneration():
-		return fmt.Errorf("%w: generation %d of connector %s, current generation is %d", ErrStaleGeneration, g, name, conn.currentGeneration())
+		return fmt.Errorf("%w: request is for assignment generation %d of connector %s, current generation is %d", ErrStaleGeneration, g, name, conn.currentGeneration())
 	case p.Generation == 0:
 		return nil
 	case g > p.Generation:
-		return fmt.Errorf("%w: generation %d of connector %s, current generation is %d", ErrNotPlaced, g, name, p.Generation)
+		return fmt.Errorf("%w: request is for assignment generation %d of connector %s, current generation is %d", ErrNotPlaced, g, name, p.Generation)
 	case p.Node != "" && p.Node != node:
-		return fmt.Errorf("%w: generation %d of connector %s belongs to node %s", ErrNotPlaced, g, name, p.Node)
+		return fmt.Errorf("%w: assignment generation %d of connector %s belongs to node %s", ErrNotPlaced, g, name, p.Node)
 	}
 	return nil
 }
@@ -106,7 +107,8 @@ func (s *State) openSession(c Session) error {
 	return nil
 }
 
-// ownedConnector returns the connector if session is its newest session.
+// ownedConnector returns the named connector's state. It fails unless the given session is the
+// connector's newest, which fences commands from a node that ran the connector earlier.
 func (s *State) ownedConnector(name string, session SessionID) (*connector, error) {
 	conn := s.lookupConnector(name)
 	switch known := conn.session.ID; {
@@ -140,7 +142,8 @@ func (s *State) mirrorOne(e Entry) error {
 	return nil
 }
 
-// applyReset stores an operator's offset, even if it is older than the stored one.
+// applyReset stores the offset that an operator set manually, even if it is older than the
+// stored one.
 func (s *State) applyReset(c Reset) error {
 	conn, err := s.ownedConnector(c.Connector, c.Session)
 	if err != nil {
@@ -158,7 +161,7 @@ func (s *State) putTables(c PutTables) error {
 	newest := s.NewestTable(c.Connector)
 	for _, t := range c.Tables {
 		if _, known := conn.searchTable(t); !known && t.Version < newest {
-			return fmt.Errorf("%w: version %d of connector %s, newest is %d", ErrTableOrder, t.Version, c.Connector, newest)
+			return fmt.Errorf("%w: cannot add table definition version %d of connector %s, newest is %d", ErrTableOrder, t.Version, c.Connector, newest)
 		}
 	}
 	if err := s.checkDefinitions(c); err != nil {
@@ -179,7 +182,7 @@ func (s *State) checkDefinitions(c PutTables) error {
 			included[t.Hash] = true
 		}
 		if !included[t.Hash] && !s.Defines(t.Hash) {
-			return fmt.Errorf("%w: version %d of connector %s, hash %s", ErrUnknownDefinition, t.Version, c.Connector, t.Hash)
+			return fmt.Errorf("%w: table definition version %d of connector %s, hash %s", ErrUnknownDefinition, t.Version, c.Connector, t.Hash)
 		}
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// Commands and snapshots are stored as frames:
+// Raft commands and raft snapshots are stored as frames:
 //
 //	byte 0     format version
 //	byte 1     kind
@@ -20,17 +20,19 @@ import (
 //	the rest   body, JSON
 //
 // All nodes must interpret a frame identically, so an unknown field is an error and a new field
-// needs a new version. Version 1 snapshots lacked the session that wrote each offset. Version 2
-// lacked nodes and placements. Version 4 is version 3 with an s2-compressed body: during a
-// snapshot of thousands of tables, each mirrored offset lists the remaining tables, and every
-// node's log retains a thousand offsets.
+// needs a new version:
+//   - Version 2 added the session that wrote each offset to raft snapshots.
+//   - Version 3 added nodes and the assignment of connectors to them.
+//   - Version 4 is version 3 with an s2-compressed body. During a database snapshot, each
+//     offset may list thousands of remaining tables, and the raft log retains a thousand
+//     offsets.
 //
-// A frame that needs a [Level] above 1 has version level+3 and a compressed body, so a release
-// that does not support the level reports an unknown version.
+// A frame that needs a storage format [Level] above 1 has version level+3 and a compressed
+// body, so a release that does not support the level reports an unknown version.
 const (
 	frameVersion    = 3
 	frameCompressed = 4
-	frameLevelBase  = 3 // added to a level above 1 to form the version
+	frameLevelBase  = 3 // from Level2 on, frame version = frameLevelBase + Level
 	frameNewest     = frameLevelBase + byte(Newest)
 	frameHeader     = 6
 )
@@ -40,7 +42,8 @@ const (
 	maxBody           = 1 << 30  // maximum decompressed body size
 )
 
-// kind is the type of a frame. Values must never be reused.
+// kind identifies what an encoded frame contains: a raft snapshot or one type of command. The
+// values are stored on disk, so they must never be reused.
 type kind byte
 
 const (
@@ -80,7 +83,7 @@ func (Configure) frameKind() kind       { return kindConfigure }
 func (Restart) frameKind() kind         { return kindRestart }
 func (NoteTopics) frameKind() kind      { return kindNoteTopics }
 
-// Encode returns the form of c that is written to a log, or an [ErrInvalid].
+// Encode serializes c for the raft log. It returns an [ErrInvalid] if c is invalid.
 func Encode(c Command) ([]byte, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
@@ -88,9 +91,9 @@ func Encode(c Command) ([]byte, error) {
 	return encodeFrame(c.frameKind(), Needs(c), c)
 }
 
-// Decode is the inverse of [Encode]. An error is an [ErrCorrupt],
-// [ErrUnknownVersion], [ErrUnknownCommand] or [ErrInvalid]; the command must
-// then not be skipped.
+// Decode is the inverse of [Encode]. An error is an [ErrCorrupt], [ErrUnknownVersion],
+// [ErrUnknownCommand] or [ErrInvalid]. The caller must not skip the log entry after an error,
+// because other nodes may have applied it.
 func Decode(frame []byte) (Command, error) {
 	k, body, err := decodeFrame(frame)
 	if err != nil {
@@ -142,10 +145,11 @@ func decodeBody(k kind, body []byte) (Command, error) {
 		return unmarshal[NoteTopics](body)
 	case kindSnapshot:
 	}
-	return nil, fmt.Errorf("%w: kind %d", ErrUnknownCommand, k)
+	return nil, fmt.Errorf("%w: command type %d", ErrUnknownCommand, k)
 }
 
-// encodeFrame encodes body as a frame that requires level l.
+// encodeFrame serializes body as JSON after a header with a checksum. It chooses the format
+// version so that only releases that support storage level l can decode the frame.
 func encodeFrame(k kind, l Level, body any) ([]byte, error) {
 	text, err := json.Marshal(body)
 	if err != nil {
@@ -155,7 +159,9 @@ func encodeFrame(k kind, l Level, body any) ([]byte, error) {
 	switch {
 	case l > Level1:
 		version, text = frameLevelBase+byte(l), s2.Encode(nil, text)
-	case len(text) >= compressThreshold && k != kindSnapshot: // a snapshot consists mostly of already compressed definitions
+	// Skip compression for raft snapshots, which consist mostly of table definitions that
+	// are already compressed.
+	case len(text) >= compressThreshold && k != kindSnapshot:
 		if packed := s2.Encode(nil, text); len(packed) < len(text)*3/4 {
 			version, text = frameCompressed, packed
 		}
@@ -169,7 +175,7 @@ func encodeFrame(k kind, l Level, body any) ([]byte, error) {
 
 func decodeFrame(frame []byte) (kind, []byte, error) {
 	if len(frame) < frameHeader {
-		return 0, nil, fmt.Errorf("%w: frame length %d is too short", ErrCorrupt, len(frame))
+		return 0, nil, fmt.Errorf("%w: raft entry or snapshot of length %d is shorter than its header", ErrCorrupt, len(frame))
 	}
 	if binary.BigEndian.Uint32(frame[2:]) != frameChecksum(frame) {
 		return 0, nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)

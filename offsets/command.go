@@ -16,9 +16,11 @@ type Offset = event.State
 
 // Counters used in commands.
 type (
-	// Generation counts the placements of a connector.
+	// Generation is a per-connector counter that increases each time the connector is assigned
+	// to a node or unassigned.
 	Generation uint64
-	// SessionID numbers the sessions of a connector; 0 is none.
+	// SessionID identifies one period in which a node owns a connector. IDs increase, so they
+	// fence earlier owners. 0 means no session.
 	SessionID uint64
 	// TableVersion is the schema version of a connector's table.
 	TableVersion uint64
@@ -45,14 +47,14 @@ func (h *Hash) UnmarshalText(text []byte) error {
 	return err
 }
 
-// MaxEntry is the maximum size in bytes of the configuration or tables in one command. A larger
-// raft entry would delay heartbeats.
+// MaxEntry is the maximum size in bytes of the configuration or table definitions in one
+// command. A larger raft entry would delay raft heartbeats.
 const MaxEntry = 512 << 10
 
 // tableSize is the maximum encoded size of a Table in bytes, excluding its definition.
 const tableSize = 160
 
-// maxName is the maximum length of a name in bytes.
+// maxName is the maximum length in bytes of a connector, node, topic or file name.
 const maxName = 1024
 
 // Command is one change of the state. The set of implementations is closed:
@@ -69,13 +71,13 @@ type Command interface {
 type PutConnector struct {
 	Connector string `json:"connector"`
 	Config    []byte `json:"config"`
-	// File is the file that Config was loaded from, or nil if not recorded. It requires
-	// [Level2].
+	// File is the file that Config was loaded from, or nil if not recorded. It may be set only
+	// if the cluster's storage format is at least [Level2].
 	File *File `json:"file,omitempty"`
 }
 
-// DeleteConnector deletes a connector's configuration. As in Kafka Connect, the offset is kept,
-// along with the table history that it needs.
+// DeleteConnector deletes a connector's configuration. As in Kafka Connect, the offset is kept.
+// So is the history of table definitions, which is needed to resume from that offset.
 type DeleteConnector struct {
 	Connector string `json:"connector"`
 }
@@ -110,15 +112,16 @@ type Place struct {
 	Moves []Move `json:"moves"` // at most one per connector
 }
 
-// Move is the placement of one connector in a [Place]. For a connector without a configuration,
-// Node must be empty.
+// Move assigns one connector to a node, as part of a [Place] command. For a connector without a
+// configuration, Node must be empty.
 type Move struct {
 	Connector string `json:"connector"`
-	// Generation must be one higher than that of the current placement, or of the newest
-	// session if the connector was never placed.
+	// Generation is the sequence number of this assignment. It must be [State.Generation] plus
+	// one, so that only one of two concurrent moves succeeds.
 	Generation Generation `json:"generation"`
 	Node       string     `json:"node"` // "" leaves the connector unassigned
-	// HandOver allows the previous owner to keep running until Node has opened a session.
+	// HandOver allows the previous node to keep running the connector until the new node has
+	// taken over by opening a [Session].
 	HandOver bool `json:"handOver,omitempty"`
 }
 
@@ -138,22 +141,24 @@ type RemoveNode struct {
 	Node string `json:"node"`
 }
 
-// Producer is the Kafka producer of a session. Its ID and epoch are for diagnostics only; its
-// presence shows that the session uses Kafka transactions.
+// Producer identifies the transactional Kafka producer of the node that runs a connector. The
+// ID and epoch are for diagnostics only. Any value other than [NoProducer] means that Kafka
+// transactions are in use.
 type Producer struct {
 	ID    int64 `json:"id"`
 	Epoch int16 `json:"epoch"`
 }
 
-// NoProducer is the producer of a session without Kafka transactions.
+// NoProducer is the Producer value of a connector that runs without Kafka transactions.
 var NoProducer = Producer{ID: -1, Epoch: -1}
 
 // IsZero reports whether p is [NoProducer].
 func (p Producer) IsZero() bool { return p == NoProducer }
 
-// Session makes a node the owner of a connector. The node and generation must match the
-// placement. While the connector is unassigned, any node may open a session, for example for an
-// operator's command. See [State.Owns].
+// Session is the command with which a node takes ownership of a connector: from then on, only
+// commands with this session ID may write the connector's offset and table definitions. Node
+// and Generation must match the connector's current assignment. While it is unassigned, any
+// node may open a session, for example for cdcd offsets reset. See [State.Owns].
 type Session struct {
 	Connector  string     `json:"connector"`
 	ID         SessionID  `json:"id"`
@@ -183,28 +188,30 @@ type Reset struct {
 	Offset    Offset    `json:"offset"`
 }
 
-// PutTables adds to a connector's table history. All are added or none.
+// PutTables adds versions to a connector's history of table definitions. Either all are added
+// or none.
 type PutTables struct {
 	Connector string    `json:"connector"`
 	Session   SessionID `json:"session"`
 	Tables    []Table   `json:"tables"`
 }
 
-// Table is one version of one table. Two tables may share a version, when one
-// statement changed both.
+// Table is one version of a MySQL table's definition. Two tables have the same version number
+// if one DDL statement changed both.
 type Table struct {
 	Version TableVersion `json:"version"`
 	// Hash identifies the definition. Definitions with the same hash are stored once.
 	Hash Hash `json:"hash"`
-	// Definition is opaque here. It must not be changed. A command need not carry
-	// one that is stored already; see [ErrUnknownDefinition].
+	// Definition is the serialized table definition, which this package does not interpret. The
+	// bytes must not be modified. A command may omit them if a definition with this Hash is
+	// already stored; see [ErrUnknownDefinition].
 	Definition []byte `json:"definition,omitempty"`
 }
 
 // Size returns the number of bytes that the table counts towards [MaxEntry].
 func (t Table) Size() int { return tableSize + len(t.Definition) }
 
-// Truncate deletes a connector's table versions after Version.
+// Truncate deletes the versions of a connector's table definitions that are newer than Version.
 type Truncate struct {
 	Connector string       `json:"connector"`
 	Session   SessionID    `json:"session"`
@@ -240,7 +247,7 @@ func (c Place) validate() error {
 			return err
 		}
 		if m.Generation == 0 {
-			return fmt.Errorf("%w: the generation of connector %s must not be 0", ErrInvalid, m.Connector)
+			return fmt.Errorf("%w: the assignment generation of connector %s must not be 0", ErrInvalid, m.Connector)
 		}
 		if m.Node == "" {
 			continue

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// Configure is a [PutConnector] that applies only at an expected revision. Like Restart and
-// NoteTopics, it requires [Level2].
+// Configure is a compare-and-swap [PutConnector]: it applies only if the stored configuration
+// has the expected revision. Like [Restart] and [NoteTopics], it requires storage format
+// [Level2].
 type Configure struct {
 	Connector string `json:"connector"`
 	Config    []byte `json:"config"`
@@ -16,18 +17,20 @@ type Configure struct {
 	Over uint64 `json:"over,omitempty"`
 	// Target is the initial desired state of a new connector.
 	Target Target `json:"target,omitempty"`
-	// Replaces marks files with this configuration hash as outdated, as in [File].
+	// Replaces is the digest of the configuration being replaced. It is recorded so that a
+	// connector file that still contains that configuration is recognised as outdated.
 	Replaces Hash `json:"replaces,omitzero"`
 }
 
-// Restart restarts a running connector on its node. It has no effect if the revision has
-// changed, because the connector has then already restarted.
+// Restart restarts a running connector on its node. It has no effect if Revision is no longer
+// the configuration's current revision, because any change of revision already restarts the
+// connector.
 type Restart struct {
 	Connector string `json:"connector"`
 	Revision  uint64 `json:"revision"`
 }
 
-// NoteTopics adds to the topics that a connector has written to.
+// NoteTopics adds to the stored list of Kafka topics that a connector has written to.
 type NoteTopics struct {
 	Connector string   `json:"connector"`
 	Topics    []string `json:"topics,omitempty"`
@@ -107,13 +110,14 @@ func (s *State) recordTopics(c NoteTopics) error {
 // Topics returns the sorted topics that a connector has written to.
 func (s *State) Topics(name string) []string { return s.lookupConnector(name).topics }
 
-// Rested reports whether a connector has not run since it was stopped, or since it was created
-// paused or stopped. This is not tracked before [Level2].
+// Rested reports whether a connector was stopped, or was created paused or stopped, and has not
+// been resumed since. It is always false if the cluster's storage format is below [Level2].
 func (s *State) Rested(name string) bool { return s.lookupConnector(name).rested }
 
-// LastConfig returns a connector's configuration, or the one that it had when it was deleted.
-// Snapshots do not contain the latter, so the result may be nil on a node that has restored one.
-// Use it only for messages: no command may depend on it.
+// LastConfig returns a connector's configuration or, if the connector was deleted, its last
+// one. Raft snapshots omit deleted configurations, so the result may be nil on a node that has
+// restored a snapshot. Because nodes can disagree, use it only for messages, never to apply a
+// command.
 func (s *State) LastConfig(name string) []byte {
 	conn := s.lookupConnector(name)
 	if conn.config != nil {

@@ -10,44 +10,51 @@ import (
 
 // Errors for rejected commands. A rejected command leaves the state unchanged.
 var (
-	// ErrStaleSession means that a newer session was opened. The sender no longer owns the
-	// connector and must stop.
+	// ErrStaleSession means that a newer [Session] has taken over the connector. The node that
+	// sent the command must stop writing with its old session.
 	ErrStaleSession = errors.New("a newer session owns the connector")
-	// ErrStaleGeneration means that the connector has a newer placement.
+	// ErrStaleGeneration means that the connector was reassigned after the assignment that the
+	// command refers to.
 	ErrStaleGeneration = errors.New("the connector has been reassigned")
-	// ErrNotPlaced means that the connector is not placed on the sender.
+	// ErrNotPlaced means that the connector is not assigned to the node that sent the command.
 	ErrNotPlaced = errors.New("the connector is not placed on this node")
-	// ErrPlacedBefore means that the generation of a [Move] is not the connector's next one.
-	ErrPlacedBefore = errors.New("the connector's placement was changed concurrently")
-	// ErrUnknownConnector means that the connector has no configuration. For a [Move] without a
-	// node, it means that the connector has no state at all.
+	// ErrPlacedBefore means that a [Move] is not based on the connector's current assignment:
+	// its generation is not the current one plus one.
+	ErrPlacedBefore = errors.New("the connector's node placement was changed concurrently")
+	// ErrUnknownConnector means that the connector has no configuration. A [Move] that
+	// unassigns a connector needs no configuration, and gets this error only if nothing at all
+	// is stored under that name.
 	ErrUnknownConnector = errors.New("there is no such connector")
 	// ErrChanged means that the connector's configuration changed after the caller read it.
 	ErrChanged = errors.New("the connector was modified concurrently")
-	// ErrNoSession means that the command's session was never opened.
-	ErrNoSession = errors.New("the session was not opened")
-	// ErrStaleOffset means that a later commit is already stored.
-	ErrStaleOffset = errors.New("a later commit is already stored")
-	// ErrTableOrder means that a table version to be added is older than the newest stored one.
-	// The history must be truncated first.
+	// ErrNoSession means that a command carries a session ID that no [Session] command has
+	// registered.
+	ErrNoSession = errors.New("the node does not own the connector: the session was not opened")
+	// ErrStaleOffset means that the connector's stored offset is from a later commit than the
+	// one in the command.
+	ErrStaleOffset = errors.New("an offset from a later commit is already stored")
+	// ErrTableOrder means that a table definition to be added has a lower version than the
+	// newest stored one. The caller must first remove the newer versions with [Truncate].
 	ErrTableOrder = errors.New("the table version is older than the newest stored version")
 	// ErrUnknownDefinition means that a command omitted a table definition that is not stored.
 	// The caller must resend the command with the definition.
 	ErrUnknownDefinition = errors.New("the table's definition is not stored")
 )
 
-// Errors for commands and snapshots that cannot be encoded or decoded.
+// Errors for raft commands and raft snapshots that cannot be encoded or decoded.
 var (
 	// ErrInvalid means that a command is invalid, for example because of an empty name, an
 	// exceeded size limit or a duplicate connector.
 	ErrInvalid = errors.New("invalid command")
-	// ErrLevel means that the command requires a higher [Level] than the cluster has.
+	// ErrLevel means that the command requires a newer storage format ([Level]) than the
+	// cluster uses.
 	ErrLevel = errors.New("the cluster must be finalized first")
 	// ErrCorrupt means that stored data has a wrong checksum or is malformed.
 	ErrCorrupt = errors.New("corrupt")
-	// ErrUnknownVersion means that a frame has the format version of a newer release.
+	// ErrUnknownVersion means that a raft entry or snapshot has the format version of a newer
+	// release.
 	ErrUnknownVersion = errors.New("written by a newer version of cdcd, which is needed to read it")
-	// ErrUnknownCommand means that a frame contains a command from a newer release.
+	// ErrUnknownCommand means that a raft entry contains a command from a newer release.
 	ErrUnknownCommand = errors.New("unknown command, written by a newer version of cdcd")
 )
 
@@ -55,7 +62,8 @@ var (
 // was applied to all others.
 type PartialError struct{ Refused map[string]error }
 
-// newPartialError returns a [PartialError], or nil if refused is empty.
+// newPartialError returns a [PartialError] for the rejected connectors, or nil if there are
+// none.
 func newPartialError(refused map[string]error) error {
 	if len(refused) == 0 {
 		return nil

@@ -7,31 +7,36 @@ import "fmt"
 // not written, so any node can be downgraded until the level is raised.
 type Level uint64
 
-// The levels, with the release that introduced each.
+// The storage format levels.
 const (
-	Level1 Level = 1 // 0.1
-	Level2 Level = 2 // 0.2: SetLevel, Configure, Restart, NoteTopics, the file of a PutConnector, the revision of an Offset
-	Level3 Level = 3 // 0.3: connector properties that older releases ignore, the keys of an Offset
+	// Level1 is the format of release 0.1.
+	Level1 Level = 1
+	// Level2 (release 0.2) adds the commands SetLevel, Configure, Restart and NoteTopics, and
+	// the fields PutConnector.File and Offset.Revision.
+	Level2 Level = 2
+	// Level3 (release 0.3) adds the field Offset.Keys, and allows connector properties that
+	// older releases ignore.
+	Level3 Level = 3
 	Newest       = Level3
 )
 
-// Release returns the first release that supports the level.
+// Release returns the first cdcd release that supports this storage format level.
 func (l Level) Release() string { return fmt.Sprintf("0.%d", l) }
 
-// SetLevel raises the cluster's level. The leader issues it after every node has reported
-// support for that level.
+// SetLevel raises the cluster's storage format level. The leader issues it after every node has
+// reported support for that level.
 type SetLevel struct {
 	Level Level `json:"level"`
 }
 
 func (c SetLevel) validate() error {
 	if c.Level <= Level1 || c.Level > Newest {
-		return fmt.Errorf("%w: cannot raise the cluster to level %d", ErrInvalid, c.Level)
+		return fmt.Errorf("%w: cannot raise the cluster's storage format to level %d", ErrInvalid, c.Level)
 	}
 	return nil
 }
 
-// Needs returns the lowest level that supports the command.
+// Needs returns the lowest storage format level that supports the command.
 func Needs(c Command) Level {
 	switch c := c.(type) {
 	case SetLevel:
@@ -54,7 +59,8 @@ func Needs(c Command) Level {
 	return Level1
 }
 
-// offsetLevel returns the lowest level that has all fields that are set in o.
+// offsetLevel returns the lowest storage format level that can store all fields that are set in
+// o.
 func offsetLevel(o Offset) Level {
 	switch {
 	case o.Keys != "":
@@ -65,7 +71,7 @@ func offsetLevel(o Offset) Level {
 	return Level1
 }
 
-// Level returns the level of the cluster.
+// Level returns the cluster's storage format level.
 func (s *State) Level() Level { return max(s.level, Level1) }
 
 func (s *State) setLevel(c SetLevel) error {

@@ -62,8 +62,8 @@ func (s *State) applyMove(m Move) error {
 	return nil
 }
 
-// matchesMove reports whether applying m could have produced p. If p.From is empty, m.HandOver
-// is ignored, because there may have been no previous owner.
+// matchesMove reports whether p is the result of m, in which case m is a retry. If p.From is
+// empty, m.HandOver is ignored, because the connector may have had no previous node.
 func (p Placement) matchesMove(m Move) bool {
 	return p.Generation == m.Generation && p.Node == m.Node && (m.HandOver || p.From == "")
 }

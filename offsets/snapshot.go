@@ -5,11 +5,11 @@ import (
 	"maps"
 )
 
-// storedState is the stored form of a State.
+// storedState is the JSON form of a State in a raft snapshot.
 type storedState struct {
 	Index       uint64                     `json:"index"`
 	Placed      uint64                     `json:"placed,omitempty"`
-	Level       Level                      `json:"level,omitempty"` // since Level2
+	Level       Level                      `json:"level,omitempty"` // added in storage format Level2
 	Nodes       map[string]Node            `json:"nodes,omitempty"`
 	Connectors  map[string]storedConnector `json:"connectors"`
 	Definitions map[Hash][]byte            `json:"definitions"`
@@ -17,21 +17,22 @@ type storedState struct {
 
 type storedConnector struct {
 	Config []byte `json:"config,omitempty"`
-	// Revision is 0 in snapshots of format version 2 or older, whereas replaying the log would
-	// set it to the command's index. This is harmless, because releases with those formats
+	// Revision is the raft index of the last configuration change or restart. Raft snapshots of
+	// format version 2 or older lack it. That is harmless, because the releases that wrote them
 	// never stored a Config.
 	Revision  uint64    `json:"revision,omitempty"`
-	File      File      `json:"file,omitzero"`   // since Level2
-	Given     []Hash    `json:"given,omitempty"` // since Level2
+	File      File      `json:"file,omitzero"`   // source file of Config; added in Level2
+	Given     []Hash    `json:"given,omitempty"` // digests of recent configurations; added in Level2
 	Target    Target    `json:"target,omitempty"`
 	Placement Placement `json:"placement,omitzero"`
 	Session   Session   `json:"session"`
 	Offset    Offset    `json:"offset"`
-	// Writer is the session that stored Offset. Format version 1 lacks it, and Session is used
-	// instead. That is safe because no session used Kafka transactions in that version.
+	// Writer is the session that stored Offset. Raft snapshots of format version 1 lack it, so
+	// the newest session is used instead. That is safe because Writer shows whether Kafka
+	// transactions were used, and no session used them in that version.
 	Writer *Session   `json:"writer,omitempty"`
-	Topics []string   `json:"topics,omitempty"` // since Level2
-	Rested bool       `json:"rested,omitempty"` // since Level2
+	Topics []string   `json:"topics,omitempty"` // topics written to; added in Level2
+	Rested bool       `json:"rested,omitempty"` // not resumed since it was stopped; added in Level2
 	Tables []tableRef `json:"tables,omitempty"`
 }
 
@@ -59,7 +60,7 @@ func Restore(snapshot []byte) (*State, error) {
 		return nil, err
 	}
 	if k != kindSnapshot {
-		return nil, fmt.Errorf("%w: frame kind %d is not a snapshot", ErrCorrupt, k)
+		return nil, fmt.Errorf("%w: expected a raft snapshot, found data of type %d", ErrCorrupt, k)
 	}
 	img, err := unmarshal[storedState](body)
 	if err != nil {
@@ -112,7 +113,7 @@ func (s *State) addReferences(name string, tables []tableRef) error {
 	for _, r := range tables {
 		d, ok := s.definitions[r.Hash]
 		if !ok {
-			return fmt.Errorf("%w: connector %s refers to an unknown definition %s", ErrCorrupt, name, r.Hash)
+			return fmt.Errorf("%w: connector %s refers to an unknown table definition %s", ErrCorrupt, name, r.Hash)
 		}
 		d.refs++
 	}

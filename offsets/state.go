@@ -12,8 +12,8 @@ import (
 // being applied. Byte slices passed to it or returned by it must not be modified.
 type State struct {
 	index       uint64
-	placed      uint64 // index of the last command that placed a connector
-	level       Level  // 0 for Level1
+	placed      uint64 // raft index of the last change to a node assignment
+	level       Level  // storage format level; 0 means Level1
 	connectors  map[string]*connector
 	nodes       map[string]Node
 	definitions map[Hash]*definition
@@ -22,22 +22,22 @@ type State struct {
 // connector is the state of one connector.
 type connector struct {
 	config    []byte // nil if deleted or never set
-	revision  uint64 // index of the last command that changed config or restarted the connector
+	revision  uint64 // raft index of the last configuration change or restart
 	file      File   // the file that config was loaded from
 	digests   []Hash // digests of recent configurations, newest last; never modified in place
 	target    Target
 	placement Placement
 	session   Session
 	offset    Offset
-	writer    Session    // the session that stored offset
-	tables    []tableRef // ascending, without duplicates
-	topics    []string   // sorted, without duplicates; never modified in place
-	rested    bool       // see State.Rested
-	deleted   []byte     // config before the deletion; not in snapshots, see LastConfig
+	writer    Session    // the session that wrote the offset field
+	tables    []tableRef // history of table definitions, sorted and unique
+	topics    []string   // topics written to, sorted; never modified in place
+	rested    bool       // not resumed since it was stopped or created paused
+	deleted   []byte     // last config of a deleted connector; not in raft snapshots
 }
 
-// currentGeneration returns the generation of the placement, or of the newest session if the
-// connector was never placed.
+// currentGeneration returns the sequence number of the connector's current node assignment. If
+// it was never assigned, it returns the generation of its newest session.
 func (c *connector) currentGeneration() Generation {
 	if c.placement.Generation > 0 {
 		return c.placement.Generation
@@ -45,16 +45,17 @@ func (c *connector) currentGeneration() Generation {
 	return c.session.Generation
 }
 
-// hasHistory reports whether the connector has ever had a session or a placement.
+// hasHistory reports whether the connector was ever assigned to a node or owned by one.
 func (c *connector) hasHistory() bool { return c.session.ID > 0 || c.placement.Generation > 0 }
 
 // Placement is the assignment of a connector to a node.
 type Placement struct {
-	// Generation counts the placements. It is 0 if the connector was never placed.
+	// Generation increases with each assignment of the connector. It is 0 if the connector was
+	// never assigned.
 	Generation Generation `json:"generation"`
 	Node       string     `json:"node,omitempty"` // "" if the connector is unassigned
-	// From is the previous owner in a hand-over, or "". It may run the connector until the
-	// first session of Generation opens.
+	// From is the node that is handing the connector over, or "". It may keep running the
+	// connector until the new node takes over by opening a [Session].
 	From string `json:"from,omitempty"`
 }
 
@@ -66,7 +67,8 @@ type Node struct {
 	Drained bool `json:"drained,omitempty"`
 }
 
-// tableRef is an entry of a table history.
+// tableRef is an entry in a connector's history of table definitions. It refers to the
+// definition by its hash.
 type tableRef struct {
 	Version TableVersion `json:"version"`
 	Hash    Hash         `json:"hash"`
@@ -121,11 +123,12 @@ func (s *State) Revision(name string) uint64 { return s.lookupConnector(name).re
 // Target returns a connector's desired state.
 func (s *State) Target(name string) Target { return s.lookupConnector(name).target }
 
-// Placement returns a connector's placement, or the zero Placement if it was never placed.
+// Placement returns a connector's node assignment, or the zero Placement if it was never
+// assigned.
 func (s *State) Placement(name string) Placement { return s.lookupConnector(name).placement }
 
-// Placed returns the index of the last command that placed a connector. A node that has applied
-// this index has all current placements.
+// Placed returns the raft index of the last command that changed any connector's node
+// assignment. A node that has applied this index has all current assignments.
 func (s *State) Placed() uint64 { return s.placed }
 
 // Nodes returns the sorted names of all nodes that have stored state.
@@ -137,8 +140,9 @@ func (s *State) Node(name string) (n Node, known bool) {
 	return n, known
 }
 
-// Generation returns the generation of a connector's placement, or of its newest session if it
-// was never placed. The next placement must use this value plus one.
+// Generation returns the sequence number of a connector's current node assignment or, if it was
+// never assigned, the generation of its newest session. The next [Move] must use this value
+// plus one.
 func (s *State) Generation(name string) Generation {
 	return s.lookupConnector(name).currentGeneration()
 }
@@ -150,8 +154,8 @@ func (s *State) Wanted(name string) bool {
 	return conn.config != nil && conn.target == Running
 }
 
-// HandsOver reports whether node is handing the connector over and may keep running it, because
-// the new owner has not opened a session yet.
+// HandsOver reports whether the given node may keep running a connector that was reassigned
+// from it, because the new node has not taken over yet.
 func (s *State) HandsOver(node, name string) bool {
 	conn := s.lookupConnector(name)
 	return conn.placement.From == node && conn.session.Generation < conn.placement.Generation
@@ -160,16 +164,17 @@ func (s *State) HandsOver(node, name string) bool {
 // Offset returns a connector's stored offset, or the zero Offset if it has none.
 func (s *State) Offset(name string) Offset { return s.lookupConnector(name).offset }
 
-// Writer returns the session that stored a connector's offset, or the zero Session. If that
-// session did not use Kafka transactions, Kafka cannot hold a newer offset.
+// Writer returns the [Session] in which a connector's offset was stored, or the zero Session.
+// If that session did not use Kafka transactions, the state topic in Kafka cannot hold a newer
+// offset than this state does.
 func (s *State) Writer(name string) Session { return s.lookupConnector(name).writer }
 
-// Session returns a connector's newest session, the zero Session when there is
-// none.
+// Session returns the [Session] of the node that last took ownership of a connector, or the
+// zero Session if none has.
 func (s *State) Session(name string) Session { return s.lookupConnector(name).session }
 
-// NewestTable returns the newest version in a connector's table history, 0 when
-// it is empty.
+// NewestTable returns the newest version in a connector's history of table definitions, or 0 if
+// the history is empty.
 func (s *State) NewestTable(name string) TableVersion {
 	if tables := s.lookupConnector(name).tables; len(tables) > 0 {
 		return tables[len(tables)-1].Version
@@ -177,7 +182,8 @@ func (s *State) NewestTable(name string) TableVersion {
 	return 0
 }
 
-// Tables returns a connector's table history up to a version, in order.
+// Tables returns a connector's table definitions up to and including the given version, oldest
+// first.
 func (s *State) Tables(name string, upTo TableVersion) []Table {
 	var tables []Table
 	for _, r := range s.lookupConnector(name).tables {
@@ -195,7 +201,8 @@ func (s *State) Defines(h Hash) bool {
 	return ok
 }
 
-// lookupConnector returns a connector's state, or an empty value that is not added to s.
+// lookupConnector returns a connector's state. For an unknown name it returns an empty value
+// without adding it to s.
 func (s *State) lookupConnector(name string) *connector {
 	if c, ok := s.connectors[name]; ok {
 		return c

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Sleep waits for d. It returns the cause of ctx if that ends first.
+// Sleep waits for d. If ctx ends first, it returns context.Cause(ctx).
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return context.Cause(ctx)
@@ -34,15 +34,15 @@ func (b *Backoff) Delay(failures int) time.Duration {
 	for ; failures > 1 && 0 < d && d < b.Max; failures-- {
 		d += min(d, b.Max-d)
 	}
-	low, high := max(d-d/5, b.Min), max(d, d+d/5) // the sum may overflow
+	low, high := max(d-d/5, b.Min), max(d, d+d/5) // max guards against overflow of d+d/5
 	if b.Max >= d {
 		high = min(high, b.Max)
 	}
-	return low + rand.N(high-low+1) //nolint:gosec // jitter is not a secret
+	return low + rand.N(high-low+1) //nolint:gosec // jitter needs no cryptographic randomness
 }
 
-// Do calls attempt until it returns false, and returns that call's error. If ctx ends during a
-// delay, Do returns ctx.Err().
+// Do calls the attempt function, with a delay between calls, until it returns again=false. Do
+// returns the error of that call, or ctx.Err() if ctx ends during a delay.
 func (b *Backoff) Do(ctx context.Context, attempt func() (again bool, err error)) error {
 	for {
 		if again, err := attempt(); !again {
@@ -55,5 +55,5 @@ func (b *Backoff) Do(ctx context.Context, attempt func() (again bool, err error)
 	}
 }
 
-// Reset restarts the delays at Min. An attempt that made progress calls it.
+// Reset restarts the delays at Min. Call it when an attempt has made progress.
 func (b *Backoff) Reset() { b.failures = 0 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Limits of files. docs/reference/limits.md lists them.
+// Size and time limits for reading files. docs/reference/limits.md lists them.
 const (
 	maxFileBytes       = 16 << 20
 	maxReferencedBytes = 4 << 20
@@ -20,8 +20,8 @@ const (
 // ErrLimit means that a file is too large, too complex or too slow to read.
 var ErrLimit = errors.New("exceeds the limit")
 
-// Read returns the text of a file of up to 16 MiB, decoded by [Decode]. It waits for a pipe
-// without a timeout, so it is for paths that the operator passes to the process.
+// Read returns the text of a file of up to 16 MiB, decoded by [Decode]. It can block forever on
+// a named pipe, so use it only for paths that the operator passes to the process.
 func Read(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -37,7 +37,7 @@ func Read(path string) ([]byte, error) {
 func ReadReferenced(path string) ([]byte, error) { return readWithin(path, pipeTimeout) }
 
 func readWithin(path string, timeout time.Duration) ([]byte, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a named pipe would wait for a writer
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening a named pipe waits for a writer
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,8 @@ func readWithin(path string, timeout time.Duration) ([]byte, error) {
 type pipeReader struct {
 	file     *os.File
 	deadline time.Time
-	// needsWriter is set until a pipe delivers data. A pipe without a writer reads as empty.
+	// needsWriter is true until a named pipe delivers its first data. Until then Read retries
+	// on EOF, because a pipe also returns EOF if no writer has opened it yet.
 	needsWriter bool
 }
 

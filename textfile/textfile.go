@@ -37,7 +37,8 @@ func Decode(text []byte) []byte {
 	return out
 }
 
-// Check returns an [ErrEncoding] with the first line that is not UTF-8.
+// Check returns an [ErrEncoding] if text is not valid UTF-8. The error contains the number of
+// the first invalid line.
 func Check(text []byte) error {
 	if utf8.Valid(text) {
 		return nil

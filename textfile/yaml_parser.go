@@ -12,32 +12,35 @@ import (
 )
 
 // Limits for a YAML file, listed in docs/reference/limits.md. The YAML library has no limits of
-// its own. It stores the full path of each node, and takes quadratic time in the number of
+// its own, and a small file can be expensive to parse: the library stores the full path (such
+// as $.a.b[0]) of each node, and its running time grows quadratically with the number of
 // mapping keys and empty values.
 const (
 	maxYAMLBytes      = 4 << 20
 	maxYAMLIndicators = 250_000
 	maxYAMLDepth      = 100
-	maxYAMLKeys       = 10_000 // per block mapping; large mappings share the limit
-	maxYAMLEmpty      = 5000   // per document
-	maxYAMLPathBytes  = 32 << 20
-	maxAliasNodes     = 500_000
-	maxAliasBytes     = 16 << 20
+	// maxYAMLKeys limits the keys in one block mapping. The limit is lower if a file has
+	// several large mappings, because their quadratic parsing costs are added up.
+	maxYAMLKeys      = 10_000
+	maxYAMLEmpty     = 5000 // keys or list entries without a value, per document
+	maxYAMLPathBytes = 32 << 20
+	maxAliasNodes    = 500_000
+	maxAliasBytes    = 16 << 20
 )
 
-// yamlIndicators are the characters that can start or end a token. Their number bounds the
-// memory of the lexer, which cannot be stopped.
+// yamlIndicators are the characters that can start or end a YAML token. They are counted in
+// advance to limit the lexer's memory use, because the lexer cannot be interrupted.
 const yamlIndicators = "[]{},:-?&*!#'\"\n\r"
 
-// YAMLParser parses the documents of one file within limits that they share. The zero value
-// is ready to use.
+// YAMLParser parses the YAML documents of one file, and applies the size and complexity limits
+// to their total. The zero value is ready to use.
 type YAMLParser struct {
 	bytes, indicators, pathBytes, keyPairs int
 	aliased                                yamlSize
 }
 
-// Parse parses text, which starts after skippedLines lines of its file. The error contains no
-// value from the text.
+// Parse parses a part of a YAML file. skippedLines is the number of lines before that part, and
+// is added to line numbers. Errors never quote values from the text.
 func (p *YAMLParser) Parse(text string, skippedLines int) (*ast.File, error) {
 	if err := p.checkText(text); err != nil {
 		return nil, err
@@ -77,29 +80,32 @@ func errYAMLLimit(t *token.Token, limit int, unit string) error {
 	return fmt.Errorf("line %d %w of %d %s", t.Position.Line, ErrLimit, limit, unit)
 }
 
-// yamlCollection is an open mapping or sequence.
+// yamlCollection is a YAML mapping or sequence whose end has not been reached yet.
 type yamlCollection struct {
 	flow bool
-	// mapping is set for a flow mapping, and keyed after the colon of its current entry.
+	// The mapping field is true for a flow mapping ({...}). The keyed field is true once the
+	// colon of its current entry has been read.
 	mapping, keyed bool
-	indent         int // 0 for a flow collection
+	indent         int // indentation rank of a block collection; 0 for [...] or {...}
 	entries        int
-	path           int // length of the path of its current entry
+	path           int // length of the current entry's path, such as $.a.b[0]
 }
 
-// yamlStack holds the open collections. The first one stands for the document.
+// yamlStack holds the mappings and sequences that enclose the current token, outermost first.
+// Element 0 represents the document itself.
 type yamlStack []yamlCollection
 
 func (s yamlStack) top() *yamlCollection { return &s[len(s)-1] }
 
 // addEntry counts an entry of the innermost collection.
 func (s yamlStack) addEntry(keyLength int) {
-	const separator = 4 // about the length of an index in a path
+	const separator = 4 // approximate bytes that "." or "[12]" adds to a path
 	s.top().entries++
 	s.top().path = s[len(s)-2].path + separator + keyLength
 }
 
-// enterBlock closes the block collections that are indented further, and opens one if needed.
+// enterBlock pops the block mappings and sequences that are indented deeper than the given
+// indentation. It then pushes a new one, unless one is already open at that indentation.
 func (s yamlStack) enterBlock(indent int) yamlStack {
 	for !s.top().flow && s.top().indent > indent {
 		s = s[:len(s)-1]
@@ -110,7 +116,7 @@ func (s yamlStack) enterBlock(indent int) yamlStack {
 	return s
 }
 
-// leaveFlow closes the innermost flow collection, if there is one.
+// leaveFlow pops the innermost [...] or {...} collection, if there is one.
 func (s yamlStack) leaveFlow() yamlStack {
 	for i := len(s) - 1; i > 0; i-- {
 		if s[i].flow {
@@ -125,8 +131,9 @@ type yamlStructure struct {
 	stack     yamlStack
 	node      *token.Token // the first token of the current scalar or key, such as its anchor
 	keyLength int
-	keyPairs  int // pairs of keys within block mappings
-	// entries counts the collection entries, and values counts the non-empty ones.
+	keyPairs  int // sum of n*(n-1)/2 over block mappings of n keys: the parsing cost
+	// These fields count all mapping and sequence entries, and those that have a value. The
+	// difference is the number of empty values.
 	entries, values int
 }
 
@@ -141,14 +148,14 @@ func (s *yamlStructure) addToken(t *token.Token) {
 	case token.SequenceEndType, token.MappingEndType:
 		s.stack = s.stack.leaveFlow()
 	case token.CollectEntryType:
-		if top := s.stack.top(); top.mapping && !top.keyed { // {a, b}
+		if top := s.stack.top(); top.mapping && !top.keyed { // a key without a value, as in {a, b}
 			s.entries, s.values = s.entries+1, s.values-1
 		}
 		if s.stack.top().keyed = false; depth > 1 {
 			s.stack.addEntry(0)
 		}
 	case token.SequenceEntryType, token.MappingKeyType:
-		s.stack = s.stack.enterBlock(2*t.Position.Column + 1) // deeper than a key in the same column
+		s.stack = s.stack.enterBlock(2*t.Position.Column + 1) // +1 nests a "-" under a key in the same column
 		s.stack.addEntry(0)
 		s.entries++
 	case token.MappingValueType:
@@ -166,7 +173,8 @@ func (s *yamlStructure) addToken(t *token.Token) {
 	}
 }
 
-// addKey makes the current scalar a key.
+// addKey handles a colon: the preceding scalar, which was counted as a value, is counted as a
+// mapping key instead.
 func (s *yamlStructure) addKey(colon *token.Token) {
 	if s.entries++; s.node != nil {
 		s.values--
@@ -181,7 +189,8 @@ func (s *yamlStructure) addKey(colon *token.Token) {
 	s.keyPairs += s.stack.top().entries - 1
 }
 
-// checkStructure checks the tokens of a document, because the parser cannot be stopped.
+// checkStructure enforces the nesting and size limits on a document's tokens. It runs before
+// parsing, because the parser cannot be interrupted.
 func (p *YAMLParser) checkStructure(tokens token.Tokens) error {
 	s := yamlStructure{stack: yamlStack{{}}, keyPairs: p.keyPairs}
 	for _, t := range tokens {
@@ -191,7 +200,7 @@ func (p *YAMLParser) checkStructure(tokens token.Tokens) error {
 		case len(s.stack)-1 > maxYAMLDepth:
 			return errYAMLLimit(t, maxYAMLDepth, "levels of nesting")
 		case p.keyPairs > maxYAMLKeys*maxYAMLKeys/2:
-			return errYAMLLimit(t, maxYAMLKeys, "keys in a mapping, which large mappings share")
+			return errYAMLLimit(t, maxYAMLKeys, "keys in a mapping (fewer if the file has several large mappings)")
 		case s.entries-s.values > maxYAMLEmpty:
 			return errYAMLLimit(t, maxYAMLEmpty, "empty values in a document")
 		case p.pathBytes > maxYAMLPathBytes:
@@ -209,11 +218,12 @@ func (s *yamlSize) add(other yamlSize) {
 	s.bytes += other.bytes
 }
 
-// aliasCounter sums what aliases expand to, without expanding them.
+// aliasCounter computes the size that YAML aliases would have if expanded, without expanding
+// them.
 type aliasCounter struct {
 	anchors map[string]yamlSize
-	total   yamlSize  // all nodes visited so far
-	aliased *yamlSize // the part that comes from aliases, in the whole file
+	total   yamlSize  // expanded size of all nodes visited so far
+	aliased *yamlSize // expanded size of all aliases in the file so far
 	err     error
 }
 

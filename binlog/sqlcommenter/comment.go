@@ -5,9 +5,9 @@ import "strings"
 // span is the byte range of a comment's text within a statement.
 type span struct{ from, to int }
 
-// findComments returns the comments of a statement. valid is false if the statement is invalid
-// in this mode: it has an unterminated quote or comment, unbalanced parentheses, or a backslash
-// outside quotes.
+// findComments returns the /* */ comments of a statement. It returns false if the statement is
+// invalid under r's sql_mode and character set: it has an unterminated quote or comment,
+// unbalanced parentheses, or a backslash outside quotes.
 func (r scanMode) findComments(text string) (found []span, valid bool) {
 	depth := 0
 	for i := 0; i < len(text); {
@@ -87,9 +87,9 @@ func isExecutable(comment string) bool {
 	return strings.HasPrefix(comment, "!") || strings.HasPrefix(comment, "M!") || strings.HasPrefix(comment, "+")
 }
 
-// hasUnambiguousEnd reports whether an executable comment ends at the same offset whether or
-// not the server executes it, which depends on the server version. Scanning stops at an
-// ambiguous comment.
+// hasUnambiguousEnd reports whether the first "*/" certainly ends an executable comment (/*!
+// ... */). If the comment contains quotes or comment markers, its end depends on whether the
+// server version executes it, so the caller stops scanning.
 func hasUnambiguousEnd(code string) bool {
 	return !strings.ContainsAny(code, "'\"`#") && !strings.Contains(code, "--") && !strings.Contains(code, "/*")
 }

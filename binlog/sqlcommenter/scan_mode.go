@@ -20,14 +20,16 @@ const (
 	modeNoBackslashEscapes = 1 << 20
 )
 
-// scanMode is one combination of the settings that affect scanning.
+// scanMode is one combination of the sql_mode flags and character set that affect how SQL is
+// tokenized.
 type scanMode struct {
 	escapes    bool // a backslash in a string escapes the next byte
 	ansiQuotes bool // "…" is an identifier, in which a backslash is literal
 	charset    charset
 }
 
-// candidateModes returns the modes in which the server may have scanned text.
+// candidateModes returns each combination of sql_mode and character set with which the server
+// may have tokenized the statement. There is only one if the session's settings are known.
 func (s Session) candidateModes(text string) []scanMode {
 	if s.Known {
 		return []scanMode{{
@@ -50,7 +52,8 @@ func (s Session) candidateModes(text string) []scanMode {
 	return modes
 }
 
-// findComments returns the comments that are found in every mode in which text is valid.
+// findComments scans the statement with each possible sql_mode and character set, and returns
+// only the comments that all successful scans agree on.
 func (s Session) findComments(text string) (common []span) {
 	anyValid := false
 	for _, mode := range s.candidateModes(text) {
@@ -66,8 +69,9 @@ func (s Session) findComments(text string) (common []span) {
 	return common
 }
 
-// intersectSpans returns the spans that are in both sorted lists, reusing a. It runs in linear
-// time, because untrusted text may contain very many apparent comments.
+// intersectSpans returns the byte ranges that are in both sorted lists, overwriting the first
+// list. It runs in linear time, because an untrusted string literal may contain very many
+// sequences that look like comments.
 func intersectSpans(a, b []span) []span {
 	return slices.DeleteFunc(a, func(c span) bool {
 		for len(b) > 0 && b[0].from < c.from {
@@ -112,7 +116,7 @@ func (c charset) charWidth(s string) int {
 // inlined.
 func (c charset) multibyteWidth(s string) int {
 	a, b := s[0], s[1]
-	first, last := false, byte(0xfe) // whether a is a lead byte, and the highest valid trail byte
+	first, last := false, byte(0xfe) // first: s[0] is a lead byte; last: highest valid second byte
 	switch c {
 	case gbk:
 		first = a >= 0x81 && a <= 0xfe

@@ -14,8 +14,8 @@ const MaxValue = 1024
 
 // Values returns the value of each named tag in a statement's comments, with "" for a missing
 // tag. It returns nil if all are missing. The first occurrence of a tag wins. A value longer
-// than [MaxValue] is omitted, and its name is returned in long. Values that are empty, contain
-// control characters or are not valid UTF-8 are ignored.
+// than [MaxValue] is omitted, and the second result is the name of its tag. Values that are
+// empty, contain control characters or are not valid UTF-8 are ignored.
 func Values(text string, s Session, names []string) (values []string, long string) {
 	if !strings.Contains(text, "/*") {
 		return nil, ""
@@ -81,9 +81,10 @@ func cutValue(s string) (value, after string, ok bool) {
 
 func unescapeQuotes(s string) string { return strings.ReplaceAll(s, `\'`, `'`) }
 
-// percentDecode decodes s, or returns "" if it is invalid. It rejects non-ASCII bytes, which
-// would be in the client's character set. It accepts doubled percent signs: Python libraries
-// write them, and the driver collapses them only in statements with parameters.
+// percentDecode decodes a URL-encoded string, or returns "" if it is invalid. It rejects
+// unencoded non-ASCII bytes, because they may not be UTF-8. It treats "%%" as "%", because
+// Python's sqlcommenter libraries double percent signs, and the database driver undoes that
+// only in statements with parameters.
 func percentDecode(s string) string {
 	if strings.IndexFunc(s, func(r rune) bool { return r >= utf8.RuneSelf }) >= 0 {
 		return ""

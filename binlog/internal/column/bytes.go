@@ -108,8 +108,8 @@ func decodeText(c *Decoder, r *Cursor, v *event.Value) error {
 	return nil
 }
 
-// decodeJSON converts a binary JSON value to text. A value that is the same in both images is
-// converted only once.
+// decodeJSON converts a binary JSON value to text. A value that is the same in a row's before
+// and after images is converted only once.
 func decodeJSON(c *Decoder, r *Cursor, v *event.Value) error {
 	b, ok := c.readPrefixed(r)
 	if !ok {
@@ -149,8 +149,9 @@ func (c *Cursor) formatDocument(b []byte, v *event.Value) error {
 // KeepBinary makes the decoder of a JSON column return the binary document instead of its text.
 func (c *Decoder) KeepBinary() { c.Decode, c.kind = decodeBytes, event.JSON }
 
-// PrintJSON turns the binary JSON of both images into text. If differs is true, after
-// contains the diffs of a partial update.
+// PrintJSON converts a column's before and after values from binary JSON to text. If the last
+// argument is true, the after value holds the diffs of a partial update, which are applied to
+// the before value.
 func (c *Cursor) PrintJSON(before, after *event.Value, differs bool) error {
 	var err error
 	switch {

@@ -9,18 +9,19 @@ import (
 // charset is a character set of the server. It is immutable.
 type charset struct {
 	// transcode appends src to dst as UTF-8. Like the server, it writes '?' for a character
-	// without a Unicode mapping. It is nil for UTF-8 character sets, which are not validated
-	// here because the encoder scans the text anyway.
+	// without a Unicode mapping. It is nil for UTF-8 character sets, whose text is not
+	// validated here because the Kafka record encoder scans it anyway.
 	transcode func(dst, src []byte) []byte
-	// ascii is true if text that has only bytes below 0x80 is ASCII.
+	// ascii is true if the character set is ASCII-compatible, so text with only bytes below
+	// 0x80 needs no conversion.
 	ascii bool
 }
 
-// charsetNamed returns the character set with the given MySQL name. It fails for character sets
-// that are newer than the embedded tables.
+// charsetNamed returns the character set with the given MySQL name. It fails for non-Unicode
+// character sets that are missing from charsets.bin.
 //
-// Text is converted as a SELECT would convert it for a utf8mb4 client, even if Java maps a
-// character differently, so that snapshots and the stream agree.
+// The conversion matches that of a SELECT by a utf8mb4 client, so that snapshot rows and binlog
+// rows agree. It may differ from Java's conversion for some characters.
 func charsetNamed(name string) (*charset, error) {
 	switch name {
 	case "utf8mb4", "utf8mb3", "utf8":
@@ -38,8 +39,8 @@ func charsetNamed(name string) (*charset, error) {
 	return nil, fmt.Errorf("character set %q is not supported", name)
 }
 
-// ToUTF8 converts text from the named character set. If that is UTF-8, it returns text
-// unchanged. If it is unknown, it returns text and an error.
+// ToUTF8 converts text from the named character set to UTF-8. If the character set is unknown,
+// it returns the unchanged text and an error.
 func ToUTF8(charsetName, text string) (string, error) {
 	c, err := charsetNamed(charsetName)
 	if err != nil || c.transcode == nil {

@@ -6,8 +6,9 @@ import (
 	"cdcd/schema"
 )
 
-// Literals holds a session's character sets as collation ids, or 0 if not logged. It implements
-// [schema.Encoder].
+// Literals recovers the original bytes of string literals in DDL. It holds the session's
+// character_set_client and character_set_connection as collation ids, or 0 if not logged. It
+// implements [schema.Encoder].
 type Literals struct{ Client, Connection uint16 }
 
 // Encode converts a literal from UTF-8 back to the connection character set, or to the client
@@ -18,23 +19,23 @@ func (l Literals) Encode(literal string, asSent bool) ([]byte, bool) {
 	if asSent || connection == "binary" {
 		connection = client
 	}
-	if l.Client == 0 || client == "binary" { // the text was not converted
+	if l.Client == 0 || client == "binary" { // the statement was never converted to UTF-8
 		return []byte(literal), true
 	}
 	cs, err := charsetNamed(connection)
-	if err != nil { // assume that a newer server's character set is ASCII-compatible
+	if err != nil { // assume that an unknown character set is ASCII-compatible
 		return []byte(literal), isASCII([]byte(literal))
 	}
 	return cs.encode(literal)
 }
 
-// encode converts text from UTF-8 to c. It returns false if a character has no code, several
-// codes, or a code longer than two bytes.
+// encode converts text from UTF-8 to character set c. It returns false if a character has no
+// encoding in c, more than one, or one longer than two bytes.
 func (c *charset) encode(text string) ([]byte, bool) {
 	if c.transcode == nil || c.ascii && isASCII([]byte(text)) {
 		return []byte(text), true
 	}
-	codes := map[rune][]byte{} // nil for a character with several codes
+	codes := map[rune][]byte{} // each character's encoding; nil if it has more than one
 	addCode := func(code ...byte) {
 		character := c.transcode(nil, code)
 		r, size := utf8.DecodeRune(character)

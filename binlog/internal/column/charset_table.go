@@ -16,14 +16,16 @@ var charsetTables string
 // charTable converts one character set to Unicode. Its fields are substrings of charsetTables;
 // unused ones are empty.
 type charTable struct {
-	blocks string // code points, in blocks of 32
+	blocks string // code points of multibyte characters, in blocks of 32
 	single string // code points of one-byte characters
-	double string // block indexes of two-byte characters, starting at 0x8000
-	triple string // block indexes of three-byte characters, which start with 0x8F
-	quad   string // four-byte characters: a count, followed by the ranges
+	double string // block number for each 32 two-byte codes from 0x8000
+	triple string // block number for each 32 three-byte codes (lead byte 0x8F)
+	// quad maps the four-byte codes of GB18030. It holds the number of ranges, followed by the
+	// first index and first code point of each range.
+	quad string
 }
 
-// Sizes in charsetTables, whose unit is a word of two bytes.
+// Sizes in bytes of one 16-bit entry of charsetTables, and of one block of 32 entries.
 const (
 	wordSize  = 2
 	blockSize = 32 * wordSize
@@ -98,8 +100,8 @@ func (t *charTable) lookupPair(index string, a, b byte) rune {
 	return wordAt(t.blocks, int(wordAt(index, code/32))*32+code%32)
 }
 
-// decodeFourByte decodes a four-byte GB18030 sequence. These sequences number, in Unicode
-// order, the characters that have no shorter code. The supplementary planes start at
+// decodeFourByte decodes a four-byte GB18030 sequence. Each sequence encodes an index into the
+// characters that have no shorter encoding, in Unicode order. The supplementary planes start at
 // 0x90308130.
 func (t *charTable) decodeFourByte(src []byte) (r rune, n int) {
 	if len(src) < 4 {

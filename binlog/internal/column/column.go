@@ -17,7 +17,7 @@ type Decoder struct {
 	fastPath fastPath
 	kind     event.Kind // the kind that decodeUint, decodeBytes and decodeText return
 	size     int        // size in bytes of the value or of its length prefix
-	fsp      int        // fraction digits of temporal types
+	fsp      int        // fractional seconds precision of temporal types
 	members  int        // number of ENUM or SET labels
 	charset  *charset
 	decimal  decimal.Layout
@@ -28,9 +28,9 @@ type fastPath uint8
 
 const (
 	noFastPath fastPath = iota
-	fastInt             // decodeInt
-	fastUint            // decodeUint
-	fastBytes           // decodeBytes
+	fastInt             // inlined version of decodeInt
+	fastUint            // inlined version of decodeUint
+	fastBytes           // inlined version of decodeBytes
 )
 
 // decodeFunc decodes one non-NULL value from the cursor into v. Errors never contain the value.
@@ -55,7 +55,7 @@ func Compile(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i i
 	return c, nil
 }
 
-// compile chooses the decoding function by the type on the wire.
+// compile chooses the decoding function by the column's type code in the binlog.
 func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	switch w.Type {
 	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong:
@@ -80,7 +80,7 @@ func (c *Decoder) compile(def *schema.Column, w schema.WireColumn) error {
 	return nil
 }
 
-// Fits reports whether a column of type t may be logged with wire type w.
+// Fits reports whether a column of SQL type t may appear in the binlog with type code w.
 func Fits(t schema.Type, w uint8) bool {
 	switch t {
 	case schema.TypeBool, schema.TypeTinyInt:
@@ -93,7 +93,7 @@ func Fits(t schema.Type, w uint8) bool {
 		return w == schema.WireLong
 	case schema.TypeBigInt:
 		return w == schema.WireLongLong
-	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal: // FLOAT(25) is a DOUBLE, REAL may be a FLOAT
+	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal: // FLOAT(25) is stored as DOUBLE, and REAL as either type
 		return w == schema.WireFloat || w == schema.WireDouble
 	case schema.TypeDecimal:
 		return w == schema.WireNewDecimal
@@ -120,12 +120,12 @@ func Fits(t schema.Type, w uint8) bool {
 	case schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText,
 		schema.TypeTinyBlob, schema.TypeBlob, schema.TypeMediumBlob, schema.TypeLongBlob:
 		return isBlob(w)
-	case schema.TypeJSON: // MariaDB: a LONGTEXT
+	case schema.TypeJSON: // MariaDB stores JSON as LONGTEXT
 		return w == schema.WireJSON || isBlob(w)
 	case schema.TypeGeometry, schema.TypePoint, schema.TypeLineString, schema.TypePolygon, schema.TypeMultiPoint,
 		schema.TypeMultiLineString, schema.TypeMultiPolygon, schema.TypeGeometryCollection:
 		return w == schema.WireGeometry
-	case schema.TypeVector: // MariaDB: a VARBINARY
+	case schema.TypeVector: // MariaDB logs VECTOR as VARBINARY
 		return w == schema.WireVector || w == schema.WireVarchar
 	case schema.TypeUUID, schema.TypeInet4, schema.TypeInet6:
 		return w == schema.WireString
@@ -147,7 +147,7 @@ func isBlob(w uint8) bool {
 func checkMetadata(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) error {
 	if meta.Unsigned != nil && IsNumeric(w.Type) && w.Type != schema.WireYear &&
 		meta.Unsigned[i] != (def.Unsigned || def.Zerofill) {
-		return fmt.Errorf("%w: only one of them is UNSIGNED", errColumnType)
+		return fmt.Errorf("%w: the column is UNSIGNED in only one of them", errColumnType)
 	}
 	if meta.Collations == nil || !isText(def.Type) {
 		return nil
@@ -158,7 +158,8 @@ func checkMetadata(def *schema.Column, w schema.WireColumn, meta *schema.Metadat
 	return nil
 }
 
-// IsNumeric reports whether a table map has a signedness bit for a wire type.
+// IsNumeric reports whether binlog type code t is numeric, meaning that TABLE_MAP metadata has
+// a signedness bit for such columns.
 func IsNumeric(t uint8) bool {
 	switch t {
 	case schema.WireTiny, schema.WireShort, schema.WireInt24, schema.WireLong, schema.WireLongLong,

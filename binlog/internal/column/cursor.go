@@ -15,7 +15,7 @@ var ErrRowShort = errors.New("the row image is shorter than its table map requir
 // Cursor reads values off the row images of an event.
 type Cursor struct {
 	Data       []byte // the unread bytes of the images
-	Escapes    bool   // produce JSON in event.Escaped form if possible
+	Escapes    bool   // pre-escape JSON values for embedding in a JSON string
 	*Workspace        // borrowed from a pool while rows are read
 }
 
@@ -25,11 +25,11 @@ type Workspace struct {
 	documents []printedDocument // cached JSON text, because most updates do not change JSON columns
 }
 
-// printedDocument is the binary JSON of a column, and its text.
+// printedDocument caches the conversion of one column's value from binary JSON to text.
 type printedDocument struct {
 	column       *Decoder
 	binary, text []byte
-	form         uint64 // as in event.Value.Num
+	form         uint64 // event.Escaped if the text is pre-escaped, otherwise 0
 }
 
 // Take returns the next n bytes.
@@ -68,8 +68,8 @@ func (c *Cursor) readBigEndian(n int) (uint64, bool) {
 	return binary.BigEndian.Uint64(full[:]), ok
 }
 
-// scratchFrom returns the scratch buffer from offset start. The result stays valid for the
-// current row, even if the buffer is reallocated.
+// scratchFrom returns c.scratch[start:]. The result stays valid for the current row, even if a
+// later append reallocates the buffer.
 func (c *Cursor) scratchFrom(start int) []byte {
 	return c.scratch[start:len(c.scratch):len(c.scratch)]
 }
@@ -108,7 +108,8 @@ func (c *Cursor) FullImage(columns []Decoder, nulls []byte, out []event.Value) e
 	return nil
 }
 
-// Borrow resets the workspace for a new row, taking one from pool if needed.
+// Borrow resets the cursor's conversion buffers for a new row. It takes a [Workspace] from the
+// pool if the cursor has none.
 func (c *Cursor) Borrow(pool *sync.Pool) {
 	if c.Workspace == nil {
 		c.Workspace = pool.Get().(*Workspace)
@@ -116,7 +117,8 @@ func (c *Cursor) Borrow(pool *sync.Pool) {
 	c.scratch, c.documents = c.scratch[:0], c.documents[:0]
 }
 
-// maxKeptScratch is the largest scratch space that is kept for later events.
+// maxKeptScratch is the capacity in bytes above which a conversion buffer is discarded instead
+// of pooled.
 const maxKeptScratch = 1 << 20
 
 // Release returns the workspace to pool after the last row.

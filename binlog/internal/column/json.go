@@ -31,16 +31,17 @@ const maxJSONDepth = 100
 
 var errJSON = errors.New("the binary JSON is malformed")
 
-// appendJSON appends the text of a binary JSON document as Debezium prints it
-// in the stream: no white space, keys as stored, numbers in plain notation.
-// Time and output are linear in the size of b, whatever it holds.
+// appendJSON appends the text of a binary JSON document as Debezium formats it for binlog rows:
+// no white space, keys in stored order, and numbers without exponents. The running time and the
+// output size are linear in len(b), even for corrupt input.
 func appendJSON(dst, b []byte) ([]byte, error) {
 	j := jsonPrinter{mark: plainMark}
 	return j.printDocument(dst, b)
 }
 
-// appendEscapedJSON is like appendJSON, but produces the [event.Escaped] form. If the document
-// cannot be written in that form, it appends nothing and returns false.
+// appendEscapedJSON is like appendJSON, but escapes the text for embedding in a JSON string
+// ([event.Escaped]). If the document contains invalid UTF-8 or a four-byte character, it
+// appends nothing and returns false.
 func appendEscapedJSON(dst, b []byte) ([]byte, bool, error) {
 	j := jsonPrinter{mark: escapedMark}
 	out, err := j.printDocument(dst, b)
@@ -59,16 +60,17 @@ func (j *jsonPrinter) printDocument(dst, b []byte) ([]byte, error) {
 	return j.dst, err
 }
 
-// jsonPrinter prints one document.
+// jsonPrinter converts one binary JSON document to text.
 type jsonPrinter struct {
 	dst   []byte
 	depth int
 	mark  quoteMark
-	// needsEncoder is set if a string contains a character that the record encoder must escape.
+	// needsEncoder is set if a string contains invalid UTF-8 or a four-byte character. Escaping
+	// the document must then be left to the Kafka record encoder.
 	needsEncoder bool
-	// unclaimed counts the document's bytes that no value has used yet. Valid values do not
-	// overlap, so a negative count means that the document refers to bytes twice and could
-	// expand without limit.
+	// unclaimed is the document's size minus the bytes consumed so far. Values in a valid
+	// document do not overlap, so it becomes negative only if a corrupt document refers to the
+	// same bytes twice. Such a document is rejected, because its text could grow without limit.
 	unclaimed int
 }
 
@@ -98,13 +100,14 @@ func (j *jsonPrinter) printValue(t byte, b []byte) error {
 }
 
 // jsonContainer is a binary JSON object or array. Its layout is: member count, size, key
-// entries (objects only), value entries (type and offset), keys and values. Counts and offsets
-// have width bytes. Offsets are relative to b, which is the whole container.
+// entries (objects only), value entries (type and offset), keys and values. The width field is
+// the size of each count and offset, 2 or 4 bytes. Offsets are relative to b, which is the
+// whole container.
 type jsonContainer struct {
 	b      []byte
 	width  int
 	n      int
-	values int // offset of the value entries
+	values int // offset in b of the first (type, offset) value entry
 	object bool
 }
 
@@ -151,7 +154,7 @@ func (c *jsonContainer) parseHeader(t byte, b []byte) error {
 	return nil
 }
 
-// uintAt reads the number of c.width bytes at i.
+// uintAt reads an unsigned integer of c.width bytes at offset i in c.b.
 func (c *jsonContainer) uintAt(i int) int {
 	if c.width == 2 {
 		return int(binary.LittleEndian.Uint16(c.b[i:]))
@@ -159,8 +162,8 @@ func (c *jsonContainer) uintAt(i int) int {
 	return int(binary.LittleEndian.Uint32(c.b[i:]))
 }
 
-// printMembers prints a container. Keys, short strings and literals make up most of a document,
-// so they are handled inline.
+// printMembers prints a JSON object or array. Keys, short strings and literals make up most of
+// a document, so they are handled inline for speed.
 func (j *jsonPrinter) printMembers(c *jsonContainer) error {
 	separator, closing := bracketPair(c.object)
 	b, dst := c.b, j.dst
@@ -203,8 +206,8 @@ func (j *jsonPrinter) printMembers(c *jsonContainer) error {
 	return nil
 }
 
-// valueAt returns the type and the unchecked offset of value i. A small value is stored in its
-// entry.
+// valueAt returns the type of value i and its offset in c.b, which the caller must
+// bounds-check. A small value is stored inline in the entry's offset field.
 func (c *jsonContainer) valueAt(i int) (t byte, at int) {
 	entry := c.values + i*(1+c.width)
 	if t = c.b[entry]; t-jsonLiteral <= byte(c.width) { // literals and integers that fit in c.width bytes
@@ -213,7 +216,7 @@ func (c *jsonContainer) valueAt(i int) (t byte, at int) {
 	return t, c.uintAt(entry + 1)
 }
 
-// keyAt returns the unchecked offset and length of key i.
+// keyAt returns the offset in c.b and the length of key i. The caller must bounds-check them.
 func (c *jsonContainer) keyAt(i int) (start, n int) {
 	entry := 2*c.width + i*(c.width+2)
 	return c.uintAt(entry), int(binary.LittleEndian.Uint16(c.b[entry+c.width:]))

@@ -90,7 +90,8 @@ func (d *jsonDiff) apply(j *jsonPrinter, root *jsonNode) error {
 	return d.applyToParent(j, parent, &d.path[len(d.path)-1])
 }
 
-// resolveLeg expands a container and returns the index of the member that leg selects.
+// resolveLeg returns the index of the member of n that one step of a JSON path selects. It
+// first parses n's members if needed.
 func (n *jsonNode) resolveLeg(j *jsonPrinter, leg *jsonLeg) (at int, found bool, err error) {
 	if leg.cell && !n.isArray() || !leg.cell && !n.isObject() {
 		return 0, false, errJSONDiffTarget
@@ -106,8 +107,8 @@ func (n *jsonNode) resolveLeg(j *jsonPrinter, leg *jsonLeg) (at int, found bool,
 	return at, found, nil
 }
 
-// applyToParent applies the diff to the member of parent that leg, the last leg of the path,
-// selects.
+// applyToParent inserts, replaces or removes the member of the parent object or array that the
+// last step of the diff's path selects.
 func (d *jsonDiff) applyToParent(j *jsonPrinter, parent *jsonNode, leg *jsonLeg) error {
 	at, found, err := parent.resolveLeg(j, leg)
 	switch {

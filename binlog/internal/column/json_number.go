@@ -9,8 +9,9 @@ import (
 	"cdcd/digits"
 )
 
-// printNumber prints a number of two, four or eight bytes. Eight-byte numbers are never stored
-// in their entry, so they count against j.unclaimed.
+// printNumber prints a binary JSON number of two, four or eight bytes. Only eight-byte numbers
+// are counted as consumed input (j.unclaimed), because smaller ones may be stored inline in
+// their container's header, which is already counted.
 func (j *jsonPrinter) printNumber(t byte, b []byte) error {
 	size := 8
 	switch t {
@@ -64,9 +65,9 @@ func (j *jsonPrinter) printDouble(f float64) error {
 	return nil
 }
 
-// appendFraction appends the shortest decimal form of a number below 1e7, with a fast path for
-// amounts with two decimal places. At most one decimal of up to 15 digits parses to a given
-// float64, so one that does is the shortest.
+// appendFraction appends the shortest decimal form of a number below 1e7. As a fast path for
+// monetary amounts, it first tries two decimal places. If that form converts back to f exactly,
+// it is the shortest, because no two decimals of up to 15 digits map to the same float64.
 func appendFraction(dst []byte, f float64) []byte {
 	abs := math.Abs(f)
 	cents := uint64(abs*100 + 0.5)
@@ -83,8 +84,8 @@ func appendFraction(dst []byte, f float64) []byte {
 	return dst
 }
 
-// fractionDigits returns how many decimals f has when written exactly: as many
-// as its binary fraction has bits.
+// fractionDigits returns the number of decimal places needed to print f exactly. It equals the
+// number of bits after the binary point.
 func fractionDigits(f float64) int {
 	b := math.Float64bits(f)
 	mantissa, exponent := b&(1<<52-1), int(b>>52&0x7ff)

@@ -105,8 +105,8 @@ func (j *jsonPrinter) printTime(hour, minute, second, micros int) {
 	}
 }
 
-// printPadded prints n zero-padded to width digits. A negative number is padded like a single
-// digit.
+// printPadded prints n zero-padded to the given width. A negative number gets width-1 zeros
+// before its minus sign, to match Debezium's output.
 func (j *jsonPrinter) printPadded(n, width int) {
 	for limit := int(decimal.Powers[width-1]); n < limit && limit > 1; limit /= 10 {
 		j.dst = append(j.dst, '0')

@@ -15,7 +15,7 @@ type jsonLeg struct {
 	cell    bool
 	key     []byte
 	index   int
-	fromEnd bool // index counts from the last cell
+	fromEnd bool // the index counts backwards, as in [last-3]
 }
 
 var errJSONPath = errors.New("cannot parse the path of a JSON diff")
@@ -54,7 +54,8 @@ func parseJSONLeg(s string) (leg jsonLeg, rest string, ok bool) {
 	}
 }
 
-// parseJSONMember reads a name: an ECMAScript identifier, or a JSON string.
+// parseJSONMember parses the member name after a dot in a JSON path: an ECMAScript identifier
+// or a quoted JSON string.
 func parseJSONMember(s string) (leg jsonLeg, rest string, ok bool) {
 	end := strings.IndexAny(s, jsonBlanks+".[*")
 	quoted := strings.HasPrefix(s, `"`)
@@ -93,7 +94,7 @@ func closingQuote(s string) int {
 	return -1
 }
 
-// isIdentifier reports whether a name needs no quotes.
+// isIdentifier reports whether a member name is valid in a JSON path without quotes.
 func isIdentifier(s string) bool {
 	for i, c := range s {
 		switch {
@@ -106,7 +107,8 @@ func isIdentifier(s string) bool {
 	return utf8.ValidString(s)
 }
 
-// parseJSONCell parses an array leg, starting after the opening bracket.
+// parseJSONCell parses an array index in a JSON path, such as [3] or [last-1]. s starts after
+// the opening bracket.
 func parseJSONCell(s string) (leg jsonLeg, rest string, ok bool) {
 	inner, rest, ok := strings.Cut(s, "]")
 	if !ok {

@@ -24,7 +24,8 @@ func (j *jsonPrinter) appendQuoted(dst, b []byte, start, end int) []byte {
 		le.PutUint64(out[n:n+word], w)
 		all, special = all|w, special|needsEscape(w)
 	}
-	before := uint(word-(end-at)) * 8 // bits of the last word that precede b[at]
+	// Load the eight bytes that end with the string, and shift out those that precede b[at].
+	before := uint(word-(end-at)) * 8
 	w := le.Uint64(b[end-word:end]) >> before
 	if special|needsEscape(w)<<before != 0 {
 		return j.appendQuotedSlow(dst, b[start:end])
@@ -40,8 +41,9 @@ func (j *jsonPrinter) appendQuoted(dst, b []byte, start, end int) []byte {
 
 const ones, highBits = 0x0101010101010101, 0x8080808080808080
 
-// needsEscape sets the top bit of the first byte of w that is a control character, a quote or a
-// backslash, and maybe of bytes after that.
+// needsEscape checks the eight bytes of w at once, and returns nonzero if one is a control
+// character, a quote or a backslash. In the result, the top bit of the first such byte is set;
+// later bytes may be false positives.
 func needsEscape(w uint64) uint64 {
 	return ((w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) &^ w & highBits
 }
@@ -55,7 +57,8 @@ func (j *jsonPrinter) checkRunes(s []byte) {
 	}
 }
 
-// quoteMark is a string delimiter of one or two bytes, stored little-endian.
+// quoteMark is the delimiter printed around JSON strings: a quote, or a backslash and a quote.
+// Its bytes are stored little-endian.
 type quoteMark struct {
 	bytes uint16
 	size  int
@@ -63,7 +66,7 @@ type quoteMark struct {
 
 var (
 	plainMark   = quoteMark{'"', 1}
-	escapedMark = quoteMark{'\\' | '"'<<8, 2} // used in [event.Escaped] documents
+	escapedMark = quoteMark{'\\' | '"'<<8, 2} // for documents that are embedded in a JSON string
 )
 
 func (m quoteMark) append(dst []byte) []byte {
@@ -86,8 +89,8 @@ func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 	return j.mark.append(append(dst, s[start:]...))
 }
 
-// appendEscape appends the escape sequence for c. If twice is true, the sequence is itself
-// escaped.
+// appendEscape appends the JSON escape sequence for c. With twice=true, the sequence is escaped
+// again, for a document that is embedded in a JSON string.
 func appendEscape(dst []byte, c byte, twice bool) []byte {
 	if dst = append(dst, '\\'); twice {
 		dst = append(dst, '\\')

@@ -10,12 +10,12 @@ import (
 // changes one of its descendants.
 type jsonNode struct {
 	t        byte
-	raw      []byte // begins with the value; may be longer
-	expanded bool   // members holds the contents, and raw is unused
+	raw      []byte // the value in binary JSON, possibly with trailing bytes
+	expanded bool   // the raw field has been parsed into the members field
 	members  []jsonMember
 }
 
-// jsonMember is an element of an array, or a value of an object under its key.
+// jsonMember is an array element, or a key and value of an object.
 type jsonMember struct {
 	key   []byte
 	value jsonNode
@@ -32,7 +32,8 @@ func newJSONNode(b []byte) (jsonNode, error) {
 func (n *jsonNode) isObject() bool { return n.t == jsonSmallObject || n.t == jsonLargeObject }
 func (n *jsonNode) isArray() bool  { return n.t == jsonSmallArray || n.t == jsonLargeArray }
 
-// expandMembers parses one level of a container and counts its bytes against j.unclaimed.
+// expandMembers parses the direct children of an object or array into n.members. It counts the
+// consumed bytes in j, which detects corrupt documents with overlapping values.
 func (n *jsonNode) expandMembers(j *jsonPrinter) error {
 	if n.expanded {
 		return nil
@@ -74,7 +75,8 @@ func (n *jsonNode) searchKey(key []byte) (int, bool) {
 	})
 }
 
-// readKey returns key i and counts its bytes against j.unclaimed.
+// readKey returns key i of an object. It counts the key's bytes as consumed, to detect corrupt
+// documents with overlapping values.
 func (j *jsonPrinter) readKey(c *jsonContainer, i int) ([]byte, error) {
 	start, n := c.keyAt(i)
 	if start+n > len(c.b) {
@@ -83,7 +85,8 @@ func (j *jsonPrinter) readKey(c *jsonContainer, i int) ([]byte, error) {
 	return c.b[start : start+n], j.claimBytes(n)
 }
 
-// printNode prints a node, whether expanded or still in binary form.
+// printNode prints a JSON value from its parsed members if a diff has changed it, and otherwise
+// from its binary form.
 func (j *jsonPrinter) printNode(n *jsonNode) error {
 	if !n.expanded {
 		return j.printValue(n.t, n.raw)

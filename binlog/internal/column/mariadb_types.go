@@ -11,11 +11,12 @@ import (
 )
 
 // MariaDB logs UUID, INET4 and INET6 as BINARY values in display order, without trailing zero
-// bytes. Addresses are converted to text here. A UUID keeps its logged bytes, because the
-// output format reproduces Debezium's padding. Source: MariaDB sql/sql_type_fixedbin.h;
+// bytes. IP addresses are converted to text here. A UUID is passed on as logged, so that the
+// record encoder can pad it as Debezium does. Source: MariaDB sql/sql_type_fixedbin.h;
 // plugin/type_uuid/sql_type_uuid.h, UUID::pack.
 
-// fixedBytes reads a value into dst and restores its trailing zero bytes.
+// fixedBytes reads a fixed-size value into dst and restores the trailing zero bytes that the
+// binlog omits.
 func (c *Decoder) fixedBytes(r *Cursor, dst []byte) error {
 	b, ok := c.readPrefixed(r)
 	if !ok {
@@ -50,10 +51,10 @@ func decodeInet6(c *Decoder, r *Cursor, v *event.Value) error {
 	return nil
 }
 
-// appendInet6 prints an address as the server does, so that a row looks the
-// same in a snapshot: unlike RFC 5952 it shortens a single zero word, and it
-// prints the deprecated form of an IPv4 address.
-// Source: MariaDB plugin/type_inet/sql_type_inet.cc, Inet6::to_string.
+// appendInet6 formats an IPv6 address as MariaDB does, so that binlog rows match snapshot rows.
+// Unlike RFC 5952, it shortens even a single zero group to "::", and it uses the deprecated
+// IPv4-compatible notation (::1.2.3.4). Source: MariaDB plugin/type_inet/sql_type_inet.cc,
+// Inet6::to_string.
 func appendInet6(dst, b []byte) []byte {
 	word := func(i int) uint16 { return binary.BigEndian.Uint16(b[2*i:]) }
 	gap, length := longestGap(word)
@@ -76,7 +77,8 @@ func appendInet6(dst, b []byte) []byte {
 	return dst
 }
 
-// longestGap returns the first of the longest runs of zero words, or -1.
+// longestGap returns the start and length of the longest run of zero groups in an IPv6 address,
+// preferring the first on a tie. The start is -1 if no group is zero.
 func longestGap(word func(int) uint16) (start, length int) {
 	start = -1
 	for i := 0; i < 8; i++ {

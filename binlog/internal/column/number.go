@@ -52,7 +52,8 @@ func decodeYear(_ *Decoder, r *Cursor, v *event.Value) error {
 	return nil
 }
 
-// compileBit reads the metadata of a BIT: whole bytes, and bits left over.
+// compileBit sets up decoding for a BIT column. Its metadata holds the width as a number of
+// whole bytes and a number of extra bits.
 func (c *Decoder) compileBit(w schema.WireColumn) error {
 	whole, left := int(w.Meta>>8), int(w.Meta&0xff)
 	c.size = whole + (left+7)/8
@@ -72,7 +73,8 @@ func decodeBit(c *Decoder, r *Cursor, v *event.Value) error {
 	return nil
 }
 
-// compileMembers prepares ENUM and SET, whose metadata is the size of a value.
+// compileMembers sets up decoding for an ENUM or SET column. Its metadata holds the size of a
+// value in bytes.
 func (c *Decoder) compileMembers(def *schema.Column, w schema.WireColumn) error {
 	c.size, c.members, c.Decode = int(w.Meta), len(def.Members), decodeEnum
 	largest := 2

@@ -15,8 +15,9 @@ const (
 	maxTimeHours    = 838
 )
 
-// compileTemporal chooses between the formats of MySQL 5.6 and later, whose
-// metadata is the number of fraction digits, and the older ones.
+// compileTemporal sets up decoding for a date or time column. For the storage formats of MySQL
+// 5.6 and later, it also checks that the logged fractional seconds precision matches the column
+// definition.
 func (c *Decoder) compileTemporal(def *schema.Column, w schema.WireColumn) error {
 	c.fsp = max(def.Scale, 0)
 	switch w.Type {
@@ -39,11 +40,12 @@ func (c *Decoder) compileTemporal(def *schema.Column, w schema.WireColumn) error
 	return nil
 }
 
-// fractionMicros is the microseconds in one unit of a fraction of n bytes.
+// fractionMicros[n] is the factor that converts fractional seconds stored in n bytes to
+// microseconds.
 var fractionMicros = [4]uint64{0, 10_000, 100, 1}
 
-// splitFraction splits n, whose low size bytes are fractional seconds, into its whole part and
-// microseconds.
+// splitFraction splits a packed time into its whole-second fields and its microseconds. The
+// size argument is the number of low bytes of n that hold fractional seconds.
 func splitFraction(n uint64, size int) (whole, micros uint64) {
 	bits := 8 * uint(size)
 	return n >> bits, n & (1<<bits - 1) * fractionMicros[size]
@@ -58,10 +60,10 @@ func decodeDate(_ *Decoder, r *Cursor, v *event.Value) error {
 	return setCivil(v, event.Date, event.Civil{Year: int(n >> 9), Month: int(n >> 5 & 15), Day: int(n & 31)})
 }
 
-// decodeTime2 reads one sign bit, set for positive times, one unused, 10 bits
-// of hour, 6 of minute, 6 of second, then the fraction, big-endian. The whole,
-// fraction included, is one number in two's complement.
-// Source: MySQL my_time.cc, my_time_packed_from_binary.
+// decodeTime2 decodes a big-endian TIME2 value: a sign bit (set if positive), an unused bit, 10
+// bits of hour, 6 of minute, 6 of second, and the fractional seconds. A negative time is the
+// two's complement of all these fields together. Source: MySQL my_time.cc,
+// my_time_packed_from_binary.
 func decodeTime2(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.readBigEndian(3 + c.size)
 	if !ok {

@@ -13,8 +13,8 @@ import (
 // MariaDB's fractional formats use the same type codes, so only the column definition
 // identifies them. Source: MariaDB sql/field.cc, Field_time_hires and related classes.
 
-// compileOldTemporal sets up decoding for the old TIMESTAMP, TIME and DATETIME types (7, 11 and
-// 12).
+// compileOldTemporal sets up decoding for the TIMESTAMP, TIME and DATETIME formats from before
+// MySQL 5.6 (type codes 7, 11 and 12).
 func (c *Decoder) compileOldTemporal(w schema.WireColumn) error {
 	if c.fsp > 6 {
 		return fmt.Errorf("%w: invalid fractional seconds precision %d", errColumnType, c.fsp)
@@ -78,11 +78,11 @@ func decodeTimestampOld(_ *Decoder, r *Cursor, v *event.Value) error {
 	return setTimestamp(v, n, 0)
 }
 
-// microsPerUnit returns the microseconds in one unit of the last fraction digit.
+// microsPerUnit returns the column's resolution in microseconds, for example 1000 for TIME(3).
 func (c *Decoder) microsPerUnit() uint64 { return decimal.Powers[6-c.fsp] }
 
-// decodeTimeHires reads the time in units of the last fraction digit, shifted
-// by the largest time, big-endian.
+// decodeTimeHires decodes MariaDB's old TIME format with fractional seconds: a big-endian count
+// of 10^-fsp seconds, with 839 hours added so that it is never negative.
 func decodeTimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.readBigEndian(c.size)
 	if !ok {
@@ -94,8 +94,10 @@ func decodeTimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	return setTime(v, t < 0, s/3600, s/60%60, s%60, micros)
 }
 
-// decodeDatetimeHires reads year, month, day, hour, minute, second and
-// fraction as digits of a number of bases 13, 32, 24, 60, 60, big-endian.
+// decodeDatetimeHires decodes MariaDB's old DATETIME format with fractional seconds, which is
+// this big-endian number:
+//
+//	(((((year*13+month)*32+day)*24+hour)*60+minute)*60+second)*10^fsp + fraction
 func decodeDatetimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.readBigEndian(c.size)
 	if !ok {
@@ -113,8 +115,9 @@ func decodeDatetimeHires(c *Decoder, r *Cursor, v *event.Value) error {
 	})
 }
 
-// decodeTimestampHires reads the seconds since the epoch in 4 bytes, then the
-// fraction in units of its last digit, big-endian.
+// decodeTimestampHires decodes MariaDB's old TIMESTAMP format with fractional seconds: four
+// bytes of seconds since the epoch, then the fraction in units of 10^-fsp seconds. Both are
+// big-endian.
 func decodeTimestampHires(c *Decoder, r *Cursor, v *event.Value) error {
 	n, ok := r.readBigEndian(c.size)
 	if !ok {

@@ -72,7 +72,7 @@ func (f *Reader) Packed() uint64 {
 	case 0xfe:
 		return f.Uint(8)
 	case 0xfb, 0xff:
-		f.Err = errors.New("event holds an invalid length")
+		f.Err = errors.New("event contains an invalid length-encoded integer")
 		return 0
 	default:
 		return uint64(first)

@@ -15,7 +15,8 @@ var ErrMalformed = errors.New("GTID set is malformed")
 // ID is the id of one transaction: *MySQL or MariaDB.
 type ID interface {
 	String() string
-	// Source identifies the originating server, in the form passed to binlog.Config.Sources.
+	// Source identifies the server that generated the GTID: its UUID in MySQL, or
+	// "domain-server" in MariaDB.
 	Source() string
 }
 
@@ -38,8 +39,9 @@ func ParseSet(flavor event.Flavor, text string) (Set, error) {
 // Malformed returns an ErrMalformed that quotes text.
 func Malformed(text, reason string) error { return fmt.Errorf("%w: %q %s", ErrMalformed, text, reason) }
 
-// allocBatch is the number of sets or strings allocated together. For small transactions,
-// separate allocations would cost more than processing the rows.
+// allocBatch is the number of GTID sets or GTID strings allocated together. Each transaction
+// needs one of each, and for a small transaction, separate allocations would cost more than
+// processing its rows.
 const allocBatch = 16
 
 // Printer formats a sequence of GTIDs with few allocations. The zero value is ready to use.
@@ -47,8 +49,8 @@ type Printer struct {
 	texts strings.Builder
 
 	last      []byte // the text of the last GTID
-	origin    SID    // the origin of the last MySQL GTID
-	prefixLen int    // length of last without its transaction number; 0 before first use
+	origin    SID    // server UUID and tag of the last MySQL GTID
+	prefixLen int    // length of "uuid:" or "uuid:tag:" in p.last; 0 at first
 }
 
 // Text returns the same string as id.String.

@@ -21,7 +21,7 @@ func (g MariaDB) String() string {
 	return string(strconv.AppendUint(b, g.Seq, 10))
 }
 
-// Source returns domain-server.
+// Source returns the GTID's domain id and server id, such as "0-1".
 func (g MariaDB) Source() string { return fmt.Sprintf("%d-%d", g.Domain, g.Server) }
 
 // MariaDBSet is the last GTID of each domain, sorted by domain.
@@ -80,7 +80,8 @@ func ParseMariaDB(text string) (MariaDB, bool) {
 	return MariaDB{uint32(domain), uint32(server), seq}, err1 == nil && err2 == nil && err3 == nil
 }
 
-// Contains reports whether g is not after the last transaction of its domain.
+// Contains reports whether the set has reached g: it has a GTID in the same domain with an
+// equal or higher sequence number.
 func (s MariaDBSet) Contains(g MariaDB) bool {
 	for _, last := range s {
 		if last.Domain == g.Domain {

@@ -58,20 +58,22 @@ func appendUUID(b []byte, u [16]byte) []byte {
 // interval is an inclusive range of transaction numbers.
 type interval struct{ first, last uint64 }
 
-// sidIntervals is one origin's transactions: sorted, disjoint, not adjacent.
+// sidIntervals holds the transaction numbers of one server UUID and tag. The intervals are
+// sorted, disjoint and not adjacent.
 type sidIntervals struct {
 	sid       SID
 	intervals []interval
 }
 
-// MySQLSet is an immutable set of MySQL GTIDs. Transactions from one origin usually arrive in
-// order, so the end of one "hot" interval is stored separately. Extending it copies three words
-// instead of the whole set, and the sets for the next few transactions are built in advance.
+// MySQLSet is an immutable set of MySQL GTIDs. Most additions extend the same interval by one,
+// so the end of that "hot" interval is stored in a separate field. [MySQLSet.Add] can then
+// share all intervals with the old set instead of copying them. It also preallocates the sets
+// for the next few transaction numbers.
 type MySQLSet struct {
 	sids []sidIntervals // sorted by sid; never changed once shared
-	hot  int            // index in sids of the origin whose last interval is hot
-	end  uint64         // overrides the hot interval's end; 0 if there is no hot interval
-	next *MySQLSet      // the prebuilt set that ends at end+1, or nil
+	hot  int            // index in sids of the entry that Add extended last
+	end  uint64         // if nonzero, the true end of the last interval of sids[hot]
+	next *MySQLSet      // preallocated result of adding transaction end+1, or nil
 }
 
 var _ Set = (*MySQLSet)(nil)
@@ -94,8 +96,8 @@ func (s *MySQLSet) Add(g ID) Set {
 	return next
 }
 
-// rebuildWith returns a copy of s that contains g. The last interval of g's origin becomes the
-// hot one.
+// rebuildWith is the slow path of Add. It returns a copy of s that contains g, set up so that
+// the next GTID from the same server can be added without copying.
 func (s *MySQLSet) rebuildWith(g MySQL) *MySQLSet {
 	sids := slices.Clone(s.sids)
 	if s.end != 0 {
@@ -128,8 +130,8 @@ func insertInterval(in []interval, n interval) []interval {
 	return append(out, n)
 }
 
-// String prints the set as gtid_executed does: origins sorted, tags after
-// their uuid.
+// String formats the set like gtid_executed: sorted by server UUID, with each tag listed after
+// its UUID.
 func (s *MySQLSet) String() string {
 	var b []byte
 	for i, e := range s.sids {
@@ -176,7 +178,8 @@ func ParseMySQLSet(text string) (*MySQLSet, error) {
 	return s, nil
 }
 
-// parseOrigin reads uuid[:tag][:interval]... into s, which is not shared yet.
+// parseOrigin parses uuid[:tag][:interval]... and adds it to s in place, so s must not be
+// shared yet.
 func (s *MySQLSet) parseOrigin(part string) error {
 	head, rest, _ := strings.Cut(part, ":")
 	key := SID{}
@@ -198,7 +201,7 @@ func (s *MySQLSet) parseOrigin(part string) error {
 		n++
 	}
 	if n == 0 {
-		return Malformed(part, "has no interval")
+		return Malformed(part, "has no transaction number or range after the server uuid")
 	}
 	return nil
 }
@@ -281,8 +284,8 @@ func parseUUID(s string, u *[16]byte) bool {
 	return err == nil && copy(u[:], b) == 16 && len(b) == 16
 }
 
-// Divide partitions the set by whether match accepts each source. The results share no memory
-// with s.
+// Divide splits the set into the GTIDs whose server UUID the match function accepts, and the
+// rest. The results share no memory with s.
 func (s *MySQLSet) Divide(match func(source string) bool) (yes, no *MySQLSet) {
 	yes, no = &MySQLSet{}, &MySQLSet{}
 	for _, e := range s.Without(yes).sids {
@@ -295,7 +298,8 @@ func (s *MySQLSet) Divide(match func(source string) bool) (yes, no *MySQLSet) {
 	return yes, no
 }
 
-// Merge adds the GTIDs of o to s, which must not be shared. Neither may be a result of Add.
+// Merge adds the GTIDs of o to s in place, so s must not be shared. Neither set may come from
+// [MySQLSet.Add], which stores the newest GTIDs in a field that Merge ignores.
 func (s *MySQLSet) Merge(o *MySQLSet) {
 	for _, e := range o.sids {
 		for _, v := range e.intervals {
