@@ -12,11 +12,11 @@ import (
 type Assignment struct {
 	Connector  string
 	Generation offsets.Generation
-	Config     []byte // the configuration as stored
+	Config     []byte // the connector's stored configuration
 	Revision   uint64 // changes whenever Config changes
-	// HandingOver means that the connector was moved and the new owner has not opened its
-	// session yet. If the connector is running on this node, it keeps running; otherwise it is
-	// not started.
+	// HandingOver means that the connector was moved to another node, which has not taken it
+	// over yet. If the connector is running on this node, it keeps running; otherwise it is not
+	// started.
 	HandingOver bool
 }
 
@@ -27,9 +27,9 @@ func (a Assignment) equal(b Assignment) bool {
 // Runner runs connectors on this node. Assign and Reports must not block, and each is called
 // from a single goroutine.
 type Runner interface {
-	// Assign replaces the set of connectors to run. granted is false if this node's grant, its
-	// permission to run connectors, has expired. Running connectors must then stop without a
-	// final write.
+	// Assign replaces the set of connectors to run. granted is false if this node's grant, the
+	// time-limited permission from the leader to run connectors, has expired. Running
+	// connectors must then stop without a final write.
 	Assign(all []Assignment, granted bool)
 	// Reports returns the status of this node's connectors, keyed by name.
 	Reports() map[string]Report
@@ -39,10 +39,10 @@ type Runner interface {
 }
 
 // handOverTimeout limits how long a moved connector keeps running on its old node if the new
-// owner never opens a session.
+// node never takes it over.
 const handOverTimeout = 3 * time.Second
 
-// assigner notifies the runner when this node's assignments change.
+// assigner notifies the [Runner] when the set of connectors that this node should run changes.
 type assigner struct {
 	node            *Node
 	lastAssignments []Assignment
@@ -50,13 +50,15 @@ type assigner struct {
 	handovers       map[string]handoverStart
 }
 
-// handoverStart records when this node first saw the hand-over to a generation.
+// handoverStart records when this node first saw that one of its connectors was moved to
+// another node. The generation identifies the move.
 type handoverStart struct {
 	generation offsets.Generation
 	at         time.Time
 }
 
-// run watches the cluster state and the grant until ctx is done.
+// run updates the Runner whenever the cluster state or this node's permission to run connectors
+// changes, until ctx is done.
 func (a *assigner) run(ctx context.Context) {
 	n := a.node
 	for {
@@ -64,7 +66,9 @@ func (a *assigner) run(ctx context.Context) {
 		left := n.heartbeater.grant.timeLeft()
 		a.updateRunner(left > 0)
 		if left <= 0 {
-			left = time.Hour // no grant, so no expiry to wake up for
+			// The permission to run connectors is not held, so there is no expiry to wake up
+			// for.
+			left = time.Hour
 		}
 		select {
 		case <-time.After(min(left, n.cfg.Timing.Beat)):
@@ -76,7 +80,8 @@ func (a *assigner) run(ctx context.Context) {
 	}
 }
 
-// updateRunner calls Assign if the assignments or the grant have changed.
+// updateRunner calls Runner.Assign if this node's connectors, or its permission to run them,
+// have changed.
 func (a *assigner) updateRunner(granted bool) {
 	var current []Assignment
 	if granted {
@@ -89,8 +94,8 @@ func (a *assigner) updateRunner(granted bool) {
 	(*a.node.runner.Load()).Assign(current, granted)
 }
 
-// currentAssignments returns the connectors that this node should run while it has a grant,
-// sorted by name.
+// currentAssignments returns the connectors that the cluster state assigns to this node, sorted
+// by name.
 func (a *assigner) currentAssignments(now time.Time) []Assignment {
 	var out []Assignment
 	a.node.Read(func(s *offsets.State) {
@@ -121,8 +126,8 @@ func (a *assigner) assignmentFor(s *offsets.State, name string, now time.Time) (
 	return assignment, now.Sub(a.handovers[name].at) < handOverTimeout
 }
 
-// Awaited returns the connectors that should be running and are either placed on this node or
-// not placed yet, according to the local state.
+// Awaited returns the connectors that should be running and are assigned either to this node or
+// to no node yet, according to this node's copy of the cluster state.
 func (n *Node) Awaited() (names []string) {
 	n.Read(func(s *offsets.State) {
 		for _, name := range s.Connectors() {

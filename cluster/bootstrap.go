@@ -9,15 +9,15 @@ import (
 	"go.uber.org/zap"
 )
 
-// isFresh reports whether the node has neither log entries nor a snapshot.
+// isFresh reports whether the node has neither raft log entries nor a raft snapshot.
 func isFresh(s store, snapshots raft.SnapshotStore) (bool, error) {
 	last, err := s.LastIndex()
 	if err != nil {
-		return false, fmt.Errorf("read the log: %w", err)
+		return false, fmt.Errorf("read the raft log: %w", err)
 	}
 	list, err := snapshots.List()
 	if err != nil {
-		return false, fmt.Errorf("list snapshots: %w", err)
+		return false, fmt.Errorf("list raft snapshots: %w", err)
 	}
 	return last == 0 && len(list) == 0, nil
 }
@@ -26,15 +26,16 @@ func isFresh(s store, snapshots raft.SnapshotStore) (bool, error) {
 func bootstrap(cfg *raft.Config, s store, snapshots raft.SnapshotStore, t raft.Transport, voters raft.Configuration) error {
 	err := raft.BootstrapCluster(cfg, s, s, snapshots, t, voters)
 	if errors.Is(err, raft.ErrCantBootstrap) {
-		// Raft writes the term and then the first entry, and the process exited between the two
-		// writes. No vote can have been cast, because voting requires a membership.
+		// An earlier bootstrap was interrupted after raft wrote the term but before it wrote
+		// the first log entry, so write that entry now. No vote can have been cast, because
+		// voting requires a membership.
 		return s.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(voters)})
 	}
 	return err
 }
 
-// resetTerm clears the term of a store that has a term but no vote. That state remains if the
-// process exits between raft's two bootstrap writes.
+// resetTerm clears the raft term if the store holds a term but no vote. An interrupted
+// bootstrap leaves the store in that state, and raft would refuse to bootstrap it again.
 func resetTerm(s store) error {
 	voted, err := readUint64(s, keyVote)
 	if err != nil || voted > 0 {

@@ -17,11 +17,13 @@ import (
 	"cdcd/cluster/internal/wire"
 )
 
-// maxRequestSize limits a request body, in bytes. It allows for a JSON-encoded command.
+// maxRequestSize limits a request body, in bytes. It is large enough for a JSON-encoded raft
+// command.
 const maxRequestSize = 4 << 20
 
-// maxResponseSize limits a response body, in bytes. A connector's offset may list tens of
-// thousands of tables. It is compressed in a command, but plain JSON in a response.
+// maxResponseSize limits a response body, in bytes. It is large because a connector's stored
+// offset may list tens of thousands of tables, and responses, unlike raft commands, are not
+// compressed.
 const maxResponseSize = 64 << 20
 
 // rpcEndpoint is the client and server for calls between nodes: JSON over HTTP on the cluster
@@ -87,7 +89,8 @@ func call[In, Out any](ctx context.Context, c *rpcEndpoint, node, name string, i
 	if err != nil {
 		return a.Out, err
 	}
-	// The id is hex-encoded because it may contain characters that are invalid in a host name.
+	// The node id serves as the URL's host name. It is hex-encoded because it may contain
+	// characters that are invalid there.
 	url := "http://" + hex.EncodeToString([]byte(node)) + "/" + name
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {

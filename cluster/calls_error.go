@@ -8,9 +8,10 @@ import (
 
 // wireError is the JSON form of an error that is sent to another node.
 type wireError struct {
-	Code    string               `json:"code,omitempty"`
-	Text    string               `json:"text"`
-	Refused map[string]wireError `json:"refused,omitempty"` // set for an offsets.PartialError
+	Code string `json:"code,omitempty"`
+	Text string `json:"text"`
+	// Refused holds the per-connector errors of an offsets.PartialError.
+	Refused map[string]wireError `json:"refused,omitempty"`
 }
 
 // errorCodes maps wire codes to the sentinel errors that callers test for. Nodes of different
@@ -66,10 +67,11 @@ func (p *wireError) decode() error {
 	return &remoteError{text: p.Text, sentinel: errorCodes()[p.Code]}
 }
 
-// remoteError is an error from another node. Its text is the complete message.
+// remoteError is an error received from another node. It matches a sentinel error in errors.Is
+// without adding that error's text to the message.
 type remoteError struct {
 	text     string
-	sentinel error // nil if the error had no code
+	sentinel error // the error that errors.Is matches; may be nil
 }
 
 func (e *remoteError) Error() string { return e.text }

@@ -60,15 +60,15 @@ func (c *Client) nodeAddress(node string) (string, error) {
 	return "", fmt.Errorf("%w: %s", ErrUnknownNode, node)
 }
 
-// LeaderView returns the leader's view of the cluster. Like every Client call except View, it
-// retries during elections until ctx is done.
+// LeaderView returns the cluster status as the leader sees it. Like every Client method except
+// View, it retries during elections until ctx is done.
 func (c *Client) LeaderView(ctx context.Context) (View, error) {
 	return callAnyNode(ctx, c, c.fetchView)
 }
 
-// View returns the leader's view if a leader responds within ten election timeouts. Otherwise
-// it returns the view of the client's own node, or failing that of the last node that
-// responded, with View.Stale set.
+// View returns the cluster status as the leader sees it, if a leader responds within ten
+// election timeouts. Otherwise it returns one node's local status, with View.Stale set. That
+// node is Config.NodeID if it responded, or else the last node that did.
 func (c *Client) View(ctx context.Context) (View, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*c.cfg.Timing.Election)
 	defer cancel()
@@ -89,8 +89,8 @@ func (c *Client) View(ctx context.Context) (View, error) {
 	return v, err
 }
 
-// fetchView requests the view from one node. If that node cannot reach the leader, fetchView
-// returns both the stale view and an error.
+// fetchView requests the cluster status from one node. If that node cannot reach the leader,
+// fetchView returns both the node's possibly outdated status and an error.
 func (c *Client) fetchView(ctx context.Context, node string) (View, error) {
 	v, err := call[nothing, View](ctx, c.calls, node, "look", nothing{})
 	if err == nil && v.Stale {
@@ -144,8 +144,8 @@ func (c *Client) Transfer(ctx context.Context, node string) error {
 	return c.sendMemberRequest(ctx, memberRequest{Verb: "transfer", Member: member{Node: node, From: v.Leader}})
 }
 
-// Drain moves all connectors off a node and prevents new placements on it until Drain is called
-// with on=false.
+// Drain moves all connectors off a node and keeps new ones from being assigned to it, until
+// Drain is called with on=false.
 func (c *Client) Drain(ctx context.Context, node string, on bool) error {
 	return c.sendMemberRequest(ctx, memberRequest{Verb: "drain", Member: member{Node: node, On: on}})
 }
@@ -179,7 +179,9 @@ func (c *Client) sendMemberRequest(ctx context.Context, o memberRequest) error {
 // callAnyNode tries the nodes in turn, starting with the client's own, until one responds or
 // ctx is done. Each attempt has a timeout, so that one node cannot use up the deadline.
 func callAnyNode[Out any](ctx context.Context, c *Client, attempt func(ctx context.Context, node string) (Out, error)) (out Out, err error) {
-	var lastErr error // the last complete round's error, which is more informative than a cancellation
+	// lastErr is the error from the last complete pass over the nodes. It is reported if ctx is
+	// cancelled, because it explains why the calls failed.
+	var lastErr error
 	for {
 		var errs []error
 		permanent := true
@@ -249,12 +251,12 @@ func (n *Node) serveCommand(ctx context.Context, frame []byte) (nothing, error) 
 	return forwardToLeader(ctx, n, "apply", (*Node).serveApply, frame)
 }
 
-// serveStored forwards a client's request for a connector's offset to the leader.
+// serveStored forwards a client's request for a connector's stored offset to the leader.
 func (n *Node) serveStored(ctx context.Context, connector string) (Stored, error) {
 	return forwardToLeader(ctx, n, "load", (*Node).serveLoad, connector)
 }
 
-// serveHistory forwards a client's request for a connector's table versions to the leader.
+// serveHistory forwards a client's request for a connector's schema history to the leader.
 func (n *Node) serveHistory(ctx context.Context, q tablesRequest) (tablesPage, error) {
 	return forwardToLeader(ctx, n, "tables", (*Node).serveTables, q)
 }
@@ -267,7 +269,8 @@ func forwardToLeader[In, Out any](ctx context.Context, n *Node, name string, ser
 	return callLeader(ctx, n, name, serve, in)
 }
 
-// serveLook returns the cluster view to a client. Any node can serve it.
+// serveLook returns the cluster status to a command-line client. Any node can serve the
+// request.
 func (n *Node) serveLook(ctx context.Context, _ nothing) (View, error) { return n.View(ctx), nil }
 
 // CertificateValidUntil returns when the certificate in the client's configuration expires, or

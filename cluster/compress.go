@@ -31,8 +31,8 @@ func newCompressor() (*compressor, error) {
 	return &compressor{enc: enc, dec: dec}, nil
 }
 
-// compressTable returns the stored form of t. It omits the definition if one with the same hash
-// is already stored.
+// compressTable hashes and compresses a table definition for the raft log. It omits the
+// definition if the stored callback reports that the cluster already has one with that hash.
 func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (offsets.Table, error) {
 	if len(t.Definition) > maxDefinition {
 		return offsets.Table{}, fmt.Errorf("%w: the definition of table version %d has %d bytes, more than %d",
@@ -45,13 +45,14 @@ func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (off
 	return packed, nil
 }
 
-// StoredTable is a stored table version with a compressed definition.
+// StoredTable is an entry of a connector's schema history: a version number and a compressed
+// table definition.
 type StoredTable struct {
 	table      offsets.Table
 	compressor *compressor
 }
 
-// Version returns the version number.
+// Version returns the entry's version number in the connector's schema history.
 func (k StoredTable) Version() offsets.TableVersion { return k.table.Version }
 
 // Hash returns the hash of the definition. Equal definitions have equal hashes.

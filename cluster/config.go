@@ -22,8 +22,8 @@ type TLS = wire.TLS
 
 // Config describes a node.
 type Config struct {
-	NodeID  string // must not change for a given DataDir
-	DataDir string // created if missing
+	NodeID  string // unique node name; must not change for a given DataDir
+	DataDir string // directory for the raft data; created if missing
 	Listen  string // the host:port that other nodes connect to
 	// Peers maps the id of every voter, including this node, to its address. It is empty for a
 	// single-node cluster.
@@ -31,41 +31,49 @@ type Config struct {
 	Name  string // the cluster name
 	// Version is the cdcd version that this node reports.
 	Version string
-	Timing  Timing // zero fields default to the values of LAN
+	Timing  Timing // failure detection timeouts; zero fields default to [LAN]
 	// TLS is required for non-loopback addresses, unless Insecure allows plaintext connections.
 	TLS      TLS
 	Insecure bool
 
-	// MirrorInterval is how often mirrored offsets are written; 1 s if zero.
+	// MirrorInterval is how often connector offsets are written to the raft log. The default is
+	// 1 s.
 	MirrorInterval time.Duration
 	// OnFatal is called once, in its own goroutine, when the node has failed and the process
 	// must exit. It must not call Close, but it may signal another goroutine to do so.
 	OnFatal func(error)
-	// SourceReports returns the state of the database servers that this node monitors, by
-	// connector. It must not block. It may be nil.
+	// SourceReports returns the status of the database servers that this node monitors, keyed
+	// by connector name. It must not block. It may be nil.
 	SourceReports func() map[string]*SourceReport
 
-	Logger     *zap.Logger           // may be nil
-	Registerer prometheus.Registerer // may be nil
+	Logger     *zap.Logger           // nil disables logging
+	Registerer prometheus.Registerer // registry for the node's metrics; may be nil
 }
 
 // localRelease returns the release that this node reports to the others.
 func (c Config) localRelease() Release { return Release{Version: c.Version, Level: offsets.Newest} }
 
-// Timing controls how quickly a node failure is detected. Shorter is not always better, because
-// CPU starvation looks like a failure. Zero fields default to the values of [LAN].
+// Timing controls how quickly a node failure is detected. Timeouts that are too short make a
+// node that is starved of CPU look as if it had failed. Zero fields default to the values of
+// [LAN].
 type Timing struct {
 	// Raft timeouts, which detect the failure of the leader.
 	Heartbeat time.Duration // time without leader contact before an election starts
 	Election  time.Duration // the election timeout
 	Lease     time.Duration // time without follower contact before the leader steps down
 
-	// Node heartbeats, from which the leader detects the failure of other nodes.
-	Beat    time.Duration // the heartbeat interval
-	Call    time.Duration // the call timeout, so that dropped packets count as a missed heartbeat
-	Grant   time.Duration // how long a node may run connectors after sending an acknowledged heartbeat
+	// Timing of the heartbeats that each node sends to the leader, which uses them to detect
+	// failed nodes.
+	Beat time.Duration // the heartbeat interval
+	// Call is the timeout of a request to another node. It makes dropped packets count as a
+	// missed heartbeat.
+	Call time.Duration
+	// Grant is how long a node may run connectors after it sends a heartbeat that the leader
+	// acknowledges.
+	Grant   time.Duration
 	Silence time.Duration // time without a heartbeat before the leader moves a node's connectors
-	Stable  time.Duration // how long a recovered node must stay live before it is assigned connectors
+	// Stable is how long a node that was down must stay live before it is assigned connectors.
+	Stable time.Duration
 }
 
 // LAN returns the timing for nodes on a low-latency network.
@@ -100,10 +108,10 @@ func (t Timing) withDefaults() Timing {
 
 func (t Timing) validate() error {
 	if t.Lease > t.Heartbeat || t.Heartbeat > t.Election {
-		return fmt.Errorf("the timing must satisfy lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
+		return fmt.Errorf("invalid cluster timing: the timeouts must satisfy lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
 	}
 	if t.Beat >= t.Grant || t.Grant >= t.Silence {
-		return fmt.Errorf("the timing must satisfy beat %s < grant %s < silence %s", t.Beat, t.Grant, t.Silence)
+		return fmt.Errorf("invalid cluster timing: the durations must satisfy beat %s < grant %s < silence %s", t.Beat, t.Grant, t.Silence)
 	}
 	return nil
 }

@@ -9,8 +9,9 @@ import (
 	"cdcd/offsets"
 )
 
-// applyConfigure sends a conditional change of a connector's configuration to the leader. It
-// works at every cluster level.
+// applyConfigure asks the leader to replace a connector's configuration, provided that its
+// revision is still c.Over. It also works in a cluster whose upgrade from an older release has
+// not been finalized.
 func (n *Node) applyConfigure(ctx context.Context, c offsets.Configure, frame []byte) error {
 	uncertain := false // an earlier attempt may have been applied
 	err := retryCall(ctx, func() error {
@@ -29,15 +30,18 @@ func (n *Node) applyConfigure(ctx context.Context, c offsets.Configure, frame []
 	}
 	n.Read(func(s *offsets.State) {
 		if bytes.Equal(s.Config(c.Connector), c.Config) {
-			err = nil // the conflict is with the earlier attempt
+			// The revision changed because an earlier attempt of this call succeeded, so there
+			// is no conflict.
+			err = nil
 		}
 	})
 	return err
 }
 
-// serveConfigure checks the revision and commits the change as one step, on the leader. The
-// state machine cannot do that alone: it accepts an equal configuration as a repeated
-// command, and before level 2 it has no conditional command.
+// serveConfigure runs on the leader. It checks that a connector's configuration still has the
+// expected revision and commits the new configuration, under one lock. The raft state machine
+// cannot make that check alone: it treats an identical configuration as a retry and accepts it,
+// and below feature level 2 it has no compare-and-set command.
 func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
 	n.configMu.Lock()
 	defer n.configMu.Unlock()
@@ -57,8 +61,10 @@ func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
 	return n.commitCommand(ctx, put)
 }
 
-// configureThroughOldLeader replaces serveConfigure if the leader runs an older release and
-// the cluster is at level 1. It serializes only the changes that this node receives.
+// configureThroughOldLeader checks a connector's configuration revision locally and then stores
+// the new configuration. It is the fallback if the leader runs an older release and the cluster
+// is at feature level 1, which has no compare-and-set command. It can miss a concurrent change
+// made through another node.
 func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configure) error {
 	n.oldLeaderMu.Lock()
 	defer n.oldLeaderMu.Unlock()
@@ -75,7 +81,8 @@ func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configur
 	return n.Apply(ctx, put)
 }
 
-// checkRevision returns an offsets.ErrChanged unless the connector has the revision that c replaces.
+// checkRevision returns an offsets.ErrChanged unless the connector's current configuration
+// revision is c.Over, the one that the caller expects.
 func (n *Node) checkRevision(c offsets.Configure) (err error) {
 	n.Read(func(s *offsets.State) {
 		if revision := s.Revision(c.Connector); revision != c.Over {
@@ -85,7 +92,8 @@ func (n *Node) checkRevision(c offsets.Configure) (err error) {
 	return err
 }
 
-// unconditionalCommand returns the level 1 command that stores the configuration of c.
+// unconditionalCommand converts c to a command that stores the configuration without checking
+// its revision, which every release supports.
 func unconditionalCommand(c offsets.Configure) (offsets.PutConnector, error) {
 	if c.Target != offsets.Running {
 		return offsets.PutConnector{}, fmt.Errorf("initial_state: %w", levelError(offsets.Level2))

@@ -29,7 +29,7 @@ type identity struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
-	// LeftOut lists the nodes that a Recovery excluded from the cluster.
+	// LeftOut lists the nodes that cdcd cluster recover excluded from the cluster.
 	LeftOut []string `json:"leftOut,omitempty"`
 }
 
@@ -58,7 +58,8 @@ func openDataDir(cfg Config) (*raftboltdb.BoltStore, error) {
 	return bolt, nil
 }
 
-// verify compares i with node.json. It returns false if the file does not exist.
+// verify returns an error if node.json in dir names another node or cluster than i, or has a
+// newer format. It returns false if the file does not exist.
 func (i identity) verify(dir string) (bool, error) {
 	stored, known, err := readIdentity(dir)
 	switch {
@@ -153,8 +154,8 @@ func openSnapshots(dir string, l hclog.Logger) (*raft.FileSnapshotStore, error) 
 	return raft.NewFileSnapshotStoreWithLogger(dir, 2, l)
 }
 
-// openBolt opens raft.db. The freelist is rebuilt at startup instead of being written with
-// every entry.
+// openBolt opens raft.db, the bbolt file with the raft log. To save writes, bbolt rebuilds its
+// list of free pages at startup instead of storing it with every log entry.
 func openBolt(dir string) (*raftboltdb.BoltStore, error) {
 	opts := *bbolt.DefaultOptions
 	opts.Timeout = lockTimeout

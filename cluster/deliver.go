@@ -23,7 +23,7 @@ var (
 )
 
 // deliverTimeout limits how long a connector may take to process a message. It is shorter than
-// the callers' timeouts, so that they receive the result.
+// the senders' timeouts, so that a sender receives the result before it gives up.
 const deliverTimeout = 8 * time.Second
 
 // delivery is a message addressed to a connector. The content is opaque to this package and may

@@ -39,7 +39,8 @@ import (
 // Raft traffic is then allowed. The node does not vote until it has applied all entries that
 // were committed when the leader responded; see voteGuard.
 
-// hello is a node's description of itself, which other nodes request during discovery.
+// hello is a node's description of itself. A node that starts with an empty data directory
+// requests it from each peer to find out whether the cluster already exists.
 type hello struct {
 	Node  string   `json:"node"`
 	Peers []string `json:"peers"` // the configured node ids, sorted
@@ -76,11 +77,12 @@ func (g *gate) isOpen() bool {
 	}
 }
 
-// errClosedGate is returned when raft dials before the gate is open.
+// errClosedGate is returned if raft dials a peer before this node has found or bootstrapped its
+// cluster.
 var errClosedGate = errors.New("this node has not found its cluster yet")
 
-// Accept returns the next connection that arrives while the gate is open. It closes connections
-// that arrive earlier.
+// Accept returns the next incoming raft connection. Until allowTraffic is called, it closes
+// every connection that arrives.
 func (g *gate) Accept() (net.Conn, error) {
 	c, err := g.StreamLayer.Accept()
 	for err == nil && !g.isOpen() {
@@ -90,7 +92,7 @@ func (g *gate) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// Dial connects to another node. It fails if the gate is closed.
+// Dial connects to another node. It fails until allowTraffic is called.
 func (g *gate) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	if !g.isOpen() {
 		return nil, errClosedGate
@@ -105,7 +107,8 @@ type discovery struct {
 	notMember   bool // the leader reported that this node is not a member
 }
 
-// run opens the gate and then the vote guard. The node is not ready until both are open.
+// run finds or bootstraps the cluster and enables raft traffic. It enables voting once this
+// node has caught up with the raft log. The node is not ready until then.
 func (s *discovery) run(ctx context.Context) {
 	n, logged := s.node, ""
 	for {
@@ -118,7 +121,8 @@ func (s *discovery) run(ctx context.Context) {
 			n.waitReason.Store(nil)
 			return
 		case errors.Is(err, ErrTwin) && s.duplicateID.isWithin(5*n.cfg.Timing.Silence):
-			reason = err.Error() // the previous process may have just exited
+			// Keep retrying, because the other process with this node id may have just exited.
+			reason = err.Error()
 		case err != nil && !isRetryable(err):
 			n.fail(err)
 			return
@@ -136,8 +140,8 @@ func (s *discovery) run(ctx context.Context) {
 	}
 }
 
-// step makes one discovery attempt. It returns the reason to keep waiting, or "" if discovery
-// is complete.
+// step makes one attempt to find the cluster or, once it is found, checks whether this node has
+// caught up. It returns the reason to keep waiting, or "" when it is done.
 func (s *discovery) step(ctx context.Context) (reason string, err error) {
 	if s.node.gate.isOpen() {
 		return s.catchUp()
@@ -180,7 +184,8 @@ func (s *discovery) bootstrapOrRejoin(ctx context.Context) (reason string, err e
 	})
 }
 
-// queryPeers requests a hello from all other configured nodes concurrently.
+// queryPeers concurrently asks all other configured nodes for their peer list, their release,
+// and whether their cluster already exists.
 func (n *Node) queryPeers(ctx context.Context) (replies []hello, unreachable []string) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timing.Call)
 	defer cancel()
@@ -206,8 +211,9 @@ func (n *Node) queryPeers(ctx context.Context) (replies []hello, unreachable []s
 	return replies, unreachable
 }
 
-// rejoinCluster asks the leader of an existing cluster for this node's role. It tries the given
-// nodes in turn, which forward the request to the leader.
+// rejoinCluster asks the leader of an existing cluster whether this node is a member, and how
+// much of the raft log it needs before it may vote. It tries the given nodes in turn, which
+// forward the request to the leader.
 func (s *discovery) rejoinCluster(ctx context.Context, bootstrapped []string) (reason string, err error) {
 	n := s.node
 	var reply rejoinReply
@@ -228,8 +234,8 @@ func (s *discovery) rejoinCluster(ctx context.Context, bootstrapped []string) (r
 	return s.catchUp()
 }
 
-// catchUp opens the vote guard if enough of the log has been applied. Otherwise it returns the
-// reason to keep waiting.
+// catchUp lets this node vote once it has applied the raft log up to the index that the leader
+// specified. Until then it returns the reason to keep waiting.
 func (s *discovery) catchUp() (reason string, err error) {
 	n := s.node
 	switch {

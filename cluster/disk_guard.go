@@ -27,28 +27,28 @@ type diskGuard struct {
 	broken  atomic.Pointer[error]
 }
 
-// StoreLog appends one entry.
+// StoreLog appends one entry to the raft log.
 func (g *diskGuard) StoreLog(l *raft.Log) error {
 	return g.write("append an entry", func() error { return g.store.StoreLog(l) })
 }
 
-// StoreLogs appends entries.
+// StoreLogs appends entries to the raft log.
 func (g *diskGuard) StoreLogs(logs []*raft.Log) error {
 	return g.write("append entries", func() error { return g.store.StoreLogs(logs) })
 }
 
-// DeleteRange removes entries.
+// DeleteRange removes entries from the raft log.
 func (g *diskGuard) DeleteRange(first, last uint64) error {
 	return g.write("remove entries", func() error { return g.store.DeleteRange(first, last) })
 }
 
-// Set stores a vote.
+// Set stores a key and value. Raft uses it to record the candidate that it voted for.
 func (g *diskGuard) Set(key, value []byte) error {
 	return g.write("store a vote", func() error { return g.store.Set(key, value) })
 }
 
-// SetUint64 stores a term. Raft panics if that fails, so on failure SetUint64 exits the
-// goroutine instead and leaves the shutdown to the fail callback.
+// SetUint64 stores a raft term. Raft panics if this method returns an error, so on failure it
+// ends the calling goroutine instead. The g.fail callback then shuts the node down.
 func (g *diskGuard) SetUint64(key []byte, value uint64) error {
 	err := g.write("store a term", func() error { return g.store.SetUint64(key, value) })
 	if err != nil && g.running.Load() {
@@ -68,7 +68,7 @@ func (g *diskGuard) write(op string, f func() error) error {
 	return nil
 }
 
-// markBroken reports err and makes all later writes return it.
+// markBroken reports err as fatal to the node and makes all later writes return it.
 func (g *diskGuard) markBroken(op string, err error) error {
 	err = storageError(g.dir, op, err)
 	g.broken.CompareAndSwap(nil, &err)

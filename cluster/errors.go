@@ -81,7 +81,7 @@ func isDiskFull(err error) bool {
 
 // Errors of a connection between two nodes.
 var (
-	ErrInsecure     = wire.ErrInsecure     // a connection without TLS would leave this machine
+	ErrInsecure     = wire.ErrInsecure     // TLS is off and the address is not a loopback address
 	ErrLeftOut      = wire.ErrLeftOut      // the cluster was recovered without this node; see [Recovery]
 	ErrOtherCluster = wire.ErrOtherCluster // the address belongs to another cluster
 	ErrOtherNode    = wire.ErrOtherNode    // the address belongs to another node

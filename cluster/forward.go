@@ -23,7 +23,7 @@ func callLeader[In, Out any](ctx context.Context, n *Node, name string, serve fu
 	return out, err
 }
 
-// retryCall repeats a call to the leader until it has a final result or ctx ends.
+// retryCall repeats a call to the leader until it succeeds, fails permanently, or ctx is done.
 func retryCall(ctx context.Context, attempt func() error) error {
 	for {
 		err := attempt()
@@ -57,8 +57,8 @@ func callLeaderOnce[In, Out any](ctx context.Context, n *Node, name string, serv
 	return call[In, Out](ctx, n.calls, leader, name, in)
 }
 
-// withCancelOn returns a context that is also cancelled when changed is closed, or when the
-// node closes or fails.
+// withCancelOn returns a child context of ctx that is cancelled when the given channel is
+// closed, or when the node closes or fails.
 func (n *Node) withCancelOn(ctx context.Context, changed <-chan struct{}) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
@@ -108,15 +108,17 @@ func (n *Node) Apply(ctx context.Context, c offsets.Command) error {
 	return nil
 }
 
-// confirmRequest asks whether a node owns a connector in the given generation.
+// confirmRequest asks the leader whether a connector is still assigned to a node. Generation
+// identifies the assignment; it increases each time the connector is assigned.
 type confirmRequest struct {
 	Connector  string             `json:"connector"`
 	Generation offsets.Generation `json:"generation"`
 	Node       string             `json:"node"`
 }
 
-// Confirm returns nil if, at some point during the call, the leader has the connector placed on
-// this node with generation g. It does not rely on clocks.
+// Confirm returns nil if, at some point during the call, the leader has the connector assigned
+// to this node with generation g (a counter of the connector's assignments). It does not rely
+// on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
 	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
 		return fmt.Errorf("confirm generation %d of connector %s: %w", g, connector, err)
@@ -124,7 +126,8 @@ func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generati
 	return nil
 }
 
-// Sync waits until Read reflects all commands that were committed before the call.
+// Sync waits until this node's copy of the cluster state includes all commands that were
+// committed before the call.
 func (n *Node) Sync(ctx context.Context) error {
 	index, err := callLeader(ctx, n, "index", (*Node).serveIndex, nothing{})
 	if err != nil {
@@ -154,12 +157,14 @@ func (n *Node) waitForIndex(ctx context.Context, index uint64) error {
 
 type nothing struct{}
 
-// serveApply runs on the leader, as do serveConfirm, serveIndex, serveLoad and serveTables.
+// serveApply validates an encoded command and commits it to the raft log. It runs on the
+// leader, as do serveConfirm, serveIndex, serveLoad and serveTables.
 
 func (n *Node) serveApply(ctx context.Context, frame []byte) (nothing, error) {
 	c, err := offsets.Decode(frame)
 	if err != nil {
-		return nothing{}, err // an undecodable log entry would halt every node
+		// Reject the command here, because an undecodable raft log entry would halt every node.
+		return nothing{}, err
 	}
 	switch c := c.(type) {
 	case offsets.Configure:
@@ -248,11 +253,13 @@ func (n *Node) commitFrame(ctx context.Context, frame []byte) error {
 	return refusal
 }
 
-// errNodeFailed marks a call from a node that has failed and must exit.
+// errNodeFailed is returned for calls to the leader after this node has had a fatal error and
+// must exit.
 var errNodeFailed = errors.New("this node has failed")
 
-// isRetryable reports whether sending the same command again may help. An election is
-// temporary; a refusal and the failure of this node or its disk are permanent.
+// isRetryable reports whether sending the same command again may help. Errors caused by an
+// election are temporary. A rejected command and a failure of this node or its disk are
+// permanent.
 func isRetryable(err error) bool {
 	if errors.Is(err, ErrClosed) || errors.Is(err, ErrStorage) || errors.Is(err, errNodeFailed) {
 		return false

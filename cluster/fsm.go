@@ -10,15 +10,15 @@ import (
 	"cdcd/offsets"
 )
 
-// fsm applies the raft log to the state. Raft calls it from one goroutine, but persists
-// snapshots concurrently.
+// fsm is the raft state machine: it applies log entries to the cluster state. Raft calls it
+// from one goroutine, but persists snapshots concurrently.
 type fsm struct {
 	fail    func(error)
 	changed broadcast // notified after a command is applied or a snapshot is restored
 
 	mu     sync.RWMutex // guards the fields below
 	state  *offsets.State
-	halted error // if set, no more commands are applied
+	halted error // a fatal error, after which no commands are applied
 }
 
 var _ raft.FSM = (*fsm)(nil)
@@ -46,7 +46,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	return nil
 }
 
-// Snapshot copies the state.
+// Snapshot returns a copy of the cluster state for raft to persist.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
@@ -56,7 +56,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	return snapshot{f.state.Clone()}, nil
 }
 
-// Restore replaces the state.
+// Restore replaces the cluster state with the raft snapshot read from r.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	defer f.changed.notify()
@@ -64,7 +64,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil {
-		f.halted = fmt.Errorf("restore a snapshot: %w", err)
+		f.halted = fmt.Errorf("restore a raft snapshot: %w", err)
 		f.fail(f.halted)
 		return f.halted
 	}

@@ -12,7 +12,7 @@ type futures struct {
 	idle    broadcast
 }
 
-// start calls f in a goroutine. The channel gets the result.
+// start calls f in a goroutine and returns a channel that receives its result.
 func (fs *futures) start(f func() error) <-chan error {
 	done := make(chan error, 1)
 	fs.pending.Add(1)
@@ -41,7 +41,8 @@ func (fs *futures) wait() {
 	}
 }
 
-// runWithTimeout runs f and waits until it returns or a [watchdog] of duration d expires.
+// runWithTimeout runs f and waits at most d for it to return. Time during which the process is
+// paused does not count; see [watchdog].
 func (fs *futures) runWithTimeout(d time.Duration, f func() error) error {
 	expired := make(chan error, 1)
 	defer watchdog(d, func(err error) { expired <- err })()

@@ -17,8 +17,8 @@ func newHCLog(l *zap.Logger) hclog.Logger {
 	return h
 }
 
-// sampledLogger logs each message at most three times in ten seconds. Raft reports an
-// unreachable node several times per second.
+// sampledLogger returns a logger that logs each message at most three times in ten seconds,
+// because raft reports an unreachable node several times per second.
 func sampledLogger(l *zap.Logger) *zap.Logger {
 	return l.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(c, 10*time.Second, 3, 0)

@@ -19,22 +19,24 @@ type heartbeat struct {
 	// Leaving asks the leader to move this node's connectors, because the node is shutting down
 	// or cannot run them.
 	Leaving bool `json:"leaving,omitempty"`
-	// Mute means that the node cannot vote yet; see voteGuard.
+	// Mute means that the node cannot vote yet, because it started with an empty data directory
+	// and is still catching up with the raft log.
 	Mute bool `json:"mute,omitempty"`
 	// Applied is the index of the last raft entry that the node has applied.
 	Applied uint64 `json:"applied"`
 	// Reports describes the node's connectors. A nil map means no update; an empty map means no
 	// connectors.
 	Reports map[string]Report `json:"reports"`
-	// Sources accompanies Reports. Earlier releases omit and ignore it.
+	// Sources holds the status of each connector's database server, keyed by connector name. It
+	// is sent whenever Reports is. Earlier releases omit and ignore it.
 	Sources map[string]*SourceReport `json:"sources,omitempty"`
 	Release
 }
 
 // heartbeatReply is the leader's response to a heartbeat.
 type heartbeatReply struct {
-	// Placed is the index of the last placement command. A node must apply this index before it
-	// trusts its assignments.
+	// Placed is the raft log index of the last command that assigned connectors to nodes. Until
+	// a node has applied that entry, its list of connectors to run may be outdated.
 	Placed uint64 `json:"placed"`
 }
 
@@ -42,8 +44,8 @@ type heartbeatReply struct {
 // values.
 type Report struct {
 	Generation offsets.Generation `json:"generation"`
-	// Revision is the revision of the running configuration, or 0 if the node's release does
-	// not report it.
+	// Revision identifies the version of the configuration that the connector is running with.
+	// It is 0 if the node's release does not report it.
 	Revision   uint64  `json:"revision,omitempty"`
 	Phase      string  `json:"phase"`
 	Error      string  `json:"error,omitempty"`
@@ -61,11 +63,11 @@ type Report struct {
 	age time.Duration // the time since the leader received the report
 }
 
-// SourceReport describes the database server of a connector. It comes from the connector's node,
-// or from the leader if the connector has none. It holds no secret and no row value.
+// SourceReport describes the database server of a connector. It comes from the node that runs
+// the connector, or from the leader if no node does. It contains no secrets or row values.
 type SourceReport struct {
 	Replication       string   `json:"replication"`                 // running, stopped, none or unknown
-	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // the largest lag of any channel
+	ReplicaLagSeconds *float64 `json:"replicaLagSeconds,omitempty"` // the largest lag of any replication channel
 	// SecondsUntilPurge is the time until the server may purge a binlog file that the connector
 	// needs. It is nil if that is unknown, or if NeverPurged is set.
 	SecondsUntilPurge *float64 `json:"secondsUntilPurge,omitempty"`
@@ -77,11 +79,11 @@ type SourceReport struct {
 type grant struct {
 	changed broadcast
 
-	mu    sync.Mutex // guards until
+	mu    sync.Mutex // guards the until field
 	until time.Time
 }
 
-// extendTo extends the grant to the given time. It never shortens the grant.
+// extendTo extends the permission to run connectors to the given time. It never shortens it.
 func (g *grant) extendTo(until time.Time) {
 	g.mu.Lock()
 	previous := g.until
@@ -94,14 +96,16 @@ func (g *grant) extendTo(until time.Time) {
 	}
 }
 
-// timeLeft returns the time until the grant expires. It is zero or negative after expiry.
+// timeLeft returns how much longer this node may run connectors. It is zero or negative once
+// the permission has expired.
 func (g *grant) timeLeft() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return time.Until(g.until)
 }
 
-// reportBeats is the interval between connector reports, in heartbeats.
+// reportBeats is the number of heartbeats from one that carries the status of the node's
+// connectors to the next.
 const reportBeats = 10
 
 // heartbeater sends this node's heartbeats to the leader.
@@ -111,7 +115,9 @@ type heartbeater struct {
 	grant   grant
 	leaving broadcast
 
-	duplicateID gracePeriod // runs while another process has this node's id; used only by run
+	// duplicateID tracks how long another process has been using this node's id. Only the run
+	// goroutine accesses it.
+	duplicateID gracePeriod
 
 	mu       sync.Mutex // guards the fields below
 	leave    bool
@@ -136,8 +142,10 @@ func (h *heartbeater) run(ctx context.Context) {
 	}
 }
 
-// sendHeartbeat sends one heartbeat. The grant is measured from before the send, so that it
-// starts no later than the leader's timeout, which is measured from the arrival.
+// sendHeartbeat sends one heartbeat and, if the leader acknowledges it, extends this node's
+// permission to run connectors. The extension counts from just before the send. The leader's
+// failure timeout counts from the arrival, so the permission expires before the leader moves
+// the connectors.
 func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 	n := h.node
 	msg := heartbeat{
@@ -180,7 +188,7 @@ func (h *heartbeater) checkDuplicateID(err error) {
 // tolerated. The zero value has not started.
 type gracePeriod struct{ since time.Time }
 
-// isWithin starts the period if necessary and reports whether less than limit has elapsed.
+// isWithin reports whether less than limit has elapsed since its first call.
 func (e *gracePeriod) isWithin(limit time.Duration) bool {
 	if e.since.IsZero() {
 		e.since = time.Now()
@@ -194,8 +202,9 @@ func (h *heartbeater) isLeaving() bool {
 	return h.leave || h.cordoned
 }
 
-// StandAside asks the leader, while on is true, to move this node's connectors and place no new
-// ones on it, as during shutdown. Use it if this node cannot run connectors but others can.
+// StandAside asks the leader to move this node's connectors elsewhere and assign it no new
+// ones, until it is called with on=false. Use it if this node cannot run connectors but others
+// can.
 func (n *Node) StandAside(on bool) {
 	n.heartbeater.mu.Lock()
 	changed := n.heartbeater.cordoned != on
@@ -206,7 +215,7 @@ func (n *Node) StandAside(on bool) {
 	}
 }
 
-// announceLeaving sets Leaving in all future heartbeats.
+// announceLeaving makes all future heartbeats ask the leader to move this node's connectors.
 func (h *heartbeater) announceLeaving() {
 	h.mu.Lock()
 	h.leave = true

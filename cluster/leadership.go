@@ -23,7 +23,8 @@ type leadership struct {
 	lastTick    time.Time // when this process was last known to be running
 }
 
-// nextTerm starts a new local term after this node gains or loses leadership.
+// nextTerm records that this node gained or lost leadership, and marks it as not ready to lead.
+// It returns the new value of l.term, a local counter that is not the raft term.
 func (l *leadership) nextTerm() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,11 +33,12 @@ func (l *leadership) nextTerm() int {
 	return l.term
 }
 
-// markEstablished marks the leader as ready, unless term is over.
+// markEstablished marks the leader as ready, unless leadership has changed again since nextTerm
+// returned the given term.
 func (l *leadership) markEstablished(term int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.term == term { // otherwise a later term may already be established
+	if l.term == term { // ignore a late call from an earlier period of leadership
 		l.established = true
 	}
 }
@@ -53,8 +55,8 @@ func (l *leadership) isEstablished() bool {
 	return l.established
 }
 
-// restartTerm starts a new local term if this node is an established leader. Otherwise it
-// returns false.
+// restartTerm marks a ready leader as not ready, so that it must verify its leadership again,
+// and returns the incremented l.term. It returns false if this node was not a ready leader.
 func (l *leadership) restartTerm() (term int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -77,23 +79,24 @@ func (l *leadership) tick(now time.Time) (gap time.Duration) {
 	return gap
 }
 
-// isActiveSince reports whether this node is an established leader and has ticked after the
-// given time.
+// isActiveSince reports whether this node is ready to act as the leader and its process was
+// seen running, not paused, after the given time.
 func (l *leadership) isActiveSince(since time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.established && l.lastTick.After(since)
 }
 
-// isActiveLeader reports whether this node may make liveness and placement decisions. It must
-// be the leader, and must not have just been paused long enough for another leader to be
-// elected.
+// isActiveLeader reports whether this node may decide which nodes are live and where connectors
+// run. It must be the leader, and its process must not have just been paused long enough for
+// another leader to be elected.
 func (n *Node) isActiveLeader() bool {
 	return n.lead.isActiveSince(time.Now().Add(-n.cfg.Timing.Heartbeat))
 }
 
-// watchPauses re-establishes leadership after the process was paused. Another leader may have
-// been elected during the pause, and messages from other nodes are still unread.
+// watchPauses detects that the process was paused, for example by SIGSTOP, and makes a leader
+// verify its leadership again. Another leader may have been elected during the pause without
+// this node knowing yet.
 func (n *Node) watchPauses(ctx context.Context) {
 	for {
 		gap := n.lead.tick(time.Now())
@@ -153,7 +156,7 @@ func (n *Node) establishLeadership(ctx context.Context, term int) {
 		return
 	}
 	if ctx.Err() != nil || n.fatalError() != nil || !n.lead.isCurrent(term) {
-		return // the node is stopping or the term is over
+		return // the node is stopping or leadership has changed again
 	}
 	n.logger.Warn("cannot establish leadership; transferring it to another node", zap.Error(err))
 	err = n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
@@ -162,7 +165,8 @@ func (n *Node) establishLeadership(ctx context.Context, term int) {
 	}
 }
 
-// runEstablishStep runs one step of establishLeadership under a [watchdog].
+// runEstablishStep runs one step of a new leader's preparation and cancels it after
+// establishTimeout.
 func runEstablishStep(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

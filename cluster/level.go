@@ -13,7 +13,8 @@ import (
 	"cdcd/retry"
 )
 
-// serveFinalize raises the cluster level to the highest that this release supports. It runs on
+// serveFinalize completes an upgrade: it raises the cluster's feature level, which determines
+// the raft commands that nodes may use, to the highest that this release supports. It runs on
 // the leader. Every member must have reported support for that level, because no node can be
 // downgraded afterwards.
 func (n *Node) serveFinalize(ctx context.Context, _ member) (nothing, error) {
@@ -26,7 +27,8 @@ func (n *Node) serveFinalize(ctx context.Context, _ member) (nothing, error) {
 		return nothing{}, nil
 	}
 	blockers, err := n.finalizeBlockers()
-	// A node that was just upgraded may not have reported its new release yet.
+	// Retry briefly, because a node that was just upgraded may not have reported its new
+	// release yet.
 	for end := time.Now().Add(n.cfg.Timing.Silence); len(blockers) > 0 && time.Now().Before(end) && retry.Sleep(ctx, retryPause) == nil; {
 		blockers, err = n.finalizeBlockers()
 	}
@@ -43,8 +45,8 @@ func oldReleaseError(reasons ...string) error {
 	return fmt.Errorf("%w: all nodes must run release %s or later, but %s", ErrOldRelease, offsets.Newest.Release(), strings.Join(reasons, ", "))
 }
 
-// finalizeBlockers returns one reason for each member that prevents raising the cluster to the
-// newest level.
+// finalizeBlockers returns a message for each member that prevents finalizing an upgrade,
+// because it is unreachable or runs an older release.
 func (n *Node) finalizeBlockers() (blockers []string, err error) {
 	members, err := n.raftMembers()
 	if err != nil {
@@ -70,14 +72,15 @@ func (n *Node) raiseLevel(ctx context.Context, l offsets.Level) error {
 	return n.commitCommand(ctx, offsets.SetLevel{Level: l})
 }
 
-// clusterLevel returns the cluster level according to the local state.
+// clusterLevel returns the cluster's feature level, which cdcd cluster finalize raises, from
+// this node's copy of the cluster state.
 func (n *Node) clusterLevel() (l offsets.Level) {
 	n.Read(func(s *offsets.State) { l = s.Level() })
 	return l
 }
 
-// checkLevel rejects a command that requires a higher cluster level, because some nodes may not
-// support it.
+// checkLevel rejects a raft command that cdcd cluster finalize has not enabled yet, because
+// nodes with an older release may not support it.
 func (n *Node) checkLevel(c offsets.Command) error {
 	if need := offsets.Needs(c); need > n.clusterLevel() {
 		return levelError(need)
@@ -89,8 +92,9 @@ func levelError(need offsets.Level) error {
 	return fmt.Errorf("%w: upgrade all nodes to release %s, then run: cdcd cluster finalize", offsets.ErrLevel, need.Release())
 }
 
-// setInitialLevel raises a new cluster to the highest level that all its nodes support. A new
-// cluster has no earlier release to roll back to.
+// setInitialLevel enables, in a new cluster, the newest features that all its nodes support. It
+// need not wait for cdcd cluster finalize, because a new cluster has no earlier release to roll
+// back to.
 func (n *Node) setInitialLevel(ctx context.Context) error {
 	isNew := false
 	n.Read(func(s *offsets.State) { isNew = s.Index() == 0 })
@@ -103,9 +107,10 @@ func (n *Node) setInitialLevel(ctx context.Context) error {
 
 // Release describes the cdcd release that a node runs.
 type Release struct {
-	// Version is the cdcd version, or "" for release 0.1.
+	// Version is the cdcd version. It is "" for release 0.1, which does not report one.
 	Version string `json:"version,omitempty"`
-	// Level is the highest cluster level that the node supports, or 0 for release 0.1.
+	// Level is the highest feature level (version of the cluster's storage format) that the
+	// node supports. It is 0 for release 0.1, which does not report one.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
@@ -130,8 +135,9 @@ func (l *liveness) liveReleases(now time.Time) map[string]Release {
 	return all
 }
 
-// versionSkew lets the leader detect that nodes have run different releases for a long time.
-// New features stay disabled in that state, and mixed releases are tested only for upgrades.
+// versionSkew tracks how long the nodes have been running different releases, so that the
+// leader can warn about an unfinished upgrade. New features stay disabled meanwhile, and mixed
+// releases are tested only for upgrades.
 type versionSkew struct {
 	mixed       gracePeriod
 	lastWarning time.Time
@@ -141,8 +147,8 @@ type versionSkew struct {
 // later ones.
 const skewWarningInterval = 24 * time.Hour
 
-// warnIfMixed logs the warning about mixed releases if it is due. The placer calls it on every
-// pass.
+// warnIfMixed logs a warning, at most once a day, if the nodes have been running different
+// releases for more than a day. The leader calls it periodically.
 func (m *versionSkew) warnIfMixed(logger *zap.Logger, all map[string]Release, now time.Time) {
 	var versions []string
 	for _, r := range all {

@@ -13,7 +13,7 @@ import (
 // uses the monotonic clock.
 type liveness struct {
 	timing  Timing
-	changed broadcast // notified when a heartbeat may affect placement
+	changed broadcast // notified when a heartbeat may require moving connectors
 
 	mu          sync.Mutex // guards the fields below
 	leaderSince time.Time
@@ -37,7 +37,7 @@ type nodeLiveness struct {
 
 func newLiveness(t Timing) *liveness { return &liveness{timing: t, nodes: map[string]*nodeLiveness{}} }
 
-// startTerm resets the record when this node becomes the leader.
+// startTerm discards all recorded heartbeats when this node becomes the leader.
 func (l *liveness) startTerm(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,9 +71,10 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 	return nil
 }
 
-// viewOf returns a node's state for placement. stored is the node's entry in the replicated
-// state, and known reports whether that entry exists. A node that is stored as live stays
-// stable across a leader change.
+// viewOf reports whether a node is live, is leaving, and has been live long enough to receive
+// connectors. The stored argument is the node's entry in the replicated state, and is valid if
+// known is true. A node that is stored as live can receive connectors without a new waiting
+// period after a leader change.
 func (l *liveness) viewOf(id string, stored offsets.Node, known bool, now time.Time) nodeView {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -100,8 +101,8 @@ func (l *liveness) logProgress(id string, now time.Time) (index uint64, liveFor 
 	return n.applied, now.Sub(n.liveSince)
 }
 
-// liveBootID returns the boot id of a node's live process, or "" if there is none. It returns
-// ErrNotLeader if the leader is too new to know.
+// liveBootID returns the random id that a node's process chose at startup, or "" if the node is
+// not live. It returns ErrNotLeader if this leader was elected too recently to know.
 func (l *liveness) liveBootID(id string, now time.Time) (boot string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -115,8 +116,8 @@ func (l *liveness) liveBootID(id string, now time.Time) (boot string, err error)
 	return "", nil
 }
 
-// connectorReports returns the connector reports from live nodes. If two nodes report the same
-// connector, the later generation wins.
+// connectorReports returns the status of each connector, as reported by live nodes. If two
+// nodes report the same connector, the node that was assigned it last wins.
 func (l *liveness) connectorReports(now time.Time) map[string]Report {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,8 +147,8 @@ func (l *liveness) sourceReport(id, connector string, now time.Time) *SourceRepo
 	return nil
 }
 
-// oldestReportAge returns the longest time since any live node last sent its reports. A
-// connector may have started on that node in the meantime.
+// oldestReportAge returns the longest time since any live node last reported the status of its
+// connectors. A connector that no node reports may have been running for that long.
 func (l *liveness) oldestReportAge(now time.Time) (age time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -161,12 +162,14 @@ func (l *liveness) oldestReportAge(now time.Time) (age time.Duration) {
 
 // serveBeat handles a member's heartbeat on the leader.
 //
-// The response renews the node's grant, which must expire before another leader moves the
-// node's connectors. A new leader waits one grant period after its election, so the grant must
-// be issued before that election. This holds because a majority votes only after a raft
-// heartbeat timeout, and the old leader's lease is no longer than that timeout. Only a paused
-// leader that is unaware of its replacement could issue a grant later, so after a pause a
-// leader issues none until it has verified its leadership.
+// The response renews the node's grant: its permission to run connectors for Timing.Grant. The
+// grant must expire before another leader moves those connectors. A new leader waits
+// Timing.Grant after its election, so it is enough that the old leader renews no grant after
+// that election.
+//
+// Raft ensures this: followers vote only after the heartbeat timeout, and by then the old
+// leader's lease has expired and it has stepped down. The exception is a leader whose process
+// was paused, so such a leader renews no grant until it has verified its leadership.
 func (n *Node) serveBeat(_ context.Context, h heartbeat) (heartbeatReply, error) {
 	if !n.isActiveLeader() {
 		return heartbeatReply{}, ErrNotLeader

@@ -23,8 +23,8 @@ const maxPromotionLag = 64
 type member struct {
 	Node    string `json:"node"`
 	Address string `json:"address,omitempty"`
-	Boot    string `json:"boot,omitempty"` // the boot id of a node that asks to rejoin
-	From    string `json:"from,omitempty"` // the leader when a transfer was requested
+	Boot    string `json:"boot,omitempty"` // identifies the process of a node that asks to rejoin
+	From    string `json:"from,omitempty"` // the leader at the time a leadership transfer was requested
 	On      bool   `json:"on,omitempty"`
 }
 
@@ -55,7 +55,7 @@ func (n *Node) serveJoin(ctx context.Context, m member) (nothing, error) {
 	add := n.raft.AddNonvoter
 	switch s, err := n.findMember(m.Node); {
 	case err == nil && string(s.Address) == m.Address:
-		return nothing{}, nil // a repeated request
+		return nothing{}, nil // already a member at this address
 	case err == nil && s.Suffrage == raft.Voter:
 		add = n.raft.AddVoter
 	case err != nil && !errors.Is(err, ErrUnknownNode):
@@ -69,7 +69,9 @@ func (n *Node) serveJoin(ctx context.Context, m member) (nothing, error) {
 
 func (n *Node) serveRemove(ctx context.Context, m member) (nothing, error) {
 	if !n.lead.isEstablished() {
-		return nothing{}, ErrNotLeader // the state may still lag behind the membership
+		// A new leader may not have applied the whole raft log yet, so its list of nodes may be
+		// outdated.
+		return nothing{}, ErrNotLeader
 	}
 	n.membershipMu.Lock()
 	defer n.membershipMu.Unlock()
@@ -101,7 +103,8 @@ func (n *Node) hasStoredNode(node string) (known bool) {
 }
 
 // checkQuorumWithout returns an error unless a majority of the voters other than s is live. If
-// the leader is too new to know, the error is ErrNotLeader, so that the caller retries.
+// this leader was elected too recently to know, the error is ErrNotLeader, so that the caller
+// retries.
 func (n *Node) checkQuorumWithout(s raft.Server) error {
 	if s.Suffrage != raft.Voter {
 		return nil
@@ -172,12 +175,13 @@ func (n *Node) serveDrain(ctx context.Context, m member) (nothing, error) {
 	return nothing{}, n.commitCommand(ctx, offsets.Drain{Node: m.Node, Drained: m.On})
 }
 
-// rejoinReply is the leader's response to a node with an empty data directory. At that point
-// the node is never a voter.
+// rejoinReply is the leader's response to a node that starts with an empty data directory. If
+// the node was a voter, the leader demotes it before responding.
 type rejoinReply struct {
 	Member bool `json:"member"`
-	// From is the index of an entry that was committed while the node was not a voter. Once the
-	// node has that entry, it has recovered everything that it previously acknowledged.
+	// From is the raft log index that the node must apply before it may vote. That entry was
+	// committed while the node was not a voter, so the log up to it includes everything that
+	// the node acknowledged before it lost its data.
 	From uint64 `json:"from"`
 }
 
@@ -189,8 +193,7 @@ func (n *Node) serveBack(ctx context.Context, m member) (rejoinReply, error) {
 }
 
 // serveReturn readmits a member that lost its data directory. The member must not vote with an
-// incomplete log, so it is demoted first. The demotion is committed before the response, so no
-// earlier majority can count the node's vote.
+// incomplete raft log, so the leader commits its demotion to non-voter before responding.
 func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
 	if !n.lead.isEstablished() {
 		return rejoinReply{}, ErrNotLeader
@@ -215,9 +218,9 @@ func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
 	return rejoinReply{Member: true, From: n.raft.CommitIndex()}, err
 }
 
-// committedMember returns a member from the committed membership. The membership that raft
-// reports may come from an entry that never commits. It is known to be committed once a later
-// entry of the same term commits.
+// committedMember looks up a member and waits until the membership that it read is committed.
+// Raft reports its latest membership, which may come from a log entry that never commits.
+// Committing a barrier entry in the same term rules that out.
 func (n *Node) committedMember(ctx context.Context, id string) (raft.Server, error) {
 	term := n.raft.CurrentTerm()
 	s, findErr := n.findMember(id)
@@ -271,7 +274,7 @@ type idAddressProvider struct{}
 
 var _ raft.ServerAddressProvider = idAddressProvider{}
 
-// ServerAddr returns the id.
+// ServerAddr returns the node id in place of a network address.
 func (idAddressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	return raft.ServerAddress(id), nil
 }

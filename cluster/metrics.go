@@ -30,7 +30,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) (*metrics, error) {
 	}
 	gauge("leader", "1 if this node is the cluster leader, otherwise 0.", func() float64 { return boolToFloat(n.raft.State() == raft.Leader) })
 	gauge("term", "Current raft term; it increases with every election.", func() float64 { return float64(n.raft.CurrentTerm()) })
-	gauge("applied_index", "Index of the last command applied on this node.", func() float64 {
+	gauge("applied_index", "Raft log index of the last command applied on this node.", func() float64 {
 		var index uint64
 		n.Read(func(s *offsets.State) { index = s.Index() })
 		return float64(index)

@@ -29,7 +29,7 @@ type offsetMirror struct {
 	logger   *zap.Logger
 	metrics  *metrics
 
-	wake    chan struct{} // signals that an offset is pending
+	wake    chan struct{} // signals that a connector offset is waiting to be written
 	sending chan struct{} // a semaphore, held while a command is in flight
 	stop    context.CancelFunc
 	done    chan struct{}
@@ -39,7 +39,7 @@ type offsetMirror struct {
 	rejected map[sessionKey]error
 }
 
-// sessionKey identifies one session of a connector.
+// sessionKey identifies a session: the period from one takeover of a connector to the next.
 type sessionKey struct {
 	connector string
 	session   offsets.SessionID
@@ -53,7 +53,8 @@ func newOffsetMirror(apply func(context.Context, offsets.Command) error, interva
 	}
 }
 
-// put queues an entry, replacing an older unsent entry of the same connector.
+// put queues a connector's offset for the raft log, replacing an older unsent offset of the
+// same connector.
 func (m *offsetMirror) put(e offsets.Entry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,8 +72,8 @@ func (m *offsetMirror) putLocked(e offsets.Entry) {
 	}
 }
 
-// flush waits until all entries queued before the call are written. It returns an error if an
-// entry of session o was rejected.
+// flush waits until all offsets queued before the call are written to the raft log. It returns
+// an error if the cluster rejected an offset from the given connector session.
 func (m *offsetMirror) flush(ctx context.Context, o sessionKey) error {
 	for {
 		err := m.sendPending(ctx)
@@ -93,7 +94,7 @@ func (m *offsetMirror) rejectionFor(o sessionKey) error {
 	return m.rejected[o]
 }
 
-// start starts the goroutine that sends offsets until close is called.
+// start starts the goroutine that writes queued offsets to the raft log until close is called.
 func (m *offsetMirror) start(ctx context.Context) {
 	ctx, m.stop = context.WithCancel(ctx)
 	go func() {
@@ -131,8 +132,9 @@ func (m *offsetMirror) logFailure(err error) {
 	}
 }
 
-// sendPending writes the pending offsets. Calls are serialized, so offsets taken by a
-// concurrent call are also written when it returns. Rejections are recorded, not returned.
+// sendPending writes the queued offsets to the raft log. It first waits for any concurrent
+// call, so on success all offsets queued earlier have been sent. If the cluster rejects an
+// offset, the error is saved for flush instead of being returned.
 func (m *offsetMirror) sendPending(ctx context.Context) error {
 	select {
 	case m.sending <- struct{}{}:
@@ -159,8 +161,8 @@ func (m *offsetMirror) sendPending(ctx context.Context) error {
 	return nil
 }
 
-// takePending removes the pending entries and returns them as one command, sorted by connector
-// name.
+// takePending empties the queue of offsets and returns them as one raft command, sorted by
+// connector name.
 func (m *offsetMirror) takePending() offsets.Mirror {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -172,7 +174,8 @@ func (m *offsetMirror) takePending() offsets.Mirror {
 	return c
 }
 
-// requeueEntries queues the entries of a failed command again, unless newer ones are pending.
+// requeueEntries queues the offsets of a failed raft command again, except for connectors that
+// have queued a newer offset since.
 func (m *offsetMirror) requeueEntries(c offsets.Mirror) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -183,7 +186,8 @@ func (m *offsetMirror) requeueEntries(c offsets.Mirror) {
 	}
 }
 
-// recordRejections saves the error of each rejected entry for its session's next flush.
+// recordRejections logs each offset that the cluster rejected, and saves the error so that
+// flush can return it to the connector.
 func (m *offsetMirror) recordRejections(c offsets.Mirror, refused *offsets.PartialError) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

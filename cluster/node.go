@@ -22,35 +22,42 @@ type Node struct {
 	timeouts diskTimeouts
 	logger   *zap.Logger
 
-	raft         *raft.Raft
-	futures      futures
-	fsm          *fsm
-	wire         *wire.Wire
-	calls        *rpcEndpoint
-	gate         *gate
-	transport    transport
-	votes        *voteGuard
-	bolt         closer
-	compressor   *compressor
-	metrics      *metrics
-	mirrors      *offsetMirror
-	lead         leadership
-	liveness     *liveness  // used only while this node is the leader
-	membershipMu sync.Mutex // serializes the leader's liveness updates, node removals and finalization
-	configMu     sync.Mutex // held by a leader while it changes or deletes a configuration
-	oldLeaderMu  sync.Mutex // held while a conditional change is sent to a leader of an older release
-	heartbeater  *heartbeater
-	runner       atomic.Pointer[Runner] // nil until Run
-	excluded     []string               // the nodes that a recovery on this node excluded
-	raftStarted  atomic.Bool            // set once raft has read its log
+	raft       *raft.Raft
+	futures    futures
+	fsm        *fsm
+	wire       *wire.Wire
+	calls      *rpcEndpoint
+	gate       *gate
+	transport  transport
+	votes      *voteGuard
+	bolt       closer
+	compressor *compressor
+	metrics    *metrics
+	mirrors    *offsetMirror
+	lead       leadership
+	liveness   *liveness // the heartbeats received while this node is the leader
+	// membershipMu serializes three tasks of the leader: storing which nodes are live, removing
+	// a node, and finalizing an upgrade.
+	membershipMu sync.Mutex
+	// configMu is held by the leader while it changes or deletes a connector's configuration.
+	configMu sync.Mutex
+	// oldLeaderMu serializes connector configuration changes if the leader's release is too old
+	// to detect conflicting changes itself.
+	oldLeaderMu sync.Mutex
+	heartbeater *heartbeater
+	runner      atomic.Pointer[Runner] // runs this node's connectors; nil until Run is called
+	excluded    []string               // the node ids that cdcd cluster recover excluded
+	raftStarted atomic.Bool            // set once raft has read its log
 
 	leaderChanged broadcast
-	waitReason    atomic.Pointer[string] // the reason why discovery has not finished
-	initialLevel  atomic.Uint64          // the highest level that all nodes of a new cluster support
-	removed       atomic.Bool            // other nodes report that this node is no longer a member
+	waitReason    atomic.Pointer[string] // why this node has not joined its cluster yet, or nil
+	// initialLevel is the highest feature level (an offsets.Level) that all nodes of a new
+	// cluster support.
+	initialLevel atomic.Uint64
+	removed      atomic.Bool // other nodes report that this node is no longer a member
 
 	failure atomic.Pointer[error] // the first fatal error
-	failing chan struct{}         // closed when failure is set
+	failing chan struct{}         // closed on the first fatal error
 	closing chan struct{}         // closed when raft is shut down
 
 	stop      context.CancelFunc
@@ -61,11 +68,12 @@ type Node struct {
 
 type closer interface{ Close() error }
 
-// Read calls fn with this node's state, which may lag behind the leader's. fn must not retain
-// the state or block.
+// Read calls fn with this node's copy of the cluster state, which may lag behind the leader's.
+// fn must not retain the state or block.
 func (n *Node) Read(fn func(*offsets.State)) { n.fsm.read(fn) }
 
-// WaitLeader waits until this node is an established leader or follows a leader.
+// WaitLeader waits until this node is either the leader and ready for requests, or a follower
+// that knows the leader.
 func (n *Node) WaitLeader(ctx context.Context) error {
 	for {
 		err := n.Ready()
@@ -78,9 +86,9 @@ func (n *Node) WaitLeader(ctx context.Context) error {
 	}
 }
 
-// barrier waits until Read reflects all commands that were committed before the call. It
-// commits an entry, so a majority confirms this node's leadership after the call began. Raft's
-// VerifyLeader would consult the same majority without an entry.
+// barrier waits until the local cluster state includes all commands that were committed before
+// the call. It commits a raft log entry, so success also proves that this node was still the
+// leader after the call began.
 func (n *Node) barrier(ctx context.Context) error {
 	return n.awaitFuture(ctx, func() raft.Future { return n.raft.Barrier(0) })
 }
@@ -95,7 +103,8 @@ func (n *Node) awaitFuture(ctx context.Context, start func() raft.Future) error 
 		if err == nil || n.fatalError() == nil {
 			return translateRaftError(err)
 		}
-		// Raft keeps only the text of a disk error, so wrap the original.
+		// Raft keeps only the text of a disk error, so return the node's own copy, which
+		// errors.Is can match.
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
 	case <-n.failing:
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
@@ -121,8 +130,8 @@ func (n *Node) fatalError() error {
 	return nil
 }
 
-// watchFailure calls OnFatal after a failure. fail cannot do that itself: it may run in a raft
-// goroutine, which must not wait for raft to shut down.
+// watchFailure calls Config.OnFatal after a fatal error. Node.fail cannot call it directly,
+// because it may run in a raft goroutine, which must not wait for raft to shut down.
 func (n *Node) watchFailure(ctx context.Context) {
 	select {
 	case <-n.failing:
@@ -131,15 +140,15 @@ func (n *Node) watchFailure(ctx context.Context) {
 	}
 }
 
-// Close flushes the mirrored offsets, transfers leadership and stops the node. It may be called
-// more than once.
+// Close writes the queued connector offsets to the raft log, transfers leadership and stops the
+// node. It may be called more than once.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() { n.closeErr = n.stopAll() })
 	return n.closeErr
 }
 
 func (n *Node) stopAll() error {
-	n.mirrors.close() // must precede the raft shutdown
+	n.mirrors.close() // writes the queued offsets, so raft must still be running
 	n.transferLeadership()
 	close(n.closing)
 	n.stop()
@@ -150,7 +159,8 @@ func (n *Node) stopAll() error {
 	err = errors.Join(err, n.wire.Close())
 	n.metrics.unregister()
 	if err != nil {
-		return err // closing the store would block on the hung write
+		// Leave raft.db open: if a disk write is hanging, closing it would block.
+		return err
 	}
 	return n.bolt.Close()
 }

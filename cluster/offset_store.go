@@ -10,9 +10,10 @@ import (
 
 // stateBackend provides access to the replicated state. Node and Client implement it.
 type stateBackend interface {
-	// loadStored returns a connector's state, including all writes committed before the call.
+	// loadStored returns what the cluster stores about a connector's offset and node, including
+	// all writes committed before the call.
 	loadStored(ctx context.Context, connector string) (Stored, error)
-	// loadTables returns the next page of a connector's table versions, including all writes
+	// loadTables returns the next page of a connector's schema history, including all writes
 	// committed before the call.
 	loadTables(ctx context.Context, q tablesRequest) (tablesPage, error)
 	// Apply commits and applies a command.
@@ -24,17 +25,22 @@ var (
 	_ stateBackend = (*Client)(nil)
 )
 
-// Stored is a connector's offset, sessions and placement, as stored in the cluster.
+// Stored is what the cluster stores about a connector: its offset, its node and its sessions. A
+// session is the exclusive right to write the offset; each takeover opens a new one.
 type Stored struct {
-	Offset  offsets.Offset  // zero if no offset is stored
-	Writer  offsets.Session // the session that stored Offset
-	Session offsets.Session // the newest session
+	Offset  offsets.Offset  // where the connector resumes; zero if none is stored
+	Writer  offsets.Session // identifies the node and producer that stored Offset
+	Session offsets.Session // the newest session, the only one that may write
 	Tables  offsets.TableVersion
 
-	Generation offsets.Generation // the generation of the placement or of the newest session
-	Node       string             // the connector's node, or "" if it is not placed
+	// Generation increases each time the connector is assigned to a node. It comes from the
+	// current assignment or from the newest session.
+	Generation offsets.Generation
+	Node       string // the node that the connector is assigned to, or ""
 
-	Level offsets.Level `json:",omitempty"` // the cluster's level; 0 if the leader runs release 0.1 or 0.2
+	// Level is the cluster's feature level, which cdcd cluster finalize raises. It is 0 if the
+	// leader runs release 0.1 or 0.2.
+	Level offsets.Level `json:",omitempty"`
 }
 
 // offsetStore implements the operations that Store and RemoteStore share. It is safe for
@@ -57,8 +63,9 @@ func (a *offsetStore) Load(ctx context.Context) (Stored, error) {
 	return o, nil
 }
 
-// openSession opens a session and returns its id, which is greater than all earlier ids and
-// than above. newSession supplies the other fields of the session.
+// openSession makes this store the only writer of the connector's offset, and returns the id of
+// the new session. The id exceeds both all earlier ids and the argument named above. The
+// newSession callback supplies the other fields of the session.
 func (a *offsetStore) openSession(ctx context.Context, above offsets.SessionID, newSession func(known Stored) offsets.Session) (offsets.SessionID, error) {
 	known, err := a.Load(ctx)
 	if err != nil {
@@ -75,8 +82,8 @@ func (a *offsetStore) openSession(ctx context.Context, above offsets.SessionID, 
 	return c.ID, nil
 }
 
-// Reset replaces the stored offset, even with an earlier one. The zero Offset deletes it. Reset
-// is intended for an operator's session.
+// Reset replaces the connector's stored offset, even with an earlier one. The zero Offset
+// deletes it. Reset is intended for administrative commands such as cdcd offsets reset.
 func (a *offsetStore) Reset(ctx context.Context, o offsets.Offset) error {
 	c := offsets.Reset{Connector: a.connector, Session: a.currentSession().session, Offset: o}
 	if err := a.backend.Apply(ctx, c); err != nil {
@@ -91,14 +98,14 @@ func (a *offsetStore) currentSession() sessionKey {
 	return sessionKey{a.connector, a.session}
 }
 
-// History returns all table versions, in order.
+// History returns the connector's schema history: all stored table definitions, oldest first.
 func (a *offsetStore) History(ctx context.Context) ([]StoredTable, error) {
 	var all []StoredTable
 	q := tablesRequest{Connector: a.connector}
 	for {
 		page, err := a.backend.loadTables(ctx, q)
 		if err != nil {
-			return nil, fmt.Errorf("load the tables of connector %s: %w", a.connector, err)
+			return nil, fmt.Errorf("load the schema history of connector %s: %w", a.connector, err)
 		}
 		for _, t := range page.Tables {
 			all = append(all, StoredTable{t, a.compressor})
@@ -110,17 +117,18 @@ func (a *offsetStore) History(ctx context.Context) ([]StoredTable, error) {
 	}
 }
 
-// Forget deletes the table versions after v.
+// Forget deletes the entries of the connector's schema history that are newer than version v.
 func (a *offsetStore) Forget(ctx context.Context, v offsets.TableVersion) error {
 	c := offsets.Truncate{Connector: a.connector, Session: a.currentSession().session, Version: v}
 	if err := a.backend.Apply(ctx, c); err != nil {
-		return fmt.Errorf("delete the table versions of connector %s after version %d: %w", a.connector, v, err)
+		return fmt.Errorf("delete the schema history of connector %s after version %d: %w", a.connector, v, err)
 	}
 	return nil
 }
 
-// storeTables stores tables, split into as many commands as needed. It omits definitions that
-// are already stored.
+// storeTables appends table definitions to the connector's schema history, in as many raft
+// commands as their size requires. For a definition that the cluster already has, it sends only
+// the hash.
 func (a *offsetStore) storeTables(ctx context.Context, tables []Table, stored func(offsets.Hash) bool) error {
 	c := offsets.PutTables{Connector: a.connector, Session: a.currentSession().session}
 	size := 0
@@ -145,7 +153,7 @@ func (a *offsetStore) putTables(ctx context.Context, c offsets.PutTables) error 
 		return nil
 	}
 	if err := a.backend.Apply(ctx, c); err != nil {
-		return fmt.Errorf("store table versions of connector %s: %w", a.connector, err)
+		return fmt.Errorf("store the schema history of connector %s: %w", a.connector, err)
 	}
 	return nil
 }
@@ -157,25 +165,29 @@ type RemoteStore struct {
 	operator string
 }
 
-// Store returns the store of a connector. The connector need not exist.
+// Store returns access to a connector's offset and schema history in the cluster. The connector
+// need not exist.
 func (c *Client) Store(connector string) *RemoteStore {
 	return &RemoteStore{offsetStore: offsetStore{backend: c, compressor: c.compressor, connector: connector}, operator: c.cfg.NodeID + " (an operator)"}
 }
 
-// Session makes the operator the owner of an unplaced connector until it is resumed. It returns
-// [offsets.ErrNotPlaced] if the connector is running. See [Store.Session].
+// Session gives this client exclusive write access to the offset of a connector that is not
+// assigned to any node, until the connector is resumed. It returns [offsets.ErrNotPlaced] if
+// the connector is running. See [Store.Session].
 func (s *RemoteStore) Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error) {
 	return s.openSession(ctx, above, func(known Stored) offsets.Session {
 		return offsets.Session{Generation: known.Generation, Node: s.operator, Producer: p}
 	})
 }
 
-// PutTables adds table versions, like [Store.PutTables].
+// PutTables appends table definitions to the connector's schema history, like
+// [Store.PutTables].
 func (s *RemoteStore) PutTables(ctx context.Context, tables []Table) error {
 	return s.storeTables(ctx, tables, notStored)
 }
 
-// notStored makes storeTables send every definition.
+// notStored is a callback for storeTables that reports every table definition as missing, so
+// that all are sent in full.
 func notStored(offsets.Hash) bool { return false }
 
 func (n *Node) loadStored(ctx context.Context, connector string) (Stored, error) {
@@ -188,19 +200,22 @@ func (c *Client) loadStored(ctx context.Context, connector string) (Stored, erro
 	})
 }
 
-// tablesRequest requests a connector's table versions after a given version.
+// tablesRequest requests the entries of a connector's schema history that are newer than a
+// given version.
 type tablesRequest struct {
 	Connector string               `json:"connector"`
 	After     offsets.TableVersion `json:"after"`
 }
 
-// tablesPage is one page of table versions. A version is never split across pages.
+// tablesPage is one page of a connector's schema history. Entries with the same version are
+// never split across pages.
 type tablesPage struct {
 	Tables []offsets.Table `json:"tables"`
 	More   bool            `json:"more,omitempty"`
 }
 
-// maxPage limits the size of a tablesPage in bytes, not counting its last version.
+// maxPage is the size in bytes after which a page of schema history ends. A page may exceed it
+// to include all entries of its last version.
 const maxPage = 1 << 20
 
 func (n *Node) loadTables(ctx context.Context, q tablesRequest) (tablesPage, error) {

@@ -15,8 +15,8 @@ func isUnknownCommand(err error) bool {
 	return errors.Is(err, offsets.ErrUnknownVersion) || errors.Is(err, offsets.ErrUnknownCommand)
 }
 
-// explainOldLeader replaces an older leader's decoding error with the error that a current
-// leader returns for the command.
+// explainOldLeader replaces the error of a leader that is too old to decode c with one that
+// asks the user to upgrade all nodes and finalize the cluster.
 func explainOldLeader(c offsets.Command, err error) error {
 	if isUnknownCommand(err) {
 		return levelError(offsets.Needs(c))
@@ -24,8 +24,8 @@ func explainOldLeader(c offsets.Command, err error) error {
 	return err
 }
 
-// addReleases completes the view of a 0.1 leader, which reports no releases, by asking each
-// live member.
+// addReleases asks each live member for its cdcd release and adds it to v. It does so only if
+// the leader runs release 0.1, which does not report the members' releases.
 func addReleases(ctx context.Context, v *View, c *rpcEndpoint, timeout time.Duration) {
 	if v.Level != 0 {
 		return
@@ -47,7 +47,7 @@ func addReleases(ctx context.Context, v *View, c *rpcEndpoint, timeout time.Dura
 }
 
 // checkLeaderRelease returns an ErrOldRelease if the leader runs an older release. Such a
-// leader rejects the call to finalize, or finalizes only to its own level.
+// leader would reject cdcd cluster finalize, or enable only the features of its own release.
 func (v View) checkLeaderRelease() error {
 	if v.Level == 0 {
 		return oldReleaseError(fmt.Sprintf("node %s runs release %s", v.Leader, offsets.Level1.Release()))

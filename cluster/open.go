@@ -28,9 +28,9 @@ func defaultDiskTimeouts() diskTimeouts {
 }
 
 // Open starts a node on its data directory. If the directory is empty, a single node bootstraps
-// a cluster, and a node with peers starts discovery. Open waits neither for discovery nor for
-// an election; see [Node.WaitLeader]. The node runs until Close, even if ctx is cancelled. It
-// runs no connectors until Run is called.
+// a cluster, and a node with peers asks them in the background whether a cluster exists. Open
+// waits neither for their replies nor for an election; see [Node.WaitLeader]. The node runs
+// until Close, even if ctx is cancelled. It runs no connectors until Run is called.
 func Open(ctx context.Context, cfg Config) (*Node, error) {
 	return open(ctx, cfg, defaultDiskTimeouts(), func(s store) store { return s })
 }
@@ -133,11 +133,11 @@ func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	}()
 	snapshots, err := openSnapshots(n.cfg.DataDir, cfg.Logger)
 	if err != nil {
-		return storageError(n.cfg.DataDir, "open the snapshots", err)
+		return storageError(n.cfg.DataDir, "open the raft snapshots", err)
 	}
 	fresh, err := n.prepareLog(cfg, g, snapshots)
 	if err != nil {
-		return storageError(n.cfg.DataDir, "prepare the log", err)
+		return storageError(n.cfg.DataDir, "prepare the raft log", err)
 	}
 	if !fresh {
 		n.gate.allowTraffic()
@@ -219,11 +219,11 @@ func (n *Node) electSingleVoter() {
 	if err != nil {
 		n.logger.Info("cannot start an immediate election on a single node; waiting for the election timeout", zap.Error(err))
 	}
-	n.transport.CloseStreams() // the connection to itself is no longer needed
+	n.transport.CloseStreams() // close this node's connection to itself
 }
 
-// Run makes this node available for placement and runs its connectors with r until Close, even
-// if ctx is cancelled. Call it only once.
+// Run lets the leader assign connectors to this node, and runs them with r until Close, even if
+// ctx is cancelled. Call it only once.
 func (n *Node) Run(ctx context.Context, r Runner) {
 	n.runner.Store(&r)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))

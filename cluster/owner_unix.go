@@ -9,8 +9,9 @@ import (
 	"syscall"
 )
 
-// restoreOwner gives the files that a recovery created as root to the owner of raft.db, which
-// is the user that runs the node. That user controls the directory, so links are not followed.
+// restoreOwner changes the owner of the files that cdcd cluster recover created as root. The
+// new owner is that of raft.db, the user that runs the node. Links are not followed, because
+// that user could point them at any file.
 func restoreOwner(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil

@@ -13,20 +13,22 @@ import (
 
 // placer assigns connectors to nodes while this node is the leader.
 type placer struct {
-	node   *Node
-	moved  time.Time   // the time of the last placement
-	stalls stalls      // reset with each term
-	skew   versionSkew // reset with each term
+	node  *Node
+	moved time.Time // when a connector was last assigned or moved
+	// stalls records the connectors that keep failing on a node. Like the fields below, it is
+	// reset when this node stops acting as the leader.
+	stalls stalls
+	skew   versionSkew // how long nodes have run different releases
 
-	unresolved unresolvedNodes // reset with each term
+	unresolved unresolvedNodes // nodes that lack a file or variable that a connector needs
 }
 
 func newPlacer(n *Node) *placer {
 	return &placer{node: n, stalls: stalls{}, unresolved: unresolvedNodes{}}
 }
 
-// run reconciles placements after every change and every half heartbeat interval, until ctx is
-// done.
+// run reassigns connectors as needed until ctx is done. It checks whenever the cluster state or
+// a node's liveness changes, and twice per heartbeat interval.
 func (p *placer) run(ctx context.Context) {
 	n := p.node
 	tick := time.NewTicker(n.cfg.Timing.Beat / 2)
@@ -48,10 +50,12 @@ func (p *placer) run(ctx context.Context) {
 	}
 }
 
-// reconcile commits liveness changes and any necessary placements.
+// reconcile records in the raft log which nodes are live, and assigns or moves connectors as
+// needed.
 func (p *placer) reconcile(ctx context.Context) {
 	now := time.Now()
-	p.node.membershipMu.Lock() // prevents storing a node again that is being removed
+	// The lock keeps a liveness update from re-adding a node that is being removed.
+	p.node.membershipMu.Lock()
 	defer p.node.membershipMu.Unlock()
 	members, err := p.node.raftMembers()
 	if err != nil {
@@ -69,7 +73,8 @@ func (p *placer) reconcile(ctx context.Context) {
 	p.node.promoteCaughtUp(ctx, members, now)
 }
 
-// buildView returns the planner's input and the liveness changes to commit.
+// buildView collects the node and connector status from which connector moves are chosen. It
+// also returns a raft command with the nodes whose liveness has changed.
 func (p *placer) buildView(members []raft.Server, now time.Time) (view, offsets.SetLive) {
 	v := view{nodes: map[string]nodeView{}, connectors: map[string]connectorView{}, settled: now.Sub(p.moved) >= p.node.cfg.Timing.Stable}
 	changes := offsets.SetLive{Nodes: map[string]bool{}}
@@ -98,8 +103,8 @@ func (p *placer) buildView(members []raft.Server, now time.Time) (view, offsets.
 	return v, changes
 }
 
-// stalledNodes records a connector's report and returns the nodes on which the connector has
-// stalled.
+// stalledNodes records a connector's reported status and returns the nodes on which the
+// connector kept failing.
 func (p *placer) stalledNodes(name string, at offsets.Placement, r Report, now time.Time) map[string]bool {
 	if r.Generation != at.Generation {
 		return p.stalls.nodesToAvoid(name)
@@ -107,7 +112,8 @@ func (p *placer) stalledNodes(name string, at offsets.Placement, r Report, now t
 	return p.stalls.observe(name, at.Node, r.isHealthy(), now, p.node.cfg.Timing.Stable)
 }
 
-// planMoves runs the planner and assigns a new generation to each move.
+// planMoves decides which connectors to move. Each move increments the connector's generation,
+// the number that distinguishes the new assignment from earlier ones.
 func (p *placer) planMoves(v view) []offsets.Move {
 	var moves []offsets.Move
 	steps := plan(v)
@@ -128,8 +134,8 @@ func (p *placer) planMoves(v view) []offsets.Move {
 	return moves
 }
 
-// commit waits until a decision is applied. A failure needs no handling, because the next pass
-// decides again from the current state.
+// commit writes c to the raft log and waits until it is applied. A failure is not retried here,
+// because the next call of reconcile starts again from the current cluster state.
 func (p *placer) commit(ctx context.Context, c offsets.Command) {
 	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()

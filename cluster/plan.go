@@ -9,23 +9,26 @@ import (
 
 // Parameters of load balancing.
 const (
-	// idleLoad is the load, in bytes per second, that has the same weight as an idle connector
-	// with its connections, buffers and goroutines.
+	// idleLoad is the fixed cost of a connector (its connections, buffers and goroutines),
+	// expressed as a read rate in bytes per second. For load balancing, a connector that reads
+	// at this rate counts as two idle ones.
 	//
-	// The rate is fixed, not relative to the mean load, so that a connector's weight does not
-	// depend on the others. A busy connector does not make a node with idle connectors look
-	// lighter, and if all loads are far below idleLoad, only the counts matter.
+	// The rate is a constant, not relative to the mean load, so that a connector's weight does
+	// not depend on the others. If all connectors read far less than idleLoad, only the number
+	// of connectors per node matters.
 	idleLoad = 1 << 20
 	// loadError is the relative error that a measured load may have without causing a connector
 	// to move back and forth.
 	loadError = 0.2
-	// minGain is the margin by which the source node, without the moved connector, must still
-	// outweigh the target node. It must be less than 1, or the counts of idle connectors could
-	// differ by two.
+	// minGain is the threshold for moving a connector to balance load: even without that
+	// connector, its node must be more loaded than the target node by this much. The unit is
+	// the cost of one idle connector. It must be less than 1, or one node could keep two more
+	// idle connectors than another.
 	minGain = 0.5
 )
 
-// view is the input of the planner.
+// view is the status of all nodes and connectors, from which the leader decides where each
+// connector runs.
 type view struct {
 	nodes      map[string]nodeView      // keyed by node id
 	connectors map[string]connectorView // keyed by connector name
@@ -33,7 +36,7 @@ type view struct {
 	settled bool
 }
 
-// nodeView is the planner's view of a member.
+// nodeView holds the facts about a node that decide whether it may keep or receive connectors.
 type nodeView struct {
 	live    bool // the node sent a heartbeat recently
 	stable  bool // the node has been live long enough to receive connectors
@@ -43,15 +46,16 @@ type nodeView struct {
 // keepsConnectors reports whether the node's connectors may stay on it.
 func (n nodeView) keepsConnectors() bool { return n.live && !n.leaving }
 
-// connectorView is the planner's view of a connector.
+// connectorView holds the facts about a connector that decide which node runs it.
 type connectorView struct {
 	wanted bool    // the connector is configured and its target state is running
-	node   string  // the current node, or "" if not placed
-	load   float64 // the EWMA of bytes per second; 0 if idle or unknown
+	node   string  // the node that the connector is assigned to, or ""
+	load   float64 // moving average of bytes read per second; 0 if idle or unknown
 	// avoid holds the nodes on which the connector made no progress. They are avoided while
 	// another node is available.
 	avoid map[string]bool
-	// failed excludes the connector from rebalancing, because a move would restart it.
+	// failed means that the connector stopped with a permanent error. It is not moved to
+	// balance load, because a move would restart it.
 	failed bool
 }
 
@@ -60,23 +64,25 @@ func (c connectorView) asWorkload() workload { return workload{count: 1, load: c
 // relocation is a planned move of one connector.
 type relocation struct {
 	connector string
-	node      string // the target node, or "" to remove the placement
+	node      string // the target node, or "" to run the connector nowhere
 	// handOver means that the previous node is live and may keep running the connector until
-	// the new node has opened a session.
+	// the new node takes it over.
 	handOver bool
 }
 
-// plan returns the necessary moves, sorted by connector. It is a pure function of v.
+// plan decides which connectors to move to which nodes, and returns the moves sorted by
+// connector. It is a pure function of v.
 //
-// A connector that should not run loses its placement. A connector that should run moves to the
-// least loaded eligible node if it is unplaced, or if its node is dead or not a member. It is
-// handed over if its node is leaving or should be avoided. All other connectors stay. A
-// connector also stays if no node is eligible, because its node may return and a new generation
-// would gain nothing, or if it has stalled on every node.
+// A connector that should not run is unassigned. A connector that should run moves to the least
+// loaded eligible node if it has no node, or if its node is dead or not a member. If its node
+// is leaving, or the connector keeps failing there, it also moves, but keeps running until the
+// new node takes over. A connector stays if it has failed on every node, or if no node is
+// eligible, because its own node may return.
 //
-// If no such move is needed and v is settled, one connector may be handed over to balance the
-// load. Provided that every measured load is within loadError of the true load, each such move
-// improves the true balance, so rebalancing terminates however the measurements vary.
+// If no such move is needed and none was made recently (v.settled), one connector may be moved
+// to balance the load. Provided that every measured load is within loadError of the true load,
+// each such move improves the true balance, so rebalancing terminates however the measurements
+// vary.
 func plan(v view) []relocation {
 	p := newPlanner(v)
 	moves := p.requiredMoves()
@@ -87,11 +93,14 @@ func plan(v view) []relocation {
 	return moves
 }
 
-// planner is a view with the connectors grouped by node.
+// planner chooses connector moves. It holds the cluster status with the connectors grouped by
+// node.
 type planner struct {
 	view
-	names []string // all connector names, sorted because float sums depend on the order
-	hosts []*host  // the nodes that keep their connectors, sorted by id
+	// names holds all connector names. They are sorted so that floating-point sums of their
+	// loads are deterministic.
+	names []string
+	hosts []*host // the nodes that are live and not leaving, sorted by id
 }
 
 func newPlanner(v view) *planner {
@@ -113,7 +122,8 @@ func newPlanner(v view) *planner {
 	return p
 }
 
-// requiredMoves returns the moves that must be made immediately.
+// requiredMoves returns the moves that cannot wait: it unassigns connectors that should not
+// run, and finds a node for those that have no usable one.
 func (p *planner) requiredMoves() []relocation {
 	var moves []relocation
 	var unassigned []string
@@ -155,13 +165,15 @@ func (p *planner) placeUnassigned(names []string) []relocation {
 	return moves
 }
 
-// eligibleHosts returns the hosts that a connector does not avoid.
+// eligibleHosts returns the given nodes, except those on which the connector has failed to make
+// progress.
 func (c connectorView) eligibleHosts(hosts []*host) []*host {
 	return slices.DeleteFunc(slices.Clone(hosts), func(h *host) bool { return c.avoid[h.id] })
 }
 
-// candidateHosts returns the nodes that may receive an unassigned connector. It prefers stable
-// nodes, but a cluster that has just started or has lost all other nodes has none.
+// candidateHosts returns the nodes that may receive an unassigned connector: those that have
+// been live for Timing.Stable. If there are none, as in a cluster that has just started, it
+// returns all live nodes that are not leaving.
 func (p *planner) candidateHosts() []*host {
 	if stable := p.stableHosts(); len(stable) > 0 {
 		return stable
@@ -198,13 +210,13 @@ func (p *planner) balanceLoad() []relocation {
 	return nil
 }
 
-// chooseConnectorToMove returns the connector whose move best evens out two nodes, or "" if no
-// move is a clear improvement.
+// chooseConnectorToMove returns the connector whose move best evens out the load of two nodes,
+// or "" if no move is a clear improvement.
 //
-// A move qualifies if the source, without the connector, outweighs the target by minGain, even
-// if the source's loads were overestimated and the target's underestimated. Moving back would
-// require the opposite. The connector's own load does not matter: it must run on one of the two
-// nodes, and the target is the better one.
+// A move qualifies if the source node, without the connector, is still more loaded than the
+// target node by minGain, even assuming the worst measurement error. The move back then cannot
+// qualify, so connectors do not oscillate. The connector's own load is not part of this test,
+// because one of the two nodes must carry it anyway.
 func (p *planner) chooseConnectorToMove(from, to *host) (best string) {
 	least := math.Inf(1)
 	for _, name := range from.connectors {
@@ -223,7 +235,7 @@ func (p *planner) chooseConnectorToMove(from, to *host) (best string) {
 	return best
 }
 
-// host is a node that keeps its connectors.
+// host is a node that is live and not leaving, with the connectors assigned to it.
 type host struct {
 	id     string
 	stable bool
@@ -249,11 +261,14 @@ type workload struct {
 func (b workload) plus(o workload) workload  { return workload{b.count + o.count, b.load + o.load} }
 func (b workload) minus(o workload) workload { return workload{b.count - o.count, b.load - o.load} }
 
-// weight combines count and load into one number. An idle connector weighs 1.
+// weight combines the number of connectors and their read rate into one measure for load
+// balancing. An idle connector weighs 1.
 func (b workload) weight() float64 { return float64(b.count) + b.load/idleLoad }
 
-// minWeight returns the true weight if all loads were overestimated by loadError.
+// minWeight returns a lower bound for b.weight, assuming that the measured read rates are too
+// high by the fraction loadError.
 func (b workload) minWeight() float64 { return workload{b.count, b.load / (1 + loadError)}.weight() }
 
-// maxWeight returns the true weight if all loads were underestimated by loadError.
+// maxWeight returns an upper bound for b.weight, assuming that the measured read rates are too
+// low by the fraction loadError.
 func (b workload) maxWeight() float64 { return workload{b.count, b.load / (1 - loadError)}.weight() }

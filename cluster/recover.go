@@ -11,20 +11,23 @@ import (
 )
 
 // Recovery restores a cluster that has lost its majority, by replacing the membership in the
-// data directory of a stopped node. All entries in that directory then count as committed. All
-// other entries are lost, even if a majority had stored them.
+// data directory of a stopped node. All raft log entries in that directory then count as
+// committed. All other entries are lost, even if a majority had stored them.
 //
-// Excluded nodes must not restart with their old data directories, because two of three would
-// form a majority of the old membership. Their ids are stored in node.json. A recovered node
-// rejects their raft connections until they are added again, and they exit when they are
-// rejected. Nothing stops them if they cannot reach a recovered node.
+// Nodes that are excluded from the new membership must not restart with their old data
+// directories, because together they could form a majority of the old membership. Their ids are
+// stored in node.json. A recovered node rejects their raft connections until they are added
+// again, and they exit when they are rejected. Nothing stops them if they cannot reach a
+// recovered node.
 //
-// After a crash before the snapshot is written, the old membership applies. After a later crash
-// the new one applies, even if the log has not been deleted yet, because the snapshot is as
-// recent as the log.
+// The new membership is written as a raft snapshot. After a crash before that write, the old
+// membership applies. After a later crash the new one applies, even if the old log has not been
+// deleted yet, because the snapshot covers the whole log.
 type Recovery struct {
-	Node        string
-	Index, Term uint64 // the last entry; compare data directories by Term, then Index, to find the newest
+	Node string
+	// Index and Term identify the last raft log entry. To find the most recent data directory,
+	// compare Term and then Index.
+	Index, Term uint64
 	Before      []Member
 	After       []Member // the new members, all voters
 
@@ -34,9 +37,10 @@ type Recovery struct {
 	snapshots raft.SnapshotStore
 }
 
-// OpenRecovery locks a data directory and describes the change that Commit would make, without
-// making it. The nodes in keep, which must include this node, become the only members. If keep
-// is empty, only this node remains. The error may be ErrLocked, ErrForeign or ErrUnknownNode.
+// OpenRecovery locks a data directory and describes the membership change that
+// [Recovery.Commit] would make, without making it. The keep argument lists the nodes that
+// remain members, and must include this node. If it is empty, only this node remains. The error
+// may be ErrLocked, ErrForeign or ErrUnknownNode.
 func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -60,8 +64,8 @@ func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 	return r, nil
 }
 
-// Close unlocks the data directory. If the process runs as root, it first gives the new files to
-// the node's user, even if Commit failed.
+// Close unlocks the data directory. If the process runs as root, Close first makes the user
+// that runs the node the owner of the new files, even if Commit failed.
 func (r *Recovery) Close() error {
 	err := restoreOwner(r.cfg.DataDir)
 	if err != nil {
@@ -73,11 +77,11 @@ func (r *Recovery) Close() error {
 func (r *Recovery) planMembership(keep []string) error {
 	var err error
 	if r.snapshots, err = openSnapshots(r.cfg.DataDir, r.cfg.raftConfig(nil).Logger); err != nil {
-		return storageError(r.cfg.DataDir, "open the snapshots", err)
+		return storageError(r.cfg.DataDir, "open the raft snapshots", err)
 	}
 	members, err := r.readMembership()
 	if err != nil {
-		return storageError(r.cfg.DataDir, "read the log", err)
+		return storageError(r.cfg.DataDir, "read the raft log", err)
 	}
 	if len(keep) == 0 {
 		keep = []string{r.cfg.NodeID}
@@ -92,8 +96,8 @@ func (r *Recovery) planMembership(keep []string) error {
 	return r.checkKeptNodes(keep)
 }
 
-// readMembership finds the last entry and the membership in the newest snapshot and the log
-// after it.
+// readMembership returns the latest membership from the newest raft snapshot and the log
+// entries after it. It sets r.Index and r.Term to those of the last entry.
 func (r *Recovery) readMembership() (members []raft.Server, err error) {
 	list, err := r.snapshots.List()
 	if err != nil {
@@ -109,7 +113,7 @@ func (r *Recovery) readMembership() (members []raft.Server, err error) {
 	for r.Index < last {
 		var entry raft.Log
 		if err := r.store.GetLog(r.Index+1, &entry); err != nil {
-			return nil, fmt.Errorf("entry %d: %w", r.Index+1, err)
+			return nil, fmt.Errorf("read raft log entry %d: %w", r.Index+1, err)
 		}
 		r.Index, r.Term = entry.Index, entry.Term
 		if entry.Type == raft.LogConfiguration {
@@ -145,7 +149,9 @@ func (r *Recovery) Commit() error {
 	_, unusedTransport := raft.NewInmemTransport("") // raft needs a transport only to encode a legacy address format
 	err := raft.RecoverCluster(r.cfg.raftConfig(nil), state, r.store, r.store, r.snapshots, unusedTransport, after)
 	if err = errors.Join(readErr, err); err == nil {
-		err = r.store.SetUint64([]byte(keyVotesFrom), 0) // the vote guard has no more entries to wait for
+		// Let the node vote even if it was still catching up, because its log is now the
+		// authoritative one.
+		err = r.store.SetUint64([]byte(keyVotesFrom), 0)
 	}
 	if err != nil {
 		return storageError(r.cfg.DataDir, "recover", err)
@@ -153,8 +159,8 @@ func (r *Recovery) Commit() error {
 	return nil
 }
 
-// recordExcluded adds the excluded nodes to node.json. The list has no effect on a node while
-// it is still a member.
+// recordExcluded lists the nodes that the recovery removes in node.json. This is safe before
+// the membership changes, because a listed node is not rejected while it is still a member.
 func (r *Recovery) recordExcluded() error {
 	own, _, err := readIdentity(r.cfg.DataDir)
 	if err != nil {
@@ -171,14 +177,14 @@ func (r *Recovery) recordExcluded() error {
 	return own.write(r.cfg.DataDir)
 }
 
-// isExcluded reports whether a recovery excluded a node that has not been added again since. It
-// returns an error if that is not known yet.
+// isExcluded reports whether cdcd cluster recover removed a node and it has not been added
+// again since. It returns an error if raft has not loaded the membership yet.
 func (n *Node) isExcluded(id string) (bool, error) {
 	if !slices.Contains(n.excluded, id) {
 		return false, nil
 	}
 	if !n.raftStarted.Load() {
-		return false, errors.New("this node has not read its log yet")
+		return false, errors.New("this node has not read its log yet, so it does not know the raft membership")
 	}
 	_, err := n.findMember(id)
 	if errors.Is(err, ErrUnknownNode) {
@@ -187,8 +193,8 @@ func (n *Node) isExcluded(id string) (bool, error) {
 	return false, err
 }
 
-// evictionTransport wraps raft's stream layer. It fails this node if a peer reports that a
-// recovery excluded it.
+// evictionTransport wraps raft's stream layer. It raises a fatal error if a peer reports that
+// cdcd cluster recover removed this node.
 type evictionTransport struct {
 	raft.StreamLayer
 

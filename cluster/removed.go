@@ -11,16 +11,16 @@ import (
 // errRemoved is returned by Ready after this node was removed from the cluster.
 var errRemoved = errors.New("this node was removed from the cluster: stop it and delete its data directory")
 
-// watchRemoval asks the peers whether this node is still a member whenever it has no leader.
-// Raft cannot distinguish a removal from a network partition.
+// watchRemoval asks the peers whether this node is still a member whenever it has no leader,
+// because raft alone cannot distinguish a removal from a network partition.
 func (n *Node) watchRemoval(ctx context.Context) {
 	for retry.Sleep(ctx, n.cfg.Timing.Silence) == nil {
 		n.removed.Store(n.leaderID() == "" && n.isRemoved(ctx))
 	}
 }
 
-// isRemoved reports whether this node is missing from a peer's view. It trusts only a view that
-// came from the leader.
+// isRemoved asks the peers for the member list and reports whether this node is missing from
+// it. It trusts only a list that a peer obtained from the leader.
 func (n *Node) isRemoved(ctx context.Context) bool {
 	for _, peer := range n.peerIDs() {
 		if peer == n.cfg.NodeID {

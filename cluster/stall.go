@@ -2,23 +2,23 @@ package cluster
 
 import "time"
 
-// stalls is the leader's record of connectors that make no progress on their node. An otherwise
-// healthy node may be unable to reach a connector's database server or Kafka. It is not safe
-// for concurrent use.
+// stalls is the leader's record of connectors that keep failing on their node, keyed by
+// connector name. Moving them may help, because an otherwise healthy node may be unable to
+// reach the database server or Kafka. The map is not safe for concurrent use.
 type stalls map[string]*stall
 
 // stall tracks the health of one connector.
 type stall struct {
 	node    string    // the connector's current node
-	since   time.Time // when node or healthy last changed
+	since   time.Time // when the connector last moved or its health changed
 	healthy bool
 	tried   map[string]bool // the nodes on which the connector has stalled
 }
 
-// observe records a connector's health on its node and returns the nodes to avoid. A connector
-// that stays unhealthy for timeout is tried once on each other node; if it fails on all of
-// them, the nodes are not the cause. The record is cleared after the connector has been healthy
-// for timeout.
+// observe records a connector's health on its node and returns the nodes that it should not be
+// assigned to. A node is added to that set once the connector has been unhealthy on it for the
+// given timeout, so each node is tried once. The set is cleared after the connector has been
+// healthy for the same duration.
 func (o stalls) observe(connector, node string, healthy bool, now time.Time, timeout time.Duration) map[string]bool {
 	s, known := o[connector]
 	switch {
@@ -41,7 +41,8 @@ func (o stalls) observe(connector, node string, healthy bool, now time.Time, tim
 	return s.tried
 }
 
-// nodesToAvoid returns the nodes on which a connector has stalled, without recording a report.
+// nodesToAvoid returns the nodes on which a connector has kept failing. Unlike observe, it
+// changes nothing.
 func (o stalls) nodesToAvoid(connector string) map[string]bool {
 	if s, known := o[connector]; known {
 		return s.tried
@@ -49,8 +50,8 @@ func (o stalls) nodesToAvoid(connector string) map[string]bool {
 	return nil
 }
 
-// isHealthy reports whether the connector should stay on its node. That includes a permanently
-// failed connector, which would fail on any node.
+// isHealthy reports whether the connector's status gives no reason to move it to another node.
+// That is also true of a permanently failed connector, which would fail on any node.
 func (r Report) isHealthy() bool { return r.Error == "" || r.Phase == phaseFailed }
 
 // phaseFailed is the phase of a connector that stopped with a permanent error.

@@ -15,8 +15,8 @@ import (
 // errNoLeader is returned by Ready while no leader is known.
 var errNoLeader = errors.New("the cluster has no leader")
 
-// Ready returns nil if this node is an established leader or follows a leader. Otherwise it
-// returns the reason why the node is not ready.
+// Ready returns nil if this node is either the leader and ready for requests, or a follower
+// that knows the leader. Otherwise it returns the reason why the node is not ready.
 func (n *Node) Ready() error {
 	if err := n.fatalError(); err != nil {
 		return err
@@ -51,7 +51,7 @@ type Status struct {
 	Leader  string  `json:"leader,omitempty"`
 	Term    uint64  `json:"term"`
 	Index   uint64  `json:"index"`          // the index of the last applied command
-	Granted float64 `json:"grantedSeconds"` // seconds until the grant to run connectors expires
+	Granted float64 `json:"grantedSeconds"` // seconds until the permission to run connectors expires
 	Failure string  `json:"failure,omitempty"`
 }
 
@@ -67,7 +67,7 @@ func (n *Node) Status() Status {
 	return st
 }
 
-// View is the whole cluster, as its leader sees it.
+// View is the status of the cluster's members and connectors, as the leader sees it.
 type View struct {
 	Name   string `json:"name"`
 	Node   string `json:"node"` // the node that served the request
@@ -77,16 +77,17 @@ type View struct {
 	// state. Reason holds the error.
 	Stale  bool   `json:"stale"`
 	Reason string `json:"reason,omitempty"`
-	// Level is the cluster level. Release is the first release that supports it, and so the
-	// oldest that a node can be downgraded to.
+	// Level is the cluster's feature level, which cdcd cluster finalize raises after an
+	// upgrade. Release is the first cdcd release that supports that level, and so the oldest
+	// that a node can be downgraded to.
 	Level      offsets.Level            `json:"level"`
 	Release    string                   `json:"release"`
 	Members    []Member                 `json:"members"`
 	Connectors map[string]ConnectorView `json:"connectors"`
 }
 
-// Next returns the level that the cluster can be finalized to: the newest level if every
-// member supports it, and otherwise the current one.
+// Next returns the feature level that cdcd cluster finalize would result in: the newest level
+// if every member supports it, and otherwise the current one.
 func (v View) Next() offsets.Level {
 	for _, m := range v.Members {
 		if m.Level < offsets.Newest {
@@ -105,11 +106,13 @@ type Member struct {
 	Drained bool   `json:"drained"`
 	// Release is the node's cdcd version, or "" if the leader has no recent heartbeat from it.
 	Release string `json:"release,omitempty"`
-	// Level is the highest cluster level that the node supports.
+	// Level is the highest feature level (version of the cluster's storage format) that the
+	// node supports.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
-// ConnectorView holds a connector's target state, placement and reported status.
+// ConnectorView holds a connector's desired state, the node that it is assigned to, and the
+// status that the node reports.
 type ConnectorView struct {
 	Target     string             `json:"target"`
 	Node       string             `json:"node,omitempty"`
@@ -117,24 +120,31 @@ type ConnectorView struct {
 	Session    offsets.SessionID  `json:"session"`
 	// Revision changes with every configuration change and every requested restart.
 	Revision uint64 `json:"revision,omitempty"`
-	// Rested is the result of [offsets.State.Rested].
+	// Rested means that the connector has not run since it was stopped, or since it was created
+	// paused or stopped. See [offsets.State.Rested].
 	Rested bool `json:"rested,omitempty"`
-	// N and Position are the commit number and position from the last report or the raft log,
-	// whichever is newer.
+	// N is the sequence number of the connector's last commit, and Position is its binlog
+	// position. They come from the node's last status report or from the raft log, whichever is
+	// newer.
 	N        uint64 `json:"n"`
 	Position string `json:"position,omitempty"`
-	// Phase is the reported phase. It is "ending" while a node still reports an earlier
-	// generation or configuration, and "" if no node reports the connector.
+	// Phase is what the connector is doing, as reported by its node. It is "ending" while an
+	// instance from before a move or a configuration change is still running, and "" if no node
+	// reports the connector.
 	Phase string `json:"phase"`
 	Error string `json:"error,omitempty"`
-	// ReportAge is the number of seconds since the leader received the report. If no node
-	// reports the connector, it is the age of the oldest report from a live node.
+	// ReportAge is the number of seconds since the leader last received the connector's status.
+	// If no node reports the connector, it is the longest time since any live node sent a
+	// status report.
 	ReportAge float64 `json:"reportAge,omitempty"`
-	// LagSeconds, CommitLagSeconds and Load are as in Report.
+	// LagSeconds is the lag behind the source database, or -1 if unknown. CommitLagSeconds is
+	// the age of the oldest change that has been read but not committed to Kafka. Load is the
+	// number of bytes read per second.
 	LagSeconds       float64 `json:"lagSeconds"`
 	CommitLagSeconds float64 `json:"commitLagSeconds"`
 	Load             float64 `json:"load"`
-	// Source is nil until the connector's database server has been checked.
+	// Source is the replication and binlog retention status of the connector's database server.
+	// It is nil until the server has been checked.
 	Source *SourceReport `json:"source,omitempty"`
 }
 
@@ -165,7 +175,7 @@ func (n *Node) View(ctx context.Context) View {
 	return v
 }
 
-// serveView verifies that this node is the leader and returns its view.
+// serveView verifies that this node is the leader and returns the cluster status.
 func (n *Node) serveView(ctx context.Context, _ nothing) (View, error) {
 	if err := n.awaitFuture(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
 		return View{}, err
@@ -176,10 +186,11 @@ func (n *Node) serveView(ctx context.Context, _ nothing) (View, error) {
 	return n.localView(n.liveness, time.Now()), nil
 }
 
-// localView builds a view from this node's state. l is nil if this node is not the leader.
+// localView builds the cluster status from this node's copy of the replicated state. l holds
+// the heartbeats that the leader has received; it is nil on other nodes.
 func (n *Node) localView(l *liveness, now time.Time) View {
 	v := View{Name: n.cfg.Name, Leader: n.leaderID(), Term: n.raft.CurrentTerm(), Members: []Member{}, Connectors: map[string]ConnectorView{}}
-	members, _ := n.raftMembers() // empty during shutdown
+	members, _ := n.raftMembers() // fails only during shutdown; no members are listed then
 	var reports map[string]Report
 	var releases map[string]Release
 	var oldest time.Duration

@@ -10,35 +10,37 @@ import (
 	"cdcd/offsets"
 )
 
-// Table is one version of a connector's table. The definition is opaque to this package. Equal
-// definitions are stored once.
+// Table is an entry of a connector's schema history: a table definition and its version number.
+// The definition is opaque to this package. Equal definitions are stored once.
 type Table struct {
 	Version    offsets.TableVersion
 	Definition []byte
 }
 
-// Store holds a connector's offset and table versions in the cluster. Session must be called
-// before any write. It is safe for concurrent use.
+// Store reads and writes a connector's offset and schema history in the cluster.
+// [Store.Session] must be called before any write. A Store is safe for concurrent use.
 type Store struct {
 	offsetStore
 	node       *Node
 	generation offsets.Generation
 }
 
-// Store returns the store of a connector that is placed on this node with generation g.
+// Store returns access to the offset and schema history of a connector that is assigned to this
+// node. g is the Generation of its [Assignment].
 func (n *Node) Store(connector string, g offsets.Generation) *Store {
 	return &Store{offsetStore: offsetStore{backend: n, compressor: n.compressor, connector: connector}, node: n, generation: g}
 }
 
-// Confirm returns nil if this store's node and generation still own the connector. See
-// [Node.Confirm].
+// Confirm returns nil if the connector is still assigned to this node and has not been
+// reassigned since the store was created. See [Node.Confirm].
 func (s *Store) Confirm(ctx context.Context) error {
 	return s.node.Confirm(ctx, s.connector, s.generation)
 }
 
-// Session makes the store the owner of its connector and returns the session id, which is
-// greater than all earlier ids and than above. Writes from earlier sessions are then rejected.
-// It is called again after each takeover, on the same store or another one.
+// Session makes this store the only writer of the connector's offset and schema history: writes
+// from earlier sessions are rejected from then on. It returns the new session id, which exceeds
+// both all earlier ids and the argument named above. It is called again each time a node takes
+// over the connector, on the same store or another one.
 func (s *Store) Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error) {
 	return s.openSession(ctx, above, func(Stored) offsets.Session {
 		return offsets.Session{Generation: s.generation, Node: s.node.cfg.NodeID, Producer: p}
@@ -48,13 +50,17 @@ func (s *Store) Session(ctx context.Context, p offsets.Producer, above offsets.S
 // Cluster returns the name of the cluster.
 func (s *Store) Cluster() string { return s.node.cfg.Name }
 
-// Level returns the cluster level according to the local state.
+// Level returns the cluster's feature level, which cdcd cluster finalize raises, from this
+// node's copy of the cluster state.
 func (s *Store) Level() offsets.Level { return s.node.clusterLevel() }
 
-// Mirror queues an offset for writing and returns immediately. A later offset may replace it
-// before it is written. Flush reports whether it was rejected.
+// Mirror queues the connector's offset for writing to the raft log and returns immediately. A
+// later offset may replace it before it is written. [Store.Flush] reports whether it was
+// rejected.
 func (s *Store) Mirror(o offsets.Offset) {
-	level := s.Level() // Kafka's state may come from a cluster at a higher level
+	// Clear the fields that this cluster has not enabled yet. They can be set if the offset was
+	// read from the Kafka state topic and a newer cluster wrote it.
+	level := s.Level()
 	if level < offsets.Level2 {
 		o.Revision = 0
 	}
@@ -64,34 +70,38 @@ func (s *Store) Mirror(o offsets.Offset) {
 	s.node.mirrors.put(offsets.Entry{Connector: s.connector, Session: s.currentSession().session, Offset: o})
 }
 
-// Flush waits until the last mirrored offset is durable, retrying during elections. It returns
-// an error if any offset of this session was rejected, which means that another session owns
-// the connector.
+// Flush waits until the last offset passed to [Store.Mirror] is in the raft log, retrying
+// during elections. It returns an error if the cluster rejected any offset since the last
+// [Store.Session], which means that another writer has taken over the connector.
 func (s *Store) Flush(ctx context.Context) error {
 	return s.node.mirrors.flush(ctx, s.currentSession())
 }
 
-// PutTables durably adds table versions, in version order. A version below the newest is
-// accepted only if it repeats a stored one.
+// PutTables durably appends table definitions to the connector's schema history, in version
+// order. An entry older than the newest stored version is accepted only if it repeats a stored
+// entry.
 func (s *Store) PutTables(ctx context.Context, tables []Table) error {
 	tables = slices.SortedStableFunc(slices.Values(tables), func(a, b Table) int { return cmp.Compare(a.Version, b.Version) })
 	err := s.storeTables(ctx, tables, s.hasDefinition)
-	if errors.Is(err, offsets.ErrUnknownDefinition) { // the definition was just deleted with another connector's history
+	// A table definition that was sent only as a hash may just have been deleted with another
+	// connector's schema history. If so, resend all definitions in full.
+	if errors.Is(err, offsets.ErrUnknownDefinition) {
 		err = s.storeTables(ctx, tables, notStored)
 	}
 	return err
 }
 
-// hasDefinition reports whether the cluster stores a definition with hash h.
+// hasDefinition reports whether the cluster stores a table definition with hash h.
 func (s *Store) hasDefinition(h offsets.Hash) (ok bool) {
 	s.node.Read(func(st *offsets.State) { ok = st.Defines(h) })
 	return ok
 }
 
-// Tables returns the table versions up to upTo, in order, and deletes later ones.
+// Tables returns the connector's schema history through version upTo, oldest first. It deletes
+// any newer entries from the cluster.
 func (s *Store) Tables(ctx context.Context, upTo offsets.TableVersion) ([]StoredTable, error) {
 	if err := s.node.Sync(ctx); err != nil {
-		return nil, fmt.Errorf("load the tables of connector %s: %w", s.connector, err)
+		return nil, fmt.Errorf("load the schema history of connector %s: %w", s.connector, err)
 	}
 	if err := s.truncateTables(ctx, upTo); err != nil {
 		return nil, err

@@ -17,11 +17,11 @@ import (
 // maxPool is the number of idle connections that raft keeps per node.
 const maxPool = 3
 
-// transport adds retries to raft's NetworkTransport, which notices that a pooled connection was
-// closed only when it uses it. The first calls after a peer restarts therefore fail.
-// Replication retries immediately, but an election is lost, and the next one starts hundreds of
-// milliseconds later. So election calls, which are idempotent, are retried once per pooled
-// connection.
+// transport adds retries to raft's NetworkTransport. That type detects a closed pooled
+// connection only by using it, so the first calls after a peer restarts fail. Raft retries log
+// replication immediately, but a failed vote request loses the election, and the next one
+// starts hundreds of milliseconds later. Election calls, which are idempotent, are therefore
+// retried once per pooled connection.
 type transport struct{ *raft.NetworkTransport }
 
 var (
@@ -37,9 +37,9 @@ func newTransport(stream raft.StreamLayer, limit time.Duration, logger hclog.Log
 	})}
 }
 
-// limitEntries drops the last entries of an oversized request. The call timeout includes
-// sending, so on a slow link raft would retry the same request forever. Raft continues after
-// the last entry that remains in the request.
+// limitEntries drops the last entries of an oversized AppendEntries request. On a slow link
+// such a request would always time out, and raft would retry it forever. Raft sends the dropped
+// entries in its next request.
 func limitEntries(args *raft.AppendEntriesRequest) {
 	size := 0
 	for i, e := range args.Entries {
@@ -68,8 +68,9 @@ func (t transport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress
 	return p, nil
 }
 
-// maxUnreadResponses is the size of a pipeline's response buffer. Raft may keep sending after
-// it has stopped reading responses, with a probability of one half for each further request.
+// maxUnreadResponses is the size of the buffer for pipelined AppendEntries responses. Raft may
+// send more requests after it has stopped reading responses. Each further request is half as
+// likely as the one before, so in practice the buffer never fills.
 const maxUnreadResponses = 64
 
 // pipeline keeps reading responses after raft 1.7.3 has stopped doing so. Without it, once a

@@ -6,20 +6,21 @@ import (
 	"cdcd/offsets"
 )
 
-// unresolvedNodes holds, by connector, the nodes that cannot resolve a reference in its
-// configuration. Unlike a stall, such a node is not forgotten while the connector runs
-// elsewhere: balancing would move the connector back, and it would fail again.
+// unresolvedNodes maps each connector to the nodes that lack a file or variable that its
+// configuration refers to. A node stays listed even while the connector runs well elsewhere,
+// because load balancing would otherwise move the connector back, and it would fail again.
 type unresolvedNodes map[string]map[string]failedAttempt
 
-// failedAttempt identifies a start that would fail again. A restart of the node or of the
-// connector makes it obsolete.
+// failedAttempt records the node process and configuration with which a connector failed to
+// start. The node is tried again once it or the connector has been restarted.
 type failedAttempt struct {
 	boot     string // identifies the process of the node
-	revision uint64 // identifies the configuration and restart
+	revision uint64 // changes when the connector is reconfigured or restarted
 }
 
-// observe records the report of a connector's node, and returns the nodes to avoid: those
-// in avoid and those that lack a reference. boots maps each node to its process.
+// observe records whether a connector failed because its node lacks a file or variable that the
+// configuration refers to. It returns all such nodes, together with those in the avoid
+// argument. The boots argument maps each node to the id of its current process.
 func (u unresolvedNodes) observe(s *offsets.State, connector string, r Report, boots map[string]string, avoid map[string]bool) map[string]bool {
 	at, revision := s.Placement(connector), s.Revision(connector)
 	if r.Unresolved && r.Generation == at.Generation && r.Revision == revision {
@@ -41,7 +42,8 @@ func (u unresolvedNodes) observe(s *offsets.State, connector string, r Report, b
 	return all
 }
 
-// bootIDs returns the boot id from each node's last heartbeat.
+// bootIDs maps each node to the random id that its process chose at startup, as of its last
+// heartbeat.
 func (l *liveness) bootIDs() map[string]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()

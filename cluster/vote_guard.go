@@ -21,28 +21,30 @@ import (
 // Once n3 has the entries that were committed while it was a non-voter, its log is ahead of any
 // log that n2 can have, so it rejects n2.
 
-// voteGuard wraps raft's stable store and refuses to store votes while it is closed. Raft casts
-// no vote that it cannot store, not even for itself.
+// voteGuard keeps a node that may have lost its raft log from voting. It wraps raft's stable
+// store and refuses to store votes while the closed field is set. Raft casts no vote that it
+// cannot store, not even for itself.
 type voteGuard struct {
 	raft.StableStore
 
 	closed atomic.Bool
-	from   atomic.Uint64 // the index that must be applied before the guard opens; 0 if unknown
+	from   atomic.Uint64 // the log index to apply before voting; 0 if unknown
 }
 
-// The keys under which raft stores its current term and, before it votes, the term of the vote.
+// The keys under which raft stores its current term and the term of its last vote.
 const (
 	keyTerm = "CurrentTerm"
 	keyVote = "LastVoteTerm"
 )
 
-// keyVotesFrom persists voteGuard.from, so that the guard stays closed if the node restarts
-// before it has caught up.
+// keyVotesFrom is the key that stores the log index that this node must apply before it may
+// vote. It keeps voting blocked if the node restarts before it has caught up.
 const keyVotesFrom = "cdcdVotesFrom"
 
 var errNoVote = errors.New("this node lost its data directory and cannot vote until it has caught up with the raft log")
 
-// newVoteGuard restores the vote guard from s. A fresh store is assumed to have lost its data.
+// newVoteGuard wraps s. It blocks voting if the node had not caught up before it restarted, or
+// if the store is empty (fresh is true), because the node may then have lost its data.
 func newVoteGuard(s raft.StableStore, fresh bool) (*voteGuard, error) {
 	b := &voteGuard{StableStore: s}
 	from, err := readUint64(s, keyVotesFrom)
@@ -63,8 +65,8 @@ func readUint64(s raft.StableStore, key string) (uint64, error) {
 	return n, err
 }
 
-// SetUint64 stores the current term or the term of a vote. It rejects a vote while the guard is
-// closed.
+// SetUint64 stores the current term or the term of a vote. It rejects a vote until this node
+// has caught up with the raft log.
 func (b *voteGuard) SetUint64(key []byte, value uint64) error {
 	if b.closed.Load() && string(key) == keyVote {
 		return errNoVote
@@ -72,7 +74,8 @@ func (b *voteGuard) SetUint64(key []byte, value uint64) error {
 	return b.StableStore.SetUint64(key, value)
 }
 
-// blockUntil keeps the guard closed, across restarts, until the entry at index is applied.
+// blockUntil stores the raft log index that this node must apply before it may vote, so that
+// voting stays blocked across restarts.
 func (b *voteGuard) blockUntil(index uint64) error {
 	b.from.Store(index)
 	return b.StableStore.SetUint64([]byte(keyVotesFrom), index)

@@ -9,19 +9,21 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// ErrDDL means that a statement cannot be parsed or is unsupported. [Tracker.Follow] continues
-// after such a statement if that is safe.
+// ErrDDL means that a statement cannot be parsed or is unsupported. If the statement can affect
+// only the tables that it names, [Tracker.Follow] marks their definitions as unknown instead of
+// returning this error.
 var ErrDDL = errors.New("unsupported or invalid DDL statement")
 
 // ErrRows means that a statement changed rows but the binlog has no row events for it.
 var ErrRows = errors.New("rows were changed by a statement that was logged in statement format; set binlog_format=ROW")
 
-// Apply applies one statement and returns its effect on each table, in order. A statement that
-// changes no table returns no Change. An unsupported statement leaves the Tracker unchanged and
-// returns an error that names the table and the kind of statement but does not quote the rest
-// of it.
+// Apply applies one statement to the tracked table definitions and returns its effect on each
+// table, in order. A statement that changes no table returns no Change. An unsupported
+// statement leaves the Tracker unchanged. The error then names the table and the kind of
+// statement, but quotes nothing else from it.
 //
-// An unknown table stays unknown: DDL on it returns no Change, and Resolve rejects its rows.
+// If a table's definition is unknown, DDL on it returns no Change, and [Tracker.Resolve] keeps
+// rejecting its rows.
 func (t *Tracker) Apply(d DDL) ([]Change, error) {
 	k, tokens := scanStatement(d, t.flavor)
 	if k == noTableChange {
@@ -51,7 +53,8 @@ func firstWords(tokens []token) string {
 	return strings.Join(out, " ")
 }
 
-// subjectName formats the result of subjectOf for error messages.
+// subjectName returns the name of the table or database that a statement acts on, for error
+// messages.
 func subjectName(tokens []token, database string) string {
 	if id := subjectOf(tokens, database); !id.IsDatabase() {
 		return id.String()
@@ -59,8 +62,8 @@ func subjectName(tokens []token, database string) string {
 	return database
 }
 
-// subjectOf returns the first name after a statement's object keyword, such as TABLE. If there
-// is none, it returns only the database.
+// subjectOf returns the table that a statement acts on: the first name after a keyword such as
+// TABLE. If there is no such name, it returns an ID with only the given default database.
 func subjectOf(tokens []token, database string) ID {
 	i := 0
 	for i < len(tokens) && !tokens[i].isAny("TABLE", "TABLES", "ON", "DATABASE", "SCHEMA", "TRUNCATE") && !isSequence(tokens, i) {
@@ -71,8 +74,8 @@ func subjectOf(tokens []token, database string) ID {
 	return tableID(tokens[min(i, len(tokens)):], database)
 }
 
-// tableID parses the table name at the start of tokens. An unqualified name belongs to
-// database. If there is no name, it returns the ID of database.
+// tableID parses the table name at the start of tokens. An unqualified name belongs to the
+// given default database. If there is no name, it returns an ID with only that database.
 func tableID(tokens []token, database string) ID {
 	if id, n := nameAt(tokens, database); n > 0 {
 		return id
@@ -86,7 +89,8 @@ func isSequence(tokens []token, i int) bool {
 	return i > 0 && tokens[i].is("SEQUENCE") && tokens[i-1].isAny("CREATE", "REPLACE", "DROP")
 }
 
-// applyTokens rewrites, parses and applies a statement that changes tables.
+// applyTokens converts a DDL statement to syntax that the TiDB parser accepts, parses it, and
+// applies it to the table definitions.
 func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change, error) {
 	r, err := rewriteStatement(k, tokens, d.SQLMode, t.flavor)
 	if err != nil {
@@ -103,8 +107,9 @@ func (t *Tracker) applyTokens(d DDL, k statementKind, tokens []token) ([]Change,
 	return f.commit(), nil
 }
 
-// parse parses a rewritten statement and recovers from parser panics. It omits the parser's
-// error messages, because they quote the statement.
+// parse runs the TiDB parser on the output of rewriteStatement and recovers from its panics. It
+// omits the parser's error messages, because they quote the statement, which may contain
+// sensitive values.
 func (t *Tracker) parse(text string) (node ast.StmtNode, err error) {
 	defer func() {
 		if recover() != nil {
@@ -137,8 +142,8 @@ func errorLocation(text string, err error) string {
 	return ""
 }
 
-// applier applies one statement to copies of the tables. commit then stores the copies in the
-// tracker.
+// applier applies one DDL statement to copies of the table definitions. Its commit method
+// stores the copies in the [Tracker], so a failed statement changes nothing.
 type applier struct {
 	tracker *Tracker
 	ddl     DDL
@@ -190,7 +195,8 @@ func (f *applier) resolveName(n *ast.TableName) ID {
 	return f.qualifyID(ID{Database: n.Schema.O, Name: n.Name.O})
 }
 
-// qualifyID adds the session's database to an unqualified ID and normalizes its case.
+// qualifyID adds the statement's default database to an unqualified table name, and converts
+// the name to lower case if lower_case_table_names=1.
 func (f *applier) qualifyID(id ID) ID {
 	if id.Database == "" {
 		id.Database = f.ddl.Database
@@ -198,7 +204,8 @@ func (f *applier) qualifyID(id ID) ID {
 	return f.tracker.normalizeID(id)
 }
 
-// lookupTable returns the current version of a table, or nil if id is unknown or a sequence.
+// lookupTable returns a table's definition, including this statement's changes so far. It
+// returns nil if id is unknown or names a MariaDB sequence.
 func (f *applier) lookupTable(id ID) *Table {
 	if tb := f.lookupEntry(id); tb != nil && !tb.Sequence {
 		return tb
@@ -206,7 +213,8 @@ func (f *applier) lookupTable(id ID) *Table {
 	return nil
 }
 
-// lookupEntry is like lookupTable but also returns sequences.
+// lookupEntry returns the current definition of a table or MariaDB sequence, or nil if id is
+// unknown.
 func (f *applier) lookupEntry(id ID) *Table {
 	if tb, changed := f.tables[id]; changed {
 		return tb
@@ -214,7 +222,8 @@ func (f *applier) lookupEntry(id ID) *Table {
 	return f.tracker.tables[id]
 }
 
-// putVersion makes tb the current version, if its table is tracked.
+// putVersion records tb as its table's new definition, unless the Tracker's filter excludes the
+// table.
 func (f *applier) putVersion(kind ChangeKind, tb *Table, previous ID) {
 	if !tb.ID.IsDatabase() && !f.tracker.isTracked(tb.ID) {
 		f.tables[tb.ID] = nil
@@ -240,7 +249,8 @@ func (f *applier) dropEntry(id ID) {
 	}
 }
 
-// commit numbers the new versions and stores them in the tracker.
+// commit assigns version numbers to the changed table definitions and stores them in the
+// Tracker.
 func (f *applier) commit() []Change {
 	t := f.tracker
 	for i := range f.changes {

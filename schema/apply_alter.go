@@ -16,13 +16,13 @@ type alteration struct {
 	f      *applier
 	before *Table
 	after  *Table
-	table  encoding // the default encoding of the new version
+	table  encoding // the table's default charset and collation after the ALTER
 
 	definitions []columnDefinition
 	dropped     map[string]bool    // the dropped columns, keyed by lower-case name
 	renamed     map[string]string  // new column names, keyed by lower-case old name
 	altered     map[string]*Column // the results of ALTER COLUMN, keyed by lower-case name
-	keys        []Index            // keys declared by column attributes
+	keys        []Index            // indexes declared inline, as in "c INT UNIQUE"
 	target      ID
 }
 
@@ -83,8 +83,8 @@ func (f *applier) convertPartition(id ID) {
 	}
 }
 
-// applyEncodings determines the new default encoding and applies CONVERT TO CHARACTER SET to
-// the existing columns.
+// applyEncodings determines the table's new default character set and collation, and applies
+// CONVERT TO CHARACTER SET to the existing columns.
 func (a *alteration) applyEncodings() error {
 	database := a.f.explicitDefault(a.f.databaseEncoding(a.before.ID.Database))
 	e, err := a.f.src.charset.resolve(encoding{a.before.Charset, a.before.Collation}, database)
@@ -97,7 +97,9 @@ func (a *alteration) applyEncodings() error {
 		}
 	}
 	a.table, a.after.Charset, a.after.Collation = e, e.charset, e.collation
-	if a.f.tracker.flavor == FlavorMariaDB && a.f.src.charset != (charsetClause{}) { // the table option overrides CONVERT
+	// If a statement has both, MariaDB takes the table's default from the CHARACTER SET option,
+	// not from CONVERT TO.
+	if a.f.tracker.flavor == FlavorMariaDB && a.f.src.charset != (charsetClause{}) {
 		a.after.Charset, a.after.Collation = options.charset, options.collation
 	}
 	return err
@@ -181,7 +183,8 @@ func (a *alteration) addColumns(s *ast.AlterTableSpec) error {
 	return nil
 }
 
-// redefineColumn records a CHANGE or MODIFY of the column old.
+// redefineColumn records a CHANGE or MODIFY clause. The old argument is the column's name
+// before the change.
 func (a *alteration) redefineColumn(s *ast.AlterTableSpec, old *ast.ColumnName) error {
 	if err := a.checkColumn(old); err != nil {
 		if s.IfExists {
@@ -195,7 +198,9 @@ func (a *alteration) redefineColumn(s *ast.AlterTableSpec, old *ast.ColumnName) 
 func (a *alteration) addDefinition(old string, def *ast.ColumnDef, at *ast.ColumnPosition) error {
 	c, keys, err := a.f.buildColumn(def, a.table)
 	if i := a.before.Column(old); i >= 0 && !c.Commented() {
-		before := a.before.Columns[i] // Debezium keeps the old comment, although the server does not
+		// A column that is redefined without COMMENT keeps its old comment, to match Debezium.
+		// The server would clear it.
+		before := a.before.Columns[i]
 		c.Comment, c.EmptyComment = before.Comment, before.EmptyComment
 	}
 	if a.f.src.convert != nil {
@@ -262,7 +267,8 @@ func (a *alteration) checkColumn(name *ast.ColumnName) error {
 	return nil
 }
 
-// isMissingOptional reports whether a column that is named with IF EXISTS does not exist.
+// isMissingOptional reports whether a clause must be skipped because it has IF EXISTS and its
+// column does not exist.
 func (a *alteration) isMissingOptional(name *ast.ColumnName) bool {
 	return a.before.Column(name.Name.O) < 0 && a.f.src.isOptional(name.Name.O)
 }
@@ -281,7 +287,7 @@ func (a *alteration) renameIndex(from, to string) error {
 
 func lowerName(n *ast.ColumnName) string { return strings.ToLower(n.Name.O) }
 
-// apply builds the new version.
+// apply builds the table's new definition in a.after from the recorded ALTER TABLE clauses.
 func (a *alteration) apply() error {
 	slots := a.retainedColumns()
 	for _, d := range a.definitions {
@@ -309,14 +315,15 @@ func (a *alteration) apply() error {
 	return a.after.finishIndexes()
 }
 
-// columnSlot is a column of the new version, with its previous name.
+// columnSlot is a column of the table after ALTER TABLE, with its previous name.
 type columnSlot struct {
 	column Column
 	old    string // the old name in lower case; set only by CHANGE, MODIFY and RENAME
 }
 
-// retainedColumns returns the existing columns with their changes applied. Columns that will
-// move are still in their old positions, where an AFTER clause may refer to them.
+// retainedColumns returns the existing columns that ALTER TABLE does not drop, with their
+// changes applied. A column that FIRST or AFTER moves is left in its old position for now,
+// because an earlier AFTER clause may refer to it.
 func (a *alteration) retainedColumns() []columnSlot {
 	var out []columnSlot
 	for i, c := range a.after.Columns {
@@ -397,10 +404,10 @@ func (a *alteration) updateIndexes(slots []columnSlot) {
 	a.after.Indexes = slices.DeleteFunc(a.after.Indexes, func(ix Index) bool { return len(ix.Columns) == 0 && !ix.Expression })
 }
 
-// mapKeyPart returns the new column name for a key part. It selects the first column whose old
-// name matches or, if it has no old name, whose current name matches. A key part therefore
-// survives if its column is dropped and added again in one statement. Source: MySQL
-// sql/sql_table.cc, prepare_fields_and_keys.
+// mapKeyPart returns the name that an indexed column has after ALTER TABLE, or false if it was
+// dropped. Redefined and renamed columns are matched by their old name, and others by their
+// current name. A column therefore stays in its index if one statement drops it and adds it
+// again. Source: MySQL sql/sql_table.cc, prepare_fields_and_keys.
 func mapKeyPart(slots []columnSlot, name string) (string, bool) {
 	for i := range slots {
 		p := &slots[i]

@@ -7,7 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
 
-// serverEncoding returns the server's default encoding.
+// serverEncoding returns the server's default character set and collation.
 func (f *applier) serverEncoding() encoding {
 	if s := f.ddl.ServerCharset; s != "" {
 		if name, err := charsetName(s); err == nil {
@@ -21,8 +21,8 @@ func (f *applier) serverEncoding() encoding {
 	return encoding{tb.Charset, tb.Collation}
 }
 
-// databaseEncoding returns a database's default encoding, or the server's if the database is
-// unknown.
+// databaseEncoding returns a database's default character set and collation, or the server's if
+// the database is unknown.
 func (f *applier) databaseEncoding(name string) encoding {
 	if tb := f.lookupTable(f.tracker.normalizeID(ID{Database: name})); tb != nil {
 		return encoding{tb.Charset, tb.Collation}
@@ -30,8 +30,9 @@ func (f *applier) databaseEncoding(name string) encoding {
 	return f.serverEncoding()
 }
 
-// explicitDefault resolves CHARACTER SET DEFAULT, given the inherited encoding e. MariaDB uses
-// the character set's default collation instead of the inherited one.
+// explicitDefault returns the character set and collation that the clause CHARACTER SET DEFAULT
+// selects, given the inherited ones in e. MariaDB uses the character set's default collation
+// instead of the inherited one.
 func (f *applier) explicitDefault(e encoding) encoding {
 	if f.tracker.flavor == FlavorMariaDB {
 		return encoding{charset: e.charset}
@@ -39,9 +40,9 @@ func (f *applier) explicitDefault(e encoding) encoding {
 	return e
 }
 
-// convertDefault resolves CONVERT TO CHARACTER SET DEFAULT. MariaDB 10.9 and later use the
-// table's database; other servers use the session's database. Source: MySQL sql/sql_yacc.yy,
-// collation_database.
+// convertDefault returns the character set and collation that CONVERT TO CHARACTER SET DEFAULT
+// selects. MariaDB 10.9 and later use the defaults of the table's database; other servers use
+// those of the session's current database. Source: MySQL sql/sql_yacc.yy, collation_database.
 func (f *applier) convertDefault(database encoding) encoding {
 	switch {
 	case f.tracker.flavor == FlavorMariaDB && !f.tracker.serverOlderThan(10, 9, 0):
@@ -89,14 +90,14 @@ func (f *applier) upgradeDatabase(id ID) {
 	f.removeDatabase(id)
 }
 
-// removeDatabase removes a database's default encoding.
+// removeDatabase deletes the entry that holds a database's default character set and collation.
 func (f *applier) removeDatabase(id ID) {
 	f.tables[id] = nil
 	f.changes = append(f.changes, Change{Kind: DatabaseChanged, ID: id, Table: &Table{ID: id, Dropped: true}})
 }
 
-// putDatabase records a database's default encoding, using base for anything that the statement
-// omits.
+// putDatabase records a database's default character set and collation. If the statement omits
+// them, they come from the base argument.
 func (f *applier) putDatabase(id ID, base encoding) error {
 	e, err := f.src.charset.resolve(base, f.explicitDefault(f.serverEncoding()))
 	if err == nil {
@@ -105,8 +106,8 @@ func (f *applier) putDatabase(id ID, base encoding) error {
 	return err
 }
 
-// dropDatabase drops a database's tables and sequences in name order, and removes its default
-// encoding.
+// dropDatabase drops a database's tables and sequences in name order, and then the database's
+// own entry.
 func (f *applier) dropDatabase(name string) {
 	id := f.tracker.normalizeID(ID{Database: name})
 	for _, tb := range f.tracker.Versions() {

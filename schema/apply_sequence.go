@@ -19,7 +19,7 @@ func (f *applier) createSequence(s *ast.CreateSequenceStmt) {
 	}
 }
 
-// makeSequence records id as a sequence, replacing any table of that name.
+// makeSequence records id as a MariaDB sequence, replacing any table of that name.
 func (f *applier) makeSequence(id ID) {
 	if f.lookupTable(id) != nil {
 		f.dropEntry(id)

@@ -35,7 +35,8 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 	return nil
 }
 
-// createLike applies CREATE TABLE ... LIKE. If the source table is unknown, so is the new one.
+// createLike applies CREATE TABLE ... LIKE. If the source table's definition is unknown (nil),
+// the new table's is unknown too.
 func (f *applier) createLike(id ID, source *Table) {
 	if source == nil {
 		f.tables[id] = nil
@@ -87,7 +88,7 @@ func (t *Table) applyOption(o *ast.TableOption) {
 	}
 }
 
-// clone copies the table and every slice that applying DDL modifies.
+// clone returns a copy of the definition that DDL can modify without affecting t.
 func (t *Table) clone() *Table {
 	c := *t
 	c.Columns = slices.Clone(t.Columns)
@@ -114,14 +115,17 @@ func (f *applier) renameTables(s *ast.RenameTableStmt) {
 		switch tb := f.lookupEntry(from); {
 		case tb != nil:
 			f.renameEntry(from, to, tb.clone())
-		case f.src.ifExists && f.lookupEntry(to) != nil: // the target still exists, so IF EXISTS skipped this rename
+		// The old name is unknown and the new name is taken, so the server must have skipped
+		// this rename because of IF EXISTS.
+		case f.src.ifExists && f.lookupEntry(to) != nil:
 		default:
 			f.tables[to] = nil
 		}
 	}
 }
 
-// renameEntry renames a table or sequence. It drops it if the new name is not tracked.
+// renameEntry renames a table or sequence. If the Tracker's filter excludes the new name, the
+// rename is treated as a drop.
 func (f *applier) renameEntry(from, to ID, tb *Table) {
 	if !f.tracker.isTracked(to) {
 		f.dropEntry(from)

@@ -8,17 +8,18 @@ const (
 	Created ChangeKind = iota + 1
 	Altered
 	Dropped
-	Renamed // Previous is the old name and Table is the new version
+	Renamed // Change.Previous holds the old name
 	Truncated
 	// DatabaseChanged means that a database was created or dropped, or that its default charset
-	// changed. ID.Name is empty. The change only needs to be stored, so that the default is
-	// available after a restart.
+	// changed. ID.Name is empty. The caller only needs to add the change to the schema history,
+	// so that the default charset is known after a restart.
 	DatabaseChanged
 	// Lost means that the table's definition is now unknown, because an unsupported statement
-	// may have changed it. Table is a marker version that records this.
+	// may have changed it. Change.Table has no columns; its Unread field holds the reason.
 	Lost
-	// SequenceChanged means that a sequence was created or dropped. Table is a marker version
-	// that records this. The change only needs to be stored.
+	// SequenceChanged means that a MariaDB sequence was created or dropped. Change.Table has no
+	// columns, and either its Sequence or its Dropped field is set. The caller only needs to
+	// add the change to the schema history.
 	SequenceChanged
 )
 
@@ -27,12 +28,13 @@ type Change struct {
 	Kind     ChangeKind
 	ID       ID
 	Previous ID     // the old name; set only for Renamed
-	Table    *Table // nil for Dropped
+	Table    *Table // the definition after the change; nil for Dropped
 	Version  Version
 }
 
-// Stored returns the versions that [Tracker.Restore] needs to reproduce the change: the new
-// version, and a Dropped marker if the old name no longer exists.
+// Stored returns the entries to add to the schema history so that [Tracker.Restore] can
+// reproduce the change: the new definition and, if the old table name no longer exists, an
+// entry with Dropped set.
 func (c Change) Stored() []*Table {
 	switch c.Kind {
 	case Truncated:
@@ -51,25 +53,27 @@ type DDL struct {
 	Database  string // default database of the session
 	Statement string
 	SQLMode   uint64 // the query event's sql_mode bits (ANSI_QUOTES is 4)
-	// ServerCharset is the name of the collation_server or charset_server id in
-	// the query event, "" when it carries none.
+	// ServerCharset is the name of the server's default collation or character set, as recorded
+	// in the binlog query event. It is "" if the event does not contain it.
 	ServerCharset string
-	// Literals encodes string defaults of binary columns. If it is nil, UTF-8 is used.
+	// Literals converts the string DEFAULT of a binary column to its bytes in the session's
+	// character set. If it is nil, UTF-8 is used.
 	Literals Encoder
 	// ImplicitTimestamps means that explicit_defaults_for_timestamp was off, so a TIMESTAMP
-	// column is NOT NULL unless it is declared NULL. SHOW CREATE TABLE is explicit regardless
-	// of the setting.
+	// column is NOT NULL unless it is declared NULL. It need not be set for the output of SHOW
+	// CREATE TABLE, which always states the nullability.
 	ImplicitTimestamps bool
 	// Failed means that the server logged the statement with an error, which it does if the
-	// statement partly took effect. A failed CREATE OR REPLACE TABLE on MariaDB has dropped the
-	// old table.
+	// statement partly took effect. For example, a failed CREATE OR REPLACE TABLE on MariaDB
+	// still drops the old table.
 	Failed bool
-	// Doubt is the reason why the named table may be a temporary table, or "" if it is not one.
+	// Doubt explains why the statement might refer to a temporary table instead of the
+	// permanent table of the same name. It is "" if there is no such ambiguity.
 	Doubt string
 	// RowsLeftOut means that the caller does not need the rows that CREATE TABLE ... SELECT
-	// inserts.
+	// inserts, so it is not an error that they have no row events.
 	RowsLeftOut bool
-	// Group identifies the statement's transaction and is stable across replays. It is "" if
-	// the statement is not from a binlog.
+	// Group identifies the statement's transaction, and is the same each time the binlog is
+	// read. It is "" if the statement is not from a binlog.
 	Group string
 }

@@ -35,8 +35,8 @@ func (c *charsetClause) read(tokens []token) int {
 	return n + 1
 }
 
-// charsets are the servers' character sets. Source: INFORMATION_SCHEMA of
-// MySQL 5.6-9.x and MariaDB 10.11-11.4.
+// charsets lists the character sets of MySQL and MariaDB. Source: INFORMATION_SCHEMA of MySQL
+// 5.6-9.x and MariaDB 10.11-11.4.
 var charsets = strings.Fields(`armscii8 ascii big5 binary cp1250 cp1251 cp1256 cp1257 cp850 cp852 cp866 cp932
 	dec8 eucjpms euckr filename gb18030 gb2312 gbk geostd8 greek hebrew hp8 keybcs2 koi8r koi8u latin1 latin2
 	latin5 latin7 macce macroman sjis swe7 tis620 ucs2 ujis utf16 utf16le utf32 utf8mb3 utf8mb4`)
@@ -53,8 +53,8 @@ func charsetName(s string) (string, error) {
 	return s, nil
 }
 
-// charsetOf returns the character set of a collation. It returns fallback for MariaDB's uca1400
-// collations if their name omits the character set.
+// charsetOf returns the character set of a collation. MariaDB's uca1400_* collation names do
+// not include one, so for those it returns the fallback argument.
 func charsetOf(collation, fallback string) (string, error) {
 	if strings.HasPrefix(collation, "uca1400_") {
 		return fallback, nil
@@ -67,8 +67,9 @@ func charsetOf(collation, fallback string) (string, error) {
 // the server's default for the character set.
 type encoding struct{ charset, collation string }
 
-// resolve returns the encoding that the clause selects. base is the inherited encoding, and
-// parent is the value of CHARACTER SET DEFAULT.
+// resolve returns the character set and collation that the clause selects. The base argument
+// applies if the clause names no character set, and the parent argument if it is CHARACTER SET
+// DEFAULT.
 func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 	e := base
 	var err error

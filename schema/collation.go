@@ -2,9 +2,9 @@ package schema
 
 import "strings"
 
-// lowCollations are the character sets of the collations 1 to 99, in order.
-// Source, here and below: INFORMATION_SCHEMA.COLLATIONS of MySQL 5.6-9.x and
-// MariaDB 10.11-11.8.
+// lowCollations lists the character set of each collation id from 1 to 99, in order. Source,
+// also for highCollations: INFORMATION_SCHEMA.COLLATIONS of MySQL 5.6-9.x and MariaDB
+// 10.11-11.8.
 var lowCollations = strings.Fields(`
 	big5 latin2 dec8 cp850 latin1 hp8 koi8r latin1 latin2 swe7
 	ascii ujis sjis cp1251 latin1 hebrew filename tis620 euckr latin7

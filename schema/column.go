@@ -2,9 +2,9 @@ package schema
 
 import "strings"
 
-// Type is a column type with synonyms resolved, except for those that affect events. For a
-// streamed CREATE TABLE, Debezium distinguishes BOOL from TINYINT(1) and REAL from DOUBLE, so
-// these are separate types.
+// Type is a column type. SQL synonyms such as INT and INTEGER share a Type, unless they produce
+// different change events. In DDL from the binlog, Debezium distinguishes BOOL from TINYINT(1)
+// and REAL from DOUBLE, so these are separate types.
 type Type uint8
 
 // The column types of MySQL 5.6-9.x and MariaDB 10.11-11.4.
@@ -60,11 +60,11 @@ type DefaultKind uint8
 
 // The kinds of DEFAULT clause.
 const (
-	DefaultNone       DefaultKind = iota // no clause
+	DefaultNone       DefaultKind = iota // no DEFAULT clause
 	DefaultNull                          // DEFAULT NULL
 	DefaultLiteral                       // a literal; its value is in Default.Text
 	DefaultNow                           // CURRENT_TIMESTAMP and its synonyms
-	DefaultExpression                    // DEFAULT (expr): no value that a consumer could use
+	DefaultExpression                    // DEFAULT (expr); the expression is not stored
 )
 
 // Default is a column's DEFAULT clause.
@@ -78,25 +78,25 @@ type Default struct {
 	Quoted bool `json:"quoted,omitempty"`
 }
 
-// Column is one column of a table version.
+// Column is one column of a table definition.
 type Column struct {
 	Name     string `json:"name"`
 	Type     Type   `json:"type"`
 	Unsigned bool   `json:"unsigned,omitempty"`
 	Zerofill bool   `json:"zerofill,omitempty"`
-	// Length is the first number in parentheses: display width, characters,
-	// bytes, bits, precision or dimensions; -1 when the DDL gives none, and for
-	// TIME, DATETIME and TIMESTAMP.
+	// Length is the first number after the type name, such as 10 in DECIMAL(10,2). Depending on
+	// the type it is a display width, a precision, or a count of characters, bytes, bits or
+	// dimensions. It is -1 if the DDL omits it, and for TIME, DATETIME and TIMESTAMP.
 	Length int `json:"length"`
 	// Scale is the second number in parentheses for numeric types, and the
 	// number of fraction digits for TIME, DATETIME and TIMESTAMP; -1 when the
 	// DDL gives none.
 	Scale int `json:"scale"`
-	// Charset and Collation are set for character types, ENUM and SET, and for a MariaDB JSON
-	// column after CONVERT TO CHARACTER SET. They are resolved through the column, table,
-	// database and server defaults. Names are in lower case, and utf8 is stored as utf8mb3.
-	// Collation is empty if the DDL names only the charset, which selects its default
-	// collation.
+	// Charset and Collation name the column's character set and collation, inherited from the
+	// table, database or server if the column declares none. They are set for character types,
+	// ENUM and SET, and for a MariaDB JSON column after CONVERT TO CHARACTER SET. Names are in
+	// lower case, and utf8 is stored as utf8mb3. Collation is empty if the DDL names only the
+	// charset, which selects its default collation.
 	Charset   string `json:"charset,omitempty"`
 	Collation string `json:"collation,omitempty"`
 	// Members holds the labels of ENUM and SET in definition order, in UTF-8,

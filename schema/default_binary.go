@@ -8,8 +8,9 @@ import (
 
 // Encoder encodes literals in the character sets of the session that ran a statement.
 type Encoder interface {
-	// Encode returns a literal's bytes in the connection character set, or in the client
-	// character set if asSent is true. It returns false if the bytes cannot be determined.
+	// Encode returns a string literal's bytes in character_set_connection, or in
+	// character_set_client if asSent is true. It returns false if the bytes cannot be
+	// determined.
 	Encode(literal string, asSent bool) ([]byte, bool)
 }
 
@@ -22,7 +23,9 @@ func (f *applier) defaultOf(c *Column, n *columnNote) Default {
 		return d
 	}
 	tokens, text := n.literal, ""
-	introduced := tokens[0].kind == tokenWord // _latin1 'a' denotes the bytes that the client sent
+	// With a character set introducer, as in _latin1 'a', the server keeps the bytes that the
+	// client sent instead of converting them.
+	introduced := tokens[0].kind == tokenWord
 	for _, t := range tokens {
 		if t.kind == tokenString {
 			text += t.stringValue(f.ddl.SQLMode)

@@ -5,19 +5,19 @@ import "slices"
 // Effects describes which tables a statement affects, based only on its text. It is used to
 // track temporary tables and to analyze row changes that are logged in statement format.
 type Effects struct {
-	// Rows means that the statement changes rows. Fills means that it is a CREATE TABLE ...
-	// SELECT, which inserts rows into the new table.
+	// Rows is true if the statement is DML, such as INSERT. Fills is true if it is a CREATE
+	// TABLE ... SELECT, which inserts rows into the new table.
 	Rows, Fills bool
-	// Tables lists the tables that the statement alters or whose rows it changes. If Rows is
-	// set, other tables may change too. For non-temporary tables, it is empty for DROP TABLE,
-	// and for CREATE TABLE unless Fills is set.
+	// Tables lists the tables that the statement alters or whose rows it changes. A DML
+	// statement may also change tables that are not listed. A dropped table is listed only if
+	// it is temporary, and a created table only if it is temporary or filled by a SELECT.
 	Tables []ID
-	// To holds the new names of Tables, if the statement renames them.
+	// To holds the new name of each entry in Tables, if the statement renames them.
 	To []ID
 	// Like is the source table of CREATE TABLE ... LIKE, or zero.
 	Like ID
-	// Makes and Drops mean that the statement creates or drops Tables as temporary tables.
-	// Other statements do not reveal whether a table is temporary.
+	// Makes is true for CREATE TEMPORARY TABLE, and Drops for DROP TEMPORARY TABLE. Other
+	// statements do not reveal whether a table is temporary.
 	Makes, Drops bool
 	Renames      bool // the statement is RENAME TABLE
 	Truncates    bool
@@ -25,7 +25,7 @@ type Effects struct {
 	Calls bool
 }
 
-// EffectsOf analyzes a statement and returns its effects.
+// EffectsOf reports which tables a statement affects, based only on its text.
 func EffectsOf(d DDL, flavor Flavor) Effects {
 	head, first := leadingTokens(d, flavor)
 	k, temporary := classify(first), isTemporary(first)
@@ -72,7 +72,9 @@ func ddlEffects(k statementKind, tokens []token, database string) Effects {
 		return Effects{Tables: []ID{subjectOf(tokens, database)}, Truncates: k == truncateTable}
 	case unknownKind, noTableChange, changesRows, dropTable, createDatabase, alterDatabase, dropDatabase, createSequence, dropSequence:
 	}
-	return Effects{} // servers always log the drop of a temporary table with TEMPORARY
+	// A plain DROP TABLE cannot refer to a temporary table, because servers always log that as
+	// DROP TEMPORARY TABLE.
+	return Effects{}
 }
 
 // isTemporary reports whether the statement creates or drops a temporary table or sequence.

@@ -8,9 +8,9 @@ import (
 // maxSparse limits the tokens kept from a DML statement, which may contain a million rows.
 const maxSparse = 1 << 14
 
-// sparseTokens tokenizes a DML statement, omitting literals and their separators: VALUES (1,
-// 'a'), (2, f()) becomes VALUES (), (f()). complete is false if the result was truncated at
-// maxSparse.
+// sparseTokens tokenizes a DML statement. To save memory it omits literals and the commas
+// between them, and keeps names and function calls. The second result is false if it stopped at
+// maxSparse tokens.
 func (l *lexer) sparseTokens() (tokens []token, complete bool) {
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		last := len(tokens) - 1
@@ -30,12 +30,14 @@ func (l *lexer) sparseTokens() (tokens []token, complete bool) {
 	return tokens, true
 }
 
-// rowEffects analyzes a DML statement. For a multi-table statement, Tables includes all joined
-// tables. It contains an empty ID if a table cannot be determined.
+// rowEffects returns the tables that a DML statement may change, which include all joined
+// tables of a multi-table statement. A table whose name cannot be determined appears as an
+// empty ID.
 func rowEffects(tokens []token, database string) Effects {
 	e := Effects{Rows: true}
-	cteNames := map[string]bool{}      // the names of common table expressions
-	if startsWith(tokens, "ANALYZE") { // may be followed by FORMAT=JSON
+	cteNames := map[string]bool{} // the names of common table expressions
+	// Skip MariaDB's ANALYZE [FORMAT=JSON] prefix, which runs the DML statement that follows.
+	if startsWith(tokens, "ANALYZE") {
 		tokens = tokens[max(slices.IndexFunc(tokens, func(t token) bool { return verbs[strings.ToUpper(t.text)] == changesRows }), 0):]
 	}
 	for len(tokens) > 0 && tokens[0].is("(") {
@@ -45,7 +47,9 @@ func rowEffects(tokens []token, database string) Effects {
 		tokens = afterWith(tokens, cteNames, &e)
 	}
 	if len(tokens) == 0 || tokens[0].isAny("SELECT", "DO", "CALL", "WITH") {
-		e.Calls = true // servers log these statements because a stored function changed rows
+		// A statement such as SELECT or DO is in the binlog only if a stored function that it
+		// called changed rows.
+		e.Calls = true
 		return e
 	}
 	verb, rest := tokens[0], tokens[1:]
@@ -59,7 +63,7 @@ func rowEffects(tokens []token, database string) Effects {
 		}
 		id, n := nameAt(rest, database)
 		e.Tables, rest = []ID{id}, rest[n:]
-		if startsWith(rest, "(") && !startsWith(rest[1:], "SELECT") { // the column list
+		if startsWith(rest, "(") && !startsWith(rest[1:], "SELECT") { // the column list of the INSERT, not a function call
 			rest = rest[1:]
 		}
 	case verb.is("LOAD"):
@@ -81,8 +85,8 @@ func rowEffects(tokens []token, database string) Effects {
 	return e
 }
 
-// afterWith returns the tokens after a WITH clause, and adds the names that the clause defines
-// to names.
+// afterWith returns the tokens after a WITH clause, and adds the clause's common table
+// expression names to the names map.
 func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 	name := ""
 	for i := 1; i < len(tokens); i++ {
@@ -102,8 +106,8 @@ func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 	return nil
 }
 
-// deletedFrom returns the tokens starting at a DELETE's table references. These follow FROM, or
-// USING if it does not introduce a join condition.
+// deletedFrom returns the tokens of a DELETE statement from its table list on. The list follows
+// USING in DELETE FROM t USING ..., and FROM otherwise.
 func deletedFrom(tokens []token) []token {
 	i := slices.IndexFunc(tokens, func(t token) bool { return t.is("FROM") })
 	from := tokens[i+1:]

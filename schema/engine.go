@@ -25,7 +25,7 @@ var engines = map[string]struct {
 	"archive":    {"ARCHIVE", false},
 }
 
-// engineName normalizes an engine name for [Table.Engine].
+// engineName returns a storage engine's name as the server prints it, or "" for InnoDB.
 func engineName(written string) string {
 	if e, ok := engines[strings.ToLower(written)]; ok {
 		return e.name
@@ -33,8 +33,8 @@ func engineName(written string) string {
 	return written
 }
 
-// Transactional reports whether a ROLLBACK undoes changes to the table. known is false for an
-// unrecognized storage engine.
+// Transactional reports whether a ROLLBACK undoes changes to the table. The second result is
+// false if the storage engine is not recognized.
 func (t *Table) Transactional() (transactional, known bool) {
 	if t.Engine == "" {
 		return true, true

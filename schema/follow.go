@@ -7,11 +7,15 @@ import (
 	"slices"
 )
 
-// Follow is like Apply, but for binlog statements, whose errors would recur after every
-// restart. If a statement cannot be applied, Follow uses the definitions that Give supplied for
-// its transaction. Without any, it marks the tables that the statement names as [Lost] until
-// their definitions are determined for their next rows. If the statement could also change
-// other tables or rows, Follow returns Apply's error and changes nothing.
+// Follow applies a statement from the binlog. Unlike [Tracker.Apply], it tolerates an
+// unsupported statement if it can, because the same error would stop the connector after every
+// restart.
+//
+// For such a statement, it uses the table definitions that [Tracker.Give] registered for the
+// transaction. If there are none, it marks the definitions of the tables that the statement
+// names as unknown ([Lost]); the caller must obtain them before it decodes more of their rows.
+// If the statement could also change other tables or rows, Follow returns Apply's error and
+// changes nothing.
 func (t *Tracker) Follow(d DDL) ([]Change, error) {
 	k, tokens := scanStatement(d, t.flavor)
 	changes, err := []Change(nil), t.checkTemporary(d, k, tokens)
@@ -35,7 +39,9 @@ func (t *Tracker) Follow(d DDL) ([]Change, error) {
 	case filled:
 		return t.markUnknown(d, err, slices.Values([]ID{subject})), nil
 	case d.Doubt != "" && k != createTable && t.Table(subject) == nil:
-		return nil, nil // the name can refer only to a temporary table
+		// No permanent table has this name, so the statement refers to a temporary table and is
+		// ignored.
+		return nil, nil
 	case d.Doubt != "":
 		return t.markUnknown(d, err, slices.Values([]ID{subject})), nil
 	}
@@ -49,8 +55,8 @@ func (t *Tracker) Follow(d DDL) ([]Change, error) {
 }
 
 // checkTemporary returns an error if the statement may refer to a temporary table. That is the
-// case if d.Doubt is set, or if a table is renamed to an existing table's name, which only a
-// temporary table can be.
+// case if the caller suspects it (d.Doubt), or if the statement renames a table to a name that
+// is in use, which succeeds only for a temporary table.
 func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 	if d.Doubt != "" {
 		return fmt.Errorf("%s %s: %s", k, subjectName(tokens, d.Database), d.Doubt)
@@ -63,7 +69,7 @@ func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 	optional := startsWith(tokens[2:], "IF", "EXISTS")
 	for i := range from {
 		if optional && t.Table(from[i]) == nil {
-			continue // the source table may not exist
+			continue // IF EXISTS skips the rename of a missing table
 		}
 		id := t.normalizeID(to[i])
 		if t.Table(id) != nil && !renamed[id] {
@@ -74,7 +80,8 @@ func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 	return nil
 }
 
-// markUnknown discards the definitions of tables and records the cause.
+// markUnknown discards the definitions of the given tables, because statement d could not be
+// applied, and records the error as the reason.
 func (t *Tracker) markUnknown(d DDL, cause error, ids iter.Seq[ID]) []Change {
 	reason := fmt.Sprintf("%v (transaction %s)", cause, d.Group)
 	f := &applier{tracker: t, tables: map[ID]*Table{}}
@@ -118,9 +125,9 @@ func candidateTables(tokens []token, database string) iter.Seq[ID] {
 	}
 }
 
-// Touches reports whether a statement may change a table's definition or its database's
-// defaults. A recognized statement can do so only if it names the table or database. Touches
-// returns true for an unrecognized statement.
+// Touches reports whether a statement may change the definition of table id or the default
+// charset of its database. It returns true for DDL that mentions the table or database, and for
+// any statement whose kind is not recognized.
 func Touches(d DDL, flavor Flavor, id ID) bool {
 	k, tokens := scanStatement(d, flavor)
 	switch k {
@@ -140,8 +147,8 @@ func containsName(tokens []token, name string) bool {
 	return slices.ContainsFunc(tokens, func(t token) bool { return t.isName() && equalFold(t.text, name) })
 }
 
-// Describe returns the kind of a statement and its first table, without any other part of its
-// text.
+// Describe summarizes a statement by its kind and first table, as in "ALTER TABLE shop.orders".
+// It includes nothing else from the statement.
 func Describe(d DDL, flavor Flavor) string {
 	k, tokens := scanStatement(d, flavor)
 	return k.String() + " " + subjectName(tokens, d.Database)

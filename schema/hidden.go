@@ -5,10 +5,11 @@ import "strings"
 // hiddenPrefix is the name prefix of MariaDB's hidden hash columns.
 const hiddenPrefix = "DB_ROW_HASH_"
 
-// Hidden returns the number of MariaDB hash columns that follow the table's columns in m.
-// MariaDB adds one for each unique key on a whole TEXT or BLOB, or that exceeds the storage
-// engine's key length. They are eight bytes each and appear in no definition. Hidden returns 0
-// if the extra columns are not hash columns. Source: MariaDB sql/sql_table.cc, add_hash_field.
+// Hidden returns the number of hidden MariaDB hash columns at the end of the TABLE_MAP event m.
+// MariaDB adds one for each unique key that covers a whole TEXT or BLOB or exceeds the storage
+// engine's key length. They are eight bytes each and do not appear in DDL. Hidden returns 0 if
+// the event's extra columns are not hash columns. Source: MariaDB sql/sql_table.cc,
+// add_hash_field.
 func (t *Table) Hidden(m *TableMap) int {
 	n := len(m.Columns) - len(t.Columns)
 	if n <= 0 || n > t.maxHiddenColumns() {
@@ -22,14 +23,15 @@ func (t *Table) Hidden(m *TableMap) int {
 	return n
 }
 
-// isHidden reports whether the optional metadata of column i is consistent with a hidden hash
-// column.
+// isHidden reports whether column i could be a hidden MariaDB hash column, judging by its
+// signedness and name in the TABLE_MAP metadata.
 func isHidden(m *Metadata, i int) bool {
 	return (m.Unsigned == nil || elementAt(m.Unsigned, i)) && (m.Names == nil || strings.HasPrefix(elementAt(m.Names, i), hiddenPrefix))
 }
 
-// maxHiddenColumns returns how many unique keys could have a hidden column. Whether they do
-// also depends on the storage engine, the row format and the lengths of key parts.
+// maxHiddenColumns returns the number of unique keys for which MariaDB may have added a hidden
+// hash column. It is an upper bound, because the real number also depends on the storage
+// engine, the row format and the key prefix lengths.
 func (t *Table) maxHiddenColumns() int {
 	n := 0
 	for i := range t.Indexes {

@@ -11,9 +11,10 @@ import (
 // primary is the name of the primary key.
 const primary = "PRIMARY"
 
-// addDeclaredIndexes adds a statement's periods and indexes, including the implicit indexes of
-// foreign keys. It skips an IF NOT EXISTS index that is declared earlier in the statement or
-// exists in before, which is nil for a new table.
+// addDeclaredIndexes adds the indexes and MariaDB PERIOD FOR clauses that a statement declares,
+// including the implicit indexes of foreign keys. It skips an IF NOT EXISTS index that is
+// declared earlier in the statement or that the table already had. The before argument is the
+// table's previous definition, or nil for a new table.
 func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	for _, p := range src.periods {
 		if t.findIndex(p.Name) < 0 {
@@ -28,7 +29,7 @@ func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 		if k.period != "" {
 			p := t.findIndex(periodPrefix + k.period)
 			if p < 0 {
-				return fmt.Errorf("unknown period %s", k.period)
+				return fmt.Errorf("unknown period %s in a WITHOUT OVERLAPS key", k.period)
 			}
 			k.Columns = append(k.Columns, t.Indexes[p].Columns[1], t.Indexes[p].Columns[0])
 		}
@@ -42,7 +43,8 @@ func (t *Table) findIndex(name string) int {
 	return slices.IndexFunc(t.Indexes, func(ix Index) bool { return name != "" && equalFold(ix.Name, name) })
 }
 
-// finishIndexes names unnamed indexes, checks that their columns exist, and sets Key.
+// finishIndexes assigns names to unnamed indexes, checks that all indexed columns exist, and
+// selects the index that identifies rows (t.Key).
 func (t *Table) finishIndexes() error {
 	t.Indexes = slices.DeleteFunc(slices.Clone(t.Indexes), t.isCovered)
 	for i := range t.Indexes {
@@ -88,7 +90,8 @@ func (t *Table) defaultIndexName(ix *Index) string {
 	return name
 }
 
-// setNotNull makes the columns of the primary key, or of a period, NOT NULL.
+// setNotNull marks the columns of ix as NOT NULL, as the server does for a primary key or a
+// MariaDB PERIOD FOR clause.
 func (t *Table) setNotNull(ix *Index) {
 	for _, name := range ix.Columns {
 		c := &t.Columns[t.Column(name)]

@@ -13,9 +13,9 @@ import (
 	"cdcd/internal/panics"
 )
 
-// Querier runs statements on the server and returns the rows of all of them, in
-// order. Text must come as UTF-8, and the session's sql_mode must not be
-// ANSI_QUOTES or NO_BACKSLASH_ESCAPES.
+// Querier runs SQL statements on the database server and returns the rows of all of them, in
+// order. It must return text in UTF-8, and the session's sql_mode must not include ANSI_QUOTES
+// or NO_BACKSLASH_ESCAPES.
 type Querier interface {
 	Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error)
 }
@@ -30,10 +30,11 @@ const (
 		" WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY TABLE_SCHEMA, TABLE_NAME"
 )
 
-// Load reads the server and database defaults, and the definition of every tracked table and
-// sequence, into t. A table whose definition cannot be parsed stays unknown. The caller must
-// associate the result with a binlog position. Load sends its queries in batches, never uses q
-// concurrently, and stops using q before it returns.
+// Load queries the server for its default character sets and the definition of every table and
+// sequence that passes t's filter, and stores them in t. A definition that cannot be parsed is
+// recorded as unknown. The caller must determine the binlog position at which the definitions
+// are valid. Load sends its queries in batches, never uses q concurrently, and stops using q
+// before it returns.
 func Load(ctx context.Context, q Querier, t *Tracker) error {
 	if err := loadDefaults(ctx, q, t); err != nil {
 		return err
@@ -51,9 +52,9 @@ func Load(ctx context.Context, q Querier, t *Tracker) error {
 	return loadTables(ctx, q, t, ids)
 }
 
-// loadTables fetches definitions in batches to save round trips, and parses each batch while
-// the next is fetched. With thousands of tables, the round trips, the queries and the parsing
-// each take seconds.
+// loadTables fetches table definitions in batches to save round trips, and parses each batch
+// while the next is fetched. This matters with thousands of tables, when the round trips, the
+// queries and the parsing each take seconds.
 func loadTables(ctx context.Context, q Querier, t *Tracker, ids []ID) error {
 	const batchSize, prefetch = 128, 2
 	texts := make(chan []string, prefetch)
@@ -94,8 +95,9 @@ func loadTables(ctx context.Context, q Querier, t *Tracker, ids []ID) error {
 	return g.Wait()
 }
 
-// Reload is like Load, but continues an existing history. Version numbers resume after the
-// history, and tables that no longer exist are dropped. It returns the new versions.
+// Reload reads all table definitions from the server like [Load], but continues an existing
+// schema history. Version numbers resume after the newest one in it, and tables that no longer
+// exist are marked as dropped. It returns the entries to append to the history.
 func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Table, error) {
 	newest := Version(0)
 	for _, tb := range history {
@@ -104,7 +106,9 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 	if err := t.Restore(history, newest); err != nil {
 		return nil, err
 	}
-	t.supplied = nil // these apply to transactions before the reload
+	// Discard the definitions registered with Give, because they are for transactions before
+	// this reload.
+	t.supplied = nil
 	clear(t.unknown)
 	if err := Load(ctx, q, t); err != nil {
 		return nil, err
@@ -177,7 +181,8 @@ func batchSuffix(n int) string {
 	return fmt.Sprintf(" or of a later table in the same batch (%d more)", n)
 }
 
-// loadDefaults reads the defaults of the server and the databases.
+// loadDefaults reads lower_case_table_names, and the default character set and collation of the
+// server and of each database.
 func loadDefaults(ctx context.Context, q Querier, t *Tracker) error {
 	server, err := queryRows(ctx, q, 3, serverQuery)
 	if err != nil {
@@ -199,12 +204,12 @@ func loadDefaults(ctx context.Context, q Querier, t *Tracker) error {
 	return nil
 }
 
-// loadDefault sets a database's default encoding, with the names normalized as they are for
-// DDL.
+// loadDefault sets a database's default character set and collation. It normalizes their names,
+// so that utf8 becomes utf8mb3, for example.
 func (t *Tracker) loadDefault(database, charset, collation string) error {
 	e, err := (&charsetClause{charset, collation}).resolve(encoding{}, encoding{})
 	if err != nil {
-		return fmt.Errorf("database %q: %w", database, err)
+		return fmt.Errorf("read the default character set of database %q: %w", database, err)
 	}
 	if !isSystem(database) {
 		t.SetDatabase(database, e.charset, e.collation)

@@ -5,37 +5,39 @@ import (
 	"strings"
 )
 
-// PartKind identifies the operation of a [Part].
+// PartKind identifies the DDL operation in one schema change record; see [Part].
 type PartKind uint8
 
-// The kinds of parts.
+// The DDL operations that a [Part] can describe.
 const (
 	PartCreate   PartKind = iota + 1 // CREATE TABLE
 	PartAlter                        // ALTER TABLE
 	PartDrop                         // one table of DROP TABLE
-	PartRename                       // one pair of RENAME TABLE
+	PartRename                       // one "old TO new" pair of RENAME TABLE
 	PartIndex                        // CREATE INDEX
 	PartDatabase                     // CREATE or DROP DATABASE
-	PartOther                        // anything else
+	PartOther                        // any other statement
 )
 
 // Part is the part of a statement that becomes one schema change record. Most statements have
 // one part. A statement that drops or renames several tables has one per table.
 type Part struct {
 	Kind PartKind
-	// ID is the table for PartDrop, the new name for PartRename, and the database for
-	// PartDatabase. For other kinds, the result of Apply names the table.
+	// ID is the dropped table for PartDrop, the new table name for PartRename, and the database
+	// for PartDatabase. For other kinds it is zero; use the ID in the [Change] that
+	// [Tracker.Apply] returns.
 	ID    ID
 	Index string // the index name, for PartIndex
-	// Text is the part as a standalone statement, as written in the binlog but without
-	// surrounding comments. For PartOther it is the complete text.
+	// Text is the DDL for this schema change record: a standalone statement, as written in the
+	// binlog but without surrounding comments. For PartOther it includes the comments.
 	Text string
 }
 
-// Outline splits a statement into the parts that Debezium publishes. It returns nil for
-// statements that Debezium omits: those that concern only views, routines, accounts or
-// maintenance, and TRUNCATE, which is a row change. Source: SchemaHistory.DDL_FILTER,
-// BinlogDatabaseSchema.ignoredQueryStatements, the listeners of MySqlAntlrDdlParser.
+// Outline splits a statement into one [Part] for each schema change record that Debezium
+// publishes. It returns nil for statements that Debezium omits: those that concern only views,
+// routines, accounts or maintenance, and TRUNCATE, which is a row change. Source: Debezium's
+// SchemaHistory.DDL_FILTER, BinlogDatabaseSchema.ignoredQueryStatements, and the listeners of
+// MySqlAntlrDdlParser.
 func Outline(d DDL, flavor Flavor) []Part {
 	text := strings.Trim(d.Statement, " \t\r\n\v\f\x00")
 	if unpublished.MatchString(text) {
@@ -78,7 +80,7 @@ var unpublished = regexp.MustCompile(`(?is)^(?:` + strings.Join([]string{
 	`(?:SET STATEMENT\s+.*?FOR\s+)?(CREATE|ALTER|DROP)\s+(?:OR\s+REPLACE\s+)?(?:ALGORITHM\s*=\s*\S+\s+)?(?:DEFINER\s*=\s*\S+\s+)?(?:SQL\s+SECURITY\s+\S+\s+)?(VIEW|FUNCTION|PROCEDURE|TRIGGER)\s+.*`,
 }, "|") + `)$`)
 
-// outline is a tokenized statement that is being split into parts.
+// outline is a tokenized DDL statement that is being split into schema change records.
 type outline struct {
 	ddl    DDL
 	tokens []token
@@ -93,8 +95,8 @@ func (o *outline) sourceText(i, j int) string {
 	return s[len(s)-o.tokens[i].from : len(s)-o.tokens[j-1].to]
 }
 
-// nameIndex returns the index of the first token after the keywords that precede the object
-// name.
+// nameIndex returns the position in o.tokens where the name of the table, index or database
+// starts.
 func (o *outline) nameIndex() int {
 	i := 0
 	for i < len(o.tokens) && !o.tokens[i].isAny("TABLE", "TABLES", "INDEX", "KEY", "DATABASE", "SCHEMA") {

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// SQL returns the version as a CREATE TABLE statement that Define can parse. Expressions are
-// not tracked and are printed as 1. Foreign key references are omitted.
+// SQL returns the table definition as a CREATE TABLE statement that [Tracker.Define] can parse.
+// Expressions, such as those of generated columns, are not stored and are printed as 1. Foreign
+// key references are omitted.
 func (t *Table) SQL() string {
 	if t.Sequence {
 		return "CREATE SEQUENCE " + Backquoted(t.ID)
@@ -65,8 +66,8 @@ func firstWord(s string) string {
 	return word
 }
 
-// typeSQL returns the type with its parenthesized arguments. SERIAL is printed as BIGINT,
-// because it would declare a duplicate index.
+// typeSQL returns the column's type with its parenthesized arguments. SERIAL is printed as
+// BIGINT, because SERIAL implies a unique index that is already printed separately.
 func (c *Column) typeSQL() string {
 	switch {
 	case c.TypeText == "SERIAL":

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// ReadsAs reports whether two versions decode rows identically: they have the same columns and
-// key. It ignores type synonyms and omitted default sizes, which differ between DDL and the
-// output of SHOW CREATE TABLE.
+// ReadsAs reports whether two table definitions decode rows identically: they have the same
+// columns and key. It ignores type synonyms and omitted default sizes, which differ between DDL
+// and the output of SHOW CREATE TABLE.
 func (t *Table) ReadsAs(o *Table) bool {
 	return slices.EqualFunc(t.Columns, o.Columns, func(a, b Column) bool { return a.readsAs(&b) }) && slices.Equal(t.rowKey(), o.rowKey())
 }
@@ -17,8 +17,8 @@ func (c *Column) readsAs(o *Column) bool {
 		slices.EqualFunc(c.Members, o.Members, func(a, b string) bool { return strings.TrimRight(a, " ") == strings.TrimRight(b, " ") })
 }
 
-// storageType is a type and its sizes as the server stores them, with synonyms resolved.
-// Display widths are 0.
+// storageType is a column type normalized for comparison: synonyms are resolved, default sizes
+// are filled in, and integer display widths are dropped.
 type storageType struct {
 	Type
 	length, scale int
@@ -48,8 +48,8 @@ func (c *Column) storageType() storageType {
 	}
 }
 
-// floatStorageType normalizes FLOAT and DOUBLE, whose length is significant only together with
-// a scale.
+// floatStorageType normalizes FLOAT and DOUBLE for comparison. It keeps the sizes of
+// FLOAT(M,D), but drops that of FLOAT(p), which only selects the type.
 func (c *Column) floatStorageType(t Type) storageType {
 	if c.Scale < 0 {
 		return storageType{Type: t}
@@ -57,8 +57,9 @@ func (c *Column) floatStorageType(t Type) storageType {
 	return storageType{t, c.Length, c.Scale}
 }
 
-// stringStorageType normalizes string types. All TEXT sizes are equivalent, as are all BLOB
-// sizes: they decode identically, and a length in the DDL may select any of them.
+// stringStorageType normalizes string types for comparison. TINYTEXT through LONGTEXT count as
+// one type, because they decode identically and the server may turn TEXT(n) into any of them.
+// The same applies to the BLOB types.
 func (c *Column) stringStorageType() storageType {
 	switch c.Type {
 	case TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeJSON: // MariaDB stores JSON as text

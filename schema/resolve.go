@@ -15,11 +15,13 @@ var ErrUnknownTable = errors.New("the table definition is unknown")
 // for example with sql_log_bin=0 or a replication filter.
 var ErrMismatch = errors.New("the rows do not match the table's definition")
 
-// Resolve returns the table version for the row events that follow m. It verifies everything
-// that m provides: the column count, types, sizes, nullability, signedness and character sets,
-// and with FULL metadata also the names, labels and primary key. For a sequence, whose rows are
-// not table changes, it returns a version with Sequence set. It returns ErrUnknownTable or
-// ErrMismatch on failure; the caller adds the table name.
+// Resolve returns the table definition for the row events that follow the TABLE_MAP event m. It
+// checks the definition against everything that m provides: the column count, types, sizes,
+// nullability, signedness and character sets, and with binlog_row_metadata=FULL also the column
+// names, ENUM and SET labels and primary key.
+//
+// For a MariaDB sequence, whose rows are not table changes, the result has Sequence set. The
+// error is ErrUnknownTable or ErrMismatch; the caller adds the table name.
 func (t *Tracker) Resolve(m *TableMap) (*Table, error) {
 	tb := t.tables[t.normalizeID(m.ID)]
 	if tb == nil {
@@ -38,8 +40,8 @@ func (t *Tracker) Resolve(m *TableMap) (*Table, error) {
 	return tb, nil
 }
 
-// checkTableMap compares the version with m, ignoring the given number of trailing hidden
-// columns.
+// checkTableMap compares the table definition with the TABLE_MAP event m, ignoring the given
+// number of hidden MariaDB hash columns at the end of m.
 func (t *Table) checkTableMap(m *TableMap, hidden int) error {
 	if t.Sequence {
 		return checkSequence(m)
@@ -66,7 +68,7 @@ func (t *Table) checkTableMap(m *TableMap, hidden int) error {
 func (c *Column) checkWire(w WireColumn) error {
 	switch {
 	case !c.matchesWire(w):
-		return fmt.Errorf("binlog type %d with metadata %d does not match type %s", w.Type, w.Meta, c.TypeText)
+		return fmt.Errorf("binlog type %d with metadata %d does not match type %s in the table definition", w.Type, w.Meta, c.TypeText)
 	case c.Nullable && !w.Nullable:
 		return errors.New("NOT NULL in the binlog but nullable in the definition")
 	case !c.Nullable && w.Nullable:
@@ -75,13 +77,13 @@ func (c *Column) checkWire(w WireColumn) error {
 	return nil
 }
 
-// checkMeta compares column i with the optional metadata.
+// checkMeta compares c with column i in the optional metadata of a TABLE_MAP event.
 func (c *Column) checkMeta(m *Metadata, i int) error {
 	if elementAt(m.Names, i) != "" && !equalFold(m.Names[i], c.Name) {
-		return fmt.Errorf("the name in the binlog is %s", m.Names[i])
+		return fmt.Errorf("the name in the binlog is %s, which differs from the table definition", m.Names[i])
 	}
 	if m.Unsigned != nil && c.Type.hasSign() && elementAt(m.Unsigned, i) != c.Unsigned {
-		return fmt.Errorf("the signedness differs (unsigned in the binlog: %t)", m.Unsigned[i])
+		return fmt.Errorf("the signedness differs from the table definition (unsigned in the binlog: %t)", m.Unsigned[i])
 	}
 	if err := c.checkCollation(elementAt(m.Collations, i)); err != nil {
 		return err
@@ -92,7 +94,8 @@ func (c *Column) checkMeta(m *Metadata, i int) error {
 	return nil
 }
 
-// elementAt returns s[i], or the zero value if the server sent no such element.
+// elementAt returns s[i], or the zero value if s is too short, as it is if the server omitted
+// that TABLE_MAP metadata.
 func elementAt[T any](s []T, i int) T {
 	var zero T
 	if i < len(s) {
@@ -110,7 +113,9 @@ func (c *Column) checkCollation(id uint64) error {
 	}
 	charset, ok := CollationCharset(id)
 	if !ok && !c.Type.isBinary() {
-		return nil // a collation from a newer server; trust the definition
+		// The collation id is unknown, probably from a newer server, so the character set
+		// cannot be checked.
+		return nil
 	}
 	want := c.Charset
 	switch {
@@ -119,7 +124,8 @@ func (c *Column) checkCollation(id uint64) error {
 	case c.Type == TypeJSON && want == "": // MariaDB stores JSON as utf8mb4 text
 		want = "utf8mb4"
 	}
-	if charset != want && (charset != "utf8mb4" || want != "utf8mb3") { // see matchesMaxBytes
+	// Accept utf8mb4 in place of utf8mb3, because utf8 in MariaDB DDL can mean either.
+	if charset != want && (charset != "utf8mb4" || want != "utf8mb3") {
 		return fmt.Errorf("the character set is %s in the binlog but %s in the definition", cmp.Or(charset, "unknown (unrecognized collation)"), want)
 	}
 	return nil
@@ -150,8 +156,8 @@ func isASCII(s string) bool {
 	return strings.IndexFunc(s, func(r rune) bool { return r >= 0x80 }) < 0
 }
 
-// checkKey compares the primary key. For a table without one, the server sends either a unique
-// index on NOT NULL columns or no key.
+// checkKey compares the primary key in a TABLE_MAP event with that of the definition. For a
+// table without one, the event contains either a unique index on NOT NULL columns or no key.
 func (t *Table) checkKey(key []int) error {
 	key = t.withoutRowEnd(key)
 	switch {

@@ -29,12 +29,13 @@ import (
 //
 // Everything else is passed to the parser, and is an error if the parser rejects it.
 
-// notePrefix starts a generated literal that refers to a columnNote. It is stripped from the
-// statement's own strings.
+// notePrefix starts the string literal that stands in for a column's type and attributes during
+// parsing; see columnNote. It is stripped from the statement's own strings, so that they cannot
+// be mistaken for such a literal.
 const notePrefix = "\x01cdcd:"
 
-// rewritten holds the text for the parser and the information that was extracted from the
-// statement.
+// rewritten is a DDL statement converted to syntax that the TiDB parser accepts, together with
+// the clauses that were removed from it.
 type rewritten struct {
 	text  string
 	notes []columnNote
@@ -42,24 +43,28 @@ type rewritten struct {
 	charset charsetClause
 	// convert holds the CONVERT TO CHARACTER SET clause, or nil.
 	convert        *charsetClause
-	replace        bool   // OR REPLACE
-	ifExists       bool   // ALTER TABLE IF EXISTS
+	replace        bool   // the statement has OR REPLACE
+	ifExists       bool   // ALTER or RENAME TABLE has IF EXISTS
 	versioned      bool   // WITH or ADD SYSTEM VERSIONING, on the table or a column
 	rowEnd         string // the column declared AS ROW END
-	dropVersioning bool   // DROP SYSTEM VERSIONING
-	period         bool   // PERIOD FOR SYSTEM_TIME
-	sequence       bool   // SEQUENCE=1
-	notSequence    bool   // SEQUENCE=0
+	dropVersioning bool   // the statement has DROP SYSTEM VERSIONING
+	period         bool   // the statement has PERIOD FOR SYSTEM_TIME
+	sequence       bool   // SEQUENCE=1 makes the table a MariaDB sequence
+	notSequence    bool   // SEQUENCE=0 makes a MariaDB sequence a table
 	upgrade        bool   // ALTER DATABASE … UPGRADE DATA DIRECTORY NAME
 
-	keys               []declaredKey
-	periods            []Index // application-time periods, represented as indexes
-	droppedPeriods     []string
-	optional           []string // columns and indexes named with IF EXISTS
-	toTable, fromTable ID       // the tables of CONVERT PARTITION and CONVERT TABLE
+	keys           []declaredKey
+	periods        []Index // MariaDB PERIOD FOR clauses, represented as indexes
+	droppedPeriods []string
+	optional       []string // columns and indexes named with IF EXISTS
+	// toTable is the table that CONVERT PARTITION ... TO TABLE creates. fromTable is the table
+	// that CONVERT TABLE ... TO PARTITION removes.
+	toTable, fromTable ID
 
-	unlogged  UnloggedChange // the effect of ALTER TABLE on rows; Table is unset
-	exchanged ID             // the other table of EXCHANGE PARTITION
+	// unlogged describes the rows that ALTER TABLE adds or removes without row events, as DROP
+	// PARTITION does. Its Table field is not set.
+	unlogged  UnloggedChange
+	exchanged ID // t in EXCHANGE PARTITION ... WITH TABLE t
 }
 
 // isOptional reports whether a column or index was named with IF EXISTS.
@@ -71,12 +76,12 @@ func (r *rewritten) isOptional(name string) bool {
 // be empty, and charset may be "default".
 type charsetClause struct{ charset, collation string }
 
-// rewriter rewrites one statement for the parser.
+// rewriter converts one DDL statement to syntax that the TiDB parser accepts.
 type rewriter struct {
 	rewritten
 	out    strings.Builder
 	mode   uint64
-	oracle bool // sql_mode=ORACLE of MariaDB
+	oracle bool // the statement ran on MariaDB with sql_mode=ORACLE
 }
 
 // writeTokens copies tokens to the output, normalizing only their quoting.
@@ -103,8 +108,9 @@ func (r *rewriter) writeTokens(tokens ...token) {
 	}
 }
 
-// lateReserved lists words that the parser reserves but MySQL 5.6 or MariaDB does not. They
-// never occur as keywords in a rewritten statement, so they are always quoted.
+// lateReserved lists words that the TiDB parser reserves but that MySQL 5.6 or MariaDB allows
+// as identifiers. The text passed to the parser never uses them as keywords, so it is safe to
+// always quote them.
 var lateReserved = strings.Fields(`ARRAY CUME_DIST CURRENT_ROLE DATABASE DENSE_RANK EXCEPT FIRST_VALUE GENERATED GROUPS
 	ILIKE INTERSECT LAG LAST_VALUE LATERAL LEAD NTH_VALUE NTILE OF OPTION OVER PERCENT_RANK RANK RECURSIVE ROW ROWS
 	ROW_NUMBER STORED TABLESAMPLE TIDB_CURRENT_TSO UNTIL VIRTUAL WINDOW`)
@@ -126,16 +132,19 @@ func (r *rewriter) writeRaw(s string) {
 	r.out.WriteString(s)
 }
 
-// noop is a table option with no effect. It replaces a clause that was extracted.
+// noop is a table option with no effect. It replaces a clause that is removed before parsing,
+// so that the statement stays syntactically valid.
 const noop = "AVG_ROW_LENGTH=0"
 
-// addNote saves n and returns a string literal that refers to it.
+// addNote saves a column's type and attributes, and returns a string literal to put in the
+// statement in their place. After parsing, lookupNote retrieves them by that literal.
 func (r *rewriter) addNote(n columnNote) string {
 	r.notes = append(r.notes, n)
 	return QuoteText(notePrefix + strconv.Itoa(len(r.notes)-1))
 }
 
-// lookupNote returns the note for the value of a literal from addNote.
+// lookupNote returns the column type and attributes that addNote saved, given the value s of
+// the string literal that it returned.
 func (r *rewritten) lookupNote(s string) (*columnNote, bool) {
 	digits, ok := strings.CutPrefix(s, notePrefix)
 	if !ok {

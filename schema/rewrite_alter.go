@@ -2,7 +2,7 @@ package schema
 
 import "strings"
 
-// alterTable rewrites ALTER [ONLINE] [IGNORE] TABLE [IF EXISTS].
+// alterTable rewrites ALTER [ONLINE] [IGNORE] TABLE [IF EXISTS] for the TiDB parser.
 func (r *rewriter) alterTable(tokens []token) error {
 	i := 1
 	for i < len(tokens) && tokens[i].isAny("ONLINE", "OFFLINE", "IGNORE") {
@@ -34,14 +34,15 @@ func afterWait(tokens []token) []token {
 }
 
 // isPartitionClause reports whether tokens start a partition operation, which is always the
-// last clause. No such operation changes the definition, not even EXCHANGE PARTITION.
+// last clause of ALTER TABLE. No such operation changes the columns or indexes, so the caller
+// can discard it.
 func isPartitionClause(tokens []token) bool {
 	return len(tokens) > 1 && tokens[1].is("PARTITION") && tokens[0].isAny("ADD", "DROP", "TRUNCATE", "COALESCE", "REORGANIZE",
 		"EXCHANGE", "ANALYZE", "CHECK", "OPTIMIZE", "REBUILD", "REPAIR", "DISCARD", "IMPORT")
 }
 
-// convertPartition reads CONVERT PARTITION p TO TABLE t, and CONVERT TABLE t TO
-// PARTITION.
+// convertPartition records the table t in MariaDB's CONVERT PARTITION p TO TABLE t or CONVERT
+// TABLE t TO PARTITION. It returns false for any other clause.
 func (r *rewriter) convertPartition(tokens []token) (bool, error) {
 	switch {
 	case startsWith(tokens, "CONVERT", "PARTITION") && len(tokens) > 5 && startsWith(tokens[3:], "TO", "TABLE"):
@@ -58,7 +59,7 @@ func (r *rewriter) convertPartition(tokens []token) (bool, error) {
 	return true, nil
 }
 
-// rewriteSpecs rewrites the comma-separated clauses of ALTER TABLE.
+// rewriteSpecs rewrites the comma-separated clauses of ALTER TABLE for the TiDB parser.
 func (r *rewriter) rewriteSpecs(tokens []token) error {
 	for first := true; len(tokens) > 0; first = false {
 		if !first {
@@ -82,7 +83,7 @@ func (r *rewriter) rewriteSpecs(tokens []token) error {
 	return nil
 }
 
-// rewriteSpec rewrites one ALTER TABLE clause.
+// rewriteSpec rewrites one ALTER TABLE clause for the TiDB parser.
 func (r *rewriter) rewriteSpec(tokens []token) error {
 	switch {
 	case len(tokens) == 0:
@@ -134,7 +135,7 @@ func prefixLen(tokens []token) int {
 	return n
 }
 
-// rewriteChange rewrites a CHANGE clause, which has the old name and a column definition.
+// rewriteChange rewrites CHANGE [COLUMN] old_name column_definition for the TiDB parser.
 func (r *rewriter) rewriteChange(tokens []token) error {
 	n := prefixLen(tokens)
 	size := columnLen(tokens[n:])
@@ -146,8 +147,8 @@ func (r *rewriter) rewriteChange(tokens []token) error {
 	return r.rewriteColumn(tokens[n+size:])
 }
 
-// rewriteDrop rewrites DROP of a column, key, constraint or period. Dropping a foreign key or
-// check does not affect the tracked definition.
+// rewriteDrop rewrites an ALTER TABLE ... DROP clause for the TiDB parser. It discards DROP
+// FOREIGN KEY and DROP CHECK, because those constraints are not tracked.
 func (r *rewriter) rewriteDrop(tokens []token) error {
 	rest := tokens[1:]
 	if startsWith(rest, "CONSTRAINT", "PRIMARY", "KEY") {
@@ -175,7 +176,9 @@ func (r *rewriter) rewriteDrop(tokens []token) error {
 		return errSyntax
 	}
 	r.writeRaw("DROP " + kind)
-	if len(name) < len(rest) && kind != "CONSTRAINT" { // a missing constraint is ignored anyway
+	// Keep IF EXISTS, except in DROP CONSTRAINT, which is applied without an error even if the
+	// constraint is missing.
+	if len(name) < len(rest) && kind != "CONSTRAINT" {
 		r.writeRaw("IF EXISTS")
 	}
 	r.writeTokens(name[n-1])
@@ -185,7 +188,8 @@ func (r *rewriter) rewriteDrop(tokens []token) error {
 	return nil
 }
 
-// rewriteRename rewrites RENAME of a column, an index or the table.
+// rewriteRename rewrites a clause that renames a column, an index or the table, for the TiDB
+// parser.
 func (r *rewriter) rewriteRename(tokens []token) error {
 	if len(tokens) < 2 || !tokens[1].isAny("COLUMN", "INDEX", "KEY") {
 		r.writeTokens(tokens...)
@@ -206,7 +210,8 @@ func (r *rewriter) rewriteRename(tokens []token) error {
 	return nil
 }
 
-// recordOptional records name as optional if tokens start with IF EXISTS.
+// recordOptional records that the named column or index need not exist, if tokens start with IF
+// EXISTS.
 func (r *rewriter) recordOptional(tokens []token, name token) {
 	if startsWith(tokens, "IF", "EXISTS") {
 		r.optional = append(r.optional, name.text)
@@ -245,7 +250,7 @@ func (r *rewriter) rewriteAdd(tokens []token) error {
 	return r.rewriteColumnClause(tokens, n)
 }
 
-// convertTo reads CONVERT TO CHARACTER SET.
+// convertTo parses a CONVERT TO CHARACTER SET clause into r.convert.
 func (r *rewriter) convertTo(tokens []token) error {
 	var c charsetClause
 	for len(tokens) > 0 {
@@ -260,8 +265,8 @@ func (r *rewriter) convertTo(tokens []token) error {
 	return nil
 }
 
-// alterColumn rewrites ALTER [COLUMN] name SET … or DROP DEFAULT; ALTER INDEX and
-// ALTER CHECK change no column.
+// alterColumn rewrites ALTER [COLUMN] name SET … or DROP DEFAULT for the TiDB parser. It
+// discards ALTER INDEX and ALTER CHECK, because they change no column.
 func (r *rewriter) alterColumn(tokens []token) error {
 	n := prefixLen(tokens)
 	if n == 1 && len(tokens) > 2 && tokens[1].isAny("INDEX", "KEY", "CHECK", "CONSTRAINT") {

@@ -6,24 +6,26 @@ import (
 	"strings"
 )
 
-// columnNote holds the information that the rewriter extracted from a column definition or an
-// ALTER COLUMN clause.
+// columnNote holds the type and attributes from a column definition or an ALTER COLUMN clause.
+// They are removed from the statement before parsing, because the TiDB parser would reject or
+// normalize them.
 type columnNote struct {
-	// column holds type, length, scale, members, flags, default, SRID and
-	// visibility.
+	// column holds the type, length, scale, ENUM or SET labels, flags such as UNSIGNED,
+	// default, SRID and visibility.
 	column  Column
 	charset charsetClause
 	literal []token // the tokens of the DEFAULT value
 	// nullWritten means that the definition has an explicit NULL or NOT NULL.
 	nullWritten bool
-	serial      bool // NOT NULL AUTO_INCREMENT UNIQUE
-	rowTime     bool // AS ROW START or END, which is NOT NULL
-	rowEnd      bool // AS ROW END
+	serial      bool // SERIAL, which implies NOT NULL AUTO_INCREMENT UNIQUE
+	rowTime     bool // MariaDB's AS ROW START or END, which implies NOT NULL
+	rowEnd      bool // the column is declared AS ROW END
 	versioned   bool // WITH SYSTEM VERSIONING, which also makes the table versioned
-	visibility  bool // ALTER COLUMN sets the visibility instead of the default
+	visibility  bool // the clause is ALTER COLUMN SET VISIBLE or INVISIBLE
 }
 
-// rewriteColumn rewrites a column definition, from its name to the next comma.
+// rewriteColumn rewrites one column definition for the TiDB parser. It saves the real type and
+// attributes in r.notes, and writes an int column whose COMMENT refers to them.
 func (r *rewriter) rewriteColumn(tokens []token) error {
 	size := columnLen(tokens)
 	if size == 0 {
@@ -50,8 +52,8 @@ func (r *rewriter) rewriteColumn(tokens []token) error {
 	return nil
 }
 
-// extractAttributes moves the attributes listed in rule 2 (rewrite.go) into n and returns the
-// remaining tokens.
+// extractAttributes moves the column attributes that the TiDB parser would reject or normalize,
+// such as CHARACTER SET and DEFAULT, into n. It returns the remaining tokens.
 func (n *columnNote) extractAttributes(tokens []token) []token {
 	n.setImpliedAttributes()
 	var kept []token
@@ -71,8 +73,9 @@ func (n *columnNote) extractAttributes(tokens []token) []token {
 	return kept
 }
 
-// keptLen returns the number of tokens to pass through to the parser. It includes the name
-// after AFTER or REFERENCES, which could be mistaken for a keyword.
+// keptLen returns the number of leading tokens to copy unchanged for the TiDB parser. That is
+// normally one, but the name that follows AFTER or REFERENCES is included, so that it is not
+// mistaken for an attribute keyword.
 func keptLen(tokens []token) int {
 	n := 1
 	if tokens[0].isAny("AFTER", "REFERENCES") {
@@ -81,7 +84,8 @@ func keptLen(tokens []token) int {
 	return n
 }
 
-// placeholderExpr is "(1)", which replaces generated-column and CHECK expressions.
+// placeholderExpr is "(1)". It replaces generated-column and CHECK expressions before parsing,
+// because their content is not needed.
 var placeholderExpr = []token{{kind: tokenOp, text: "("}, {kind: tokenNumber, text: "1"}, {kind: tokenOp, text: ")"}}
 
 // setImpliedAttributes sets the attributes that type names such as SERIAL and NCHAR imply.
@@ -95,8 +99,8 @@ func (n *columnNote) setImpliedAttributes() {
 	}
 }
 
-// readAttribute extracts one attribute and returns the number of tokens consumed. It returns 0
-// if the first token should be passed to the parser.
+// readAttribute stores the leading column attribute in n and returns the number of tokens
+// consumed. It returns 0 if the first token should be left for the TiDB parser.
 func (n *columnNote) readAttribute(tokens []token) int {
 	c := &n.column
 	if used := n.charset.read(tokens); used > 0 {
@@ -123,7 +127,8 @@ func (n *columnNote) readAttribute(tokens []token) int {
 	case startsWith(tokens, "INVISIBLE"):
 		c.Invisible = true
 	case startsWith(tokens, "COMMENT") && len(tokens) > 1:
-		c.Comment = tokens[1].text // not unescaped: Debezium removes only the outer quotes
+		// Keep the escape sequences, to match Debezium, which removes only the outer quotes.
+		c.Comment = tokens[1].text
 		c.EmptyComment = c.Comment == ""
 		return 2
 	case startsWith(tokens, "SRID"), startsWith(tokens, "REF_SYSTEM_ID"):
@@ -190,18 +195,20 @@ func (n *columnNote) readSRID(tokens []token) int {
 	return i + 1
 }
 
-// readRowTime reads AS ROW START or END.
+// readRowTime parses AS ROW START or AS ROW END, which mark the period columns of a MariaDB
+// system-versioned table.
 func (n *columnNote) readRowTime(tokens []token) int {
 	n.column.Generated, n.rowTime, n.rowEnd = true, true, startsWith(tokens[2:], "END")
 	return 3
 }
 
-// readOtherAttribute parses attributes for generation, versioning and storage, which do not
-// affect how values are decoded.
+// readOtherAttribute parses the attributes for generated columns, system versioning and
+// storage, which do not affect how values are decoded. It returns the number of tokens
+// consumed.
 func (n *columnNote) readOtherAttribute(tokens []token) int {
 	switch {
 	case startsWith(tokens, "GENERATED", "ALWAYS", "AS"):
-		return 2 // the parser needs only AS
+		return 2 // drop GENERATED ALWAYS; the parser needs only AS
 	case startsWith(tokens, "AS", "ROW"):
 		return n.readRowTime(tokens)
 	case startsWith(tokens, "PERSISTENT"), startsWith(tokens, "STORED"), startsWith(tokens, "VIRTUAL"):

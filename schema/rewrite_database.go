@@ -18,7 +18,9 @@ func (r *rewriter) rewriteDatabase(tokens []token) error {
 	for len(rest) > 0 {
 		rest = rest[max(r.charset.read(rest), 1):]
 	}
-	r.writeRaw("CHARACTER SET utf8mb4") // a placeholder: the parser needs an option, and ALTER may omit the name
+	// The parser requires at least one option, so write a dummy one. The real character set is
+	// in r.charset.
+	r.writeRaw("CHARACTER SET utf8mb4")
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package schema
 
-// createIndex rewrites CREATE [OR REPLACE] [ONLINE] … INDEX [IF NOT EXISTS] name ON.
+// createIndex rewrites a CREATE INDEX statement for the TiDB parser, and saves the index
+// definition in r.keys.
 func (r *rewriter) createIndex(tokens []token) error {
 	tokens = r.withoutReplace(tokens)[1:]
 	for len(tokens) > 0 && tokens[0].isAny("ONLINE", "OFFLINE") {
@@ -17,8 +18,9 @@ func (r *rewriter) createIndex(tokens []token) error {
 	}
 	r.writeRaw("CREATE INDEX i ON")
 	r.writeTokens(table[:n]...)
-	r.writeRaw("(i)") // a placeholder for the parser; the real key parts go to r.keys
-	// Without "ON table", the syntax is that of an index in CREATE TABLE.
+	r.writeRaw("(i)") // a dummy column list; readKey parses the real one
+	// With "ON table" removed, the rest has the syntax of an index in CREATE TABLE, so readKey
+	// can parse it.
 	return r.readKey(append(tokens[:on:on], afterWait(table[n:])...))
 }
 

@@ -8,13 +8,15 @@ import (
 // declaredKey is an index, or a foreign key, as a statement declares it.
 type declaredKey struct {
 	Index
-	kind        string // the first keyword, in upper case
+	kind        string // the first keyword, such as UNIQUE or FOREIGN
 	ifNotExists bool
-	// period is the name of the period in WITHOUT OVERLAPS.
+	// period is p in MariaDB's UNIQUE (..., p WITHOUT OVERLAPS), the name of an
+	// application-time period.
 	period string
 }
 
-// effectiveName returns the index name that IF NOT EXISTS checks.
+// effectiveName returns the index's name or, if it has none, that of its first column. IF NOT
+// EXISTS compares this name.
 func (k *declaredKey) effectiveName() string {
 	if k.Name == "" && len(k.Columns) > 0 {
 		return k.Columns[0]
@@ -22,7 +24,8 @@ func (k *declaredKey) effectiveName() string {
 	return k.Name
 }
 
-// isDuplicateOf reports whether IF NOT EXISTS skips k if o was declared earlier.
+// isDuplicateOf reports whether two indexes have the same kind and name, in which case IF NOT
+// EXISTS skips the later one.
 func (k *declaredKey) isDuplicateOf(o declaredKey) bool {
 	return k.kind == o.kind && equalFold(k.effectiveName(), o.effectiveName())
 }
@@ -102,8 +105,8 @@ func (r *rewriter) readKeyParts(k declaredKey, tokens []token) error {
 	return nil
 }
 
-// readPart parses a key part: an expression in parentheses, a column with an optional length
-// and direction, or a period.
+// readPart parses one element of an index's column list: an expression in parentheses, a column
+// with an optional length and direction, or MariaDB's "period WITHOUT OVERLAPS".
 func (k *declaredKey) readPart(tokens []token) error {
 	switch {
 	case len(tokens) == 0:

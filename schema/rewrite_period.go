@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// periodPrefix starts the name of an Index that represents an application-time period. No real
-// index name can contain it.
+// periodPrefix starts the name of an [Index] that represents a MariaDB application-time period
+// (PERIOD FOR). It contains a NUL byte, so it cannot collide with a real index name.
 const periodPrefix = "PERIOD\x00"
 
-// IsPeriod reports whether ix represents a MariaDB application-time period. The columns of a
-// period are NOT NULL.
+// IsPeriod reports whether ix is not a real index but represents a MariaDB application-time
+// period (PERIOD FOR), which makes its two columns NOT NULL.
 func (ix *Index) IsPeriod() bool { return strings.HasPrefix(ix.Name, periodPrefix) }
 
 // isPeriod reports whether tokens start a PERIOD FOR clause, not a column named "period".
@@ -18,7 +18,7 @@ func isPeriod(tokens []token) bool {
 	return startsWith(tokens, "PERIOD", "FOR") || startsWith(tokens, "PERIOD", "IF", "NOT", "EXISTS", "FOR")
 }
 
-// periodName reads PERIOD [IF EXISTS] FOR name.
+// periodName returns the name in MariaDB's PERIOD [IF EXISTS] FOR name clause.
 func periodName(tokens []token) (name string, ok bool) {
 	if !startsWith(tokens, "PERIOD") {
 		return "", false
@@ -29,8 +29,9 @@ func periodName(tokens []token) (name string, ok bool) {
 	return tokens[1].text, true
 }
 
-// readPeriod parses PERIOD [IF NOT EXISTS] FOR name (start, end). The SYSTEM_TIME period is not
-// stored as an index: it only names the columns of a system-versioned table.
+// readPeriod parses MariaDB's PERIOD [IF NOT EXISTS] FOR name (start, end) and adds it to
+// r.periods. PERIOD FOR SYSTEM_TIME only sets r.period, because it just names the ROW START and
+// ROW END columns of a system-versioned table.
 func (r *rewriter) readPeriod(tokens []token) error {
 	rest := afterExists(tokens[1:])[1:] // the tokens after FOR
 	if startsWith(rest, "SYSTEM_TIME") {
@@ -44,7 +45,8 @@ func (r *rewriter) readPeriod(tokens []token) error {
 	return nil
 }
 
-// dropPeriods removes the named periods and leaves their columns unchanged.
+// dropPeriods applies MariaDB's DROP PERIOD: it removes the named application-time periods and
+// leaves their columns unchanged.
 func (t *Table) dropPeriods(names []string) {
 	for _, name := range names {
 		if i := t.findIndex(periodPrefix + name); i >= 0 {

@@ -1,7 +1,7 @@
 package schema
 
-// createSequence rewrites CREATE [OR REPLACE] SEQUENCE [IF NOT EXISTS], without the
-// options.
+// createSequence rewrites MariaDB's CREATE SEQUENCE for the TiDB parser. It drops the options,
+// because only the sequence's name is tracked.
 func (r *rewriter) createSequence(tokens []token) error {
 	tokens = r.withoutReplace(tokens)
 	i := 2 // skip CREATE SEQUENCE
@@ -16,8 +16,8 @@ func (r *rewriter) createSequence(tokens []token) error {
 	return nil
 }
 
-// sequenceOption parses the SEQUENCE table option. 1 turns a table into a sequence, 0 does the
-// reverse, and DEFAULT does nothing.
+// sequenceOption parses MariaDB's SEQUENCE table option. SEQUENCE=1 turns a table into a
+// sequence, SEQUENCE=0 does the reverse, and SEQUENCE=DEFAULT does nothing.
 func (r *rewriter) sequenceOption(tokens []token) int {
 	n := 1
 	if len(tokens) > 1 && tokens[1].is("=") {

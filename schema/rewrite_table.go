@@ -7,7 +7,8 @@ import (
 
 var errSyntax = errors.New("unsupported syntax")
 
-// rewriteStatement rewrites a statement for the parser, following the rules in rewrite.go.
+// rewriteStatement converts a DDL statement to syntax that the TiDB parser accepts. The rules
+// are listed in rewrite.go.
 func rewriteStatement(kind statementKind, tokens []token, mode uint64, flavor Flavor) (*rewritten, error) {
 	r := &rewriter{mode: mode, oracle: mode&modeOracle != 0 && flavor != FlavorMySQL}
 	var err error
@@ -56,7 +57,7 @@ func withoutWait(tokens []token) []token {
 	return out
 }
 
-// createTable rewrites CREATE [OR REPLACE] [TEMPORARY] TABLE.
+// createTable rewrites CREATE [OR REPLACE] [TEMPORARY] TABLE for the TiDB parser.
 func (r *rewriter) createTable(tokens []token) error {
 	tokens = r.withoutReplace(tokens)
 	open := indexKeywords(tokens, "LIKE")
@@ -93,7 +94,7 @@ func (r *rewriter) withoutReplace(tokens []token) []token {
 	return append(tokens[:1:1], tokens[3:]...)
 }
 
-// rewriteItems rewrites a parenthesized list of columns and constraints.
+// rewriteItems rewrites a parenthesized list of columns and constraints for the TiDB parser.
 func (r *rewriter) rewriteItems(tokens []token) error {
 	const tokensPerColumn = 8 // an estimate, for preallocation
 	r.notes = slices.Grow(r.notes, len(tokens)/tokensPerColumn+1)
@@ -109,7 +110,7 @@ func (r *rewriter) rewriteItems(tokens []token) error {
 	return nil
 }
 
-// rewriteItem rewrites a column or constraint.
+// rewriteItem rewrites one column or constraint definition for the TiDB parser.
 func (r *rewriter) rewriteItem(tokens []token) error {
 	switch {
 	case len(tokens) == 0:
@@ -125,7 +126,8 @@ func (r *rewriter) rewriteItem(tokens []token) error {
 	}
 }
 
-// rewriteOptions rewrites the table options.
+// rewriteOptions copies the table options for the TiDB parser. It replaces the character set,
+// the collation and unsupported options with an option that has no effect.
 func (r *rewriter) rewriteOptions(tokens []token) {
 	for len(tokens) > 0 {
 		used := r.charset.read(tokens)
@@ -142,8 +144,8 @@ func (r *rewriter) rewriteOptions(tokens []token) {
 	}
 }
 
-// ignoredOption returns the number of tokens in a leading option that the parser does not
-// support and does not need, or 0 if there is none.
+// ignoredOption returns the length, in tokens, of a leading table option that must be hidden
+// from the TiDB parser, or 0 if there is none.
 func (r *rewriter) ignoredOption(tokens []token) int {
 	switch {
 	case startsWith(tokens, "START", "TRANSACTION"):
@@ -157,8 +159,9 @@ func (r *rewriter) ignoredOption(tokens []token) int {
 	return engineOption(tokens)
 }
 
-// engineOption returns the number of tokens in a leading option that does not affect rows: a
-// listed option with its value, or any other name=value pair.
+// engineOption returns the length, in tokens, of a leading storage option that does not affect
+// how rows are decoded, or 0 if there is none. Any name=value pair except ENGINE, TYPE and
+// COMMENT counts as such an option.
 func engineOption(tokens []token) int {
 	switch {
 	case len(tokens) < 2 || !tokens[0].isName() || tokens[0].isAny("ENGINE", "TYPE", "COMMENT"):
@@ -178,8 +181,8 @@ func engineOption(tokens []token) int {
 	return 0
 }
 
-// withoutPartitions removes a trailing PARTITION BY or REMOVE PARTITIONING. If a SELECT
-// follows, the tokens are kept so that the statement is rejected later.
+// withoutPartitions removes a trailing PARTITION BY or REMOVE PARTITIONING. It removes nothing
+// if a SELECT follows, so that CREATE TABLE ... SELECT is still detected and rejected.
 func withoutPartitions(tokens []token) []token {
 	if n := len(tokens); n > 1 && startsWith(tokens[n-2:], "REMOVE", "PARTITIONING") {
 		return tokens[:n-2]

@@ -2,9 +2,9 @@ package schema
 
 import "unique"
 
-// Share interns the table's strings. Equal strings in different tables then share memory, and
-// no substring keeps a whole statement alive. Call it before other goroutines can read the
-// table.
+// Share interns the strings of a table definition. Equal strings in different tables then share
+// memory, and the DDL text that they were sliced from can be garbage-collected. Call it before
+// other goroutines can read the table.
 func (t *Table) Share() {
 	internStrings(&t.ID.Database, &t.ID.Name, &t.Charset, &t.Collation, &t.Comment, &t.Engine)
 	for i := range t.Columns {

@@ -35,7 +35,8 @@ func (k statementKind) String() string {
 	}[k]
 }
 
-// verbs maps a statement's first word to its kind, if that word is sufficient.
+// verbs maps a statement's first keyword to the statement's kind. CREATE, ALTER, DROP and
+// RENAME are absent, because their kind depends on later words.
 var verbs = map[string]statementKind{
 	"TRUNCATE": truncateTable,
 	"INSERT":   changesRows, "UPDATE": changesRows, "DELETE": changesRows, "REPLACE": changesRows, "LOAD": changesRows,
@@ -48,8 +49,9 @@ var verbs = map[string]statementKind{
 	"RESTART": noTableChange, "SHUTDOWN": noTableChange, "DELIMITER": noTableChange, "BINLOG": noTableChange, "HANDLER": noTableChange,
 }
 
-// objects maps an object keyword to the kinds for CREATE, ALTER and DROP. The first such
-// keyword in a statement applies; modifiers such as DEFINER may precede it.
+// objects maps a keyword such as TABLE to the kinds of its CREATE, ALTER and DROP statements,
+// in that order. The first such keyword in a statement applies; modifiers such as DEFINER may
+// precede it.
 var objects = map[string][3]statementKind{
 	"TABLE": {createTable, alterTable, dropTable}, "TABLES": {unknownKind, unknownKind, dropTable},
 	"INDEX": {createIndex, unknownKind, dropIndex}, "KEY": {createIndex, unknownKind, dropIndex},
@@ -68,7 +70,7 @@ func classify(tokens []token) statementKind {
 	}
 	if k, ok := verbs[strings.ToUpper(tokens[0].text)]; ok && tokens[0].kind == tokenWord {
 		if tokens[0].is("ANALYZE") && !slices.ContainsFunc(tokens[:min(len(tokens), 3)], func(t token) bool { return t.isAny("TABLE", "TABLES") }) {
-			return changesRows // MariaDB runs the statement that it analyzes
+			return changesRows // MariaDB's ANALYZE UPDATE ... also runs the UPDATE
 		}
 		return k
 	}
@@ -95,8 +97,8 @@ func classifyRename(tokens []token) statementKind {
 	return unknownKind
 }
 
-// classifyObject classifies a statement by its object keyword. verb is 0 for CREATE, 1 for
-// ALTER and 2 for DROP.
+// classifyObject classifies a statement by the type of object that it names, such as TABLE or
+// VIEW. The verb argument is 0 for CREATE, 1 for ALTER and 2 for DROP.
 func classifyObject(tokens []token, verb int) statementKind {
 	for i, t := range tokens {
 		if t.kind != tokenWord {
@@ -115,7 +117,7 @@ func classifyObject(tokens []token, verb int) statementKind {
 	return unknownKind
 }
 
-// maxLeadingTokens is the number of tokens that classify inspects.
+// maxLeadingTokens is how many tokens are read to determine a statement's kind.
 const maxLeadingTokens = 24
 
 // scanStatement tokenizes and classifies a statement. Unless it is recognized DDL, only the
@@ -129,8 +131,8 @@ func scanStatement(d DDL, flavor Flavor) (statementKind, []token) {
 	return k, head.allTokens()
 }
 
-// leadingTokens returns a lexer at the statement's first word, after any MariaDB SET STATEMENT
-// prefix, and the tokens that classify needs.
+// leadingTokens returns a lexer positioned at the start of a statement, and enough of the first
+// tokens to determine its kind. It skips MariaDB's SET STATEMENT ... FOR prefix.
 func leadingTokens(d DDL, flavor Flavor) (lexer, []token) {
 	head := afterSetStatement(lexer{rest: d.Statement, mode: d.SQLMode, flavor: flavor})
 	l := head

@@ -7,20 +7,21 @@ import (
 	"slices"
 )
 
-// Give supplies a definition that overrides the tracked one from transaction tb.From on. It is
-// applied once, when that transaction has rows of the table or a statement that Follow cannot
-// apply.
+// Give registers a table definition that replaces the tracked one, starting at the binlog
+// transaction whose ID is tb.From. The replacement happens once, when that transaction contains
+// rows of the table or a statement that [Tracker.Follow] cannot apply.
 func (t *Tracker) Give(tb *Table) {
 	t.supplied = slices.DeleteFunc(t.supplied, func(g *Table) bool { return g.From == tb.From && g.ID == tb.ID })
 	t.supplied = append(t.supplied, tb)
 }
 
-// Transaction is a binlog transaction with an ID that is stable across replays. Adopt runs for
-// every statement, so it calls ID only if a supplied definition is pending.
+// Transaction is a binlog transaction whose ID is the same each time the binlog is read. It is
+// an interface so that the ID is computed only if needed: [Tracker.Adopt] runs for every
+// statement but rarely uses it.
 type Transaction interface{ ID() string }
 
-// Adopt makes the definition that Give supplied for a table and transaction the current
-// version. Call it in that transaction, before resolving the table's rows.
+// Adopt switches a table to the definition that [Tracker.Give] registered for transaction txn,
+// if there is one. Call it in that transaction, before [Tracker.Resolve].
 func (t *Tracker) Adopt(txn Transaction, id ID) []Change {
 	if len(t.supplied) == 0 {
 		return nil
@@ -47,8 +48,10 @@ func (t *Tracker) applySupplied(match func(*Table) bool) []Change {
 	return f.commit()
 }
 
-// Given returns the version to store for a definition that applies from a transaction on.
-// Releases that do not support such versions treat the table as dropped.
+// Given returns the schema history entry for a table definition that takes effect at a later
+// binlog transaction, whose ID is the group argument. The entry has Dropped set, so that older
+// cdcd releases, which ignore From, treat the table as dropped instead of using the definition
+// too early.
 func Given(tb *Table, group string, v Version) *Table {
 	g := tb.clone()
 	g.From, g.Dropped, g.Version = group, true, v
@@ -75,7 +78,7 @@ func (t *Tracker) Define(id ID, statement string) (*Table, error) {
 	case len(changes) != 1 || changes[0].Kind != Created && changes[0].Kind != SequenceChanged:
 		return nil, fmt.Errorf("%w %s: the statement does not create a table", ErrDefinition, id)
 	case changes[0].ID != t.normalizeID(id):
-		return nil, fmt.Errorf("%w %s: the statement defines %s", ErrDefinition, id, changes[0].ID)
+		return nil, fmt.Errorf("%w %s: the statement defines %s instead", ErrDefinition, id, changes[0].ID)
 	}
 	return changes[0].Table, nil
 }

@@ -22,42 +22,47 @@ func (id ID) compare(o ID) int {
 // ID holds the database's default charset and collation, or the server's if Database is empty.
 func (id ID) IsDatabase() bool { return id.Name == "" }
 
-// Version is a sequence number across all table versions of one connector. When the connector
-// resumes, the history is truncated to the version in the state record.
+// Version numbers the entries of one connector's schema history, across all its tables. When
+// the connector resumes, entries newer than the version saved with its binlog position in the
+// Kafka state topic are discarded.
 type Version uint64
 
-// Table is one version of one table. It is immutable once published, so that
-// any number of goroutines may share it.
+// Table is the definition of a table at one point in the schema history. It is immutable once
+// the [Tracker] has returned it, so any number of goroutines may share it.
 type Table struct {
 	ID      ID       `json:"id"`
 	Columns []Column `json:"columns"`
-	// Key holds indexes into Columns, in key order: the primary key, else the
-	// first unique index whose columns are all NOT NULL, else empty.
+	// Key lists the columns that identify a row, as positions in Columns, in key order. It is
+	// the primary key or, if there is none, the first unique index whose columns are all NOT
+	// NULL. It is empty if there is neither.
 	Key []int `json:"key,omitempty"`
 	// PrimaryKey reports whether Key is the declared primary key.
 	PrimaryKey bool `json:"pk,omitempty"`
-	// Indexes lists all indexes in declaration order, which determines the next Key if the
-	// current one is dropped.
+	// Indexes lists all indexes in declaration order. The order matters because the first
+	// suitable unique index becomes Key if the primary key is dropped.
 	Indexes   []Index `json:"indexes,omitempty"`
 	Charset   string  `json:"charset,omitempty"`
 	Collation string  `json:"collation,omitempty"`
 	Comment   string  `json:"comment,omitempty"`
-	// Engine is the storage engine, or "" for InnoDB. If the statement names none, the server's
-	// default is assumed, because a session's default is not logged.
+	// Engine is the storage engine, or "" for InnoDB. If CREATE TABLE names none, the server's
+	// global default_storage_engine is assumed, because the session's value is not in the
+	// binlog.
 	Engine string `json:"engine,omitempty"`
-	// Sequence means that ID names a MariaDB sequence, whose rows are not table changes.
-	// Columns is empty.
+	// Sequence means that ID names a MariaDB sequence, not a table. Its row events in the
+	// binlog are not data changes, and Columns is empty.
 	Sequence bool `json:"sequence,omitempty"`
-	// Dropped means that the table no longer exists. Such a version holds only ID, unless
-	// Unread or From is set.
+	// Dropped marks a schema history entry for a table that no longer exists; such an entry
+	// holds only ID. It is also set if the definition is unknown (see Unread) or not in effect
+	// yet (see From).
 	Dropped bool `json:"dropped,omitempty"`
-	// Unread is the reason why the table's definition became unknown, if it did. It contains
-	// the text of a DDL error, whose wording depends on the release that stored it.
+	// Unread is the text of the DDL error that made the table's definition unknown, or "" if it
+	// is known. The wording depends on the cdcd release that stored it, so do not match on it.
 	Unread string `json:"unread,omitempty"`
-	// From, if set, marks a supplied definition that is not current yet. It is the ID of the
-	// transaction from which the definition applies. See [Tracker.Give].
+	// From is the ID of the binlog transaction at which this definition takes effect. It is set
+	// only for a definition that is registered in advance with [Tracker.Give].
 	From string `json:"from,omitempty"`
-	// Version is assigned by the Tracker and is not part of the content hash.
+	// Version is the definition's number in the schema history. The Tracker assigns it, and
+	// [Table.Hash] ignores it.
 	Version Version `json:"-"`
 }
 

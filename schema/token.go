@@ -14,7 +14,7 @@ const (
 	tokenName             // a quoted name
 	tokenString           // a string literal
 	tokenNumber           // a number, or a hex or bit literal in any notation
-	tokenOp               // any other single byte
+	tokenOp               // an operator or punctuation character
 )
 
 // token is a lexical element of a statement.
@@ -22,7 +22,8 @@ type token struct {
 	// text is the token's source text. For a quoted name it is unquoted. For a string it is the
 	// text between the quotes, still escaped.
 	text string
-	// from and to are the token's start and end, in bytes from the end of the statement.
+	// from and to locate the token's start and end. Both count bytes backwards from the end of
+	// the statement.
 	from, to int
 	kind     tokenKind
 	quote    byte // the quote character of a string
@@ -49,20 +50,20 @@ const (
 	modeNoBackslashEscapes = 1 << 20
 )
 
-// lexer splits a statement into tokens and skips comments. It tokenizes the content of
-// executable comments (/*!80023 … */, /*M!100616 … */), because the server executed those
-// that remain in the binlog or in SHOW CREATE TABLE.
+// lexer splits a statement into tokens and skips comments. It treats the content of executable
+// comments (/*!80023 … */, /*M!100616 … */) as SQL regardless of the version number,
+// because any that appear in the binlog or in SHOW CREATE TABLE apply to that server.
 type lexer struct {
 	rest   string
 	mode   uint64
 	flavor Flavor
-	inExec bool // the lexer is inside an executable comment
-	prev   byte // the byte before rest, 0 at the start
+	inExec bool // the lexer is inside a /*! ... */ comment
+	prev   byte // the last byte consumed, or 0 at the start
 }
 
 // allTokens returns the remaining tokens, without trailing semicolons.
 func (l *lexer) allTokens() []token {
-	const bytesPerToken = 4 // a low estimate, because growing the slice costs more
+	const bytesPerToken = 4 // deliberately low, so that the slice rarely has to grow
 	out := make([]token, 0, len(l.rest)/bytesPerToken+1)
 	for t := l.next(); t.kind != tokenEnd; t = l.next() {
 		if n := len(out); n > 0 && t.isName() && isLeadingDot(out) {
@@ -166,8 +167,9 @@ func (l *lexer) skipComment() bool {
 	return true
 }
 
-// execPrefixLen returns the length of an executable comment's opening delimiter and version, or
-// 0 for other comments. MySQL does not execute MariaDB's /*M! comments.
+// execPrefixLen returns the length of a leading /*! or /*M! and its version number, or 0 for an
+// ordinary comment. On MySQL, /*M! starts an ordinary comment, because only MariaDB executes
+// it.
 func (l *lexer) execPrefixLen() int {
 	n := 0
 	switch {
@@ -184,7 +186,7 @@ func (l *lexer) execPrefixLen() int {
 	return n
 }
 
-// scan reads a token at the start of rest.
+// scan reads the token at the start of the remaining input.
 func (l *lexer) scan() token {
 	if l.rest == "" {
 		return token{}
@@ -279,7 +281,8 @@ func exponentLen(s string) int {
 	return n
 }
 
-// isPrefixedNumber reports whether s is prefix followed by one or more characters from digits.
+// isPrefixedNumber reports whether s consists of the given prefix, such as "0x", and one or
+// more of the given digits.
 func isPrefixedNumber(s, prefix, digits string) bool {
 	s, ok := strings.CutPrefix(s, prefix)
 	return ok && s != "" && strings.Trim(s, digits) == ""

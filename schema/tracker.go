@@ -14,29 +14,33 @@ import (
 // Flavor is the kind of server that the DDL comes from.
 type Flavor uint8
 
-// The server flavors. With FlavorUnknown, comments that only MariaDB executes are treated as
-// code.
+// The server flavors. With FlavorUnknown, the content of MariaDB's /*M! ... */ comments is
+// parsed as SQL.
 const (
 	FlavorUnknown Flavor = iota
 	FlavorMySQL
 	FlavorMariaDB
 )
 
-// Tracker holds the current version of every table and applies DDL to create new versions. It
-// is not safe for concurrent use, but the tables that it returns are.
+// Tracker holds the current definition of every table and applies DDL to create new versions of
+// them. It is not safe for concurrent use, but the definitions that it returns are.
 type Tracker struct {
 	flavor    Flavor
-	release   [3]int // the server version; zero means the latest
+	release   [3]int // the server's major, minor and patch version; zero if unknown
 	lowerCase bool
 	engine    string // the default storage engine
 	filter    func(ID) bool
 	parser    *parser.Parser
 
-	// tables holds the current versions, including those of databases and sequences (see
-	// Table.IsTable).
-	tables   map[ID]*Table
-	unknown  map[ID]string // the reason for each existing table whose definition is unknown
-	supplied []*Table      // definitions from Give that await their transactions
+	// tables holds the current table definitions. It also has entries for MariaDB sequences and
+	// for each database's default charset; see [Table.IsTable].
+	tables map[ID]*Table
+	// unknown maps each table that exists, but whose definition is unknown, to the error that
+	// caused this.
+	unknown map[ID]string
+	// supplied holds the definitions registered with [Tracker.Give], which take effect at a
+	// later binlog transaction.
+	supplied []*Table
 	version  Version
 }
 
@@ -60,8 +64,8 @@ func WithRelease(major, minor, patch int) Option {
 	return func(t *Tracker) { t.release = [3]int{major, minor, patch} }
 }
 
-// WithFilter ignores DDL on tables for which tracked returns false. System tables are always
-// ignored.
+// WithFilter makes the Tracker ignore DDL on tables for which the given function returns false.
+// System tables are always ignored.
 func WithFilter(tracked func(ID) bool) Option { return func(t *Tracker) { t.filter = tracked } }
 
 // New returns an empty Tracker. It assumes that the server's default charset is utf8mb4 unless
@@ -74,10 +78,10 @@ func New(opts ...Option) *Tracker {
 	return t
 }
 
-// Version returns the number of the newest version.
+// Version returns the number of the newest entry in the schema history.
 func (t *Tracker) Version() Version { return t.version }
 
-// Table returns the current version of a table, or nil if id is unknown or not a table.
+// Table returns the current definition of a table, or nil if id is unknown or not a table.
 func (t *Tracker) Table(id ID) *Table {
 	if tb := t.tables[t.normalizeID(id)]; tb != nil && tb.IsTable() {
 		return tb
@@ -85,13 +89,14 @@ func (t *Tracker) Table(id ID) *Table {
 	return nil
 }
 
-// Tables returns the current version of every table, ordered by name.
+// Tables returns the current definition of every table, ordered by name.
 func (t *Tracker) Tables() []*Table {
 	return slices.DeleteFunc(t.Versions(), func(tb *Table) bool { return !tb.IsTable() })
 }
 
-// Versions returns the versions that Restore needs to reproduce the current state: the tables,
-// the sequences, and the database and server defaults.
+// Versions returns the schema history entries that [Tracker.Restore] needs to reproduce the
+// current state: the tables, the sequences, and the default charsets of the databases and the
+// server.
 func (t *Tracker) Versions() []*Table {
 	return slices.SortedFunc(maps.Values(t.tables), func(a, b *Table) int { return a.ID.compare(b.ID) })
 }
@@ -99,8 +104,9 @@ func (t *Tracker) Versions() []*Table {
 // Unread returns the existing tables whose definitions are unknown, each with the reason.
 func (t *Tracker) Unread() map[ID]string { return maps.Clone(t.unknown) }
 
-// Put assigns tb the next version number and makes it the current version. It is for
-// definitions read from the server. The Tracker takes ownership of tb.
+// Put assigns tb the next version number and makes it the table's current definition. Use it
+// for definitions that are read from the server instead of the binlog. The Tracker takes
+// ownership of tb.
 func (t *Tracker) Put(tb *Table) Version {
 	t.version++
 	tb.Version = t.version
@@ -116,17 +122,17 @@ func (t *Tracker) SetDatabase(name, charset, collation string) {
 	t.Put(&Table{ID: ID{Database: name}, Charset: charset, Collation: collation})
 }
 
-// Forget resets t to its initial state, but keeps the lower_case_table_names setting that Load
-// detected. Call it before restoring many tables, so that the old and new versions are not in
-// memory together.
+// Forget discards all table definitions, but keeps the lower_case_table_names setting that
+// [Load] detected. Call it before restoring many tables, so that the old and new definitions
+// are not in memory together.
 func (t *Tracker) Forget() {
 	t.tables, t.supplied, t.version = map[ID]*Table{{}: {Charset: "utf8mb4"}}, nil, 0
 	clear(t.unknown)
 }
 
-// Restore resets t to its state at version v, using each table's newest version up to v.
-// Numbering continues after v. The history may be in any order. Restore returns an error if it
-// does not contain version v.
+// Restore resets t to its state at version v of a schema history, using each table's newest
+// definition up to v. New definitions are numbered from v+1. The history may be in any order,
+// but must contain version v.
 func (t *Tracker) Restore(history []*Table, v Version) error {
 	tables, complete := map[ID]*Table{{}: {Charset: "utf8mb4"}}, v == 0
 	var supplied []*Table
@@ -142,7 +148,7 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 		}
 	}
 	if !complete {
-		return fmt.Errorf("the history of table versions lacks version %d", v)
+		return fmt.Errorf("the stored schema history does not contain version %d", v)
 	}
 	t.tables, t.version = tables, v
 	t.removeDropped()
@@ -150,8 +156,9 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 	return nil
 }
 
-// Untrack removes restored tables that the filter excludes, because their DDL is no longer
-// applied. It returns a Dropped version for each.
+// Untrack removes the tables that came from a restored schema history but that the current
+// filter excludes. DDL on them is ignored, so their definitions would become outdated. For
+// each, it returns a history entry with Dropped set.
 func (t *Tracker) Untrack() (dropped []*Table) {
 	for _, tb := range t.Versions() {
 		if tb.ID.IsDatabase() || t.isTracked(tb.ID) {
@@ -165,8 +172,8 @@ func (t *Tracker) Untrack() (dropped []*Table) {
 	return dropped
 }
 
-// removeDropped removes dropped and unknown tables from t.tables, and records the reasons for
-// the unknown ones.
+// removeDropped removes the entries with Dropped set from t.tables. If an entry stands for an
+// unknown definition, it records the reason in t.unknown.
 func (t *Tracker) removeDropped() {
 	clear(t.unknown)
 	maps.DeleteFunc(t.tables, func(id ID, tb *Table) bool {
@@ -177,8 +184,10 @@ func (t *Tracker) removeDropped() {
 	})
 }
 
-// restoreSupplied restores the definitions that were supplied after the last full Load. The
-// version number of the server defaults marks that Load.
+// restoreSupplied registers the stored definitions that take effect at a given transaction
+// again; see [Tracker.Give]. It skips those from before the last [Load], which replaced all
+// definitions. Each Load rewrites the entry for the server's default charset, so that entry's
+// version shows when it ran.
 func (t *Tracker) restoreSupplied(supplied []*Table) {
 	t.supplied = nil
 	slices.SortStableFunc(supplied, func(a, b *Table) int { return cmp.Compare(a.Version, b.Version) })
@@ -197,11 +206,12 @@ func (t *Tracker) normalizeID(id ID) ID {
 	return id
 }
 
-// Stored returns a name as the server stores it.
+// Stored returns a table name as the server stores it: in lower case if
+// lower_case_table_names=1.
 func (t *Tracker) Stored(id ID) ID { return t.normalizeID(id) }
 
-// Holds reports whether match returns true for any table in a database, including tables with
-// unknown definitions.
+// Holds reports whether a database contains a table that satisfies the match function. Tables
+// with unknown definitions are included.
 func (t *Tracker) Holds(database string, match func(ID) bool) bool {
 	for id, tb := range t.tables {
 		if id.Database == database && tb.IsTable() && match(id) {
@@ -216,7 +226,8 @@ func (t *Tracker) Holds(database string, match func(ID) bool) bool {
 	return false
 }
 
-// isTracked reports whether DDL on a table is applied.
+// isTracked reports whether the Tracker maintains a table's definition: the table passes the
+// filter and is not a system table.
 func (t *Tracker) isTracked(id ID) bool {
 	return !isSystem(id.Database) && (t.filter == nil || t.filter(id))
 }

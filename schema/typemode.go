@@ -9,10 +9,11 @@ const (
 	modeMaxDB  = 1 << 12
 )
 
-// standardType returns the upper-case name of the type in the default sql_mode, and the number
-// of qualifier tokens before it. MariaDB accepts a qualifier such as oracle_schema to select a
-// dialect's type, and prints one if the type would be ambiguous. Source: MariaDB
-// sql/sql_schema.cc, and sql/sql_yacc.yy, rule "field_type_all".
+// standardType returns the leading column type's upper-case name, translated from
+// sql_mode=ORACLE or MAXDB if necessary. It also returns the number of tokens before the name,
+// because MariaDB accepts and may print a qualifier that selects the dialect, as in
+// oracle_schema.DATE. Source: MariaDB sql/sql_schema.cc, and sql/sql_yacc.yy, rule
+// "field_type_all".
 func (r *rewriter) standardType(tokens []token) (name string, before int) {
 	oracle, maxDB := r.oracle, r.mode&modeMaxDB != 0
 	if nameLen(tokens) == 3 {

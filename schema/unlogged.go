@@ -10,15 +10,17 @@ import (
 // writes no row events.
 type UnloggedChange struct {
 	Table ID
-	// Operation consists of keywords only, such as "DROP PARTITION".
+	// Operation names the SQL operation, such as "DROP PARTITION". It contains no identifiers
+	// or values.
 	Operation string
-	// Removes and Adds report whether rows may leave the table, and whether rows may enter it.
+	// Removes is true if the operation may remove rows from the table, and Adds if it may add
+	// rows.
 	Removes, Adds bool
 }
 
-// UnloggedChanges returns the tables whose rows a statement removes or adds without row
-// events, including tables that t does not track. Call it before [Tracker.Follow]: only known
-// tables count as dropped.
+// UnloggedChanges returns the tables whose rows a statement removes or adds without row events,
+// including tables that t's filter excludes. Call it before [Tracker.Follow] applies the
+// statement, because a dropped table is reported only while t still knows it.
 func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	k, tokens := scanStatement(d, t.flavor)
 	o := outline{ddl: d, tokens: tokens}
@@ -42,7 +44,7 @@ func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	return nil
 }
 
-// removedRows returns a row-removing change for each of the tables that exists.
+// removedRows returns an UnloggedChange with Removes set for each given table that exists.
 func (t *Tracker) removedRows(operation string, ids ...ID) (changes []UnloggedChange) {
 	for _, id := range ids {
 		if id = t.normalizeID(id); t.tableExists(id) {
@@ -69,7 +71,8 @@ func (t *Tracker) tablesIn(database string) (ids []ID) {
 	return ids
 }
 
-// alteredRows returns the changes of an ALTER TABLE statement.
+// alteredRows returns the tables whose rows an ALTER TABLE statement adds or removes without
+// row events.
 func (t *Tracker) alteredRows(d DDL, tokens []token) []UnloggedChange {
 	r, err := rewriteStatement(alterTable, tokens, d.SQLMode, t.flavor)
 	if err != nil || r.unlogged.Operation == "" {
@@ -88,7 +91,8 @@ func (t *Tracker) alteredRows(d DDL, tokens []token) []UnloggedChange {
 	return []UnloggedChange{own, {Table: t.normalizeID(other), Operation: own.Operation, Removes: own.Adds, Adds: own.Removes}}
 }
 
-// noteUnlogged records the effect on rows of the ALTER TABLE clause at the start of tokens.
+// noteUnlogged records in r.unlogged whether the leading ALTER TABLE clause adds or removes
+// rows without row events, as DROP PARTITION does.
 func (r *rewriter) noteUnlogged(tokens []token) {
 	switch {
 	case len(tokens) < 2:

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// RowTimes returns the ROW START and ROW END columns in table order. It returns false if the
-// table is not system-versioned, or is versioned by transaction id. It is valid only for
-// MariaDB, which allows no other generated NOT NULL columns.
+// RowTimes returns the positions of the ROW START and ROW END columns of a system-versioned
+// table, in table order. It returns false if the table is not system-versioned, or is versioned
+// by transaction id. Use it only for MariaDB: it looks for generated NOT NULL columns, which on
+// MySQL can be ordinary columns.
 func (t *Table) RowTimes() (columns [2]int, ok bool) { return t.periodColumns(TypeTimestamp) }
 
 // NumbersTransactions reports whether t is a MariaDB table that is system-versioned by
@@ -17,8 +18,8 @@ func (t *Table) NumbersTransactions() bool {
 	return ok
 }
 
-// periodColumns returns the generated NOT NULL columns of the given type, if there are exactly
-// two.
+// periodColumns returns the positions of MariaDB's ROW START and ROW END columns. It recognizes
+// them as the only two generated NOT NULL columns of the given type.
 func (t *Table) periodColumns(typ Type) (columns [2]int, ok bool) {
 	n := 0
 	for i := range t.Columns {
@@ -43,7 +44,8 @@ func rowTimes() []Column {
 	return []Column{start, end}
 }
 
-// rowTimes returns the implicit system-versioning columns, which ALTER TABLE moves to the end.
+// rowTimes returns the row_start and row_end columns that MariaDB adds implicitly to a
+// system-versioned table. They are the last columns after ALTER TABLE.
 func (a *alteration) rowTimes() []Column {
 	if a.f.src.dropVersioning {
 		return nil
@@ -55,8 +57,8 @@ func (a *alteration) rowTimes() []Column {
 }
 
 // implicitReplacement returns the column that replaces a dropped ROW START or ROW END column.
-// If the table stays versioned, MariaDB keeps the column in its position under the implicit
-// name.
+// If the table stays system-versioned, MariaDB keeps the column in its position, makes it
+// invisible, and renames it to row_start or row_end.
 func (a *alteration) implicitReplacement(i int) (Column, bool) {
 	times, ok := a.before.RowTimes()
 	if !ok {
@@ -84,7 +86,9 @@ func (f *applier) appendRowEndToKeys(t *Table) {
 	}
 	end := cmp.Or(f.src.rowEnd, t.rowEnd(times))
 	if end == "" {
-		return // the keys identify rows even without the column
+		// It is not known which column is ROW END. Leave the unique keys unchanged; they
+		// identify current rows without it.
+		return
 	}
 	for i := range t.Indexes {
 		if ix := &t.Indexes[i]; ix.Unique && !ix.hasColumn(end) {
@@ -93,8 +97,9 @@ func (f *applier) appendRowEndToKeys(t *Table) {
 	}
 }
 
-// rowEnd returns the name of the period column that is part of a unique key, or "" if neither
-// is.
+// rowEnd returns the name of the ROW END column, given the positions of both system-versioning
+// columns. It is the one that is in a unique key, because MariaDB adds it to those keys. The
+// result is "" if neither is.
 func (t *Table) rowEnd(times [2]int) string {
 	for _, i := range times {
 		name := t.Columns[i].Name
@@ -109,8 +114,8 @@ func (ix *Index) hasColumn(column string) bool {
 	return slices.ContainsFunc(ix.Columns, func(name string) bool { return equalFold(name, column) })
 }
 
-// rowKey returns Key without the RowTimes columns, which are not needed to distinguish current
-// rows.
+// rowKey returns t.Key without MariaDB's ROW START and ROW END columns, which are needed only
+// to distinguish historical versions of a row.
 func (t *Table) rowKey() []int {
 	times, ok := t.RowTimes()
 	if !ok {

@@ -1,7 +1,7 @@
 package schema
 
-// Types of a [WireColumn]. Source: MySQL include/field_types.h; MariaDB
-// include/mysql_com.h for the compressed two.
+// The column type codes of a TABLE_MAP event; see [WireColumn]. Source: MySQL
+// include/field_types.h, and MariaDB include/mysql_com.h for the two compressed types.
 const (
 	WireDecimal           = 0 // before MySQL 5.0; no supported server writes it
 	WireTiny              = 1
@@ -68,14 +68,16 @@ func (c *Column) matchesWire(w WireColumn) bool {
 	}
 }
 
-// matchesTime compares the type and fractional precision. The types from before MySQL 5.6 and
-// MariaDB 10.1 do not include the precision.
+// matchesTime reports whether the binlog column w has c's temporal type and fractional-second
+// precision. The type codes from before MySQL 5.6 and MariaDB 10.1 carry no precision, so for
+// those only the type is compared.
 func (c *Column) matchesTime(w WireColumn, old, current uint8) bool {
 	return w.Type == current && int(w.Meta) == max(c.Scale, 0) || w.Type == old
 }
 
-// matchesNumber compares numeric types that have a size. REAL is FLOAT or DOUBLE, depending on
-// sql_mode.
+// matchesNumber reports whether the binlog column w has the type and size of c, a
+// floating-point, DECIMAL or BIT column. REAL matches both FLOAT and DOUBLE, because its
+// meaning depends on sql_mode.
 func (c *Column) matchesNumber(w WireColumn) bool {
 	switch c.Type {
 	case TypeReal:
@@ -102,7 +104,8 @@ func (c *Column) decimalPrecision() int {
 	return c.Length
 }
 
-// matchesString compares string types and the types that are encoded as strings.
+// matchesString reports whether the binlog column w matches c, which has a string type or one
+// that the binlog encodes like a string.
 func (c *Column) matchesString(w WireColumn) bool {
 	switch c.Type {
 	case TypeChar, TypeBinary:
@@ -120,18 +123,19 @@ func (c *Column) matchesString(w WireColumn) bool {
 	case TypeJSON:
 		return w.Type == WireJSON || isBlob(w) // MariaDB stores JSON as LONGTEXT
 	case TypeVector:
-		return w.Type == WireVector || w.Type == WireVarchar // MariaDB uses VARCHAR
+		return w.Type == WireVector || w.Type == WireVarchar // MariaDB logs VECTOR columns as VARCHAR
 	case TypeTinyText, TypeText, TypeMediumText, TypeLongText, TypeTinyBlob, TypeBlob, TypeMediumBlob, TypeLongBlob:
-		// Accept any size, because TEXT(20) and CONVERT TO CHARACTER SET may select a different
-		// one.
+		// Accept any of TINYBLOB to LONGBLOB, because the server may choose another size than
+		// the declared one for TEXT(n) or after CONVERT TO CHARACTER SET.
 		return isBlob(w)
 	default:
 		return w.Type == WireGeometry || isBlob(w)
 	}
 }
 
-// matchesVarchar compares a VARCHAR. Without a strict sql_mode, the server converts an
-// oversized VARCHAR to TEXT.
+// matchesVarchar reports whether the binlog column w matches c, a VARCHAR or VARBINARY. An
+// oversized VARCHAR also matches TEXT, because the server converts it unless sql_mode is
+// strict.
 func (c *Column) matchesVarchar(w WireColumn) bool {
 	switch w.Type {
 	case WireVarchar, WireVarString:
@@ -143,9 +147,10 @@ func (c *Column) matchesVarchar(w WireColumn) bool {
 	return isBlob(w) && c.maxBytes() > maxVarchar
 }
 
-// matchesMaxBytes compares the maximum size of a string column. In MariaDB, utf8 means utf8mb3
-// or utf8mb4 depending on the session's old_mode, which is not in the binlog. Both are
-// accepted, because they decode identically.
+// matchesMaxBytes reports whether a maximum byte length from the binlog matches the string
+// column c. In MariaDB, utf8 means utf8mb3 or utf8mb4 depending on the session's old_mode,
+// which is not in the binlog. The lengths of both are accepted, because they decode
+// identically.
 func (c *Column) matchesMaxBytes(size int) bool {
 	return size == c.maxBytes() || c.Charset == "utf8mb3" && size*charsetWidth("utf8mb3") == c.maxBytes()*charsetWidth("utf8mb4")
 }

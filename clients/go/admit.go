@@ -9,22 +9,26 @@ import (
 	"slices"
 )
 
-// entry is a change together with the ledger's decision about it.
+// entry is a change together with the decision whether to apply it or to skip it as a duplicate
+// or outdated.
 type entry struct {
 	Change
-	// invalid is the reason why the caller cannot write the change. admitAll returns it unless
-	// the change is skipped anyway.
+	// invalid is the reason why the change cannot be written to the target table, such as a
+	// missing column. It is ignored if the change is skipped as a duplicate or outdated.
 	invalid error
 
-	keyHash    string // empty for a TRUNCATE
-	sourceHash string // empty for tombstones and unwrapped rows, which do not name their table
+	keyHash string // hash of the row's key; empty for a TRUNCATE
+	// sourceHash is the hash of the source database and table name. It is empty for tombstones
+	// and for rows without a Debezium envelope, which do not name their table.
+	sourceHash string
 	admitted   bool
 }
 
-// prepare runs the checks that need no database, and sets the hashes.
+// prepare checks that the change has its revision and stream headers, and computes the hashes
+// of its row key and source table name.
 func (e *entry) prepare() (err error) {
 	if e.Revision <= 0 || e.Stream == "" {
-		return e.Record.errorf("no revision or no stream: set cdcd.revision.headers=true")
+		return e.Record.errorf("the cdcd.revision or cdcd.stream header is missing: set cdcd.revision.headers=true on the connector")
 	}
 	db, hasDB := e.Source["db"].(string)
 	if table, ok := e.Source["table"].(string); ok && hasDB {
@@ -36,17 +40,19 @@ func (e *entry) prepare() (err error) {
 	return err
 }
 
-// admission contains the pending writes of one admitAll call.
+// admission collects what one batch of changes must write to the deduplication tables,
+// cdcd_ledgers and cdcd_revisions.
 type admission struct {
 	ledgerState
 	sources    revisions
 	newSources []string
 	candidates []*entry // the row changes that are later than the last TRUNCATE
-	truncate   *entry   // the latest admitted TRUNCATE, or nil
+	truncate   *entry   // the newest TRUNCATE in the batch to apply, or nil
 }
 
-// admitAll admits changes in order. All checks precede the first write, so a refusal records
-// nothing.
+// admitAll reports, for each change in order, whether it is new and should be applied, and
+// records the revisions of those that are. It validates all changes before its first write, so
+// nothing is recorded if one is invalid.
 func (l *Ledger) admitAll(ctx context.Context, tx *sql.Tx, entries []entry) ([]bool, error) {
 	if len(entries) == 0 {
 		return nil, nil
@@ -73,7 +79,9 @@ func (l *Ledger) admitAll(ctx context.Context, tx *sql.Tx, entries []entry) ([]b
 	return admitted, nil
 }
 
-// lockFor locks the ledger, checks the stream, and finds the source tables that are not recorded.
+// lockFor locks this ledger's row in cdcd_ledgers and checks that every change has the
+// cdcd.stream header that is stored there. It also finds the source tables that the ledger has
+// not seen before.
 func (l *Ledger) lockFor(ctx context.Context, tx *sql.Tx, entries []entry) (_ *admission, err error) {
 	exclusive, stream, sources := !l.hasStream.Load(), entries[0].Stream, map[string]bool{}
 	for _, e := range entries {
@@ -93,8 +101,8 @@ func (l *Ledger) lockFor(ctx context.Context, tx *sql.Tx, entries []entry) (_ *a
 	stream = cmp.Or(a.stream, stream)
 	for _, e := range entries {
 		if e.Stream != stream {
-			return nil, fmt.Errorf("%w at %v: ledger %s follows stream %s, not %s: their revisions are not comparable; "+
-				"call SwitchStream to change over", ErrStreamMismatch, e.Record, l.name, stream, e.Stream)
+			return nil, fmt.Errorf("%w at %v: ledger %s follows stream %s, not %s (the record's cdcd.stream header); "+
+				"their revisions are not comparable: call SwitchStream to accept the new stream", ErrStreamMismatch, e.Record, l.name, stream, e.Stream)
 		}
 	}
 	return a, nil
@@ -133,7 +141,8 @@ func (l *Ledger) selectCandidates(ctx context.Context, tx *sql.Tx, a *admission,
 	return nil
 }
 
-// checkSource refuses to apply one source table's TRUNCATE to the rows of another one.
+// checkSource returns an error if one source table's TRUNCATE would delete or skip the rows of
+// another source table that uses the same [Ledger].
 func (l *Ledger) checkSource(e *entry, truncated int64, truncates map[string]int64) error {
 	const fix = "use one ledger for each source table"
 	if e.Revision <= truncated {

@@ -7,52 +7,56 @@ import (
 	"time"
 )
 
-// Transaction holds changes in the source's order.
+// Transaction holds the changes of one source database transaction, in their original order.
 type Transaction struct {
 	ID       string
 	Changes  []Change
 	Complete bool // false if the assembler stopped waiting for the remaining changes
 }
 
-// TopicPartition names a partition.
+// TopicPartition identifies a Kafka partition.
 type TopicPartition struct {
 	Topic     string
 	Partition int32
 }
 
-// Assembler holds changes of one connector until their transaction is complete. It is not
-// safe for concurrent use.
+// Assembler buffers the changes of one connector until all changes of their source transaction
+// have arrived. It is not safe for concurrent use.
 type Assembler struct {
 	limit, held int
 	tables      []string
 	pending     map[string]*pending
-	byAge       list.List // *pending values, oldest first
+	byAge       list.List // the incomplete transactions (*pending), oldest first
 	seen        map[identity]bool
 	seenByAge   []identity
 }
 
 type pending struct {
-	id       string
-	since    time.Time
-	changes  map[int64]Change // keyed by order within the transaction
-	records  []Record
-	expected int64 // the change count from END, or 0 until END arrives
+	id      string
+	since   time.Time
+	changes map[int64]Change // the changes received, by position in the transaction
+	records []Record
+	// expected is the number of changes according to the transaction's END record, or 0 until
+	// that record arrives.
+	expected int64
 	element  *list.Element
 }
 
 func (p *pending) isComplete() bool { return int64(len(p.changes)) == p.expected }
 
-// identity is the key for detecting duplicates. A change that cdcd wrote again with a new
-// revision is not a duplicate, because it must reach the ledger.
+// identity is the key for detecting duplicate records. A change that cdcd published again with
+// a new cdcd.revision header is not a duplicate, because the [Ledger] must record the new
+// revision.
 type identity struct {
 	transaction string
-	order       int64 // -1 for END
-	version     int64 // the revision of a change, or the offset of END
+	order       int64 // position in the transaction; -1 for the END record
+	version     int64 // Change.Revision, or the END record's Kafka offset
 }
 
-// NewAssembler returns an assembler that holds at most limit records, and recognizes
-// duplicates among the last limit records. tables lists the "database.table" names that you
-// consume; none means all. It panics unless limit is positive.
+// NewAssembler returns an Assembler. The limit argument is both the maximum number of buffered
+// records and the number of recent records that are checked for duplicates; NewAssembler panics
+// unless it is positive. The remaining arguments are the "database.table" names that you
+// consume. If there are none, changes from all tables are expected.
 func NewAssembler(limit int, tables ...string) *Assembler {
 	if limit < 1 {
 		panic("cdcd: the assembler's limit must be positive")
@@ -60,17 +64,21 @@ func NewAssembler(limit int, tables ...string) *Assembler {
 	return &Assembler{limit: limit, tables: slices.Clone(tables), pending: map[string]*pending{}, seen: map[identity]bool{}}
 }
 
-// AddChange returns the transaction that c completes, or the oldest one if the limit is exceeded.
+// AddChange buffers c, and returns its transaction if that is now complete. Otherwise, if the
+// buffer exceeds its record limit, it returns the oldest transaction, with Complete set to
+// false.
 func (a *Assembler) AddChange(c Change) ([]Transaction, error) {
 	if c.Transaction == "" {
 		return []Transaction{{Changes: []Change{c}, Complete: true}}, nil
 	}
 	if table := asString(c.Source["db"]) + "." + asString(c.Source["table"]); c.Source != nil && !a.consumesTable(table) {
-		return nil, c.Record.errorf("%s is not among the assembler's tables", table)
+		return nil, c.Record.errorf("table %s is not among the tables passed to NewAssembler", table)
 	}
 	order := 2 * c.Seq
 	if c.Op != Delete {
-		order++ // the create of a changed key follows its delete
+		// A primary key update produces a delete and a create with the same Seq. Sort the
+		// delete first.
+		order++
 	}
 	if a.isDuplicate(identity{c.Transaction, order, c.Revision}) {
 		return nil, nil
@@ -82,7 +90,9 @@ func (a *Assembler) AddChange(c Change) ([]Transaction, error) {
 	return a.releaseReady(p), nil
 }
 
-// AddBoundary is [Assembler.AddChange] for a record of the transaction topic.
+// AddBoundary processes a BEGIN or END record from the transaction topic. An END record
+// specifies how many changes to wait for. Like [Assembler.AddChange], it returns a transaction
+// that is now complete or no longer fits in the buffer.
 func (a *Assembler) AddBoundary(b Boundary) []Transaction {
 	var expected int64
 	for table, n := range b.Counts {
@@ -98,7 +108,8 @@ func (a *Assembler) AddBoundary(b Boundary) []Transaction {
 	return a.releaseReady(p)
 }
 
-// Expire returns the incomplete transactions that have waited for at least age.
+// Expire removes and returns the incomplete transactions that have been buffered for at least
+// the given duration.
 func (a *Assembler) Expire(age time.Duration) []Transaction {
 	var overdue []Transaction
 	for len(a.pending) > 0 && time.Since(a.oldestPending().since) >= age {
@@ -107,7 +118,8 @@ func (a *Assembler) Expire(age time.Duration) []Transaction {
 	return overdue
 }
 
-// HeldOffsets returns the first held offset of each partition. Commit no larger offset.
+// HeldOffsets returns the Kafka offset of the earliest buffered record in each partition. Do
+// not commit a larger offset, or the buffered records would be lost in a restart.
 func (a *Assembler) HeldOffsets() map[TopicPartition]int64 {
 	offsets := map[TopicPartition]int64{}
 	for _, p := range a.pending {

@@ -2,7 +2,8 @@ package cdcd
 
 import "fmt"
 
-// Record is a Kafka record, from any client. A nil Key or Value is null.
+// Record is a Kafka record, independent of the client library. A nil Key or Value represents
+// Kafka's null.
 type Record struct {
 	Topic      string
 	Partition  int32
@@ -14,14 +15,15 @@ type Record struct {
 // String returns the record's topic, partition and offset, but none of its content.
 func (r Record) String() string { return fmt.Sprintf("%s[%d]@%d", r.Topic, r.Partition, r.Offset) }
 
-// Row holds values by column: nil, bool, int64, float64, [encoding/json.Number] for a
-// decimal, string, []byte, []any and Row.
+// Row maps column names to values. A value is nil, a bool, an int64, a float64, an
+// [encoding/json.Number] for a decimal, a string, a []byte, a []any or a Row.
 type Row = map[string]any
 
 // Op is the operation of a change.
 type Op string
 
-// The operations. A tombstone is a Delete. An unwrapped row without an operation is an Update.
+// The operations, with Debezium's op codes. A tombstone is decoded as a Delete. A row with
+// neither a Debezium envelope nor an __op field or header is decoded as an Update.
 const (
 	Create   Op = "c"
 	Update   Op = "u"
@@ -37,13 +39,17 @@ type Change struct {
 	Key, Before, After, Source Row
 	Revision                   int64
 	Stream                     string
-	Transaction                string            // cdcd.gtid; empty outside a transaction, as for a snapshot row
-	Seq                        int64             // the index of the row in its transaction
-	Context                    map[string]string // the application's headers, such as traceparent
-	Unavailable                []string          // the columns that the binlog omitted; in After they contain nil or a placeholder
+	// Transaction is the source transaction's id, from the cdcd.gtid header. It is empty if the
+	// change has no transaction, such as a snapshot row.
+	Transaction string
+	Seq         int64             // the index of the row in its transaction
+	Context     map[string]string // the application's headers, such as traceparent
+	// Unavailable lists the columns whose values the binlog omitted. In the After row they hold
+	// nil or a placeholder instead of the real value.
+	Unavailable []string
 }
 
-// Boundary is a BEGIN or an END from the transaction topic.
+// Boundary is a BEGIN or END record from the transaction metadata topic.
 type Boundary struct {
 	Record      Record
 	Transaction string

@@ -11,13 +11,13 @@ import (
 	"strings"
 )
 
-// Decoder reads JSON, and Avro if it has a Registry. It detects the format, and is safe for
-// concurrent use.
+// Decoder decodes cdcd's Kafka records from JSON or, if Registry is set, from Avro. It detects
+// the format of each record, and is safe for concurrent use.
 type Decoder struct {
 	Registry *Registry
 }
 
-// Change reads a record of a table's topic.
+// Change decodes a change event from a table's topic.
 func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
 	key, err := d.decodeRow(ctx, r, "key", r.Key)
 	if err != nil {
@@ -36,10 +36,12 @@ func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
 		Stream: string(r.Headers["cdcd.stream"]), Transaction: string(r.Headers["cdcd.gtid"]), Context: r.contextHeaders(),
 	}
 	if !slices.Contains([]Op{Create, Update, Delete, Read, Truncate}, c.Op) {
-		return Change{}, r.errorf("unknown op")
+		return Change{}, r.errorf("unknown op: expected c, u, d, r or t")
 	}
 	if c.Op == Truncate && value["transaction"] == nil {
-		c.Transaction = "" // no END follows
+		// This TRUNCATE has no END record on the transaction topic, so an Assembler must not
+		// wait for one.
+		c.Transaction = ""
 	}
 	if names := r.Headers["cdcd.unavailable"]; len(names) > 0 {
 		c.Unavailable = strings.Split(string(names), ",")
@@ -51,7 +53,7 @@ func (d Decoder) Change(ctx context.Context, r Record) (Change, error) {
 	return c, err
 }
 
-// Boundary reads a record of the transaction topic.
+// Boundary decodes a BEGIN or END record from the transaction topic.
 func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
 	value, err := d.decodeRow(ctx, r, "value", r.Value)
 	if err != nil {
@@ -66,10 +68,10 @@ func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
 		valid = valid && ok
 	}
 	if !valid {
-		return Boundary{}, r.errorf("neither BEGIN nor END")
+		return Boundary{}, r.errorf("neither BEGIN nor END: expected a valid record from the transaction topic")
 	}
 	if b.Transaction == "" {
-		return Boundary{}, r.errorf("no header cdcd.gtid: set cdcd.event.headers=true")
+		return Boundary{}, r.errorf("the cdcd.gtid header is missing: set cdcd.event.headers=true on the connector")
 	}
 	return b, nil
 }
@@ -102,8 +104,9 @@ func (d Decoder) parse(ctx context.Context, r Record, side string, data []byte) 
 	return readJSON(data)
 }
 
-// toEnvelope wraps tombstones and unwrapped rows in an envelope. It recognizes an existing
-// envelope by its struct fields, because a row's columns may have the same names.
+// toEnvelope converts a tombstone or a flattened row to a Debezium envelope, and returns an
+// existing envelope unchanged. A value counts as an envelope only if its "source", "before" or
+// "after" field is a struct, because a flattened row may have columns with those names.
 func toEnvelope(r Record, value Row) (Row, error) {
 	isStruct := func(name string) bool { return asRow(value[name]) != nil }
 	switch {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Dialect is the kind of database that holds the read model.
+// Dialect is the kind of database that the consumer writes changes to.
 type Dialect int
 
 // The supported dialects. Use MySQL for MariaDB.
@@ -19,7 +19,8 @@ const (
 	SQLite
 )
 
-// schemaStatements returns the statements that create the ledger's tables.
+// schemaStatements returns the statements that create the tables in which a [Ledger] records
+// the applied changes.
 func (d Dialect) schemaStatements() []string {
 	const (
 		ledgers = "CREATE TABLE IF NOT EXISTS cdcd_ledgers " +
@@ -35,10 +36,12 @@ func (d Dialect) schemaStatements() []string {
 	return []string{ledgers, revisions + ")", index}
 }
 
-// lockQuery returns the query that locks and reads a ledger's row. On Postgres advisory locks
-// queue fairly; with row locks alone, busy consumers could starve a TRUNCATE.
+// lockQuery returns the query that locks and reads one row of cdcd_ledgers. On Postgres it also
+// takes an advisory lock, because those are granted in request order. With row locks alone,
+// consumers that hold shared locks could block the exclusive lock for a TRUNCATE indefinitely.
 func (d Dialect) lockQuery(exclusive bool) string {
-	// The subquery reports whether a source table is recorded, which saves a statement per change.
+	// The subquery reports whether the change's source table has been seen before. Including it
+	// here saves a separate query per change.
 	const (
 		state = "stream, truncated, (SELECT COUNT(*) FROM cdcd_revisions WHERE ledger = ? AND key_hash = ?)"
 		query = "SELECT " + state + " FROM cdcd_ledgers"
@@ -65,14 +68,15 @@ func (d Dialect) execCount(ctx context.Context, tx *sql.Tx, statement string, va
 	return result.RowsAffected()
 }
 
-// exec is execCount without the row count.
+// exec executes a statement with ? placeholders.
 func (d Dialect) exec(ctx context.Context, tx *sql.Tx, statement string, values ...any) error {
 	_, err := d.execCount(ctx, tx, statement, values...)
 	return err
 }
 
-// splitRows yields, for each statement that the rows need, pattern repeated once per row and the
-// rows' values.
+// splitRows splits rows into batches that each fit in one SQL statement. For each batch it
+// yields an SQL fragment, made by repeating a pattern such as "(?, ?)" once per row, and the
+// values to bind.
 func splitRows(pattern, separator string, rows [][]any) iter.Seq2[string, []any] {
 	// A statement stays below SQLite's limits of 32,766 values and 1,000 nested expressions.
 	const maxRows, maxValues = 250, 30_000
@@ -88,7 +92,8 @@ func splitRows(pattern, separator string, rows [][]any) iter.Seq2[string, []any]
 	}
 }
 
-// rewritePlaceholders rewrites each ? outside of quoted names for the dialect's drivers.
+// rewritePlaceholders converts ? placeholders to $1, $2 and so on for Postgres. It skips
+// question marks in quoted names.
 func (d Dialect) rewritePlaceholders(statement string) string {
 	if d != Postgres {
 		return statement
@@ -115,7 +120,8 @@ func (d Dialect) quote(name string) string {
 	return mark + strings.ReplaceAll(name, mark, mark+mark) + mark
 }
 
-// onConflict begins the clause of an upsert. Assignments follow.
+// onConflict returns the start of an upsert's ON CONFLICT or ON DUPLICATE KEY clause. The
+// caller appends the column assignments.
 func (d Dialect) onConflict(key string) string {
 	if d == MySQL {
 		return " ON DUPLICATE KEY UPDATE "

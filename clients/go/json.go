@@ -11,10 +11,11 @@ import (
 	"strings"
 )
 
-// maxScale exceeds the scale and exponent of any DECIMAL or DOUBLE.
+// maxScale is the largest decimal scale or exponent that the decoder accepts. No MySQL DECIMAL
+// or DOUBLE reaches it.
 const maxScale = 1000
 
-// errJSON replaces the underlying error, which may quote row values.
+// errJSON is returned instead of the JSON parser's error, which may quote row values.
 var errJSON = errors.New("invalid JSON")
 
 // readJSON decodes what Kafka Connect's JsonConverter writes, with or without its schema.
@@ -37,7 +38,8 @@ func readJSON(data []byte) (any, error) {
 	return value, nil
 }
 
-// convertValue converts parsed JSON in place. The schema may be nil.
+// convertValue converts parsed JSON, in place, to the Go types listed for [Row], according to
+// its Kafka Connect schema. The schema may be nil.
 func convertValue(schema Row, value any) (_ any, err error) {
 	switch v := value.(type) {
 	case nil:
@@ -102,10 +104,11 @@ func checkExponent(n json.Number) error {
 	return nil
 }
 
-// decodeDecimal reads an unscaled number in two's complement.
+// decodeDecimal decodes a Kafka Connect or Avro decimal, whose bytes are the unscaled value as
+// a big-endian two's-complement integer.
 func decodeDecimal(data []byte, scale int) (json.Number, error) {
 	if len(data) == 0 || scale < 0 || scale > maxScale {
-		return "", errors.New("invalid decimal")
+		return "", errors.New("invalid decimal: the value is empty or its scale is out of range")
 	}
 	n := new(big.Int).SetBytes(data)
 	if data[0] >= 0x80 {

@@ -11,11 +11,12 @@ import (
 	"strconv"
 )
 
-// keyHash identifies a row. The clients for all three languages compute the same hash. It
-// covers the key's values, because the key's bytes depend on the schema and the format.
+// keyHash returns a hash of the change's key, which identifies the row. The Go, Java and Python
+// clients compute the same hash. It uses the decoded values, because the serialized key depends
+// on the schema and the format.
 func keyHash(c Change) (string, error) {
 	if len(c.Key) == 0 {
-		return "", c.Record.errorf("no key: give the table a primary key, or set message.key.columns")
+		return "", c.Record.errorf("the record has no key: give the source table a primary key, or set message.key.columns")
 	}
 	var data []byte
 	for _, name := range slices.Sorted(maps.Keys(c.Key)) {

@@ -10,7 +10,9 @@ import (
 	"time"
 )
 
-// Ledger remembers the latest revision of each key of one source table.
+// Ledger detects duplicate and outdated changes of one source table. For each row key, it
+// stores the highest revision applied so far in the consumer's database. A revision is the
+// number in the cdcd.revision header, which orders the changes.
 //
 // Its methods run in the caller's transaction and never commit. Roll back after an error.
 // Goroutines and processes may share a ledger.
@@ -18,16 +20,20 @@ type Ledger struct {
 	dialect Dialect
 	name    string
 	keys    revisions
-	// Until the stream is known, locks are exclusive: upgrading shared ones would deadlock.
+	// hasStream is true once this ledger's row in cdcd_ledgers is known to hold a stream id.
+	// Until then the row is locked exclusively, because it may need an update, and two
+	// consumers that upgrade shared locks would deadlock.
 	hasStream atomic.Bool
 }
 
-// NewLedger returns the ledger with the given name.
+// NewLedger returns a [Ledger] whose state is stored under the given name. It does not access
+// the database; see [Ledger.Install].
 func NewLedger(dialect Dialect, name string) *Ledger {
 	return &Ledger{dialect: dialect, name: name, keys: revisions{dialect, name}}
 }
 
-// Install creates the ledger unless it exists. Commit before consuming.
+// Install creates the tables cdcd_ledgers and cdcd_revisions and this ledger's row, unless they
+// exist. Commit tx before you apply any change.
 func (l *Ledger) Install(ctx context.Context, tx *sql.Tx) error {
 	for _, statement := range l.dialect.schemaStatements() {
 		if err := l.dialect.exec(ctx, tx, statement); err != nil {
@@ -38,16 +44,18 @@ func (l *Ledger) Install(ctx context.Context, tx *sql.Tx) error {
 		l.dialect.onConflict("name")+"truncated = cdcd_ledgers.truncated", l.name)
 }
 
-// Admit records a change and returns true, unless it or a later one was recorded.
+// Admit reports whether c should be applied, and if so records its revision. It returns false
+// if c, or a newer change to the same row, was already recorded.
 //
-// On true, apply the change in the same transaction. For a [Truncate], delete only rows with
-// a smaller revision: later rows may have arrived first.
+// If it returns true, apply the change in the same transaction. For a [Truncate], delete only
+// rows with a smaller revision, because newer rows may have arrived first.
 func (l *Ledger) Admit(ctx context.Context, tx *sql.Tx, c Change) (bool, error) {
 	admitted, err := l.admitAll(ctx, tx, []entry{{Change: c}})
 	return err == nil && admitted[0], err
 }
 
-// Purge forgets keys whose delete was applied at least retention ago, and returns their number.
+// Purge removes the stored revisions of rows that have been deleted for at least the retention
+// period. It returns how many it removed.
 func (l *Ledger) Purge(ctx context.Context, tx *sql.Tx, retention time.Duration) (int64, error) {
 	if _, err := l.lock(ctx, tx, true, "", ""); err != nil {
 		return 0, err
@@ -55,8 +63,9 @@ func (l *Ledger) Purge(ctx context.Context, tx *sql.Tx, retention time.Duration)
 	return l.keys.purge(ctx, tx, retention)
 }
 
-// DeleteStale skips all changes up to and including revision from now on, because a snapshot has
-// replaced them. Delete your rows with these revisions in the same transaction.
+// DeleteStale makes the Ledger skip all changes up to and including the given revision from now
+// on. Use it after a snapshot has replaced those changes. In the same transaction, delete the
+// rows of your table that still have such a revision.
 func (l *Ledger) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) error {
 	state, err := l.lock(ctx, tx, true, "", "")
 	if err != nil {
@@ -68,8 +77,9 @@ func (l *Ledger) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) er
 	return l.recordTruncate(ctx, tx, revision)
 }
 
-// SwitchStream forgets all revisions and follows another stream. It returns false if the
-// ledger follows that stream already.
+// SwitchStream makes the Ledger accept changes with a different cdcd.stream header. It deletes
+// all stored revisions, because revisions from different streams cannot be compared. It returns
+// false if the Ledger already uses that stream.
 func (l *Ledger) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (bool, error) {
 	state, err := l.lock(ctx, tx, true, "", "")
 	if err != nil || state.stream == stream {
@@ -88,8 +98,9 @@ func (l *Ledger) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (b
 	return err == nil, err
 }
 
-// sourceRevisions returns the rows of cdcd_revisions that map each source table to its last TRUNCATE, or
-// to 0. They need no table of their own, so a ledger of release 0.2 works without a migration.
+// sourceRevisions gives access to the rows of cdcd_revisions that map each source table to the
+// revision of its last TRUNCATE, or to 0. They are kept in that existing table so that a
+// database set up by release 0.2 needs no migration.
 func (l *Ledger) sourceRevisions(stream string) revisions {
 	return revisions{l.dialect, "cdcd.sources:" + hashPair(l.name, stream)}
 }
@@ -99,13 +110,15 @@ func hashPair(first, second string) string {
 }
 
 type ledgerState struct {
-	stream    string
-	truncated int64 // changes up to this revision are skipped
+	stream string
+	// truncated is the revision of the last TRUNCATE or DeleteStale call. Changes up to that
+	// revision are skipped.
+	truncated int64
 	hasSource bool
 }
 
-// lock locks the ledger and returns its state, including whether the given source table is
-// recorded.
+// lock locks and reads this ledger's row in cdcd_ledgers. The result also reports whether a
+// change from the given source table has been seen before.
 func (l *Ledger) lock(ctx context.Context, tx *sql.Tx, exclusive bool, stream, source string) (s ledgerState, err error) {
 	sources := l.sourceRevisions(stream).name
 	values := []any{sources, source, l.name}
@@ -114,7 +127,7 @@ func (l *Ledger) lock(ctx context.Context, tx *sql.Tx, exclusive bool, stream, s
 	}
 	err = tx.QueryRowContext(ctx, l.dialect.rewritePlaceholders(l.dialect.lockQuery(exclusive)), values...).Scan(&s.stream, &s.truncated, &s.hasSource)
 	if errors.Is(err, sql.ErrNoRows) {
-		return s, fmt.Errorf("ledger %s is not installed", l.name)
+		return s, fmt.Errorf("ledger %s is not installed: call Install first", l.name)
 	}
 	if err != nil {
 		return s, fmt.Errorf("lock ledger %s: %w", l.name, err)
@@ -133,8 +146,9 @@ func (l *Ledger) recordTruncate(ctx context.Context, tx *sql.Tx, revision int64)
 	return l.keys.deleteBefore(ctx, tx, revision)
 }
 
-// checkIsolation refuses a snapshot that may hide rows which were committed while we waited
-// for the lock.
+// checkIsolation rejects a Postgres transaction that uses REPEATABLE READ. Such a transaction
+// would not see, and so not delete, rows that other consumers committed while it waited for the
+// lock on cdcd_ledgers.
 func (l *Ledger) checkIsolation(ctx context.Context, tx *sql.Tx) error {
 	if l.dialect != Postgres {
 		return nil
@@ -144,7 +158,7 @@ func (l *Ledger) checkIsolation(ctx context.Context, tx *sql.Tx) error {
 		return fmt.Errorf("read the isolation level: %w", err)
 	}
 	if level == "repeatable read" {
-		return errors.New("REPEATABLE READ hides rows of other consumers: use READ COMMITTED")
+		return errors.New("a REPEATABLE READ transaction can miss rows that other consumers have just committed: use READ COMMITTED")
 	}
 	return nil
 }

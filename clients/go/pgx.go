@@ -13,7 +13,9 @@ type (
 	pgxTx[T pgxTag, R pgxRows] interface {
 		Exec(ctx context.Context, sql string, args ...any) (T, error)
 		Query(ctx context.Context, sql string, args ...any) (R, error)
-		Commit(ctx context.Context) error // never called; it excludes pools and connections
+		// Commit is never called. It is listed so that only a transaction, not a pgx pool or
+		// connection, satisfies the interface.
+		Commit(ctx context.Context) error
 	}
 	pgxTag  interface{ RowsAffected() int64 }
 	pgxRows interface {
@@ -24,9 +26,9 @@ type (
 	}
 )
 
-// WithPgx calls f with a [sql.Tx] whose statements run in tx, a pgx.Tx of pgx version 5. Pass it
-// to the methods of [Table] and [Ledger]. It is valid until f returns. The caller still commits or
-// rolls back tx.
+// WithPgx adapts tx, a pgx.Tx of pgx version 5, to a [sql.Tx] and calls f with it. Pass the
+// sql.Tx to the methods of [Table] and [Ledger]; it is valid until f returns. The caller still
+// commits or rolls back tx.
 func WithPgx[T pgxTag, R pgxRows](ctx context.Context, tx pgxTx[T, R], f func(*sql.Tx) error) error {
 	db := sql.OpenDB(pgxConn[T, R]{tx})
 	defer db.Close()
@@ -38,9 +40,10 @@ func WithPgx[T pgxTag, R pgxRows](ctx context.Context, tx pgxTx[T, R], f func(*s
 	return f(wrapped)
 }
 
-var errPgx = errors.New("WithPgx supports only Exec and Query: use the pgx transaction")
+var errPgx = errors.New("WithPgx supports only Exec and Query: use the pgx transaction to prepare statements or commit")
 
-// pgxConn is the connector, driver, connection and transaction that database/sql requires.
+// pgxConn adapts a pgx transaction to database/sql. It implements driver.Connector,
+// driver.Driver, driver.Conn and driver.Tx.
 type pgxConn[T pgxTag, R pgxRows] struct{ tx pgxTx[T, R] }
 
 func (c pgxConn[T, R]) Connect(context.Context) (driver.Conn, error) { return c, nil }

@@ -17,19 +17,20 @@ import (
 
 const maxSchemaBytes = 16 << 20
 
-// Registry fetches each Avro schema once. It is safe for concurrent use.
+// Registry fetches Avro schemas from a schema registry and caches them. It is safe for
+// concurrent use.
 type Registry struct {
 	URL           string       // the converter's schema.registry.url or apicurio.registry.url
 	Authorization string       // the Authorization header, such as "Bearer ..."
 	Client        *http.Client // if nil, a client with a 30-second timeout is used
 
-	schemas sync.Map // a cache of *avro.Schema, keyed by path
+	schemas sync.Map // a cache of *avro.Schema, keyed by URL path
 }
 
-// decodeAvro decodes data with the schema at a path of the registry.
+// decodeAvro decodes data with the Avro schema that the registry serves at the given URL path.
 func (r *Registry) decodeAvro(ctx context.Context, path string, data []byte) (any, error) {
 	if r == nil {
-		return nil, errors.New("reading Avro needs a decoder with a registry")
+		return nil, errors.New("reading Avro needs a decoder with a registry: set Decoder.Registry")
 	}
 	cached, _ := r.schemas.Load(path)
 	schema, ok := cached.(*avro.Schema)
@@ -45,7 +46,7 @@ func (r *Registry) decodeAvro(ctx context.Context, path string, data []byte) (an
 	}
 	var value any
 	if rest, err := schema.Decode(data, &value); err != nil || len(rest) > 0 {
-		return nil, errors.New("invalid Avro")
+		return nil, errors.New("invalid Avro: the data does not match its schema")
 	}
 	return value, nil
 }
@@ -53,7 +54,7 @@ func (r *Registry) decodeAvro(ctx context.Context, path string, data []byte) (an
 func (r *Registry) fetchSchema(ctx context.Context, path string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(r.URL, "/")+path, http.NoBody)
 	if err != nil {
-		return nil, errors.New("invalid URL") // the cause may quote a password
+		return nil, errors.New("invalid URL") // err is omitted, as it may quote a password in the URL
 	}
 	if r.Authorization != "" {
 		request.Header.Set("Authorization", r.Authorization)
@@ -71,14 +72,15 @@ func (r *Registry) fetchSchema(ctx context.Context, path string) ([]byte, error)
 
 func parseSchema(path string, body []byte) (*avro.Schema, error) {
 	text := string(body)
-	if strings.HasPrefix(path, "/schemas/") { // Confluent's API wraps the schema
+	if strings.HasPrefix(path, "/schemas/") { // Confluent's API returns the schema inside a JSON object
 		var response struct{ Schema string }
 		if err := json.Unmarshal(body, &response); err != nil {
 			return nil, err
 		}
 		text = response.Schema
 	}
-	// Values get the types that they have in JSON: dates and times stay numbers.
+	// Decode Avro values to the same Go types as JSON values. For example, dates and times
+	// remain numbers instead of becoming time.Time.
 	return avro.Parse(text, avro.WithLaxNames(nil),
 		avro.CustomType{AvroType: "long"},
 		avro.CustomType{AvroType: "int", Decode: fromAvro},

@@ -9,13 +9,15 @@ import (
 	"time"
 )
 
-// revisions accesses one ledger's rows in cdcd_revisions, which hold a revision for each key.
+// revisions accesses the rows of the cdcd_revisions table that belong to one [Ledger]. Each
+// holds the revision of the last change applied to a source row.
 type revisions struct {
 	dialect Dialect
 	name    string
 }
 
-// reserveKeys locks keys, and inserts the missing ones with revision 0.
+// reserveKeys locks the rows of cdcd_revisions for the given key hashes, and inserts the
+// missing ones with revision 0.
 func (r revisions) reserveKeys(ctx context.Context, tx *sql.Tx, keys []string) error {
 	rows := make([][]any, len(keys))
 	for i, key := range keys {
@@ -24,7 +26,8 @@ func (r revisions) reserveKeys(ctx context.Context, tx *sql.Tx, keys []string) e
 	return r.upsert(ctx, tx, rows, "revision = cdcd_revisions.revision")
 }
 
-// readKeys returns the revisions of those keys that exist.
+// readKeys returns the stored revision of each given key hash. Keys that are not in
+// cdcd_revisions are omitted.
 func (r revisions) readKeys(ctx context.Context, tx *sql.Tx, keys []string) (map[string]int64, error) {
 	rows, found := make([][]any, len(keys)), map[string]int64{}
 	for i, key := range keys {
@@ -38,9 +41,12 @@ func (r revisions) readKeys(ctx context.Context, tx *sql.Tx, keys []string) (map
 	return found, nil
 }
 
-// query adds the keys that meet a condition to found.
+// query reads the rows of cdcd_revisions that satisfy an SQL condition into the given map, from
+// key hash to revision.
 func (r revisions) query(ctx context.Context, tx *sql.Tx, found map[string]int64, condition string, values ...any) error {
-	if r.dialect == MySQL { // REPEATABLE READ shows the latest committed rows only to a locking read
+	// Use a locking read, because under REPEATABLE READ a plain SELECT may miss recently
+	// committed rows.
+	if r.dialect == MySQL {
 		condition += " LOCK IN SHARE MODE"
 	}
 	rows, err := tx.QueryContext(ctx, r.dialect.rewritePlaceholders("SELECT key_hash, revision FROM cdcd_revisions WHERE ledger = ?"+condition),
@@ -60,7 +66,8 @@ func (r revisions) query(ctx context.Context, tx *sql.Tx, found map[string]int64
 	return rows.Err()
 }
 
-// advanceKeys admits each entry that is later than its key's revision, and stores the new revisions.
+// advanceKeys marks each change as admitted (to be applied) if its revision is higher than the
+// one stored for its row key. It then stores the new revisions.
 func (r revisions) advanceKeys(ctx context.Context, tx *sql.Tx, entries []*entry) (err error) {
 	keys := make([]string, len(entries))
 	for i, e := range entries {
@@ -90,8 +97,9 @@ func (r revisions) advanceKeys(ctx context.Context, tx *sql.Tx, entries []*entry
 		"revision = "+r.dialect.insertedValue("revision")+", deleted_at = "+r.dialect.insertedValue("deleted_at"))
 }
 
-// advanceKey advances one reserved key. An upsert's row count would depend on the MySQL driver's
-// options.
+// advanceKey stores c's revision for a key if it is higher than the stored one, and reports
+// whether it did. The key's row must exist; see reserveKeys. It uses UPDATE because the
+// affected-row count of an upsert depends on the MySQL driver's options.
 func (r revisions) advanceKey(ctx context.Context, tx *sql.Tx, key string, c Change) (bool, error) {
 	n, err := r.dialect.execCount(ctx, tx,
 		"UPDATE cdcd_revisions SET revision = ?, deleted_at = ? WHERE ledger = ? AND key_hash = ? AND revision < ?",

@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// Table writes changes to an application table, through a [Ledger] of the same name.
+// Table writes changes to a table in the consumer's database. It skips duplicate and outdated
+// changes by using a [Ledger] that is named after the table.
 type Table struct {
 	dialect      Dialect
 	ledger       *Ledger
 	name, quoted string
-	columns      []column // the key columns come first
+	columns      []column // the target table's columns, primary key first
 	keyLength    int
 }
 
@@ -35,7 +36,8 @@ func (c column) readValue(r Record, row Row) (any, error) {
 	return value, nil
 }
 
-// NewTable describes a table that has key as its primary key, the other columns, and
+// NewTable returns a writer for an existing table. The key argument lists its primary key
+// columns, and the columns argument lists the others. The table must also have the column
 // cdcd_revision BIGINT NOT NULL.
 func NewTable(d Dialect, name string, key, columns []string) *Table {
 	t := &Table{dialect: d, ledger: NewLedger(d, name), name: name, quoted: d.quote(name), keyLength: len(key)}
@@ -45,8 +47,8 @@ func NewTable(d Dialect, name string, key, columns []string) *Table {
 	return t
 }
 
-// WithSchema returns a copy for the table of this name in another schema. Its ledger is named
-// schema.name.
+// WithSchema returns a copy of t that writes to the table of the same name in the given
+// database schema. The copy uses a separate [Ledger], named "schema.table".
 func (t *Table) WithSchema(schema string) *Table {
 	table := *t
 	table.ledger = NewLedger(t.dialect, schema+"."+t.name)
@@ -54,9 +56,9 @@ func (t *Table) WithSchema(schema string) *Table {
 	return &table
 }
 
-// WithColumn returns a copy that fills the column name from the source's column source. The
-// column is added unless the table lists it. If convert is not nil, it is applied to values other
-// than NULL.
+// WithColumn returns a copy of t that fills a target column (name) from a column of the source
+// table (source). The target column is added to t's column list if it is missing. If convert is
+// not nil, it is applied to values other than NULL.
 func (t *Table) WithColumn(name, source string, convert func(value any) (any, error)) *Table {
 	table := *t
 	table.columns = slices.Clone(t.columns)
@@ -68,18 +70,20 @@ func (t *Table) WithColumn(name, source string, convert func(value any) (any, er
 	return &table
 }
 
-// Install is [Ledger.Install]. You create the table itself.
+// Install creates the tables that record which changes were applied; see [Ledger.Install]. It
+// does not create the target table.
 func (t *Table) Install(ctx context.Context, tx *sql.Tx) error { return t.ledger.Install(ctx, tx) }
 
-// Apply writes a change and returns true, unless it or a later one was applied. [ErrRecord] leaves
-// the database unchanged. Roll back after any other error.
+// Apply writes c to the table and returns true. It returns false if c, or a newer change to the
+// same row, was already applied. After an [ErrRecord] the database is unchanged. Roll back
+// after any other error.
 func (t *Table) Apply(ctx context.Context, tx *sql.Tx, c Change) (bool, error) {
 	applied, err := t.ApplyAll(ctx, tx, []Change{c})
 	return err == nil && applied[0], err
 }
 
-// ApplyAll is like [Table.Apply] for each change in order, but needs few statements. [ErrRecord]
-// refuses all changes.
+// ApplyAll is like calling [Table.Apply] for each change in order, but batches the SQL
+// statements. If it returns an [ErrRecord], none of the changes was applied.
 func (t *Table) ApplyAll(ctx context.Context, tx *sql.Tx, changes []Change) ([]bool, error) {
 	entries, rows := make([]entry, len(changes)), make([][]any, len(changes))
 	for i, c := range changes {
@@ -96,14 +100,16 @@ func (t *Table) ApplyAll(ctx context.Context, tx *sql.Tx, changes []Change) ([]b
 	return admitted, nil
 }
 
-// Purge is [Ledger.Purge].
+// Purge removes the stored revisions of rows that have been deleted for at least the retention
+// period. See [Ledger.Purge].
 func (t *Table) Purge(ctx context.Context, tx *sql.Tx, retention time.Duration) (int64, error) {
 	return t.ledger.Purge(ctx, tx, retention)
 }
 
-// DeleteStale is [Ledger.DeleteStale]. It also deletes the rows up to and including revision, and
-// returns their number. Pass the table's largest revision from before a complete snapshot, after
-// applying that snapshot.
+// DeleteStale deletes the rows that a complete snapshot did not rewrite, and returns their
+// number. Call it after applying the snapshot, and pass the largest cdcd_revision that the
+// table had before the snapshot. Rows up to and including that revision are deleted, and such
+// changes are skipped from then on; see [Ledger.DeleteStale].
 func (t *Table) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) (int64, error) {
 	if err := t.ledger.DeleteStale(ctx, tx, revision); err != nil {
 		return 0, err
@@ -111,8 +117,9 @@ func (t *Table) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) (in
 	return t.dialect.execCount(ctx, tx, "DELETE FROM "+t.quoted+" WHERE cdcd_revision <= ?", revision)
 }
 
-// SwitchStream is [Ledger.SwitchStream]. Rows stay, with cdcd_revision 0 until the new stream
-// writes them.
+// SwitchStream makes t accept changes with a different cdcd.stream header; see
+// [Ledger.SwitchStream]. Existing rows are kept, with cdcd_revision set to 0 until a change
+// from the new stream overwrites them.
 func (t *Table) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (bool, error) {
 	if switched, err := t.ledger.SwitchStream(ctx, tx, stream); !switched {
 		return false, err
@@ -121,7 +128,8 @@ func (t *Table) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (bo
 	return err == nil, err
 }
 
-// readValues returns the key for a delete, and the key, the columns and the revision for an upsert.
+// readValues returns the SQL arguments for a change. For a delete they are the key values. For
+// an upsert they are the key values, the other column values and the revision.
 func (t *Table) readValues(c Change) (_ []any, err error) {
 	if c.Op == Truncate {
 		return nil, nil
@@ -131,7 +139,7 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 		key[i] = t.columns[i].source
 	}
 	if len(key) != len(c.Key) || slices.ContainsFunc(key, func(name string) bool { return c.Key[name] == nil }) {
-		return nil, c.Record.errorf("the key must be (%s), without NULL", strings.Join(key, ", "))
+		return nil, c.Record.errorf("the key must be (%s), without NULL values, to match the target table's primary key", strings.Join(key, ", "))
 	}
 	for i := range key {
 		if values[i], err = t.columns[i].readValue(c.Record, c.Key); err != nil {
@@ -141,10 +149,12 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 	if c.Op == Delete {
 		return values[:len(key)], nil
 	}
-	unavailable := "," + strings.Join(c.Unavailable, ",") + "," // the header does not escape a comma in a name
+	// Search the joined list, because the cdcd.unavailable header does not escape commas, so a
+	// column name that contains one was split.
+	unavailable := "," + strings.Join(c.Unavailable, ",") + ","
 	for i, column := range t.columns[len(key):] {
 		if _, ok := c.After[column.source]; !ok {
-			return nil, c.Record.errorf("no column %s: add a value to the change", column.source)
+			return nil, c.Record.errorf("the record has no column %s: set a value for it in Change.After", column.source)
 		}
 		if strings.Contains(unavailable, ","+column.source+",") {
 			return nil, c.Record.errorf("the value of column %s is unavailable: set binlog_row_image=FULL and snapshot the table", column.source)
@@ -156,7 +166,8 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 	return append(values, c.Revision), nil
 }
 
-// write applies the last admitted entry of each key, and the last admitted TRUNCATE.
+// write applies a batch to the target table. Of the changes that the Ledger accepted, it writes
+// only the last one for each row key, and the last TRUNCATE.
 func (t *Table) write(ctx context.Context, tx *sql.Tx, entries []entry, rows [][]any) error {
 	latest := map[string]int{}
 	for i, e := range entries {

@@ -12,16 +12,18 @@ import (
 	"syscall"
 )
 
-// wireConn is a connection that a Wire tracks.
+// wireConn is a connection between two nodes. Its [Wire] tracks it in order to close it at
+// shutdown.
 type wireConn struct {
-	net.Conn // either raw or a TLS connection over raw
+	net.Conn // the TCP connection, wrapped in TLS if that is enabled
 	raw      net.Conn
 	wire     *Wire
-	purpose  Purpose // guarded by wire.mu
+	purpose  Purpose // raft or HTTP calls; guarded by wire.mu
 }
 
 // Close closes the connection. It may be called more than once. It sends no TLS close_notify,
-// which could block on the peer and is unnecessary because both protocols frame their messages.
+// which could block on the peer and is unnecessary because raft and HTTP both detect a
+// truncated message.
 func (c *wireConn) Close() error {
 	c.wire.untrackConn(c)
 	if err := c.raw.Close(); !errors.Is(err, net.ErrClosed) {
@@ -44,8 +46,8 @@ func (c *wireConn) handshakeTLS(ctx context.Context, side func(net.Conn, *tls.Co
 	return conn.ConnectionState().PeerCertificates[0], nil
 }
 
-// sendPreamble performs the client handshake, sends the preamble and returns an error if the
-// peer rejects it.
+// sendPreamble performs the client's TLS handshake and sends p, the opening message that names
+// the cluster and both nodes. It returns an error if the peer rejects the connection.
 func (c *wireConn) sendPreamble(ctx context.Context, p preamble, address string) error {
 	text, err := p.encode()
 	if err != nil {
@@ -78,8 +80,9 @@ func (c *wireConn) explainNoReply(err error, address string) error {
 	return fmt.Errorf("no response from %s: %w", address, err)
 }
 
-// drainInput discards input until the peer closes the connection or the preamble deadline
-// passes. Closing a socket with unread input could discard the reply to the peer.
+// drainInput discards input until the peer closes the connection or the handshake deadline
+// passes. If the socket were closed with unread input, the peer might not receive the reply
+// that was just sent.
 func (c *wireConn) drainInput() {
 	if tcp, ok := c.raw.(*net.TCPConn); ok {
 		_ = tcp.CloseWrite()

@@ -17,8 +17,8 @@ const (
 	expiryWarningDays   = 30 // daily warnings start this many days before expiry
 )
 
-// chainsExpiry returns when the last valid chain expires. A chain expires as soon as any of its
-// certificates does.
+// chainsExpiry returns the latest expiry time of the given certificate chains. A chain expires
+// as soon as any of its certificates does.
 func chainsExpiry(chains [][]*x509.Certificate) (until time.Time) {
 	for _, chain := range chains {
 		first := chain[0].NotAfter
@@ -49,8 +49,8 @@ func (e *expiryWarner) daysLeft(until, now time.Time) (days int, due bool) {
 	return days, due
 }
 
-// WatchExpiry logs an approaching or past certificate expiry until ctx is done. The wire must
-// use TLS.
+// WatchExpiry logs an approaching or past certificate expiry until ctx is done. Call it only if
+// TLS is enabled.
 func (w *Wire) WatchExpiry(ctx context.Context) {
 	c := w.credentials
 	e := expiryWarner{lastDays: expiryWarningDays}
@@ -68,7 +68,7 @@ func (w *Wire) WatchExpiry(ctx context.Context) {
 	}
 }
 
-// ValidUntil returns when the wire's certificate expires, or the zero time without TLS.
+// ValidUntil returns when this node's certificate expires, or the zero time without TLS.
 func (w *Wire) ValidUntil() time.Time {
 	if w.credentials == nil {
 		return time.Time{}

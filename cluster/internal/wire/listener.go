@@ -10,12 +10,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// wireListener accepts the connections for one purpose.
+// wireListener accepts one kind of connection on the shared cluster port: raft or HTTP calls.
 type wireListener struct {
 	address net.Addr
 	queue   chan net.Conn
 
-	mu     sync.Mutex // guards closed and prevents sends on the closed queue
+	mu     sync.Mutex // guards the closed field; held to send on or close queue
 	closed bool
 }
 
@@ -33,7 +33,7 @@ func (l *wireListener) Accept() (net.Conn, error) {
 	return nil, net.ErrClosed
 }
 
-// Addr returns the wire's listen address.
+// Addr returns the listen address of the cluster port.
 func (l *wireListener) Addr() net.Addr { return l.address }
 
 // Close closes the queued connections and rejects new ones.
@@ -74,8 +74,8 @@ func (l *wireListener) tryEnqueue(c net.Conn) bool {
 	}
 }
 
-// RaftStream implements raft's stream layer over a Wire. Nodes are dialled by id, not by
-// address.
+// RaftStream implements raft's stream layer over the shared cluster port. Nodes are dialled by
+// id, not by address.
 type RaftStream struct {
 	net.Listener
 	wire *Wire
@@ -83,10 +83,11 @@ type RaftStream struct {
 
 var _ raft.StreamLayer = RaftStream{}
 
-// NewRaftStream returns the raft stream layer of a wire that listens.
+// NewRaftStream returns a raft stream layer over w, which must have been opened with a listen
+// address.
 func NewRaftStream(w *Wire) RaftStream { return RaftStream{w.Listener(ForRaft), w} }
 
-// Dial connects to the node whose id is given as its address.
+// Dial connects to a node. Despite its type, id is a node id, not a network address.
 func (s RaftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.wire.ctx, cmp.Or(timeout, dialTimeout))
 	defer cancel()
@@ -94,7 +95,7 @@ func (s RaftStream) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn
 }
 
 // Close closes the listener and raft's connections, which raft's transport leaves open.
-// Connections for other purposes are unaffected.
+// Connections for HTTP calls between nodes are unaffected.
 func (s RaftStream) Close() error {
 	err := s.Listener.Close()
 	s.wire.End(ForRaft)

@@ -18,13 +18,15 @@ const (
 	maxName         = 255 // the maximum length of a cluster name or node id, in bytes
 )
 
-// Preamble errors. The server sends a reply only for errUnsupported.
+// Errors from reading a connection's opening message. The server sends the client a reply only
+// for errUnsupported.
 var (
 	errBadPreamble = errors.New("the received data is not a cdcd connection preamble")
 	errUnsupported = errors.New("unsupported protocol version or connection purpose")
 )
 
-// preamble identifies the client of a connection and the node that it expects to reach.
+// preamble is the opening message of a connection. It identifies the client and the node that
+// the client expects to reach.
 type preamble struct {
 	purpose Purpose
 	cluster string // the cluster of both nodes
@@ -68,7 +70,7 @@ func readPreamble(r io.Reader) (preamble, error) {
 	return p, nil
 }
 
-// replyStatus is the server's response code for a preamble.
+// replyStatus is the code with which the server accepts or rejects a new connection.
 type replyStatus byte
 
 // The status values are part of the protocol.
@@ -79,7 +81,9 @@ const (
 	unsupportedProtocol
 	wrongCertificate
 	excludedNode
-	undecided // never sent
+	// undecided means that the server cannot check the client's membership yet. It is never
+	// sent: the connection is closed without a reply.
+	undecided
 )
 
 // String describes the status for the log.
@@ -98,21 +102,24 @@ func (a replyStatus) String() string {
 	case excludedNode:
 		return "a cluster recovery excluded the peer"
 	case undecided:
-		return "not decided"
+		return "the peer's membership is not known yet"
 	}
 	return fmt.Sprintf("status %d", byte(a))
 }
 
-// includesNames reports whether the server's cluster name and node id follow the status.
+// includesNames reports whether a reply with this status also contains the server's cluster
+// name and node id.
 func (a replyStatus) includesNames() bool { return a == wrongCluster || a == wrongNode }
 
 // reply is the server's response to a preamble.
 type reply struct {
-	status        replyStatus
-	cluster, node string // the server's names; sent only if status.includesNames
+	status replyStatus
+	// The server's cluster name and node id, sent only with wrongCluster and wrongNode.
+	cluster, node string
 }
 
-// encode returns the reply in wire format. The name lengths have already been validated.
+// encode returns the reply in wire format. It cannot fail, because [Open] has validated the
+// lengths of the cluster name and node id.
 func (r reply) encode() []byte {
 	b := []byte{byte(r.status)}
 	if r.status.includesNames() {
@@ -139,8 +146,8 @@ func readReply(r io.Reader) (reply, error) {
 	return a, err
 }
 
-// asError returns the error for a client that sent p to address, or nil if the connection was
-// accepted.
+// asError converts the server's reply to an error, or nil if the connection was accepted. p is
+// the message that the client sent, and address is the server's.
 func (r reply) asError(p preamble, address string) error {
 	switch r.status {
 	case statusOK:
@@ -164,7 +171,7 @@ func (r reply) asError(p preamble, address string) error {
 
 func checkName(name string) error {
 	if len(name) > maxName || !utf8.ValidString(name) {
-		return fmt.Errorf("the name %q is longer than %d bytes or is not valid UTF-8", name, maxName)
+		return fmt.Errorf("the cluster name or node id %q is longer than %d bytes or is not valid UTF-8", name, maxName)
 	}
 	return nil
 }

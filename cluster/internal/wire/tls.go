@@ -20,18 +20,20 @@ import (
 // TLS holds the paths of a node's PEM files, which are reloaded when they change. The zero
 // value disables TLS.
 type TLS struct {
-	CA   string // the CA that signs node certificates; the system roots are not used
-	Cert string // this node's server and client certificate; a SAN must be its id or host
+	CA string // the CA that signs node certificates; the system roots are not used
+	// Cert is this node's certificate, used both as a server and as a client. One of its
+	// subject alternative names must be the node's id or host.
+	Cert string
 	Key  string // the private key for Cert
 }
 
-// reloadInterval is the minimum time between checks for changed files.
+// reloadInterval is the minimum time between checks for changed certificate and key files.
 const reloadInterval = time.Second
 
 // fileStamp identifies a version of a file. It is zero if the file does not exist.
 type fileStamp struct{ modified, size int64 }
 
-// statFiles returns the stamps of the CA, certificate and key files.
+// statFiles returns the modification times and sizes of the CA, certificate and key files.
 func (t TLS) statFiles() (s [3]fileStamp) {
 	for i, path := range []string{t.CA, t.Cert, t.Key} {
 		if info, err := os.Stat(path); err == nil {
@@ -41,8 +43,8 @@ func (t TLS) statFiles() (s [3]fileStamp) {
 	return s
 }
 
-// readFiles loads the three files. An error names the invalid file but never includes its
-// content.
+// readFiles loads the CA, certificate and key files. An error names the invalid file but never
+// includes its content.
 func (t TLS) readFiles() (*keyMaterial, error) {
 	var pem [3][]byte
 	for i, path := range []string{t.CA, t.Cert, t.Key} {
@@ -60,7 +62,7 @@ func (t TLS) readFiles() (*keyMaterial, error) {
 	}
 	var err error
 	if k.pair, err = tls.X509KeyPair(pem[1], pem[2]); err != nil {
-		return nil, fmt.Errorf("certificate %s with key %s: %w", t.Cert, t.Key, err)
+		return nil, fmt.Errorf("load certificate %s with key %s: %w", t.Cert, t.Key, err)
 	}
 	return k, nil
 }
@@ -86,8 +88,8 @@ func (k *keyMaterial) ownChain() ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// verify checks that the first certificate of a chain is signed by the CA, currently valid and
-// allowed for usage.
+// verify checks that the first certificate of a chain is signed by the CA, is currently valid,
+// and permits the given key usage.
 func (k *keyMaterial) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage) error {
 	_, err := k.verifiedChains(chain, usage)
 	return err
@@ -110,7 +112,8 @@ func (k *keyMaterial) verifiedChains(chain []*x509.Certificate, usage x509.ExtKe
 }
 
 // tlsConfig returns the configuration for one client or server handshake. The peer's
-// certificate must be signed by the CA for usage, and must pass check.
+// certificate must be signed by the CA, permit the given key usage, and be accepted by the
+// check function.
 //
 // The standard verification accepts only one name, but a node's certificate may contain either
 // its id or its host. So the standard verification is disabled, and VerifyConnection replaces
@@ -120,14 +123,15 @@ func (k *keyMaterial) tlsConfig(usage x509.ExtKeyUsage, check func(*x509.Certifi
 		MinVersion:         tls.VersionTLS13,
 		Certificates:       []tls.Certificate{k.pair},
 		ClientAuth:         tls.RequireAnyClientCert,
-		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection verifies, see above
+		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection checks the certificate instead
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if err := k.verify(s.PeerCertificates, usage); err != nil {
 				return fmt.Errorf("%w: %w", ErrCertificate, err)
 			}
 			return check(s.PeerCertificates[0])
 		},
-		// A resumed session would stay valid after the certificate files are replaced.
+		// Disable TLS session resumption, because a resumed session would stay valid after the
+		// certificate files are replaced.
 		SessionTicketsDisabled: true,
 	}
 }
@@ -144,11 +148,12 @@ func formatSANs(cert *x509.Certificate) string {
 	return strings.Join(all, ", ")
 }
 
-// checkNode returns an error unless cert is valid for the node. address is "" if it is unknown.
+// checkNode returns an error unless cert names the node's id or the host in its address. Pass
+// "" if the address is unknown.
 func checkNode(cert *x509.Certificate, node, address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		host = "" // match by id only
+		host = "" // the host is unknown, so only the node id can match
 	}
 	if matchesNode(cert, node, host) {
 		return nil
@@ -156,9 +161,10 @@ func checkNode(cert *x509.Certificate, node, address string) error {
 	return fmt.Errorf("%w: it is valid for %s, not for node %s or its host %q", ErrCertificate, formatSANs(cert), node, host)
 }
 
-// matchesNode reports whether a DNS SAN of cert equals the node id, or any SAN equals host (""
-// if unknown). Wildcards are not matched, because they cannot distinguish nodes. A host that
-// several nodes share cannot distinguish them either.
+// matchesNode reports whether a DNS subject alternative name (SAN) of cert equals the node id,
+// or any SAN equals the node's host ("" if unknown). Wildcards are not matched, because they
+// would let one node pose as another. Nodes that share a host can still do so with a
+// certificate for that host.
 func matchesNode(cert *x509.Certificate, node, host string) bool {
 	if slices.Contains(cert.DNSNames, node) {
 		return true
@@ -175,7 +181,7 @@ type credentials struct {
 	files    TLS
 	check    func(*x509.Certificate) error // verifies that a certificate belongs to this node
 	logger   *zap.Logger
-	interval time.Duration // defaults to reloadInterval
+	interval time.Duration // minimum time between checks for changed files
 
 	mu        sync.Mutex // guards the fields below
 	lastCheck time.Time
@@ -184,8 +190,8 @@ type credentials struct {
 	current   *keyMaterial // the last valid key material
 }
 
-// openCredentials loads the files. An error wraps ErrCertificate and names the invalid file and
-// the cause.
+// openCredentials loads the CA, certificate and key files. An error wraps ErrCertificate and
+// names the invalid file and the cause.
 func openCredentials(files TLS, check func(*x509.Certificate) error, l *zap.Logger) (*credentials, error) {
 	c := &credentials{files: files, check: check, logger: l, interval: reloadInterval, lastCheck: time.Now(), stamps: files.statFiles()}
 	var err error
@@ -195,7 +201,8 @@ func openCredentials(files TLS, check func(*x509.Certificate) error, l *zap.Logg
 	return c, nil
 }
 
-// loadAndVerify reads the files and checks that other nodes will accept the certificate.
+// loadAndVerify reads the TLS files and checks that other nodes will accept this node's
+// certificate.
 func (c *credentials) loadAndVerify() (*keyMaterial, error) {
 	k, err := c.files.readFiles()
 	if err != nil {
@@ -237,9 +244,9 @@ func (c *credentials) currentKeys() *keyMaterial {
 	return c.current
 }
 
-// reloadLocked reloads the files. That may fail temporarily, because the three files are not
-// replaced atomically or the certificate is not valid yet. A failure is logged only if the
-// files have changed.
+// reloadLocked reloads the CA, certificate and key files. That may fail temporarily, because
+// they are not replaced together or the certificate is not valid yet. To avoid repeated
+// warnings, a failure is logged only if the files have changed.
 func (c *credentials) reloadLocked(changed bool) {
 	k, err := c.loadAndVerify()
 	if err == nil {

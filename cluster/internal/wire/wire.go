@@ -33,11 +33,13 @@ var (
 )
 
 const (
-	preambleTimeout = 2 * time.Second        // covers the TLS handshake and the preamble
-	maxPreambles    = 256                    // the limit on concurrent handshakes
-	maxQueue        = 64                     // the limit on connections waiting for Accept
-	dialTimeout     = 10 * time.Second       // applies even if the context has no deadline
-	acceptPause     = 100 * time.Millisecond // the delay after Accept fails, such as for lack of file descriptors
+	preambleTimeout = 2 * time.Second  // limits the TLS handshake plus the opening message
+	maxPreambles    = 256              // the limit on concurrent handshakes
+	maxQueue        = 64               // the limit on connections waiting for Accept
+	dialTimeout     = 10 * time.Second // applies even if the context has no deadline
+	// acceptPause is the delay before Accept is retried after an error, such as a lack of file
+	// descriptors.
+	acceptPause = 100 * time.Millisecond
 
 	tlsHint       = "check that cluster.tls is set on both nodes or on neither"
 	plaintextHint = "set cluster.tls, or cluster.insecure if the network is trusted"
@@ -46,7 +48,7 @@ const (
 // Purpose identifies the protocol that a connection carries.
 type Purpose byte
 
-// The purpose values are part of the protocol.
+// These values are sent between nodes, so they must not change.
 const (
 	ForRaft  Purpose = 'R'
 	ForCalls Purpose = 'C'
@@ -65,32 +67,33 @@ func (p Purpose) String() string {
 
 func (p Purpose) isValid() bool { return p == ForRaft || p == ForCalls }
 
-// Config describes the port of a node.
+// Config configures a node's cluster port and its connections to other nodes.
 type Config struct {
-	Listen   string // host:port, or "" for a wire that only dials
+	Listen   string // host:port, or "" to make only outgoing connections
 	Cluster  string // name of the cluster
 	Node     string // id of this node
 	TLS      TLS    // the zero value disables TLS
 	Insecure bool   // allows non-loopback connections without TLS
 	// Address returns the host:port of a node. It is called for each dial, so addresses may
-	// change, and to verify a certificate that does not contain the node id. It must not block.
-	// It may return an error for this node.
+	// change. It is also called to match a certificate against a node's host. It must not
+	// block, and need not know this node's own address.
 	Address func(node string) (string, error)
-	// LeftOut reports whether raft connections from a node must be rejected. If it returns an
-	// error, the connection is closed without a reply, and the node may retry.
+	// LeftOut reports whether cdcd cluster recover removed a node, whose raft connections must
+	// then be rejected. If it returns an error, the connection is closed without a reply, and
+	// the node may retry.
 	LeftOut func(node string) (bool, error)
 	Logger  *zap.Logger
 }
 
 // Wire manages a node's cluster port and its connections to and from other nodes. Each
-// connection has one purpose. With TLS the peer's node id is verified; without TLS it is
-// trusted. A Wire is safe for concurrent use.
+// connection carries either raft or HTTP calls; see [Purpose]. With TLS the peer's node id is
+// verified; without TLS it is trusted. A Wire is safe for concurrent use.
 type Wire struct {
 	cfg         Config
-	credentials *credentials              // nil without TLS
-	tcp         net.Listener              // nil if the wire only dials
-	listeners   map[Purpose]*wireListener // read-only after Open
-	refusals    *zap.Logger               // logs each message at most once per second
+	credentials *credentials              // this node's certificate, key and CA; nil without TLS
+	tcp         net.Listener              // the cluster port; nil if Config.Listen is empty
+	listeners   map[Purpose]*wireListener // one listener per protocol; read-only after Open
+	refusals    *zap.Logger               // logs refused connections, once a second per reason
 	preambles   chan struct{}             // a semaphore that limits concurrent handshakes
 
 	ctx   context.Context //nolint:containedctx // cancelled by Close; raft dials without a context
@@ -99,12 +102,12 @@ type Wire struct {
 
 	mu    sync.Mutex // guards the fields below
 	conns map[*wireConn]struct{}
-	ended map[Purpose]bool // the purposes for which End was called
+	ended map[Purpose]bool // the protocols that [Wire.End] has shut down
 }
 
-// Open returns a wire, which listens for other nodes if cfg.Listen is set. It returns
+// Open returns a [Wire], which listens for other nodes if cfg.Listen is set. It returns
 // ErrInsecure for a non-loopback address without TLS, and ErrCertificate for a certificate that
-// other nodes would reject. The wire stays open until Close, even if ctx is cancelled.
+// other nodes would reject. The Wire stays open until Close, even if ctx is cancelled.
 func Open(ctx context.Context, cfg Config) (*Wire, error) {
 	w := &Wire{cfg: cfg, preambles: make(chan struct{}, maxPreambles), conns: map[*wireConn]struct{}{}, ended: map[Purpose]bool{}}
 	w.refusals = cfg.Logger.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
@@ -169,7 +172,7 @@ func (w *Wire) nodeAddress(node string) string {
 	return address
 }
 
-// Addr returns the listen address, or nil if the wire only dials.
+// Addr returns the listen address, or nil if Config.Listen is empty.
 func (w *Wire) Addr() net.Addr {
 	if w.tcp == nil {
 		return nil
@@ -177,9 +180,9 @@ func (w *Wire) Addr() net.Addr {
 	return w.tcp.Addr()
 }
 
-// Listener returns the single listener for a purpose. Closing it affects neither other purposes
-// nor accepted connections. Connections are queued until they are accepted, and rejected if the
-// queue is full.
+// Listener returns the listener for protocol p (raft or HTTP calls). Closing it affects neither
+// the other protocol nor accepted connections. Connections are queued until they are accepted,
+// and rejected if the queue is full.
 func (w *Wire) Listener(p Purpose) net.Listener { return w.listeners[p] }
 
 // Close closes the listeners and all connections, and waits for the wire's goroutines. It may
@@ -203,7 +206,8 @@ func (w *Wire) Close() error {
 	return err
 }
 
-// End closes all incoming and outgoing connections for a purpose, and rejects future ones.
+// End closes all incoming and outgoing connections of protocol p (raft or HTTP calls), and
+// rejects future ones.
 func (w *Wire) End(p Purpose) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -216,7 +220,8 @@ func (w *Wire) End(p Purpose) {
 	}
 }
 
-// trackConn registers a connection with the wire. p is 0 if the preamble has not been read yet.
+// trackConn registers a connection so that End and Close can close it. p is 0 for an incoming
+// connection whose protocol is not known yet.
 func (w *Wire) trackConn(raw net.Conn, p Purpose) (*wireConn, error) {
 	c := &wireConn{Conn: raw, raw: raw, wire: w}
 	if err := w.setPurpose(c, p); err != nil {
@@ -225,8 +230,8 @@ func (w *Wire) trackConn(raw net.Conn, p Purpose) (*wireConn, error) {
 	return c, nil
 }
 
-// setPurpose sets a connection's purpose, or closes the connection if End was called for that
-// purpose.
+// setPurpose records which protocol a connection carries. If [Wire.End] has shut that protocol
+// down, it closes the connection instead.
 func (w *Wire) setPurpose(c *wireConn, p Purpose) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -246,8 +251,7 @@ func (w *Wire) untrackConn(c *wireConn) {
 	delete(w.conns, c)
 }
 
-// acceptAll accepts connections until the wire is closed. It does not wait for their
-// handshakes.
+// acceptAll accepts connections until w is closed. It does not wait for their handshakes.
 func (w *Wire) acceptAll() {
 	for w.ctx.Err() == nil {
 		raw, err := w.tcp.Accept()
@@ -281,7 +285,8 @@ func (w *Wire) startHandshake(raw net.Conn) {
 	}
 }
 
-// dispatchConn passes a connection to the listener for its purpose, or closes it.
+// dispatchConn completes the handshake of an incoming connection and passes it to the raft or
+// HTTP listener. It closes a connection that is rejected.
 func (w *Wire) dispatchConn(c *wireConn) {
 	_ = c.raw.SetDeadline(time.Now().Add(preambleTimeout))
 	p, ok := w.acceptPreamble(c)
@@ -325,7 +330,7 @@ func (w *Wire) acceptPreamble(c *wireConn) (Purpose, bool) {
 }
 
 // handshakeFailure returns the reason to log for a failed TLS handshake. It is one of a few
-// fixed strings, regardless of the content of the peer's certificate.
+// fixed strings, because logging is rate-limited per distinct message.
 func handshakeFailure(err error) string {
 	const failed = "the TLS handshake failed"
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
@@ -362,9 +367,9 @@ func (w *Wire) checkPreamble(p preamble, cert *x509.Certificate) (replyStatus, e
 	return statusOK, nil
 }
 
-// logRefusal logs why a connection was refused. Each reason is a separate message, so that
-// sampling a frequent one does not hide the others. It returns the failure result of
-// acceptPreamble.
+// logRefusal logs why a connection was refused. The reason is part of the message, so that
+// rate-limiting a frequent reason does not hide the others. It always returns 0, false, for
+// acceptPreamble to pass on.
 func (w *Wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.Field) (Purpose, bool) {
 	if w.ctx.Err() == nil {
 		w.refusals.Warn("refused a connection: "+reason, append(fields, zap.Stringer("remote", c.RemoteAddr()), zap.Error(err))...)
@@ -372,9 +377,9 @@ func (w *Wire) logRefusal(c *wireConn, reason string, err error, fields ...zap.F
 	return 0, false
 }
 
-// Dial connects to a node for a purpose. It gives up when ctx is done or after 10 s, even if
-// the peer hangs. The error may be ErrInsecure, ErrCertificate, ErrOtherNode, ErrOtherCluster,
-// or net.ErrClosed after Close.
+// Dial opens a connection to a node for protocol p (raft or HTTP calls). It gives up when ctx
+// is done or after 10 s, even if the peer hangs. The error may be ErrInsecure, ErrCertificate,
+// ErrOtherNode, ErrOtherCluster, or net.ErrClosed after Close.
 func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, error) {
 	ctx, cancel := w.newDialContext(ctx)
 	defer cancel()
@@ -388,7 +393,8 @@ func (w *Wire) Dial(ctx context.Context, node string, p Purpose) (net.Conn, erro
 	return c, nil
 }
 
-// newDialContext returns a context for one dial that is also cancelled when the wire closes.
+// newDialContext returns a child context of ctx that ends after dialTimeout or when w is
+// closed.
 func (w *Wire) newDialContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	ctx, end := context.WithCancelCause(ctx)
@@ -401,7 +407,8 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	if err != nil {
 		return nil, err
 	}
-	// Check the address after name resolution and before any data is sent.
+	// Without TLS only loopback addresses may be allowed. Check that after name resolution and
+	// before any data is sent.
 	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkPlaintext(resolved) }}
 	raw, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -414,7 +421,9 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	interrupt := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	err = c.sendPreamble(ctx, preamble{p, w.cfg.Cluster, w.cfg.Node, node}, address)
 	if !interrupt() && err == nil {
-		err = context.Cause(ctx) // the expired deadline makes the connection unusable
+		// ctx ended just as the handshake succeeded. That set a deadline in the past, so the
+		// connection is unusable.
+		err = context.Cause(ctx)
 	}
 	if err != nil {
 		_ = c.Close()
