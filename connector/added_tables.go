@@ -22,13 +22,14 @@ import (
 // stored state snapshots at its next start, or that its snapshots exclude. A nil previous
 // filter is unknown, which is an error if the result depends on it.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
-	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied() // such a snapshot resumes with its original tables
+	// An unfinished snapshot resumes with its original table list, so it omits added tables.
+	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied()
 	startsWithSnapshot := stored.Position.IsZero() || stored.Schema != 0 && !unfinished && cfg.Snapshot.Copies(true, false)
 	if startsWithSnapshot {
 		return nil, nil, nil
 	}
 	if previous == nil {
-		return nil, nil, errors.New("the connector resumes from a stored position, and its previous table lists are unknown")
+		return nil, nil, errors.New("the connector resumes from a stored position, and its previous include and exclude lists are unknown")
 	}
 	srv, err := source.Dial(ctx, cfg.Source())
 	if err != nil {
@@ -56,9 +57,9 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 }
 
 // snapshotCommands returns the shell commands that snapshot tables: incrementally if that is
-// possible, otherwise with a blocking snapshot. It skips tables with a statement in
-// snapshot.select.statement.overrides, because a signal would publish the rows that the
-// statement excludes.
+// possible, otherwise with a blocking snapshot. It skips tables listed in
+// snapshot.select.statement.overrides, because a snapshot requested by a signal ignores the
+// override and would publish the rows that it excludes.
 func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schema.Table) (commands []string) {
 	const perCommand = 250 // Linux limits an argument to 128 KiB
 	hasWatermarks := cfg.Signals.Table != schema.ID{}
@@ -87,9 +88,9 @@ func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schem
 // addedDatabasesTimeout limits how long loadAddedDatabases delays a start.
 const addedDatabasesTimeout = 30 * time.Second
 
-// loadAddedDatabases stores the table definitions of databases that the configuration has
-// begun to capture, if schema.history.internal.store.only.captured.* kept them out of the
-// history. Otherwise a signal could not snapshot such a table before its first change.
+// loadAddedDatabases stores the table definitions of newly captured databases. They are missing
+// from the schema history if schema.history.internal.store.only.captured.* is set. Without its
+// definition, a signal could not snapshot a table before the table's first change.
 func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 	if b.initial || b.snapshot != nil || s.trackerOptions() == nil || s.addedDatabasesChecked {
 		return nil
@@ -109,14 +110,18 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		}
 		b.state.Schema = b.tracker.Version()
 	}
-	s.addedDatabasesChecked = len(tables) == 0 // check again if this session may end before it commits the tables
+	// If tables were added, the next session checks again, because this one may end before it
+	// commits them.
+	s.addedDatabasesChecked = len(tables) == 0
 	return nil
 }
 
-// readAddedDatabases returns the definitions of the tables in databases that have a captured
-// table and no known one. It omits tables that DDL after the start position may have changed.
+// readAddedDatabases returns the table definitions of newly captured databases, which have a
+// captured table but no table in b.tracker. It omits tables that DDL after the start position
+// may have changed.
 func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
-	srv, err := source.Dial(ctx, s.cfg.Source()) // a timeout must not break the session's connection
+	// Use a separate connection, so that a timeout does not break the session's connection.
+	srv, err := source.Dial(ctx, s.cfg.Source())
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +130,7 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 	for _, t := range b.tracker.Tables() {
 		known[t.ID.Database] = known[t.ID.Database] || !s.cfg.Filter.Signals(t.ID)
 	}
-	// The first pass only lists the tables.
+	// This Load only collects database names: its filter rejects every table.
 	added := map[string]bool{}
 	err = schema.Load(ctx, srv, newTracker(s.info, schema.WithFilter(func(id schema.ID) bool {
 		if !known[id.Database] && publishesRows(s.cfg.Filter, id) {
@@ -147,7 +152,7 @@ func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*sch
 		return nil, err
 	}
 	if !b.isSameServer(end) {
-		return nil, fmt.Errorf("server %s answered instead of %s", end.ServerID, b.server)
+		return nil, fmt.Errorf("connected to server %s, but the connector started on server %s", end.ServerID, b.server)
 	}
 	tables := loaded.Tables()
 	_, err = s.firstDDL(ctx, b, end.Position, func(d schema.DDL) bool {

@@ -17,11 +17,11 @@ import (
 )
 
 // A blocking snapshot reads rows while streaming is paused. The stream stops after the signal.
-// The session opens a view and then streams to a position after every transaction that the view
-// may contain. Rows that changed in between have then been streamed, and all other rows are the
-// same at that position as in the view. The snapshot publishes each of those rows once at that
-// position, and streaming resumes from it. After a crash the remaining rows are read at a later
-// position, so earlier views need not be stored.
+// The session opens a consistent read view and then streams past every transaction that the
+// view may contain. Rows that changed in between have then been streamed, and all other rows
+// are the same at the new stream position as in the view. The snapshot publishes each unchanged
+// row once at that position, and streaming resumes from there. After a crash the remaining rows
+// are read in a new view, so the positions of earlier views need not be stored.
 
 // runBlockingSnapshots takes the requested blocking snapshots in order and leaves the resulting
 // state in s.at. The snapshot delay applies to each, as it does to the initial snapshot.
@@ -41,8 +41,9 @@ func (s *session) runBlockingSnapshots(ctx context.Context) error {
 	return nil
 }
 
-// runNextBlockingSnapshot takes the first requested snapshot, or aborts it if it cannot
-// succeed. After concurrent DDL it only advances s.at, so that the caller can retry.
+// runNextBlockingSnapshot takes the first requested blocking snapshot, or aborts it if it
+// cannot succeed. If DDL runs while the read view is being opened, it returns nil and leaves
+// the request pending, so that the caller retries.
 func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	srv, err := source.Dial(ctx, s.cfg.Source())
 	if err != nil {
@@ -90,7 +91,7 @@ func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error 
 	return s.out.Commit(ctx, s.at.state)
 }
 
-// openBlockingView opens a view for the requested blocking snapshot.
+// openBlockingView opens a consistent read view for the first requested blocking snapshot.
 func (s *session) openBlockingView(ctx context.Context, srv *source.Server, info source.ServerInfo) (*snapshotPlan, error) {
 	request := s.at.state.Signals.Asked()
 	var captured []schema.ID
@@ -173,9 +174,9 @@ func blockingQueries(request *event.Blocking) func(schema.ID) string {
 	}
 }
 
-// validateStatements has the server validate the SELECT statements of the unfinished tables. It
-// uses a connection without multi-statement support, which the snapshot's connections have
-// enabled.
+// validateStatements has the server validate the signal's SELECT statements for the tables that
+// are still to be read. It uses a separate connection that rejects multi-statement queries,
+// because the snapshot's own connections would run them.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
 	query := blockingQueries(request)
 	if !slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
@@ -198,7 +199,8 @@ func (s *session) validateStatements(ctx context.Context, request *event.Blockin
 	return nil
 }
 
-// publishBlockingSnapshot publishes the rows of the view at the current stream position.
+// publishBlockingSnapshot publishes the rows of the open blocking snapshot, labelled with the
+// binlog position at which streaming paused.
 func (s *session) publishBlockingSnapshot(ctx context.Context) error {
 	request := *s.at.state.Signals.Asked()
 	if s.at.lastTxn != nil {
@@ -237,7 +239,7 @@ func (plan *snapshotPlan) hasTable(id schema.ID) bool {
 }
 
 // blockingMeta returns the source metadata for the rows of a blocking snapshot. As in Debezium,
-// it names the preceding transaction.
+// it contains the GTID and thread ID of the last transaction before the snapshot.
 func (v *view) blockingMeta(at event.Position, request *event.Blocking) event.Meta {
 	if at.File == "" {
 		at = v.high.Position
@@ -266,7 +268,7 @@ func shouldAbortSnapshot(ctx context.Context, err error) bool {
 	if ctx.Err() != nil || isOwnershipLost(err) || errors.Is(err, source.ErrAccess) {
 		return false
 	}
-	if isSelectError(err) { // the table itself has already been checked
+	if isSelectError(err) { // the signal's SELECT is at fault, not the table
 		return isInvalidSelect(err)
 	}
 	_, retryable := classifyError(err)

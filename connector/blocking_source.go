@@ -87,8 +87,9 @@ func (s *boundedSource) Next(ctx context.Context) (event.Item, error) {
 	return item, err
 }
 
-// snapshotChanges tracks the effect of streamed DDL on a pending snapshot. After DDL, the
-// stream may contain all of a table's rows, or the table's key order may have changed.
+// snapshotChanges tracks the effect of streamed DDL on a pending blocking snapshot. A table
+// that was dropped, created or truncated no longer needs a snapshot, and a table whose key
+// order changed must be read again from its first row.
 type snapshotChanges struct {
 	signals  *event.Signals
 	progress *event.Progress             // the progress before streaming; nil if the snapshot has not started
@@ -123,8 +124,9 @@ func (f *snapshotChanges) recordDDL(changes []schema.Change) {
 	}
 }
 
-// updateSignals returns the signal state after a transaction. set is the state in the
-// transaction's commit, or nil.
+// updateSignals returns the signal state to commit with a transaction, with the blocking
+// snapshot's progress adjusted for DDL. Its argument is the signal state that the commit
+// already carries, or nil.
 func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if set != nil {
 		f.signals = set
@@ -139,11 +141,12 @@ func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	return f.signals.WithAsked(&request)
 }
 
-// blockingRows is the source for a blocking snapshot. It stores the snapshot's progress in the
-// signal state.
+// blockingRows wraps the row source of a blocking snapshot. It stores the snapshot's progress
+// with the pending request in State.Signals, because State.Snapshot belongs to the initial
+// snapshot.
 type blockingRows struct {
 	Source
-	state       event.State // the state at which streaming paused
+	state       event.State // the connector state at which streaming paused
 	request     event.Blocking
 	shouldAbort func(error) bool // reports whether an error aborts only the snapshot
 	remaining   []event.Item     // the items still to return after an abort
@@ -163,18 +166,19 @@ func (s *blockingRows) Next(ctx context.Context) (event.Item, error) {
 	return s.translateItem(s.Source.Next(ctx))
 }
 
-// Poll implements [event.Poller], so that the snapshot is treated as a backlog.
+// Poll implements [event.Poller], so that the pipeline batches snapshot rows and combines their
+// commits.
 func (s *blockingRows) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
 	if s.ended {
-		return nil, false, nil // Next returns the rest without waiting
+		return nil, false, nil // Next returns s.remaining without blocking
 	}
 	item, more, err := event.Poll(ctx, s.Source, deadline)
 	item, err = s.translateItem(item, err)
 	return item, more && !s.ended, err
 }
 
-// translateItem moves the progress of a commit into the signals, and turns an error that ends
-// the snapshot into a notification.
+// translateItem moves the snapshot progress from Commit.Snapshot to Commit.Signals. It replaces
+// an error that aborts only the snapshot with an ABORTED notification.
 func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, error) {
 	if err != nil && !errors.Is(err, io.EOF) && s.shouldAbort(err) {
 		s.ended, s.remaining = true, []event.Item{s.newCommit(nil)}
@@ -186,8 +190,8 @@ func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, er
 	return item, err
 }
 
-// newCommit returns a commit that stores p. If p is nil or complete, the commit removes the
-// snapshot from the state.
+// newCommit returns a commit that stores the snapshot progress p. If p is nil or complete, the
+// commit removes the snapshot request from the connector state.
 func (s *blockingRows) newCommit(p *event.Progress) event.Commit {
 	var next *event.Blocking
 	if p != nil && !p.Copied() {

@@ -13,23 +13,28 @@ import (
 	"cdcd/source"
 )
 
-// ErrUnavailable means that the store is unavailable, so the connector's owner is unknown.
+// ErrUnavailable means that the raft store is unavailable, so this node cannot confirm that it
+// should run the connector.
 var ErrUnavailable = errors.New("the cluster is unavailable")
 
 var (
-	// ErrUndecided means that a sink without transactions has delivered rows that were rolled back.
+	// ErrUndecided means that rows were published without Kafka transactions, and the server
+	// then rolled back their source transaction.
 	ErrUndecided = pipeline.ErrUndecided
-	// ErrUndoneSplit means that a split transaction was rolled back after its first part was committed.
+	// ErrUndoneSplit means that the server rolled back a source transaction that was being
+	// published in several Kafka transactions, after the first of them was committed.
 	ErrUndoneSplit = errors.New("a transaction was rolled back after part of it was published; it was split because it exceeded the Kafka transaction timeout; " +
 		"raise producer.override.transaction.timeout.ms, and choose where to resume with cdcd offsets reset")
 )
 
-// isOwnershipLost reports whether err means that another process owns the connector.
+// isOwnershipLost reports whether err means that the connector is no longer assigned to this
+// process.
 func isOwnershipLost(err error) bool {
 	return errors.Is(err, offsets.ErrStaleGeneration) || errors.Is(err, offsets.ErrNotPlaced)
 }
 
-// classifyError returns the class of a session's error and whether a new session may succeed.
+// classifyError returns the class label of err for logs and metrics, and whether restarting the
+// connector's session may fix the error.
 func classifyError(err error) (class string, retryable bool) {
 	var network net.Error
 	var classified target.Error
@@ -55,7 +60,9 @@ func classifyError(err error) (class string, retryable bool) {
 	case errors.As(err, &classified):
 		return classified.Retry()
 	case errors.Is(err, source.ErrAccess), errors.Is(err, source.ErrTLS), errors.Is(err, source.ErrRefused), errors.Is(err, errUnresolved):
-		return "login", true // a password, account lock or certificate may be about to change
+		// Retry, because a password or certificate may soon be rotated, or the account
+		// unlocked.
+		return "login", true
 	case errors.Is(err, source.ErrInClear), errors.Is(err, ErrAction), errors.Is(err, source.ErrInitial):
 		return "fatal", false
 	case errors.Is(err, binlog.ErrLogin), errors.Is(err, binlog.ErrRefused):

@@ -8,22 +8,23 @@ import (
 	"cdcd/event"
 )
 
-// commitLag tracks the age of the oldest change that has been read but not committed. For each
-// uncommitted transaction boundary it stores the time of the first change before it. It
-// outlives sessions, because changes stay pending until some session commits them.
+// commitLag tracks the age of the oldest change that has been read from the binlog but not
+// committed to the sink. It numbers the ends of source transactions (boundaries) and stores the
+// time of the first change before each uncommitted one. It is kept across sessions, because a
+// change stays pending until some session commits it.
 type commitLag struct {
-	open atomic.Bool // a change has been recorded since the last boundary
+	open atomic.Bool // a change was read since the last transaction end
 
 	mu           sync.Mutex       // guards the fields below
-	boundary     uint64           // the number of the last boundary
-	sessionStart uint64           // the number of the last boundary before this session
+	boundary     uint64           // sequence number of the last transaction end
+	sessionStart uint64           // the value of boundary when this session began
 	entries      []pendingChanges // in binlog order; entries before head are committed
 	head         int
 }
 
 // pendingChanges is a group of uncommitted changes.
 type pendingChanges struct {
-	boundary uint64 // the boundary that follows the changes
+	boundary uint64 // number of the transaction end after the changes
 	micros   int64  // the time of the first change
 }
 
@@ -40,7 +41,8 @@ func (l *commitLag) beginSession() {
 	l.open.Store(false)
 }
 
-// recordChange records the time of a change if it is the first after a boundary.
+// recordChange records the time of a change if it is the first since the last transaction
+// ended.
 func (l *commitLag) recordChange(micros int64) {
 	if l.open.Load() {
 		return
@@ -59,7 +61,8 @@ func (l *commitLag) recordChange(micros int64) {
 	l.entries = append(l.entries, pendingChanges{next, micros})
 }
 
-// nextBoundary records a transaction boundary and returns its number for the state.
+// nextBoundary records the end of a source transaction and returns its sequence number, which
+// is stored in State.Boundary.
 func (l *commitLag) nextBoundary() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,8 +84,9 @@ func (l *commitLag) recordCommit(s event.State) {
 	}
 }
 
-// recordIdle records that the server has no more events. If the session has read nothing by
-// then, the changes read by earlier sessions were already committed.
+// recordIdle is called when the server has no more binlog events. If this session has read
+// nothing, it started at the end of the binlog, so the entries left by earlier sessions were
+// committed and are discarded.
 func (l *commitLag) recordIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

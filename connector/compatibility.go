@@ -21,28 +21,30 @@ import (
 	"cdcd/sink/transform"
 )
 
-// compatChecker warns, before a captured table's next row, if DDL changes its serialized keys
-// or produces a schema that a registry would reject. It applies the default compatibility rules
-// and does not contact a registry.
+// compatChecker warns as soon as DDL changes the serialized record keys of a captured table, or
+// produces a schema that a schema registry would reject. It assumes the default compatibility
+// rules and does not contact a registry.
 type compatChecker struct {
 	log         *zap.Logger
 	capture     func(schema.ID) bool
 	transforms  transform.Chain
 	transformed *format.Encoder             // the encoder with transforms, which can add columns to a key
 	tables      map[schema.ID]*schema.Table // the last known definitions, including dropped tables
-	encoder     *format.Encoder             // the encoder without transforms; it compiles into the probes below
-	key, value  converterProbe
+	// encoder applies no transforms. The record structures that it compiles are captured by the
+	// key and value fields below.
+	encoder    *format.Encoder
+	key, value converterProbe
 }
 
 // converterProbe inspects the output of the key converter or the value converter.
 type converterProbe struct {
 	probePrinter
 	ids      fakeSchemaIDs
-	write    shape.Printer // the connector's printer, using the fake schema IDs
+	write    shape.Printer // the configured converter, with fake schema IDs
 	registry *registry.Config
 }
 
-// newCompatChecker returns a checker for tables, the definitions at the start of the stream.
+// newCompatChecker returns a checker that compares later DDL with the given table definitions.
 func newCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.Table, log *zap.Logger) (*compatChecker, error) {
 	f := &compatChecker{log: log, capture: cfg.Filter.Table, transforms: cfg.Format.Transforms, tables: map[schema.ID]*schema.Table{}}
 	for _, t := range tables {
@@ -88,7 +90,8 @@ func (n *fakeSchemaIDs) ID(_ context.Context, s registry.Schema) (int64, error) 
 	return n.known[s.Text], nil
 }
 
-// probePrinter is a printer that writes nothing and records the arguments of Compile.
+// probePrinter is a [shape.Printer] that serializes nothing. It saves the arguments of Compile,
+// which reveal the topic and structure of a table's records.
 type probePrinter struct {
 	json.Converter
 
@@ -102,8 +105,9 @@ func (n *probePrinter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Pro
 	return make([]*shape.Program, len(nodes)), nil
 }
 
-// checkChanges warns about the effects of a DDL statement on captured tables. A table that
-// replaces another, as in an online schema change, uses the same topic and is compared with it.
+// checkChanges warns if a DDL statement changes the record keys of a captured table or makes
+// its schema incompatible. A table that takes over another table's name, as in an online schema
+// change, is compared with the table that it replaces, because both use the same topic.
 func (f *compatChecker) checkChanges(changes []schema.Change) {
 	for _, ch := range changes {
 		switch ch.Kind {
@@ -122,17 +126,18 @@ func (f *compatChecker) checkChanges(changes []schema.Change) {
 	}
 }
 
-// recordLayout describes the records of a table.
+// recordLayout describes the topic, key and schemas of a table's Kafka records.
 type recordLayout struct {
 	topic        string
-	key          *shape.Schema   // nil if the records have no key
-	keyColumns   []int           // the table's columns that the key contains unchanged
-	sample       []byte          // a sample key, equal for tables whose keys serialize identically
+	key          *shape.Schema   // the key's schema; nil without a key
+	keyColumns   []int           // indexes of columns copied into the key
+	sample       []byte          // a serialized dummy key, to compare encodings
 	keys, values registry.Schema // the registry schemas; zero without a registry
 }
 
-// describeRecords returns the record layout of a table. It returns false if the layout depends
-// on row values or the table cannot be encoded; encoding a row reports that error.
+// describeRecords returns the topic, key and schemas of a table's records. It returns false if
+// they depend on row values or the table cannot be encoded. An encoding error is dropped here,
+// because the table's next row reports it.
 func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
 	f.key.nodes, f.value.nodes = nil, nil
 	if _, err := f.encoder.Plan(t); err != nil || len(f.value.nodes) == 0 {
@@ -172,8 +177,9 @@ func (s *converterProbe) encodeSample(topic string, of *shape.Schema) ([]byte, r
 	return write(nil, &v), s.ids.last, nil
 }
 
-// sampleValue returns a value that is equal for two schemas if they serialize a row
-// identically. Numbers depend on the logical type, such as microseconds.
+// sampleValue returns a dummy value of schema s, for checking whether two schemas serialize
+// identically. Numbers are derived from the logical type, so that a change from milliseconds to
+// microseconds, for example, changes the result.
 func sampleValue(s *shape.Schema) shape.Value {
 	n := int64(1)
 	if s.Name != "" {
@@ -220,8 +226,8 @@ func (f *compatChecker) compareTables(before, now *schema.Table) {
 		zap.Stringer("table", now.ID), zap.Strings("columns", differingFields(old.key, next.key)), zap.String("fix", keyChangeFix(old.key, next.key, now)))
 }
 
-// keyChangeFix returns advice on how to keep the old keys or, failing that, the order of a
-// row's changes.
+// keyChangeFix returns advice for a table whose record keys changed: how to restore the old
+// keys or, if that is impossible, how to consume each row's changes in order.
 func keyChangeFix(old, next *shape.Schema, t *schema.Table) string {
 	former := fieldNames(old)
 	dropped := slices.ContainsFunc(former, func(name string) bool {

@@ -12,16 +12,17 @@ import (
 	"cdcd/source"
 )
 
-// unloggedReasons are the label values of cdcd_unlogged_changes_total. They are exported
-// from the start, because increase() misses the first value of a new series.
+// unloggedReasons are the label values of cdcd_unlogged_changes_total. Each series is created
+// at startup with the value 0, because PromQL's increase() misses the first value of a new
+// series.
 var unloggedReasons = []string{
 	"drop_partition", "truncate_partition", "exchange_partition", "convert_partition", "convert_table",
 	"discard_tablespace", "import_tablespace", "truncate_table", "drop_table", "drop_database", "rename_table",
 }
 
-// warningTracker is the tracker of a stream. It warns of DDL that changes the rows of captured
-// tables without row events. It embeds the concrete type, because binlog also uses methods
-// that [binlog.Tables] lacks.
+// warningTracker wraps the schema tracker and warns of DDL, such as DROP PARTITION, that
+// changes the rows of captured tables without row events. It embeds the concrete type, because
+// package binlog also uses methods that [binlog.Tables] lacks.
 type warningTracker struct {
 	*schema.Tracker
 	c    *Connector
@@ -80,7 +81,8 @@ func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
 	return vacated
 }
 
-// warnUnloggedChanges counts the changes of captured tables, and logs at most maxLoggedNames.
+// warnUnloggedChanges reports the captured tables whose rows a DDL statement changed without
+// row events. It counts all of them in a metric and logs at most maxLoggedNames.
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
 	cfg, log := &w.c.cfg, w.c.deps.Logger
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
@@ -96,7 +98,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 		}
 	}
 	if more := len(changes) - maxLoggedNames; more > 0 {
-		log.Warn("the statement changed more tables without row events", zap.Int("count", more),
+		log.Warn("a statement changed the rows of more tables without row events; these tables are not logged individually", zap.Int("count", more),
 			zap.String("operation", changes[0].Operation), zap.String("position", position))
 	}
 }
@@ -109,7 +111,7 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 	case ch.Adds:
 		return missing, "snapshot the table with an execute-snapshot signal"
 	case ch.Operation == "RENAME TABLE":
-		return "consumers keep the rows under the old name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
+		return "consumers keep the rows that were published under the old table name", "delete the stale rows in the consumers, and snapshot the table under its new name if it is captured"
 	case ch.Operation == "TRUNCATE TABLE":
 		return stale, "delete the stale rows in the consumers; set skipped.operations=none to publish future truncations"
 	}

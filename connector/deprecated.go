@@ -14,7 +14,7 @@ import (
 	"cdcd/source"
 )
 
-// These have moved.
+// These TLS modes have moved to package source.
 //
 // Deprecated: use the same names in package source.
 const (
@@ -25,7 +25,7 @@ const (
 	TLSVerifyFull = source.TLSVerifyFull
 )
 
-// These have moved.
+// These errors have moved to package source.
 //
 // Deprecated: use the same names in package source.
 var (
@@ -329,8 +329,8 @@ type Grouper interface {
 	CommitWithNext(ctx context.Context, s event.State) error
 }
 
-// Historian is a Sink that stores table versions with the records, so that a lost store can be
-// rebuilt.
+// Historian is a Sink that stores the schema history with the records, so that the history can
+// be restored if raft loses it.
 //
 // Deprecated: implement [target.Transactional].
 type Historian interface {
@@ -340,7 +340,8 @@ type Historian interface {
 	Tables(ctx context.Context) ([]target.TableRecord, error)
 }
 
-// Splitter is a Sink that can split a source transaction that would exceed its timeout.
+// Splitter is a Sink that can commit a source transaction in parts, to stay within the Kafka
+// transaction timeout.
 //
 // Deprecated: implement [target.Transactional].
 type Splitter interface {
@@ -357,8 +358,10 @@ type Atomic interface {
 	Abort(ctx context.Context) error
 }
 
-// adaptSink completes a sink that implements only some of the deprecated interfaces. It also
-// reports whether records and states are written atomically, which the result's type does not show.
+// adaptSink converts s to a [target.Sink], with defaults for the methods that an older
+// implementation lacks. It also reports whether s commits records and positions atomically. A
+// type assertion cannot determine that, because the adapter always implements
+// [target.Transactional].
 func adaptSink(s Sink) (_ target.Sink, atomic bool) {
 	switch s := s.(type) {
 	case target.Transactional:
@@ -371,7 +374,8 @@ func adaptSink(s Sink) (_ target.Sink, atomic bool) {
 	return legacySink{s}, atomic
 }
 
-// legacySink forwards each optional method if the sink has it.
+// legacySink adapts an older sink to [target.Transactional]. Each method calls the sink's own
+// method if there is one, and otherwise uses a default.
 type legacySink struct{ Sink }
 
 var _ target.Transactional = legacySink{}
@@ -418,7 +422,7 @@ func (l legacySink) Tables(ctx context.Context) ([]target.TableRecord, error) {
 
 func (l legacySink) Abort(context.Context) error { return l.Close() }
 
-// Encoder compiles plans; *format.Encoder implements it.
+// Encoder compiles the record encoding of a table; *format.Encoder implements it.
 //
 // Deprecated: nothing in this package accepts an Encoder.
 type Encoder interface {

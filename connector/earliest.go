@@ -33,13 +33,14 @@ func (s *session) earliestStartPoint(ctx context.Context, state event.State) (*s
 	}, nil
 }
 
-// lazyTables loads table definitions on first use. It deliberately exposes only
-// [binlog.Tables]: the tables affected by an old statement-format change cannot be determined,
-// and such a change must not prevent inspecting the rest of the binlog.
+// lazyTables loads table definitions from the server on first use. It embeds the
+// [binlog.Tables] interface to hide the tracker's other methods, so that an old
+// statement-format change, whose affected tables cannot be determined, does not stop the
+// reading of the binlog.
 type lazyTables struct {
 	binlog.Tables
 	tracker *schema.Tracker
-	ctx     context.Context //nolint:containedctx // the session's context; Resolve takes none
+	ctx     context.Context //nolint:containedctx // Resolve has no context parameter
 	srv     schema.Querier
 }
 

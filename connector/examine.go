@@ -16,12 +16,12 @@ import (
 
 // CheckResult is the result of checking one system that a connector depends on.
 type CheckResult struct {
-	Part string // server, kafka or schema registry
+	Part string // the system: "server", "kafka" or "schema registry"
 	target.Report
 }
 
-// ExamineWith runs the checks of a connector's start on its server, its target and its schema
-// registries. It changes nothing.
+// ExamineWith runs a connector's startup checks against its database server, its target (such
+// as Kafka) and its schema registries. It changes nothing.
 func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []CheckResult {
 	server, tables := examineServer(ctx, cfg)
 	all := []CheckResult{{"server", server}}
@@ -57,7 +57,8 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	r.Found = append(r.Found, found...)
 	r.Facts = append([]string{fmt.Sprintf("%s %s is reachable at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))
-	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) { // only a warning, because the snapshot may already be complete
+	// The missing privilege is only a warning, because the snapshot may already be complete.
+	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) {
 		r.Found = append(r.Found, event.Finding{
 			Text: fmt.Sprintf("%s lacks the %s privilege, which is needed to block writes briefly at the start of a snapshot", info.Account, source.PrivilegeReload),
 			Fix:  fmt.Sprintf("GRANT %s ON *.* TO %s;", source.PrivilegeReload, info.Account),
@@ -130,7 +131,7 @@ func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed b
 		return r.topic, r.key != nil
 	}
 	topic, err := f.encoder.Topic(t)
-	if err != nil { // the table's first row stops the connector with this error
+	if err != nil { // reported later, when a row of the table is encoded
 		return "", false
 	}
 	return topic, f.encoder.Keyed(t)

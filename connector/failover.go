@@ -17,9 +17,9 @@ func (b *startPoint) isSameServer(info source.ServerInfo) bool {
 	return info.ServerID == b.server && (b.instance == "" || info.Instance == b.instance)
 }
 
-// mayLag reports whether the server may differ from the one on which pos was read, and so may
-// receive missing transactions later. Equal IDs do not rule that out: Galera nodes share a
-// server_id, and a replacement server may reuse one.
+// mayLag reports whether the connected server may be a lagging replica of the one on which pos
+// was read, so that transactions it lacks may still arrive. Equal server IDs do not rule that
+// out: Galera nodes share a server_id, and a replacement server may reuse one.
 func (s *session) mayLag(info source.ServerInfo, pos event.Position) bool {
 	return pos.Server != info.ServerID || info.Galera || s.instanceChanged(info)
 }
@@ -58,7 +58,8 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 	if err != nil {
 		return pos, err
 	}
-	// The previous owner may have read further between the inspection and the takeover.
+	// Refresh info if pos may be ahead of it: the node that previously ran the connector may
+	// have kept reading the binlog after info was queried.
 	if !hasOffset || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
 		if err := errors.Join(source.InspectBinlogEnd(ctx, srv, &info), source.InspectGTIDSets(ctx, srv, &info)); err != nil {
 			return pos, fmt.Errorf("inspect the server: %w", err)
@@ -81,9 +82,10 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 	return pos, nil
 }
 
-// adaptGTIDSet adapts a position's GTID set to another server if gtid.source.* excludes some
-// sources. Purged transactions of excluded sources are treated as read only if their rows are
-// not published; otherwise they still stop the connector.
+// adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
+// GTID sources. Transactions of excluded sources that the new server has purged are marked as
+// read, but only if their rows would not be published. Otherwise the purged transactions stop
+// the connector.
 func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, nil

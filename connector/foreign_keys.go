@@ -20,25 +20,30 @@ import (
 	"cdcd/source"
 )
 
-// cascadeCheckDelay lets a session open its own connections first, and combines the checks
-// for a series of DDL statements.
+// cascadeCheckDelay postpones the check for cascading foreign keys, so that a starting
+// connector opens its main connections first and a series of DDL statements causes only one
+// check.
 const cascadeCheckDelay = time.Second
 
-// cascadingKeys holds the result of [schema.CascadingKeys] for each table.
+// cascadingKeys maps a table to descriptions of its cascading foreign keys.
 type cascadingKeys map[schema.ID][]string
 
-// cascadeWatch reports the cascading foreign keys of captured tables. Table versions do not
-// contain foreign keys, so it queries the server: at the start of each session, and after DDL.
-// It uses its own goroutine and connection, because that takes seconds for thousands of tables.
+// cascadeWatch warns about the cascading foreign keys of captured tables. The schema history
+// does not contain foreign keys, so it queries the server at the start of each session and
+// after DDL. It uses its own goroutine and connection, because the queries take seconds for
+// thousands of tables.
 type cascadeWatch struct {
-	known cascadingKeys // the keys already reported; owned by the goroutine
+	// known holds the foreign keys already logged. Only the watchCascades goroutine modifies
+	// it.
+	known cascadingKeys
 
 	mu      sync.Mutex         // guards pending and wake
 	pending map[schema.ID]bool // tables to check
-	wake    chan struct{}      // nil if the session needs no checks
+	wake    chan struct{}      // wakes the checker; nil if it is not running
 }
 
-// watchCascades checks the captured tables, and any tables queued later, until stop is called.
+// watchCascades checks the captured tables, and any tables queued later, for cascading foreign
+// keys. It runs in the background until stop is called.
 func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (stop func()) {
 	w := &s.cascades
 	if !s.cfg.Snapshot.Streams() {
@@ -47,7 +52,7 @@ func (s *session) watchCascades(ctx context.Context, tables []*schema.Table) (st
 	}
 	wake := make(chan struct{}, 1)
 	w.reset(wake)
-	for id := range w.known { // the table may have been dropped
+	for id := range w.known { // recheck, in case the table was dropped
 		w.queueCheck(id)
 	}
 	w.queueCheck(capturedIDs(s.cfg.Filter, tables)...)
@@ -81,7 +86,8 @@ func (w *cascadeWatch) reset(wake chan struct{}) {
 	w.wake, w.pending = wake, map[schema.ID]bool{}
 }
 
-// queueCheck schedules a check of tables. It does not block.
+// queueCheck schedules a check of the given tables for cascading foreign keys. It does not
+// block.
 func (w *cascadeWatch) queueCheck(ids ...schema.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -106,7 +112,8 @@ func (w *cascadeWatch) takeQueued() []schema.ID {
 	return ids
 }
 
-// checkCascades reads the keys of tables, logs the new ones and updates the gauge.
+// checkCascades reads the cascading foreign keys of the given tables, logs the new ones and
+// updates the cdcd_cascading_foreign_keys gauge.
 func (s *session) checkCascades(ctx context.Context, ids []schema.ID) error {
 	if len(ids) == 0 {
 		return nil
@@ -162,7 +169,8 @@ func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID
 	return ids
 }
 
-// cascadeFindings describes the keys that are not known yet. It names at most maxLoggedNames.
+// cascadeFindings returns a warning for each cascading foreign key that is in the first map but
+// not in the second. Keys beyond maxLoggedNames are only counted.
 func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []event.Finding) {
 	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
@@ -187,15 +195,19 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 	return findings
 }
 
-// selectCandidates returns the tables that may have cascading keys whose changes are not logged.
+// selectCandidates returns the tables that may have foreign keys whose cascaded changes are
+// missing from the binlog.
 func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) ([]schema.ID, error) {
-	if info.LogsCascades { // a replica still misses cascades if its source does not log them, and cannot detect that
+	// This server logs cascaded changes, so tables need checking only if it is a replica: its
+	// source may not log them.
+	if info.LogsCascades {
 		if channels, err := q.Ask(ctx, "SHOW REPLICA STATUS"); err != nil || len(channels) == 0 {
 			return nil, err
 		}
 	}
-	// MariaDB hides this view's rows from an account that has only SELECT. Before MySQL 8.0,
-	// the view opens every table.
+	// Narrow a long list with information_schema.REFERENTIAL_CONSTRAINTS, but only on MySQL 8.0
+	// and later. Older releases open every table for that query, and MariaDB returns no rows to
+	// an account that has only SELECT.
 	if info.Flavor != event.MySQL || !info.Release.AtLeast(8, 0, 0) || len(ids) <= cascadeBatchSize {
 		return ids, nil
 	}
@@ -211,8 +223,9 @@ func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerI
 // cascadeBatchSize is the number of table definitions that are read in one round trip.
 const cascadeBatchSize = 128
 
-// readCascadingKeys returns an entry for each table that it could check, even with an error.
-// It omits the keys if the server logs all cascaded changes, or the table no longer exists.
+// readCascadingKeys returns the cascading foreign keys of the given tables. Even after an
+// error, the map has an entry for each table that was checked. The entry is nil if the server
+// logs all cascaded changes, or the table no longer exists.
 func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
 	found := cascadingKeys{}
 	candidates, err := selectCandidates(ctx, q, info, ids)
@@ -222,7 +235,7 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 	for _, id := range ids {
 		found[id] = nil
 	}
-	for _, id := range candidates { // a candidate gets its entry only after it has been read
+	for _, id := range candidates { // readBatch adds these back once it has read them
 		delete(found, id)
 	}
 	var denied error
@@ -230,7 +243,7 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 		if found.readBatch(ctx, q, batch...) == nil {
 			continue
 		}
-		for _, id := range batch { // one table fails the whole batch
+		for _, id := range batch { // retry one by one to find the failing table
 			switch err := found.readBatch(ctx, q, id); {
 			case source.IsNoSuchTable(err):
 				found[id] = nil
@@ -244,7 +257,7 @@ func readCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 	return found, denied
 }
 
-// readBatch adds the keys of tables in one round trip.
+// readBatch reads the cascading foreign keys of the given tables into k, in one round trip.
 func (k cascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...schema.ID) error {
 	statements := make([]string, len(ids))
 	for i, id := range ids {

@@ -14,11 +14,11 @@ import (
 // loggingGap is a server setting that keeps changes to captured tables out of the binlog.
 type loggingGap struct {
 	event.Finding
-	// disproved reports whether a logged change in a database shows that the gap does not
-	// apply.
+	// disproved reports whether a binlog change in the given database proves that the warning
+	// about this setting is a false alarm.
 	disproved func(database string) bool
-	// intended is set if the gap is presumably deliberate: the connector has no include list,
-	// and the server logs some of the databases.
+	// intended is set if the databases are presumably kept out of the binlog on purpose: the
+	// connector has no include list, and the server logs some other captured database.
 	intended bool
 }
 
@@ -72,5 +72,5 @@ func unloggedDatabases(info source.ServerInfo, filter *config.Filter, tables []*
 	return slices.Compact(ignored), logged
 }
 
-// maxListedDatabases limits the number of databases in a finding.
+// maxListedDatabases limits the number of database names in one warning.
 const maxListedDatabases = 10

@@ -12,19 +12,24 @@ import (
 	"cdcd/source"
 )
 
-// handover filters the stream after a snapshot that used several views. The stream starts at
-// the first view. For each key, handover skips the transactions that the view of that key's row
-// already contained.
+// handover removes duplicates from the stream after a snapshot that was resumed and therefore
+// read its rows in several consistent read views. The stream starts at the binlog position of
+// the first view. A change is skipped if the snapshot read its row in a view that already
+// contained the change.
 type handover struct {
 	Source
-	dial func(context.Context) (*source.Server, error) // opens a connection for comparing keys
+	dial func(context.Context) (*source.Server, error) // connects to the server to compare row keys
 
-	progress *event.Progress      // nil once the stream has passed all views
-	covers   []binlog.ExecutedSet // the transactions that each view contains
+	// progress describes the finished snapshot. It is nil once the stream has passed the binlog
+	// positions of all its read views.
+	progress *event.Progress
+	covers   []binlog.ExecutedSet // the transactions visible in each read view
 	tables   map[schema.ID][]event.Part
-	inView   []bool // for each view, whether it contains the current transaction
-	server   *source.Server
-	ready    []event.Item
+	// inView[i] reports whether the current transaction was visible in the snapshot's read view
+	// i.
+	inView []bool
+	server *source.Server
+	ready  []event.Item
 }
 
 // newHandover wraps the stream that follows the snapshot with progress p.
@@ -59,7 +64,8 @@ func (h *handover) Next(ctx context.Context) (event.Item, error) {
 	return item, nil
 }
 
-// Poll implements [event.Poller], once the stream has passed all views.
+// Poll implements [event.Poller]. It returns no item while changes are still being deduplicated
+// against the snapshot, so the caller uses Next.
 func (h *handover) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
 	if h.progress != nil || len(h.ready) > 0 {
 		return nil, false, nil
@@ -92,7 +98,7 @@ func (h *handover) handleItem(ctx context.Context, item event.Item) error {
 	return nil
 }
 
-// beginTransaction determines which views contain a transaction.
+// beginTransaction records in which of the snapshot's read views a transaction was visible.
 func (h *handover) beginTransaction(group string) error {
 	h.inView = make([]bool, len(h.covers))
 	for i, c := range h.covers {
@@ -127,7 +133,8 @@ func (h *handover) openSession(ctx context.Context) (snapshot.Session, error) {
 	return h.server, nil
 }
 
-// finishIfPassed discards the snapshot progress once the stream has passed every view.
+// finishIfPassed stops the deduplication once p is past the binlog position of every read view
+// of the snapshot.
 func (h *handover) finishIfPassed(p event.Position) error {
 	for _, c := range h.covers {
 		if done, err := c.PassedBy(p); !done || err != nil {

@@ -14,8 +14,9 @@ import (
 	"cdcd/source"
 )
 
-// newHeartbeats returns nil if heartbeats are off. A connector's first session writes one
-// immediately, as Debezium does after its snapshot.
+// newHeartbeats returns the pipeline's heartbeat settings, or nil if heartbeats are off. At a
+// connector's first start, a heartbeat is written immediately, as Debezium does after its
+// snapshot.
 func (s *session) newHeartbeats() *pipeline.Heartbeats {
 	cfg := s.cfg.Heartbeat
 	if cfg.Interval == 0 {
@@ -28,8 +29,8 @@ func (s *session) newHeartbeats() *pipeline.Heartbeats {
 	return h
 }
 
-// runWhenDue runs the action at each heartbeat. It runs concurrently with the stream, so a
-// statement that waits for a lock does not delay records.
+// runWhenDue runs heartbeat.action.query at each heartbeat. It runs concurrently with the
+// stream, so a statement that waits for a lock does not delay records.
 func (a *heartbeatAction) runWhenDue(ctx context.Context, due <-chan struct{}) error {
 	defer a.close()
 	for {
@@ -57,14 +58,14 @@ type heartbeatAction struct {
 // ErrAction means that heartbeat.action.query failed permanently.
 var ErrAction = errors.New("heartbeat.action.query: the server rejected the statement")
 
-// run executes the statement once if this process still owns the connector. The check is needed
-// because Kafka fences a previous owner but the database does not. A statement started before a
-// takeover may still complete. As in Debezium, a statement that can never succeed stops the
-// connector, and other failures are logged.
+// run executes heartbeat.action.query once, if the connector is still assigned to this process.
+// The check is needed because the database, unlike Kafka, does not fence a process that has
+// lost the connector. A statement that is already running may still complete. As in Debezium, a
+// statement that can never succeed stops the connector, and other failures are logged.
 func (a *heartbeatAction) run(ctx context.Context) error {
 	switch err := a.confirm(ctx); {
 	case errors.Is(err, ErrUnavailable):
-		a.log.Warn("skipping heartbeat.action.query: cannot confirm ownership because the cluster is unavailable", zap.Error(err))
+		a.log.Warn("skipping heartbeat.action.query: the cluster is unavailable, so this node cannot confirm that it should run the connector", zap.Error(err))
 		return nil
 	case err != nil:
 		return err

@@ -19,8 +19,8 @@ type Source interface {
 	Close() error
 }
 
-// Sink is the result of a [SinkOpener]. It should be a [target.Sink]; a sink that was written for
-// an earlier release is adapted to one.
+// Sink is the destination of a connector's records. Implementations should satisfy
+// [target.Sink]; an older one that has fewer methods is wrapped in an adapter.
 type Sink interface{ target.Writer }
 
 // Store persists a connector's position, ownership and table definitions. The cluster node
@@ -31,7 +31,8 @@ type Store interface {
 	History
 }
 
-// Clustered is the Store of a cluster, which may have nodes of an earlier release.
+// Clustered is implemented by a Store that is backed by a raft cluster. The connector uses it
+// to avoid features that nodes of an earlier release do not support.
 type Clustered interface {
 	// Cluster returns the cluster's name.
 	Cluster() string
@@ -44,18 +45,19 @@ type Ownership interface {
 	// Confirm returns nil if this process owns the connector. It always queries the store and
 	// never relies on a clock.
 	Confirm(ctx context.Context) error
-	// Session makes this process the connector's owner, so that writes of earlier owners are
-	// rejected. It returns a session number greater than all earlier ones and greater than
-	// above. It must be called before anything is stored.
+	// Session makes this process the connector's only writer, so that the store rejects writes
+	// of earlier processes. It returns a session number greater than all earlier ones and
+	// greater than its last argument. It must be called before anything is stored.
 	Session(ctx context.Context, p Producer, above uint64) (uint64, error)
 }
 
 // Positions stores a connector's progress.
 type Positions interface {
 	Load(ctx context.Context) (Stored, error)
-	// Mirror stores a state asynchronously. A later state may replace it before it is written.
+	// Mirror asynchronously stores a copy of a state that the sink has committed. A later state
+	// may replace it before it is written.
 	Mirror(s event.State)
-	// Flush waits until the last mirrored state is durable.
+	// Flush waits until the last state passed to Mirror is durable.
 	Flush(ctx context.Context) error
 }
 
@@ -78,9 +80,11 @@ var NoProducer = Producer{ID: -1, Epoch: -1}
 
 // Stored is the data that a store holds for a connector.
 type Stored struct {
-	State   event.State    // the last mirrored state, or the zero State
-	Writer  uint64         // the session that mirrored State
-	Fenced  bool           // Writer used Kafka transactions, so Kafka may hold a later state
+	State  event.State // the last stored state, or the zero State
+	Writer uint64      // the number of the session that stored State
+	// Fenced is set if the session that stored State used Kafka transactions, so the state
+	// topic may hold a later state.
+	Fenced  bool
 	Session uint64         // the latest session number
-	Tables  schema.Version // the latest table version
+	Tables  schema.Version // the latest version in the schema history
 }

@@ -13,10 +13,12 @@ import (
 	"cdcd/sink/target"
 )
 
-// chooseKeys decides which keys the session writes, records them in t.state and adapts the
-// encoder. It reports whether cdcd.key.compatibility changes the keys of the earlier sessions.
+// chooseKeys decides whether record keys are encoded as in Debezium or as in cdcd 0.2, stores
+// the choice in t.state and rebuilds the encoder if needed. It reports whether
+// cdcd.key.compatibility selects a different encoding than earlier sessions used.
 func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, err error) {
-	// Until the cluster is finalized, the next session may run on a node of release 0.2.
+	// Keep the stored key encoding until the cluster upgrade is finalized, because the
+	// connector may still move to a node that runs cdcd 0.2.
 	t.state.Keys = recordedKeys(t.known, t.last)
 	if store, ok := s.deps.Store.(Clustered); !ok || store.Level() >= offsets.Level3 {
 		earlier := cmp.Or(t.state.Keys, inferKeys(t.known, t.last))
@@ -34,7 +36,8 @@ func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, er
 	return changed, err
 }
 
-// switchFormat replaces the format with the configured one, or with its legacy variant.
+// switchFormat sets the session's record format to the configured one or, if legacy is true, to
+// the variant that encodes keys as cdcd 0.2 did.
 func (s *session) switchFormat(legacy bool) error {
 	s.cfg.Format = s.configured
 	if !legacy {
@@ -51,8 +54,8 @@ func (s *session) switchFormat(legacy bool) error {
 	return nil
 }
 
-// recordedKeys returns the key version that was stored last, or "" if there is none. last is
-// Kafka's state record, or nil.
+// recordedKeys returns the record key encoding that was most recently stored in raft or Kafka,
+// or "" if there is none. The second argument is the latest record in the state topic, or nil.
 func recordedKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	switch {
 	case last == nil:
@@ -63,10 +66,10 @@ func recordedKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	return cmp.Or(last.State.Keys, known.State.Keys)
 }
 
-// inferKeys returns the key version of a connector that has no recorded one: that of release
-// 0.2 if it has ever committed. A state alone does not prove that, because an operator may
-// have imported it. Table versions alone do not either, because they precede the first commit.
-// They outlast a reset, however.
+// inferKeys returns the record key encoding of a connector that has not stored one: that of
+// cdcd 0.2 if the connector has ever committed, and Debezium's otherwise. After an offset
+// reset, only a stored state and a schema history together prove a commit. An operator may have
+// imported the state, and the history is written before the first commit.
 func inferKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	if last != nil || known.State.Schema != 0 || known.Writer > 0 && known.Tables > 0 {
 		return event.LegacyKeys
@@ -74,12 +77,14 @@ func inferKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	return event.DebeziumKeys
 }
 
-// keysAfterReset returns the key version for a state that an operator stores. It marks a
-// connector that has never run. Otherwise a crash during its first start would leave a state
-// and table versions, as a reset of an old connector does.
+// keysAfterReset returns the record key encoding to store with an offset reset. For a connector
+// that has never run, it explicitly selects Debezium's encoding. Otherwise, after a crash
+// during the first start, inferKeys would mistake the connector for one created by cdcd 0.2.
 func (s Offsets) keysAfterReset() event.KeyVersion {
 	if s.Unread != nil && s.Delivery != config.Disabled {
-		return s.Raft.State.Keys // the next session can read Kafka's record
+		// The state topic is unreadable now, so leave the decision to the connector's next
+		// start.
+		return s.Raft.State.Keys
 	}
 	return cmp.Or(recordedKeys(s.Raft, s.Kafka.Last), inferKeys(s.Raft, s.Kafka.Last))
 }

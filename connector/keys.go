@@ -15,20 +15,20 @@ import (
 	"cdcd/sink/shape"
 )
 
-// maxListedColumns is how many columns a key finding names.
+// maxListedColumns limits the number of column names in a warning about record keys.
 const maxListedColumns = 10
 
 // examineKeys returns the findings about the record keys of the captured tables.
 func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
 	checker, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
-		return nil // the session and targetNeeds report the same error
+		return nil // reported when the connector or the Kafka check runs
 	}
 	return checker.keyFindings(tables...)
 }
 
-// keyFindings returns one finding for each reason why a row may have two keys, or two rows
-// one key.
+// keyFindings returns warnings about columns that can give one row two different record keys,
+// or two rows the same record key. There is one warning for each cause.
 func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Finding) {
 	var snapshot, text, adjusted, defaults []string
 	for _, t := range tables {
@@ -47,10 +47,10 @@ func (f *compatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 	}
 	const twoKeys = "a row can have one key in a snapshot and another in the stream, because of these key columns"
 	add(snapshot, twoKeys, "set cdcd.snapshot.keys.as.streamed=true")
-	add(text, twoKeys, "choose other key columns in message.key.columns or in the transform")
+	add(text, twoKeys, "choose other key columns in message.key.columns, or in the transform that sets the record key")
 	add(adjusted, "two rows can have the same key, because years below 100 are written as 1970 to 2069 in these key columns",
 		"set enable.time.adjuster=false if these columns can hold such years")
-	add(defaults, "the connector keeps the keys of release 0.2, so the default of these columns is published in hex instead of as text",
+	add(defaults, "the connector encodes record keys as cdcd 0.2 did, so the default value of these columns is published in hex instead of as text",
 		"set cdcd.key.compatibility=debezium; existing keys may then change or move to other partitions")
 	return found
 }
@@ -64,8 +64,8 @@ func (f *compatChecker) keyHazards(t *schema.Table) format.KeyHazards {
 	return f.transformed.KeyHazards(t, added)
 }
 
-// warnKeys logs the key findings of a table version that its previous version did not
-// have. before is nil for a new table.
+// warnKeys logs the record key warnings that apply to a table's new definition but not to its
+// old one. The old definition is nil for a new table.
 func (f *compatChecker) warnKeys(before, now *schema.Table) {
 	found := f.keyFindings(now)
 	if len(found) == 0 {
@@ -86,7 +86,8 @@ func appendColumnNames(names []string, t *schema.Table, columns []int) []string 
 	return names
 }
 
-// columnsOf returns the table columns that a node contains unchanged.
+// columnsOf returns the indexes of the table columns whose values appear unchanged in the
+// record part n.
 func columnsOf(n *shape.Node) (columns []int) {
 	if c, ok := n.Source.(*shape.Column); ok {
 		return []int{c.Index}

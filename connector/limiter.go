@@ -18,7 +18,7 @@ type Limiter chan struct{}
 // NewLimiter returns a Limiter that leaves half of the CPUs to the rest of the process.
 func NewLimiter() Limiter { return make(Limiter, max(1, runtime.GOMAXPROCS(0)/2)) }
 
-// permit is one connector's use of a Limiter.
+// permit tracks whether one connector holds a slot of a Limiter.
 type permit struct {
 	limiter Limiter
 	held    atomic.Bool
@@ -46,18 +46,19 @@ func (p *permit) acquire(ctx context.Context) error {
 	}
 }
 
-// release does nothing if the permit is not held.
+// release frees the Limiter slot, if p holds one.
 func (p *permit) release() {
 	if p.held.Swap(false) {
 		<-p.limiter
 	}
 }
 
-// yieldAfter is how long a query may take before its permit is released to another connector.
+// yieldAfter is how long a table definition query may run before the connector frees its
+// Limiter slot for another connector.
 const yieldAfter = time.Second
 
-// yieldingQuerier releases its permit while it waits for a slow query, so that a hung server
-// does not block other connectors.
+// yieldingQuerier frees its Limiter slot while it waits for a slow query, so that a hung server
+// does not keep other connectors from loading their tables.
 type yieldingQuerier struct {
 	schema.Querier
 	permit *permit

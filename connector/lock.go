@@ -17,8 +17,9 @@ import (
 	"cdcd/source"
 )
 
-// beginConsistent starts the view for the unfinished tables and reads the end of the binlog
-// before and after.
+// beginConsistent starts the snapshot's consistent read view, under a lock if
+// snapshot.locking.mode requires one. It records the binlog positions before and after, which
+// bound the position of the view.
 func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v *view, progress *event.Progress) error {
 	var err error
 	if v.low, err = srv.Inspect(ctx); err != nil {
@@ -40,9 +41,9 @@ func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v 
 	return v.readEndPosition(ctx, srv)
 }
 
-// readEndPosition reads the end of the binlog after the view has started. It checks for
-// prepared XA branches first, so a branch prepared before the view is either detected or
-// committed before this position.
+// readEndPosition queries the end of the binlog after the read view has started. It checks for
+// prepared XA transactions first, so one that was prepared before the view is either detected
+// or has committed before the queried position.
 func (v *view) readEndPosition(ctx context.Context, srv *source.Server) (err error) {
 	if err := source.CheckNonePrepared(ctx, srv); err != nil {
 		return err
@@ -77,11 +78,12 @@ func (v *view) beginMariaDB(ctx context.Context, srv *source.Server) (err error)
 	if err := errors.Join(source.InspectGTIDSets(ctx, srv, &v.low), v.readEndPosition(ctx, srv)); err != nil {
 		return err
 	}
-	v.high = high // keep the exact position that the connections reported
+	v.high = high // readEndPosition overwrote the exact position
 	return nil
 }
 
-// beginUnderLock starts the view while a lock blocks writes to the unfinished tables.
+// beginUnderLock starts the consistent read view while a lock blocks writes to the tables that
+// the snapshot has yet to read.
 func (o *viewOpener) beginUnderLock(ctx context.Context, srv *source.Server, v *view, mode config.Locking, progress *event.Progress) error {
 	lock, err := source.Dial(ctx, o.cfg.Source())
 	if err != nil {
@@ -141,7 +143,7 @@ func isPrivilegeError(err error) bool {
 	return source.HasCode(err, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR, mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR, mysql.ER_TABLEACCESS_DENIED_ERROR)
 }
 
-// lockTables locks the unfinished tables that still exist.
+// lockTables read-locks the tables that the snapshot has yet to read, skipping dropped ones.
 func lockTables(ctx context.Context, lock *source.Server, progress *event.Progress) error {
 	rows, err := lock.Query(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES")
 	if err != nil {

@@ -12,18 +12,18 @@ import (
 	"cdcd/connector/signal"
 )
 
-// ErrRevoked stops the connectors of a process that may no longer write. They stop without
-// flushing.
+// ErrRevoked is the cancellation cause for all connectors of a node that the cluster no longer
+// permits to run connectors. They stop without flushing.
 var ErrRevoked = errors.New("this node's permission to run connectors has expired")
 
-// errReplaced stops a connector whose job was removed or changed. The records in its sink are
-// still delivered.
+// errReplaced is the cancellation cause for a connector whose assignment to this node was
+// removed or changed. Its buffered records are still delivered.
 var errReplaced = errors.New("the connector's assignment to this node was removed or changed")
 
 // Job is the assignment of a connector to this node.
 type Job struct {
 	Name       string
-	Generation uint64 // the placement generation
+	Generation uint64 // the version of the connector's assignment to a node
 	Revision   uint64 // the configuration revision
 	Config     []byte // opaque data for the Manager's build function
 	// HandingOver means that another node is about to take the connector over. The job is not
@@ -32,19 +32,22 @@ type Job struct {
 	HandingOver bool
 }
 
-// sameAssignment reports whether a connector started for j also satisfies o.
+// sameAssignment reports whether j and o have the same connector name, generation and
+// configuration revision.
 func (j Job) sameAssignment(o Job) bool {
 	return j.Name == o.Name && j.Generation == o.Generation && j.Revision == o.Revision
 }
 
-// Run is the status of a job that is running or has stopped on its own.
+// Run is the status of a connector that is assigned to this node, whether it is running or has
+// stopped on its own.
 type Run struct {
 	Job
 	Status
 	LagSeconds       float64 // the age of the last event read; -1 unless running
 	CommitLagSeconds float64 // the age of the oldest uncommitted change; 0 if there is none
 	SourceBytes      uint64  // the size of the row events read by this process
-	// Stable reports that the connector has caught up, or has committed for a while.
+	// Stable reports that the connector has caught up with the binlog or has kept committing
+	// for a while, which shows that starting it does not crash the process.
 	Stable bool
 }
 
@@ -64,7 +67,7 @@ type Manager struct {
 type slot struct {
 	job       Job
 	connector *Connector // nil until the build succeeds
-	buildErr  error      // the build error
+	buildErr  error      // the error from creating the connector
 	cancel    context.CancelCauseFunc
 	stopping  bool // the connector was asked to stop
 	done      bool // the connector has stopped
@@ -80,8 +83,8 @@ func NewManager(ctx context.Context, build func(Job) (*Connector, error)) *Manag
 	return &Manager{build: build, newContext: newContext, slots: map[string]*slot{}}
 }
 
-// Assign replaces the set of jobs without blocking. If granted is false, it ignores jobs and
-// stops all connectors with ErrRevoked.
+// Assign replaces the set of connectors that this node runs, without blocking. If granted is
+// false, the node may not run any, and all connectors stop with ErrRevoked.
 func (m *Manager) Assign(jobs []Job, granted bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -114,8 +117,9 @@ func (s *slot) keepsRunning(j Job) bool {
 	return !j.HandingOver || s.connector != nil && s.connector.isTransactional()
 }
 
-// scheduleLocked starts a job, or queues it until the running connector stops. A hand-over
-// drops the queued job, because another node will run it.
+// scheduleLocked starts j's connector, or queues j until the connector's previous instance
+// stops. If j.HandingOver is set, it starts nothing and drops any queued job, because another
+// node will run the connector.
 func (m *Manager) scheduleLocked(j Job) {
 	s, ok := m.slots[j.Name]
 	switch {

@@ -8,11 +8,12 @@ import (
 	"cdcd/retry"
 )
 
-// DeferredBuildError is returned by a build function that must contact a remote service first. The
-// [Manager] calls Build without holding its lock, and retries while the service is unavailable.
+// DeferredBuildError is returned by the function passed to [NewManager] if creating the
+// connector requires a remote service, such as a secret store. The [Manager] then calls Build
+// without holding its lock, and retries while the service is unavailable.
 type DeferredBuildError struct{ Build func() (*Connector, error) }
 
-// Error describes the pending work.
+// Error returns the status text that is shown until Build has run.
 func (*DeferredBuildError) Error() string { return "reading the configuration's secrets" }
 
 // minBuildBackoff and maxBuildBackoff bound the delay between calls of Build.

@@ -7,9 +7,9 @@ import (
 	"cdcd/sink/format"
 )
 
-// checkMasks compiles the captured tables if columns are masked, so that an ineffective mask
-// fails at startup rather than at the table's first row. It does not contact a schema registry,
-// because a table may never have a row.
+// checkMasks builds the record encoder of each captured table if column masking is configured,
+// so that a mask that cannot be applied fails at startup rather than at the table's first row.
+// It registers no schemas, because a table may never produce a record.
 func (s *session) checkMasks(tables []*schema.Table) error {
 	if !s.cfg.Format.Masks() {
 		return nil

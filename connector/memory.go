@@ -21,15 +21,15 @@ var _ Store = (*Memory)(nil)
 // NewMemory returns a store that holds state, which may be the zero State.
 func NewMemory(state event.State) *Memory { return &Memory{state: state} }
 
-// Confirm always succeeds, because there is no other owner.
+// Confirm always succeeds, because no other process shares this store.
 func (m *Memory) Confirm(context.Context) error { return nil }
 
-// Session returns above+1. There is no previous owner to fence.
+// Session returns above+1. No other process shares this store, so there is nothing to fence.
 func (m *Memory) Session(_ context.Context, _ Producer, above uint64) (uint64, error) {
 	return above + 1, nil
 }
 
-// Load returns the last mirrored state.
+// Load returns the last stored state.
 func (m *Memory) Load(context.Context) (Stored, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -51,7 +51,7 @@ func (m *Memory) PutTables(_ context.Context, tables []*schema.Table) error {
 	return nil
 }
 
-// Tables returns the versions up to v and deletes later ones.
+// Tables returns the table definitions up to schema history version v and deletes later ones.
 func (m *Memory) Tables(_ context.Context, v schema.Version) ([]*schema.Table, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

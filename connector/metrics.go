@@ -55,10 +55,10 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.records = counter("records_total", "Records passed to the Kafka producer, tombstones included.")
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
 	m.transactions = counter("transactions_total", "Source transactions read, captured or not.")
-	m.errors = vector("class", "errors_total", "Errors that ended a session, by class.")
+	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
-	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Captured tables whose rows a statement changed without row events, by operation.")
+	m.unloggedChanges = vector("reason", "unlogged_changes_total", "Times that DDL, such as DROP PARTITION, changed the rows of a captured table without row events, by operation.")
 	for _, reason := range unloggedReasons {
 		m.unloggedChanges.WithLabelValues(reason)
 	}
@@ -114,7 +114,8 @@ func (m *Metrics) queuedBytes() float64 {
 	return 0
 }
 
-// pipelineMetrics implements [pipeline.Metrics], whose methods Metrics must not export.
+// pipelineMetrics implements [pipeline.Metrics]. It is a separate type to keep those methods
+// out of the public API of Metrics.
 type pipelineMetrics struct{ *Metrics }
 
 func (m pipelineMetrics) Accepted(t *pipeline.Tally, now time.Time) (boundary uint64) {

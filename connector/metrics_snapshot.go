@@ -46,7 +46,8 @@ func newSnapshotMetrics(cfg config.Config, status func() snapshot.Status, locked
 	desc := func(name, help string, more ...string) *prometheus.Desc {
 		fixed := maps.Clone(labels)
 		for _, label := range more {
-			delete(fixed, label) // the variable label overrides a tag of the same name
+			// A label such as "table" overrides a custom.metric.tags entry of the same name.
+			delete(fixed, label)
 		}
 		return prometheus.NewDesc("debezium_metrics_"+name, help, more, fixed)
 	}
@@ -65,7 +66,7 @@ func newSnapshotMetrics(cfg config.Config, status func() snapshot.Status, locked
 	add("SnapshotAborted", "1 if the snapshot was interrupted before it completed.", func(s snapshot.Status) float64 { return boolToFloat(!s.Ended.IsZero() && !s.Complete) })
 	add("SnapshotSkipped", "1 if the connector started without a snapshot.", func(s snapshot.Status) float64 { return boolToFloat(s.Began.IsZero()) })
 	add("SnapshotDurationInSeconds", "Duration of the snapshot in seconds.", func(s snapshot.Status) float64 { return s.Took().Seconds() })
-	add("SnapshotPausedDurationInSeconds", "How long the snapshot was paused.", never)
+	add("SnapshotPausedDurationInSeconds", "Always 0, because an initial snapshot cannot be paused.", never)
 	add("HoldingGlobalLock", "1 while the server is locked for the snapshot.", func(s snapshot.Status) float64 { return boolToFloat(locked && isSnapshotRunning(s)) })
 	m.tables = []tableGauge{
 		{desc("RowsScanned", "Rows read by the snapshot, by table.", "table"), func(t snapshot.TableStatus) float64 { return float64(t.Rows) }},

@@ -20,7 +20,8 @@ import (
 	"cdcd/snapshot"
 )
 
-// Notification is a retained notification. It contains no row values.
+// Notification is a Debezium snapshot notification. Those in a connector's status contain no
+// row values.
 type Notification struct {
 	ID        string            `json:"id"`
 	Aggregate string            `json:"aggregateType"`
@@ -37,10 +38,11 @@ type notifier struct {
 	webhook *webhook              // nil unless the "http" channel is enabled
 
 	prefix   string // topic.prefix, which notifications use as the connector name
-	resolves bool   // whether collectionsResolved is sent
+	resolves bool   // whether to send DATA_COLLECTIONS_RESOLVED
 }
 
-// collectionsResolved follows STARTED from Debezium 3.7 on, and names the snapshot's tables.
+// collectionsResolved is the notification type that lists a snapshot's tables. Debezium 3.7 and
+// later send it after STARTED.
 const collectionsResolved = "DATA_COLLECTIONS_RESOLVED"
 
 // newNotifier returns the session's notifier, or nil if no channel is enabled.
@@ -91,10 +93,12 @@ func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline
 	return []pipeline.EncodeFunc{func(b *format.Batch) error { return n.printer.Append(b, item, ms) }}
 }
 
-// sendFromSource is like send, for a notification that comes from a pipeline's source.
+// sendFromSource sends a notification that was emitted by the stream or a snapshot reader.
+// After STARTED it also sends DATA_COLLECTIONS_RESOLVED, if enabled.
 func (n *notifier) sendFromSource(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
 	records := n.send(ctx, item)
-	if item.Type == event.Started && n.resolves { // an incremental snapshot; the item lists its tables
+	// Only incremental snapshots send STARTED here, and its data already lists the tables.
+	if item.Type == event.Started && n.resolves {
 		item.Type = collectionsResolved
 		records = append(records, n.send(ctx, item)...)
 	}
@@ -151,8 +155,9 @@ func (s *session) notifyWithData(ctx context.Context, data map[string]string, ty
 	return s.out.Append(ctx, &b)
 }
 
-// publishInitialRecords appends the notifications and schema changes that are committed with
-// the initial state. If snapshot rows follow, COMPLETED is sent after them instead.
+// publishInitialRecords appends the notifications and schema change records of a connector's
+// first start to the sink. It omits the COMPLETED notification if snapshot rows follow, because
+// that is sent after the last row.
 // Source: AbstractSnapshotChangeEventSource.execute.
 func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
@@ -174,7 +179,7 @@ func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) erro
 	return s.notify(ctx, ends...)
 }
 
-// notifySkipped sends SKIPPED when a connector starts from a state that needs no snapshot.
+// notifySkipped sends the SKIPPED notification when a connector resumes without a snapshot.
 func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
 	if err := s.notify(ctx, event.Skipped); err != nil || s.cfg.Notifications.Topic == "" {
 		return err
@@ -203,10 +208,10 @@ func (s *session) initialNotices() *snapshot.NotificationConfig {
 	return s.newNotices(tables, s.at.snapshot.skipped)
 }
 
-// newNotices returns the notification settings for a snapshot of tables, or nil if
-// notifications are disabled. The signal table is not read, but is listed when a table
-// completes. The order of the names matches the Java collection that Debezium uses in each
-// case.
+// newNotices returns the notification settings for a snapshot of the given tables, or nil if
+// notifications are disabled. The table lists match Debezium's: they follow the iteration order
+// of its Java collections, and the signal table appears only in the list sent when a table
+// completes.
 // Source: RelationalSnapshotChangeEventSource.createLegacyDataEvents and
 // createChunkedDataEvents.
 func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *snapshot.NotificationConfig {
@@ -236,8 +241,8 @@ func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *s
 // maxRetainedNotifications limits the notifications retained for the status.
 const maxRetainedNotifications = 64
 
-// notificationBuffer holds the latest notifications and the pending HTTP posts. It outlives
-// sessions.
+// notificationBuffer holds the latest notifications and the pending HTTP posts. It is kept when
+// the connector restarts after an error.
 type notificationBuffer struct {
 	mu     sync.Mutex     // guards recent
 	recent []Notification // oldest first; never modified in place

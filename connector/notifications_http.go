@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	maxPendingPosts = 1000            // the capacity of the post queue
+	maxPendingPosts = 1000            // the limit on queued HTTP notifications
 	postTimeout     = 2 * time.Minute // a notification is dropped after this time
 	postBackoff     = 200 * time.Millisecond
 	finalRetries    = 3 // the minimum retries for a snapshot's last notification
@@ -100,7 +100,7 @@ func (w *webhook) send(ctx context.Context, n Notification) {
 		done(w.postWithRetries(ctx, n))
 	}
 	if !w.queue.add(ctx, post) {
-		done(fmt.Errorf("the queue is full: %d notifications are pending", maxPendingPosts))
+		done(fmt.Errorf("the HTTP notification queue is full: %d notifications are pending", maxPendingPosts))
 	}
 }
 
@@ -116,7 +116,7 @@ func (w *webhook) postWithRetries(ctx context.Context, n Notification) error {
 	for try := 1; ; try++ {
 		err := w.post(ctx, body)
 		if failed, ok := errors.AsType[*url.Error](err); ok {
-			err = failed.Err // the URL may hold a token
+			err = failed.Err // drop the URL, which may contain a token
 		}
 		if err == nil || try > retries || retry.Sleep(ctx, time.Duration(try)*postBackoff) != nil {
 			return err

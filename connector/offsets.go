@@ -29,19 +29,21 @@ func (s Offsets) Next() (event.State, error) {
 // Target is the destination of an offset reset.
 type Target string
 
-// The targets that need no position.
+// The predefined destinations of an offset reset.
 const (
 	ToLast  Target = "last"  // the last position stored in raft
-	ToKafka Target = "kafka" // the position in Kafka's state record, regardless of its writer
+	ToKafka Target = "kafka" // the state topic's position, from any deployment
 	ToNow   Target = "now"   // the current end of the binlog, as at a first start
 )
 
-// ErrNoReset means that a reset, a recovery or a new table definition cannot be applied.
+// ErrNoReset means that an offset reset, snapshot.mode=recovery or cdcd schema set cannot be
+// applied to the connector's stored state.
 var ErrNoReset = errors.New("cannot set the connector's state")
 
-// Reset returns the state that resets the connector to a target. Raft must store it in an
-// operator session numbered above that of Kafka's state record. position is used if to is not a
-// predefined target. Commit numbers and revisions keep increasing for every target.
+// Reset returns the connector state for an offset reset. The position argument is used only if
+// the target is not ToLast, ToKafka or ToNow. The caller must store the state in raft under a
+// new session number greater than [Offsets.Above]. Commit numbers and record revisions keep
+// increasing after any reset.
 func (s Offsets) Reset(to Target, position event.Position) (event.State, error) {
 	n := max(s.Raft.State.N, s.kafkaState().N, 1)
 	switch to {
@@ -81,8 +83,9 @@ func (s Offsets) checkKafkaPosition() error {
 	return nil
 }
 
-// Define returns the state that adds one table version and keeps the connector's position. Raft
-// must store it in an operator session. Its Schema field is the new version's number.
+// Define returns the connector state for cdcd schema set: the position is unchanged, and Schema
+// is the version number for the new table definition. The caller must store the state in raft
+// under a new session number greater than [Offsets.Above].
 func (s Offsets) Define() (event.State, error) {
 	if s.Unread != nil && s.Delivery != config.Disabled {
 		return event.State{}, fmt.Errorf("%w: cannot read the position of connector %s from Kafka: %w", ErrNoReset, s.Connector, s.Unread)
@@ -94,18 +97,20 @@ func (s Offsets) Define() (event.State, error) {
 	case state.Position.IsZero() || state.Schema == 0:
 		return state, fmt.Errorf("%w: connector %s has no stored table definitions and loads them from the server when it starts", ErrNoReset, s.Connector)
 	case s.Raft.Tables < state.Schema:
-		return state, fmt.Errorf("%w: raft lacks table versions that Kafka has; start connector %s once to restore them", ErrNoReset, s.Connector)
+		return state, fmt.Errorf("%w: table definitions in the Kafka state topic are missing from raft; start connector %s once to restore them", ErrNoReset, s.Connector)
 	}
 	state.N = max(s.Raft.State.N, s.kafkaState().N, 1)
 	state.Schema++
 	return state, nil
 }
 
-// Above returns the session number of Kafka's state record. An operator session must be
-// numbered above it and above raft's latest session.
+// Above returns the number of the session that last wrote to the state topic. A command such as
+// cdcd offsets reset must use a session number greater than both this one and the latest in
+// raft, so that its state takes precedence.
 func (s Offsets) Above() uint64 { return lastKafkaSession(s.Kafka.Claim()) }
 
-// After returns the offsets that result from storing a state in an operator session.
+// After returns the offsets as they will be once a command such as cdcd offsets reset has
+// stored the given state in raft.
 func (s Offsets) After(stored event.State) Offsets {
 	session := max(s.Raft.Session, s.Above()) + 1
 	s.Raft = Stored{State: stored, Writer: session, Session: session, Tables: s.Raft.Tables}

@@ -112,7 +112,7 @@ func TestOffsets_ResetRefused(t *testing.T) {
 		}
 	}
 	f("raft is new", standing(inTopic(5, 9), Stored{}), ToLast, "raft has no position", "choose kafka, now")
-	f("no record", standing(emptyTopic, mirrored(8)), ToKafka, "__cdcd-state-shop holds no position", "choose last, now")
+	f("no record", standing(emptyTopic, mirrored(8)), ToKafka, "__cdcd-state-shop contains no position", "choose last, now")
 	off := standing(inTopic(5, 9), mirrored(8))
 	off.Delivery = config.Disabled
 	f("without transactions", off, ToKafka, "exactly.once.support=disabled", "choose last, now")

@@ -13,14 +13,15 @@ import (
 	"cdcd/source"
 )
 
-// errDefinitionRead means that a missing table definition was requested from the server, so the
-// next session can make progress.
+// errDefinitionRead restarts the connector's session after the server was queried for a missing
+// table definition. The next session uses the definition, or skips the table if so configured.
 var errDefinitionRead = errors.New("a missing table definition was requested from the server")
 
-// recoverDefinition handles a session that ended on an unknown table definition. If the
-// server's current definition provably applies to the rows, the next session uses it from their
-// transaction onward. It is not stored until then, so it is read again after a crash. Otherwise
-// the returned error explains how an operator can supply the definition.
+// recoverDefinition handles an error caused by binlog rows whose table definition is unknown.
+// If the server's current definition provably applies to those rows, the next session uses it
+// from their transaction onward. Until then the definition is only in memory, so it is read
+// again after a crash. If it does not apply, the returned error explains how an operator can
+// supply one.
 func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
@@ -47,7 +48,7 @@ func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 	case source.IsDenied(rejection):
 		return fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
 	default:
-		return fmt.Errorf("%w. The server's current definition cannot be used: %w. Set the definition for that position with %s", err, rejection,
+		return fmt.Errorf("%w. The server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
 			schemaSetCommand(c.cfg.Name, u.Table.String(), u.Group))
 	}
 	return fmt.Errorf("%w: %s", errDefinitionRead, u.Table)
@@ -69,9 +70,10 @@ func (c *Connector) alreadyRecovered(u *binlog.SchemaError) bool {
 	return false
 }
 
-// verifyDefinition reads a table definition from the server. A definition that matches the rows
-// is accepted if they were logged with full metadata, or if no later statement can have changed
-// the table. rejection explains why it is not accepted; err is a failure to query the server.
+// verifyDefinition reads the current definition of u.Table from the server. The definition must
+// match the row event that caused u. In addition, either the event was logged with
+// binlog_row_metadata=FULL, or no later DDL may have changed the table. The rejection result
+// explains why the definition is unusable; err is a failure to query the server.
 func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
@@ -100,7 +102,8 @@ func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError)
 	return t, rejection, err
 }
 
-// readTable returns the server's current definition of the table if it matches the rows of u.
+// readTable returns the server's current definition of u.Table if it matches the table map
+// event in u.
 func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	switch err := schema.LoadTable(ctx, q, tracker, u.Table); {
 	case err == nil:
@@ -120,8 +123,8 @@ func isDefinitionUnavailable(err error) bool {
 	return !retryable || source.IsNoSuchTable(err)
 }
 
-// checkUnchanged returns a rejection if a statement between the rows of u and end may have
-// changed their table.
+// checkUnchanged scans the binlog from the row event that caused u to end.Position. It returns
+// a rejection error if DDL in that range may have changed u.Table.
 func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
 	flavor := c.cfg.Flavor.Dialect()
 	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}
@@ -129,6 +132,6 @@ func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *b
 	if found == nil || err != nil {
 		return nil, err
 	}
-	return fmt.Errorf("%s comes after these rows (transaction %s), and the definition cannot be verified without binlog_row_metadata=FULL",
+	return fmt.Errorf("%s (transaction %s) may have changed the table after the rows were logged, and the definition cannot be verified without binlog_row_metadata=FULL",
 		schema.Describe(*found, flavor), found.Group), nil
 }

@@ -15,7 +15,8 @@ import (
 	"cdcd/sink/registry"
 )
 
-// registryCheckInterval is how often a connector verifies its schema ids.
+// registryCheckInterval is how often a connector verifies that the schema registry still has
+// the schema IDs in use.
 const registryCheckInterval = time.Minute
 
 // registryWatch detects a schema registry that has lost its schemas. Clients cache ids, so
@@ -29,8 +30,8 @@ type registryWatch struct {
 	earlier []*registry.Client // earlier sessions' clients, kept for one last check; guarded by mu
 }
 
-// open connects the printers of a new session to their registries. last is the error that
-// ended the previous session.
+// open connects a new session's key and value converters to their schema registries. The last
+// argument is the error that ended the previous session.
 func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error) error {
 	clients, err := config.OpenRegistryClients(ctx, cfg, last)
 	if err != nil {
@@ -39,7 +40,9 @@ func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.earlier, w.current = append(w.earlier, w.current...), clients
-	const maxEarlier = 16 // the oldest clients have the ids from before an outage
+	// Keep the oldest clients, because they have cached the schema IDs from before a registry
+	// outage.
+	const maxEarlier = 16
 	w.earlier = w.earlier[:min(len(w.earlier), maxEarlier)]
 	return nil
 }
@@ -68,12 +71,12 @@ func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 		lost, err := client.Verify(ctx)
 		client.Close()
 		if err != nil {
-			log.Debug("cannot verify the schema ids", zap.Error(err))
+			log.Debug("cannot verify that the schema registry still has the schema ids in use", zap.Error(err))
 			continue
 		}
 		if lost != "" {
 			log.Warn("the schema registry has lost a schema that records refer to; consumers cannot decode these records", zap.String("schema", lost),
-				zap.String("fix", "restore the registry with its ids; otherwise restart the connector, which registers new ids and may move keys to other partitions"))
+				zap.String("fix", "restore the registry with its original schema ids; otherwise restart the connector, which registers new ids and may move keys to other partitions"))
 		}
 		w.mu.Lock()
 		w.earlier = slices.DeleteFunc(w.earlier, func(c *registry.Client) bool { return c == client })

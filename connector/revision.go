@@ -12,12 +12,13 @@ import (
 	"cdcd/source"
 )
 
-// errNoRevisions means that revision headers are enabled but the cluster cannot store revisions
-// yet.
+// errNoRevisions means that cdcd.revision.headers is enabled, but the cluster's storage format
+// is too old to store the revision counter.
 var errNoRevisions = errors.New("cdcd.revision.headers requires release 0.2 on all nodes; upgrade them and run cdcd cluster finalize")
 
-// openRevisions decides whether a session that resumes from state counts revisions. It counts
-// them whenever the store supports it, so that the headers can be turned off and on again.
+// openRevisions returns the settings for revisions, the increasing numbers that
+// cdcd.revision.headers adds to records. The counter advances whenever the store supports it,
+// even without the headers, so that they can be turned off and on again.
 func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	r := pipeline.Revisions{Counted: s.cfg.Revisions}
 	cluster := ""
@@ -35,9 +36,9 @@ func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	return r, nil
 }
 
-// raiseRevision raises the state's revision above all published revisions and to at least the
-// server's time. Using the time keeps revisions increasing even if the connector has lost its
-// state.
+// raiseRevision raises the counter for the revision header above all published values, and to
+// at least the server's time in microseconds. Using the time keeps revisions increasing even if
+// the connector has lost its state.
 func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *event.State) error {
 	if !s.revisions.Counted {
 		return nil
@@ -57,7 +58,8 @@ func (s *session) raiseRevision(ctx context.Context, srv *source.Server, state *
 	return nil
 }
 
-// raiseSnapshotRevision assigns a new revision to the rows of a view.
+// raiseSnapshotRevision advances the counter for the revision header, so that the snapshot rows
+// that follow rank as newer than all earlier records.
 func (s *session) raiseSnapshotRevision(ctx context.Context) error {
 	if err := s.raiseRevision(ctx, s.at.snapshot.sessions[0], &s.at.state); err != nil || s.isTransactional() || s.revisions.Stream == "" {
 		return err

@@ -28,18 +28,21 @@ import (
 type Deps struct {
 	Store     Store
 	OpenSink  SinkOpener
-	OpenTopic incremental.TopicOpener // nil if signals are not read from Kafka
+	OpenTopic incremental.TopicOpener // opens the Kafka signal topic; may be nil
 	Metrics   *Metrics
 	Logger    *zap.Logger
 
-	// Reread returns the configuration with its references resolved again. It is called before
-	// every session except the first. If it is nil, the configuration passed to New is used.
+	// Reread returns the configuration with its ${...} references, such as passwords, resolved
+	// again. It is called before every session except the first. If it is nil, the
+	// configuration passed to New is used.
 	Reread func() (config.Config, error)
 
-	Turns    Limiter // limits concurrent table loading in this process; nil for no limit
-	Workers  int     // the number of encoder goroutines; defaults to GOMAXPROCS
-	SpillDir string  // holds prepared XA rows that do not fit in memory; defaults to the temporary directory
-	Earliest bool    // start at the oldest binlog file if there is no state
+	Turns   Limiter // limits concurrent table loading in this process; nil for no limit
+	Workers int     // the number of encoder goroutines; defaults to GOMAXPROCS
+	// SpillDir is the directory for rows of prepared XA transactions that do not fit in memory.
+	// It defaults to the temporary directory.
+	SpillDir string
+	Earliest bool // start at the oldest binlog file if there is no state
 }
 
 // SinkOpener opens the sink of one session.
@@ -50,9 +53,9 @@ type SinkOpener func(ctx context.Context, cfg config.Config, h target.Hooks) (Si
 type Connector struct {
 	cfg        config.Config
 	deps       Deps
-	rolledBack map[string]bool // transactions that a session found to be rolled back
+	rolledBack map[string]bool // IDs of rolled-back source transactions
 
-	configured format.Config // cfg.Format as New received it, before a session chose the keys
+	configured format.Config // cfg.Format before chooseKeys modified it
 
 	inbox         *incremental.Inbox // signals from channels other than the binlog
 	notifications notificationBuffer
@@ -61,25 +64,32 @@ type Connector struct {
 	cascades   cascadeWatch
 	advisor    advisor
 
-	restarted     bool                        // a session has ended in this process
-	started       bool                        // a session has begun in this process
-	instance      string                      // the MariaDB instance of the last session
-	foreignOffset string                      // stored file and offset that the server does not have; "" for none
+	restarted bool   // the connector has retried after an error
+	started   bool   // session.start has succeeded at least once
+	instance  string // identifies the last MariaDB server used
+	// foreignOffset is the stored binlog file:offset if it belongs to another server, and ""
+	// otherwise. It is used in error messages.
+	foreignOffset string
 	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
 
-	delayed bool // the delay of the next blocking snapshot has elapsed
+	// delayed is set once snapshot.delay.ms has elapsed for the next blocking snapshot.
+	delayed bool
 
-	rowsAtFailure    int64 // the snapshot's row count when it last failed on a changed table
-	snapshotFailures int   // the number of such failures at that row count
+	rowsAtFailure    int64 // snapshot rows read at the last snapshot.ErrChanged
+	snapshotFailures int   // snapshot.ErrChanged failures without progress
 
-	discardPosition bool // the position was lost, so the next session takes a new snapshot
+	// discardPosition is set if the server no longer has the stored binlog position, so the
+	// next session takes a new snapshot.
+	discardPosition bool
 
 	recovered     []*schema.Table    // missing definitions that recoverDefinition read from the server
 	unrecoverable map[schema.ID]bool // tables for which recoverDefinition found no definition
 
 	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
 
-	keylessAtLeastOnce bool // copied from cfg, which a session may replace
+	// keylessAtLeastOnce is set if a snapshot may repeat rows of tables without a key. It is
+	// copied from cfg, because sessions modify cfg.
+	keylessAtLeastOnce bool
 
 	stability     stability
 	transactional atomic.Bool // the open sink writes in Kafka transactions
@@ -103,8 +113,8 @@ func New(cfg config.Config, deps Deps) *Connector {
 	return c
 }
 
-// isTransactional reports whether Kafka rejects this connector's writes once another owner has
-// taken over.
+// isTransactional reports whether the connector writes in Kafka transactions, so that Kafka
+// fences it once another node takes it over.
 func (c *Connector) isTransactional() bool { return c.transactional.Load() }
 
 // Name returns the connector's name.
@@ -127,7 +137,8 @@ const (
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.onPanic)
 	if _, ok := errors.AsType[*panics.Error](err); ok {
-		c.setPhase(Failed, err) // the session may have overwritten the phase while stopping
+		// Set the phase last, because the session may have changed it while stopping.
+		c.setPhase(Failed, err)
 	}
 	return err
 }
@@ -137,7 +148,7 @@ const unwindTimeout = 10 * time.Second
 
 func (c *Connector) onPanic(err *panics.Error) {
 	class := "panic"
-	if err.Unwrap() != nil { // passed to panics.Abort, so not a bug
+	if err.Unwrap() != nil { // a deliberate panics.Abort, not a bug
 		class = "fatal"
 	}
 	c.deps.Metrics.countError(class)
@@ -228,8 +239,8 @@ func (c *Connector) recordRollback(err error) {
 	}
 }
 
-// checkSplitRollback returns an error if s lies inside a split transaction that was rolled
-// back.
+// checkSplitRollback returns ErrUndoneSplit if s resumes in the middle of a partly published
+// source transaction that the server rolled back.
 func (c *Connector) checkSplitRollback(s event.State) error {
 	if s.Split != nil && c.rolledBack[s.Split.Group] {
 		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
@@ -237,12 +248,13 @@ func (c *Connector) checkSplitRollback(s event.State) error {
 	return nil
 }
 
-// errUnresolved means that a reference in the configuration can no longer be resolved.
+// errUnresolved means that a ${...} reference in the configuration, such as a password, can no
+// longer be resolved.
 var errUnresolved = errors.New("cannot reload the configuration")
 
-// reloadCredentials resolves the configuration's references again, because a password may have
-// been rotated. It updates only the server's address and the security settings for the server
-// and Kafka. The Kafka brokers stay the same.
+// reloadCredentials resolves the configuration's ${...} references again, because a password
+// may have been rotated. It updates only the server's address and the security settings for the
+// server and Kafka. The Kafka brokers stay the same.
 func (c *Connector) reloadCredentials() error {
 	if !c.restarted || c.deps.Reread == nil {
 		return nil

@@ -10,17 +10,19 @@ import (
 	"cdcd/schema"
 )
 
-// scanTables replaces the tracker during a binlog scan.
+// scanTables handles DDL and table lookups during scanBinlog, in place of the connector's
+// schema tracker.
 type scanTables interface {
 	binlog.Tables
-	// Unknown is called with an event group that commits an XA branch prepared before the start
-	// of the scan.
+	// Unknown is called with the transaction ID of an XA COMMIT whose XA PREPARE precedes the
+	// start of the scan, so that its rows are unknown.
 	Unknown(group string)
 }
 
-// scanBinlog reads the binlog from b to end and calls f for each item until f returns true. It
-// uses tables instead of the tracker, and returns rows only for tables that capture accepts.
-// The connector must have no other binlog dump open, because the server would terminate it.
+// scanBinlog reads the binlog from b to the end position and calls f for each item until f
+// returns true. DDL goes to the given scanTables, and rows are returned only for tables that
+// the capture function accepts. The connector must have no other binlog dump open, because the
+// server would terminate it.
 func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
 	f func(event.Item) (enough bool, err error),
 ) error {
@@ -51,7 +53,7 @@ const scanHeartbeat = 10 * time.Millisecond
 // scanBinlog.
 func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, match func(schema.DDL) bool) (*schema.DDL, error) {
 	watch := &ddlWatch{match: match}
-	// The matching statement may also be the last item of the scan.
+	// Check watch.found after the scan too, because the match may be the scan's last item.
 	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
 	err := c.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
 	if err != nil {
@@ -72,7 +74,8 @@ func reachesEnd(item event.Item, end event.Position) bool {
 	return false
 }
 
-// ddlWatch replaces the tracker in a scan that only searches for DDL.
+// ddlWatch is a scanTables that only searches for a DDL statement and tracks no table
+// definitions.
 type ddlWatch struct {
 	match func(schema.DDL) bool
 	found *schema.DDL
@@ -91,10 +94,10 @@ func (w *ddlWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	return nil, nil
 }
 
-// Adopt is never called: nothing is captured.
+// Adopt is never called, because a DDL search decodes no row events.
 func (w *ddlWatch) Adopt(schema.Transaction, schema.ID) []schema.Change { return nil }
 
-// Resolve is never called: nothing is captured.
+// Resolve is never called, because a DDL search decodes no row events.
 func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil, io.ErrUnexpectedEOF }
 
 // Table always returns nil.

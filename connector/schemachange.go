@@ -29,7 +29,8 @@ func newSchemaChanges(cfg config.Config, enc *format.Encoder, t *schema.Tracker)
 	return &schemaChanges{printer: enc.SchemaChangesNaming(t.PrintedCharset), cfg: cfg.SchemaChanges, filter: cfg.Filter, flavor: cfg.Flavor.Dialect()}
 }
 
-// encoderFor returns the function that encodes a statement's records, or nil if it has none.
+// encoderFor returns the function that encodes the schema change records of a DDL statement, or
+// nil if it produces none.
 func (s *schemaChanges) encoderFor(d *event.DDL) pipeline.EncodeFunc {
 	records := s.buildRecords(d)
 	if len(records) == 0 {
@@ -45,8 +46,9 @@ func (s *schemaChanges) encoderFor(d *event.DDL) pipeline.EncodeFunc {
 	}
 }
 
-// buildRecords returns one record for each part of a statement, or one for the whole statement
-// if no part changes anything that Debezium tracks.
+// buildRecords returns one schema change record for each table or database that a DDL statement
+// changes. If the statement changes nothing that Debezium tracks, it returns one record for the
+// whole statement.
 func (s *schemaChanges) buildRecords(d *event.DDL) (out []format.SchemaChange) {
 	parts := s.changedParts(d)
 	switch {
@@ -91,11 +93,11 @@ func (s *schemaChanges) filterCaptured(all []format.SchemaChange) []format.Schem
 // ddlPart is a schema change record and the table that it affects.
 type ddlPart struct {
 	format.SchemaChange
-	table schema.ID // Name is empty for a database
-	index bool      // the part is an index change, which alone does not count as captured
+	table schema.ID // the affected table; Name is "" for a database
+	index bool      // an index change; isCaptured ignores these
 }
 
-// isCaptured reports whether a part affects a captured table or database.
+// isCaptured reports whether the schema change p affects a captured table or database.
 func (s *schemaChanges) isCaptured(p ddlPart) bool {
 	if p.table.IsDatabase() {
 		return s.filter.Database(p.table.Database)
@@ -103,8 +105,8 @@ func (s *schemaChanges) isCaptured(p ddlPart) bool {
 	return !p.index && s.filter.Table(p.table)
 }
 
-// changedParts returns the parts of a statement that Debezium's parser reports to its
-// listeners.
+// changedParts splits a DDL statement into one schema change for each affected table or
+// database. It omits the changes that Debezium's DDL parser does not report.
 func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
 	tables := resultingTables(d.Changes)
 	for _, p := range d.Parts {
@@ -131,7 +133,9 @@ func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
 func newPart(text, kind string, id schema.ID, t *schema.Table) ddlPart {
 	p := ddlPart{table: id, SchemaChange: format.SchemaChange{Database: id.Database, DDL: text, Type: kind, ID: id, Table: t}}
 	if t == nil && kind == "ALTER" {
-		p.Type = "" // the same statement renamed the table again
+		// The name has no definition, because the same statement renamed the table again.
+		// Report no table change.
+		p.Type = ""
 	}
 	return p
 }
@@ -154,8 +158,8 @@ func resultingTables(changes []schema.Change) map[schema.ID]*schema.Table {
 	return tables
 }
 
-// findChange returns the change that a part made to its table, or nil if there is no relevant
-// one. An index is relevant only if it is the table's key.
+// findChange returns the table change made by p, one part of a DDL statement, or nil if there
+// is none to publish. An index change is published only if the index serves as the table's key.
 func findChange(changes []schema.Change, p schema.Part) *schema.Change {
 	for i := range changes {
 		c := &changes[i]
@@ -184,8 +188,9 @@ func isKey(t *schema.Table, index string) bool {
 	return false
 }
 
-// setSourceTables sets the source fields of one database's records to all the tables that they
-// affect. The order is that of a java.util.HashSet that was copied once.
+// setSourceTables sets source.db and source.table in the schema change records of one database.
+// Each record lists all affected tables. To match Debezium, the names are in the iteration
+// order of a copied java.util.HashSet.
 func setSourceTables(parts []ddlPart) {
 	var names []string
 	for _, p := range parts {

@@ -55,7 +55,9 @@ func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error
 	var batch format.Batch
 	last := event.LastRow
 	if b.snapshot != nil && !b.snapshot.isEmpty(ctx) {
-		last = event.AnyRow // snapshot rows follow the last schema record
+		// Snapshot rows follow, so no schema record is marked as the last record of the
+		// snapshot.
+		last = event.AnyRow
 	}
 	for i, r := range changes.initialRecords(b.tracker.Versions(), b.definitions.createStatement, b.loadedAt, last) {
 		if err := changes.printer.Append(&batch, &r, i); err != nil {
@@ -72,8 +74,9 @@ func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error
 	return s.out.Append(ctx, &batch)
 }
 
-// initialRecords returns the records of the statements that recreate the databases and tables
-// at a position. The last record carries marker as its snapshot marker.
+// initialRecords returns the schema change records with the DROP and CREATE statements for all
+// published databases and tables. The marker argument is the source.snapshot value of the last
+// record.
 // Source: BinlogSnapshotChangeEventSource.readTableStructure.
 func (s *schemaChanges) initialRecords(versions []*schema.Table, text func(schema.ID) string, at event.Position, marker event.Snapshot) (out []format.SchemaChange) {
 	meta := &event.Meta{File: at.File, Pos: at.Offset, Micros: time.Now().UnixMicro(), Snapshot: event.AnyRow}
@@ -130,7 +133,7 @@ func (s *schemaChanges) sortTables(tables []*schema.Table) {
 	}
 }
 
-// toRecord returns the record for a statement that consists of only this part.
+// toRecord returns the schema change record for a DDL statement whose only change is p.
 func (p ddlPart) toRecord(meta *event.Meta) format.SchemaChange {
 	group := []ddlPart{p}
 	setSourceTables(group)
@@ -159,7 +162,7 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 	for _, t := range s.at.snapshot.tables {
 		text, err := s.at.snapshot.showCreateTable(ctx, t.Table.ID)
 		if err != nil {
-			return fmt.Errorf("publish the tables of a blocking snapshot: %w", err)
+			return fmt.Errorf("publish the table definitions of a blocking snapshot: %w", err)
 		}
 		drops, creates = append(drops, dropTablePart(t.Table).toRecord(meta)), append(creates, changes.createTablePart(t.Table, text).toRecord(meta))
 	}
@@ -177,14 +180,15 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 	return s.out.Append(ctx, &batch)
 }
 
-// isLast reports whether no published table sorts after id. Debezium marks that table as last
-// even if the snapshot covers only some tables. Its older MariaDB connector marks none.
+// isLast reports whether id sorts last among the tables whose definitions are published.
+// Debezium sets source.snapshot=last in that table's schema change record, even if a blocking
+// snapshot covers only some tables. Debezium's older MariaDB connector never sets it.
 func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
 	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.inInitialSchema(t.ID) && t.ID.String() > id.String() })
 }
 
-// showCreateTable returns a table's CREATE TABLE statement within the view. It rolls back to a
-// savepoint so that, on MySQL, it does not block later DDL.
+// showCreateTable runs SHOW CREATE TABLE in the snapshot's transaction. It then rolls back to a
+// savepoint, which on MySQL releases the metadata lock that would block later DDL.
 func (v *view) showCreateTable(ctx context.Context, id schema.ID) (string, error) {
 	rows, err := source.SnapshotSession{Server: v.sessions[0]}.Query(ctx, "SAVEPOINT cdcd;"+schema.ShowCreateTable(id)+";ROLLBACK TO SAVEPOINT cdcd")
 	if err != nil {

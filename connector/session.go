@@ -18,7 +18,7 @@ import (
 )
 
 // session is one attempt to run a connector, from its last durable state to the first error.
-// Its own fields end with it; those of the Connector outlive it.
+// Data that must survive a retry belongs in the embedded Connector.
 type session struct {
 	*Connector
 
@@ -27,12 +27,14 @@ type session struct {
 	out       target.Sink
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
-	at        *startPoint         // the start point of the next pipeline; nil until start has returned
-	rowCounts map[schema.ID]int64 // the server's estimates for the current snapshot
+	// at holds the position and table definitions from which reading continues. It is nil until
+	// start has returned.
+	at        *startPoint
+	rowCounts map[schema.ID]int64 // estimated rows in each snapshot table
 }
 
-// run opens the server and the sink, takes the connector over, and captures changes. If ctx ends,
-// the records in the sink are still delivered.
+// run connects to the server and the sink, fences the connector's previous writer, and captures
+// changes. If ctx ends, the records buffered in the sink are still delivered.
 func (s *session) run(ctx context.Context) (err error) {
 	if err := s.reloadCredentials(); err != nil {
 		return err
@@ -69,7 +71,7 @@ func (s *session) inspectServer(ctx context.Context) (err error) {
 	if s.info, err = s.srv.Inspect(ctx); err != nil {
 		return err
 	}
-	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil { // the suggested fixes differ on RDS
+	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil { // source.Check suggests other fixes on RDS
 		return err
 	}
 	if err := source.Check(s.info, s.cfg.Source()); err != nil {
@@ -106,13 +108,14 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 		return err
 	}
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	s.stability.recordRead(s.info.Position.File, s.info.Position.Offset, 0) // nothing is left to read
+	s.stability.recordRead(s.info.Position.File, s.info.Position.Offset, 0) // without streaming, this counts as caught up
 	s.deps.Logger.Info("snapshot complete; this snapshot.mode does not stream")
 	return s.out.Wait(ctx)
 }
 
-// newEncoder creates the session's encoder. Each session needs its own, because Debezium's run
-// ID changes at each start and ctx cancels waits for a schema registry.
+// newEncoder creates the session's record encoder. An encoder cannot be reused across sessions:
+// it contains Debezium's run ID, which changes at each start, and it uses ctx for schema
+// registry requests.
 func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 	cfg := s.cfg.Format
 	id, err := uuid.NewV7()

@@ -14,15 +14,16 @@ import (
 	"cdcd/source"
 )
 
-// maxRememberedMoves is the number of set-position signal IDs that the state retains.
+// maxRememberedMoves is the number of set-binlog-position signal IDs that are stored, so that a
+// signal that is read again is not applied twice.
 const maxRememberedMoves = 32
 
 // errPositionSet ends a session so that the next one starts at the position set by a signal.
 var errPositionSet = errors.New("a signal changed the connector's binlog position")
 
-// setPosition stores the position in a signal as the successor of last, if the binlog can be
-// read from there. As with cdcd offsets reset, the sender guarantees that the current table
-// definitions are valid at that position.
+// setPosition applies a set-binlog-position signal: it stores the requested position if the
+// binlog can be read from there, and otherwise keeps the current one. As with cdcd offsets
+// reset, the sender guarantees that the current table definitions are valid at that position.
 // Source: SetBinlogPositionSignal.
 func (s *session) setPosition(ctx context.Context, last event.State, m *incremental.MoveError) error {
 	signals := event.Signals{}

@@ -23,9 +23,9 @@ import (
 	"cdcd/source"
 )
 
-// maxViewAge returns how long a view may stay open. An open view prevents the server from
-// purging old row versions. MariaDB also holds the metadata locks of the tables read until the
-// view ends, which blocks DDL on them.
+// maxViewAge returns how long a snapshot's consistent read view may stay open. An open view
+// prevents the server from purging old row versions. MariaDB also holds the metadata lock of
+// each table that was read until the view ends, which blocks DDL.
 func (s *session) maxViewAge() time.Duration {
 	if s.cfg.Flavor == event.MariaDB {
 		return time.Minute
@@ -74,7 +74,8 @@ func (c *Connector) snapshotsRows(id schema.ID) bool {
 	return c.inSnapshot(id) && !c.cfg.Filter.Signals(id)
 }
 
-// inSnapshot reports whether the snapshot lists a table, even if it does not read its rows.
+// inSnapshot reports whether a table is captured and selected for the initial snapshot. Unlike
+// snapshotsRows, it does not exclude the signal table.
 func (c *Connector) inSnapshot(id schema.ID) bool {
 	return c.cfg.Filter.Table(id) && c.cfg.Snapshot.Table(id)
 }
@@ -93,9 +94,9 @@ func checkRetention(info source.ServerInfo, rows int64) error {
 		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or select fewer tables with snapshot.include.collection.list", source.ErrNoView, rows, takes, info.Retention)
 }
 
-// countRows returns the server's row estimates for tables, and possibly for other tables in
-// their databases. The server opens every table that the query matches, so a short list is
-// queried by name.
+// countRows returns the server's row count estimates for the given tables. A short list is
+// queried by table name, because the server opens every table that the query matches. A long
+// list is queried by database, so the result may contain other tables too.
 func countRows(ctx context.Context, srv *source.Server, tables []schema.ID) (map[schema.ID]int64, error) {
 	const maxByName = 100
 	var statements []string
@@ -133,8 +134,8 @@ func (s *session) runInitialSnapshot(ctx context.Context) error {
 	return retry.Sleep(ctx, s.cfg.Snapshot.StreamDelay)
 }
 
-// publishSnapshotRows writes the rows of a view to the sink and leaves the resulting state in
-// s.at.
+// publishSnapshotRows writes the rows of the open snapshot to the sink and stores the resulting
+// connector state in s.at.
 func (s *session) publishSnapshotRows(ctx context.Context) error {
 	if err := s.raiseSnapshotRevision(ctx); err != nil {
 		return err
@@ -175,9 +176,9 @@ type snapshotRun struct {
 	signal *string // the signal's ID; nil for the initial snapshot
 }
 
-// markDurable passes the committed progress to the reader. If two signals share an ID, the
-// second snapshot receives the final progress of the first, which only makes it read further
-// ahead.
+// markDurable notifies the snapshot reader of the progress that the sink has committed. If two
+// signals share an ID, the second snapshot receives the final progress of the first. That is
+// harmless: the reader only reads further ahead of the sink.
 func (r *snapshotRun) markDurable(s event.State) {
 	p := s.Snapshot
 	if r.signal != nil {
@@ -208,8 +209,8 @@ func isSelectError(err error) bool {
 	return userDefined && fromServer
 }
 
-// previousSnapshotStatus returns this process's status of the snapshot that is being resumed,
-// or the zero Status if it has none.
+// previousSnapshotStatus returns the statistics of the interrupted snapshot that is being
+// resumed, or the zero Status if that snapshot did not run in this process.
 func (s *session) previousSnapshotStatus(p *event.Progress) snapshot.Status {
 	if r := s.snapshot.Load(); r != nil && p.Rows > 0 {
 		if status := r.Status(); !status.Complete {
@@ -227,12 +228,12 @@ func probeTables(ctx context.Context, srv *source.Server, info source.ServerInfo
 	return snapshot.Probe(ctx, source.SnapshotSession{Server: srv}, slices.DeleteFunc(slices.Clone(plan.tables), readable))
 }
 
-// addSnapshotFix appends the fix to a snapshot error. It suggests GRANT SELECT only if the
-// table has no user-defined statement, which may need other privileges.
+// addSnapshotFix appends advice to a snapshot error: to correct the table's SELECT override if
+// that failed, or otherwise to grant SELECT if access was denied.
 func addSnapshotFix(err error, info source.ServerInfo) error {
 	table, ok := errors.AsType[*snapshot.TableError](err)
 	if isSelectError(err) {
-		return fmt.Errorf("%w: correct it in snapshot.select.statement.overrides", err)
+		return fmt.Errorf("%w: correct the SELECT in snapshot.select.statement.overrides", err)
 	}
 	if !ok || !source.IsDenied(err) {
 		return err
@@ -291,7 +292,7 @@ func (s *session) limitSnapshotRetries(err error, rows int64) error {
 	return fmt.Errorf("failed after %d attempts: %v", s.snapshotFailures, err) //nolint:errorlint // not wrapped, so that it is not retried
 }
 
-// snapshotSessions adapts the view's connections for package snapshot.
+// snapshotSessions returns v's server connections as [snapshot.Session] values.
 func (v *view) snapshotSessions() []snapshot.Session {
 	out := make([]snapshot.Session, len(v.sessions))
 	for i, s := range v.sessions {
@@ -307,7 +308,8 @@ func progressTableIDs(p *event.Progress) (ids []schema.ID) {
 	return ids
 }
 
-// resumeSnapshot opens a view for the remainder of an incomplete snapshot.
+// resumeSnapshot opens a new consistent read view for the rows that an interrupted snapshot has
+// not read.
 func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*schema.Table) error {
 	newRequest := func() (*viewRequest, error) {
 		from, err := b.cloneWithTracker(s.info, s.trackerOptions(), history)
@@ -326,13 +328,13 @@ func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Opti
 	from := *b
 	from.tracker = newTracker(info, opts...)
 	if err := from.tracker.Restore(history, b.state.Schema); err != nil {
-		return nil, fmt.Errorf("restore table versions: %w", err)
+		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
 	}
 	return &from, nil
 }
 
-// startSnapshot opens the first view of a snapshot of the tables that were just loaded.
-// Streaming later starts at the position of that view.
+// startSnapshot opens the first consistent read view of the initial snapshot. Streaming later
+// starts at the binlog position of that view.
 func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) {
 	if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 		return err

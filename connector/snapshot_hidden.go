@@ -29,7 +29,7 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
-			return fmt.Errorf("snapshot table %s, listed in table.include.list: %w; fix: %s To start the snapshot without a table that does not exist, run: GRANT %s ON %s.* TO %s;",
+			return fmt.Errorf("snapshot table %s, listed in table.include.list: %w; fix: %s If the table does not exist, let the account verify that, so that the snapshot skips it: GRANT %s ON %s.* TO %s;",
 				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
 		case err != nil && !source.IsNoSuchTable(err):
 			return err
@@ -40,7 +40,9 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 
 // warnNotSnapshotted warns that the initial snapshot missed a table that was unknown until now.
 func (c *Connector) warnNotSnapshotted(u *binlog.SchemaError) {
-	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() { // an error without a reason means that the table was never known
+	// ErrUnknownTable without further detail means that the table was never in the schema
+	// history, so the snapshot missed it.
+	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
 		c.deps.Logger.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
 			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(c.cfg.Name, collectionPattern(u.Table))))
 	}
@@ -53,8 +55,8 @@ func collectionPattern(id schema.ID) string {
 	}
 	var pattern strings.Builder
 	for _, r := range id.String() {
-		// A signal trims spaces and misreads a backslash before a comma, and the CLI replaces
-		// unprintable characters.
+		// Write these characters as hex escapes, because the signal parser trims spaces and
+		// misreads a backslash before a comma, and the CLI replaces unprintable characters.
 		if r == ' ' || r == '\\' || !unicode.IsPrint(r) {
 			fmt.Fprintf(&pattern, `\x{%x}`, r)
 		} else {

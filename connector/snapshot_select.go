@@ -7,15 +7,15 @@ import (
 	"cdcd/schema"
 )
 
-// userSelect is a statement that selects the rows of a snapshot: an override, or the filter of
-// a blocking snapshot.
+// userSelect is a user-defined SELECT for a snapshot, from snapshot.select.statement.overrides
+// or from the filter in a blocking snapshot signal.
 type userSelect struct {
 	text    string // the statement without trailing semicolons and comments, usable as a subquery
 	ordered bool   // the statement has a top-level ORDER BY
 }
 
-// parseSelect reads a statement without knowing the session's sql_mode. It assumes
-// NO_BACKSLASH_ESCAPES only if a string would otherwise never end.
+// parseSelect parses a user-defined SELECT without knowing the server's sql_mode. It assumes
+// NO_BACKSLASH_ESCAPES only if a string literal would otherwise be unterminated.
 func parseSelect(statement string) userSelect {
 	for _, escapes := range []bool{true, false} {
 		if s, ok := scanSelect(statement, escapes); ok {
@@ -25,7 +25,8 @@ func parseSelect(statement string) userSelect {
 	return userSelect{text: statement} // The server reports the syntax error.
 }
 
-// scanSelect returns false if a string, quoted name or comment does not end.
+// scanSelect parses a SELECT with or without backslash escapes. It returns false if a string,
+// quoted name or comment is unterminated.
 func scanSelect(statement string, escapes bool) (s userSelect, ok bool) {
 	depth, previous := 0, ""
 	for at := 0; at < len(statement); {
@@ -50,8 +51,9 @@ func scanSelect(statement string, escapes bool) (s userSelect, ok bool) {
 	return s, s.text != ""
 }
 
-// tokenLength returns the length of the first token of s, or 0 if it does not end. A blank
-// token is white space, or a comment that the server ignores.
+// tokenLength returns the length of the first SQL token of s, or 0 if the token is
+// unterminated. The blank result is true for white space and for a comment that the server
+// ignores.
 func tokenLength(s string, escapes bool) (n int, blank bool) {
 	switch c := s[0]; {
 	case c <= ' ':
@@ -92,8 +94,8 @@ func isNameByte(c byte) bool {
 	return c >= 0x80 || c == '_' || c == '$' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
 }
 
-// completeSelect returns a statement with every column of the table. It selects NULL for the
-// columns that no record contains, so the user's statement need not return them.
+// completeSelect wraps a user-defined SELECT so that it returns every column of the table. It
+// selects NULL for excluded non-key columns, so the user's statement need not return them.
 func (o *viewOpener) completeSelect(t *schema.Table, statement string) string {
 	if statement == "" {
 		return ""

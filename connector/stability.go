@@ -9,25 +9,29 @@ import (
 )
 
 const (
-	// stableAfterCatchUp is how long a connector must run after it has caught up. The delay
-	// covers input that is not in the binlog, such as signals from Kafka.
+	// stableAfterCatchUp is how long a connector must run after reaching the end of the binlog
+	// to count as stable. The delay allows for a crash caused by other input, such as signals
+	// from Kafka.
 	stableAfterCatchUp = time.Second
-	// stableAfterCommits is how long a connector must commit if it has not caught up.
+	// stableAfterCommits is how long a connector that is still behind in the binlog must keep
+	// committing to count as stable.
 	stableAfterCommits = 10 * time.Second
 )
 
-// stability decides whether a connector has shown that starting it does not crash the process.
+// stability decides whether a connector is stable, meaning that starting it does not crash the
+// process.
 //
-// A row that crashed an earlier process lies before the point where the binlog ended when this
-// one connected. A connector is therefore stable once it has committed every change up to that
-// point. Behind a long backlog or in a snapshot, it is stable once it has committed for a while.
+// Any row that crashed an earlier process was already in the binlog when this session
+// connected. A connector is therefore stable once it has committed every change logged before
+// it connected. During a long backlog or a snapshot, it is stable once it has kept committing
+// for stableAfterCommits.
 type stability struct {
 	mu          sync.Mutex
 	end         event.Position // the binlog's end when the session began
-	reachedEnd  time.Time      // zero until the reader has reached end
-	boundary    uint64         // the last transaction boundary read at reachedEnd
+	reachedEnd  time.Time      // when the reader reached the end position, or zero
+	boundary    uint64         // State.Boundary at the time reachedEnd
 	firstCommit time.Time
-	keptRows    int64 // result of finishedRows at the last commit that counted
+	keptRows    int64 // rows in finished snapshot tables, as last committed
 	stable      bool
 }
 
@@ -37,7 +41,8 @@ func (s *stability) beginSession(end event.Position) {
 	s.end, s.reachedEnd = end, time.Time{}
 }
 
-// recordRead records that the reader is at file and offset, after the given boundary.
+// recordRead is called with the binlog reader's position and the sequence number of the last
+// transaction end. It records when the reader first reaches s.end.
 func (s *stability) recordRead(file string, offset, boundary uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -46,8 +51,9 @@ func (s *stability) recordRead(file string, offset, boundary uint64) {
 	}
 }
 
-// recordCommit records a durable state. If a restart reads a partly read table again from its first
-// row, progress within a table proves nothing, and the commit counts only if a table was finished.
+// recordCommit marks the connector as stable once it has kept committing for
+// stableAfterCommits. If restartsTables is true, a crash would restart the current snapshot
+// table from its first row, so a snapshot commit counts only if it finishes a table.
 func (s *stability) recordCommit(now time.Time, state event.State, restartsTables bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,8 +89,9 @@ func finishedRows(s event.State) (rows int64, running bool) {
 	return rows, true
 }
 
-// isStable returns whether the connector is stable. durable is its last committed state, and
-// uncommitted is whether it has read changes after that.
+// isStable reports whether the connector has run far enough to show that it does not crash the
+// process. The caller passes the last committed state, and whether changes have been read after
+// that state.
 func (s *stability) isStable(now time.Time, durable event.State, uncommitted bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

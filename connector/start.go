@@ -19,10 +19,10 @@ import (
 // position.
 type startPoint struct {
 	tracker        *schema.Tracker
-	tables         binlog.Tables // tracker, or a wrapper around it
+	tables         binlog.Tables // the tracker field, or a lazyTables around it
 	state          event.State
 	initial        bool       // the session loaded the tables from the server instead of resuming
-	abortsSnapshot bool       // an incomplete snapshot is discarded for this start
+	abortsSnapshot bool       // this start discards an interrupted snapshot
 	lastTxn        *event.Txn // the last streamed transaction, or nil
 
 	definitions *definitionRecorder // the loaded CREATE statements; nil unless schema changes are published
@@ -36,15 +36,15 @@ type startPoint struct {
 	setByOperator bool // an operator set the position, so no snapshot precedes the stream
 }
 
-// close releases the snapshot's view, if any. b may be nil.
+// close closes the snapshot's connections, if any. b may be nil.
 func (b *startPoint) close() {
 	if b != nil && b.snapshot != nil {
 		b.snapshot.close()
 	}
 }
 
-// start takes the connector over and restores the last durable state, or creates the initial
-// state.
+// start fences the connector's previous writer and restores the last durable state, or creates
+// the initial state.
 func (s *session) start(ctx context.Context) (*startPoint, error) {
 	t := &takeover{name: s.cfg.Name, store: s.deps.Store}
 	if err := s.out.Takeover(ctx, t); err != nil {
@@ -65,8 +65,9 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err == nil {
 		err = s.loadAddedDatabases(ctx, b)
 	}
-	// Store a changed key version now, because an idle connector commits nothing and the
-	// property may be removed again. A split transaction is about to commit anyway.
+	// Store a changed record key encoding now, because an idle connector commits nothing and
+	// cdcd.key.compatibility may be removed again. A connector that resumes inside a source
+	// transaction commits soon anyway.
 	if err == nil && keysChanged && !b.initial && b.state.Split == nil {
 		err = s.storeState(ctx, b.state)
 	}
@@ -182,7 +183,7 @@ func (s *session) restoreTracker(ctx context.Context, tracker *schema.Tracker, v
 		return nil, err
 	}
 	if err := tracker.Restore(tables, v); err != nil {
-		return nil, fmt.Errorf("restore table versions: %w", err)
+		return nil, fmt.Errorf("restore table definitions from the schema history: %w", err)
 	}
 	return tables, nil
 }
@@ -191,7 +192,7 @@ func (s *session) restoreTracker(ctx context.Context, tracker *schema.Tracker, v
 func (s *session) loadHistory(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
 	tables, err := s.deps.Store.Tables(ctx, v)
 	if err != nil {
-		return nil, fmt.Errorf("load table versions: %w", err)
+		return nil, fmt.Errorf("load the schema history: %w", err)
 	}
 	return tables, nil
 }
@@ -203,10 +204,10 @@ var errConcurrentDDL = errors.New("tables were changed while their definitions w
 // maxLoadAttempts limits the attempts to load the table definitions while DDL is running.
 const maxLoadAttempts = 5
 
-// initialize loads the table definitions and stores them with their position. A definition read
-// from the server is not tied to a position, so the binlog must contain no DDL between the
-// positions before and after the load. A position without table versions was set by an
-// operator, who guarantees that the definitions have not changed since that position.
+// initialize loads the table definitions from the server and stores them with the start
+// position. SHOW CREATE TABLE is not tied to a binlog position, so the load is repeated if the
+// binlog shows that DDL ran meanwhile. If an operator set the position, the operator guarantees
+// that the definitions have not changed since that position.
 func (s *session) initialize(ctx context.Context, t *takeover) (*startPoint, error) {
 	requested, err := s.requestedPosition(ctx, t)
 	if err != nil {
@@ -244,9 +245,9 @@ func (s *session) requestedPosition(ctx context.Context, t *takeover) (event.Pos
 	return s.translatePosition(ctx, s.srv, s.info, t.state.Position)
 }
 
-// loadPreviousHistory returns the table versions of a connector that was reset, so that new
-// versions are numbered above them and above those in the state topic. It discards the versions
-// left by an incomplete initial load.
+// loadPreviousHistory returns the schema history from before an offset reset, so that new table
+// definitions get higher version numbers than any in raft or the state topic. If the connector
+// has never committed, it deletes the history left by an interrupted first start.
 func (s *session) loadPreviousHistory(ctx context.Context, t *takeover) ([]*schema.Table, error) {
 	newest := t.known.Tables
 	switch {
@@ -261,9 +262,9 @@ func (s *session) loadPreviousHistory(ctx context.Context, t *takeover) ([]*sche
 	return s.loadHistory(ctx, newest)
 }
 
-// initialStartPoint returns a start point with the current table definitions, at the requested
-// position or, if that is zero, at the position of the load. It opens a view if a snapshot is
-// due.
+// initialStartPoint returns a start point with the server's current table definitions. It
+// starts at the requested position or, if that is zero, at the current end of the binlog. If a
+// snapshot is due, it also opens the snapshot's read view.
 func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table, requested event.Position) (*startPoint, []*schema.Table, error) {
 	b, fresh, err := s.loadTables(ctx, history)
 	switch {
@@ -285,7 +286,8 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	return b, fresh, err
 }
 
-// slowLoadThreshold is the load duration above which the log suggests loading fewer tables.
+// slowLoadThreshold is how long loading the table definitions may take before the log suggests
+// loading fewer tables.
 const slowLoadThreshold = 5 * time.Second
 
 // loadTables reads the table definitions and returns the new versions. The caller must check
@@ -329,10 +331,9 @@ func (s *session) loadTables(ctx context.Context, history []*schema.Table) (*sta
 	}, fresh, nil
 }
 
-// mayHaveAdvanced reports whether the binlog may contain events between the start point and
-// after, the end of the binlog after the load. If the start is only a MySQL GTID set, equal
-// positions prove nothing: gtid_executed lags, so it may lack a DDL statement that precedes
-// both positions.
+// mayHaveAdvanced reports whether the binlog may contain events between b and the given
+// position. It always returns true if b has only a MySQL GTID set: gtid_executed lags behind
+// the binlog, so it may lack a DDL statement that was already logged.
 func (b *startPoint) mayHaveAdvanced(after event.Position) bool {
 	return b.state.Position.File != b.loadedAt.File || b.loadedAt.String() != after.String()
 }
@@ -371,7 +372,7 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables [
 	}
 	b.definitions = nil
 	if err := s.storeState(ctx, b.state); err != nil {
-		return fmt.Errorf("store the initial state: %w", err)
+		return fmt.Errorf("store the connector's start position: %w", err)
 	}
 	b.tracker.Forget() // avoid keeping the tables in memory twice
 	if _, err := s.restoreTracker(ctx, b.tracker, b.state.Schema); err != nil {

@@ -30,7 +30,7 @@ func queryStatementTable(ctx context.Context, s source.Querier, info source.Serv
 	tables, err := s.Query(ctx, fmt.Sprintf("SELECT TABLE_TYPE, ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA = %s AND TABLE_NAME = %s",
 		hexText(id.Database), hexText(id.Name)))
 	if err != nil {
-		return binlog.TableLookup{}, fmt.Errorf("look up the table: %w", err)
+		return binlog.TableLookup{}, fmt.Errorf("look up the table in information_schema: %w", err)
 	}
 	switch {
 	case len(tables) == 0 && info.Grants.HasOn(source.PrivilegeSelect, id):

@@ -26,11 +26,13 @@ type Status struct {
 	Err    error // the reason why the connector failed or is not running
 	Source error // the error that stalls the running source, or nil
 	Sink   error // the error that stalls the sink, or nil
-	// Unlogged is set if the server omits changes to captured tables from its binlog. The
-	// connector keeps running, and moving it to another node would not help.
+	// Unlogged describes the server settings that keep changes to captured tables out of the
+	// binlog, or is nil. The connector keeps running, and moving it to another node would not
+	// help.
 	Unlogged error
 	State    event.State // the last durable state
-	// Notifications holds the latest notifications, oldest first, if they are retained.
+	// Notifications holds the latest notifications, oldest first, if the "jmx" notification
+	// channel is enabled.
 	Notifications []Notification
 	// Copy is the snapshot progress, or nil if this process has taken no snapshot.
 	Copy *snapshot.Status
@@ -68,7 +70,7 @@ func (c *Connector) setSinkHealth(err error) {
 }
 
 // Reason returns the error that keeps the connector from making progress. It returns nil if the
-// connector is healthy or the phase is the only explanation.
+// connector is healthy, or is starting or stopped without an error.
 func (s Status) Reason() error {
 	switch {
 	case s.Phase == Running && s.Source != nil:

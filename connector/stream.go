@@ -112,7 +112,8 @@ func (s *session) withIncremental(ctx context.Context, stream Source, info sourc
 	})
 }
 
-// runChannels feeds the inbox until end is called.
+// runChannels forwards signals from the Kafka signal topic and the signal file to the stream,
+// until the returned function is called.
 func (c *Connector) runChannels(ctx context.Context, begin *event.Signals) (end func()) {
 	channels := incremental.Channels{Config: c.cfg.Signals, Inbox: c.inbox, OpenTopic: c.deps.OpenTopic, Logger: c.deps.Logger}
 	return channels.Start(ctx, begin)

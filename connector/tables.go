@@ -12,7 +12,8 @@ import (
 	"cdcd/source"
 )
 
-// EncodeTable returns the stored form of a table version, without its number.
+// EncodeTable returns a table definition as JSON for the schema history. The version number is
+// not included.
 func EncodeTable(t *schema.Table) ([]byte, error) {
 	b, err := json.Marshal(t)
 	if err != nil {
@@ -39,11 +40,12 @@ func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*sc
 	return t, t.Restore(history, v)
 }
 
-// storeTables stores table versions before rows use them. A transactional sink also writes them
+// storeTables adds table definitions to the schema history in the store. It must be called
+// before rows are encoded with them. A transactional sink also writes them to the state topic
 // with its next commit.
 func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error {
 	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
-		return fmt.Errorf("store table versions: %w", err)
+		return fmt.Errorf("store table definitions in the schema history: %w", err)
 	}
 	return putSinkTables(s.out, tables)
 }
@@ -67,7 +69,8 @@ func putSinkTables(out target.Sink, tables []*schema.Table) error {
 	return nil
 }
 
-// rebuildHistory restores the table versions that the store has lost from the sink's history.
+// rebuildHistory copies the table definitions that the store has lost from the sink's state
+// topic back into the store.
 func rebuildHistory(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
 	h, ok := out.(target.Transactional)
 	if !ok {
@@ -75,7 +78,7 @@ func rebuildHistory(ctx context.Context, store History, out target.Sink, newest 
 	}
 	records, err := h.Tables(ctx)
 	if err != nil {
-		return fmt.Errorf("read the table versions in the state topic: %w", err)
+		return fmt.Errorf("read the schema history from the state topic: %w", err)
 	}
 	var lost []*schema.Table
 	for _, r := range records {

@@ -9,8 +9,8 @@ import (
 	"cdcd/sink/target"
 )
 
-// These errors mean that a takeover cannot choose the resume position safely. Each is wrapped
-// with the command that resolves it.
+// These errors mean that a starting connector cannot safely choose its resume position from
+// raft and Kafka. [Decide] appends the cdcd command that resolves each one.
 var (
 	// ErrStateLost means that raft has a position but Kafka has none.
 	ErrStateLost = errors.New("the state topic holds no position although the connector has written before: it was deleted, or this is another Kafka cluster")
@@ -24,12 +24,13 @@ var (
 	ErrNoKafkaState = errors.New("the offsets were reset to the position in Kafka, but this connector writes without Kafka transactions")
 )
 
-// takeover makes a session the connector's owner and holds the states that it read.
+// takeover makes this process the connector's only writer and chooses the resume position from
+// the states in raft and Kafka.
 type takeover struct {
 	name  string // the connector's name
 	store Store
 	known Stored
-	last  *target.StateRecord // the last state record in Kafka, or nil
+	last  *target.StateRecord // the latest record in the state topic, or nil
 	state event.State         // the state to resume from; a zero Position means a first start
 
 	abortsSnapshot bool // the stored state had an incomplete snapshot, which is discarded
@@ -37,8 +38,9 @@ type takeover struct {
 
 var _ target.Owner = (*takeover)(nil)
 
-// Confirm verifies ownership and loads the stored state. It runs before InitProducerID, so
-// every state that it can load was committed in Kafka before the fence.
+// Confirm verifies that the connector is assigned to this process and loads its state from
+// raft. It runs before InitProducerID fences the previous producer, so the loaded state cannot
+// be newer than the one read from Kafka afterwards.
 func (t *takeover) Confirm(ctx context.Context) (err error) {
 	if err := t.store.Confirm(ctx); err != nil {
 		return err
@@ -47,13 +49,13 @@ func (t *takeover) Confirm(ctx context.Context) (err error) {
 	return err
 }
 
-// Begin chooses the state to resume from and opens the session.
+// Begin chooses the state to resume from and registers a new session in raft.
 //
-// It compares Kafka's state with the raft state that Confirm loaded. If this process paused
-// after reading Kafka, raft may now hold a later state, which means that the process was
-// fenced, not that Kafka lost data. The session number must be current, however: a session is
-// opened before it writes, so raft knows the session of Kafka's state by now. Package
-// internal/oracle/model checks both cases.
+// It compares the state topic with the raft state that Confirm loaded, not with the current
+// one. If this process paused after reading Kafka, another process may have stored a later
+// state in raft, which would look as if Kafka had lost data. The session number is reloaded,
+// however: every session registers in raft before it writes to Kafka, so a higher number in
+// Kafka must come from another deployment. Package internal/oracle/model checks both cases.
 func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, error) {
 	now, err := t.store.Load(ctx)
 	if err != nil {
@@ -63,7 +65,9 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 	if t.state, err = Decide(t.name, c, t.known); err != nil {
 		return target.Grant{}, err
 	}
-	if c.Last != nil { // a state stored by an operator may have a lower revision
+	// Never lower the counter for the revision header: an offset reset may have stored an older
+	// value in raft.
+	if c.Last != nil {
 		t.state.Revision = max(t.state.Revision, c.Last.State.Revision)
 	}
 	session, err := t.store.Session(ctx, Producer{ID: c.ProducerID, Epoch: c.Epoch}, lastKafkaSession(c))
@@ -76,7 +80,8 @@ func (t *takeover) differsFromKafka() bool {
 		t.last.State.Position.String() != t.state.Position.String()
 }
 
-// lastKafkaSession returns the session number of Kafka's state record, or 0 if there is none.
+// lastKafkaSession returns the number of the session that last wrote to the state topic, or 0
+// if there is none.
 func lastKafkaSession(c target.Claim) uint64 {
 	if c.Last == nil {
 		return 0
@@ -84,13 +89,14 @@ func lastKafkaSession(c target.Claim) uint64 {
 	return c.Last.Session
 }
 
-// Decide returns the state to resume from. That is Kafka's state, which is committed with the
-// records, unless a later session without Kafka transactions, such as an operator's, stored a
-// state in raft. Kafka's state must not be older than its mirror in raft. If an operator
-// cleared the raft state, Kafka's existing state is used regardless of its writer.
+// Decide returns the state to resume from. That is normally the one in the state topic, which
+// is committed with the records and must not be older than its copy in raft. The raft state is
+// used instead if it was stored later without Kafka transactions, for example by cdcd offsets
+// reset. After a reset to Kafka's position, the state topic is used even if another deployment
+// wrote it.
 //
-// The error is one of the errors above, or Claim.Foreign, and includes the command that
-// resolves it.
+// The error is ErrStateLost, ErrStateBehind, ErrOtherDeployment, ErrNoKafkaState or
+// Claim.Foreign, and includes the command that resolves it.
 func Decide(connector string, c target.Claim, known Stored) (event.State, error) {
 	unfenced := known.Writer > 0 && !known.Fenced
 	resetToKafka := unfenced && known.State.N == 0
@@ -101,7 +107,7 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case !c.Transactional():
 		return known.State, nil
 	case c.Last == nil && resetToKafka:
-		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start from scratch with %s, or replace now with a position", ErrStateLost, to("now"))
+		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start from scratch with %s, or pass a binlog position to --to", ErrStateLost, to("now"))
 	case c.Last == nil && known.Fenced && known.State.N > 0:
 		return event.State{}, fmt.Errorf("%w. Raft has commit %d at %s. Resume from it with %s, which can repeat records unless cdcd was stopped gracefully, or skip all unread changes with %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("now"))

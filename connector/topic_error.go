@@ -12,8 +12,8 @@ import (
 // maxListedTables limits the number of tables that an error lists for a topic.
 const maxListedTables = 5
 
-// annotateTopicError adds the names of a topic's source tables to an error about its rejected
-// records.
+// annotateTopicError extends an error about a topic that rejected records with the names of the
+// tables that are published to that topic.
 func (s *session) annotateTopicError(err error, tables []*schema.Table) error {
 	rejected, ok := errors.AsType[target.TopicError](err)
 	if !ok || rejected.RejectedTopic() == "" {

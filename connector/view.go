@@ -21,10 +21,10 @@ import (
 	"cdcd/source"
 )
 
-// view is a consistent read view on several connections, with the bounds of its binlog
-// position. It contains every transaction before low and none after high. The exception is an
-// XA branch that was logged before low: it may be missing, and is then either committed before
-// end or still prepared.
+// view is a consistent read view (START TRANSACTION WITH CONSISTENT SNAPSHOT) on several
+// connections. It contains every transaction before the binlog position low.Position and none
+// after high.Position. The exception is an XA transaction logged before low.Position: it may be
+// missing, and then is either still prepared or committed before the position in the end field.
 type view struct {
 	sessions  []*source.Server
 	low, high source.ServerInfo
@@ -32,7 +32,7 @@ type view struct {
 	lock      *source.Server // the connection that holds a lock until the snapshot ends, or nil
 }
 
-// close closes the view's connections and releases its lock.
+// close closes the snapshot's connections and releases its read lock.
 func (v *view) close() {
 	for _, s := range v.sessions {
 		_ = s.Close()
@@ -40,7 +40,7 @@ func (v *view) close() {
 	v.unlock()
 }
 
-// unlock releases the view's lock, if any.
+// unlock releases the lock that blocks writes during the snapshot, if it is held.
 func (v *view) unlock() {
 	if v.lock != nil {
 		_ = v.lock.Close()
@@ -48,7 +48,7 @@ func (v *view) unlock() {
 	}
 }
 
-// viewOpener opens the views of a snapshot.
+// viewOpener opens the consistent read views from which a snapshot reads rows.
 type viewOpener struct {
 	cfg       *config.Config
 	log       *zap.Logger
@@ -60,7 +60,7 @@ func (s *session) newViewOpener() *viewOpener {
 	return &viewOpener{&s.cfg, s.deps.Logger, s.rowCounts, s.scanBinlog}
 }
 
-// dialView opens the connections of a view.
+// dialView opens one server connection for each snapshot thread.
 func (o *viewOpener) dialView(ctx context.Context) (v *view, err error) {
 	v = &view{}
 	for range o.cfg.Snapshot.Threads {
@@ -94,23 +94,26 @@ func (v *view) beginTransactions(ctx context.Context) error {
 	return nil
 }
 
-// snapshotPlan holds the tables that a session snapshots and the view that it reads them from.
+// snapshotPlan holds the tables to snapshot and the consistent read view from which they are
+// read.
 type snapshotPlan struct {
 	*view
 	tables    []snapshot.Table
-	progress  *event.Progress        // its last view is the embedded one
+	progress  *event.Progress        // per-table progress, including this read view
 	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
 	sameTable func(*schema.Table, string) (bool, error)
-	meta      event.Meta                   // the source metadata of the rows
-	end       event.Position               // the position after all transactions that may be missing from the view, or zero
-	wrap      func(Source) Source          // wraps the row source; may be nil
-	signal    *string                      // the requesting signal's ID; nil for the initial snapshot
-	notices   *snapshot.NotificationConfig // nil if notifications are disabled
-	ordered   []schema.ID                  // tables whose statement has an ORDER BY
+	meta      event.Meta // the source metadata of the rows
+	// end is the binlog position after the transactions that committed while the read view was
+	// being opened, or zero. A blocking snapshot streams up to it first.
+	end     event.Position
+	wrap    func(Source) Source          // wraps the row source; may be nil
+	signal  *string                      // the requesting signal's ID; nil for the initial snapshot
+	notices *snapshot.NotificationConfig // notification settings; nil if disabled
+	ordered []schema.ID                  // tables whose user-defined SELECT has ORDER BY
 }
 
-// isEmpty reports whether a quick check shows that the snapshot has no rows. It returns false
-// if a table has a user-defined statement or has changed.
+// isEmpty reports whether all of the snapshot's tables are empty. It returns false if that is
+// unknown, because a table has a user-defined SELECT or the query fails.
 func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
 	for _, t := range plan.tables {
 		if t.Query != "" {
@@ -124,28 +127,31 @@ func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
 	return true
 }
 
-// viewRequest describes the view to open: the table definitions at a position, and the progress
-// of the snapshot.
+// viewRequest holds the inputs for opening a snapshot's read view: a binlog position, the table
+// definitions at that position, and the snapshot's progress.
 type viewRequest struct {
-	from     *startPoint // the position and its tracker, which opening the view may advance
+	// from holds the binlog position and the table definitions there. Opening the read view may
+	// apply later DDL to its tracker.
+	from     *startPoint
 	progress *event.Progress
-	// loaded means that the definitions were read from the server after the position, so any
-	// DDL requires loading them again.
+	// loaded means that the table definitions were queried from the server after the start
+	// position, so any DDL after that position requires loading them again.
 	loaded bool
-	// blocking means that the stream is paused at the position and does not repeat earlier
-	// transactions, so the view must contain all of them.
+	// blocking is set for a blocking snapshot. Its read view must contain every transaction
+	// that was already streamed, because the stream does not repeat them.
 	blocking bool
 	query    func(schema.ID) string // returns a table's user-defined SELECT, or ""
 }
 
-// These constants control the retries when concurrent changes invalidate a new view.
+// These constants control the retries when concurrent DDL or XA commits make a snapshot's new
+// read view unusable.
 const (
 	maxViewAttempts = 100
 	viewRetryDelay  = 20 * time.Millisecond
 )
 
-// openView opens a view for the unfinished tables. It returns errConcurrentDDL if the table
-// definitions must be loaded again.
+// openView opens a consistent read view for the tables that the snapshot has yet to read. It
+// returns errConcurrentDDL if the table definitions must be loaded again.
 func (o *viewOpener) openView(ctx context.Context, srv *source.Server, newRequest func() (*viewRequest, error)) (*snapshotPlan, error) {
 	v, err := o.dialView(ctx)
 	if err != nil {
@@ -155,7 +161,7 @@ func (o *viewOpener) openView(ctx context.Context, srv *source.Server, newReques
 		plan, err := o.tryView(ctx, srv, v, newRequest)
 		if err == nil {
 			for _, id := range plan.ordered {
-				o.log.Warn("a snapshot does not follow the ORDER BY of its statement; a table with a key is read in key order", zap.Stringer("table", id))
+				o.log.Warn("the snapshot ignores ORDER BY in a user-defined SELECT; a table with a key is read in key order", zap.Stringer("table", id))
 			}
 			return plan, nil
 		}
@@ -214,10 +220,10 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 	return plan, nil
 }
 
-// beginView starts the view, and returns ErrWindow if it is unusable. For a blocking snapshot,
-// the stream already has the rows of prepared XA transactions. However, the server must not be
-// in the middle of committing one, because the commit reaches the binlog before it is visible
-// in a view.
+// beginView starts the consistent read view, and returns [snapshot.ErrWindow] if the caller
+// must retry. For a blocking snapshot, the view must contain every transaction that was already
+// streamed. A commit reaches the binlog before it is visible to reads, so beginView checks the
+// view's position, and that no XA transaction is still prepared.
 func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view, u *viewRequest) error {
 	if !u.blocking {
 		return o.beginConsistent(ctx, srv, v, u.progress)
@@ -255,8 +261,8 @@ func sameTable(info source.ServerInfo) func(*schema.Table, string) (bool, error)
 	}
 }
 
-// scanToView reads the binlog from the position of the table definitions to the end of the
-// view.
+// scanToView reads the binlog from u.from up to the read view's position. It applies DDL and
+// collects the row keys that changed while the view was being opened.
 func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*viewWatch, error) {
 	cover, err := binlog.NewCover(currentPosition(v.low))
 	if err != nil {
@@ -271,7 +277,9 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 	}
 	start := *u.from
 	end := v.end
-	if u.blocking { // the stream knows the prepared branches and continues to the end of the scan
+	// A blocking snapshot need not scan further for XA commits, because the paused stream
+	// already tracks the prepared XA transactions.
+	if u.blocking {
 		end = v.high.Position
 	}
 	if u.loaded && !u.blocking && !start.mayHaveAdvanced(end) {
@@ -281,39 +289,41 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 	return w, err
 }
 
-// viewWatch applies DDL up to a view and collects the keys that changed while the view was
-// being opened.
+// viewWatch handles the binlog scan up to a snapshot's read view. It applies DDL and collects
+// the keys of rows that changed while the view was being opened.
 type viewWatch struct {
 	*schema.Tracker
-	cover      binlog.ExecutedSet // the transactions that the view is known to contain
+	cover      binlog.ExecutedSet // transactions known to be in the read view
 	loaded     bool
 	blocking   bool
-	unfinished map[schema.ID]bool // the unfinished tables
-	streamed   map[schema.ID]bool // the tables whose rows are all in the stream
+	unfinished map[schema.ID]bool // tables that the snapshot has yet to read
+	streamed   map[schema.ID]bool // tables dropped, created or truncated in the scan
 	window     snapshot.Window
-	high       event.Position // the view contains nothing after this position
-	certain    bool           // the current transaction is known to be in the view, or known not to be
-	end        event.Position // the position after the last scanned transaction
-	err        error
+	high       event.Position // the read view contains nothing after this
+	// certain is set if it is known whether the current transaction is visible in the read
+	// view. If not, its row keys are recorded.
+	certain bool
+	end     event.Position // the position after the last scanned transaction
+	err     error
 }
 
 var _ scanTables = (*viewWatch)(nil)
 
-// Unknown rejects the view if the rows of an XA branch could be lost. A branch prepared before
-// the stream's start is not streamed, and if it commits after low it may be missing from the
-// view too.
+// Unknown handles the commit of an XA transaction that was prepared before the stream's start
+// position, and whose rows are therefore never streamed. It rejects the read view unless the
+// view is known to contain the commit, because the rows would be lost.
 func (w *viewWatch) Unknown(group string) {
 	switch has, err := w.cover.Has(group); {
 	case err != nil:
 		w.err = err
 	case !has:
-		w.err = fmt.Errorf("%w: a previously prepared XA transaction committed while the view was being opened", snapshot.ErrWindow)
+		w.err = fmt.Errorf("%w: a previously prepared XA transaction committed while the snapshot was starting", snapshot.ErrWindow)
 	}
 }
 
-// Follow applies a DDL statement that the view contains. A later statement requires a new view.
-// If the definitions were just loaded from the server, any statement requires loading them
-// again.
+// Follow applies a DDL statement that precedes the snapshot's read view. For a later statement
+// it returns [snapshot.ErrWindow], so that a new view is opened. If the table definitions were
+// just loaded from the server, it returns errConcurrentDDL for any statement.
 func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	has, err := w.cover.Has(d.Group)
 	switch {
@@ -322,7 +332,7 @@ func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	case w.loaded:
 		return nil, errConcurrentDDL
 	case !has:
-		return nil, fmt.Errorf("%w: tables changed while the view was being opened", snapshot.ErrWindow)
+		return nil, fmt.Errorf("%w: DDL ran while the snapshot was starting", snapshot.ErrWindow)
 	}
 	changes, err := w.Tracker.Follow(d)
 	for _, ch := range changes {
@@ -331,8 +341,9 @@ func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	return changes, err
 }
 
-// markStreamed marks a table that was dropped, created or truncated, because all of its current
-// rows are in the stream. That does not apply to the new name of a renamed table.
+// markStreamed marks a dropped, created or truncated table as needing no snapshot, because the
+// binlog stream contains all of its current rows. For a renamed table it marks the old name and
+// unmarks the new one.
 func markStreamed(streamed map[schema.ID]bool, ch schema.Change) {
 	switch ch.Kind {
 	case schema.Truncated, schema.Dropped, schema.Created:
@@ -344,13 +355,15 @@ func markStreamed(streamed map[schema.ID]bool, ch schema.Change) {
 	}
 }
 
-// isAfterView reports whether a scanned transaction is known to be later than the view.
+// isAfterView reports whether a transaction is known to have committed after the snapshot's
+// read view was opened.
 func (w *viewWatch) isAfterView(b event.Begin) bool {
 	return !w.blocking && b.Decided == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
 }
 
-// handleItem records the rows of transactions that may or may not be in the view. An XA commit
-// reaches the binlog before it is visible in the tables.
+// handleItem records the row keys of transactions that may or may not be visible in the read
+// view. In a blocking snapshot that includes every XA commit, because it reaches the binlog
+// before it is visible to reads.
 func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 	if w.err != nil {
 		return true, w.err

@@ -18,20 +18,20 @@ import (
 	"cdcd/source"
 )
 
-// advisor logs warnings about a connector's server, tables and target. It outlives sessions, so
-// that it logs each finding once.
+// advisor logs warnings about a connector's database server, tables and Kafka cluster. It is
+// kept when the connector restarts after an error, so that each warning is logged once.
 type advisor struct {
 	cfg    *config.Config
 	log    *zap.Logger
 	update func(func(*Status))
 
-	advised       map[event.Finding]bool // logged findings; true if a change has disproved one
-	gaps          []loggingGap           // the gaps that no change has disproved yet
+	advised       map[event.Finding]bool // logged warnings; true marks a false alarm
+	gaps          []loggingGap           // server settings that keep changes out of the binlog
 	targetAdvised bool
 }
 
-// adviseServer logs warnings about the server and its tables. It also adds the logging gaps to
-// the status.
+// adviseServer logs warnings about the server and its tables. It also reports in
+// Status.Unlogged the server settings that keep captured changes out of the binlog.
 func (a *advisor) adviseServer(ctx context.Context, info source.ServerInfo, tracker *schema.Tracker) {
 	a.warnIneffectiveFilters(tracker)
 	a.warnUnknownTables(tracker)
@@ -53,7 +53,8 @@ func (a *advisor) adviseServer(ctx context.Context, info source.ServerInfo, trac
 	}
 }
 
-// warnOnce logs a finding if it is new. It returns false if a change has disproved the finding.
+// warnOnce logs f unless it was logged before. It returns false if a streamed change has since
+// shown f to be a false alarm.
 func (a *advisor) warnOnce(f event.Finding) bool {
 	disproved, known := a.advised[f]
 	if !known {
@@ -71,14 +72,16 @@ func (a *advisor) updateGapStatus() {
 	a.update(func(s *Status) { s.Unlogged = errors.Join(errs...) })
 }
 
-// gapWatcher wraps the stream of a server with logging gaps. A streamed change can disprove a
-// gap, for example if a replica is written to directly.
+// gapWatcher wraps the stream of a server whose settings appear to keep captured changes out of
+// the binlog. It clears the warning if such changes do arrive, for example from direct writes
+// to a replica without log_replica_updates.
 type gapWatcher struct {
 	Source
 	advisor *advisor
 }
 
-// watchGaps wraps the stream in a gapWatcher if the server has logging gaps.
+// watchGaps wraps the stream in a gapWatcher if server settings appear to keep captured changes
+// out of the binlog.
 func (a *advisor) watchGaps(stream Source) Source {
 	if len(a.gaps) == 0 {
 		return stream
@@ -151,7 +154,7 @@ func (a *advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 	}
 }
 
-// maxLoggedNames limits the number of tables or keys that a warning lists.
+// maxLoggedNames limits the number of tables or foreign keys that a warning lists.
 const maxLoggedNames = 100
 
 // warnUnloggedColumns logs the captured columns whose values the server omits from updates.
@@ -161,7 +164,7 @@ func (a *advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.Serve
 		return
 	}
 	if columns := unloggedColumns(tracker.Tables(), a.cfg.Filter); len(columns) > 0 {
-		a.log.Warn("MariaDB 11.8 and later log generated columns for inserts only; updates publish null or the placeholder for them, and list them in the cdcd.unavailable header",
+		a.log.Warn("MariaDB 11.8 and later log generated columns for inserts only; updates publish null or unavailable.value.placeholder for them, and list them in the cdcd.unavailable header",
 			zap.Strings("columns", columns))
 	}
 }
@@ -183,15 +186,16 @@ func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []str
 	return names
 }
 
-// targetCheckDelay postpones the check of the target, because many connectors may start at
-// once.
+// targetCheckDelay postpones the background check of Kafka's settings, to avoid extra load
+// while many connectors start at once.
 const targetCheckDelay = 5 * time.Second
 
-// targetCheckTimeout limits how long a running connector checks its target.
+// targetCheckTimeout limits the duration of the background check of Kafka's settings.
 const targetCheckTimeout = time.Minute
 
-// adviseTarget checks the target in the background after a delay and logs the findings, once in
-// the connector's lifetime. The returned function cancels the check.
+// adviseTarget checks the sink's destination, usually Kafka, in the background after a delay
+// and logs any problems. The check runs once in the connector's lifetime. The returned function
+// cancels it.
 func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables []*schema.Table, after time.Duration) (end func()) {
 	if a.targetAdvised {
 		return func() {}
@@ -205,7 +209,7 @@ func (a *advisor) adviseTarget(ctx context.Context, out target.Examiner, tables 
 		}
 		n, err := targetNeeds(ctx, *a.cfg, tables)
 		if err != nil {
-			return // the session reports this error
+			return // streaming fails with the same error and reports it
 		}
 		r := out.Examine(ctx, n)
 		if ctx.Err() != nil {

@@ -19,7 +19,8 @@ import (
 // rowSignal is an unparsed signal from a row of the signal table.
 type rowSignal struct{ id, kind, data string }
 
-// handleRows extracts signals from a row event and records its keys for the pending chunks.
+// handleRows extracts the signals from a row event of the signal table. It also records the
+// changed row keys, so that those rows can be dropped from snapshot chunks in progress.
 func (e *Stream) handleRows(r *event.Rows) error {
 	e.meta = r.Meta
 	if e.cfg.Signals(r.Table.ID) {
@@ -69,7 +70,8 @@ func (e *Stream) applyRowSignals() {
 	}
 }
 
-// handleRequest applies a signal from the inbox and records it as processed in the state.
+// handleRequest applies a signal from Kafka, a file or HTTP, and marks it as processed in the
+// connector state.
 func (e *Stream) handleRequest(s Request) {
 	if err := e.applySignal(s.Signal); err != nil && s.onError != nil {
 		s.onError(err)
@@ -106,7 +108,8 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Resume:
 		e.setPaused(s.ID, false)
 	case signal.Log:
-		// The first truncation bounds the size of the replacement.
+		// Truncate before replacing "{}" too, so that many placeholders cannot produce a huge
+		// string.
 		message := strings.ReplaceAll(truncateForLog(a.Message), "{}", e.lastCommit.Position.String())
 		e.log.Info(truncateForLog(message), zap.String("signal", truncateForLog(s.ID)))
 	case signal.SetPosition:
@@ -120,8 +123,9 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	return nil
 }
 
-// checkPatterns returns an error if a name in a signal cannot be matched within the limits. If
-// that failed the connector, it would read the same signal and fail again after each restart.
+// checkPatterns returns an error if matching a signal's table patterns exceeds the limits for
+// regular expressions. The caller then ignores the signal. Failing the connector instead would
+// repeat after each restart, because the signal would be read again.
 func (e *Stream) checkPatterns(action signal.Action) error {
 	var patterns []signal.Collection
 	switch a := action.(type) {
@@ -197,8 +201,9 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute) (missing error) {
 	return missing
 }
 
-// matchTables returns the captured tables that match names, ordered by name and then as in
-// Debezium. The error lists the names that match no table.
+// matchTables returns the captured tables that match a signal's patterns. They are in pattern
+// order, and the matches of one pattern are in Debezium's order. The error lists the patterns
+// that match no table.
 // Source: AbstractIncrementalSnapshotChangeEventSource.expandAndDedupeDataCollectionIds.
 func (e *Stream) matchTables(names []signal.Collection) (out []schema.ID, missing error) {
 	var unmatched []string
@@ -208,7 +213,7 @@ func (e *Stream) matchTables(names []signal.Collection) (out []schema.ID, missin
 			known[t.ID.String()] = t.ID
 		}
 	}
-	// Debezium iterates over a hash table.
+	// Reproduce Debezium's table order, which is that of a Java ConcurrentHashMap.
 	ordered := java.ConcurrentOrder(slices.Sorted(maps.Keys(known)))
 	for _, name := range names {
 		found := false
@@ -224,7 +229,8 @@ func (e *Stream) matchTables(names []signal.Collection) (out []schema.ID, missin
 			e.log.Warn("a signal names a table that is not captured", zap.String("name", name.Text))
 			unmatched = append(unmatched, name.Text)
 			if id, ok := config.LiteralName(name.Text); ok {
-				out = append(out, id) // queue it anyway, so that it is reported as unknown
+				// Queue the table anyway, so that a notification reports it as UNKNOWN_SCHEMA.
+				out = append(out, id)
 			}
 		}
 	}

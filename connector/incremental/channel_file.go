@@ -20,7 +20,7 @@ import (
 // takenSuffix is appended to the name of the signal file while it is being processed.
 const takenSuffix = ".taken"
 
-// maxSignalLine limits a line of the file, as the size of a request limits a signal over HTTP.
+// maxSignalLine is the maximum length of a line in the signal file, in bytes.
 const maxSignalLine = 1 << 20
 
 // fileChannel reads one signal from each line of a file. Delivery is at least once, even after
@@ -42,7 +42,8 @@ type fileChannel struct {
 	send func(context.Context, signal.Signal) error // returns when the signal is durable or ctx ends
 	healthLogger
 
-	lastSize int64 // the size of the renamed file at the last poll; 0 before it is read
+	// lastSize is the size of the ".taken" file at the last poll, or 0 before it is read.
+	lastSize int64
 }
 
 // poll processes the available signals.
@@ -67,7 +68,7 @@ func (f *fileChannel) claimFile(ctx context.Context) error {
 	case err != nil:
 		return err
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is not a file", f.path)
+		return fmt.Errorf("signal file %s is not a regular file", f.path)
 	case info.Size() == 0:
 		return nil
 	}
@@ -77,8 +78,8 @@ func (f *fileChannel) claimFile(ctx context.Context) error {
 	return f.drainClaimedFile(ctx)
 }
 
-// drainClaimedFile processes the renamed file, and removes it if it has not grown since the
-// last poll.
+// drainClaimedFile processes the signal file that claimFile renamed, and removes it if it has
+// not grown since the last poll.
 func (f *fileChannel) drainClaimedFile(ctx context.Context) error {
 	file, err := os.OpenFile(f.path+takenSuffix, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -131,7 +132,9 @@ func (f *fileChannel) processLines(ctx context.Context, file *os.File) (size int
 
 // sendLine sends the signal in a line. It logs and skips an invalid line.
 func (f *fileChannel) sendLine(ctx context.Context, text []byte) error {
-	if len(text)%2 != 0 { // in UTF-16, a line starts with the second byte of the previous newline
+	// In a UTF-16LE file, splitting at '\n' leaves the newline's zero byte at the start of the
+	// next line. Remove it.
+	if len(text)%2 != 0 {
 		text = bytes.TrimPrefix(text, []byte{0})
 	}
 	text = bytes.TrimSpace(textfile.Decode(text))

@@ -18,15 +18,16 @@ import (
 // TopicOpener opens a signal topic.
 type TopicOpener func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error)
 
-// Channels reads signals from a Kafka topic and from a file into an inbox.
+// Channels reads signals from a Kafka topic and from a file, and passes them to the stream
+// through an [Inbox].
 type Channels struct {
 	Config    config.SignalConfig
 	Inbox     *Inbox
-	OpenTopic TopicOpener // nil if signals are not read from Kafka
+	OpenTopic TopicOpener // opens the Kafka signal topic; may be nil
 	Logger    *zap.Logger
 }
 
-// Start reads the channels until the function that it returns is called.
+// Start polls the signal topic and the signal file until the returned function is called.
 func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var done sync.WaitGroup
@@ -37,9 +38,9 @@ func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func(
 	return func() { cancel(); done.Wait() }
 }
 
-// run keeps the inbox open and forwards the channels' signals to it until ctx, the stream's
-// context, ends. It logs and retries channel errors. initial is the signal state at the start
-// of the stream, or nil.
+// run marks the Inbox as open and forwards signals from the topic and the file to it until ctx
+// ends. It logs and retries read errors. The signal topic is read from initial.Offset, or from
+// the beginning if initial is nil.
 func (c *Channels) run(ctx context.Context, initial *event.Signals) {
 	c.Inbox.open.Store(true)
 	defer c.Inbox.open.Store(false)
@@ -74,8 +75,9 @@ func (c *Channels) pollLoop(ctx context.Context, poll func(context.Context)) {
 	}
 }
 
-// withID gives a signal without an ID one derived from its origin. The ID is the same each time
-// the signal is read, so it can be used for deduplication.
+// withID assigns an ID to a signal that has none, by hashing origin: its line in the file, or
+// its topic and offset. The ID is the same each time the signal is read, so it can be used for
+// deduplication.
 func withID(s signal.Signal, origin string) signal.Signal {
 	if s.ID == "" {
 		s.ID = uuid.NewSHA1(uuid.NameSpaceOID, []byte("cdcd signal "+origin)).String()

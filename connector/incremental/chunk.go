@@ -30,11 +30,11 @@ type pendingChunk struct {
 	cancel    context.CancelFunc
 }
 
-// txnKeys holds the keys that a streamed transaction changed.
+// txnKeys holds the keys of the rows that one binlog transaction changed.
 type txnKeys struct {
 	group   string         // the transaction's ID
-	branch  bool           // an XA branch, whose commit is logged before it is visible
-	end     event.Position // the file and offset after the transaction
+	branch  bool           // an XA commit, which is logged before it is visible
+	end     event.Position // the binlog position after the transaction
 	touched *snapshot.ChangedKeys
 }
 
@@ -44,20 +44,25 @@ type chunkResult struct {
 	max   snapshot.Key
 	// expected is the server's estimate of the table's row count, or 0 if it was not queried.
 	expected int64
-	// visible reports whether a transaction is known to have been visible to the query. It is
-	// nil if that is not known for any transaction.
+	// visible reports whether the chunk query is known to have seen a transaction's changes. It
+	// is nil if visibility cannot be determined, as with watermarks.
 	visible func(txnKeys) (bool, error)
-	high    event.Position // the query saw no transaction after this file and offset
+	high    event.Position // the query saw nothing after this binlog position
 	err     error
 }
 
 const (
-	maxTrackedKeys   = 200_000  // the stream pauses above this many keys until the chunk is read
-	maxChunkBytes    = 16 << 20 // the size limit for the rows of one chunk
-	maxChunkAttempts = 100      // the attempts per chunk if its rows or table change concurrently
+	// maxTrackedKeys limits the changed row keys recorded during a chunk query. Above it,
+	// streaming pauses until the query returns.
+	maxTrackedKeys = 200_000
+	maxChunkBytes  = 16 << 20 // the size limit for the rows of one chunk
+	// maxChunkAttempts limits how often a chunk is read if concurrent changes keep invalidating
+	// it.
+	maxChunkAttempts = 100
 )
 
-// tooFarAhead reports whether the stream must wait for a chunk query.
+// tooFarAhead reports whether streaming must pause, because more than maxTrackedKeys rows have
+// changed during a chunk query that is still running.
 func (e *Stream) tooFarAhead() bool {
 	return slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.result == nil && c.keyCount > maxTrackedKeys })
 }
@@ -70,7 +75,7 @@ func (e *Stream) startChunks(ctx context.Context) {
 	for i := 0; i < min(e.cfg.Threads, len(e.signals.Tables)); {
 		t := e.signals.Tables[i]
 		if !slices.ContainsFunc(e.chunks, func(c *pendingChunk) bool { return c.table == t }) && !e.startChunk(ctx, t) {
-			continue // the table was removed from the queue
+			continue // startChunk dequeued t, so index i is the next table
 		}
 		i++
 	}
@@ -155,7 +160,7 @@ func (e *Stream) beginTracking(b event.Begin) {
 	}
 }
 
-// trackRows records the keys of rows if their table has a pending chunk.
+// trackRows records the keys of changed rows if a snapshot chunk of their table is in progress.
 func (e *Stream) trackRows(r *event.Rows) error {
 	sameTable := func(c *pendingChunk) bool { return c.table.ID == r.Table.ID }
 	if e.window == nil || !slices.ContainsFunc(e.chunks, sameTable) {
@@ -164,7 +169,8 @@ func (e *Stream) trackRows(r *event.Rows) error {
 	return e.window.Add(r.Again())
 }
 
-// commitTracking adds the keys of a committed transaction to the pending chunks.
+// commitTracking adds the row keys that a committed transaction changed to the snapshot chunks
+// in progress, so that those rows can be dropped from them.
 func (e *Stream) commitTracking(end event.Position) error {
 	if e.window == nil {
 		return nil
@@ -200,7 +206,8 @@ func (c *pendingChunk) sawTransaction(n txnKeys) (bool, error) {
 	return c.result.visible(n)
 }
 
-// finishChunks finishes every chunk whose window has closed.
+// finishChunks emits or discards each chunk whose query has returned, once the stream has
+// passed every transaction that the query may have seen.
 func (e *Stream) finishChunks() error {
 	for _, c := range slices.Clone(e.chunks) {
 		if c.result == nil || !e.windowClosed(c) {
@@ -248,8 +255,9 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 	return nil
 }
 
-// dropStreamedRows removes the rows that the stream has changed since the chunk started, unless
-// the query is known to have seen the change.
+// dropStreamedRows removes from the chunk the rows for which a change was streamed since the
+// chunk started, because their values may be stale. A row is kept if the chunk query is known
+// to have seen the change.
 func (c *pendingChunk) dropStreamedRows() error {
 	var all *snapshot.ChangedKeys
 	for _, n := range c.txns {

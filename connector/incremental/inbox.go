@@ -14,16 +14,16 @@ import (
 // Request is a signal from a channel other than the binlog.
 type Request struct {
 	signal.Signal
-	// Next is the offset after the signal in the Kafka signal topic. It is 0 for other
-	// channels, for which Done is called when the signal's effect is durable.
+	// Next is the offset after the signal's record in the Kafka signal topic. It is 0 for a
+	// signal from a file or HTTP; Done is then called once the signal's effect is committed.
 	Next int64
 	Done func()
 	// onError, if not nil, is called before Done if the signal was not fully applied.
 	onError func(error)
 }
 
-// Inbox passes signals from their channels to the stream, which applies them between
-// transactions. It outlives sessions.
+// Inbox passes signals from Kafka, a file or HTTP to the binlog stream, which applies them
+// between transactions. It is kept when the connector restarts after an error.
 type Inbox struct {
 	requests chan Request // unbuffered, so that a completed send means the stream received it
 	open     atomic.Bool  // a stream is receiving requests
@@ -40,7 +40,8 @@ func NewInbox() *Inbox {
 // IsOpen reports whether a stream is currently accepting signals.
 func (b *Inbox) IsOpen() bool { return b.open.Load() }
 
-// Put blocks until the stream has received r. The signal is not yet durable then.
+// Put blocks until the stream has received r. It does not wait for the signal's effect to be
+// committed.
 func (b *Inbox) Put(ctx context.Context, r Request) error {
 	select {
 	case b.requests <- r:
@@ -50,15 +51,16 @@ func (b *Inbox) Put(ctx context.Context, r Request) error {
 	}
 }
 
-// onDurable registers done to be called when a committed state includes the signal with the
-// given number.
+// onDurable registers a callback that runs once the effect of the signal with the given
+// sequence number is committed.
 func (b *Inbox) onDurable(number uint64, done func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.pending[number] = done
 }
 
-// Durable runs the callbacks of the signals that the committed state s includes.
+// Durable is called after s is committed. It runs the Done callbacks of all signals that were
+// applied up to s.
 func (b *Inbox) Durable(s *event.Signals) {
 	if s == nil {
 		return
@@ -94,7 +96,7 @@ var (
 // ErrUnsettled if ctx ends.
 func (b *Inbox) Send(ctx context.Context, s signal.Signal) error {
 	durable := make(chan struct{})
-	var applyErr error // owned by the stream's goroutine until durable is closed
+	var applyErr error // read only after the durable channel is closed
 	if err := b.Put(ctx, Request{Signal: s, Done: func() { close(durable) }, onError: func(err error) { applyErr = err }}); err != nil {
 		return fmt.Errorf("%w: %w", ErrBusy, err)
 	}

@@ -19,7 +19,7 @@ import (
 	"cdcd/source"
 )
 
-// chunkReader reads chunks. It is safe for concurrent use.
+// chunkReader queries the chunks of an incremental snapshot. It is safe for concurrent use.
 type chunkReader interface {
 	// readChunk reads one chunk. If the result's error is errRetryChunk, the caller should
 	// retry.
@@ -33,11 +33,11 @@ type chunkJob struct {
 	table      *schema.Table
 	after, max snapshot.Key // the key range; max is nil until it has been queried
 	filtered   bool         // the signal has a filter for the table
-	totals     bool         // see options.Totals
+	totals     bool         // notifications need the table's row count
 	rows       int
 	watermark  string         // the ID of the watermarks to write; "" for none
 	position   event.Position // the stream has emitted all changes up to this position
-	filePos    event.Position // position as a file and offset on the connected server
+	filePos    event.Position // the stream's binlog file and offset on this server
 	sameTable  func(*schema.Table, string) (bool, error)
 }
 
@@ -69,7 +69,8 @@ func (r *pooledReader) Close() error {
 // chunkRetryDelay is the delay before a failed chunk is retried.
 const chunkRetryDelay = time.Second
 
-// errRetryChunk means that a chunk must be retried from the start, as a new chunk.
+// errRetryChunk means that a chunk query failed temporarily. The stream discards the chunk and
+// starts a new one for the same rows.
 var errRetryChunk = errors.New("temporary failure reading the chunk")
 
 // readChunk implements [chunkReader]. The caller retries transient errors.
@@ -135,8 +136,9 @@ func (r *pooledReader) acquireConn(ctx context.Context) (*source.Server, error) 
 	return Dial(ctx, r.cfg, r.info)
 }
 
-// Dial opens a connection for reading chunks and verifies that it reaches the known server.
-// Multi-statement queries are disabled, because signals contain user-defined conditions.
+// Dial opens a connection for reading chunks and verifies that it reaches the same server as
+// the binlog stream. Multi-statement queries are disabled, because signals contain user-defined
+// SQL conditions.
 func Dial(ctx context.Context, cfg source.Config, known source.ServerInfo) (*source.Server, error) {
 	// Strict mode prevents the server from silently truncating a watermark.
 	s, err := source.DialUser(ctx, cfg, append(snapshot.Settings(),
@@ -165,10 +167,12 @@ func (r *pooledReader) readWithBounds(ctx context.Context, s *source.Server, j c
 	return r.readWithGTIDs(ctx, s, j)
 }
 
-// readWithGTIDs reads a chunk from MySQL with GTIDs. The query sees every transaction that was
-// in gtid_executed before it, and none beyond the end of the binlog after it.
+// readWithGTIDs reads a chunk from MySQL with GTIDs. It reads gtid_executed before the query
+// and the end of the binlog afterwards. The query sees all transactions in that GTID set, and
+// none after that binlog position.
 func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
-	// The server sends a transaction to replicas before it is visible to other sessions.
+	// Make sure that all streamed transactions are visible to queries: the server sends a
+	// transaction to binlog readers before other sessions can see it.
 	if err := source.CheckExecuted(ctx, s, r.info, j.position, false); err != nil {
 		return result, err
 	}
@@ -190,8 +194,9 @@ func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j ch
 	return result, err
 }
 
-// readAtSnapshotPosition reads a chunk from MariaDB, in a view whose binlog position is at or
-// after the stream's.
+// readAtSnapshotPosition reads a chunk from MariaDB, which reports the exact binlog position of
+// a consistent snapshot. It restarts the transaction until that position has reached the
+// stream's position.
 func (r *pooledReader) readAtSnapshotPosition(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
 	const retryDelay = 10 * time.Millisecond
 	for {
@@ -249,10 +254,11 @@ func (r *pooledReader) endView(ctx context.Context, s *source.Server, result *ch
 }
 
 // errCondition means that the server rejected a signal's filter.
-var errCondition = errors.New("the server rejected the signal's condition for the table; correct its filter")
+var errCondition = errors.New("the server rejected the signal's condition for the table; correct its filter in additional-conditions")
 
-// asConditionError converts an error caused by the signal's filter to errCondition. The table
-// itself must already have been checked.
+// asConditionError converts an SQL syntax or unknown-name error to errCondition. The caller
+// must already have queried the table without the signal's filter, so that only the filter can
+// be at fault.
 func asConditionError(err error) error {
 	my, ok := errors.AsType[*mysql.MyError](err)
 	if !ok || !strings.HasPrefix(my.State, "42") || source.IsDenied(err) { // SQL state class 42 covers syntax errors and unknown names

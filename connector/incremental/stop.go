@@ -7,7 +7,7 @@ import (
 	"cdcd/connector/signal"
 )
 
-// ErrBlocking stops the stream for the blocking snapshot recorded in the last state. It wraps
+// ErrBlocking stops the stream because a signal has requested a blocking snapshot. It wraps
 // io.EOF, so the items already read are still delivered.
 var ErrBlocking = fmt.Errorf("the stream stops for a blocking snapshot: %w", io.EOF)
 
@@ -17,7 +17,9 @@ type MoveError struct {
 	ID string
 	to signal.SetPosition
 
-	Done func() // the request's Done callback; nil for a signal from the binlog or Kafka
+	// Done must be called once the new position is stored. It is nil for a signal from the
+	// signal table or Kafka.
+	Done func()
 }
 
 func (*MoveError) Error() string {

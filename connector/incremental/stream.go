@@ -49,26 +49,30 @@ type Stream struct {
 	tasks chan func() // callbacks from other goroutines, run between transactions
 
 	signals         *event.Signals
-	emitted         *event.Signals              // the signal state most recently attached to a Commit
-	initialBlocking int                         // the number of blocking snapshots pending at the start
-	dirty           bool                        // the signal state has changed since the last Commit
-	lastCommit      event.Commit                // the last transaction boundary
-	filePos         event.Position              // the file and offset up to which the binlog has been read
-	meta            event.Meta                  // the metadata of the last row event
-	inTxn           bool                        // a transaction is open
-	split           bool                        // the next transaction was split and is partly committed
-	signalRows      []rowSignal                 // the signals in the open transaction
-	txnBegin        event.Begin                 // the Begin of the open transaction
-	moved           *MoveError                  // a pending position change that stops the stream, or nil
-	orders          map[schema.ID]*schema.Table // the version that defines each table's key order
-	window          *snapshot.Window            // the open transaction's keys; nil if no chunk is pending
-	attempts        map[schema.ID]int           // failed attempts at each table's current chunk
+	emitted         *event.Signals // the value of signals last sent with a Commit
+	initialBlocking int            // the number of blocking snapshots pending at the start
+	dirty           bool           // signals has changed since the last Commit
+	lastCommit      event.Commit   // the last transaction boundary
+	filePos         event.Position // the file and offset up to which the binlog has been read
+	meta            event.Meta     // the metadata of the last row event
+	inTxn           bool           // a transaction is open
+	split           bool           // resuming inside a partly published transaction
+	signalRows      []rowSignal    // the signals in the open transaction
+	txnBegin        event.Begin    // the Begin of the open transaction
+	moved           *MoveError     // a pending set-binlog-position signal, or nil
+	// orders holds the definition with which each table's last chunk was read, to detect DDL
+	// that changes the key order.
+	orders map[schema.ID]*schema.Table
+	// window collects the row keys that the open transaction changes. It is nil if no chunk is
+	// in progress.
+	window   *snapshot.Window
+	attempts map[schema.ID]int // failed attempts at each table's current chunk
 
 	chunks        []*pendingChunk
 	reading       sync.WaitGroup // counts the running chunk queries
-	unpacked      []event.Item   // the remaining items of an unpacked event.Transaction
+	unpacked      []event.Item   // unprocessed items of the current event.Transaction
 	ready         []event.Item
-	stopReceiving func() // stops the goroutine that receives from the inbox
+	stopReceiving func() // stops the receiveRequests goroutine
 }
 
 // options configures signals and incremental snapshots.
@@ -78,19 +82,20 @@ type options struct {
 	Rows    int                  // the number of rows in a chunk
 	Threads int                  // the number of tables read concurrently
 	Marks   watermarks
-	Floats  bool // see snapshot.Config
+	Floats  bool // read FLOAT columns at full precision
 	Totals  bool // notifications include each table's row and chunk totals
 	Capture func(schema.ID) bool
-	Known   func() []*schema.Table                    // returns all tables at the stream's position
-	Current func(schema.ID) *schema.Table             // returns one table at the stream's position
-	Same    func(*schema.Table, string) (bool, error) // see snapshot.Config
+	Known   func() []*schema.Table        // returns all current table definitions
+	Current func(schema.ID) *schema.Table // returns a table's current definition
+	// Same reports whether a CREATE TABLE statement matches a table definition.
+	Same func(*schema.Table, string) (bool, error)
 }
 
 // Session holds the parts of the connector's session that a [Stream] uses.
 type Session struct {
 	Server  source.ServerInfo
-	State   event.State     // the state from which the source starts
-	Tracker *schema.Tracker // the table definitions, kept current by the source
+	State   event.State     // the connector state at which streaming starts
+	Tracker *schema.Tracker // table definitions, updated as DDL is streamed
 	// SameTable reports whether a CREATE TABLE statement describes a known table version.
 	SameTable func(*schema.Table, string) (bool, error)
 	Inbox     *Inbox
@@ -203,8 +208,8 @@ func (e *Stream) nextQueued(ctx context.Context) (event.Item, error) {
 	return item, nil
 }
 
-// nextFromSource reads and returns an item from the source. It returns nil if tasks or queued
-// items must be handled first.
+// nextFromSource returns the next item of the binlog stream. It returns nil if callbacks in
+// e.tasks or items in e.ready must be handled first.
 func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) (event.Item, error)) (event.Item, error) {
 	if len(e.unpacked) > 0 {
 		item := e.unpacked[0]
@@ -213,11 +218,11 @@ func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) 
 	}
 	readCtx := e.waker.readContext(ctx)
 	if !e.inTxn && !e.split && len(e.tasks) > 0 {
-		return nil, nil //nolint:nilnil // tasks posted earlier would not cancel the new context
+		return nil, nil //nolint:nilnil // run pending tasks first; they would not interrupt the read
 	}
 	item, err := read(readCtx)
 	if err != nil && readCtx.Err() != nil && ctx.Err() == nil && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
-		err = nil // the waker interrupted the read
+		err = nil // postTask interrupted the read on purpose
 	}
 	if item == nil || err != nil {
 		return nil, err
@@ -254,7 +259,7 @@ func (e *Stream) forwardItem(item event.Item) (event.Item, error) {
 	return nil, nil //nolint:nilnil // the item was queued
 }
 
-// awaitTask waits for a task, and runs it.
+// awaitTask waits for a callback from postTask and runs it.
 func (e *Stream) awaitTask(ctx context.Context) error {
 	select {
 	case f := <-e.tasks:
@@ -265,8 +270,8 @@ func (e *Stream) awaitTask(ctx context.Context) error {
 	}
 }
 
-// runBetweenTransactions runs the posted tasks, finishes and starts chunks, and queues a Commit
-// if the signal state has changed.
+// runBetweenTransactions runs the callbacks from postTask, finishes and starts snapshot chunks,
+// and queues a Commit if e.signals has changed.
 func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	for len(e.tasks) > 0 { // cannot block, because this is the only receiver
 		(<-e.tasks)()
@@ -332,9 +337,9 @@ func (e *Stream) recordCommit(c *event.Commit) {
 	e.inTxn, e.split = false, false
 }
 
-// recordHeartbeat records the position of an idle server.
+// recordHeartbeat records the binlog position in a server heartbeat.
 func (e *Stream) recordHeartbeat(h event.Heartbeat) {
-	if e.lastCommit.Position.File != "" { // like binlog.Tailer, leave a position without a file unchanged
+	if e.lastCommit.Position.File != "" { // keep a GTID-only position, as binlog.Tailer does
 		e.lastCommit.Position = h.Position
 	}
 	e.advanceFilePos(h.File, h.Offset)
@@ -347,8 +352,8 @@ func (e *Stream) advanceFilePos(file string, offset uint64) {
 	}
 }
 
-// updateSignals replaces the signal state with a copy modified by f. It clears Paused if no
-// table is queued.
+// updateSignals replaces e.signals with a copy modified by f, and marks it for the next Commit.
+// It clears Paused if no table is waiting for an incremental snapshot.
 func (e *Stream) updateSignals(f func(*event.Signals)) {
 	next := *e.signals
 	f(&next)

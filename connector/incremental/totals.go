@@ -12,7 +12,8 @@ import (
 // totalRows is a notification field that Debezium 3.7 added.
 const totalRows = "total_rows"
 
-// maxCountedRows limits exact row counts, because the first chunk waits for the count.
+// maxCountedRows limits how many rows are counted for the total_rows notification field,
+// because counting delays the table's first chunk.
 const maxCountedRows = 1_000_000
 
 // expectedRows returns the server's row estimate. If notifications need totals, it counts the

@@ -19,7 +19,7 @@ import (
 type watermarks struct {
 	enabled     bool
 	table       schema.ID // the signal table, or the zero ID
-	deletes     bool      // the closing watermark deletes the opening row
+	deletes     bool      // close by deleting the opening watermark row
 	unsupported bool      // watermarks are needed, but the connector is read-only
 }
 
@@ -94,7 +94,9 @@ func (e *Stream) handleWatermark(id string, deleted bool) bool {
 		case id == c.watermark+closeSuffix, deleted && id == c.watermark+openSuffix:
 			c.closed = true
 		case id == c.watermark+openSuffix:
-			c.txns, c.keyCount = slices.DeleteFunc(c.txns, func(n txnKeys) bool { return !n.branch }), 0 // the query sees these transactions
+			// The chunk query sees all non-XA transactions before the opening watermark, so
+			// forget the keys that they changed.
+			c.txns, c.keyCount = slices.DeleteFunc(c.txns, func(n txnKeys) bool { return !n.branch }), 0
 		}
 		return true
 	}

@@ -10,8 +10,8 @@ import (
 // errMessage describes the expected message format.
 var errMessage = errors.New(`want a JSON object with "type", "data" and an optional "id"; data must be an object or a string that contains one`)
 
-// Message is the form of a signal in Kafka, in a file and over HTTP. It may contain row values,
-// so it is never logged.
+// Message is the JSON representation of a signal in Kafka, in a file and over HTTP. It may
+// contain row values, so it is never logged.
 type Message struct {
 	ID   string `json:"id,omitempty"` // optional
 	Type string `json:"type"`

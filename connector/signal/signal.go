@@ -62,7 +62,8 @@ type SetPosition struct {
 	GTIDs  string
 }
 
-// Window is a watermark that a connector wrote itself.
+// Window is a snapshot-window-open or snapshot-window-close signal: a watermark that a
+// connector writes around the query for an incremental snapshot chunk.
 type Window struct{ Open bool }
 
 func (Execute) isAction()     {}
@@ -118,7 +119,7 @@ type fields struct {
 	Type        string      `json:"type"`
 	Collections []string    `json:"data-collections"`
 	Conditions  []condition `json:"additional-conditions"`
-	Condition   string      `json:"additional-condition"` // the form used before Debezium 2.4
+	Condition   string      `json:"additional-condition"` // replaced by Conditions in Debezium 2.4
 	Surrogate   string      `json:"surrogate-key"`
 
 	Message string `json:"message"`
@@ -174,7 +175,7 @@ func (f fields) parseExecute() (Action, error) {
 			return nil, err
 		}
 		if c.Filter == "" {
-			return nil, errors.New(`an additional condition has no "filter"`)
+			return nil, errors.New(`an entry of "additional-conditions" has no "filter"`)
 		}
 		e.Conditions = append(e.Conditions, Condition{named[0], c.Filter})
 	}
@@ -200,8 +201,8 @@ func (f fields) parseSetPosition() (Action, error) {
 	return nil, errors.New(`expected either "binlog_filename" and "binlog_position", or "gtid_set"`)
 }
 
-// parseCollections compiles table patterns. A comma is not a separator here. Errors do not
-// quote the patterns, which may contain arbitrary data.
+// parseCollections compiles table patterns. Unlike in table.include.list, a comma does not
+// separate patterns. Errors do not quote the patterns, which may contain arbitrary data.
 func parseCollections(budget *java.PatternBudget, texts []string) ([]Collection, error) {
 	var out []Collection
 	for i, text := range texts {

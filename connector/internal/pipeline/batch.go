@@ -12,9 +12,9 @@ import (
 // maxLinger is how long the reader waits for more items before it flushes a batch.
 const maxLinger = 10 * time.Millisecond
 
-// batch holds the items that the reader has accepted but not yet queued. Queueing each entry
-// separately would wake a worker, the orderer and the sink, which costs more than a small
-// transaction. Only the last transaction boundary in a batch is committed.
+// batch holds the items that have been read but not yet queued for encoding. Queueing each item
+// separately would wake several goroutines, which costs more than processing a small
+// transaction. Only the position after the batch's last complete transaction is committed.
 type batch struct {
 	entries []entry
 	bytes   int64 // the binlog size of the entries
@@ -22,15 +22,15 @@ type batch struct {
 	tally Tally
 
 	hasBoundary bool // the batch contains a transaction boundary
-	end         int  // the number of entries before the last boundary, or 0
+	end         int  // entries before the last transaction end, or 0
 
-	queued event.State // the last state added to the queue
+	queued event.State // the connector state last queued for commit
 }
 
 func (b *batch) isEmpty() bool { return len(b.entries) == 0 && !b.hasBoundary }
 
-// isFull reports whether the batch is large enough for a worker. The threshold is lower at a
-// boundary, because chunks are cut at boundaries.
+// isFull reports whether the batch is large enough to pass to an encoding worker. The threshold
+// is lower at the end of a transaction, so that batches tend to contain whole transactions.
 func (b *batch) isFull(queueBytes int64) bool {
 	enough := min(chunkBytes, queueBytes/4)
 	if b.hasBoundary && b.end == len(b.entries) {
@@ -46,7 +46,8 @@ func (b *batch) addRows(r *event.Rows, plan format.Plan, first bool) {
 	b.tally.addRows(r)
 }
 
-// addMetadata adds a metadata record that counts as size bytes.
+// addMetadata adds a non-row record, such as a heartbeat or a schema change. The size argument
+// counts towards the byte limits of the batch and the queue.
 func (b *batch) addMetadata(n metadataRecord, size int) { b.addEntry(size).metadata = n }
 
 func (b *batch) addEntry(size int) *entry {
@@ -57,7 +58,8 @@ func (b *batch) addEntry(size int) *entry {
 	return e
 }
 
-// addBoundary adds the end of a transaction. It replaces the batch's previous boundary.
+// addBoundary marks the end of a source transaction. Only the last such mark in a batch is kept
+// and committed.
 func (b *batch) addBoundary() {
 	if b.hasBoundary {
 		for i := b.end; i < len(b.entries); i++ {
@@ -71,8 +73,9 @@ func (b *batch) addBoundary() {
 // dropOpen removes the entries of the unfinished transaction.
 func (b *batch) dropOpen() { b.entries = slices.Delete(b.entries, b.end, len(b.entries)) }
 
-// flush moves the batch into the queue, and fails only if ctx ends. s is the state at the last
-// boundary. more indicates that another boundary follows shortly.
+// flush moves the batch into the queue, and fails only if ctx ends. s is the connector state
+// after the last complete transaction. If more is true, another commit follows shortly, so the
+// sink may combine the two.
 func (b *batch) flush(ctx context.Context, q *queue, s *event.State, more bool) error {
 	if b.isEmpty() {
 		return nil
@@ -90,8 +93,9 @@ func (b *batch) flush(ctx context.Context, q *queue, s *event.State, more bool) 
 	return nil
 }
 
-// countUnsharedTables returns the number of table entries in s that it does not share with the
-// previous state. While streaming, consecutive states usually share all of them.
+// countUnsharedTables returns the number of snapshot progress entries in s that do not share
+// memory with the previous state. The queue uses it to estimate the memory that s occupies. It
+// is usually 0 while streaming.
 func countUnsharedTables(last, s event.State) (n int) {
 	if s.Snapshot != nil && s.Snapshot != last.Snapshot {
 		n += len(s.Snapshot.Tables)

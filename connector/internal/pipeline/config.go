@@ -19,23 +19,27 @@ type Config struct {
 	State      event.State // the state that Source resumes from
 	Workers    int
 	QueueBytes int64 // limits the binlog bytes read but not yet appended to Sink
-	Atomic     bool  // Sink stores records and states atomically
+	Atomic     bool  // Sink commits records and positions atomically
 	EventIDs   bool  // records get the headers cdcd.gtid and cdcd.seq
 	Revisions  Revisions
 
-	Version     func() schema.Version                        // returns the newest table version
-	StoreTables func(context.Context, []*schema.Table) error // stores table versions before rows use them
-	Capture     func(schema.ID) bool                         // filters TRUNCATE; Source has filtered the rows
+	Version     func() schema.Version                        // returns the latest schema history version
+	StoreTables func(context.Context, []*schema.Table) error // adds definitions to the schema history
+	// Capture reports whether a table is captured. It is needed only for TRUNCATE, because
+	// Source already filters row events.
+	Capture func(schema.ID) bool
 
 	// The remaining fields are optional.
 
-	Transactions  *format.Transactions // prints transaction metadata
+	Transactions  *format.Transactions // encodes transaction metadata records
 	Heartbeats    *Heartbeats
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
-	SchemaChanges func(*event.DDL) EncodeFunc                            // returns a statement's records, or nil
+	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnTableChange func([]schema.Change)
-	OnRead        func(file string, offset, boundary uint64) // receives the reader's position and last boundary
+	// OnRead is called with the binlog position read so far and the sequence number of the last
+	// transaction end.
+	OnRead func(file string, offset, boundary uint64)
 }
 
 // Source yields items in binlog order. The items of an [event.Poller] are processed in batches.
@@ -43,30 +47,33 @@ type Source interface {
 	Next(ctx context.Context) (event.Item, error)
 }
 
-// Encoder compiles the plan of a table version.
+// Encoder compiles a table definition into a [format.Plan], which encodes the table's rows as
+// records.
 type Encoder interface {
 	Plan(t *schema.Table) (format.Plan, error)
 }
 
-// EncodeFunc appends records that do not come from rows. A worker calls it.
+// EncodeFunc appends non-row records, such as heartbeats or schema changes, to a batch. It runs
+// on an encoding goroutine.
 type EncodeFunc func(*format.Batch) error
 
 // Metrics counts a pipeline's work.
 type Metrics interface {
-	// Accepted counts the items that were read at about the given time. It returns the number of
-	// their last boundary, or 0 if they have none.
+	// Accepted adds the counts of a batch that was read at about the given time. It returns a
+	// sequence number for the batch's last transaction end, or 0 if no transaction ended in the
+	// batch.
 	Accepted(t *Tally, now time.Time) (boundary uint64)
 	// Idle records that the server has nothing more to send.
 	Idle()
 	// Encoded counts records before they are appended to the sink.
 	Encoded(b *format.Batch)
-	// WatchQueue receives a function that returns the queue's size.
+	// WatchQueue registers a function that returns the size of the pipeline's queue in bytes.
 	WatchQueue(bytes func() int64)
 }
 
 // Result describes where a pipeline stopped.
 type Result struct {
-	State   event.State // the last boundary that was read
+	State   event.State // the state after the last complete transaction
 	LastTxn *event.Txn  // the last transaction that was read, or nil
 	Ended   bool        // the source ended, and the sink has every record up to State
 }

@@ -21,7 +21,8 @@ import (
 // split only after rows, never after a metadata record, so BEGIN is committed with the first
 // part and END with the last.
 type metadataRecord interface {
-	// encode appends the records whose content is already known to the reader.
+	// encode appends the Kafka records to b. It does nothing for BEGIN and END records, which
+	// are encoded later, in binlog order.
 	encode(b *format.Batch) error
 	// txnID returns the ID of the record's transaction, or "".
 	txnID() string
@@ -49,7 +50,7 @@ type Heartbeats struct {
 }
 
 // addHeartbeat adds a heartbeat record if one is due, and reports whether it did. The caller
-// must add a state afterwards.
+// must then call addState, so that the record is committed.
 func (p *pipeline) addHeartbeat() bool {
 	h := p.Heartbeats
 	if h == nil {
@@ -62,21 +63,22 @@ func (p *pipeline) addHeartbeat() bool {
 	p.lastBeat = now
 	select {
 	case p.beatDue <- struct{}{}:
-	default: // the previous heartbeat's statement is still running
+	default: // the previous heartbeat.action.query is still running
 	}
 	p.batch.addMetadata(funcRecord{records: func(b *format.Batch) error { return h.Printer.Append(b, now.UnixMilli()) }}, 0)
 	return true
 }
 
-// addIdleHeartbeat adds a heartbeat and the last state if a heartbeat is due.
+// addIdleHeartbeat adds a heartbeat record, if one is due, and commits it at the current
+// position.
 func (p *pipeline) addIdleHeartbeat() {
 	if p.addHeartbeat() {
 		p.addState(&p.state.Position)
 	}
 }
 
-// addSchemaChanges adds the records of a DDL statement. In a split transaction it skips a
-// statement that precedes committed rows, because it was committed with them.
+// addSchemaChanges adds the schema change records of a DDL statement. When a partly published
+// transaction is resumed, it skips a statement in the part that was already published.
 func (p *pipeline) addSchemaChanges(d event.DDL) {
 	if p.SchemaChanges == nil || d.Meta.Txn == nil {
 		return
@@ -92,7 +94,8 @@ func (p *pipeline) addSchemaChanges(d event.DDL) {
 	p.batch.addMetadata(funcRecord{records, d.Meta.Txn.ID()}, len(d.Text))
 }
 
-// addNotification sends a notification and adds its records. A state must follow it.
+// addNotification sends a notification and adds its Kafka records to the batch. The source must
+// emit a Commit afterwards, so that they are committed.
 func (p *pipeline) addNotification(ctx context.Context, n event.Notification) error {
 	if p.Notify == nil {
 		return nil

@@ -9,14 +9,15 @@ import (
 	"cdcd/sink/target"
 )
 
-// numbering is the orderer's position: the last boundary, and the progress within the
-// transaction after it. For a split transaction, counting resumes from the stored state.
+// numbering tracks what has been delivered to the sink: the state after the last complete
+// source transaction, and the rows of the current one. If a transaction was partly published
+// before a restart, counting resumes from the stored state.
 type numbering struct {
 	base  event.State
-	split event.Split // the open transaction's delivered rows and committed parts
+	split event.Split // progress within the current source transaction
 }
 
-// newNumbering returns the numbering that resumes from s.
+// newNumbering returns row counters that continue from the connector state s.
 func newNumbering(s event.State) numbering {
 	n := numbering{base: s}
 	if s.Split != nil {
@@ -25,8 +26,8 @@ func newNumbering(s event.State) numbering {
 	return n
 }
 
-// numberChunk counts a chunk's rows and adds IDs, revisions and, if enabled, transaction blocks
-// to its records.
+// numberChunk counts a chunk's rows and adds the data that depends on record order, if enabled:
+// event ID headers, revision headers and Debezium's transaction field.
 func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions) error {
 	out, from := &c.batch, 0
 	if m != nil {
@@ -66,7 +67,7 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 	return nil
 }
 
-// resetIfNewTransaction resets the counters if t is the first task of its transaction.
+// resetIfNewTransaction resets the row counters if t starts a new source transaction.
 func (n *numbering) resetIfNewTransaction(t *task) {
 	switch {
 	case t.rows != nil && t.first && t.inTransaction():
@@ -84,7 +85,8 @@ func (t *task) inTransaction() bool {
 	return t.metadata.txnID() != ""
 }
 
-// nextIdentity returns the identity of the next task.
+// nextIdentity returns the header values for the next records: the GTID and row number if ids
+// is true, and the part number if the source transaction spans several Kafka transactions.
 func (n *numbering) nextIdentity(ids bool) format.Identity {
 	id := format.Identity{}
 	if n.split.Part > 0 {
@@ -96,9 +98,9 @@ func (n *numbering) nextIdentity(ids bool) format.Identity {
 	return id
 }
 
-// offerSplit offers the sink a split point after the chunk. The chunk must end with a row
-// event, so that the state determines which metadata records are durable. Snapshot rows belong
-// to no transaction and offer no split point.
+// offerSplit lets the sink commit after the chunk, in the middle of a source transaction. The
+// chunk must end with a row event, because the resume point is stored as a count of row events.
+// Snapshot rows are excluded, because they belong to no source transaction.
 func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	s, ok := out.(target.Transactional)
 	if last := &c.tasks[len(c.tasks)-1]; !ok || last.rows == nil || last.rows.Op == event.Read || last.unanchored {
@@ -118,8 +120,9 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 var errSplitMismatch = errors.New("the server did not resend the split transaction whose first part is already published; " +
 	"choose where to resume with cdcd offsets reset")
 
-// alreadyCommitted reports whether a row event belongs to the committed part of a split
-// transaction. p.rows must already include the event.
+// alreadyCommitted reports whether a row event was published before a restart, in an earlier
+// part of a source transaction that spans several Kafka transactions. p.rows must already count
+// the event.
 func (p *pipeline) alreadyCommitted(r *event.Rows) (bool, error) {
 	s := p.state.Split
 	if s == nil || p.rows > s.Events {

@@ -25,7 +25,7 @@ type pipeline struct {
 	Config
 	queue *queue
 
-	// Owned by the reading goroutine.
+	// Only the readLoop goroutine uses these fields.
 	plans      map[*schema.Table]format.Plan
 	batch      batch
 	batchStart time.Time   // the arrival time of the batch's first item
@@ -34,13 +34,13 @@ type pipeline struct {
 	txn        *event.Txn  // the open transaction, if it gets BEGIN and END records
 	lastTxn    *event.Txn  // the last transaction read
 
-	lastBeat time.Time     // zero until the first heartbeat
-	beatDue  chan struct{} // wakes the heartbeat's action
+	lastBeat time.Time     // the time of the last heartbeat, or zero
+	beatDue  chan struct{} // triggers Heartbeats.Action
 
-	// Owned by the orderer.
+	// Only the orderLoop goroutine uses these fields.
 	numbering
 	revisions   revisions
-	txnMetadata *txnMetadata // nil without transaction metadata
+	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
 }
 
 // Run moves items until the source ends, an error occurs or ctx ends. If the source ends with
@@ -126,8 +126,8 @@ func (p *pipeline) readLoop(ctx context.Context) (err error) {
 	return err
 }
 
-// fillBatch waits for one item, then accepts it and those that follow promptly. It reports
-// whether the source has more.
+// fillBatch waits for one item and adds it to the batch, with the items that arrive within
+// maxLinger. It reports whether the source has more items ready.
 func (p *pipeline) fillBatch(ctx context.Context) (more bool, err error) {
 	item, err := p.Source.Next(ctx)
 	deadline := p.beginBatch()
@@ -151,7 +151,8 @@ func (p *pipeline) beginBatch() time.Time {
 	return p.batchStart.Add(maxLinger)
 }
 
-// flush queues the accepted items. It must precede any operation that may be slow.
+// flush passes the current batch to the encoding workers. Call it before any slow operation, so
+// that the items already read are not delayed.
 func (p *pipeline) flush(ctx context.Context, more bool) error {
 	p.updateMetrics()
 	p.reportPosition(p.state.Position.File, p.state.Position.Offset)
@@ -165,7 +166,8 @@ func (p *pipeline) reportPosition(file string, offset uint64) {
 	}
 }
 
-// updateMetrics reports the accepted items to the metrics and numbers their last boundary.
+// updateMetrics adds the batch's counts to the metrics. It stores the sequence number of the
+// last transaction end in p.state, for measuring commit lag.
 func (p *pipeline) updateMetrics() {
 	if boundary := p.Metrics.Accepted(&p.batch.tally, p.batchStart); boundary > 0 {
 		p.state.Boundary = boundary
@@ -229,8 +231,8 @@ func (p *pipeline) applyTableChanges(ctx context.Context, d event.DDL) error {
 	return p.addTruncates(ctx, d)
 }
 
-// evictPlans removes the cached plans of the changed tables only, so that DDL on one table does
-// not recompile thousands.
+// evictPlans removes the cached row encoders of the changed tables only, so that DDL on one
+// table does not recompile those of all tables.
 func (p *pipeline) evictPlans(changes []schema.Change) {
 	gone := map[schema.ID]bool{}
 	for _, ch := range changes {
@@ -251,7 +253,9 @@ func (p *pipeline) acceptTransaction(ctx context.Context, t *event.Transaction) 
 }
 
 func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
-	p.batch.tally.addChange(r.Meta.Micros) // adds to the commit lag while the plan waits for a schema registry
+	// Record the change first, so that the commit lag grows while planFor waits for a schema
+	// registry.
+	p.batch.tally.addChange(r.Meta.Micros)
 	plan, err := p.planFor(ctx, r.Table)
 	if err != nil {
 		return err // the error already names the table
@@ -264,7 +268,7 @@ func (p *pipeline) acceptRows(ctx context.Context, r *event.Rows) error {
 	return nil
 }
 
-// planFor returns the cached plan of a table version, compiling it on first use.
+// planFor returns the cached row encoder for a table definition, compiling it on first use.
 func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (format.Plan, error) {
 	if plan, ok := p.plans[t]; ok {
 		return plan, nil
@@ -274,7 +278,8 @@ func (p *pipeline) planFor(ctx context.Context, t *schema.Table) (format.Plan, e
 
 func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table) (plan format.Plan, err error) {
 	defer panics.RecoverAt(ctx, &err, func() string { return fmt.Sprintf("table %s, after %s", t.ID, p.state.Position) })
-	if err := p.flush(ctx, true); err != nil { // flush first, because a schema registry may be unavailable
+	// Flush first, because Encoder.Plan blocks while the schema registry is unavailable.
+	if err := p.flush(ctx, true); err != nil {
 		return nil, err
 	}
 	plan, err = p.Encoder.Plan(t)
@@ -300,7 +305,7 @@ func (p *pipeline) endTransaction(c *event.Commit) {
 		p.txn = nil
 	}
 	if p.rows > 0 {
-		p.state.Split = nil // a resumed split transaction is now complete
+		p.state.Split = nil // any partly published transaction is now complete
 	}
 	p.rows = 0
 	p.state.Snapshot = c.Snapshot
@@ -312,16 +317,16 @@ func (p *pipeline) endTransaction(c *event.Commit) {
 	p.addState(&c.Position)
 }
 
-// handleRotation advances the state to an idle server's current binlog file, so that it does
-// not refer to a file that will be purged. A position without a file is left unchanged, because
-// resuming by file would repeat the transactions that the server skips by GTID.
+// handleRotation advances the stored position to an idle server's current binlog file, so that
+// it does not refer to a file that will be purged. A GTID-only position is left unchanged,
+// because resuming by file would repeat the transactions that the server skips by GTID.
 func (p *pipeline) handleRotation(pos event.Position) {
 	if last := p.state.Position.File; last != "" && pos.File != last {
 		p.addState(&pos)
 	}
 }
 
-// addState adds a boundary with the state at pos.
+// addState adds a commit point at binlog position pos to the batch.
 func (p *pipeline) addState(pos *event.Position) {
 	p.state.Position = *pos
 	p.state.Schema = p.Version()
@@ -343,8 +348,8 @@ func (p *pipeline) encodeLoop(ctx context.Context) {
 	}
 }
 
-// encodeChunk fills the chunk's batch. A skipped event produces no records, not even for its
-// readable rows.
+// encodeChunk encodes the chunk's events into c.batch. A row event that SkipRows skips produces
+// no records, even if some of its rows were readable.
 func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
 	var t *task
 	defer panics.RecoverAt(ctx, &err, func() string {
@@ -445,7 +450,8 @@ func (p *pipeline) deliverChunk(ctx context.Context, c *chunk) (err error) {
 	return p.commit(ctx, state, c.commit.more)
 }
 
-// commit commits a state to the sink. more indicates that another commit follows shortly.
+// commit commits a connector state to the sink. If more is true, another commit follows
+// shortly, so a transactional sink may combine the two.
 func (p *pipeline) commit(ctx context.Context, s event.State, more bool) error {
 	if g, ok := p.Sink.(target.Transactional); ok && more {
 		return g.CommitWithNext(ctx, s)

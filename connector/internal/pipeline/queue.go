@@ -10,36 +10,39 @@ import (
 	"cdcd/sink/format"
 )
 
-// task is either a row event with the plan that encodes it, or a metadata record.
+// task is one item to encode: a row event with its table's encoder, or a non-row record such as
+// a heartbeat.
 type task struct {
 	rows     *event.Rows
 	plan     format.Plan
-	metadata metadataRecord // set instead of rows
+	metadata metadataRecord // a non-row record; nil if rows is set
 	// first is set for the first captured row event of a transaction.
 	first bool
-	// unanchored is set if the boundary before the task's transaction was dropped. No
-	// state has the position of that transaction, so it cannot be split here.
+	// unanchored is set if batching dropped the commit point just before the task's source
+	// transaction. The transaction's start position is then unknown, so the sink must not
+	// commit in the middle of it.
 	unanchored bool
 
-	end   int // the index after the task's last record, set by encoding
+	end   int // index in chunk.batch after the task's last record
 	count int // the number of rows, set by encoding
-	// dropped is the number of its changes that transforms dropped after the last one they kept.
+	// dropped is the number of changes at the end of the row event that transforms filtered
+	// out. Transaction metadata still counts them.
 	dropped int
 }
 
-// chunk is a run of consecutive tasks that one worker encodes. It ends at a
-// transaction boundary, or contains no boundary. In the second case it lies inside
-// the transaction after the last boundary, unless its last task is unanchored.
+// chunk is a sequence of tasks that one worker encodes. It either ends with a commit point or
+// contains none. A chunk without one lies within a single source transaction, unless batching
+// dropped the commit points (see task.unanchored).
 type chunk struct {
 	tasks  []task
-	commit *boundary // the boundary at the chunk's end; nil inside a transaction
-	bytes  int64     // the chunk's share of the queue size
+	commit *boundary // the commit after the chunk; nil mid-transaction
+	bytes  int64     // the bytes that the chunk adds to queue.size
 	batch  format.Batch
 	err    error
 	done   chan struct{} // closed by the worker after batch and err are set
 }
 
-// recycleRows returns the memory of the chunk's rows to their source.
+// recycleRows returns the buffers of the chunk's row events to the source for reuse.
 func (c *chunk) recycleRows() {
 	for i := range c.tasks {
 		if rows := c.tasks[i].rows; rows != nil {
@@ -50,17 +53,17 @@ func (c *chunk) recycleRows() {
 	}
 }
 
-// queue passes tasks from the reader to the workers, and chunks in order to the orderer. It
-// limits both the binlog bytes not yet delivered and the number of chunks in flight. A worker
-// takes all waiting tasks up to a limit, so rows are encoded immediately at low load, and at
-// high load larger chunks amortize the overhead.
+// queue passes tasks from readLoop to the encoding workers, and the encoded chunks to orderLoop
+// in their original order. It limits both the binlog bytes not yet delivered and the number of
+// chunks in flight. A worker takes all waiting tasks up to a limit, so rows are encoded
+// immediately at low load, and at high load larger chunks amortize the overhead.
 type queue struct {
 	mu       sync.Mutex // guards the fields below
 	changed  sync.Cond  // broadcast after every change; uses mu
-	waiting  []entry    // the queued entries; those before head are already taken
+	waiting  []entry    // waiting[head:] are not yet taken by a worker
 	head     int
-	size     int64    // bytes waiting and in flight
-	taken    int64    // bytes in flight
+	size     int64    // bytes queued and not yet delivered to the sink
+	taken    int64    // the part of size that workers have taken
 	inflight []*chunk // the chunks taken but not yet delivered, in order
 	closed   bool
 
@@ -69,17 +72,19 @@ type queue struct {
 	free      []*chunk // delivered chunks, kept for reuse
 }
 
-// boundary is the end of a transaction.
+// boundary is a commit point: the end of a source transaction, with the connector state to
+// commit there.
 type boundary struct {
 	state event.State
-	more  bool // another boundary follows shortly
+	more  bool // another commit follows shortly
 }
 
-// entry is a task or, if commit is set, a boundary.
+// entry is a queue element: a task to encode or, if commit is set, the end of a source
+// transaction.
 type entry struct {
 	task
 	commit *boundary
-	tables int // the state's table entries not shared with the previous state
+	tables int // snapshot progress entries that commit keeps in memory
 	bytes  int64
 }
 
@@ -146,10 +151,10 @@ func (q *queue) add(ctx context.Context, entries []entry) bool {
 	return true
 }
 
-// coalesceBoundaries is called when the last entry is a boundary. It drops the previous
-// boundary if both fit in one chunk, because only a chunk's last boundary is committed. The
-// state after each table of a snapshot lists all remaining tables, so with 10,000 small tables
-// a dozen states would otherwise fill the queue.
+// coalesceBoundaries is called when the last entry is a commit point. It drops the previous
+// commit point if both fit in one chunk, because only a chunk's last one is committed. This
+// saves memory in a snapshot, in which each commit point lists all remaining tables: with
+// 10,000 small tables, a dozen of them would fill the queue.
 func (q *queue) coalesceBoundaries() {
 	last, earlier, bytes := len(q.waiting)-1, -1, int64(0)
 	for i := last - 1; i >= q.head; i-- {
@@ -169,7 +174,9 @@ func (q *queue) coalesceBoundaries() {
 	}
 	dropped, kept := &q.waiting[earlier], &q.waiting[last]
 	q.size -= min(dropped.cost(), kept.cost())
-	kept.tables = max(dropped.tables, kept.tables) // the kept state may share the dropped state's lists
+	// Count the larger size, because the remaining state may still reference the table lists of
+	// the dropped one.
+	kept.tables = max(dropped.tables, kept.tables)
 	q.waiting = slices.Delete(q.waiting, earlier, earlier+1)
 }
 
@@ -215,8 +222,8 @@ func (q *queue) dropFront(n int) {
 	q.waiting, q.head = q.waiting[:kept], 0
 }
 
-// chunkLength returns the number of entries in the next chunk: up to the last boundary within
-// the size limit, or up to the limit if there is no boundary.
+// chunkLength returns the number of entries in the next chunk: up to the last transaction end
+// within chunkBytes or, if there is none, as many as fit.
 func chunkLength(entries []entry) int {
 	bytes, last := int64(0), 0
 	for i := range entries {
@@ -259,7 +266,8 @@ func (q *queue) peekOldest(ctx context.Context) *chunk {
 	return q.inflight[0]
 }
 
-// awaitEarlier waits until the chunks before c are encoded. Each of them has a worker.
+// awaitEarlier waits until the chunks before c are encoded. It cannot deadlock, because a
+// worker has already taken each of them.
 func (q *queue) awaitEarlier(c *chunk) {
 	var earlier []chan struct{}
 	q.mu.Lock()
@@ -272,7 +280,7 @@ func (q *queue) awaitEarlier(c *chunk) {
 	}
 }
 
-// maxReused bounds the buffer that a reused chunk may keep.
+// maxReused is the largest buffer capacity, in bytes, with which a chunk is kept for reuse.
 const maxReused = 4 << 20
 
 // releaseChunk removes the oldest chunk after it has been delivered.

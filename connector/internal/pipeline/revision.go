@@ -2,10 +2,11 @@ package pipeline
 
 import "cdcd/event"
 
-// Revisions configures the revisions of records. The zero value counts nothing.
+// Revisions configures the revision header, an increasing number that shows which of two
+// records of a row is newer. The zero value disables revisions.
 type Revisions struct {
 	Counted bool
-	Stream  string // the header cdcd.stream; if empty, records get no revision headers
+	Stream  string // the cdcd.stream header value; "" disables revision headers
 }
 
 // revisions numbers row records, so that a consumer can determine which of two is newer; see
@@ -17,7 +18,7 @@ type Revisions struct {
 // or is stored before any record uses it.
 type revisions struct {
 	Revisions
-	atomic bool // records and state share a Kafka transaction
+	atomic bool // records and position are committed atomically
 	last   int64
 }
 

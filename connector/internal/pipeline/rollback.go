@@ -7,8 +7,8 @@ import (
 	"cdcd/event"
 )
 
-// ErrUndecided means that a sink without transactions has received rows that were later rolled
-// back.
+// ErrUndecided means that rows were published without Kafka transactions, and the server then
+// rolled back their source transaction.
 var ErrUndecided = errors.New("rows of a rolled-back transaction were already published, and at-least-once delivery cannot retract them; " +
 	"set exactly.once.support=required to prevent this (the published rows remain in the topics)")
 

@@ -7,8 +7,10 @@ type Tally struct {
 	Events, Bytes, Transactions int
 	Newest                      int64 // the time of the last row event, in microseconds
 
-	Bounded       bool
-	Before, After changeTime // the first change before the last boundary, and the first after it
+	Bounded bool
+	// Before and After are the times of the earliest change before, and the earliest change
+	// after, the batch's last transaction end.
+	Before, After changeTime
 }
 
 // changeTime is the optional timestamp of a change.

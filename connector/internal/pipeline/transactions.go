@@ -13,7 +13,7 @@ type beginRecord struct {
 	txn     event.Txn
 	id      string // the transaction ID in Debezium's format
 	ms      int64
-	resumed bool // BEGIN was committed with an earlier part of a split transaction
+	resumed bool // BEGIN was already published before a restart
 }
 
 // endRecord is the END record of a transaction.
@@ -22,13 +22,13 @@ type endRecord struct {
 	ms  int64
 }
 
-func (*beginRecord) encode(*format.Batch) error { return nil } // see txnMetadata.appendTask
+func (*beginRecord) encode(*format.Batch) error { return nil } // txnMetadata.appendTask encodes it later
 func (*endRecord) encode(*format.Batch) error   { return nil }
 func (n *beginRecord) txnID() string            { return n.txn.ID() }
 func (n *endRecord) txnID() string              { return n.txn.ID() }
 
-// newBeginRecord returns the record for b. split is the committed part of a split transaction,
-// or nil.
+// newBeginRecord returns the BEGIN record for b. The split argument describes a source
+// transaction that was partly published before a restart, or is nil.
 func newBeginRecord(b event.Begin, split *event.Split) *beginRecord {
 	id := b.Txn.GTID
 	if id == "" {
@@ -37,17 +37,18 @@ func newBeginRecord(b event.Begin, split *event.Split) *beginRecord {
 	return &beginRecord{txn: *b.Txn, id: id, ms: b.Micros / 1000, resumed: split != nil && split.Group == b.Txn.ID()}
 }
 
-// txnMetadata adds transaction metadata: the BEGIN and END records, and a transaction block in
-// each change record. Workers encode concurrently and the number of events per row is not known
-// in advance, so the orderer counts the events and inserts the blocks.
+// txnMetadata adds Debezium's transaction metadata: the BEGIN and END records, and the
+// transaction field of each change record. It runs in orderLoop after encoding, because
+// concurrent workers cannot know how many events precede theirs.
 type txnMetadata struct {
 	printer *format.Transactions
-	current *format.Counts // the open transaction's counts; nil if it is not counted
+	current *format.Counts // event counts of the open transaction, or nil
 	spare   format.Batch
 }
 
-// resumeCounts restores the counts of a split transaction. A transaction that began with
-// metadata disabled stays uncounted.
+// resumeCounts restores the event counts of a source transaction that was partly published
+// before a restart. If transaction metadata was disabled when it began, the rest of it gets no
+// metadata either.
 func (m *txnMetadata) resumeCounts(id string, split event.Split) {
 	m.current = nil
 	if split.Counts != nil {
@@ -55,8 +56,8 @@ func (m *txnMetadata) resumeCounts(id string, split event.Split) {
 	}
 }
 
-// appendTask appends a task's records to the spare batch: those of src from index from up to
-// t.end, or a BEGIN or END record.
+// appendTask appends a task's records to m.spare: either src.Records[from:t.end], or a new
+// BEGIN or END record.
 func (m *txnMetadata) appendTask(t *task, src *format.Batch, from int, split event.Split) error {
 	switch n := t.metadata.(type) {
 	case *beginRecord:
