@@ -27,7 +27,8 @@ func Findings(info ServerInfo, cfg Config) []event.Finding {
 	return found
 }
 
-// Review returns the findings, and a sentence for each check that passed.
+// Review checks the server's settings and privileges against cfg. It returns a sentence for
+// each check that passed, and the problems that it found.
 func Review(info ServerInfo, cfg Config) (passed []string, found []event.Finding) {
 	c := checker{info: info, cfg: cfg}
 	for _, step := range []struct {
@@ -140,7 +141,7 @@ const minRetention = 24 * time.Hour
 func (c *checker) checkRecommended() {
 	i := c.info
 	if i.RowImage != "FULL" && i.RowImage != "FULL_NODUP" && i.RowImage != "" {
-		c.warn(c.setVariableFix("binlog_row_image", "'FULL'"), "binlog_row_image is %s: a column missing from the row images is published as the placeholder or null, and stops the connector if its type allows neither", i.RowImage)
+		c.warn(c.setVariableFix("binlog_row_image", "'FULL'"), "binlog_row_image is %s: a column missing from the row images is published as unavailable.value.placeholder or null, and stops the connector if its type allows neither", i.RowImage)
 	}
 	if i.RowMetadata != "FULL" && i.RowMetadata != "" {
 		c.warn(c.setVariableFix("binlog_row_metadata", "'FULL'"), "binlog_row_metadata is %s: the binlog does not contain column names", i.RowMetadata)

@@ -184,7 +184,7 @@ func TestFindings(t *testing.T) {
 	f(true, "'a'@'%' lacks SELECT, which is required to read table definitions; fix: GRANT SELECT ON *.* TO 'a'@'%';", func(i *ServerInfo, _ *Config) {
 		i.Grants = ParseGrants([]string{"GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO `a`@`%`"})
 	})
-	f(false, "binlog_row_image is MINIMAL: a column missing from the row images is published as the placeholder or null, and stops the connector if its type allows neither; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",
+	f(false, "binlog_row_image is MINIMAL: a column missing from the row images is published as unavailable.value.placeholder or null, and stops the connector if its type allows neither; fix: SET GLOBAL binlog_row_image = 'FULL'; -- and binlog_row_image=FULL in the server's option file",
 		func(i *ServerInfo, _ *Config) { i.RowImage, i.Release = "MINIMAL", Release{5, 7, 44} })
 	f(false, "binlog_row_metadata is MINIMAL: the binlog does not contain column names; fix: SET PERSIST binlog_row_metadata = 'FULL';",
 		func(i *ServerInfo, _ *Config) { i.RowMetadata = "MINIMAL" })

@@ -15,7 +15,7 @@ type Config struct {
 	Host           string
 	Port           uint16
 	User           string
-	UserReference  string // if set, login errors show this instead of User
+	UserReference  string // a ${…} reference that login errors show instead of User
 	Password       redact.Secret
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
@@ -29,7 +29,7 @@ type Config struct {
 	Flavor   event.Flavor
 	ServerID uint32 // the connector's server ID as a replica
 	Queries  bool   // records include the statement (include.query)
-	Comments bool   // headers come from the statement's comment (cdcd.context.headers)
+	Comments bool   // SQL comments become record headers (cdcd.context.headers)
 }
 
 // Address returns host:port.

@@ -2,7 +2,7 @@ package source
 
 import "cdcd/event"
 
-// Finding has moved.
+// Finding is a problem that a check of the server has found.
 //
 // Deprecated: use [event.Finding].
 type Finding = event.Finding

@@ -69,7 +69,7 @@ func explainDialError(err error) error {
 	case isTLSError(err):
 		return fmt.Errorf("%w: %w; check database.ssl.mode, database.ssl.truststore and database.ssl.keystore", ErrTLS, rootCause(err))
 	case strings.Contains(text, "switch auth plugin more than once"):
-		return fmt.Errorf("%w: the account has several authentication plugins, and the password does not match the first; use ALTER USER to make the password's plugin the first or only one", ErrAccess)
+		return fmt.Errorf("%w: the account has several authentication plugins, and the password does not match the first; use ALTER USER to list the plugin that accepts this password first, or to remove the others", ErrAccess)
 	case strings.Contains(text, "auth plugin"):
 		return fmt.Errorf("%w: %w; switch the account to caching_sha2_password, mysql_native_password or ed25519", ErrAccess, rootCause(err))
 	}

@@ -21,8 +21,9 @@ var (
 	// position.
 	ErrLagging = errors.New("this server has not yet applied transactions that were read from the previous server")
 
-	// errReloading reports a replica between the reset of its binlog and SET gtid_purged.
-	errReloading = errors.New("the replica's binlog was reset and it has no GTIDs yet; waiting for its reload to set gtid_purged")
+	// errReloading reports that a replica appears to be in the middle of a restore from a dump:
+	// its binlog was reset, but gtid_purged is not set yet.
+	errReloading = errors.New("the replica's binlog was reset and it has no GTIDs yet; waiting for a restore from a dump to set gtid_purged")
 )
 
 // CheckExecuted verifies that the server has executed all GTIDs of pos. The file name and
@@ -58,7 +59,8 @@ func missingGTIDs(ctx context.Context, s Querier, info ServerInfo, read string) 
 	if err != nil || missing == "" {
 		return "", err
 	}
-	// A transaction is in the binlog a moment before it is in gtid_executed.
+	// A transaction reaches the binlog shortly before gtid_executed, so wait briefly and check
+	// again.
 	if _, err := s.Query(ctx, fmt.Sprintf("SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 3)", missing)); err != nil {
 		return "", err
 	}
@@ -75,7 +77,7 @@ func HasOffset(ctx context.Context, s Querier, info ServerInfo, pos event.Positi
 	}
 	if info.Flavor != event.MariaDB {
 		valid, err := binlog.VerifyOffset(ctx, s.Query, pos)
-		if errors.Is(err, binlog.ErrPurged) { // CheckExecuted can name the missing GTIDs.
+		if errors.Is(err, binlog.ErrPurged) { // prefer CheckExecuted's error, which lists missing GTIDs
 			err = cmp.Or(CheckExecuted(ctx, s, info, pos, false), err)
 		}
 		return valid, err

@@ -16,36 +16,39 @@ import (
 // ServerInfo describes a server's settings and the connector's account.
 type ServerInfo struct {
 	Flavor  event.Flavor
-	Version string // the value of the version variable
+	Version string // the server's @@version
 	Release Release
 
-	// ServerID identifies the server in positions: server_uuid on MySQL, server_id on MariaDB.
+	// ServerID identifies the server in stored binlog positions: server_uuid on MySQL,
+	// server_id on MariaDB.
 	ServerID  string
 	Instance  string    // MariaDB: "hostname:port", since servers may share a server_id
 	Galera    bool      // the server is a node of a Galera cluster
-	ReplicaID uint32    // server_id, which no replica may share
-	Replicas  []Replica // filled in by [InspectReplicas]
+	ReplicaID uint32    // the server's own server_id
+	Replicas  []Replica // the registered replicas, set by [InspectReplicas]
 
 	// Position is the current end of the binlog. It is zero if the binlog is disabled or the
 	// account lacks REPLICATION CLIENT.
-	Position  event.Position
-	GTIDMode  string         // MySQL's gtid_mode; "" for MariaDB, which always has GTIDs
-	Purged    event.GTIDText // MySQL's gtid_purged
-	Retention time.Duration  // binlog retention; 0 means unlimited, but on RDS not guaranteed
-	RDS       RDS            // filled in by [InspectRDS] when a session starts
+	Position event.Position
+	GTIDMode string         // MySQL's gtid_mode; "" for MariaDB, which always has GTIDs
+	Purged   event.GTIDText // MySQL's gtid_purged
+	// Retention is how long the server keeps binlog files. Zero means indefinitely, except on
+	// Amazon RDS, which may then purge them at any time.
+	Retention time.Duration
+	RDS       RDS // Amazon RDS and Aurora details, set by [InspectRDS]
 
 	LogBin       bool
-	BinlogEngine string // MariaDB's binlog_storage_engine; "" for files
+	BinlogEngine string // MariaDB's binlog_storage_engine; "" for a file-based binlog
 	BinlogFormat string
 	RowImage     string
-	RowMetadata  string // empty if the server predates binlog_row_metadata
+	RowMetadata  string // binlog_row_metadata; empty on servers without it
 	LogsQueries  bool   // the binlog contains the SQL statement of row events
 	LogsCascades bool   // foreign key cascades that originate on this server produce row events
 
 	BinlogDoDB, BinlogIgnoreDB []string // binlog-do-db and binlog-ignore-db
 	LogsReplicated             bool     // log_slave_updates, or log_replica_updates
-	// Replicates is true if the server applies changes from other servers. It is queried when a
-	// session starts, and only if LogsReplicated is false.
+	// Replicates is true if the server applies changes from other servers without writing them
+	// to its own binlog. [InspectReplication] sets it when the connector starts.
 	Replicates bool
 
 	CollationServer string
@@ -106,8 +109,8 @@ func inspect(ctx context.Context, s Querier) (ServerInfo, error) {
 	return i, nil
 }
 
-// inspectedVariables lists the global variables to read. A server omits those that it does not
-// support.
+// inspectedVariables lists the global variables to read. SHOW VARIABLES omits those that a
+// server lacks, so one list works for all versions.
 var inspectedVariables = []string{
 	"version", "server_id", "server_uuid", "hostname", "port", "wsrep_on", "gtid_mode", "log_bin", "binlog_format", "binlog_row_image",
 	"binlog_row_metadata", "binlog_expire_logs_seconds", "expire_logs_days", "binlog_expire_logs_auto_purge", "basedir", "aurora_version",
@@ -141,7 +144,7 @@ func InspectVariables(ctx context.Context, s Querier, i *ServerInfo) error {
 	i.RowMetadata = strings.ToUpper(v["binlog_row_metadata"])
 	i.LogsQueries = isOn(v["binlog_rows_query_log_events"]) || isOn(v["binlog_annotate_row_events"])
 	i.LogsReplicated = isOn(v["log_slave_updates"]) || isOn(v["log_replica_updates"])
-	i.LogsCascades = strings.EqualFold(v["innodb_native_foreign_keys"], "OFF") // MySQL 9.6 added the variable
+	i.LogsCascades = strings.EqualFold(v["innodb_native_foreign_keys"], "OFF") // false before MySQL 9.6, which added the variable
 	i.CollationServer = v["collation_server"]
 	i.DefaultEngine = v["default_storage_engine"]
 	if i.TimeZone = v["time_zone"]; i.TimeZone == "SYSTEM" {

@@ -21,7 +21,7 @@ func (s *Server) runInitialStatements(ctx context.Context, statements []string) 
 		switch {
 		case err == nil:
 		case ok && !IsTransient(err):
-			return fmt.Errorf("%w: number %d of %d (error %d, SQL state %s)", ErrInitial, i+1, len(statements), refused.Code, refused.State)
+			return fmt.Errorf("%w: statement number %d of %d (error %d, SQL state %s)", ErrInitial, i+1, len(statements), refused.Code, refused.State)
 		default:
 			return fmt.Errorf("run statement %d of %d in database.initial.statements: %w", i+1, len(statements), err)
 		}

@@ -52,8 +52,8 @@ func locate(ctx context.Context, s Querier, info ServerInfo, pos event.Position)
 	return locateFile(ctx, s, info, pos)
 }
 
-// locateSet fails if the server has not yet executed a transaction in the set, or has purged
-// one outside it.
+// locateSet verifies that streaming can start after a GTID set. It fails if the server has not
+// yet executed a transaction in the set, or has purged one that is not in the set.
 func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) error {
 	switch {
 	case info.Flavor == event.MySQL && info.GTIDMode != "ON":
@@ -74,7 +74,7 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) erro
 	}
 	purged, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT GTID_SUBTRACT(@@GLOBAL.gtid_purged, '%s')", set))
 	if err == nil && purged != "" {
-		err = fmt.Errorf("%w: the server has purged %s, which is not in the set", ErrNoPlace, purged)
+		err = fmt.Errorf("%w: the server has purged %s, which is not in the set of GTIDs given and so would have to be read", ErrNoPlace, purged)
 	}
 	return err
 }

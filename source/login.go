@@ -15,7 +15,7 @@ type loginGuard struct {
 	password     []byte
 	trusted      bool // the connection uses TLS or loopback, or the user accepts the risk
 	packets      int  // the number of packets written
-	requestedKey bool // the last packet requested the RSA key; a failure now means the server has none
+	requestedKey bool // the last packet requested the server's RSA public key
 	refused      bool
 	loggedIn     bool
 }
@@ -48,9 +48,10 @@ func (g *loginGuard) Write(b []byte) (int, error) {
 // the server's RSA key.
 func isKeyRequest(packet []byte) bool { return len(packet) == 5 && (packet[4] == 1 || packet[4] == 2) }
 
-// isScramble reports whether a packet has the length of an empty, native, caching_sha2 or
-// ed25519 scramble. This excludes the one-byte key request and the RSA-encrypted password. The
-// cleartext password is excluded regardless of its length.
+// isScramble reports whether a login packet holds a scramble (a hashed challenge response),
+// which is safe to send without TLS. It accepts the lengths of an empty, native, caching_sha2
+// or ed25519 response, which rules out an RSA key request and an RSA-encrypted password. It
+// always rejects the cleartext password.
 func (g *loginGuard) isScramble(packet []byte) bool {
 	const header = 4
 	if len(packet) < header {

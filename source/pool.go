@@ -87,7 +87,7 @@ func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 	return slices.Concat(results...), nil
 }
 
-// Close closes all connections except the first.
+// Close closes all connections except the first, which belongs to the caller of [DialPool].
 func (s Servers) Close() error {
 	var errs []error
 	for _, srv := range s[1:] {

@@ -21,9 +21,9 @@ type RDS struct {
 	Silent bool // the account lacks the privilege to read the binlog retention
 }
 
-// InspectRDS reads how long binlog files are kept on Amazon RDS and Aurora. It recognizes
-// them by their procedure, or by the variables that [InspectVariables] has read: an account
-// without privileges on the database mysql cannot see the procedure.
+// InspectRDS reads how long binlog files are kept on Amazon RDS and Aurora. It detects these
+// services by the procedure mysql.rds_show_configuration. Because not every account can see
+// that procedure, it also accepts the detection by [InspectVariables].
 func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 	if !i.RDS.Is {
 		rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mysql' AND ROUTINE_NAME = 'rds_show_configuration'")
@@ -33,7 +33,8 @@ func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 	}
 	i.RDS.Is, i.Retention = true, 0
 	rows, err := s.Query(ctx, "CALL "+showRDS)
-	if _, refused := errors.AsType[*mysql.MyError](err); refused { // SELECT is granted more often than EXECUTE
+	// The account may lack EXECUTE but have SELECT, so try the underlying table.
+	if _, refused := errors.AsType[*mysql.MyError](err); refused {
 		rows, err = s.Query(ctx, "SELECT name, value FROM mysql.rds_configuration")
 	}
 	if _, refused := errors.AsType[*mysql.MyError](err); refused {

@@ -15,9 +15,9 @@ type Replica struct {
 	Host string
 }
 
-// InspectReplicas lists the registered replicas. If the server rejects the query, the list
-// stays empty. Sessions do not call it, because the connector's previous connection may still
-// be listed.
+// InspectReplicas sets i.Replicas to the registered replicas. If the server rejects the query,
+// the list stays empty. A starting connector does not call it, because its own previous
+// connection may still be listed and would look like a server ID conflict.
 func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 	query := "SHOW SLAVE HOSTS"
 	if i.Flavor == event.MySQL && i.Release.AtLeast(8, 0, 22) {
@@ -61,7 +61,7 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 	// On MariaDB, SHOW SLAVE STATUS requires SLAVE MONITOR, so use a status variable.
 	query, column, isRunning := "SHOW GLOBAL STATUS LIKE 'Slaves_running'", 1, func(value string) bool { return parseNumber(value) > 0 }
 	if i.Flavor == event.MySQL {
-		query, column, isRunning = "SHOW SLAVE STATUS", 11, func(value string) bool { return value == "Yes" } // Slave_SQL_Running
+		query, column, isRunning = "SHOW SLAVE STATUS", 11, func(value string) bool { return value == "Yes" } // column 11 is Slave_SQL_Running
 		if i.Release.AtLeast(8, 0, 22) {
 			query = "SHOW REPLICA STATUS"
 		}

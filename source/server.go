@@ -25,7 +25,7 @@ type Server struct {
 	raw     net.Conn
 	tls     *tls.Config
 	timeout time.Duration       // the statement timeout; 0 disables it
-	packets *mysqlpacket.Reader // created by the first call of Stream
+	packets *mysqlpacket.Reader // reads raw result packets; nil until Stream is called
 }
 
 // Dial logs in, applies [SessionSettings] and runs the initial statements. It then selects
@@ -44,7 +44,8 @@ func Dial(ctx context.Context, cfg Config) (*Server, error) {
 }
 
 // DialUser opens a connection for user-supplied SQL. Unlike [Dial], it keeps the server's
-// sql_mode and the effects of the initial statements. It also runs the statements in more.
+// sql_mode and the effects of database.initial.statements. It then runs any additional
+// statements that the caller passes.
 func DialUser(ctx context.Context, cfg Config, more ...string) (*Server, error) {
 	s, err := connect(ctx, cfg, false)
 	if err != nil {
@@ -120,7 +121,7 @@ func login(ctx context.Context, cfg Config, secure *tls.Config, multiStatements 
 		err = errNoRSAKey
 	case secure != nil && guard.sentClientHello() && !isTLSError(err):
 		err = fmt.Errorf("%w: %w", errNoHello, rootCause(err))
-	case guard.packets > 0: // with no packet sent, the greeting was not in the MySQL protocol
+	case guard.packets > 0: // the client replied, so the server's greeting was valid
 		err = binlog.Dismissed(err)
 	}
 	_ = raw.Close()
@@ -135,7 +136,9 @@ func handshake(ctx context.Context, cfg Config, raw net.Conn, secure *tls.Config
 	dialer := func(context.Context, string, string) (net.Conn, error) { return raw, nil }
 	configure := func(c *client.Conn) error {
 		c.SetTLSConfig(secure)
-		c.UnsetCapability(mysql.CLIENT_QUERY_ATTRIBUTES) // Stream supports neither of these two capabilities
+		// Server.Stream handles packets itself, and supports neither CLIENT_QUERY_ATTRIBUTES
+		// nor CLIENT_DEPRECATE_EOF.
+		c.UnsetCapability(mysql.CLIENT_QUERY_ATTRIBUTES)
 		c.UnsetCapability(mysql.CLIENT_DEPRECATE_EOF)
 		if !multiStatements {
 			return nil
@@ -155,7 +158,8 @@ func recoverProtocolPanic(err *error) {
 }
 
 // TLS returns the connection's TLS configuration, or nil if it is unencrypted. With
-// TLSPreferred, this lets the binlog connection make the same choice.
+// TLSPreferred, callers use it to encrypt the binlog connection only if this connection is
+// encrypted.
 func (s *Server) TLS() *tls.Config { return s.tls }
 
 // Query runs one statement and returns its rows as strings. If ctx interrupts the statement,
@@ -198,7 +202,8 @@ func (s *Server) QueryNamed(ctx context.Context, query string) ([]map[string]sql
 	return named, nil
 }
 
-// run runs statements and passes each result to collect, which must not retain it.
+// run executes SQL statements and passes each result to the collect function, which must not
+// retain the result.
 func (s *Server) run(ctx context.Context, statements string, collect func(*mysql.Result) error) error {
 	if s.timeout > 0 {
 		var cancel context.CancelFunc

@@ -33,11 +33,11 @@ func SessionSettings() []string {
 	}
 }
 
-// initSession applies [SessionSettings] and then runs the initial statements.
+// initSession applies [SessionSettings] and then runs database.initial.statements.
 //
-// The settings are sent separately because the first still runs under the server's
-// max_statement_time. If that expires just as one statement of a batch ends, MariaDB announces
-// the next result and never sends it.
+// It sends one statement at a time to avoid a MariaDB hang. The first statement still runs
+// under the global max_statement_time. If that expires just as one statement of a batch ends,
+// MariaDB announces the next result and never sends it.
 func (s *Server) initSession(ctx context.Context, cfg Config) error {
 	for _, statement := range SessionSettings() {
 		switch _, err := s.Query(ctx, statement); {

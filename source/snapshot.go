@@ -38,9 +38,10 @@ func (s SnapshotSession) Query(ctx context.Context, statements string) ([][]sql.
 	return rows, wrapTableChanged(err)
 }
 
-// CheckNonePrepared returns [snapshot.ErrWindow] if any XA transaction is prepared. Its rows
-// are invisible to a snapshot, but precede the snapshot's binlog position. The check is skipped
-// if the account may not run XA RECOVER.
+// CheckNonePrepared returns [snapshot.ErrWindow] if any XA transaction is prepared. The rows of
+// such a transaction would be lost: a snapshot cannot see them, and they precede the binlog
+// position at which streaming starts. The check is skipped if the account may not run XA
+// RECOVER.
 func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	rows, err := srv.Query(ctx, "XA RECOVER")
 	if _, denied := errors.AsType[*mysql.MyError](err); denied {
@@ -52,7 +53,8 @@ func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	return fmt.Errorf("%w: prepared XA transactions await commit or rollback (XA RECOVER lists %d)", snapshot.ErrWindow, len(rows))
 }
 
-// ErrNoView reports that a consistent read view cannot be opened with the requested method.
+// ErrNoView reports that the server cannot start a consistent snapshot transaction at a known
+// binlog position with the chosen method.
 var ErrNoView = errors.New("no consistent view can be opened")
 
 // SnapshotPosition returns the binlog position of the current transaction's read view.

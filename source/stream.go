@@ -30,7 +30,7 @@ func (s *Server) Stream(ctx context.Context, query string, f func(row []byte) er
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("query the server: %w", context.Cause(ctx))
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // callers would treat io.EOF as success
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF): // never return io.EOF, which callers treat as success
 		return fmt.Errorf("query the server: the connection ended: %w", io.ErrUnexpectedEOF)
 	case err != nil:
 		return fmt.Errorf("query the server: %w", err)
@@ -45,7 +45,8 @@ func (s *Server) streamResult(query string, f func(row []byte) error) (warnings 
 	}
 	if s.packets == nil {
 		opts := mysqlpacket.Options{MinBuffer: 64 << 10, MaxBuffer: 64 << 10, IgnoreSequence: true, ReuseLarge: true}
-		// Bypassing go-mysql is safe because it never reads past the end of a response.
+		// Reading directly from the connection is safe: go-mysql never reads past the end of a
+		// response, so its buffer is empty.
 		s.packets = mysqlpacket.NewReader(s.conn.Conn.Conn, 0, opts)
 	}
 	columns, err := s.readColumnCount()

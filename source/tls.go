@@ -54,7 +54,7 @@ type TLS struct {
 	Mode     TLSMode
 	Trust    string // the truststore path; empty selects the system roots
 	Identity string // the path of the client keystore, if any
-	// The passwords apply to Java keystores, not to PEM files.
+	// The passwords of the truststore and the keystore. PEM files need none.
 	TrustPassword, IdentityPassword redact.Secret
 }
 
@@ -74,9 +74,9 @@ func (t TLS) clientConfig(host string) (*tls.Config, error) {
 	return c, nil
 }
 
-// cipherSuites returns Go's default TLS 1.2 suites plus those with RSA key exchange, which are
-// the best that Go shares with MySQL on OpenSSL 1.0.2. Go prefers its defaults regardless of
-// the order in the list.
+// cipherSuites returns Go's default TLS 1.2 suites plus those with RSA key exchange, which
+// MySQL servers built with OpenSSL 1.0.2 need. Listing the RSA suites first is harmless,
+// because Go ignores the order and prefers its defaults.
 func cipherSuites() []uint16 {
 	ids := []uint16{
 		tls.TLS_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_RSA_WITH_AES_256_GCM_SHA384,
@@ -160,7 +160,8 @@ func isTLSMismatch(err error) bool {
 		strings.Contains(text, "tls: handshake failure") || strings.Contains(text, "tls: insufficient security level")
 }
 
-// rootCause unwraps err to remove go-mysql's function names. It stops at a *net.OpError.
+// rootCause unwraps err to remove the function names that go-mysql adds to the message. It
+// stops at a *net.OpError, to keep the network address.
 func rootCause(err error) error {
 	for {
 		inner := errors.Unwrap(err)

@@ -62,11 +62,12 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 	return r
 }
 
-// apicurioRelease returns the major release of the converter to reproduce. It warns if the
-// release affects the records and cannot be inferred from the configuration.
+// apicurioRelease returns the major release of Apicurio's converter, 2 or 3, whose wire format
+// cdcd writes. It warns if the choice affects the records and cannot be inferred from the
+// configuration.
 func (p *parser) apicurioRelease(prefix string, matters bool) int {
 	name := prefix + apicurioVersion
-	var handler apicurioIDHandler // each class exists in only one release
+	var handler apicurioIDHandler // the id-handler class implies an Apicurio release
 	if option := prefix + apicurioOptions + "id-handler"; p.v.Set(option) {
 		handler = apicurioIDHandlers()[strings.TrimSpace(p.v.Text(option))]
 	}
@@ -84,8 +85,8 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 
 // apicurioFraming describes how a record carries its schema id.
 type apicurioFraming struct {
-	id     string // globalId or contentId
-	size   int    // the size of the id before the data; 0 if it is in a header
+	id     string // the kind of schema id: globalId or contentId
+	size   int    // bytes of the schema id before the payload; 0 with a header
 	header string // the name of the header that carries the id, if any
 }
 
@@ -100,9 +101,11 @@ func apicurioIDHandlers() map[string]apicurioIDHandler {
 	}
 }
 
-// apicurioFraming reads the framing with the defaults of a release. Headers take precedence
-// over the options for an id before the data.
-// Source: AbstractKafkaSerializer.serialize in release 2, KafkaSerializer.serialize in release 3.
+// apicurioFraming determines how records carry their schema id, using the defaults of the given
+// Apicurio release. If headers are enabled, the options that put the id before the payload are
+// ignored.
+// Source: AbstractKafkaSerializer.serialize in release 2, KafkaSerializer.serialize in release
+// 3.
 func (p *parser) apicurioFraming(release int, side, options string, hasHeaders bool) apicurioFraming {
 	f, inHeaders := apicurioFraming{id: p.v.Choice(options + "use-id"), size: 8}, p.v.Bool(options+"headers.enabled")
 	if release == 3 {
@@ -123,8 +126,8 @@ func (p *parser) apicurioFraming(release int, side, options string, hasHeaders b
 	return f
 }
 
-// legacyFraming returns the framing of release 0.2, which preferred as-confluent to headers and
-// ignored id-handler and the names of headers.
+// legacyFraming returns how cdcd 0.2 wrote the schema id. In that release, the as-confluent
+// option overrode headers.enabled, and id-handler and custom header names were ignored.
 func (p *parser) legacyFraming(side, options string, hasHeaders bool) apicurioFraming {
 	id := p.v.Choice(options + "use-id")
 	switch {
@@ -161,8 +164,9 @@ func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 	return c
 }
 
-// apicurioArtifacts returns a printer with only the functions that name the artifact of a
-// schema and its group. The strategies that use the name of the record need Avro.
+// apicurioArtifacts parses the options that determine the Apicurio artifact ID and group under
+// which a schema is registered. It sets only r.subject and r.group. Strategies based on the
+// Avro record name are rejected unless isAvro is true.
 // Source: AbstractSchemaResolver.resolveArtifactReference.
 func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registryPrinter) {
 	side, option := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions+"artifact-resolver-strategy"
@@ -175,7 +179,7 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 	byRecord := func(artifact func(avro.Schema) string) func(avro.Schema) (string, error) {
 		return func(s avro.Schema) (string, error) {
 			if s.Name == "" {
-				return "", errors.New("cannot name the artifact after the record, because the " + side + " is not a struct; use TopicIdStrategy")
+				return "", errors.New("cannot name the Apicurio artifact after the Avro record type, because the " + side + " is not a struct; use TopicIdStrategy")
 			}
 			return artifact(s), nil
 		}

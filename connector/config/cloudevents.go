@@ -44,15 +44,15 @@ func (p *parser) cloudEvents(prefix string) shape.Printer {
 	case !inAvro:
 		c.Events = text
 	case c.Data == nil:
-		p.fail(prefix+"data.serializer.type", "want avro, because Avro events cannot contain JSON data")
+		p.fail(prefix+"data.serializer.type", "want avro, because a CloudEvent with serializer.type=avro cannot contain JSON data")
 	default:
 		c.Events = c.Data
 	}
 	return c
 }
 
-// eventData returns the Avro printer for event data and the registry URL to publish in events.
-// Credentials are removed from the URL.
+// eventData returns the Avro serializer for the CloudEvents data attribute, and the schema
+// registry URL to publish in each event. Credentials are removed from the URL.
 func (p *parser) eventData(prefix string) (shape.Printer, string) {
 	const side = "value.converter"
 	url := prefix + "apicurio.registry.url"
@@ -67,7 +67,8 @@ func withoutUser(urls string) string {
 	return strings.TrimRight(regexp.MustCompile(`//[^/@,]*@`).ReplaceAllString(urls, "//"), ",")
 }
 
-// eventHeaders parses metadata.source, which selects the attributes that are read from headers.
+// eventHeaders parses metadata.source, which selects the CloudEvents attributes that are read
+// from record headers.
 // Source: CloudEventsConverterConfig.metadataSource.
 func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 	const value, header, generate = "value", "header", "generate"
@@ -77,7 +78,7 @@ func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 		all, others = strings.ToLower(others[0]), others[1:]
 	}
 	if all != value && all != header {
-		p.fail(name, "want value or header as the first item")
+		p.fail(name, "the first item must be one of: value, header")
 	}
 	from := map[string]string{"id": all, "type": all, "traceparent": all, "dataSchemaName": all}
 	for _, item := range others {

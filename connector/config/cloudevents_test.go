@@ -46,7 +46,7 @@ func TestParseConfig_CloudEventsRefuses(t *testing.T) {
 	}
 	f(side+"data.serializer.type: want avro", side+"serializer.type", "avro")
 	f(side+"avro.schema.registry.url: is not set", side+"data.serializer.type", "avro")
-	f(side+"metadata.source: want value or header as the first item", side+"metadata.source", "generate")
+	f(side+"metadata.source: the first item must be one of: value, header", side+"metadata.source", "generate")
 	f("id:generate or id:header", side+"metadata.source", "value")
 	f("body:header: want id, type", side+"metadata.source", "value,body:header")
 	f("traceparent:header", side+"opentelemetry.tracing.attributes.enable", "true", side+"metadata.source", "value,id:generate,type:generate,traceparent:generate")

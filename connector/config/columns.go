@@ -14,8 +14,9 @@ import (
 	"cdcd/sink/format"
 )
 
-// parseMappers returns the column mappers in Debezium's order of precedence. Debezium orders
-// properties of the same kind by hash; cdcd sorts them by length, then by name.
+// parseMappers returns the column mappers (truncate, mask, propagate type, hash) in Debezium's
+// order of precedence. Within one kind, Debezium uses hash map order; cdcd sorts by the length
+// <N> in the property name, then by name.
 // Source: ColumnMappers.create.
 func (p *parser) parseMappers() []format.Mapper {
 	list := append(p.parseLengthMappers("column.truncate.to.", math.MaxInt32, format.Truncate), p.parseLengthMappers("column.mask.with.", maxVarcharLength, format.Mask)...)
@@ -128,8 +129,9 @@ func (p *parser) keyColumns() func(*schema.Table) []int {
 	return func(t *schema.Table) []int { return matchColumns(columns, t) }
 }
 
-// matchColumns returns the indexes of the matching columns, in expression order. A column that
-// matches twice is returned once; in Debezium it fails the task.
+// matchColumns returns the indexes of the columns of t that match a regular expression, in the
+// order of the expressions. A column that matches twice is returned once, whereas Debezium
+// fails the task.
 func matchColumns(columns []*java.Matcher, t *schema.Table) (key []int) {
 	for _, m := range columns {
 		for i := range t.Columns {

@@ -36,7 +36,7 @@ type Config struct {
 	Signals       SignalConfig
 	Filter        *Filter
 	Sources       Sources
-	Format        format.Config // RunID and Clock are left unset
+	Format        format.Config // record encoding; the caller sets RunID and Clock
 	Sink          SinkOverrides
 	Topics        kafka.TopicDefaults
 	Heartbeat     HeartbeatConfig
@@ -52,19 +52,20 @@ type Config struct {
 	// TransactionTimeout is the Kafka transaction timeout; 0 selects the sink's default.
 	TransactionTimeout time.Duration
 	ClassicProtocol    bool  // always use Kafka's original transaction protocol
-	QueueBytes         int64 // the read-ahead limit; 0 selects the default
+	QueueBytes         int64 // max.queue.size.in.bytes; 0 selects the default
 
 	MetricTags map[string]string // extra labels for the connector's metrics
 
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
 	DamagedRows   FailureMode // event.processing.failure.handling.mode
 
-	// Keys is the value of cdcd.key.compatibility. It is empty for auto: Format then has
-	// Debezium's keys, and the connector decides from its stored state.
+	// Keys selects whether record keys are encoded as in cdcd 0.2 or as in Debezium
+	// (cdcd.key.compatibility). It is empty for "auto". In that case Format describes
+	// Debezium's encoding, and the connector chooses at startup, based on its stored state.
 	Keys event.KeyVersion
 
-	legacy        *legacyVariant // nil if release 0.2 had the same printers and transforms
-	userReference string         // the references in database.user, for messages
+	legacy        *legacyVariant // the record format of cdcd 0.2; nil if not needed
+	userReference string         // ${…} references in database.user, shown in errors
 }
 
 // Delivery selects whether records and the position are written in Kafka transactions.
@@ -84,18 +85,18 @@ type Oversize string
 // The values of cdcd.transaction.oversize.
 const (
 	FailOversize  Oversize = "fail"
-	SplitOversize Oversize = "split" // publish it in several Kafka transactions
+	SplitOversize Oversize = "split" // split it across several Kafka transactions
 )
 
 // Parse parses a connector's properties. The error lists every problem. Errors and warnings
-// contain no secrets. References are resolved on each call, so a restarted connector picks up
-// changed secrets.
+// contain no secrets. References such as ${env:NAME} are resolved on each call, so a restarted
+// connector picks up changed secrets.
 func Parse(name string, props map[string]string) (Config, []property.Warning, error) {
 	return Worker{}.ParseConfig(name, props)
 }
 
-// parse builds a Config using read, which is [property.Parse] or [property.Inspect]. The Config
-// is invalid if the returned parser has errors.
+// parse builds a Config and returns the parser that holds it. The read argument is
+// [property.Parse] or [property.Inspect]. The Config is invalid if the parser has errors.
 func parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) *parser {
 	v, warnings, err := read(g.props)
 	p := &parser{merged: g, v: v, warnings: warnings, errs: []error{err}}
@@ -156,10 +157,12 @@ type parser struct {
 	config   Config
 	warnings []property.Warning
 	errs     []error
-	patterns java.PatternBudget // limits the patterns that the property table does not check
+	// patterns limits the total size of the regular expressions that [property.Parse] does not
+	// check, such as those of transforms.
+	patterns java.PatternBudget
 
-	legacy         bool               // build the keys of release 0.2
-	keyDifferences []property.Warning // the differences recorded by legacyKeys
+	legacy         bool               // encode record keys as cdcd 0.2 did
+	keyDifferences []property.Warning // settings whose records differ from those of cdcd 0.2
 }
 
 func (p *parser) fail(name, format string, args ...any) {

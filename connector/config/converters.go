@@ -105,9 +105,9 @@ func (p *parser) jdbcSink(alias string) converter {
 	}
 }
 
-// zeroDate parses the options of ZeroDateFallbackConverter. If a column's default is NULL or a
-// zero date, Debezium writes the fallback for the first row regardless of its value. cdcd
-// writes the row's value.
+// zeroDate parses the options of ZeroDateFallbackConverter. cdcd does not reproduce one
+// Debezium quirk: if a column's default is NULL or a zero date, Debezium replaces the first
+// row's value with the fallback even if it is a valid date.
 // Source: ZeroDateFallbackConverter.
 func (p *parser) zeroDate(alias string) converter {
 	columns := p.parseSelector(alias + ".selector")

@@ -9,8 +9,8 @@ import (
 
 const apicurioJSON = "io.apicurio.registry.utils.converter.ExtJsonConverter"
 
-// extJSONPrinter writes JSON with a schema id. [OpenRegistry] connects it to the registry for
-// each session.
+// extJSONPrinter serializes records as JSON with a schema id, like Apicurio's ExtJsonConverter.
+// [OpenRegistry] connects it to the schema registry each time the connector starts.
 type extJSONPrinter struct {
 	json.Converter
 

@@ -1,7 +1,7 @@
 package config
 
-// FailureMode is a value of inconsistent.schema.handling.mode and of
-// event.processing.failure.handling.mode.
+// FailureMode selects whether rows that cannot be decoded stop the connector or are skipped. It
+// is the value of inconsistent.schema.handling.mode or event.processing.failure.handling.mode.
 type FailureMode string
 
 // The failure modes. Skipped rows are always logged and counted.

@@ -17,20 +17,21 @@ import (
 type Filter struct {
 	databases, tables, columns lists
 	signals                    schema.ID // the signal table, which is always captured; zero if unset
-	// oldLists is the filter that the ignored whitelist and blacklist properties would produce,
-	// or nil if none is set.
+	// oldLists is the filter that Debezium 1.x properties such as table.whitelist would produce
+	// if they were not ignored. It is used only for warnings, and is nil if none is set.
 	oldLists *Filter
-	// The references in table.include.list and signal.data.collection, for messages.
+	// The ${provider:…} references in table.include.list and signal.data.collection. Messages
+	// show them instead of the resolved values, which may be secret.
 	tablesReference, signalsReference string
 
-	// The results of Table are cached, because it is called for every event and the lists may
-	// be long.
+	// The results of [Filter.Table] are cached, because it is called for every event and the
+	// include and exclude lists may be long.
 	mu    sync.RWMutex // guards cache
 	cache map[schema.ID]bool
 }
 
-// maxCachedTables limits a Filter's cache, which temporary table names would otherwise grow
-// indefinitely.
+// maxCachedTables limits a Filter's cache. Without a limit, short-lived tables with unique
+// names would make it grow indefinitely.
 const maxCachedTables = 10_000
 
 // lists holds an include list and an exclude list. At most one is set.
@@ -63,8 +64,8 @@ func newFilter(v property.Values) *Filter {
 	return f
 }
 
-// Unasked returns the sorted names of the captured tables that an ignored whitelist or
-// blacklist property would have excluded.
+// Unasked returns the sorted names of the tables that are captured only because a Debezium 1.x
+// property such as table.whitelist is ignored.
 func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 	for _, id := range tables {
 		if f.oldLists != nil && f.Table(id) && !f.oldLists.Table(id) {
@@ -84,7 +85,7 @@ func (f *Filter) Database(name string) bool {
 // tables. It uses the database lists and the database names in table.include.list.
 func (f *Filter) CapturedDatabases() func(database string) bool {
 	named := map[string]bool{}
-	for _, entry := range f.tables.include.Idle(nil) { // Idle(nil) returns every entry
+	for _, entry := range f.tables.include.Idle(nil) { // all entries of table.include.list
 		database, rest, dotted := strings.Cut(entry, `\.`)
 		if id, ok := LiteralName(entry); ok {
 			database, rest, dotted = id.Database, "", true
@@ -120,9 +121,9 @@ func (f *Filter) Signals(id schema.ID) bool {
 // HasIncludeList reports whether database.include.list or table.include.list is set.
 func (f *Filter) HasIncludeList() bool { return f.databases.include != nil || f.tables.include != nil }
 
-// Idle returns the entries of table.include.list that match none of tables, plus the signal
-// table if it is not among tables. The result is for messages, so if the list contains a
-// reference, entries are identified by number.
+// Idle returns the entries of table.include.list that match none of the given tables, plus the
+// signal table if it is not among them. If the list uses a ${provider:…} reference, its
+// entries may be secret, so they are identified by number.
 func (f *Filter) Idle(tables []schema.ID) []string {
 	entries, signals := f.unmatchedEntries(tables)
 	if f.tablesReference != "" {
@@ -152,8 +153,8 @@ func (f *Filter) unmatchedEntries(tables []schema.ID) (entries []string, signals
 	return f.tables.include.Idle(names), f.signals != (schema.ID{}) && !slices.ContainsFunc(tables, f.Signals)
 }
 
-// Missing returns the tables that are not among tables but are named literally in
-// table.include.list or as the signal table.
+// Missing returns the configured tables that are absent from the given slice. It considers the
+// signal table and the entries of table.include.list that are plain names rather than patterns.
 func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 	entries, signals := f.unmatchedEntries(tables)
 	if signals {

@@ -60,10 +60,13 @@ func (p *parser) parseFormat(c *Config) format.Config {
 	return f
 }
 
-// releaseProperty chooses the release of Debezium whose records are written.
+// releaseProperty names the property that selects which Debezium release's record format cdcd
+// reproduces.
 const releaseProperty = "debezium.version"
 
-// int16Columns returns a matcher for the TINYINT columns that stay int16, as in Debezium 3.6.
+// int16Columns parses cdcd.tinyint.int16.columns. The returned function reports whether a
+// TINYINT column keeps the schema type int16 of Debezium 3.6. It is nil if the property is
+// unset.
 func (p *parser) int16Columns(release format.Release) func(schema.ID, string) bool {
 	const name = "cdcd.tinyint.int16.columns"
 	columns := p.v.Matcher(name)

@@ -14,8 +14,8 @@ func (p *parser) parseSources() Sources {
 	}
 }
 
-// Published returns a function that reports whether a source's rows are published, or nil if
-// all rows are.
+// Published returns a function that reports whether rows from a GTID source (the originating
+// server) are published. It returns nil if no rows are filtered by source.
 func (s Sources) Published() func(source string) bool {
 	if !s.IsSet() || !s.filterRows {
 		return nil

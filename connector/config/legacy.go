@@ -10,10 +10,11 @@ import (
 	"cdcd/sink/format"
 )
 
-// keyCompatibilityProperty chooses between the keys of release 0.2 and those of Debezium.
+// keyCompatibilityProperty names the property that selects whether record keys are encoded as
+// in cdcd 0.2 or as in Debezium.
 const keyCompatibilityProperty = "cdcd.key.compatibility"
 
-// keyVersion reads keyCompatibilityProperty. It returns "" for auto.
+// keyVersion returns the value of cdcd.key.compatibility, or "" if it is "auto".
 func keyVersion(v property.Values) event.KeyVersion {
 	if value := v.Choice(keyCompatibilityProperty); value != "auto" {
 		return event.KeyVersion(value)
@@ -21,12 +22,12 @@ func keyVersion(v property.Values) event.KeyVersion {
 	return ""
 }
 
-// legacyKeys reports whether the caller must build the behavior of release 0.2. Call it only
-// if the configuration may give other key bytes, partitions or framing than in that release.
-// The warning names the responsible property and the difference, which is a short clause.
+// legacyKeys reports whether the caller must reproduce the behavior of cdcd 0.2. Call it only
+// if the named property may produce different key bytes, partitions or schema id encoding than
+// in that release. The difference argument is a short clause for the warning.
 //
-// The result may affect only the printers and the transforms. After a call they are built a
-// second time, because only a session knows which variant the connector needs.
+// The result may affect only serializers and transforms. A call causes them to be built for
+// both behaviors, because the connector chooses one only at startup, from its stored state.
 func (p *parser) legacyKeys(name, difference string) bool {
 	d := property.Warning{Name: property.PublicName(name), Text: p.v.Redact(name, difference)}
 	if !slices.Contains(p.keyDifferences, d) {
@@ -35,15 +36,16 @@ func (p *parser) legacyKeys(name, difference string) bool {
 	return p.legacy
 }
 
-// legacyVariant is the format of a configuration with the keys of release 0.2.
+// legacyVariant is an alternative record format for a connector that must encode record keys as
+// cdcd 0.2 did.
 type legacyVariant struct {
 	format      format.Config
 	differences []property.Warning
-	err         error // why the variant cannot be built
+	err         error // the error from building this format, if any
 }
 
-// legacyVariant builds the variant of c, or returns nil if c needs none or already has the keys
-// of release 0.2.
+// legacyVariant builds the record format that cdcd 0.2 would use for c. It returns nil if there
+// is no difference, or if c already selects that format.
 func (p *parser) legacyVariant(c *Config) *legacyVariant {
 	if len(p.keyDifferences) == 0 || p.legacy {
 		return nil
@@ -53,7 +55,8 @@ func (p *parser) legacyVariant(c *Config) *legacyVariant {
 	return &legacyVariant{format: f, differences: p.keyDifferences, err: errors.Join(second.errs...)}
 }
 
-// legacyWarnings returns one warning for each difference. condition precedes its text.
+// legacyWarnings returns one warning for each difference between the records of cdcd 0.2 and
+// Debezium. Each warning starts with the condition argument, which may be empty.
 func legacyWarnings(condition string, differences []property.Warning) (all []property.Warning) {
 	for _, d := range differences {
 		d.Text = fmt.Sprintf("%sthe connector keeps the keys, partitions and framing of release 0.2, which differ from Debezium's: %s. "+
@@ -64,8 +67,8 @@ func legacyWarnings(condition string, differences []property.Warning) (all []pro
 	return all
 }
 
-// LegacyFormat returns c.Format with the keys of release 0.2, and a warning for each
-// difference that Parse has not reported.
+// LegacyFormat returns a copy of c.Format that encodes record keys as cdcd 0.2 did. It also
+// returns a warning for each difference from Debezium that Parse has not already reported.
 func (c Config) LegacyFormat() (format.Config, []property.Warning, error) {
 	f := c.Format
 	f.LegacyKeys = true

@@ -33,7 +33,8 @@ func (p *parser) metricTags() map[string]string {
 	return tags
 }
 
-// reservedLabels lists the labels that connector.NewMetrics uses.
+// reservedLabels lists the metric labels that cdcd sets itself (see connector.NewMetrics), so
+// custom.metric.tags must not use them.
 var reservedLabels = []string{"connector", "class", "reason"}
 
 // invalidLabelChar matches a character that is not allowed in a label name.

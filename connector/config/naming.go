@@ -18,7 +18,7 @@ func (p *parser) parseNaming() (n format.Naming) {
 		return n
 	}
 	if !p.v.Set("topic.regex") {
-		p.fail("topic.regex", "is required by a regex strategy")
+		p.fail("topic.regex", "is required by a regex strategy in topic.naming.strategy")
 	}
 	n.Rename = p.parseRewrite("topic.regex", "topic.replacement")
 	if p.v.Bool("topic.key.enforce.uniqueness") {
@@ -46,7 +46,8 @@ func (p *parser) parseRewrite(regex, replacement string) func(string) string {
 	return r.Apply
 }
 
-// warnUnusedNaming warns about properties that apply only to a regex strategy.
+// warnUnusedNaming warns about properties that have no effect unless topic.naming.strategy is a
+// regex strategy.
 func (p *parser) warnUnusedNaming() {
 	for _, name := range []string{
 		"topic.regex", "topic.replacement", "topic.key.enforce.uniqueness",

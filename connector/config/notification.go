@@ -13,7 +13,7 @@ import (
 // NotificationConfig selects the channels for notifications, such as snapshot progress. The
 // zero value disables notifications.
 type NotificationConfig struct {
-	Topic   string // the topic of the sink channel; empty if disabled
+	Topic   string // the Kafka topic for notifications; empty if disabled
 	Log     bool   // log notifications, without row values
 	Keep    bool   // keep recent notifications in the connector's status
 	Webhook WebhookConfig
@@ -29,15 +29,15 @@ type WebhookConfig struct {
 
 // Admit returns an error if notifications must not be sent to the address.
 func (w WebhookConfig) Admit(to netip.Addr) error {
-	shared := netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
+	shared := netip.MustParsePrefix("100.64.0.0/10") // carrier-grade NAT (RFC 6598), not public
 	if to = to.Unmap(); w.Private || to.IsGlobalUnicast() && !to.IsPrivate() && !shared.Contains(to) {
 		return nil
 	}
 	return errors.New("the address is not public: set notification.http.allow.private.networks=true")
 }
 
-// parseWebhook parses the properties of the http channel. The addresses of a host name are
-// checked later, when connecting.
+// parseWebhook parses the notification.http.* properties. It checks here whether a literal IP
+// address is allowed; a host name is checked after DNS resolution, when connecting.
 // Source: HttpNotificationChannel.validateNotificationUrl.
 func (p *parser) parseWebhook() WebhookConfig {
 	const name = "notification.http.url"

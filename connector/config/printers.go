@@ -8,13 +8,13 @@ import (
 	"cdcd/sink/shape"
 )
 
-// parsePrinter builds the printer for the key, value or header converter. It returns nil if the
-// class is unsupported.
+// parsePrinter builds the serializer for the key, value or header converter. It returns nil if
+// the converter class is unsupported.
 func (p *parser) parsePrinter(side string) shape.Printer {
 	return p.printerOf(side+".converter", side+".converter.")
 }
 
-// headerPrinter builds the printer for header.converter. It returns nil for
+// headerPrinter builds the serializer for header.converter. It returns nil for the default,
 // SimpleHeaderConverter.
 func (p *parser) headerPrinter() shape.Printer {
 	const name = "header.converter"
@@ -24,8 +24,8 @@ func (p *parser) headerPrinter() shape.Printer {
 	return p.parsePrinter("header")
 }
 
-// printerOf builds the printer for the converter class in the named property. The converter's
-// options start with prefix.
+// printerOf builds the serializer for the converter class in the named property. The names of
+// the converter's options start with the given prefix.
 func (p *parser) printerOf(name, prefix string) shape.Printer {
 	class := p.v.Text(name)
 	if printer := p.parseRegistryConverter(class, name, prefix); printer != nil {
@@ -72,8 +72,9 @@ func (p *parser) parseJSONConverter(name, prefix string) json.Converter {
 	}
 }
 
-// optionApplies reports whether both an option and its converter are set. As in Kafka Connect,
-// an option alone is ignored, and the default (JSON with schemas) applies.
+// optionApplies reports whether both a converter option and the converter class are set. As in
+// Kafka Connect, an option without the class is ignored, and the default (JSON with schemas)
+// applies.
 func (p *parser) optionApplies(converter, name string) bool {
 	if !p.v.Set(name) {
 		return false

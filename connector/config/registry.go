@@ -30,25 +30,27 @@ func (p *parser) usesAvro() bool {
 	return false
 }
 
-// registryPrinter writes records with schema ids. [registryPrinter.withClient] connects it to
-// the registry.
+// registryPrinter serializes records in a format that uses a schema registry.
+// [registryPrinter.withClient] connects it to the registry.
 type registryPrinter struct {
 	avro.Converter
 
-	// newPrinter builds the printer for Protobuf or JSON Schema, which register schemas like
-	// Avro. It is nil for Avro.
+	// newPrinter builds the Protobuf or JSON Schema serializer from a function that registers
+	// schemas. It is nil for Avro, which uses the embedded Converter.
 	newPrinter func(register func(avro.Schema) ([]byte, error)) shape.Printer
 
 	registry func() registry.Config // a function, so that fmt cannot print the credentials
 	subject  func(avro.Schema) (string, error)
-	group    func(avro.Schema) string     // names the group of Apicurio's artifact; nil for the configured one
-	idPrefix func(id int64) []byte        // returns the bytes that precede the data; may be nil
-	labels   func(id int64) []shape.Label // returns the record headers; may be nil
+	// group returns a schema's Apicurio artifact group. If it is nil, artifact.group-id
+	// applies.
+	group    func(avro.Schema) string
+	idPrefix func(id int64) []byte        // encodes the schema id before the payload; may be nil
+	labels   func(id int64) []shape.Label // encodes the schema id as record headers; may be nil
 
 	id32 bool // idPrefix writes the id as a 32-bit integer
 }
 
-// parseRegistryConverter builds the printer for a converter that needs a schema registry. It
+// parseRegistryConverter builds the serializer for a converter that needs a schema registry. It
 // returns nil for other classes.
 func (p *parser) parseRegistryConverter(class, name, prefix string) shape.Printer {
 	switch class {
@@ -64,8 +66,8 @@ func (p *parser) parseRegistryConverter(class, name, prefix string) shape.Printe
 	return nil
 }
 
-// withSchemaType returns r configured for a schema type other than Avro. same reports whether
-// two schemas encode values identically.
+// withSchemaType returns r configured for a schema type other than Avro. The function argument
+// reports whether two schemas encode values identically.
 func (r registryPrinter) withSchemaType(kind string, same func(local, registered string) bool) registryPrinter {
 	c := r.registry()
 	c.Type, c.Same, c.OtherSpelling = kind, same, nil
@@ -156,7 +158,8 @@ func (p *parser) registryHeaders(prefix string) http.Header {
 		}
 		h.Set(name, value)
 	}
-	// Each option may have the prefix schema.registry., independently of the others.
+	// Authentication options are accepted with or without the prefix "schema.registry.", and a
+	// configuration may mix both spellings.
 	plain, long := prefix, prefix+"schema.registry."
 	secretName := func(prefix, option string) string {
 		for _, prefix := range []string{prefix, long, plain} {
@@ -166,7 +169,7 @@ func (p *parser) registryHeaders(prefix string) http.Header {
 		}
 		return prefix + option
 	}
-	for _, prefix := range []string{plain, long} { // the longer prefix takes precedence
+	for _, prefix := range []string{plain, long} { // schema.registry.* options come last, so they win
 		from := prefix + "basic.auth.credentials.source"
 		switch strings.ToUpper(strings.TrimSpace(p.v.Text(from))) {
 		case "", "URL":
@@ -187,11 +190,11 @@ func (p *parser) registryHeaders(prefix string) http.Header {
 			name := secretName(prefix, "bearer.auth.token")
 			token := strings.TrimSpace(p.v.Secret(name).Reveal())
 			if token == "" {
-				p.fail(name, "is not set")
+				p.fail(name, "is not set, but bearer.auth.credentials.source=STATIC_TOKEN requires it")
 			}
 			h.Set("Authorization", "Bearer "+token)
 		default:
-			p.fail(from, "want STATIC_TOKEN")
+			p.fail(from, "want STATIC_TOKEN, the only supported source of bearer tokens")
 		}
 	}
 	return h

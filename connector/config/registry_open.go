@@ -13,18 +13,20 @@ import (
 	"cdcd/sink/shape"
 )
 
-// OpenRegistries connects a session's printers to their schema registries. ctx cancels registry
-// requests, and last is the error that ended the previous session.
+// OpenRegistries connects the key and value serializers in cfg to their schema registries for
+// one run of a connector. ctx cancels registry requests. The last argument is the error that
+// ended the previous run.
 //
 // A schema is requested when its table is first seen, possibly during a Kafka transaction. The
-// client therefore has a short timeout, and an unavailable registry ends the session. The next
-// session retries the failed request here, before it opens the sink.
+// client therefore has a short timeout, and an unavailable registry ends the run. The next run
+// retries the failed request here, before it connects to Kafka.
 func OpenRegistries(ctx context.Context, cfg *format.Config, last error) error {
 	_, err := OpenRegistryClients(ctx, cfg, last)
 	return err
 }
 
-// OpenRegistryClients is [OpenRegistries], and also returns the clients that the printers use.
+// OpenRegistryClients is like [OpenRegistries], but also returns the schema registry clients
+// that it creates.
 func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error) (clients []*registry.Client, err error) {
 	unavailable, _ := errors.AsType[*registry.UnavailableError](last)
 	open := func(c registry.Config) (SchemaIDs, error) {
@@ -47,8 +49,8 @@ type SchemaIDs interface {
 	ID(ctx context.Context, s registry.Schema) (int64, error)
 }
 
-// OpenRegistry returns printer with it, or its nested printer, connected to the schema
-// registry.
+// OpenRegistry returns a copy of a serializer that is connected to its schema registry. A
+// serializer that needs no registry is returned unchanged.
 func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry.Config) (SchemaIDs, error)) (shape.Printer, error) {
 	switch p := printer.(type) {
 	case registryPrinter:
@@ -69,7 +71,7 @@ func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry
 			return p, nil
 		}
 		data, err := OpenRegistry(ctx, p.Data, open)
-		if p.Data = data; p.Apart { // the data printer also encodes the event envelope
+		if p.Data = data; p.Apart { // the CloudEvents envelope is Avro too, so share the serializer
 			p.Events = data
 		}
 		return p, err
@@ -83,8 +85,8 @@ type schemaIDFunc func(topic, schema string) (int64, error)
 // ID implements [json.Registry].
 func (n schemaIDFunc) ID(topic, schema string) (int64, error) { return n(topic, schema) }
 
-// openClient creates a registry client. If the previous session failed on this registry, it
-// retries the failed request.
+// openClient creates a schema registry client. If the connector's previous run ended because
+// this registry was unavailable, openClient retries the request that failed.
 func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.UnavailableError) (*registry.Client, error) {
 	client := registry.New(cfg)
 	if unavailable == nil || unavailable.Name != cfg.Name {
@@ -94,7 +96,7 @@ func openClient(ctx context.Context, cfg registry.Config, unavailable *registry.
 	return client, err
 }
 
-// withClient returns a printer that obtains schema ids from client.
+// withClient returns a serializer that obtains schema ids from the given registry client.
 func (r registryPrinter) withClient(ctx context.Context, client SchemaIDs) shape.Printer {
 	id := func(s avro.Schema) (int64, error) {
 		subject, err := r.subject(s)

@@ -16,7 +16,7 @@ type SignalConfig struct {
 	// Table is the signal table, or zero if there is none. It holds signals and the watermarks
 	// of incremental snapshots, and is always captured; see [Filter.Signals].
 	Table  schema.ID
-	Source bool // rows of Table are signals
+	Source bool // read signals from Table (the "source" channel)
 	Kafka  SignalTopic
 	File   string        // the signal file; empty if disabled
 	Poll   time.Duration // the poll interval for the signal topic and file
@@ -28,16 +28,17 @@ type SignalConfig struct {
 
 // SignalTopic configures the Kafka signal channel. The zero value disables it.
 type SignalTopic struct {
-	Name    string        // empty if the channel is disabled
-	Key     string        // the record key of this connector's signals: its topic prefix
-	Brokers []string      // nil selects the sink's brokers
+	Name    string        // the topic name; empty if the channel is disabled
+	Key     string        // the record key that addresses this connector: topic.prefix
+	Brokers []string      // bootstrap brokers; nil selects the producer's
 	Wait    time.Duration // the poll timeout; 0 returns immediately
 	// Secure returns the consumer's TLS and SASL settings. If it is nil, the sink's settings
 	// apply. It is a function so that fmt cannot print the credentials.
 	Secure func() kafka.Config
 }
 
-// Apply returns the sink's settings c with the signal consumer's overrides applied.
+// Apply returns the Kafka settings for the signal consumer: the producer's settings c, with the
+// brokers and security settings of t if it has any.
 func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
 	if t.Brokers != nil {
 		c.Brokers, c.Seen = t.Brokers, nil
@@ -61,8 +62,8 @@ func (t SignalTopic) withProducerDefaults(o *KafkaOverride) SignalTopic {
 	return t
 }
 
-// Watermarks selects how an incremental snapshot marks the end of a chunk's window in the
-// signal table.
+// Watermarks selects how an incremental snapshot records in the signal table that it has
+// finished reading a chunk.
 type Watermarks string
 
 // The values of incremental.snapshot.watermarking.strategy.
@@ -81,9 +82,9 @@ const (
 	ReadOnlyFalse ReadOnly = "false"
 )
 
-// ReadOnlyFor reports whether incremental snapshots avoid writing to the server. If read.only
-// is unset, this is true for MariaDB and for MySQL with GTIDs, which can report the position of
-// a read.
+// ReadOnlyFor reports whether incremental snapshots avoid writing watermarks to the server. If
+// read.only is unset, this is true for MariaDB and for MySQL with GTIDs, because those servers
+// can report which transactions a query saw.
 func (s SignalConfig) ReadOnlyFor(info source.ServerInfo) bool {
 	if s.ReadOnly != ReadOnlyUnset {
 		return s.ReadOnly == ReadOnlyTrue
@@ -107,7 +108,7 @@ func (p *parser) parseSignals() SignalConfig {
 		}
 	}
 	if IsSystemDatabase(s.Table.Database) {
-		p.fail("signal.data.collection", "system databases are never captured")
+		p.fail("signal.data.collection", "the signal table must be in a user database, because system databases are never captured")
 	}
 	channels := p.signalChannels()
 	s.Source = slices.Contains(channels, "source") && s.Table != schema.ID{}
@@ -116,7 +117,7 @@ func (p *parser) parseSignals() SignalConfig {
 	}
 	if slices.Contains(channels, "file") {
 		if s.File = strings.TrimSpace(v.Text("signal.file")); s.File == "" {
-			p.fail("signal.file", "is empty")
+			p.fail("signal.file", "is empty, but the file signal channel requires a path")
 		}
 	}
 	return s

@@ -97,7 +97,7 @@ func TestParseConfig_SignalsRefuses(t *testing.T) {
 	for _, name := range []string{"signals", ".signals", "ops.", " . "} {
 		f("signal.data.collection: ", "signal.data.collection", name)
 	}
-	f("signal.data.collection: system databases are never captured", "signal.data.collection", "mysql.user")
+	f("signal.data.collection: the signal table must be in a user database, because system databases are never captured", "signal.data.collection", "mysql.user")
 	f(`signal.enabled.channels: "source,kafak": want one of source, kafka, file, jmx, in-process`, "signal.enabled.channels", "source,kafak")
 	f("signal.poll.interval.ms: ", "signal.poll.interval.ms", "0")
 	f("signal.kafka.poll.timeout.ms: ", "signal.kafka.poll.timeout.ms", "-1")

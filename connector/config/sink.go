@@ -10,10 +10,12 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// SinkOverrides holds a connector's producer.override properties. A zero field keeps the
-// daemon's setting.
+// SinkOverrides holds a connector's producer.override properties. If a field is zero, the
+// setting from cdcd.yaml applies.
 type SinkOverrides struct {
-	Kafka           *KafkaOverride // nil keeps the daemon's connection; a pointer hides credentials from fmt
+	// Kafka holds the connector's own brokers and security settings, or nil to use those in
+	// cdcd.yaml. It is a pointer so that fmt does not print the credentials.
+	Kafka           *KafkaOverride
 	ClientID        string
 	Compression     *kafka.Compression
 	Linger          time.Duration
@@ -26,8 +28,8 @@ type SinkOverrides struct {
 
 // KafkaOverride overrides the Kafka brokers or security settings for one connector.
 type KafkaOverride struct {
-	Brokers []string      // nil selects the daemon's brokers
-	Secure  *kafka.Config // only TLS, Trusted and SASL apply; nil uses the daemon's
+	Brokers []string      // bootstrap brokers; nil uses those in cdcd.yaml
+	Secure  *kafka.Config // TLS and SASL settings only; nil uses those in cdcd.yaml
 }
 
 // apply returns c with the overrides applied. o may be nil.
@@ -41,8 +43,9 @@ func (o *KafkaOverride) apply(c kafka.Config) kafka.Config {
 	return c
 }
 
-// Apply returns the daemon's settings c with the overrides applied. The result also applies to
-// the state topic, which is in the same cluster as the records.
+// Apply returns the node's Kafka settings c with the connector's overrides applied. The result
+// is also used for the topic that stores the connector's position, which is in the same Kafka
+// cluster as the records.
 func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	c = o.Kafka.apply(c)
 	if o.Compression != nil {
@@ -58,8 +61,9 @@ func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	return c
 }
 
-// KafkaTarget combines the connector's settings with the daemon's Kafka settings and the name of
-// the cdcd cluster. known may be nil.
+// KafkaTarget returns the settings with which the connector writes to Kafka. It combines c with
+// the node's Kafka settings (base) and the name of the cdcd cluster. The last argument may be
+// nil.
 func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clusters) kafka.Target {
 	base.Topics = c.Topics
 	return kafka.Target{

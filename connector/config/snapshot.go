@@ -18,11 +18,11 @@ import (
 // modify it.
 type SnapshotConfig struct {
 	Mode  SnapshotMode
-	Based Based // applies if Mode is ConfigurationBased
+	Based Based // the options of snapshot.mode=configuration_based
 
 	Tables *java.Matcher // the captured tables to snapshot; nil selects all
-	// Selects holds the custom statements that [SnapshotConfig.Select] returns. They may
-	// contain sensitive values, so they are masked when printed.
+	// Selects holds each table's SELECT from snapshot.select.statement.overrides. The
+	// statements may contain sensitive values, so they are masked when printed.
 	Selects map[schema.ID]property.Secret
 	Order   RowOrder // the order in which tables are read
 	Keyless Keyless
@@ -34,7 +34,7 @@ type SnapshotConfig struct {
 	StreamDelay time.Duration // the delay between the snapshot and streaming
 
 	Threads     int               // the number of parallel connections, at least 1
-	Multiplier  int               // the number of table parts per thread, at least 1
+	Multiplier  int               // parts per thread to split a large table into, at least 1
 	Multipliers map[schema.ID]int // per-table overrides of Multiplier
 	FetchSize   int               // the maximum rows per query; 0 selects the default
 }
@@ -50,11 +50,12 @@ const (
 	NoData             SnapshotMode = "no_data"             // stream without a snapshot
 	Recovery           SnapshotMode = "recovery"            // reload table definitions, but no rows
 	WhenNeeded         SnapshotMode = "when_needed"         // like Initial, and also if the position was purged
-	ConfigurationBased SnapshotMode = "configuration_based" // follow SnapshotConfig.Based
+	ConfigurationBased SnapshotMode = "configuration_based" // follow snapshot.mode.configuration.based.*
 )
 
-// Based holds the snapshot.mode.configuration.based.* properties. The schema options are
-// omitted because table definitions are always stored with the position.
+// Based holds the snapshot.mode.configuration.based.* properties. It omits snapshot.schema and
+// snapshot.on.schema.error, which have no effect because cdcd always stores table definitions
+// with the binlog position.
 type Based struct {
 	Data        bool // take a snapshot at every start
 	Stream      bool // stream changes
@@ -79,7 +80,7 @@ type RowOrder string
 
 // The values of snapshot.tables.order.by.row.count.
 const (
-	OrderOfList   RowOrder = "disabled" // see [Filter.Sort]
+	OrderOfList   RowOrder = "disabled" // the order of table.include.list
 	SmallestFirst RowOrder = "ascending"
 	LargestFirst  RowOrder = "descending"
 )
@@ -90,11 +91,12 @@ type Keyless string
 // The values of cdcd.snapshot.keyless.
 const (
 	KeylessExactlyOnce Keyless = "exactly-once"  // write the table in one Kafka transaction, or fail
-	KeylessAtLeastOnce Keyless = "at-least-once" // repeat the whole table after a restart
+	KeylessAtLeastOnce Keyless = "at-least-once" // republish an unfinished table after a restart
 )
 
-// Copies reports whether the connector takes a snapshot at startup. stored is true if a
-// position is stored, and unfinished if it was stored during a snapshot.
+// Copies reports whether the connector takes a snapshot at startup. The arguments indicate
+// whether the connector has a stored binlog position, and whether its last snapshot was
+// interrupted.
 // Source: shouldSnapshotData in io.debezium.snapshot.mode.
 func (s SnapshotConfig) Copies(stored, unfinished bool) bool {
 	switch s.Mode {
@@ -136,8 +138,8 @@ func (s SnapshotConfig) StartsOver() bool {
 // Source: RecoverySnapshotter.shouldSnapshotSchema and shouldStreamEventsStartingFromSnapshot.
 func (s SnapshotConfig) Recovers() bool { return s.Mode == Recovery }
 
-// LockingFor returns the locking mode for a server. By default no locks are taken on MariaDB or
-// on MySQL with GTIDs, which can report the position of a consistent read.
+// LockingFor returns the snapshot locking mode for a server. By default, MariaDB and MySQL with
+// GTIDs need no locks, because they can report the binlog position of a consistent read.
 func (s SnapshotConfig) LockingFor(info source.ServerInfo) Locking {
 	switch {
 	case s.Locking != LockingUnset:
@@ -181,7 +183,8 @@ func (s SnapshotConfig) Arrange(f *Filter, tables []schema.ID, rows map[schema.I
 	}
 }
 
-// Parts returns the maximum number of parts into which a table is split.
+// Parts returns the maximum number of parts into which a snapshot splits a table for parallel
+// reading.
 func (s SnapshotConfig) Parts(id schema.ID) int {
 	if n, ok := s.Multipliers[id]; ok {
 		return s.Threads * n
@@ -254,9 +257,9 @@ func (p *parser) parseLocking(flavor event.Flavor) Locking {
 	return mode
 }
 
-// parseSelectOverrides parses the custom SELECT statements. A listed table without a statement
-// is an error. Debezium would read the whole table, including rows that were meant to be
-// excluded.
+// parseSelectOverrides parses snapshot.select.statement.overrides. Listing a table without
+// setting its SELECT is an error, because reading the whole table, as Debezium does, would
+// publish rows that were meant to be excluded.
 // Source: RelationalDatabaseConnectorConfig.getSnapshotSelectOverridesByTable.
 func (p *parser) parseSelectOverrides() map[schema.ID]property.Secret {
 	const list, prefix = "snapshot.select.statement.overrides", "snapshot.select.statement.overrides."
@@ -264,7 +267,7 @@ func (p *parser) parseSelectOverrides() map[schema.ID]property.Secret {
 	selects := make(map[schema.ID]property.Secret, len(tables))
 	for _, table := range tables {
 		if !p.v.Set(prefix + table) {
-			p.fail(list, "%q has no statement: set %q", table, prefix+table)
+			p.fail(list, "table %q has no SELECT statement: set %q", table, prefix+table)
 			continue
 		}
 		selects[parseTableName(table)] = p.v.Secret(prefix + table)
@@ -296,10 +299,13 @@ func (p *parser) parseMultipliers() map[schema.ID]int {
 	return m
 }
 
-// WholeFloats reports whether snapshots read FLOAT values at full precision. Debezium does so
-// if snapshot.fetch.size makes its MySQL driver use a cursor, and thus the binary protocol.
-// cdcd.snapshot.keys.as.streamed also requires it if a record key may contain columns outside
-// the table's key, which is always read exactly.
+// WholeFloats reports whether snapshots read all FLOAT columns at full precision; columns of
+// the table's key always are. It is true in two cases:
+//   - snapshot.fetch.size is positive on MySQL. Debezium's driver then uses a cursor, and thus
+//     the exact binary protocol.
+//   - cdcd.snapshot.keys.as.streamed is set, and the record key may contain other columns than
+//     the table's key.
+//
 // Source: BinlogConnectorConfig.useCursorFetch.
 func (c Config) WholeFloats() bool {
 	customKeys := c.Format.KeyColumns != nil || c.Format.Transforms.KeysFromValues()

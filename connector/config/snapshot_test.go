@@ -62,12 +62,12 @@ func TestParseConfig_SnapshotRefuses(t *testing.T) {
 	f("snapshot.locking.mode: "+custom, "snapshot.locking.mode", "custom")
 	f("snapshot.query.mode: "+custom, "snapshot.query.mode", "custom")
 	f(`snapshot.locking.mode: "minimal_percona" is a mode of the MySQL connector`, "snapshot.locking.mode", "minimal_percona", "connector.class", "MariaDb")
-	f(`"shop.orders" has no statement: set "snapshot.select.statement.overrides.shop.orders"`,
+	f(`"shop.orders" has no SELECT statement: set "snapshot.select.statement.overrides.shop.orders"`,
 		"snapshot.select.statement.overrides", "shop.orders", "snapshot.select.statement.overrides.shop.order", "s3cret")
-	f(`"shop.orders" has no statement`, "snapshot.select.statement.overrides", "shop.orders", "snapshot.select.statement.overrides.shop.orders", " ")
-	f(`snapshot.max.threads: "0": want 1 or more`, "snapshot.max.threads", "0")
+	f(`"shop.orders" has no SELECT statement`, "snapshot.select.statement.overrides", "shop.orders", "snapshot.select.statement.overrides.shop.orders", " ")
+	f(`snapshot.max.threads: "0": must be an integer of at least 1`, "snapshot.max.threads", "0")
 	f("snapshot.max.threads.multiplier.a.b: the value is not valid", "snapshot.max.threads.multiplier.a.b", "0")
-	f(`snapshot.fetch.size: "-1": want 0 or more`, "snapshot.fetch.size", "-1")
+	f(`snapshot.fetch.size: "-1": must be an integer of at least 0`, "snapshot.fetch.size", "-1")
 	f(`cdcd.snapshot.keyless: "maybe": want one of exactly-once, at-least-once`, "cdcd.snapshot.keyless", "maybe")
 }
 

@@ -12,7 +12,8 @@ import (
 // maxChainLength limits the number of transforms, and of predicates, in a connector.
 const maxChainLength = 1000
 
-// chainNames returns the names in the property transforms or predicates.
+// chainNames returns the aliases listed in the named property, which is "transforms" or
+// "predicates".
 func (p *parser) chainNames(name string) []string {
 	names := p.v.List(name)
 	if len(names) > maxChainLength {
@@ -41,14 +42,16 @@ func (p *parser) parseTransforms() (chain transform.Chain) {
 	}
 	for _, name := range p.chainNames("transforms") {
 		if i := slices.IndexFunc(chain, func(s transform.Step) bool { return s.Name == name }); i >= 0 {
-			chain = append(chain, chain[i]) // a repeated name is parsed once
+			chain = append(chain, chain[i]) // the alias is listed twice, so reuse its transform
 			continue
 		}
 		prefix := "transforms." + name + "."
 		o := transform.NewOptions(p.v.Under(prefix))
 		o.UsePatternBudget(&p.patterns)
 		if _, recent := p.merged.props["topic.prefix"]; recent && format.Release(p.v.Choice(releaseProperty)) == format.Debezium37 {
-			o.IgnoreRemoved() // removed options still apply to a Debezium 1.x configuration, which lacks topic.prefix
+			// Ignore the transform options that Debezium 3.7 removed. They still apply to a
+			// Debezium 1.x configuration, which has no topic.prefix.
+			o.IgnoreRemoved()
 		}
 		step := transform.Step{Name: name, Negate: strings.EqualFold(strings.TrimSpace(p.v.Text(prefix+"negate")), "true")}
 		var err error
@@ -59,7 +62,7 @@ func (p *parser) parseTransforms() (chain transform.Chain) {
 		if named := strings.TrimSpace(p.v.Text(prefix + "predicate")); named != "" {
 			known := false
 			if step.Predicate, known = predicates[named]; !known {
-				p.fail(prefix+"predicate", "%q is not listed in predicates", named)
+				p.fail(prefix+"predicate", "%q is not listed in the predicates property", named)
 			}
 		}
 		p.reportOptionProblems(prefix, o)
@@ -71,8 +74,9 @@ func (p *parser) parseTransforms() (chain transform.Chain) {
 	return chain
 }
 
-// trimmedUnder returns the options of a predicate without surrounding blanks, as Kafka Connect
-// reads them. Release 0.2 kept the blanks, and a predicate may guard a transform of the key.
+// trimmedUnder returns a predicate's options without surrounding whitespace, as Kafka Connect
+// reads them. Connectors that must keep the record keys of cdcd 0.2 keep the whitespace,
+// because a predicate can decide whether the key is transformed.
 func (p *parser) trimmedUnder(prefix string) map[string]string {
 	options := p.v.Under(prefix)
 	for _, name := range []string{"name", "pattern"} {

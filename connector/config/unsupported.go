@@ -8,10 +8,12 @@ import (
 	"cdcd/connector/property"
 )
 
-// This file refuses options that change records only with a certain converter or property. In
-// other configurations they have no effect, and the table of properties warns about them.
+// This file rejects unsupported options that would change records only in combination with a
+// certain converter or property. In other configurations they are harmless, so property.Parse
+// only warns about them.
 
-// refuseUnless records an error if the property is set to a value that is not in reproduced.
+// refuseUnless records an error if the named property is set to anything other than the
+// supported values in the final arguments.
 func (p *parser) refuseUnless(name, reason string, reproduced ...string) {
 	value := strings.TrimSpace(p.v.Text(name))
 	if !p.v.Set(name) || slices.ContainsFunc(reproduced, func(r string) bool { return strings.EqualFold(r, value) }) {
@@ -21,7 +23,8 @@ func (p *parser) refuseUnless(name, reason string, reproduced ...string) {
 	p.fail(name, "is not supported: %s", reason)
 }
 
-// dropWarnings removes the table's warning that a property has no effect.
+// dropWarnings removes all warnings about the named property, so that "has no effect" is not
+// reported together with an error.
 func (p *parser) dropWarnings(name string) {
 	p.warnings = slices.DeleteFunc(p.warnings, func(w property.Warning) bool { return w.Name == name })
 }
@@ -30,7 +33,7 @@ func (p *parser) dropWarnings(name string) {
 // Source: StringConverter.configure, StringSerializer.configure.
 func (p *parser) checkStringEncoding(converter, prefix string) {
 	side, _, _ := strings.Cut(converter, ".")
-	if side == "header" { // configured like a value converter
+	if side == "header" { // a header converter reads value.serializer.encoding
 		side = "value"
 	}
 	name := prefix + side + ".serializer.encoding"
@@ -42,9 +45,9 @@ func (p *parser) checkStringEncoding(converter, prefix string) {
 
 // checkConfluentOptions checks the options that Confluent's converters share.
 func (p *parser) checkConfluentOptions(prefix string) {
-	p.refuseUnless(prefix+"context.name.strategy", "cdcd registers schemas in the default context, or in the one that the URL names",
+	p.refuseUnless(prefix+"context.name.strategy", "cdcd registers schemas in the default context of the registry, or in the context in schema.registry.url",
 		"io.confluent.kafka.serializers.context.NullContextNameStrategy")
-	p.refuseUnless(prefix+"execution.environment", "cdcd cannot run the rules of a schema", "CLIENT")
+	p.refuseUnless(prefix+"execution.environment", "cdcd cannot run Schema Registry rules", "CLIENT")
 	if !p.v.Bool(prefix+"auto.register.schemas") && p.v.Int(prefix+"use.schema.id") < 0 {
 		for _, option := range []string{"use.schema.guid", "use.latest.with.metadata"} {
 			p.refuseUnless(prefix+option, "select the schema with use.schema.id or use.latest.version")
@@ -52,9 +55,10 @@ func (p *parser) checkConfluentOptions(prefix string) {
 	}
 }
 
-// disabledRules reads the options rule.executors.<rule>.disabled, and refuses all others.
+// disabledRules returns the Schema Registry rules that rule.executors.<rule>.disabled turns
+// off. It records an error for any other rule.executors option.
 func (p *parser) disabledRules(name string) map[string]bool {
-	const reason = "cdcd cannot run the rules of a schema, such as field-level encryption"
+	const reason = "cdcd cannot run Schema Registry rules, such as field-level encryption"
 	p.refuseUnless(name, reason)
 	disabled := map[string]bool{}
 	for _, option := range slices.Sorted(maps.Keys(p.v.Under(name + "."))) {
@@ -67,10 +71,11 @@ func (p *parser) disabledRules(name string) map[string]bool {
 	return disabled
 }
 
-// checkApicurioOptions checks the options of Apicurio's converters that name a class or a version.
+// checkApicurioOptions rejects two Apicurio settings that cdcd does not support: a custom
+// schema-resolver class and artifact.version.
 func (p *parser) checkApicurioOptions(prefix string) {
 	p.refuseUnless(prefix+"schema-resolver", "cdcd runs no Java classes", "io.apicurio.registry.resolver.DefaultSchemaResolver")
-	p.refuseUnless(prefix+"artifact.version", "cdcd finds a schema by its content, or with find-latest")
+	p.refuseUnless(prefix+"artifact.version", "cdcd cannot select a schema by version; it looks schemas up by content, or uses the latest if find-latest=true")
 }
 
 // checkApicurioAvroOptions checks the options that only Apicurio's AvroConverter reads.
@@ -83,7 +88,7 @@ func (p *parser) checkApicurioAvroOptions(prefix string, headers bool) {
 	if headers {
 		p.refuseUnless(prefix+"headers.handler", noClasses,
 			"io.apicurio.registry.serde.headers.DefaultHeadersHandler", "io.apicurio.registry.serde.kafka.headers.DefaultHeadersHandler")
-		p.refuseUnless(prefix+"use-schema-from-headers", "cdcd derives the schema from the record", "false")
+		p.refuseUnless(prefix+"use-schema-from-headers", "cdcd derives the schema from the record and cannot read it from headers", "false")
 	}
 }
 
@@ -91,7 +96,7 @@ func (p *parser) checkApicurioAvroOptions(prefix string, headers bool) {
 func (p *parser) checkConnectorOptions() {
 	if p.v.Bool("include.schema.changes") {
 		p.refuseUnless("internal.schema.history.internal.ddl.filter",
-			"cdcd would publish the statements that it filters; remove it, or set include.schema.changes=false")
+			"cdcd would publish the DDL statements that this filter excludes; remove it, or set include.schema.changes=false")
 	}
 	p.refuseUnless("producer.override.interceptor.classes", "an interceptor may change records, and cdcd runs no Java classes",
 		"io.confluent.monitoring.clients.interceptor.MonitoringProducerInterceptor")

@@ -19,8 +19,8 @@ type Worker struct {
 	References property.References
 }
 
-// defaultConverters maps each inheritable converter property to the class that applies if the
-// worker sets only the converter's options.
+// defaultConverters holds the class of each converter if the worker section of cdcd.yaml sets
+// options for it but no class.
 var defaultConverters = map[string]string{
 	"key.converter":    "org.apache.kafka.connect.json.JsonConverter",
 	"value.converter":  "org.apache.kafka.connect.json.JsonConverter",
@@ -48,8 +48,9 @@ func (w Worker) ParseConfig(name string, props map[string]string) (Config, []pro
 	return w.parse(name, props, w.References.Parse)
 }
 
-// Inspect validates a connector like ParseConfig, but without resolving references. It cannot
-// read the connector's state, so it also warns about keys that depend on that state.
+// Inspect validates a connector like ParseConfig, but without resolving ${provider:…}
+// references. It cannot know whether the connector once ran on cdcd 0.2, so it also warns if
+// the record keys would differ in that case.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
 	c, warnings, err := w.parse(name, props, property.Inspect)
 	if c.Keys == "" && c.legacy != nil {
@@ -62,7 +63,9 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 	g := w.mergeDefaults(props)
 	p := parse(name, g, read)
 	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.isInherited(warning.Name) })
-	if p.legacy { // warn even about inherited converters, because the connector selected legacy keys
+	// The connector itself set cdcd.key.compatibility=0.2, so report the differences from
+	// Debezium even for converters inherited from the worker.
+	if p.legacy {
 		warnings = append(warnings, legacyWarnings("", p.keyDifferences)...)
 	}
 	for _, option := range g.ignored {
@@ -78,7 +81,7 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 type mergedProps struct {
 	props     map[string]string
 	inherited []string // the converters inherited from the worker
-	ignored   []string // the connector's options for inherited converters
+	ignored   []string // options dropped because the worker's converter applies
 }
 
 // mergeDefaults adds the worker's debezium.version and converters unless the connector sets

@@ -16,21 +16,22 @@ import (
 
 // Connector is a connector configuration read from a file.
 type Connector struct {
-	Name     string // may be empty if Err is set
+	Name     string // the connector name; may be empty if Err is set
 	Config   property.Map
-	Path     string   // empty if the connector did not come from a file
-	Repeated []string // duplicate keys; the last value wins, as in Kafka Connect
+	Path     string   // the file that defines the connector, if any
+	Repeated []string // properties set twice; the last wins, as in Kafka Connect
 	Err      error    // why the connector is unusable; includes the path
 
-	// PluginVersion is the version that runs the connector. It is set only if the file is the
-	// response to GET /connectors?expand=info&expand=status.
+	// PluginVersion is the version of the Debezium plugin that runs the connector in Kafka
+	// Connect. It is set only if the file is the response to GET
+	// /connectors?expand=info&expand=status.
 	PluginVersion string
 }
 
 // Reader reads connector files. The zero Reader accepts only JSON files that contain one
 // connector with "name" and "config".
 type Reader struct {
-	All bool // accept all supported formats and layouts
+	All bool // also accept YAML, Java properties and other JSON layouts
 }
 
 // File returns the connectors in a file, or none if it is not a connector file. Errors are
@@ -182,7 +183,7 @@ func (r Reader) Folder(dir, daemonConfig string) (Folder, error) {
 		}
 		for _, c := range found {
 			if other := first[c.Name]; c.Err == nil && other != "" {
-				c.Err = fmt.Errorf("%s: connector %q is also in %s", path, c.Name, other)
+				c.Err = fmt.Errorf("%s: connector %q is also in %s; connector names must be unique", path, c.Name, other)
 			} else if c.Err == nil {
 				first[c.Name] = path
 			}

@@ -70,7 +70,7 @@ func (f *file) addDocument(value any, required bool) {
 	}
 }
 
-// addListed adds the connector of one entry of a listing.
+// addListed adds the connector in one entry of a response to GET /connectors?expand=info.
 func (f *file) addListed(entry map[string]any, required bool) {
 	first := len(f.found)
 	f.addDocument(entry["info"], required)

@@ -12,10 +12,11 @@ import (
 	"cdcd/connector/property"
 )
 
-// parseJSON decodes text and preserves the spelling of numbers. An error quotes at most one
-// character of the input.
+// parseJSON decodes text and keeps numbers exactly as written. An error quotes at most one
+// character of the input, which may contain passwords.
 func parseJSON(text []byte) (value any, err error) {
-	if err := json.Unmarshal(text, &value); err != nil { // Unmarshal reports the offset of a syntax error
+	// Check the syntax with Unmarshal first, because its errors include the byte offset.
+	if err := json.Unmarshal(text, &value); err != nil {
 		return nil, explainJSONError(text, err)
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -123,7 +124,8 @@ func extractName(text []byte) string {
 	return named.Name
 }
 
-// duplicateKeys returns the keys that occur more than once in a JSON object, with salts masked.
+// duplicateKeys returns the keys that occur more than once in a JSON object. The secret salt in
+// a column.mask.hash key is masked.
 func duplicateKeys(text []byte) []string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -132,8 +134,8 @@ func duplicateKeys(text []byte) []string {
 	return slices.Compact(names)
 }
 
-// appendDuplicateKeys consumes one JSON value and appends its duplicate keys. parseJSON has
-// already checked the syntax and depth.
+// appendDuplicateKeys consumes one JSON value and appends its duplicate keys to names. It
+// ignores errors because parseJSON has already checked the syntax and nesting depth.
 func appendDuplicateKeys(names []string, d *json.Decoder) []string {
 	start, _ := d.Token()
 	if _, composite := start.(json.Delim); !composite {

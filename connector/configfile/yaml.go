@@ -38,8 +38,8 @@ func parseYAML(text []byte) (documents []any, err error) {
 	return documents, nil
 }
 
-// splitDocuments yields each YAML document and the number of lines before it. The YAML library
-// would omit the documents after an empty one.
+// splitDocuments yields each YAML document and the number of lines before it. It is needed
+// because the YAML library drops all documents that follow an empty one.
 func splitDocuments(text string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		var part strings.Builder

@@ -66,7 +66,7 @@ func checkOperations(value string) error {
 	}
 	for op := range strings.SplitSeq(value, ",") {
 		if !slices.Contains([]string{"c", "u", "d", "t", "r"}, strings.TrimSpace(op)) {
-			return errors.New("want either none or a list of c, u, d, t")
+			return errors.New("must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)")
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func checkContextNames(value string) error {
 	names := splitList(value)
 	slices.Sort(names)
 	if len(names) > 64 || len(slices.Compact(slices.Clone(names))) != len(names) {
-		return errors.New("want at most 64 names, without duplicates")
+		return errors.New("must list at most 64 header names, without duplicates")
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func between(low, high int64) func(string) error {
 			if low == high {
 				return fmt.Errorf("must be %d", low)
 			}
-			return fmt.Errorf("want %d to %d", low, high)
+			return fmt.Errorf("must be an integer from %d to %d", low, high)
 		}
 		return nil
 	}
@@ -101,7 +101,7 @@ func atLeast(low int64) func(string) error {
 	return func(value string) error {
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil || n < low {
-			return fmt.Errorf("want %d or more", low)
+			return fmt.Errorf("must be an integer of at least %d", low)
 		}
 		return nil
 	}
@@ -117,7 +117,8 @@ func notCustom(remedy string) func(string) error {
 	}
 }
 
-// matchesRegexp returns a check that fails with the message want unless the value matches re.
+// matchesRegexp returns a check that accepts only values that match re. The second argument is
+// the error message for all other values.
 func matchesRegexp(re *regexp.Regexp, want string) func(string) error {
 	return func(value string) error {
 		if !re.MatchString(value) {

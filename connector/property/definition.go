@@ -38,31 +38,31 @@ const (
 	Renamed           // a Debezium 1.x name; Note holds the current name
 )
 
-// Definition describes one property. It is a row of [Table].
+// Definition describes one connector property. [Table] returns all definitions.
 type Definition struct {
-	// Name is the property's name. A placeholder in angle brackets matches any string, except
-	// that <N> matches a number and <algorithm> a string without dots. A trailing ".*" matches
-	// any suffix.
+	// Name is the property's name, or a pattern for several names. A part in angle brackets
+	// matches any string, except that <N> matches a number and <algorithm> a string without
+	// dots. A trailing ".*" matches any suffix.
 	Name     string
 	Type     Type
-	Default  string // empty if there is no default
+	Default  string // the default value; empty if there is none
 	Choices  []string
 	Check    func(value string) error // optional validation in addition to Type
 	Required bool
 	Excludes string // a property that must not be set together with this one
 	Support  Support
-	// Works lists the supported values of a Warned or Refused property. If it is empty, only
-	// the default is supported.
+	// Works lists the values that cdcd implements, for a property whose Support is Warned or
+	// Refused. If it is empty, only the default value is implemented.
 	Works []string
 	// Note explains, in Markdown, why the property is ignored or unsupported, or how a
 	// supported property behaves.
 	Note string
 
 	sql             bool // the value is SQL and may contain sensitive literals
-	debeziumIgnores bool // Debezium also ignores this Warned property
+	debeziumIgnores bool // the property has no effect in Debezium either
 
-	// level is the first cluster level whose nodes all support the property, or 0 if all
-	// releases do. valueLevels holds the same for single values, in lower case.
+	// level is the release that added the property (3 for cdcd 0.3), or 0 if every release has
+	// it. valueLevels maps each lower-case value that was added later to its release.
 	level       int
 	valueLevels map[string]int
 }
@@ -128,14 +128,14 @@ func (d Definition) containsSQL() Definition {
 	return d
 }
 
-// since marks a property that was added at a cluster level: 3 for release 0.3.
+// since records the release that added the property: level 3 means cdcd 0.3.
 func (d Definition) since(level int) Definition {
 	d.level = level
 	return d
 }
 
-// adds marks values that were added to an existing property at a cluster level.
-func (d Definition) adds(level int, values ...string) Definition { //nolint:unparam // no value has been added at level 3 yet
+// adds records the release that added values to an existing property: level 2 means cdcd 0.2.
+func (d Definition) adds(level int, values ...string) Definition { //nolint:unparam // later releases will pass other levels
 	levels := map[string]int{}
 	maps.Copy(levels, d.valueLevels)
 	for _, v := range values {
@@ -145,7 +145,7 @@ func (d Definition) adds(level int, values ...string) Definition { //nolint:unpa
 	return d
 }
 
-// allSince marks rows that were added together at a cluster level.
+// allSince records the release that added all the given properties: level 2 means cdcd 0.2.
 func allSince(level int, rows ...Definition) []Definition {
 	for i := range rows {
 		rows[i].level = max(rows[i].level, level)
@@ -159,13 +159,13 @@ func (d Definition) ignoredByDebezium() Definition {
 	return d
 }
 
-// isPublic reports whether the property's values are safe to display. Wildcard rows never are,
-// because they can match an unforeseen property that holds a secret.
+// isPublic reports whether the property's values are safe to display. It is false for a
+// wildcard name such as driver.*, which can match an unforeseen property that holds a secret.
 func (d Definition) isPublic() bool {
 	return d.Type != Password && !d.sql && !strings.HasSuffix(d.Name, ".*") && !strings.HasSuffix(d.Name, "<option>")
 }
 
-// isPattern reports whether the name contains a placeholder or wildcard.
+// isPattern reports whether the property name has a variable part, such as <N> or ".*".
 func (d Definition) isPattern() bool {
 	return placeholder.MatchString(d.Name)
 }
@@ -175,7 +175,8 @@ func (d Definition) hasEffect() bool {
 	return d.Support != Ignored && d.Support != Renamed && (d.Support != Warned || !d.isPattern())
 }
 
-// supportsValue reports whether cdcd implements a value of a Warned or Refused property.
+// supportsValue reports whether cdcd implements the given value of a partly supported property
+// (one whose Support is Warned or Refused).
 func (d Definition) supportsValue(value string) bool {
 	if len(d.Works) == 0 {
 		return strings.EqualFold(value, d.Default)
@@ -199,7 +200,7 @@ type patternRow struct {
 	row   Definition
 }
 
-// tableIndex returns the shared index of [Table]. Callers must not modify it.
+// tableIndex returns the shared index of all property definitions. Callers must not modify it.
 var tableIndex = sync.OnceValue(newIndex)
 
 func newIndex() index {
@@ -218,7 +219,7 @@ func newIndex() index {
 	return x
 }
 
-// literalPrefix returns the part of the name before the first placeholder.
+// literalPrefix returns the property name up to its first variable part, such as <N> or ".*".
 func (d Definition) literalPrefix() string {
 	at := placeholder.FindStringIndex(d.Name)
 	if at == nil {

@@ -33,7 +33,7 @@ func (d Definition) helpText(purpose string) string {
 	note := strings.ReplaceAll(markdownLink.ReplaceAllString(d.Note, "$1"), "`", "")
 	switch {
 	case d.Support == Ignored:
-		note = "It has no effect: " + note
+		note = "This property has no effect: " + note
 	case d.Support != Supported && len(d.Works) > 0:
 		note = "Supports only " + strings.Join(d.Works, ", ") + ": " + note
 	case d.Support != Supported:
@@ -67,8 +67,8 @@ func (d Definition) Kind() string {
 	return "STRING"
 }
 
-// Shown returns the values that a configuration UI should offer: Works if it is set, and
-// otherwise Choices.
+// Shown returns the values that a configuration UI should offer: those that cdcd implements
+// (d.Works) if they are listed, and otherwise all of d.Choices.
 func (d Definition) Shown() []string {
 	if len(d.Works) > 0 {
 		return d.Works

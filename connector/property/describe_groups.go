@@ -131,7 +131,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 // grouping holds a property's group and importance in a configuration UI.
 type grouping struct{ name, group, importance string }
 
-// groups returns a cached map from property name to group.
+// groups returns a cached map from each property name to its group in a configuration UI.
 var groups = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
 	for _, p := range groupedProperties() {

@@ -12,8 +12,8 @@ import (
 const digestPurpose = "cdcd connector/property digest 1"
 
 // Digest returns an HMAC of a connector's decrypted configuration. Equal configurations have
-// equal digests, and an attacker cannot test guesses without the key. A digest from the zero
-// Key has no such protection.
+// equal digests. Without the key, an attacker cannot use a digest to test password guesses. The
+// zero Key provides no such protection.
 func (k Key) Digest(connector string, m Map) [sha256.Size]byte {
 	var key []byte
 	if k.mac != nil {

@@ -1,14 +1,14 @@
 package property
 
-// Inspect is like [Parse] for a connector that runs on another machine. It neither resolves
-// references nor validates their values, so the returned Values cannot be used to run the
-// connector.
+// Inspect is like [Parse] for a connector that runs on another machine. It does not resolve
+// references such as ${env:NAME} or validate their values, so the returned Values cannot be
+// used to run the connector.
 func Inspect(props map[string]string) (Values, []Warning, error) {
 	return parse(props, References{}, true)
 }
 
-// inspectReferences validates a property without resolving its references. It returns false if
-// the value contains none.
+// inspectReferences validates a property without resolving the ${provider:…} references in
+// its value. It returns false if the value contains no reference.
 func (p *parser) inspectReferences(name, value string) bool {
 	references := reference.FindAllStringSubmatch(value, -1)
 	if len(references) == 0 {
@@ -19,7 +19,7 @@ func (p *parser) inspectReferences(name, value string) bool {
 		if isReference(m[1], m[2]) || known && !d.hasEffect() {
 			continue
 		}
-		if _, _, err := resolve(m[0], readText); err != nil { // the reference is invalid on every machine
+		if _, _, err := resolve(m[0], readText); err != nil { // a malformed reference fails on any machine
 			p.fail(name, "%v", err)
 			return true
 		}

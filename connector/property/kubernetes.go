@@ -28,7 +28,7 @@ func kubernetesProvider(kind string) func(string, reader) (string, error) {
 			namespace, name = cmp.Or(os.Getenv("KUBERNETES_NAMESPACE"), readTrimmedFile(serviceAccountDir+"namespace")), path
 		}
 		if !ok || namespace == "" || name == "" || strings.Contains(name, "/") {
-			return "", fmt.Errorf("want ${%s:namespace/name:key}", kind)
+			return "", fmt.Errorf("malformed reference: want ${%s:namespace/name:key}", kind)
 		}
 		r, err := apiServer()
 		if err != nil {
@@ -86,6 +86,6 @@ func apiServer() (secretStore, error) {
 // readTrimmedFile returns a file's contents without surrounding whitespace, or "" if it is
 // unreadable.
 func readTrimmedFile(path string) string {
-	text, _ := textfile.Read(path) // the caller reports which setting is missing
+	text, _ := textfile.Read(path) // callers report "" as a missing setting
 	return strings.TrimSpace(string(text))
 }

@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// CheckLevel returns a join of [Error] for the properties that nodes of an older release
-// would ignore or treat differently in a cluster at the given level. Level 2 is release
-// 0.2. inherited reports whether a property comes from the node's worker section.
+// CheckLevel rejects properties that the cluster's oldest nodes might ignore or treat
+// differently. The level argument is the release that all nodes support: 2 means cdcd 0.2. The
+// inherited function reports whether a property comes from the worker section of cdcd.yaml. The
+// result joins one [Error] per rejected property.
 func (r References) CheckLevel(props Map, inherited func(name string) bool, level int) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(props)) {
@@ -22,8 +23,9 @@ func (r References) CheckLevel(props Map, inherited func(name string) bool, leve
 	return errors.Join(errs...)
 }
 
-// neededLevel returns the highest level that a property needs, and the part that needs it.
-// It resolves references only if the result could exceed level.
+// neededLevel returns the oldest release that supports a property as configured (2 for cdcd
+// 0.2), and a description of the feature that requires that release. It resolves
+// ${provider:…} references only if the result could exceed the level argument.
 func (r References) neededLevel(props Map, name string, inherited bool, level int) (need int, feature string) {
 	d, known := tableIndex().find(name)
 	value := strings.TrimSpace(props[name])
@@ -32,7 +34,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	}
 	if d.Support == Renamed {
 		if p := (parser{props: props, v: Values{index: tableIndex()}}); !p.isRedundant(d) {
-			return 2, "the Debezium 1.x name" // release 0.1 refuses it
+			return 2, "the Debezium 1.x name" // cdcd 0.1 rejects Debezium 1.x names
 		}
 	}
 	if !d.hasEffect() {
@@ -67,7 +69,8 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	return need, feature
 }
 
-// newestLevel returns the highest level that the row or one of its values needs.
+// newestLevel returns the latest release that added the property or one of its values: 3 for
+// cdcd 0.3.
 func (d Definition) newestLevel() int {
 	newest := d.level
 	for _, l := range d.valueLevels {
@@ -76,7 +79,8 @@ func (d Definition) newestLevel() int {
 	return newest
 }
 
-// providerLevel returns the level that added a provider of references.
+// providerLevel returns the release that added a ${provider:…} provider (2 for cdcd 0.2), or
+// 0 if every release has it.
 func providerLevel(provider string) int {
 	switch provider {
 	case "vault", "secrets", "configmaps", execProvider:
@@ -85,8 +89,8 @@ func providerLevel(provider string) int {
 	return 0
 }
 
-// differsBetweenConverters reports whether name is an option that release 0.1 requires to be
-// equal for keys and values, and is not.
+// differsBetweenConverters reports whether the named option differs between key.converter and
+// value.converter in a way that cdcd 0.1 does not support.
 func differsBetweenConverters(props Map, name string) bool {
 	option := func(side, option string) string {
 		if strings.TrimSpace(props[side+".converter"]) == "" {

@@ -6,16 +6,17 @@ import (
 	"strings"
 )
 
-// Limits of a configuration. docs/reference/limits.md lists them.
+// Size limits of one connector configuration. docs/reference/limits.md lists them.
 const (
 	maxProperties    = 10_000
 	maxReferences    = 1000
-	maxResolvedBytes = 4 << 20 // the total size of all resolved references
+	maxResolvedBytes = 4 << 20 // total size of the values of ${…} references
 )
 
-var errResolvedLimit = fmt.Errorf("the values of references exceed the limit of %d MiB", maxResolvedBytes>>20)
+var errResolvedLimit = fmt.Errorf("the resolved values of ${…} references exceed the limit of %d MiB", maxResolvedBytes>>20)
 
-// checkCounts returns an [Error] if a configuration has too many properties or references.
+// checkCounts returns an [Error] if a configuration has too many properties or ${provider:…}
+// references.
 func checkCounts(props map[string]string) error {
 	if len(props) > maxProperties {
 		return Error{"name", fmt.Sprintf("the configuration exceeds the limit of %d properties", maxProperties)}
@@ -29,12 +30,13 @@ func checkCounts(props map[string]string) error {
 		}
 	}
 	if references > maxReferences {
-		return Error{"name", fmt.Sprintf("the configuration exceeds the limit of %d references", maxReferences)}
+		return Error{"name", fmt.Sprintf("the configuration exceeds the limit of %d references such as ${env:NAME}", maxReferences)}
 	}
 	return nil
 }
 
-// limitedOutput collects the output of a program, and fails beyond the limit.
+// limitedOutput collects the output of an ${exec:…} program. Write fails if the output
+// exceeds maxResolvedBytes.
 type limitedOutput struct {
 	buffer   bytes.Buffer
 	exceeded bool

@@ -10,7 +10,7 @@ func Counts(name string) bool {
 	return !known || d.hasEffect()
 }
 
-// Known reports whether name matches a row of [Table], exactly or by pattern.
+// Known reports whether [Table] defines the named property, exactly or by a pattern.
 func Known(name string) bool {
 	_, known := tableIndex().find(name)
 	return known

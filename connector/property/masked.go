@@ -17,12 +17,13 @@ func Scalar(value json.RawMessage) (string, error) {
 	return text, err
 }
 
-// Unmask returns a copy of sent in which the values and salts hidden by [Mask] are restored
-// from the stored configuration.
+// Unmask returns a copy of a configuration that a client sent, in which the secrets that [Mask]
+// replaced with asterisks are restored from the stored configuration.
 func Unmask(sent, stored Map) Map {
 	x := tableIndex()
 	shown, names := Map{}, map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(stored)) { // the order must match Mask
+	// Use the same order as Mask, because it determines the masked names.
+	for _, name := range slices.Sorted(maps.Keys(stored)) {
 		public := maskName(shown, name)
 		shown[public], names[public] = "", name
 	}

@@ -44,8 +44,8 @@ func TopicPrefix(props map[string]string) string {
 	return props["database.server.name"]
 }
 
-// isRedundant reports whether an old name has no effect in any release, because the current
-// property is also set or is itself ignored.
+// isRedundant reports whether a Debezium 1.x property can be ignored, because the property that
+// replaced it is also set or has no effect in cdcd.
 func (p *parser) isRedundant(d Definition) bool {
 	current, _ := p.v.index.find(d.Note)
 	_, both := p.props[d.Note]
@@ -71,8 +71,9 @@ func randomServerID() string {
 	return strconv.FormatInt(half+rand.Int64N(half), 10) //nolint:gosec // the ID is not a secret
 }
 
-// warnOldName warns about an old name that was not translated. Debezium has ignored these names
-// since 2.0, so applying one would remove records that consumers currently receive.
+// warnOldName warns that a Debezium 1.x property name is ignored. Debezium has ignored these
+// names since 2.0, so applying an old filter now would remove records that consumers currently
+// receive.
 func (p *parser) warnOldName(d Definition, name string) {
 	if p.isRedundant(d) {
 		p.warn(name, "is the old name of %s and has no effect", d.Note)

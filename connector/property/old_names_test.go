@@ -32,7 +32,7 @@ func TestParse_TakesNamesOfDebezium1(t *testing.T) {
 		t.Errorf("warnings %v", warnings)
 	}
 	for want, more := range map[string][]string{
-		`database.server.name: "a b": letters, digits, '_', '.' and '-' are allowed`:              {"database.server.name", "a b"},
+		`database.server.name: "a b": only letters, digits, '_', '.' and '-' are allowed`:         {"database.server.name", "a b"},
 		`sanitize.field.names: "perhaps": want one of none, avro, avro_unicode`:                   {"sanitize.field.names", "perhaps"},
 		`table.include.list: may not be set together with table.exclude.list`:                     {"table.include.list", "a", "table.exclude.list", "b"},
 		`database.whitelist: regular expression "(": missing closing )`:                           {"database.whitelist", "("},

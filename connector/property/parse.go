@@ -31,9 +31,10 @@ type Warning struct {
 // String returns the property name and the message.
 func (w Warning) String() string { return w.Name + ": " + w.Text }
 
-// Parse validates a configuration against [Table] and resolves its references, but runs no
-// ${exec:…} programs. The error joins one [Error] per problem, sorted by property name.
-// Errors and warnings never contain a password or the value of a reference.
+// Parse validates a configuration against the property definitions in [Table]. It resolves
+// references such as ${env:NAME}, but runs no ${exec:…} programs. The error joins one [Error]
+// per problem, sorted by property name. Errors and warnings never contain a password or the
+// value of a reference.
 func Parse(props map[string]string) (Values, []Warning, error) { return References{}.Parse(props) }
 
 // Parse is like the function [Parse], but may run the programs in r.Programs.
@@ -41,7 +42,7 @@ func (r References) Parse(props map[string]string) (Values, []Warning, error) {
 	return parse(props, r, false)
 }
 
-// parse validates props. It resolves references unless inspectOnly is set.
+// parse validates props. It resolves ${provider:…} references unless inspectOnly is set.
 func parse(props map[string]string, references References, inspectOnly bool) (Values, []Warning, error) {
 	p := parser{props: props, references: references, inspectOnly: inspectOnly, oldNames: map[string]string{}, v: Values{set: map[string]string{}, invalid: map[string]bool{}, ignoredOldNames: map[string]string{}, references: map[string]string{}, index: tableIndex()}}
 	if err := checkCounts(props); err != nil {
@@ -76,11 +77,11 @@ type parser struct {
 	references   References
 	inspectOnly  bool
 	v            Values
-	oldNames     map[string]string // maps current names to the old names they were translated from
-	untranslated []string          // old names that were not translated
+	oldNames     map[string]string // current property name -> Debezium 1.x name that was used
+	untranslated []string          // Debezium 1.x property names that are set but ignored
 	unknown      []string
 	patterns     java.PatternBudget
-	resolved     int // bytes that references have added
+	resolved     int // bytes added to values by resolving ${…} references
 	problems     []Error
 	warnings     []Warning
 }
@@ -111,7 +112,9 @@ func (p *parser) parseProperty(name, value string) {
 	written := value
 	value, hidden, err := p.resolve(written)
 	if d, known := p.v.index.find(name); err != nil && known && !d.hasEffect() && !strings.Contains(written, "${"+sealedProvider+":") {
-		p.checkSupport(d, name, "", "") // the property has no effect, so the reference need not resolve
+		// The property has no effect, so an unresolvable ${…} reference in it is not an
+		// error.
+		p.checkSupport(d, name, "", "")
 		return
 	}
 	if err == nil && !p.inspectOnly {
@@ -133,7 +136,8 @@ func (p *parser) parseProperty(name, value string) {
 	if strings.TrimSpace(value) == "" {
 		return
 	}
-	if d.Type == Text && d.Check != nil { // validated strings are names, which have no surrounding whitespace
+	// Strings with a Check function are identifiers, such as host names, so trimming is safe.
+	if d.Type == Text && d.Check != nil {
 		value = strings.TrimSpace(value)
 		p.v.set[name] = value
 	}
@@ -149,7 +153,7 @@ func (p *parser) parseProperty(name, value string) {
 		p.fail(name, "%v", p.patterns.Err())
 	case err != nil && shown == "":
 		p.fail(name, "the value is not valid")
-	case err != nil && d.Type == Patterns: // the error quotes the expression
+	case err != nil && d.Type == Patterns: // err already quotes the invalid regular expression
 		p.fail(name, "%v", err)
 	case err != nil:
 		p.fail(name, "%s: %v", strings.TrimSpace(shown), err)
@@ -158,7 +162,8 @@ func (p *parser) parseProperty(name, value string) {
 	}
 }
 
-// resolve replaces the references in a value, within the limit for the whole configuration.
+// resolve replaces the ${provider:…} references in a value. It fails once the references of
+// all properties together exceed maxResolvedBytes.
 func (p *parser) resolve(written string) (value string, hidden bool, err error) {
 	if p.resolved > maxResolvedBytes && reference.MatchString(written) {
 		return "", true, errResolvedLimit
@@ -170,7 +175,8 @@ func (p *parser) resolve(written string) (value string, hidden bool, err error) 
 	return value, hidden, err
 }
 
-// check validates a value. All lists of patterns share one budget.
+// check validates a property value. The regular expressions of all properties share one size
+// limit, which p.patterns enforces.
 func (p *parser) check(d Definition, value string) error {
 	if d.Type == Patterns {
 		if _, err := p.patterns.ParseMatcher(strings.TrimSpace(value)); err != nil || d.Check == nil {
@@ -238,7 +244,7 @@ func (p *parser) warnQueryExposure() {
 		}
 	}
 	if len(hiding) > 0 {
-		p.warn("include.query", "published statements contain all their values, including those hidden by %s", strings.Join(hiding, ", "))
+		p.warn("include.query", "the published SQL statements contain all their values, including those hidden by %s", strings.Join(hiding, ", "))
 	}
 }
 

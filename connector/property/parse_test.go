@@ -53,12 +53,12 @@ func TestParse_Refuses(t *testing.T) {
 		}
 	}
 	f(`database.port: "x": not a 32-bit integer`, "database.port", "x")
-	f(`database.port: "0": want 1 to 65535`, "database.port", "0")
-	f(`database.server.id: "4294967296": want 1 to 4294967295`, "database.server.id", "4294967296")
+	f(`database.port: "0": must be an integer from 1 to 65535`, "database.port", "0")
+	f(`database.server.id: "4294967296": must be an integer from 1 to 4294967295`, "database.server.id", "4294967296")
 	f(`include.query: "yes": want one of true, false`, "include.query", "yes")
 	f(`tasks.max: "2": must be 1`, "tasks.max", "2")
 	f(`topic.prefix: is required`, "topic.prefix", "")
-	f(`topic.prefix: "a b": letters, digits, '_', '.' and '-' are allowed`, "topic.prefix", "a b")
+	f(`topic.prefix: "a b": only letters, digits, '_', '.' and '-' are allowed`, "topic.prefix", "a b")
 	f(`snapshot.mode: "custom": this mode requires a Java class, which cdcd cannot run; choose another mode, or reproduce the class's behaviour with configuration_based`, "snapshot.mode", "custom")
 	f(`time.precision.mode: "adaptive": want one of adaptive_time_microseconds, connect, isostring, microseconds, nanoseconds, structured`, "time.precision.mode", "adaptive")
 	f(`transaction.metadata.factory: "com.example.Factory" is not supported yet: cdcd writes only the default transaction metadata`, "transaction.metadata.factory", "com.example.Factory")
@@ -66,10 +66,10 @@ func TestParse_Refuses(t *testing.T) {
 	f(`column.mask.hash.********: is not supported yet: ignoring it, as Debezium does, would publish values unmasked`, "column.mask.hash.SHA-256.with.sal.CzQMA0cB5K", "a.b.c")
 	f(`column.mask.hash.SHA-256.with.salt.********: the value is not valid`, "column.mask.hash.SHA-256.with.salt.CzQMA0cB5K", "a.(b")
 	f(`column.truncate.to.4: is not supported yet: ignoring it, as Debezium does, would publish values untruncated`, "column.truncate.to.4", "a.b.c")
-	f(`skipped.operations: "x": want either none or a list of c, u, d, t`, "skipped.operations", "x")
-	f(`skipped.operations: "None": want either none or a list of c, u, d, t`, "skipped.operations", "None")
-	f(`skipped.operations: "none,t": want either none or a list of c, u, d, t`, "skipped.operations", "none,t")
-	f(`skipped.operations: "c,,t": want either none or a list of c, u, d, t`, "skipped.operations", "c,,t")
+	f(`skipped.operations: "x": must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)`, "skipped.operations", "x")
+	f(`skipped.operations: "None": must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)`, "skipped.operations", "None")
+	f(`skipped.operations: "none,t": must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)`, "skipped.operations", "none,t")
+	f(`skipped.operations: "c,,t": must be none, or a list of the operations c (insert), u (update), d (delete) and t (truncate)`, "skipped.operations", "c,,t")
 	f(`table.inclued.list: unknown property; did you mean table.include.list? Ignoring it, as Debezium does, would publish the data that it should filter out`, "table.inclued.list", "a")
 	f(`column.exclude.lists: unknown property; did you mean column.exclude.list? Ignoring it, as Debezium does, would publish the data that it should filter out`, "column.exclude.lists", "a", "table.include.list", "b")
 	f(`table.include.list: may not be set together with table.exclude.list`, "table.include.list", "a", "table.exclude.list", "b")
@@ -110,7 +110,7 @@ func TestParse_Warns(t *testing.T) {
 	f("driver.useSSL: has no effect: cdcd has no JDBC driver", "driver.useSSL", "a")
 	f(`errors.tolerance: "all" has no effect yet: cdcd stops on errors and reports the position and table`, "errors.tolerance", "all")
 	f("database.blacklist: is the old name of database.exclude.list and has no effect", "database.blacklist", "a", "database.exclude.list", "a")
-	f("include.query: published statements contain all their values, including those hidden by column.exclude.list, column.mask.hash.MD5.with.salt.********, column.truncate.to.5.chars",
+	f("include.query: the published SQL statements contain all their values, including those hidden by column.exclude.list, column.mask.hash.MD5.with.salt.********, column.truncate.to.5.chars",
 		"include.query", "true", "column.exclude.list", "a.b.c", "column.mask.hash.MD5.with.salt.x", "a.b.d", "column.truncate.to.5.chars", "a.b.e")
 	f("database.history: is the old name of schema.history.internal and has no effect", "database.history", "x")
 }

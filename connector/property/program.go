@@ -16,8 +16,8 @@ const programTimeout = 10 * time.Second
 
 // runProgram resolves ${exec:/path/to/program arguments} to the program's output, without
 // trailing newlines. Arguments are split at whitespace, and no shell is used. The program must
-// be in allowed, because any user who can change a connector can write a reference. Standard
-// error is discarded because it may contain secrets.
+// be on the allowlist, or any user who can change a connector could run arbitrary commands.
+// Standard error is discarded because it may contain secrets.
 func runProgram(command string, allowed []string) (string, error) {
 	words := strings.Fields(command)
 	if len(words) == 0 || !slices.Contains(allowed, words[0]) {

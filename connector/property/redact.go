@@ -7,13 +7,14 @@ import (
 	"cdcd/internal/message"
 )
 
-// Reference returns the references in a property's value as they were written, or "" if it
-// has none. Messages show this instead of the value.
+// Reference returns the unresolved ${provider:…} references in a property's value, or "" if
+// it has none. Messages show them instead of the resolved value, which may be secret.
 func (v Values) Reference(name string) string { return v.references[name] }
 
-// Redact removes the values of references from a message about a property. If the property
-// has a reference, every quoted string is replaced. Otherwise only those are replaced that
-// equal the value of another property with a reference.
+// Redact hides values that came from ${provider:…} references in a message about the named
+// property. If that property uses a reference, every quoted string in the message is replaced
+// by the reference. Otherwise, a quoted string is replaced only if it equals the resolved value
+// of another property.
 func (v Values) Redact(name, text string) string {
 	if own := v.references[name]; own != "" {
 		return message.QuotedString.ReplaceAllLiteralString(text, "(from "+own+")")
@@ -21,7 +22,8 @@ func (v Values) Redact(name, text string) string {
 	return message.QuotedString.ReplaceAllStringFunc(text, func(quoted string) string {
 		value, _ := strconv.Unquote(quoted)
 		for other, written := range v.references {
-			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.isSecretName(other) { // no message quotes a secret
+			// Skip passwords: messages never quote them, so a match would be a coincidence.
+			if value != "" && value == message.Abbreviate(v.set[other]) && !v.index.isSecretName(other) {
 				return "(from " + written + ")"
 			}
 		}
@@ -29,7 +31,8 @@ func (v Values) Redact(name, text string) string {
 	})
 }
 
-// listReferences returns the references in a value, without the literal text around them.
+// listReferences returns the ${provider:…} references in a value, without the literal text
+// around them.
 func listReferences(value string) string {
 	var list []string
 	for _, m := range reference.FindAllStringSubmatch(value, -1) {

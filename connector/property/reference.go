@@ -15,16 +15,17 @@ import (
 // ${provider:path:key}.
 var reference = regexp.MustCompile(`\$\{([A-Za-z][A-Za-z0-9_-]*):([^}]*)\}`)
 
-// References resolves references. The zero value reads files, environment variables and secret
-// stores, but runs no programs.
+// References resolves references such as ${env:NAME} in property values. The zero value reads
+// files, environment variables and secret stores, but runs no programs.
 type References struct {
 	Programs []string // the paths of the programs that ${exec:…} may run
 }
 
-// Resolve replaces the references in a value, as [Parse] does. It runs no ${exec:…} programs.
+// Resolve replaces the ${provider:…} references in a value, as [Parse] does. It runs no
+// ${exec:…} programs.
 func Resolve(value string) (string, error) { return References{}.Resolve(value) }
 
-// Resolve replaces the references in a value.
+// Resolve replaces each ${provider:…} reference in a value with the string that it refers to.
 func (r References) Resolve(value string) (string, error) {
 	text, _, err := resolve(value, readText, r.Programs...)
 	return text, err
@@ -41,7 +42,8 @@ func ResolveKey(value string) (string, error) {
 // reader returns the contents of a file.
 type reader func(path string) ([]byte, error)
 
-// readText reads a referenced file as text.
+// readText reads the file that a ${file:…} or ${directory:…} reference names, and decodes
+// it as text.
 func readText(path string) ([]byte, error) {
 	data, err := textfile.ReadReferenced(path)
 	return textfile.Decode(data), err
@@ -52,7 +54,7 @@ func readText(path string) ([]byte, error) {
 //   - ${file:/path} is a whole file, without trailing newlines.
 //   - ${file:/path:key} is one key of a properties file.
 //   - ${directory:/path:name} is a file in a directory.
-//   - The other providers query Vault or Kubernetes, or run one of programs.
+//   - The other providers query Vault or Kubernetes, or run an allowed program.
 //
 // An error names the reference but never its value. A reference with an unknown provider may be
 // part of a password, so its path is hidden too.
@@ -77,10 +79,12 @@ func resolve(value string, read reader, programs ...string) (text string, hidden
 	return text, hidden, errors.Join(errs...)
 }
 
-// execProvider is not in providers because it needs the list of allowed programs.
+// execProvider is the provider name in ${exec:…}. It is not in the providers map because it
+// needs an extra argument, the list of allowed programs.
 const execProvider = "exec"
 
-// providers maps each provider name to the function that resolves its references.
+// providers maps each provider name, such as env in ${env:NAME}, to the function that looks up
+// the value.
 var providers = map[string]func(target string, read reader) (string, error){
 	"env":          resolveEnv,
 	"file":         resolveFile,
@@ -103,8 +107,8 @@ func callProvider(provider, target string, read reader, programs []string) (stri
 	return from(target, read)
 }
 
-// formatReference formats a reference for a message. It hides the target if it may be part of a
-// password.
+// formatReference returns ${provider:target} for use in a message. It hides the target if the
+// string may be part of a password that only resembles a reference.
 func formatReference(provider, target string) string {
 	if !isReference(provider, target) {
 		return "${" + provider + ":…}"
@@ -137,7 +141,8 @@ func splitPathKey(target string) (path, key string, ok bool) {
 	return target[:i], target[i+1:], true
 }
 
-// rejectSealed fails for every sealed value, because Key.Open must be called before Parse.
+// rejectSealed fails for every encrypted ${sealed:…} value, because Key.Open must decrypt
+// such values before Parse is called.
 func rejectSealed(string, reader) (string, error) {
 	return "", errors.New("the value is encrypted with a cluster.secret and has not been decrypted")
 }
@@ -152,7 +157,7 @@ func resolveFile(target string, read reader) (string, error) {
 func resolveDirectory(target string, read reader) (string, error) {
 	path, name, named := strings.Cut(target, ":")
 	if !named || name != filepath.Base(name) {
-		return "", errors.New("want ${directory:/path:name}")
+		return "", errors.New("malformed reference: want ${directory:/path:name}")
 	}
 	return readWholeFile(filepath.Join(path, name), read)
 }

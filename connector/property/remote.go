@@ -43,7 +43,7 @@ func (r secretStore) get(path string) ([]byte, error) {
 		return nil, fmt.Errorf("the address of %s is not a valid URL", r.name)
 	}
 	req.Header = r.header
-	response, err := transport.RoundTrip(req) // do not follow redirects, which could leak the token
+	response, err := transport.RoundTrip(req) // RoundTrip follows no redirects, which could leak the token
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s at %s: %w", errUnavailable, r.name, req.URL.Host, err)
 	}

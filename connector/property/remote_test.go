@@ -80,7 +80,7 @@ func TestResolve_Vault(t *testing.T) {
 	f("${vault:kv1/none:a}", "", "object not found in Vault")
 	f("${vault:other/none:a}", "", "object not found in Vault")
 	f("${vault:kv1/away:a}", "", "the secret provider is unavailable: Vault at 127.0.0.1:")
-	f("${vault:s3cret}", "", "${vault:…}: want ${vault:path:key}")
+	f("${vault:s3cret}", "", "${vault:…}: malformed reference: want ${vault:path:key}")
 
 	file := filepath.Join(t.TempDir(), "token")
 	t.Setenv("VAULT_TOKEN", "")

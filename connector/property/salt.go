@@ -21,11 +21,13 @@ func cutSalt(name string) (public, salt string, ok bool) {
 	return begins, name[len(begins):], true
 }
 
-// anySalt matches the marker before a salt, even in an otherwise misspelt name.
+// anySalt matches ".salt.", which precedes the secret salt in a column.mask.hash property name,
+// even if the rest of the name is misspelt.
 var anySalt = regexp.MustCompile(`(?i)\.salt\.`)
 
-// cutMisspelt is like cutSalt for names with a misspelt prefix. If a column.mask name lacks
-// ".salt.", everything after its third segment may be a salt.
+// cutMisspelt splits a misspelt column.mask.hash property name into its public part and the
+// secret salt. If the name lacks ".salt.", everything after its third dot is treated as the
+// salt.
 func cutMisspelt(name string) (public, salt string, ok bool) {
 	if at := anySalt.FindStringIndex(name); at != nil {
 		return name[:at[1]], name[at[1]:], true
@@ -37,8 +39,8 @@ func cutMisspelt(name string) (public, salt string, ok bool) {
 	return strings.TrimSuffix(name, words[3]), words[3], true
 }
 
-// PublicName returns a property name that is safe to display. It masks a literal salt, even if
-// the name is misspelt.
+// PublicName returns a property name that is safe to display. It masks the secret salt in a
+// column.mask.hash name, even if the name is misspelt.
 func PublicName(name string) string {
 	public, salt, ok := cutSalt(name)
 	if !ok {
@@ -57,7 +59,8 @@ func looksLikeColumnMask(name string) bool {
 	return strings.HasPrefix(name, "column.mask") || strings.HasPrefix(name, "column.truncate") || strings.Contains(name, ".with.salt.")
 }
 
-// resolveName replaces the references in a salt.
+// resolveName resolves ${provider:…} references in the salt of a column.mask.hash property
+// name. Other names are returned unchanged.
 func resolveName(name string) (string, error) {
 	public, salt, ok := cutSalt(name)
 	if !ok {
@@ -70,14 +73,14 @@ func resolveName(name string) (string, error) {
 	return public + resolved, nil
 }
 
-// hasLiteralSalt reports whether a property name contains a salt that is neither sealed nor a
-// reference.
+// hasLiteralSalt reports whether a column.mask.hash property name contains its salt in plain
+// text, rather than encrypted or as a ${provider:…} reference.
 func hasLiteralSalt(name string) bool {
 	_, salt, ok := cutSalt(name)
 	return ok && hasLiteralText(salt) && !containsSealed(salt)
 }
 
-// sealName encrypts the literal salt in a property name. A sealed salt is left unchanged.
+// sealName encrypts the salt in a column.mask.hash property name, if the salt is in plain text.
 func (k Key) sealName(connector, name string) (string, error) {
 	if !hasLiteralSalt(name) {
 		return name, nil
@@ -87,7 +90,7 @@ func (k Key) sealName(connector, name string) (string, error) {
 	return public + sealed, err
 }
 
-// openName is the inverse of sealName.
+// openName decrypts the salt in a column.mask.hash property name, if sealName encrypted it.
 func (k Key) openName(connector, name string) (string, error) {
 	public, salt, ok := cutSalt(name)
 	if !ok || !containsSealed(salt) {
@@ -97,8 +100,8 @@ func (k Key) openName(connector, name string) (string, error) {
 	return public + opened, err
 }
 
-// maskName masks the salt in name and appends asterisks until the result is unique in m.
-// Otherwise, names that differ only in their salt would collide.
+// maskName masks the salt in a column.mask.hash property name, and appends asterisks until the
+// result is not a key of m. Otherwise, names that differ only in their salt would collide.
 func maskName(m Map, name string) string {
 	name = PublicName(name)
 	for _, taken := m[name]; taken; _, taken = m[name] {

@@ -29,23 +29,25 @@ const (
 // sealedEncoding is strict and unpadded, so that each ciphertext has exactly one encoding.
 var sealedEncoding = base64.RawURLEncoding.Strict()
 
-// Errors from sealing and opening values. Do not reword errNoKeyToOpen or errDoesNotOpen:
-// [SaysUnopened] matches their text in errors from other nodes, which may run an older release.
+// Errors from encrypting and decrypting property values. Do not reword errNoKeyToOpen or
+// errDoesNotOpen: [SaysUnopened] matches their text in errors from other nodes, which may run
+// an older release.
 var (
 	errNoKey        = errors.New("cannot encrypt the value without cluster.secret; set it, or use a reference such as ${env:NAME} or ${file:/path}")
 	errNoKeyToOpen  = errors.New("the value is sealed, and there is no cluster.secret to open it with")
 	errDoesNotOpen  = errors.New("the sealed value does not open: cluster.secret differs from the one it was sealed with, or the value was sealed for another connector or property, or has been changed")
-	errPartlySealed = errors.New("${sealed:…} must be the entire value")
+	errPartlySealed = errors.New("an encrypted ${sealed:…} must be the entire value, with no text around it")
 )
 
-// Key seals (encrypts) the literal secrets in a configuration so that it can be stored safely.
-// A Key prints and marshals as a placeholder. The zero Key returns an error for any value that
-// must be sealed or opened. A Key is safe for concurrent use.
+// Key seals (encrypts) and opens (decrypts) the secrets in a configuration so that it can be
+// stored safely. Printing or marshalling a Key never reveals it. The zero Key returns an error
+// for any value that must be sealed or opened. A Key is safe for concurrent use.
 type Key struct {
-	// aead is a function so that fmt prints only an address. If a Key is an unexported field of
-	// another struct, fmt cannot call Format and would print the key schedule.
+	// aead returns the cipher. It is a function so that fmt prints only an address: if a Key is
+	// an unexported field of another struct, fmt bypasses Format and would print the AES key.
 	aead func() cipher.AEAD
-	// mac returns the digest key. Like aead, it is a function to hide the key from fmt.
+	// mac returns the HMAC key for [Key.Digest]. It is a function so that fmt cannot print the
+	// key.
 	mac func() []byte
 }
 
@@ -77,27 +79,27 @@ func NewKey(secret Secret) (Key, error) {
 // IsZero reports whether k is the zero Key, which means that cluster.secret is not set.
 func (k Key) IsZero() bool { return k.aead == nil }
 
-// String returns a placeholder instead of the key.
+// String returns a fixed string, so that the key cannot be logged.
 func (Key) String() string { return redact.Placeholder }
 
-// Format prints a placeholder for every verb and flag.
+// Format prints a fixed string instead of the key, for every verb and flag.
 func (Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, redact.Placeholder) }
 
-// MarshalText returns a placeholder instead of the key.
+// MarshalText returns a fixed string, so that the key cannot be serialized.
 func (Key) MarshalText() ([]byte, error) { return []byte(redact.Placeholder), nil }
 
-// MarshalJSON returns a placeholder as a JSON string.
+// MarshalJSON returns a fixed JSON string, so that the key cannot be serialized.
 func (Key) MarshalJSON() ([]byte, error) { return []byte(`"` + redact.Placeholder + `"`), nil }
 
-// Seal returns a copy of m in which each potentially secret literal value, and each literal
-// salt in a name, is encrypted as ${sealed:…}. The result can be opened only for the same
-// connector and property. A value that mixes references and literal text is sealed whole. Plain
-// references and sealed values are unchanged. Encryption is randomized, so open configurations
-// before comparing them. It does not hide the length of a secret.
+// Seal returns a copy of m in which possible secrets, including salts in property names, are
+// encrypted as ${sealed:…}. Each can be decrypted only for the same connector and property. A
+// value is unchanged if it is already encrypted or consists only of references such as
+// ${env:NAME}. Encryption is randomized, so decrypt configurations before comparing them. It
+// does not hide the length of a secret.
 //
-// The error joins one [Error] per property, sorted by name, and contains no values. It reports
-// sealed values that cannot be opened. The zero Key also reports the properties that
-// [HasLiteralSecrets] returns, and leaves all others unencrypted.
+// Seal fails if an already encrypted value cannot be decrypted. The zero Key encrypts nothing,
+// and also fails for the properties that [HasLiteralSecrets] returns. The error joins one
+// [Error] per property, sorted by name, and contains no values.
 func (k Key) Seal(connector string, m Map) (Map, error) {
 	x := tableIndex()
 	return mapProperties(connector, m, func(name, value string) (string, string, error) {
@@ -124,11 +126,12 @@ func (k Key) sealValue(connector, name, value string, g sensitivity) (string, er
 	return value, nil
 }
 
-// Open returns a copy of m with all sealed values decrypted. It leaves references for [Parse]
-// to resolve.
+// Open returns a copy of m with all ${sealed:…} values decrypted. It leaves references such
+// as ${env:NAME} for [Parse] to resolve.
 //
-// The error joins one [Error] per property, sorted by name, and contains no values. It reports
-// values that were modified, or sealed with another Key or for another connector or property.
+// Open fails if a value was modified, or was encrypted with another Key or for another
+// connector or property. The error joins one [Error] per property, sorted by name, and contains
+// no values.
 func (k Key) Open(connector string, m Map) (Map, error) {
 	return mapProperties(connector, m, func(name, value string) (string, string, error) {
 		name, err := k.openName(connector, name)
@@ -173,12 +176,12 @@ func (k Key) open(connector, name, value string) (string, error) {
 	return string(b), nil
 }
 
-// additionalData returns the AEAD data that binds a sealed value to its connector and property.
-// connector must not contain NUL.
+// additionalData returns the AEAD data that binds an encrypted value to its connector and
+// property. The connector name must not contain NUL, which is the separator.
 func additionalData(connector, name string) []byte { return []byte(connector + "\x00" + name) }
 
-// HasLiteralSecrets returns the sorted names of the properties with a secret that is neither
-// sealed nor a reference. Without a Key, these properties must be rejected.
+// HasLiteralSecrets returns the sorted names of the properties that contain a secret in plain
+// text. The caller must reject them if it has no Key to encrypt them with.
 func HasLiteralSecrets(m Map) []string {
 	x := tableIndex()
 	var names []string
@@ -195,8 +198,9 @@ func HasLiteralSecrets(m Map) []string {
 // mask is shown instead of a secret, whatever its length.
 const mask = "********"
 
-// Mask returns a copy of m that is safe to display. Salts, sealed values and values that
-// [Key.Seal] would encrypt are replaced by asterisks. References are unchanged.
+// Mask returns a copy of m that is safe to display. Possible secrets, whether encrypted or not,
+// are replaced by asterisks, as are salts in property names. References such as ${env:NAME} are
+// unchanged.
 func Mask(m Map) Map {
 	x := tableIndex()
 	masked := make(Map, len(m))
@@ -210,11 +214,12 @@ func Mask(m Map) Map {
 	return masked
 }
 
-// Equal reports whether two configurations have the same properties and values. Open both
-// first, because sealing a secret twice produces different strings.
+// Equal reports whether two configurations have the same properties and values. Decrypt both
+// with [Key.Open] first, because encrypting a secret twice produces different strings.
 func Equal(a, b Map) bool { return maps.Equal(a, b) }
 
-// mapProperties applies change to each property. It returns the new map, or all errors joined.
+// mapProperties calls the change function for each property in m. It returns a map of the
+// resulting names and values, or all errors joined.
 func mapProperties(connector string, m Map, change func(name, value string) (string, string, error)) (Map, error) {
 	if strings.Contains(connector, "\x00") {
 		return nil, errors.New("the connector name contains a NUL character")
@@ -246,11 +251,13 @@ func cutSealed(value string) (text string, ok bool) {
 	return text, begins && ends && !strings.Contains(text, "}")
 }
 
-// hasLiteralText reports whether value contains anything other than references. A reference
-// with an unknown provider is treated as literal text, because it may be a password.
+// hasLiteralText reports whether value contains anything other than ${provider:…} references.
+// A reference with an unknown provider is treated as literal text, because it may be a
+// password.
 func hasLiteralText(value string) bool { return replaceReferences(value, "") != "" }
 
-// replaceReferences replaces each reference to a known provider by marker.
+// replaceReferences replaces each ${provider:…} reference that has a known provider with the
+// given marker string.
 func replaceReferences(value, marker string) string {
 	return reference.ReplaceAllStringFunc(value, func(ref string) string {
 		if m := reference.FindStringSubmatch(ref); isReference(m[1], m[2]) {

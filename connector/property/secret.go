@@ -2,7 +2,7 @@ package property
 
 import "cdcd/internal/redact"
 
-// Secret is a string that prints as a placeholder. Only Reveal returns its value.
+// Secret is a string that is masked when printed. Only Reveal returns its value.
 type Secret = redact.Secret
 
 // NewSecret wraps a string in a [Secret].

@@ -14,8 +14,8 @@ const (
 	secret                         // the value is or contains a secret
 )
 
-// classifyValue returns the sensitivity of a property's value. A value that consists only of
-// references is not secret.
+// classifyValue determines whether a property's value is, or may be, a secret. A value that
+// consists only of references such as ${env:NAME} is not secret.
 func (x index) classifyValue(name, value string) sensitivity {
 	switch d, known := x.find(name); {
 	case !hasLiteralText(value):
@@ -38,8 +38,8 @@ var secretSuffixes = []string{
 }
 
 // isSecretName reports whether a property has the type Password or a name that ends in one of
-// secretSuffixes. The suffix is also checked for known properties, because wildcard rows match
-// unforeseen names.
+// secretSuffixes. The suffix is checked even if the property has a definition, because a
+// wildcard such as driver.* also matches passwords.
 func (x index) isSecretName(name string) bool {
 	if d, ok := x.find(name); ok && d.Type == Password {
 		return true

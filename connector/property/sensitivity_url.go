@@ -5,13 +5,16 @@ import (
 	"strings"
 )
 
-// referenceMarker stands for a reference in the patterns below.
+// referenceMarker replaces each ${provider:…} reference in a URL before the URL is searched
+// for credentials.
 const referenceMarker = "\x00"
 
 var (
-	// referencedLogin matches a login whose password or token is a reference.
+	// referencedLogin matches the "user:password@" part of a URL if the password or token is a
+	// ${provider:…} reference, and so reveals no secret.
 	referencedLogin = regexp.MustCompile(`://(?:[^/:]*:)?\x00+@`)
-	// urlLogin and urlPassword end at the last @ of the authority, as url.Parse does.
+	// urlLogin matches any credentials in a URL, and urlPassword only those with a password.
+	// Like url.Parse, both read up to the last @ before the path.
 	urlLogin    = regexp.MustCompile(`://[^/]+@`)
 	urlPassword = regexp.MustCompile(`://[^/\s]*:[^/\s]+@`)
 )

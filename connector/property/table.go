@@ -40,10 +40,10 @@ const (
 	noJDBC       = "cdcd has no JDBC driver"
 	stopsOnError = "cdcd stops on errors and reports the position and table"
 	noClasses    = "cdcd runs no Java classes"
-	ownHistory   = "cdcd stores table definitions with its position"
-	javaOnly     = "applies only to the Java process"
+	ownHistory   = "cdcd stores table definitions with its binlog position"
+	javaOnly     = "applies only to Debezium's Java process"
 
-	splitsTables = "large tables are split between snapshot threads"
+	splitsTables = "cdcd always splits large tables between snapshot threads"
 )
 
 var (
@@ -56,8 +56,8 @@ func identityRows() []Definition {
 		supported("name", Text, ""),
 		supported("connector.class", Class, "").required().
 			checked(checkConnectorClass).note("`io.debezium.connector.mysql.MySqlConnector` (`MySqlConnector`, `MySql`) or `io.debezium.connector.mariadb.MariaDbConnector` (`MariaDbConnector`, `MariaDb`)"),
-		supported("tasks.max", Int, "1").checked(between(1, 1)).note("only 1, as in Debezium"),
-		supported("topic.prefix", Text, "").required().checked(matchesRegexp(prefixSyntax, "letters, digits, '_', '.' and '-' are allowed")),
+		supported("tasks.max", Int, "1").checked(between(1, 1)).note("must be 1, as in Debezium"),
+		supported("topic.prefix", Text, "").required().checked(matchesRegexp(prefixSyntax, "only letters, digits, '_', '.' and '-' are allowed")),
 	}
 }
 
@@ -71,9 +71,9 @@ func connectionRows() []Definition {
 		ignored("database.server.id.offset", Long, "10000", "cdcd uses one server ID"),
 		supported("connect.timeout.ms", Millis, "30000").checked(between(1, 3600_000)),
 		supported("database.query.timeout.ms", Millis, "600000").checked(between(0, 1<<40)).note("0 disables the timeout"),
-		supported("database.initial.statements", Text, "").note("semicolon-separated (`;;` escapes one); run first on every connection except the binlog connection").containsSQL(),
+		supported("database.initial.statements", Text, "").note("statements are separated by `;` (`;;` is a literal semicolon) and run at the start of every connection except the binlog connection").containsSQL(),
 		supported("driver.allowPublicKeyRetrieval", Bool, "false").note("allows sending the password without TLS, encrypted with a server key that an attacker could replace; otherwise such logins work only over loopback"),
-		supported("database.allowPublicKeyRetrieval", Bool, "false").note("older spelling of the `driver.` property"),
+		supported("database.allowPublicKeyRetrieval", Bool, "false").note("older name of `driver.allowPublicKeyRetrieval`"),
 		ignored("database.jdbc.driver", Class, "com.mysql.cj.jdbc.Driver", noJDBC),
 		ignored("database.protocol", Text, "jdbc:mysql", noJDBC),
 		ignored("driver.connectionTimeZone", Text, "", "TIMESTAMPs are read in UTC"),
@@ -83,7 +83,7 @@ func connectionRows() []Definition {
 		ignored("connect.keep.alive.interval.ms", Millis, "60000", ownReconnect),
 		ignored("connect.keep.alive.max.reconnect.attempts", Int, "0", ownReconnect),
 		ignored("use.nongraceful.disconnect", Bool, "false", javaOnly),
-		ignored("binlog.net.write.timeout", Int, "0", "cdcd requests ten minutes"),
+		ignored("binlog.net.write.timeout", Int, "0", "cdcd sets `net_write_timeout` to ten minutes on the binlog connection"),
 		ignored("binlog.net.read.timeout", Int, "0", "the server never waits for data from cdcd"),
 		ignored("connection.validation.timeout.ms", Millis, "60000", "`connect.timeout.ms` applies instead"),
 		warned("driver.*", Text, "", noJDBC),
@@ -91,11 +91,11 @@ func connectionRows() []Definition {
 }
 
 const (
-	trustFile     = "trusted certificates (PEM, PKCS #12 or JKS); defaults to the system's"
+	trustFile     = "file of trusted certificates (PEM, PKCS #12 or JKS); defaults to the system CAs"
 	identityFile  = "client certificate and key (PEM, PKCS #12 or JKS)"
-	noPEMPassword = "not used for PEM files"                                  //nolint:gosec // documentation, not a credential
+	noPEMPassword = "PEM files need no password"                              //nolint:gosec // documentation, not a credential
 	keyPassword   = "password of a JKS key, if different from the keystore's" //nolint:gosec // documentation, not a credential
-	storeTypes    = "`PEM`, `PKCS12` or `JKS`; detected if unset"
+	storeTypes    = "`PEM`, `PKCS12` or `JKS`; detected from the file if unset"
 )
 
 func tlsRows() []Definition {
@@ -115,7 +115,7 @@ func tlsRows() []Definition {
 func checkServerID(value string) error {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n < 1 || uint32(n) == 0 {
-		return errors.New("want 1 to 4294967295")
+		return errors.New("must be an integer from 1 to 4294967295")
 	}
 	return nil
 }

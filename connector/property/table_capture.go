@@ -11,23 +11,23 @@ func captureRows() []Definition {
 		refused("table.ignore.builtin", Bool, "true", "system databases are never captured"),
 		supported("message.key.columns", Text, "").note("`<table>:<column>,<column>;…`, as regular expressions. Unmatched tables use the primary key, or else the first non-nullable unique key"),
 		supported("skipped.operations", List, "t").checked(checkOperations),
-		supported("skip.messages.without.change", Bool, "false").note("compares the published values of published columns"),
+		supported("skip.messages.without.change", Bool, "false").note("skips an update if all published values are unchanged"),
 		supported("include.schema.changes", Bool, "true"),
 		supported("include.schema.comments", Bool, "false"),
 		supported("include.query", Bool, "false").note("requires `binlog_rows_query_log_events=ON` (MariaDB: `binlog_annotate_row_events=ON`). Statements expose all their values, even for masked, truncated or excluded columns and other tables"),
 		supported("tombstones.on.delete", Bool, "true"),
 		supported("provide.transaction.metadata", Bool, "false"),
 		refused("transaction.metadata.factory", Class, "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory", "cdcd writes only the default transaction metadata"),
-		warned("guardrail.collections.max", Int, "0", "cdcd has no table limit"),
-		ignored("guardrail.collections.limit.action", Choice, "warn", "cdcd has no table limit").withChoices("warn", "fail"),
+		warned("guardrail.collections.max", Int, "0", "cdcd does not limit the number of captured tables"),
+		ignored("guardrail.collections.limit.action", Choice, "warn", "cdcd does not limit the number of captured tables").withChoices("warn", "fail"),
 	}
 }
 
 func valueRows() []Definition {
 	return []Definition{
 		supported("debezium.version", Choice, "3.6").since(2).withChoices("3.6", "3.7").note("cdcd only: the [Debezium release](../guides/connectors.md#debezium-36-or-37) whose records to reproduce"),
-		supported("cdcd.key.compatibility", Choice, "auto").since(3).withChoices("auto", "0.2", "debezium").note("cdcd only: whether keys, partitions and framing follow release 0.2 or Debezium, if they differ. `auto` keeps the keys of connectors that ran on 0.1 or 0.2"),
-		supported("cdcd.tinyint.int16.columns", Patterns, "").since(2).note("cdcd only: TINYINT columns that stay `int16` with `debezium.version=3.7`"),
+		supported("cdcd.key.compatibility", Choice, "auto").since(3).withChoices("auto", "0.2", "debezium").note("cdcd only: whether record keys, partitioning and schema ID encoding follow cdcd 0.2 or Debezium, if they differ. `auto` selects `0.2` for connectors that ran on cdcd 0.1 or 0.2"),
+		supported("cdcd.tinyint.int16.columns", Patterns, "").since(2).note("cdcd only: TINYINT columns that keep Debezium 3.6's schema type, `int16`, despite `debezium.version=3.7`"),
 		supported("decimal.handling.mode", Choice, "precise").withChoices("precise", "double", "string"),
 		supported("bigint.unsigned.handling.mode", Choice, "long").withChoices("long", "precise"),
 		supported("time.precision.mode", Choice, "adaptive_time_microseconds").adds(2, "structured").
@@ -43,11 +43,11 @@ func valueRows() []Definition {
 
 func columnRows() []Definition {
 	return []Definition{
-		supported("column.truncate.to.<N>.chars", Patterns, "").note("truncates strings and bytes, except in the key"),
+		supported("column.truncate.to.<N>.chars", Patterns, "").note("truncates string and binary columns to length N, except in the record key"),
 		refused("column.truncate.*", Patterns, "", "ignoring it, as Debezium does, would publish values untruncated"),
-		supported("column.mask.with.<N>.chars", Patterns, "").note("masks CHAR, VARCHAR, TEXT, ENUM and SET, except in the key"),
-		supported("column.mask.hash.v2.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes the same types as `column.mask.with.<N>.chars`. The salt is encrypted like a password and may be a reference"),
-		supported("column.mask.hash.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes the same types as `column.mask.with.<N>.chars`. The salt is encrypted like a password and may be a reference"),
+		supported("column.mask.with.<N>.chars", Patterns, "").note("replaces CHAR, VARCHAR, TEXT, ENUM and SET values with N asterisks, except in the record key"),
+		supported("column.mask.hash.v2.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes CHAR, VARCHAR, TEXT, ENUM and SET values. The salt is stored encrypted and may be a reference like `${env:NAME}`"),
+		supported("column.mask.hash.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes CHAR, VARCHAR, TEXT, ENUM and SET values. The salt is stored encrypted and may be a reference like `${env:NAME}`"),
 		refused("column.mask.*", Patterns, "", "ignoring it, as Debezium does, would publish values unmasked"),
 		supported("column.propagate.source.type", Patterns, ""),
 		supported("datatype.propagate.source.type", Patterns, ""),
@@ -60,14 +60,14 @@ func namingRows() []Definition {
 		supported("field.name.adjustment.mode", Choice, "none").withChoices("none", "avro", "avro_unicode"),
 		supported("topic.naming.strategy", Class, "io.debezium.schema.DefaultTopicNamingStrategy").checked(checkNamingClass).note("also accepts `DefaultRegexTopicNamingStrategy` and `DefaultUnicodeTopicNamingStrategy` in `io.debezium.schema`. The variants with `Schema` instead of `Default` omit the database, so tables with equal names share a topic"),
 		supported("topic.delimiter", Text, "."),
-		ignored("topic.cache.size", Int, "10000", "names are computed once per table version"),
+		ignored("topic.cache.size", Int, "10000", "cdcd computes topic names once per table definition"),
 		supported("topic.transaction", Text, "transaction"),
-		supported("topic.regex", Text, "").note("required by regex strategies; matches all of `<prefix>.<database>.<table>`, case-sensitively"),
-		supported("topic.replacement", Text, "").note("required by regex strategies; `$1` and `${name}` insert groups"),
-		supported("topic.key.enforce.uniqueness", Bool, "true").note("for regex strategies only"),
-		supported("topic.key.field.name", Text, "__dbz__physicalTableIdentifier").note("for regex strategies only"),
-		supported("topic.key.field.regex", Text, "").note("for regex strategies only"),
-		supported("topic.key.field.replacement", Text, "").note("for regex strategies only"),
+		supported("topic.regex", Text, "").note("required by a regex `topic.naming.strategy`; must match all of `<prefix>.<database>.<table>`, case-sensitively"),
+		supported("topic.replacement", Text, "").note("required by a regex `topic.naming.strategy`; `$1` and `${name}` insert capture groups of `topic.regex`"),
+		supported("topic.key.enforce.uniqueness", Bool, "true").note("applies only if `topic.naming.strategy` is a regex strategy"),
+		supported("topic.key.field.name", Text, "__dbz__physicalTableIdentifier").note("applies only if `topic.naming.strategy` is a regex strategy"),
+		supported("topic.key.field.regex", Text, "").note("applies only if `topic.naming.strategy` is a regex strategy"),
+		supported("topic.key.field.replacement", Text, "").note("applies only if `topic.naming.strategy` is a regex strategy"),
 		supported("extended.headers.enabled", Bool, "true"),
 		refused("sourceinfo.struct.maker", Class, "io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "cdcd writes Debezium's standard source block").
 			supportsOnly("io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "io.debezium.connector.mariadb.MariaDbSourceInfoStructMaker"),

@@ -44,21 +44,22 @@ func valueOnlyConverters() []string {
 	return []string{"io.debezium.converters.CloudEventsConverter", "CloudEventsConverter"}
 }
 
-// cloudEventsOptions returns the options of CloudEventsConverter, prefixed with name.
+// cloudEventsOptions returns the options of CloudEventsConverter. The name argument is their
+// prefix, such as "value.converter".
 func cloudEventsOptions(name string) []Definition {
 	rows := []Definition{
-		supported(name+".serializer.type", Choice, "json").withChoices("json", "avro").note("format of the event"),
-		supported(name+".data.serializer.type", Choice, "json").withChoices("json", "avro").note("format of the event data; `avro` needs a registry"),
-		supported(name+".extension.attributes.enable", Bool, "true").note("adds the `iodebezium…` attributes"),
-		supported(name+".opentelemetry.tracing.attributes.enable", Bool, "false").note("copies the `traceparent` header into an attribute"),
+		supported(name+".serializer.type", Choice, "json").withChoices("json", "avro").note("serialization format of the CloudEvents envelope"),
+		supported(name+".data.serializer.type", Choice, "json").withChoices("json", "avro").note("serialization format of the CloudEvents `data` attribute; `avro` needs a schema registry"),
+		supported(name+".extension.attributes.enable", Bool, "true").note("adds Debezium's metadata as CloudEvents extension attributes named `iodebezium…`"),
+		supported(name+".opentelemetry.tracing.attributes.enable", Bool, "false").note("copies the `traceparent` header into a CloudEvents attribute"),
 		supported(name+".metadata.source", List, "value,id:generate,type:generate,traceparent:header,dataSchemaName:generate"),
-		supported(name+".schema.cloudevents.name", Text, "").note("event schema name; defaults to `<prefix>.<database>.CloudEvents.Envelope`"),
-		supported(name+".schema.name.adjustment.mode", Choice, "avro").withChoices("none", "avro", "avro_unicode").note("adjusts the event schema name"),
-		supported(name+".schema.data.name.source.header.enable", Bool, "false").note("reads the data schema's name from the `dataSchemaName` header, if `metadata.source` selects it"),
-		supported(name+".json.schemas.enable", Bool, "true").note("includes the schema in the event data"),
+		supported(name+".schema.cloudevents.name", Text, "").note("schema name of the CloudEvents envelope; defaults to `<prefix>.<database>.CloudEvents.Envelope`"),
+		supported(name+".schema.name.adjustment.mode", Choice, "avro").withChoices("none", "avro", "avro_unicode").note("how to replace characters that Avro forbids in the CloudEvents schema name"),
+		supported(name+".schema.data.name.source.header.enable", Bool, "false").note("reads the schema name of the CloudEvents `data` attribute from the `dataSchemaName` header, if `metadata.source` selects that header"),
+		supported(name+".json.schemas.enable", Bool, "true").note("includes the schema in the CloudEvents `data` attribute"),
 		supported(name+".json.decimal.format", Choice, "BASE64").withChoices("BASE64", "NUMERIC"),
 		supported(name+".json.replace.null.with.default", Bool, "true"),
-		ignored(name+".json.schemas.cache.size", Int, "1000", "schemas are rendered once per table version"),
+		ignored(name+".json.schemas.cache.size", Int, "1000", "cdcd builds schemas once per table definition"),
 	}
 	return append(rows, registryOptions(name+".avro", "value")...)
 }
@@ -76,16 +77,16 @@ func converterRows() []Definition {
 		others := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return class == jsonConverter || class == "JsonConverter" })
 		rows = append(rows,
 			refused(name, Class, jsonConverter, "cdcd implements only its built-in converters").supportsOnly(classes...).adds(2, others...),
-			supported(name+".schemas.enable", Bool, "true").note("applies only if the same configuration names the converter, as in Kafka Connect"),
+			supported(name+".schemas.enable", Bool, "true").note("applies only if the same configuration sets the converter class, as in Kafka Connect"),
 			supported(name+".decimal.format", Choice, "BASE64").withChoices("BASE64", "NUMERIC"),
 			supported(name+".replace.null.with.default", Bool, "true"),
 			supported(name+".delegate.converter.type", Class, "").checked(checkBasicConverter).note("the converter that `BinaryDataConverter` uses for non-binary data"),
 			supported(name+".delegate.converter.type.schemas.enable", Bool, "true"),
 			supported(name+".delegate.converter.type.decimal.format", Choice, "BASE64").withChoices("BASE64", "NUMERIC"),
 			supported(name+".delegate.converter.type.replace.null.with.default", Bool, "true"),
-			warned(name+".converter.encoding", Text, "UTF-8", "other encodings are refused with `StringConverter`").supportsOnly("UTF-8", "UTF8"),
-			ignored(name+".schemas.cache.size", Int, "1000", "schemas are rendered once per table version"),
-			ignored(name+".plugin.version", Text, "", "each plugin has one version"),
+			warned(name+".converter.encoding", Text, "UTF-8", "`StringConverter` supports only UTF-8; other encodings are refused").supportsOnly("UTF-8", "UTF8"),
+			ignored(name+".schemas.cache.size", Int, "1000", "cdcd builds schemas once per table definition"),
+			ignored(name+".plugin.version", Text, "", "cdcd includes one version of each plugin"),
 			warned(name+".schema.registry.<option>", Text, "", noOption),
 			warned(name+".*", Text, "", noOption))
 		rows = append(rows, registryOptions(name, side)...)
@@ -98,7 +99,7 @@ func converterRows() []Definition {
 		supported("header.converter.schemas.enable", Bool, "true"),
 		supported("header.converter.decimal.format", Choice, "BASE64").withChoices("BASE64", "NUMERIC"),
 		supported("header.converter.replace.null.with.default", Bool, "true"),
-		ignored("header.converter.plugin.version", Text, "", "each plugin has one version"),
+		ignored("header.converter.plugin.version", Text, "", "cdcd includes one version of each plugin"),
 		warned("header.converter.*", Text, "", noHeaderOption),
 	)
 }
@@ -124,29 +125,29 @@ func producerRows() []Definition {
 	return append([]Definition{
 		supported("producer.override.compression.type", Choice, "none").withChoices("none", "gzip", "snappy", "lz4", "zstd"),
 		supported("producer.override.client.id", Text, "").since(2).note("defaults to `kafka.client.id` in cdcd.yaml, or else `cdcd-<connector>`"),
-		supported("producer.override.linger.ms", Millis, "").checked(between(0, 60_000)).note("applies with `exactly.once.support=disabled`; otherwise records wait only for the previous Kafka transaction"),
+		supported("producer.override.linger.ms", Millis, "").checked(between(0, 60_000)).note("applies with `exactly.once.support=disabled`; otherwise records are sent as soon as the previous Kafka transaction commits"),
 		supported("producer.override.batch.size", Int, "").checked(between(1, 1<<30)).note("cdcd's default is larger than Kafka's"),
 		supported("producer.override.max.request.size", Int, "").checked(between(1024, 1<<30)).note("cdcd's default is larger than Kafka's"),
-		supported("producer.override.buffer.memory", Long, "").checked(between(1, 1<<40)).note("raised to at least 1048576"),
+		supported("producer.override.buffer.memory", Long, "").checked(between(1, 1<<40)).note("values below 1048576 (1 MiB) are raised to that minimum"),
 		supported("producer.override.request.timeout.ms", Millis, "").checked(between(1000, 3600_000)),
 		supported("producer.override.delivery.timeout.ms", Millis, "2147483647").checked(atLeast(1)).note("Kafka Connect's default, 2147483647, means no timeout"),
-		supported("producer.override.transaction.timeout.ms", Millis, "60000").checked(between(1000, 1<<31-1)).note("how long a failed node can block consumers; at most the brokers' `transaction.max.timeout.ms`"),
+		supported("producer.override.transaction.timeout.ms", Millis, "60000").checked(between(1000, 1<<31-1)).note("how long a failed node's open transaction can block consumers; at most the brokers' `transaction.max.timeout.ms`"),
 		warned("producer.override.acks", Text, "all", "cdcd always waits for all in-sync replicas").supportsOnly("all", "-1"),
 		warned("producer.override.enable.idempotence", Bool, "true", "cdcd's producer is always idempotent"),
-		ignored("producer.override.max.in.flight.requests.per.connection", Int, "1", "cdcd uses 1 to preserve order per key"),
+		ignored("producer.override.max.in.flight.requests.per.connection", Int, "1", "cdcd allows one in-flight request, to preserve order per key"),
 		ignored("producer.override.retries", Int, "2147483647", "cdcd retries until `delivery.timeout.ms`"),
 		ignored("producer.override.retry.backoff.ms", Millis, "100", "cdcd uses its own backoff"),
-		ignored("producer.override.max.block.ms", Millis, "9223372036854775807", "cdcd waits indefinitely"),
-		ignored("producer.override.metadata.max.age.ms", Millis, "300000", "cdcd refreshes metadata when a leader moves"),
+		ignored("producer.override.max.block.ms", Millis, "9223372036854775807", "cdcd's producer blocks without a time limit"),
+		ignored("producer.override.metadata.max.age.ms", Millis, "300000", "cdcd refreshes metadata when a partition leader changes"),
 		refused("producer.override.partitioner.class", Class, "", "cdcd uses Kafka's default partitioner, murmur2 of the key"),
 		refused("producer.override.partitioner.ignore.keys", Bool, "false", "cdcd uses Kafka's default partitioner, murmur2 of the key"),
 		supported("producer.override.bootstrap.servers", List, "").since(2).note("[overrides the Kafka cluster](../reference/configuration.md#a-kafka-cluster-for-one-connector) in cdcd.yaml"),
 		refused("producer.override.security.<option>", Text, "", noSecurityOption),
 		refused("producer.override.sasl.<option>", Password, "", noSecurityOption),
 		refused("producer.override.ssl.<option>", Password, "", noSecurityOption),
-		warned("producer.override.interceptor.classes", List, "", "interceptors do not run; one that may change records is refused"),
-		refused("producer.override.key.serializer", Class, byteSerializer, "the converter serializes records"),
-		refused("producer.override.value.serializer", Class, byteSerializer, "the converter serializes records"),
+		warned("producer.override.interceptor.classes", List, "", "cdcd runs no interceptors, and refuses those that may change records"),
+		refused("producer.override.key.serializer", Class, byteSerializer, "`key.converter` and `value.converter` serialize the records"),
+		refused("producer.override.value.serializer", Class, byteSerializer, "`key.converter` and `value.converter` serialize the records"),
 		warned("producer.override.*", Text, "", "unknown producer option"),
 		ignored("admin.override.*", Text, "", daemonKafka),
 		ignored("consumer.override.*", Text, "", daemonKafka),
@@ -157,9 +158,9 @@ func deliveryRows() []Definition {
 	return []Definition{
 		supported("exactly.once.support", Choice, "required").withChoices("required", "requested", "disabled").note("`disabled` delivers at least once, as does `requested` if the brokers are too old"),
 		ignored("transaction.boundary", Choice, "poll", "each Kafka transaction contains one or more whole source transactions").withChoices("poll", "interval", "connector"),
-		ignored("transaction.boundary.interval.ms", Millis, "", "a Kafka transaction ends when the previous one has committed"),
-		supported("cdcd.transaction.oversize", Choice, "fail").withChoices("fail", "split").note("cdcd only: handles source transactions that exceed 80% of `producer.override.transaction.timeout.ms`. `split` publishes them in parts; later parts have a `cdcd.split` header"),
-		supported("cdcd.transaction.protocol", Choice, "auto").since(2).withChoices("auto", "classic").note("cdcd only: `classic` uses Kafka's original transaction protocol, even if brokers such as [Redpanda](../internals/exactly-once.md#requirements) do not advertise that they reject late writes"),
+		ignored("transaction.boundary.interval.ms", Millis, "", "cdcd ends each Kafka transaction once the previous one has committed, not on a timer"),
+		supported("cdcd.transaction.oversize", Choice, "fail").withChoices("fail", "split").note("cdcd only: applies if publishing a database transaction takes over 80% of `producer.override.transaction.timeout.ms`. `split` uses several Kafka transactions; later parts have a `cdcd.split` header"),
+		supported("cdcd.transaction.protocol", Choice, "auto").since(2).withChoices("auto", "classic").note("cdcd only: `classic` uses Kafka's original transaction protocol, even if brokers such as [Redpanda](../internals/exactly-once.md#requirements) do not advertise that they reject writes arriving after a transaction ends"),
 		supported("cdcd.event.headers", Bool, "false").note("cdcd only: adds the headers `cdcd.gtid` (or file:pos) and `cdcd.seq` (row index in the transaction), which are stable across replays"),
 		supported("cdcd.revision.headers", Bool, "false").since(2).note("cdcd only: adds the headers `cdcd.revision` and `cdcd.stream`. Later changes of a row have larger [revisions](revisions.md)"),
 		supported("cdcd.context.headers", List, "").since(2).checked(checkContextNames).note("cdcd only: keys in [SQL comments](../guides/context.md) to publish as headers, such as `traceparent,tracestate,requestId`. Requires the same server setting as `include.query`"),
@@ -173,8 +174,8 @@ func connectRows() []Definition {
 		supported("predicates", List, "").since(2).note("`TopicNameMatches`, `HasHeaderKey` and `RecordIsTombstone`"),
 		supported("predicates.*", Text, "").note("each predicate's type and options"),
 		ignored("offsets.storage.topic", Text, "", "cdcd stores positions itself"),
-		ignored("config.action.reload", Choice, "restart", "secrets are read at each start").withChoices("restart", "none"),
+		ignored("config.action.reload", Choice, "restart", "cdcd rereads externalized secrets whenever the connector starts").withChoices("restart", "none"),
 		ignored("tasks.max.enforce", Bool, "true", "a connector has one task"),
-		ignored("connector.plugin.version", Text, "", "each plugin has one version"),
+		ignored("connector.plugin.version", Text, "", "cdcd includes one version of each plugin"),
 	}
 }

@@ -11,12 +11,12 @@ func kafkaSecurity(prefix string) []Definition {
 			note("if set, no security option is inherited from the `kafka` section of cdcd.yaml"),
 		supported(prefix+"sasl.mechanism", Text, "").adds(2, "OAUTHBEARER", "AWS_MSK_IAM").note("`PLAIN`, `SCRAM-SHA-256`, `SCRAM-SHA-512`, `OAUTHBEARER`, `AWS_MSK_IAM`"),
 		supported(prefix+"sasl.jaas.config", Password, "").note("`… required username=\"…\" password=\"…\";`"),
-		supported(prefix+tokens+"token.endpoint.url", Text, "").since(2).note("for `OAUTHBEARER`; `file:///path` reads a token file"),
+		supported(prefix+tokens+"token.endpoint.url", Text, "").since(2).note("token endpoint for `OAUTHBEARER`; `file:///path` reads a token file"),
 		supported(prefix+tokens+"client.credentials.client.id", Text, "").since(2).note("alternative to `clientId` in `sasl.jaas.config`"),
 		supported(prefix+tokens+"client.credentials.client.secret", Password, "").since(2).note("alternative to `clientSecret` in `sasl.jaas.config`"),
 		supported(prefix+tokens+"scope", Text, "").since(2).note("alternative to `scope` in `sasl.jaas.config`"),
-		supported(prefix+"sasl.login.callback.handler.class", Class, "").since(2).note("Kafka's `OAUTHBEARER` handler"),
-		supported(prefix+"sasl.client.callback.handler.class", Class, "").since(2).note("AWS's `AWS_MSK_IAM` handler"),
+		supported(prefix+"sasl.login.callback.handler.class", Class, "").since(2).note("accepts Kafka's standard handler class for `OAUTHBEARER`"),
+		supported(prefix+"sasl.client.callback.handler.class", Class, "").since(2).note("accepts AWS's standard handler class for `AWS_MSK_IAM`"),
 	}
 	for _, d := range storeOptions(prefix + "ssl.") {
 		if !strings.HasSuffix(d.Name, ".location") {
@@ -40,7 +40,8 @@ func KafkaSecurity() (names []string) {
 	return names
 }
 
-// securityNames returns the names from [KafkaSecurity], each preceded by a space and prefix.
+// securityNames returns the names of a Kafka client's TLS and SASL properties as one string.
+// Each name has the given prefix and is preceded by a space.
 func securityNames(prefix string) string {
 	return " " + prefix + strings.Join(KafkaSecurity(), " "+prefix)
 }
@@ -56,7 +57,7 @@ func securityPurposes() map[string]string {
 		"sasl.oauthbearer.client.credentials.client.secret": "OAuth client secret.",
 		"sasl.oauthbearer.scope":                            "OAuth scope to request.",
 		"sasl.login.callback.handler.class":                 "Class that retrieves OAuth tokens.",
-		"sasl.client.callback.handler.class":                "Class that signs authentication requests.",
+		"sasl.client.callback.handler.class":                "Class that signs AWS_MSK_IAM authentication requests.",
 		"ssl.truststore.location":                           "Truststore file for verifying broker certificates.",
 		"ssl.truststore.type":                               "File format of the truststore.",
 		"ssl.truststore.password":                           "Password of the truststore.",

@@ -2,12 +2,12 @@ package property
 
 const (
 	ownRetries          = "cdcd has its own retry policy"
-	forAvro             = "for `AvroConverter`"
+	forAvro             = "applies only to `AvroConverter`"
 	deserializationOnly = "applies only to deserialization"
-	irrelevantToRecords = "irrelevant to this connector's records"
+	irrelevantToRecords = "does not affect MySQL or MariaDB records"
 
-	selectsSchema = "refused if it would select the schema (with `auto.register.schemas=false`)"
-	noRules       = "refused with Confluent's converters, because cdcd cannot run rules"
+	selectsSchema = "cdcd cannot select a schema this way; refused if `auto.register.schemas=false` and `use.schema.id` is unset"
+	noRules       = "refused with Confluent's converters, because cdcd cannot run Schema Registry rules"
 )
 
 // registryConverters returns the converter classes that use a schema registry.
@@ -18,33 +18,33 @@ func registryConverters() []string {
 	}
 }
 
-// registryOptions returns the schema registry options, prefixed with name. side is "key" or
-// "value".
+// registryOptions returns a converter's schema registry options. The name argument is their
+// prefix, such as "key.converter", and side is "key" or "value".
 func registryOptions(name, side string) []Definition {
 	rows := []Definition{
 		supported(name+".connect.meta.data", Bool, "true").note(forAvro),
 		supported(name+".scrub.invalid.names", Bool, "false").note(forAvro + " and `ProtobufConverter`"),
-		supported(name+".ignore.default.for.nullables", Bool, "false").note("Confluent's converters keep NULL instead of the column default"),
-		supported(name+".discard.type.doc.default", Bool, "false").since(3).note("Confluent's `AvroConverter` gives fields the `doc` of their type or column"),
+		supported(name+".ignore.default.for.nullables", Bool, "false").note("if `true`, Confluent's converters write NULL instead of substituting the column default"),
+		supported(name+".discard.type.doc.default", Bool, "false").since(3).note("if `true`, Confluent's `AvroConverter` writes type descriptions and column comments to each Avro field's `doc`"),
 		ignored(name+".enhanced.avro.schema.support", Bool, "false", irrelevantToRecords),
 		ignored(name+".generalized.sum.type.support", Bool, "false", irrelevantToRecords),
 		ignored(name+".allow.optional.map.keys", Bool, "false", irrelevantToRecords),
-		ignored(name+".schemas.cache.config", Int, "1000", "schemas are rendered once per table version"),
-		ignored(name+".max.schemas.per.subject", Int, "1000", "each schema is requested once per session"),
+		ignored(name+".schemas.cache.config", Int, "1000", "cdcd builds schemas once per table definition"),
+		ignored(name+".max.schemas.per.subject", Int, "1000", "cdcd caches every schema ID until the connector restarts"),
 
-		supported(name+".schema.registry.url", List, "").note("interchangeable URLs for Confluent's converters"),
+		supported(name+".schema.registry.url", List, "").note("URLs of one schema registry's instances, for Confluent's converters"),
 		supported(name+".auto.register.schemas", Bool, "true").note("if `false`, schemas must already be registered"),
-		supported(name+".use.latest.version", Bool, "false").note("applies with `auto.register.schemas=false`; the selected schema's fields and types must match"),
-		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).note("applies with `auto.register.schemas=false`; the selected schema's fields and types must match"),
+		supported(name+".use.latest.version", Bool, "false").note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
+		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
 		warned(name+".use.schema.guid", Text, "", selectsSchema),
 		warned(name+".use.latest.with.metadata", Text, "", selectsSchema),
-		warned(name+".context.name.strategy", Class, "io.confluent.kafka.serializers.context.NullContextNameStrategy", "other values are refused with Confluent's converters"),
-		warned(name+".execution.environment", Text, "CLIENT", "other values are refused with Confluent's converters"),
+		warned(name+".context.name.strategy", Class, "io.confluent.kafka.serializers.context.NullContextNameStrategy", "non-default values are refused with Confluent's converters"),
+		warned(name+".execution.environment", Text, "CLIENT", "non-default values are refused with Confluent's converters"),
 		warned(name+".rule.executors", List, "", noRules),
-		supported(name+".rule.executors.<rule>.disabled", Bool, "").since(3).note("`true` writes records despite this schema [rule](formats.md#the-registry)"),
+		supported(name+".rule.executors.<rule>.disabled", Bool, "").since(3).note("`true` writes records without applying the named Schema Registry [rule](formats.md#the-registry), which cdcd cannot run"),
 		warned(name+".rule.executors.<option>", Text, "", noRules),
 		supported(name+".normalize.schemas", Bool, "false"),
-		ignored(name+".latest.compatibility.strict", Bool, "true", "the latest schema's fields and types must always match"),
+		ignored(name+".latest.compatibility.strict", Bool, "true", "the latest registered schema's fields and types must always match the record's"),
 		supported(name+"."+side+".subject.name.strategy", Class, "io.confluent.kafka.serializers.subject.TopicNameStrategy").
 			note("also accepts `RecordNameStrategy` and `TopicRecordNameStrategy`"),
 		supported(name+".request.header.<name>", Password, "").note("HTTP header for registry requests"),
@@ -73,30 +73,30 @@ func registryOptions(name, side string) []Definition {
 func apicurioOptions(name, side string) []Definition {
 	const (
 		serde      = "io.apicurio.registry.serde."
-		otherClass = "other classes are refused with Apicurio's converters"
-		otherValue = "other values are refused with Apicurio's `AvroConverter`"
+		otherClass = "non-default classes are refused with Apicurio's converters"
+		otherValue = "non-default values are refused with Apicurio's `AvroConverter`"
 	)
 	option := name + ".apicurio.registry."
 	return append(storeOptions(option+"request.ssl."),
 		supported(name+".cdcd.apicurio.version", Choice, "").since(3).withChoices("2", "3").
-			note("cdcd only: the [Apicurio converter release](formats.md#apicurios-wire-format) to reproduce. Defaults to 2, with a warning if that matters"),
+			note("cdcd only: the [Apicurio converter release](formats.md#apicurios-wire-format) whose wire format to write. Defaults to 2, with a warning if 3 would produce different records"),
 		supported(option+"url", Text, "").note("must use `…/apis/registry/v2`; API version 3 is refused"),
 		supported(option+"auto-register", Bool, "false").note("if `false`, schemas must already be registered"),
-		warned(option+"auto-register.if-exists", Text, "RETURN_OR_UPDATE", "cdcd reuses an identical version or creates one"),
-		supported(option+"find-latest", Bool, "false").note("applies without `auto-register`; the latest schema's fields and types must match"),
-		supported(option+"headers.enabled", Bool, "true").note("writes the schema ID in a header, not before the data. Apicurio 3 defaults to `false`"),
+		warned(option+"auto-register.if-exists", Text, "RETURN_OR_UPDATE", "cdcd reuses an identical schema version, or else registers a new one"),
+		supported(option+"find-latest", Bool, "false").note("selects the latest registered schema if `auto-register=false`; its fields and types must match the record's"),
+		supported(option+"headers.enabled", Bool, "true").note("writes the schema ID in a record header instead of before the payload. Apicurio 3 defaults to `false`"),
 		supported(option+"headers."+side+".globalId.name", Text, "").since(3).note("renames the header `apicurio."+side+".globalId`"),
 		supported(option+"headers."+side+".contentId.name", Text, "").since(3).note("renames the header `apicurio."+side+".contentId`"),
-		supported(option+"as-confluent", Bool, "false").note("Apicurio 2 only: writes a 4-byte ID before the data; requires `headers.enabled=false`"),
-		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("sets the ID prefix size; Apicurio's classes only. Apicurio 3 defaults to `Default4ByteIdHandler`"),
-		supported(option+"use-id", Choice, "globalId").withChoices("globalId", "contentId").note("Apicurio 3 defaults to `contentId`"),
+		supported(option+"as-confluent", Bool, "false").note("Apicurio 2 only: writes a 4-byte schema ID before the payload, like Confluent; requires `headers.enabled=false`"),
+		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("selects a 4-byte or 8-byte schema ID before the payload; Apicurio's classes only. Apicurio 3 defaults to `Default4ByteIdHandler`"),
+		supported(option+"use-id", Choice, "globalId").withChoices("globalId", "contentId").note("the kind of schema ID in records. Apicurio 3 defaults to `contentId`"),
 		supported(option+"artifact-resolver-strategy", Class, serde+"strategy.TopicIdStrategy").since(3).
 			note("also accepts `SimpleTopicIdStrategy` and, with Avro, `RecordIdStrategy`, `TopicRecordIdStrategy` and `QualifiedRecordIdStrategy`"),
 		supported(option+"artifact.group-id", Text, "default"),
 		supported(option+"artifact.artifact-id", Text, "").since(3),
-		warned(option+"artifact.version", Text, "", "refused with Apicurio's converters"),
-		warned(option+"dereference-schema", Bool, "true", "schemas are registered without references"),
-		ignored(option+"serializer.dereference-schema", Bool, "true", "schemas are registered without references"),
+		warned(option+"artifact.version", Text, "", "refused with Apicurio's converters, because cdcd cannot select schemas by version"),
+		warned(option+"dereference-schema", Bool, "true", "cdcd registers self-contained schemas, without schema references"),
+		ignored(option+"serializer.dereference-schema", Bool, "true", "cdcd registers self-contained schemas, without schema references"),
 		warned(option+"avro.encoding", Text, "BINARY", otherValue),
 		warned(option+"use-schema-from-headers", Bool, "false", otherValue),
 		warned(option+"avro-datum-provider", Class, serde+"avro.DefaultAvroDatumProvider", otherClass),
@@ -127,7 +127,7 @@ func schemaFormatRows() (rows []Definition) {
 		name := side + ".converter."
 		rows = append(rows, protobufOptions(name)...)
 		rows = append(rows, jsonSchemaOptions(name)...)
-		rows = append(rows, refused(name+side+".schema.id.serializer", Class, prefixID, "the schema ID always precedes the data").supportsOnly(prefixID))
+		rows = append(rows, refused(name+side+".schema.id.serializer", Class, prefixID, "cdcd always writes the schema ID before the payload").supportsOnly(prefixID))
 	}
 	return rows
 }
@@ -137,11 +137,11 @@ const prefixID = "io.confluent.kafka.serializers.schema.id.PrefixSchemaIdSeriali
 func protobufOptions(name string) []Definition {
 	return []Definition{
 		supported(name+"optional.for.nullables", Bool, "false").note("`ProtobufConverter` uses `optional` fields to distinguish NULL from 0 and empty strings"),
-		supported(name+"wrapper.for.nullables", Bool, "false").note("distinguishes NULL with wrappers such as `google.protobuf.StringValue`"),
-		refused(name+"skip.known.types", Bool, "true", "well-known types are never registered").supportsOnly("true"),
-		ignored(name+"reference.lookup.only", Bool, "false", "schemas reference only well-known types"),
-		ignored(name+"reference.subject.name.strategy", Class, "", "schemas reference only well-known types"),
-		refused(name+"schema.format", Text, "", "schemas are registered as text").supportsOnly("", "ignore_extensions"),
+		supported(name+"wrapper.for.nullables", Bool, "false").note("`ProtobufConverter` represents nullable columns with wrapper types such as `google.protobuf.StringValue`"),
+		refused(name+"skip.known.types", Bool, "true", "cdcd never registers Protobuf's well-known types").supportsOnly("true"),
+		ignored(name+"reference.lookup.only", Bool, "false", "cdcd's Protobuf schemas import only well-known types, which need no registration"),
+		ignored(name+"reference.subject.name.strategy", Class, "", "cdcd's Protobuf schemas import only well-known types, which need no registration"),
+		refused(name+"schema.format", Text, "", "cdcd registers Protobuf schemas only as `.proto` text").supportsOnly("", "ignore_extensions"),
 		ignored(name+"enhanced.protobuf.schema.support", Bool, "false", deserializationOnly),
 		ignored(name+"generate.index.for.unions", Bool, "true", deserializationOnly),
 		ignored(name+"generate.struct.for.nulls", Bool, "false", deserializationOnly),
@@ -156,8 +156,8 @@ func jsonSchemaOptions(name string) []Definition {
 	return []Definition{
 		supported(name+"object.additional.properties", Bool, "true").note("with `false`, `JsonSchemaConverter` forbids additional fields, so the registry accepts added columns but rejects dropped ones"),
 		refused(name+"json.indent.output", Bool, "false", "cdcd writes compact JSON").supportsOnly("false"),
-		refused(name+"json.default.property.inclusion", Text, "", "its effect on records is undocumented"),
-		ignored(name+"json.fail.invalid.schema", Bool, "false", "records match their schema"),
+		refused(name+"json.default.property.inclusion", Text, "", "cdcd cannot reproduce this option's undocumented effect on records"),
+		ignored(name+"json.fail.invalid.schema", Bool, "false", "cdcd's records always match their JSON Schema"),
 		ignored(name+"json.fail.unknown.properties", Bool, "true", irrelevantToRecords),
 		ignored(name+"json.write.dates.iso8601", Bool, "false", irrelevantToRecords),
 		ignored(name+"json.schema.spec.version", Text, "draft_7", irrelevantToRecords),

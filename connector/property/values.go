@@ -12,12 +12,12 @@ import (
 // unset property. They do not verify that the name is in [Table] with the matching type; the
 // caller's tests must do that.
 type Values struct {
-	set             map[string]string // the configured values, with references resolved
+	set             map[string]string // the configured values, with ${…} references resolved
 	invalid         map[string]bool   // the properties for which Parse reported an error
-	ignoredOldNames map[string]string // maps current names to old names that are set but ignored
+	ignoredOldNames map[string]string // current property name -> ignored Debezium 1.x name
 	index           index
 
-	references map[string]string // the unresolved references of each property that has any
+	references map[string]string // property name -> the ${…} references in its value
 }
 
 // String hides the values, which may be secrets.
@@ -33,7 +33,8 @@ func (v Values) Set(name string) bool { return strings.TrimSpace(v.set[name]) !=
 // follow-up errors.
 func (v Values) Wrong(name string) bool { return v.invalid[name] }
 
-// Lost returns the property's old name if that name is set but ignored, and "" otherwise.
+// Lost returns the property's Debezium 1.x name if the configuration sets that name and cdcd
+// ignores it. Otherwise it returns "".
 func (v Values) Lost(name string) string { return v.ignoredOldNames[name] }
 
 // Text returns the property's value without trimming it.
@@ -45,7 +46,8 @@ func (v Values) Text(name string) string {
 	return d.Default
 }
 
-// Choice returns one of the property's choices, in the table's spelling.
+// Choice returns the value of an enumerated property, in the letter case of
+// [Definition.Choices].
 func (v Values) Choice(name string) string {
 	d, _ := v.index.find(name)
 	for _, c := range d.Choices {
@@ -65,7 +67,7 @@ func (v Values) trimmedValue(name string) string {
 	return d.Default
 }
 
-// Secret returns a password.
+// Secret returns the property's value, wrapped so that it is masked when printed.
 func (v Values) Secret(name string) redact.Secret { return redact.NewSecret(v.set[name]) }
 
 // Bool returns the property's value as a boolean.
@@ -77,18 +79,20 @@ func (v Values) Int(name string) int64 {
 	return n
 }
 
-// Duration returns a number of milliseconds as a duration.
+// Duration returns the property's value, a number of milliseconds, as a duration.
 func (v Values) Duration(name string) time.Duration {
 	return time.Duration(v.Int(name)) * time.Millisecond
 }
 
-// List returns the items of a list.
+// List returns the comma-separated items of the property's value.
 func (v Values) List(name string) []string { return splitList(v.trimmedValue(name)) }
 
-// Matcher returns a list of regular expressions, nil when it is not set.
+// Matcher compiles the property's list of regular expressions. It returns nil if the property
+// is unset or invalid.
 func (v Values) Matcher(name string) *Matcher {
 	if v.invalid[name] {
-		return nil // it may have exceeded the budget of all lists
+		// Do not compile expressions that Parse rejected, because they may be too large.
+		return nil
 	}
 	m, _ := ParseMatcher(v.trimmedValue(name)) // Parse has validated the value
 	return m

@@ -19,7 +19,7 @@ import (
 func resolveVault(target string, _ reader) (string, error) {
 	path, key, ok := splitPathKey(target)
 	if !ok {
-		return "", errors.New("want ${vault:path:key}")
+		return "", errors.New("malformed reference: want ${vault:path:key}")
 	}
 	address := strings.TrimRight(os.Getenv("VAULT_ADDR"), "/")
 	if address == "" {
