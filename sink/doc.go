@@ -1,7 +1,7 @@
-// Package sink holds only the aliases of released names. Its subdirectories turn rows into
+// Package sink holds only deprecated aliases of moved names. Its subdirectories turn rows into
 // records and write them:
 //
-//	format                      compiles the plan that encodes a table version's rows
+//	format                      builds the encoder for the rows of a table definition
 //	shape, transform, printer   describe, rewrite and serialise a record
 //	target                      the interface that a connector writes to
 //	kafka, stdout               its implementations

@@ -2,7 +2,8 @@ package snapshot
 
 import "sync"
 
-// bufferBytes is the batch size plus enough space for a typical last row.
+// bufferBytes is the capacity of a pooled row buffer. It leaves room for the row that takes a
+// batch over batchBytes.
 const bufferBytes = batchBytes + 8<<10
 
 // bufferPool recycles batch buffers.

@@ -24,9 +24,9 @@ func (e *TableError) Error() string { return fmt.Sprintf("snapshot table %s: %v"
 // Unwrap returns the underlying error.
 func (e *TableError) Unwrap() error { return e.Err }
 
-// redactError removes the server's message, which may quote keys or a user-defined condition.
-// It keeps the error code, the SQL state and the code's generic message. The error of every
-// statement with literals must pass through it.
+// redactError removes the server's message, which may quote key values or a user-defined
+// condition. It keeps the error code, the SQL state and the code's generic message. Call it on
+// the error of every statement that contains literals, so that row data is never logged.
 func redactError(err error) error {
 	my, ok := errors.AsType[*mysql.MyError](err)
 	if !ok {
@@ -45,7 +45,7 @@ func redactError(err error) error {
 // firstVendorCode is the first error code whose meaning differs between MySQL and MariaDB.
 const firstVendorCode = 1900
 
-// formatVerbs matches the placeholders in a generic error message.
+// formatVerbs matches the printf verbs in MySQL's error message templates.
 var formatVerbs = regexp.MustCompile(`%[-.*0-9]*l*[a-z]`)
 
 // Probe runs each table's snapshot query with LIMIT 0, to detect errors early. It returns the
@@ -60,8 +60,8 @@ func Probe(ctx context.Context, s Session, tables []Table) error {
 	return nil
 }
 
-// probe queries the table itself first, so that a problem with the table is not attributed to
-// the user-defined statement.
+// probe runs t's snapshot query with LIMIT 0. It queries the plain table first, so that a
+// problem with the table is not blamed on the user's snapshot select override.
 func (t *Table) probe(ctx context.Context, s Session) error {
 	d, err := newDecoder(t.Table, t.Table.Key)
 	if err != nil {
@@ -78,22 +78,23 @@ func (t *Table) probe(ctx context.Context, s Session) error {
 	return t.wrapSelectError(redactError(err))
 }
 
-// errorLine matches the end of a syntax error.
+// errorLine matches the line number at the end of a MySQL syntax error.
 var errorLine = regexp.MustCompile(`at line (\d+)$`)
 
-// explainSelectError returns the parts of a server error that cannot be values: the line of a syntax
-// error, or the name of one of the table's columns. It returns "" for other errors.
+// explainSelectError explains why a snapshot select override failed, without revealing row
+// values: it reports only the line of a syntax error or the name of a missing column. It
+// returns "" for other errors.
 func (t *Table) explainSelectError(err error) string {
 	my, ok := errors.AsType[*mysql.MyError](err)
 	if !ok {
 		return ""
 	}
 	if line := errorLine.FindStringSubmatch(my.Message); my.Code == mysql.ER_PARSE_ERROR && line != nil {
-		return "syntax error in line " + line[1] + "; it must be one SELECT that is valid as a subquery"
+		return "syntax error in line " + line[1] + "; the statement must be a single SELECT that is valid as a subquery"
 	}
 	for i := range t.Table.Columns {
 		if name := t.Table.Columns[i].Name; strings.HasPrefix(my.Message, "Unknown column '"+name+"' in ") {
-			return "it does not return column " + name + ", which is published or is part of a key"
+			return "the statement does not return column " + name + ", which is required because it is captured or is part of a key"
 		}
 	}
 	return ""
@@ -107,8 +108,9 @@ func (t *Table) fromClause() string {
 	return "(" + t.Query + ") AS " + schema.QuoteName(t.Table.ID.Name)
 }
 
-// wrapSelectError wraps a server error in a SelectError if the table has a user-defined
-// statement. err must come from redactError, because its message is kept.
+// wrapSelectError wraps a server error in a SelectError if the table has a snapshot select
+// override. The result includes err's message, so redactError must have removed row values from
+// it.
 func (t *Table) wrapSelectError(err error) error {
 	if my, ok := errors.AsType[*mysql.MyError](err); ok && t.Query != "" {
 		return fmt.Errorf("%w: %s", &SelectError{err}, my.Message)

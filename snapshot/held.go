@@ -7,15 +7,18 @@ import (
 	"cdcd/event"
 )
 
-// ChangeFilter determines which changes of a streamed transaction a table's snapshot already contains.
+// ChangeFilter removes from a binlog transaction the changes that a table's snapshot already
+// contains. The result can differ by key range, because a resumed snapshot reads the remaining
+// ranges at a later point in time.
 type ChangeFilter struct {
 	Parts []event.Part
-	// Views records, for each view, whether it contains the transaction.
+	// Views[i] is true if the binlog transaction is visible in the snapshot's i-th consistent
+	// read view.
 	Views []bool
 }
 
-// uniformResult reports whether all parts contain the transaction (held), and whether they all
-// agree (same).
+// uniformResult returns same=true if the binlog transaction was visible in all of the table's
+// key ranges when they were read, or in none. It returns held=true in the first case.
 func (h ChangeFilter) uniformResult() (held, same bool) {
 	for i, p := range h.Parts {
 		v := h.partContains(p)
@@ -30,8 +33,9 @@ func (h ChangeFilter) uniformResult() (held, same bool) {
 func (h ChangeFilter) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
 
 // Rest returns the changes in r that the snapshot does not already contain. If an update moves
-// a row between a part that contains the transaction and one that does not, only its delete or
-// insert half remains. session is called only if the server must compare keys.
+// a row between two key ranges, and only one of them was read after the update, it becomes a
+// delete or an insert in the other. The session function is called only if the server must
+// compare keys.
 func (h ChangeFilter) Rest(ctx context.Context, session func(context.Context) (Session, error), r *event.Rows) ([]*event.Rows, error) {
 	held, same := h.uniformResult()
 	switch {
@@ -42,7 +46,7 @@ func (h ChangeFilter) Rest(ctx context.Context, session func(context.Context) (S
 	}
 	k, keyed := newKeyCodec(r.Table)
 	if !keyed {
-		return nil, fmt.Errorf("table %s no longer has the key by which its snapshot was split; take a new snapshot", r.Table.ID)
+		return nil, fmt.Errorf("table %s no longer has the primary or unique key that was used to split its snapshot into key ranges; take a new snapshot", r.Table.ID)
 	}
 	s := &rowFilter{held: h, rows: r, keys: k}
 	if err := s.loadChanges(); err != nil {
@@ -62,11 +66,12 @@ type rowFilter struct {
 	keys keyCodec
 
 	changes []rowChange
-	rowKeys []Key // the keys of changes; an update has two
-	parts   []int // the index of the part that contains each key
+	rowKeys []Key // the key of each row image; an update has two
+	parts   []int // for each of rowKeys, the index of its key range
 }
 
-// rowChange is a copy of one row change. An image that the operation lacks is nil.
+// rowChange is a copy of one row change. The before image is nil for an insert, and the after
+// image for a delete.
 type rowChange struct{ before, after []event.Value }
 
 // loadChanges copies the event's rows and their keys.
@@ -130,7 +135,8 @@ func cloneRow(row []event.Value) []event.Value {
 	return out
 }
 
-// partBounds returns the upper bound of every part except the last.
+// partBounds returns the upper bounds of the table's key ranges, except for the last range,
+// which is unbounded.
 func (h ChangeFilter) partBounds() (keys []Key) {
 	for _, p := range h.Parts[:len(h.Parts)-1] {
 		keys = append(keys, p.To)
@@ -159,8 +165,8 @@ func (s *rowFilter) remainingRows() (out []*event.Rows) {
 	return out
 }
 
-// appendChange adds a change to the last event in out if it has the same operation, and to a
-// new event otherwise.
+// appendChange adds c to the last of the given row events if both have the same operation, and
+// appends a new event otherwise.
 func (s *rowFilter) appendChange(out []*event.Rows, c rowChange) []*event.Rows {
 	op := event.Update
 	switch {

@@ -21,19 +21,19 @@ var (
 	ErrSurrogate = errors.New("rows cannot be read in the order of the surrogate key")
 )
 
-// ChunkReader reads one version of a table chunk by chunk while streaming continues. It is
-// immutable.
+// ChunkReader reads a table chunk by chunk for an incremental snapshot. It is immutable, and
+// valid for one version of the table definition.
 type ChunkReader struct {
 	table   *schema.Table
-	filter  string // a predicate; "" for all rows
+	filter  string // an SQL condition on the rows; "" for all rows
 	decoder *decoder
 	order   keyCodec // the columns by which rows are ordered
-	unique  bool     // the order columns identify a row uniquely
+	unique  bool     // the ORDER BY columns identify a row uniquely
 }
 
-// NewIncrement prepares to read the rows of t that match filter, ordered by the surrogate
-// column, if any, and then by the key. It returns ErrNoKey, ErrSurrogate, or an error for a
-// column that cannot be decoded.
+// NewIncrement prepares an incremental snapshot of the rows of t that match filter. Rows are
+// ordered by the surrogate key column, if any, and then by the table's key. It returns
+// ErrNoKey, ErrSurrogate, or an error for a column that cannot be decoded.
 func NewIncrement(t *schema.Table, surrogate, filter string) (*ChunkReader, error) {
 	i := &ChunkReader{table: t, filter: filter, unique: len(t.Key) > 0}
 	columns := t.Key
@@ -72,8 +72,8 @@ func (i *ChunkReader) WithFloats() (*ChunkReader, error) {
 // Chunk holds consecutive rows of a table. It is not safe for concurrent use.
 type Chunk struct {
 	increment *ChunkReader
-	packets   [][]byte // each row in appendPacket's format; nil if the row was dropped
-	keys      []string // each row's key, for matching streamed changes
+	packets   [][]byte // length-prefixed row packets; nil for a row removed by Drop
+	keys      []string // each row's key, to find rows that changed in the binlog
 	last      Key
 	full      bool // the chunk reached its row or byte limit
 	size      int
@@ -86,7 +86,8 @@ func (c *Chunk) Last() Key { return c.last }
 // Full reports whether the chunk reached its limit, so that more rows may follow.
 func (c *Chunk) Full() bool { return c.full }
 
-// Read returns the number of rows read, including dropped ones.
+// Read returns the number of rows read from the server, including those that [Chunk.Drop]
+// removed.
 func (c *Chunk) Read() int { return len(c.packets) }
 
 // LastKey returns the table's greatest key, or nil if the table is empty.
@@ -98,7 +99,8 @@ func (i *ChunkReader) LastKey(ctx context.Context, s Session) (Key, error) {
 	return i.order.keyFromResult(rows[0]), nil
 }
 
-// Count counts the rows up to a key, and stops at a limit.
+// Count returns the number of rows up to and including the given key. It stops counting at the
+// given limit.
 func (i *ChunkReader) Count(ctx context.Context, s Session, to Key, limit int) (int64, error) {
 	rows, err := s.Query(ctx, "SELECT COUNT(*) FROM ("+i.addWhere("SELECT 1 FROM "+i.order.fromClause(), nil, to)+" LIMIT "+strconv.Itoa(limit)+") AS counted")
 	if err != nil || len(rows) == 0 {
@@ -107,8 +109,8 @@ func (i *ChunkReader) Count(ctx context.Context, s Session, to Key, limit int) (
 	return strconv.ParseInt(rows[0][0].String, 10, 64)
 }
 
-// Chunk reads the rows with keys in (after, to], up to the limits rows and bytes. The first row
-// is exempt from the byte limit.
+// Chunk reads the next rows of the key range (after, to]. The rows and bytes arguments limit
+// the chunk's size, but the first row is included however large it is.
 func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
 	if after != nil && len(after) != len(i.order.parts) {
 		return nil, fmt.Errorf("%w: the stored snapshot key of table %s does not match its current key columns", event.ErrDamaged, i.table.ID)
@@ -172,23 +174,24 @@ func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error
 	return nil
 }
 
-// trimLastKey removes the trailing rows that share the last key, because more rows with that
-// key may follow.
+// trimLastKey removes the trailing rows that share the chunk's last non-unique key, so that the
+// next chunk reads all rows with that key. Otherwise it would start after the key and skip
+// some.
 func (c *Chunk) trimLastKey() error {
 	n := len(c.keys)
 	for n > 0 && c.keys[n-1] == c.last.mapKey() {
 		n--
 	}
 	if n == 0 {
-		return fmt.Errorf("%w: too many rows of table %s have the same value", ErrSurrogate, c.increment.table.ID)
+		return fmt.Errorf("%w: in table %s, the rows with one surrogate key value fill a whole chunk", ErrSurrogate, c.increment.table.ID)
 	}
 	c.packets, c.keys = c.packets[:n], c.keys[:n]
 	c.last = strings.Split(c.keys[n-1], "\x00")
 	return nil
 }
 
-// Drop removes the rows whose keys are in t, because the stream publishes them. It returns
-// ErrWindow if the changed keys are unknown.
+// Drop removes the rows whose keys are in t. They changed while the chunk was read, so their
+// binlog events are published instead. It returns ErrWindow if the changed keys are unknown.
 func (c *Chunk) Drop(t *ChangedKeys) error {
 	switch {
 	case t == nil:
@@ -204,7 +207,7 @@ func (c *Chunk) Drop(t *ChangedKeys) error {
 	return nil
 }
 
-// Rows returns the remaining rows in order.
+// Rows returns the chunk's rows in order, except those that [Chunk.Drop] removed.
 func (c *Chunk) Rows(meta event.Meta) (out []*event.Rows) {
 	var buffer []byte
 	flush := func() {

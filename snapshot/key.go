@@ -30,7 +30,7 @@ func (k Key) Plain() string {
 	return strings.Join(out, ",")
 }
 
-// keyCodec formats and compares the keys of one table version. It is immutable.
+// keyCodec formats a table's row keys as SQL literals and compares them. It is immutable.
 type keyCodec struct {
 	table   *schema.Table
 	columns []int // indexes into table.Columns
@@ -103,9 +103,9 @@ func (k keyCodec) columnList(suffix string) string {
 	return strings.Join(names, ", ")
 }
 
-// rangeCondition returns the condition after < key <= to, without the WHERE keyword. A nil
-// bound is unbounded, and the result is "" if both are nil. A bound may be a key prefix, which
-// represents all keys that start with it.
+// rangeCondition returns the SQL condition for the key range (after, to], without the WHERE
+// keyword. A nil bound is unbounded, and the result is "" if both are nil. A bound may have
+// only the leading key columns, and then stands for all keys that start with those values.
 func (k keyCodec) rangeCondition(after, to Key) string {
 	if after == nil || to == nil {
 		return boundCondition(k.parts, after, ">", ">") + boundCondition(k.parts, to, "<", "<=")
@@ -119,9 +119,9 @@ func (k keyCodec) rangeCondition(after, to Key) string {
 	return strings.Join(append(equal, boundCondition(parts, after, ">", ">"), boundCondition(parts, to, "<", "<=")), " AND ")
 }
 
-// boundCondition compares the key columns with a bound, using the operator last for the last
-// column and strict for the others. A row constructor would be shorter, but the server does not
-// use an index for it.
+// boundCondition returns an SQL condition that compares a multi-column key with a bound. The
+// argument named last is the operator for the last column, and strict (< or >) is the one for
+// the others. (a, b) > (1, 2) would be shorter, but the server does not use an index for it.
 func boundCondition(parts []keyPart, key Key, strict, last string) string {
 	switch {
 	case key == nil:
@@ -135,7 +135,7 @@ func boundCondition(parts []keyPart, key Key, strict, last string) string {
 }
 
 // compare orders two keys as the server does. It returns false if only the server can compare
-// them.
+// them, for example because the order depends on a collation.
 func (k keyCodec) compare(a, b Key) (int, bool) {
 	for i := range k.parts {
 		if a[i] == b[i] {

@@ -10,7 +10,8 @@ import (
 	"cdcd/schema"
 )
 
-// initDecimal configures a DECIMAL column. Its literals have exactly scale fractional digits.
+// initDecimal configures a DECIMAL key column. Its SQL literals always have as many fractional
+// digits as the column declares.
 func (p *keyPart) initDecimal(def *schema.Column) {
 	precision, scale := decimal.Declared(def)
 	var layout decimal.Layout

@@ -15,10 +15,12 @@ import (
 	"cdcd/schema"
 )
 
-// keyPart formats and compares the literals of one key column.
+// keyPart formats the values of one key column as SQL literals and compares them.
 type keyPart struct {
 	column int
-	name   string // quoted and table-qualified, because a SELECT alias may shadow the bare name
+	// name is the quoted column name. It includes the table name, because a SELECT alias may
+	// shadow the bare name.
+	name string
 	// literal formats a value as an SQL literal that compares like the column's own values. It
 	// returns false if that is not possible.
 	literal func(v *event.Value) (string, bool)
@@ -28,10 +30,11 @@ type keyPart struct {
 	values int
 	// compare orders two literals. It is nil if only the server can compare them.
 	compare func(a, b string) int
-	// between estimates a literal between low and high. try selects one of up to splitTries
-	// estimates.
+	// between returns an SQL literal between low and high at which to split a key range. Its
+	// last argument is the attempt number, which selects among up to splitTries candidates.
 	between func(low, high string, try int) string
-	// selectExpr is the expression to select. quote converts its result to a literal.
+	// selectExpr is the SELECT expression that reads the column. The quote function converts
+	// its result to an SQL literal.
 	selectExpr string
 	quote      func(text string) string
 }
@@ -52,8 +55,8 @@ func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 		p.initDecimal(def)
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
 		p.initFloat()
-		// With a declared scale, the server rounds the value when it is read but not when it is
-		// compared.
+		// The server rounds a FLOAT(M,D) or DOUBLE(M,D) when it is read but not when it is
+		// compared, so its values cannot serve as range bounds.
 		return p, def.Scale < 0
 	case schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp, schema.TypeTime:
 		p.initTemporal(def)
@@ -92,11 +95,13 @@ func (p *keyPart) initInteger(selectExpr string) {
 	}
 }
 
-// initEnumOrSet configures an ENUM or SET. These sort by number, so literals are numbers;
-// labels would be compared as strings. It returns false for a SET that is too large to compare
-// exactly, because the server compares it as a double.
+// initEnumOrSet configures an ENUM or SET key column. Its literals are member numbers, because
+// the server sorts by number but compares labels as strings. It returns false for a SET of more
+// than 53 members, because the server compares a SET as a double, which would lose bits.
 func (p *keyPart) initEnumOrSet(def *schema.Column) bool {
-	const exact, listed = 53, 8 // the bits of a double's mantissa, and of the largest IN list
+	// A double holds 53 bits exactly. A range is written as an IN list if the column has at
+	// most 2^8 possible values.
+	const exact, listed = 53, 8
 	values := len(def.Members) + 1
 	if def.Type == schema.TypeSet {
 		values = 1 << min(len(def.Members), exact)
@@ -136,7 +141,8 @@ func (p *keyPart) comparisonSQL(operator, literal string) string {
 
 func asIs(text string) string { return text }
 
-// compareNumbers orders decimal numbers of one scale without leading zeros.
+// compareNumbers compares two decimal strings. They must have the same number of fractional
+// digits and no leading zeros.
 func compareNumbers(a, b string) int {
 	minusA, minusB := strings.HasPrefix(a, "-"), strings.HasPrefix(b, "-")
 	switch {
@@ -180,7 +186,9 @@ func (p *keyPart) initString(def *schema.Column) {
 	p.selectExpr, p.quote = "HEX(CONVERT("+p.name+" USING utf8mb4))", func(digits string) string {
 		return "_utf8mb4 x'" + strings.ToLower(digits) + "'"
 	}
-	maxSize := int64(asciiRanks) // a midpoint must be valid in the column's character set
+	// Generate only ASCII split points unless the column is utf8mb4, because they must be valid
+	// in its character set.
+	maxSize := int64(asciiRanks)
 	if def.Charset == "utf8mb4" {
 		maxSize = unicode.MaxRune + asciiRanks
 	}
@@ -190,15 +198,18 @@ func (p *keyPart) initString(def *schema.Column) {
 	}
 }
 
-// initBinary configures a binary column. BINARY literals are padded to the column's length,
-// because the comparison does not pad.
+// initBinary configures a binary key column. BINARY literals are padded with zero bytes to the
+// column's length, because the server pads stored values but not the literals compared with
+// them.
 func (p *keyPart) initBinary(def *schema.Column) {
 	padded := 0
 	if def.Type == schema.TypeBinary {
 		padded = max(def.Length, 1)
 	}
 	p.selectExpr, p.quote = "HEX("+p.name+")", func(digits string) string { return "x'" + strings.ToLower(digits) + "'" }
-	p.compare, p.between = strings.Compare, betweenBytes // the closing quote sorts before every hex digit
+	// The x'...' literals can be compared as strings: the closing quote sorts before every hex
+	// digit, so a prefix sorts first.
+	p.compare, p.between = strings.Compare, betweenBytes
 	p.literal = func(v *event.Value) (string, bool) {
 		return p.quote(hex.EncodeToString(v.Bytes) + strings.Repeat("00", max(padded-len(v.Bytes), 0))), v.Kind == event.Binary
 	}

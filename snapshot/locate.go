@@ -14,10 +14,10 @@ import (
 // locateBatchSize is the maximum number of keys in one query.
 const locateBatchSize = 200
 
-// locateKeys returns the index of the part that contains each key. Part i ends with bounds[i],
-// inclusive, and part len(bounds) is unbounded. bounds must be sorted. session is called only
-// for keys that cannot be compared locally; the server compares those as in
-// [keyCodec.rangeCondition].
+// locateKeys returns, for each key, the index of the key range that contains it. Range i ends
+// with bounds[i], inclusive, and the last range is unbounded. The bounds must be sorted. The
+// session function is called only if the server must compare some keys, such as strings with a
+// collation.
 func locateKeys(ctx context.Context, session func(context.Context) (Session, error), k keyCodec, bounds, keys []Key) ([]int, error) {
 	parts := make([]int, len(keys))
 	var unresolved []int
@@ -42,7 +42,8 @@ func locateKeys(ctx context.Context, session func(context.Context) (Session, err
 	return parts, nil
 }
 
-// locateLocally returns the part that contains key, or false if the server must compare it.
+// locateLocally returns the index of the key range that contains key. It returns false if only
+// the server can compare the key with the bounds.
 func (k keyCodec) locateLocally(bounds []Key, key Key) (int, bool) {
 	known := true
 	part := sort.Search(len(bounds), func(i int) bool {
@@ -53,7 +54,8 @@ func (k keyCodec) locateLocally(bounds []Key, key Key) (int, bool) {
 	return part, known
 }
 
-// locateOnServer queries the parts of the keys at the given indexes and stores them in parts.
+// locateOnServer asks the server which key range contains keys[i], for each i in indexes, and
+// stores the range's index in parts[i].
 func (k keyCodec) locateOnServer(ctx context.Context, q Session, bounds, keys []Key, indexes, parts []int) error {
 	ranks := k.buildRanks(bounds, keys, indexes)
 	rows := []string{k.unionHeader()}
@@ -83,8 +85,9 @@ func (k keyCodec) locateOnServer(ctx context.Context, q Session, bounds, keys []
 	return nil
 }
 
-// unionHeader returns the first SELECT of the union of keys. It has no rows, and sets the types
-// and collations of the columns that the server must compare.
+// unionHeader returns the first SELECT of the UNION that sends key values to the server for
+// comparison. It returns no rows, but gives the UNION's columns the types and collations of the
+// table's key columns.
 func (k keyCodec) unionHeader() string {
 	columns := []string{"0 AS i"}
 	for j := range k.parts {
@@ -99,11 +102,12 @@ func (k keyCodec) unionHeader() string {
 
 func keyColumn(j int) string { return "k" + strconv.Itoa(j) }
 
-// keyRanks replaces the values of locally comparable key columns with their ranks, so that the
-// server does not need those columns' types.
+// keyRanks prepares keys for a comparison on the server. In the key columns that cdcd can sort
+// itself, it replaces each value by its position in sorted order, so that the server compares
+// plain integers there.
 type keyRanks struct {
 	keyCodec
-	values [][]string // each column's sorted values; nil if the server compares it
+	values [][]string // sorted values per key column; nil if only the server can sort them
 }
 
 func (k keyCodec) buildRanks(bounds, keys []Key, indexes []int) keyRanks {
@@ -136,8 +140,9 @@ func (r keyRanks) rankKey(key Key) Key {
 	return out
 }
 
-// searchExpr returns an SQL expression that finds a key's part by binary search. first is the
-// index of the part that ends with bounds[0].
+// searchExpr returns an SQL expression that finds the index of a key's range by binary search.
+// Ranges are numbered from the argument named first, starting with the one that ends at
+// bounds[0].
 func (r keyRanks) searchExpr(bounds []Key, first int) string {
 	if len(bounds) == 0 {
 		return strconv.Itoa(first)

@@ -10,10 +10,12 @@ import (
 	"unicode"
 )
 
-// This file estimates a midpoint between two key values. The splitter then queries the server
-// for the actual keys around it.
+// This file estimates a midpoint between two key values, to split a table into key ranges that
+// are read in parallel. split.go then queries the server for the actual keys around the
+// midpoint.
 
-// splitQuarters returns the point in a range that an attempt uses, in quarters of the range.
+// splitQuarters returns where the given attempt splits a key range, in quarters: first at 2/4,
+// then at 1/4, then at 3/4.
 func splitQuarters(try int) int64 { return [splitTries]int64{2, 1, 3}[try] }
 
 // betweenNumbers returns a value between two decimal numbers of the same scale.
@@ -33,8 +35,8 @@ func interpolate(a, b *big.Int, try int) *big.Int {
 	return d.Add(d, a)
 }
 
-// betweenFloats interpolates the bit patterns of two doubles, which bisects the order of
-// magnitude.
+// betweenFloats returns a value between two doubles. It interpolates their bit patterns, so the
+// range is split on a roughly logarithmic scale.
 func betweenFloats(low, high string, try int) string {
 	ordered := func(text string) *big.Int {
 		f, _ := strconv.ParseFloat(text, 64)
@@ -87,8 +89,9 @@ func betweenAddresses(low, high string, try int) string {
 // most significant.
 var uuidOrder = [16]int{10, 11, 12, 13, 14, 15, 8, 9, 6, 7, 4, 5, 0, 1, 2, 3}
 
-// betweenUUIDs returns a value between two UUIDs. The first attempt uses uuidOrder, and later
-// attempts use plain byte order.
+// betweenUUIDs returns a value between two UUIDs. MariaDB sorts most UUIDs with their bytes
+// rearranged, so the first attempt assumes that order, and later attempts assume plain byte
+// order.
 func betweenUUIDs(low, high string, try int) string {
 	a, b := orderedUUID(low, try), orderedUUID(high, try)
 	if string(a) > string(b) {
@@ -127,7 +130,7 @@ func betweenTimes(low, high string, try int) string {
 
 // betweenStrings estimates a value between two strings from the characters after their common
 // prefix. It assumes only that the collation sorts digits before letters, and letters
-// alphabetically. maxSize limits the size of the alphabet.
+// alphabetically. maxSize is the number of distinct characters that the result may draw on.
 func betweenStrings(low, high string, try int, maxSize int64) string {
 	a, b := []rune(string(decodeHexLiteral(low))), []rune(string(decodeHexLiteral(high)))
 	same := 0
@@ -143,17 +146,19 @@ func betweenStrings(low, high string, try int, maxSize int64) string {
 	return "_utf8mb4 x'" + hex.EncodeToString([]byte(text)) + "'"
 }
 
-// alphabet maps characters to numeric ranks.
+// alphabet numbers characters in approximate sort order, so that the midpoint of two strings
+// can be computed arithmetically.
 type alphabet struct {
-	size  int64 // the number of ranks
+	size  int64 // the number of distinct characters in the alphabet
 	upper bool  // generated letters are upper case
 }
 
-// asciiRanks is the number of ranks for ASCII: one for all symbols, then the digits and the
-// letters.
+// asciiRanks is the number of sort positions assigned to ASCII characters: one shared by all
+// symbols, ten for the digits and 26 for the letters, ignoring case.
 const asciiRanks = 1 + 10 + 26
 
-// midpointChars is the number of characters that are interpolated.
+// midpointChars is how many characters after the common prefix are used to compute the midpoint
+// of two strings.
 const midpointChars = 6
 
 func alphabetOf(a, b []rune, maxSize int64) alphabet {

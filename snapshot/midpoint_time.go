@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// timeLayout describes the fields of a date or time literal as the digits of a mixed-radix
-// number.
+// timeLayout lists the fields (year, month and so on) of a date or time literal, so that the
+// literal can be converted to one integer and back.
 type timeLayout struct {
 	fields []timeField
 }
@@ -20,7 +20,7 @@ type timeField struct {
 	width  int
 }
 
-// timeLayoutOf returns the layout of a quoted literal.
+// timeLayoutOf determines which fields a quoted date or time literal has.
 func timeLayoutOf(literal string) timeLayout {
 	date := []timeField{{"", 0, 0, 4}, {"-", 1, 12, 2}, {"-", 1, 28, 2}}
 	clock := []timeField{{"", 0, 0, 2}, {":", 0, 60, 2}, {":", 0, 60, 2}}
@@ -42,7 +42,8 @@ func timeLayoutOf(literal string) timeLayout {
 	return f
 }
 
-// toNumber converts a literal to a count of its smallest unit.
+// toNumber converts a date or time literal to an integer in the unit of its last field, such as
+// days or seconds.
 func (f timeLayout) toNumber(literal string) *big.Int {
 	text, negative := strings.CutPrefix(strings.Trim(literal, "'"), "-")
 	n := int64(0)

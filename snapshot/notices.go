@@ -8,24 +8,28 @@ import (
 	"cdcd/schema"
 )
 
-// NotificationConfig configures a snapshot's notifications. Parts are renumbered when a new session
-// resumes the snapshot.
+// NotificationConfig configures a snapshot's Debezium-compatible progress notifications. Their
+// chunk indexes refer to a table's key ranges, which are renumbered when an interrupted
+// snapshot resumes.
+//
 // Source: RelationalSnapshotChangeEventSource.
 type NotificationConfig struct {
-	Begins string // the value of data_collections when a table starts
-	Ends   string // the value of data_collections when a table or part completes
-	Parts  bool   // also send notifications for each part
-	// Gone holds the progress of the tables that no longer need a snapshot, because all their
-	// rows are in the stream.
+	Begins string // the notification's data_collections when a table starts
+	Ends   string // data_collections when a table or key range completes
+	Parts  bool   // also send notifications for each key range of a table
+	// Gone lists the tables that no longer need a snapshot, because all their rows will be
+	// streamed from the binlog. They are reported as completed.
 	Gone []*event.TableProgress
 }
 
-// notify queues a notification. A commit must follow.
+// notify queues a snapshot progress notification for Next to return. An event.Commit must be
+// queued after it.
 func (r *Reader) notify(kind string, data map[string]string) {
 	r.ready = append(r.ready, event.Notification{Aggregate: event.InitialSnapshot, Type: kind, Data: data})
 }
 
-// notifySkippedTables reports the tables in NotificationConfig.Gone as completed.
+// notifySkippedTables queues completion notifications for the tables that no longer need a
+// snapshot.
 func (r *Reader) notifySkippedTables() {
 	if r.cfg.Notices == nil {
 		return
@@ -38,7 +42,8 @@ func (r *Reader) notifySkippedTables() {
 	}
 }
 
-// notifyPartStarted reports the start of a part and of its table, each only once.
+// notifyPartStarted queues the in-progress notifications for the key range p and for its table,
+// each only once.
 func (r *Reader) notifyPartStarted(p *part) {
 	n, t := r.cfg.Notices, p.table
 	if n == nil || p.notified {
@@ -56,8 +61,8 @@ func (r *Reader) notifyPartStarted(p *part) {
 	}
 }
 
-// notifyPartCompleted reports the completion of a part and, if it was the last, of its table
-// and the snapshot.
+// notifyPartCompleted queues the completion notification for the key range p, and those for its
+// table and for the snapshot if they are now complete too.
 func (r *Reader) notifyPartCompleted(p *part) {
 	n, t := r.cfg.Notices, p.table
 	t.completedRows += p.rows
@@ -86,7 +91,8 @@ func (r *Reader) notifyTableCompleted(id schema.ID, rows int64) {
 	r.notify(event.ScanCompleted, data)
 }
 
-// completionData returns the data common to the completion notifications of tables and parts.
+// completionData returns the fields that the completion notifications of tables and key ranges
+// have in common.
 func (r *Reader) completionData(id schema.ID) map[string]string {
 	return map[string]string{event.ScannedCollection: id.String(), event.DataCollections: r.cfg.Notices.Ends, event.ScanStatus: "SUCCEEDED"}
 }
@@ -99,7 +105,8 @@ func (r *Reader) notifyCompleted() {
 	}
 }
 
-// addChunkIndex adds the part's index and the number of parts to notification data.
+// addChunkIndex adds the index of the key range p, and its table's number of key ranges, to a
+// notification's data.
 func (p *part) addChunkIndex(data map[string]string) map[string]string {
 	data[event.ChunkIndex] = strconv.Itoa(slices.Index(p.table.parts, p))
 	data[event.TotalChunks] = strconv.Itoa(len(p.table.parts))

@@ -7,10 +7,10 @@ import (
 	"cdcd/event"
 )
 
-// handleBatch processes a batch from a worker. A table's last row is known only after all its
-// parts are read, so each table's newest batch is held until another arrives. Whether that row
-// also ends the snapshot is known only when more rows arrive or the workers finish. Until then,
-// empty tables are deferred too, so that tables complete in order.
+// handleBatch processes a batch of rows from a worker. The last row of each table and of the
+// snapshot needs a special source.snapshot value, so each table's newest batch is held back
+// until another arrives. A table's final batch is held until more rows arrive or the workers
+// finish. Empty tables wait behind it, so that tables complete in order.
 func (r *Reader) handleBatch(b *batch) {
 	r.recordArrival(b)
 	t := b.part.table
@@ -41,8 +41,9 @@ func (r *Reader) handleBatch(b *batch) {
 	}
 }
 
-// flushFinal emits the held final batch of a table with the given marker on its last row, and
-// then processes the deferred batches.
+// flushFinal emits a table's final batch, which was held back in case it ended the snapshot,
+// with the given source.snapshot value on its last row. It then processes the empty batches
+// that arrived in the meantime.
 func (r *Reader) flushFinal(last event.Snapshot) {
 	final, deferred := r.final, r.deferred
 	r.final, r.deferred = nil, nil
@@ -52,8 +53,8 @@ func (r *Reader) flushFinal(last event.Snapshot) {
 	}
 }
 
-// completeTable is called when all rows of a table have arrived. Its last batch ends the
-// snapshot unless another table has rows.
+// completeTable is called when all rows of a table have arrived. It normally holds back the
+// table's last batch until it is known whether that also contains the last row of the snapshot.
 func (r *Reader) completeTable(t *table) {
 	held := t.held
 	t.held = nil
@@ -61,7 +62,9 @@ func (r *Reader) completeTable(t *table) {
 	switch {
 	case held == nil:
 	case !t.keyed && !r.scheduler.allClaimed():
-		r.emitBatch(held, event.LastOfTable) // let the Kafka transaction end now, not several tables later
+		// A table without a key is written in one Kafka transaction. Emit its last batch now,
+		// so that the transaction does not stay open while later tables are read.
+		r.emitBatch(held, event.LastOfTable)
 	default:
 		r.final = held
 	}
@@ -78,8 +81,8 @@ func (r *Reader) finishSnapshot() {
 	r.emitCommit()
 }
 
-// emitBatch emits a batch's rows, with the given marker on the last one, followed by the
-// resulting progress.
+// emitBatch emits a batch's rows, with the given source.snapshot value on the last row, and
+// then updates the snapshot progress.
 func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 	t := b.part.table
 	r.notifyPartStarted(b.part)
@@ -111,7 +114,9 @@ func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 	r.recordEmitted(b)
 }
 
-// singleRowMarker returns the snapshot marker of a row that is both first and last.
+// singleRowMarker returns the source.snapshot value for the only row of a batch, which may be
+// both a first and a last row.
+//
 // Source: RelationalSnapshotChangeEventSource.setSnapshotMarker.
 func singleRowMarker(first, last event.Snapshot) event.Snapshot {
 	switch {
@@ -135,7 +140,7 @@ func (r *Reader) emitRows(b *batch, data []byte, marker event.Snapshot) {
 	t, meta := b.part.table, r.cfg.Meta
 	meta.Micros, meta.Snapshot = t.micros, marker
 	rows := newPacketReader(t.decoder, data)
-	if len(data) == len(b.data) { // the buffer is not shared, so it can be recycled
+	if len(data) == len(b.data) { // no other event uses the buffer, so it can be recycled
 		rows.buffer, rows.buffers = data, &r.buffers
 	}
 	r.ready = append(r.ready, &event.Rows{Table: t.Table.Table, Op: event.Read, Size: len(data), Reader: rows, Meta: meta})
@@ -165,7 +170,7 @@ func (r *Reader) recordEmitted(b *batch) {
 	r.emitCommit()
 }
 
-// completePart records that a part has been read completely.
+// completePart records that the key range p has been read completely.
 func (r *Reader) completePart(p *part) {
 	r.notifyPartStarted(p)
 	p.view = r.currentView()
@@ -174,11 +179,13 @@ func (r *Reader) completePart(p *part) {
 	r.emitCommit()
 }
 
-// currentView returns the index of the view being read.
+// currentView returns the index in Progress.Views of the consistent read view that the workers
+// use. Each resumption of the snapshot opens a new one.
 func (r *Reader) currentView() int { return len(r.cfg.Progress.Views) - 1 }
 
-// updateProgress records a table's parts in the progress. A table that was read entirely in the
-// first view is removed from it.
+// updateProgress records in r.progress which key ranges of t have been read. A table that was
+// read entirely in the snapshot's first read view is removed from r.progress, because none of
+// its binlog changes need filtering.
 func (r *Reader) updateProgress(t *table) {
 	next, id := *r.progress, t.Table.Table.ID
 	i := slices.IndexFunc(next.Tables, func(p *event.TableProgress) bool { return p.ID == id })
@@ -189,7 +196,9 @@ func (r *Reader) updateProgress(t *table) {
 	case len(parts) != 1 || parts[0].View != 0:
 		next.Tables = slices.Clone(next.Tables)
 		next.Tables[i] = &event.TableProgress{ID: id, Parts: parts, Rows: t.rows}
-	case i == 0: // the usual case; lists are never modified in place
+	// Tables usually finish in order. Reslicing without a copy is safe, because the slice is
+	// never modified in place.
+	case i == 0:
 		next.Tables = next.Tables[1:]
 	default:
 		next.Tables = slices.Concat(next.Tables[:i], next.Tables[i+1:])
@@ -197,8 +206,8 @@ func (r *Reader) updateProgress(t *table) {
 	r.progress = &next
 }
 
-// emitCommit emits a commit with the current progress, unless a table without a key is partly
-// emitted.
+// emitCommit emits a commit with the current snapshot progress. It does nothing in the middle
+// of a table without a key, because the snapshot could not resume there.
 func (r *Reader) emitCommit() {
 	if r.partial == 0 {
 		r.ready = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress})

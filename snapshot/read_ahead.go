@@ -5,16 +5,16 @@ import (
 	"sync"
 )
 
-// readAhead limits the rows that have been read or requested but are not yet durable, because a
-// crash requires reading them again. The limit is suspended while a table without a key is in
-// progress, since such a table is committed only as a whole.
+// readAhead limits the snapshot rows that have been read or requested but not yet committed by
+// the sink, because a crash requires reading them again. The limit is suspended while a table
+// without a key is in progress, since such a table is committed only as a whole.
 type readAhead struct {
 	mu        sync.Mutex // guards the fields below
 	changed   sync.Cond  // broadcast after every change; uses mu
 	limit     int64
-	rows      int64 // the rows read or reserved but not yet durable
-	durable   int64 // the row count of the last committed progress
-	unlimited bool  // the limit is suspended
+	rows      int64 // rows read or requested but not yet committed by the sink
+	durable   int64 // total snapshot rows that the sink has committed
+	unlimited bool  // the limit on uncommitted rows is suspended
 }
 
 func newReadAhead(limit, durable int64) *readAhead {
@@ -23,9 +23,10 @@ func newReadAhead(limit, durable int64) *readAhead {
 	return a
 }
 
-// reserveRows reserves up to rows rows and returns the number reserved. It waits until all of
-// them fit, or at least minQueryRows do. Waiting for more would make the server and Kafka
-// alternate instead of working concurrently.
+// reserveRows returns how many of the requested rows the next query may read, and counts them
+// against the limit on uncommitted rows. It waits until all of them fit, or at least
+// minQueryRows do. Waiting for more would make MySQL and Kafka alternate instead of working
+// concurrently.
 func (a *readAhead) reserveRows(ctx context.Context, rows int) (int, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -43,13 +44,15 @@ func (a *readAhead) reserveRows(ctx context.Context, rows int) (int, error) {
 	return rows, nil
 }
 
-// adjustReserved replaces a reservation with the number of rows actually sent. A table that is
-// read in one query has no reservation.
+// adjustReserved corrects the count of uncommitted rows after a query, from the number that
+// reserveRows allowed to the number actually delivered. For a table without a key, the reserved
+// number is 0.
 func (a *readAhead) adjustReserved(reserved, rows int) {
 	a.update(func() { a.rows += int64(rows - reserved) })
 }
 
-// markDurable records the total number of durable rows.
+// markDurable records the total number of rows that the sink has committed, which lets workers
+// read more.
 func (a *readAhead) markDurable(durable int64) {
 	a.update(func() {
 		if durable > a.durable {
@@ -59,7 +62,7 @@ func (a *readAhead) markDurable(durable int64) {
 	})
 }
 
-// setUnlimited suspends or restores the limit.
+// setUnlimited suspends or restores the limit on uncommitted rows.
 func (a *readAhead) setUnlimited(unlimited bool) { a.update(func() { a.unlimited = unlimited }) }
 
 func (a *readAhead) update(f func()) {

@@ -15,43 +15,46 @@ import (
 	"cdcd/schema"
 )
 
-// These errors mean that the snapshot must resume in a new view.
+// These errors mean that the snapshot must resume in a new consistent-snapshot transaction.
 var (
-	// ErrChanged means that a table has changed since the view was opened.
+	// ErrChanged means that a table was altered, dropped or truncated after the snapshot's
+	// transaction started.
 	ErrChanged = errors.New("a table was altered, dropped or truncated during the snapshot")
-	// ErrOld means that the view has been open for longer than [Config.Renew].
+	// ErrOld means that the snapshot's transaction has been open for longer than
+	// [Config.Renew].
 	ErrOld = errors.New("the snapshot's consistent view reached its maximum age")
 )
 
-// SelectError means that a table's [Table.Query] failed. Its message omits Err, which may quote
-// the statement.
+// SelectError means that a table's snapshot select override ([Table.Query]) failed. Its message
+// omits Err, which may quote sensitive literals from the statement.
 type SelectError struct{ Err error }
 
 func (*SelectError) Error() string { return "the user-defined SELECT statement failed" }
 
-// Unwrap returns the session's error.
+// Unwrap returns the underlying query error.
 func (e *SelectError) Unwrap() error { return e.Err }
 
 // Config describes a snapshot. The caller remains responsible for closing Sessions.
 type Config struct {
-	Sessions []Session // connections that can be treated as sharing one view
+	Sessions []Session // one connection per worker, with equivalent read views
 	Tables   []Table   // the unfinished tables, in read order
-	// Progress is the progress made in earlier views. Its last view is that of Sessions.
+	// Progress records what was read before the snapshot was interrupted, if it was. The last
+	// entry of Progress.Views describes the read view of the connections in Sessions.
 	Progress *event.Progress
 	Position event.Position // the position at which streaming starts
-	Meta     event.Meta     // the rows' metadata, except for time and snapshot marker
+	Meta     event.Meta     // metadata for all rows; the Reader sets Micros and Snapshot
 	Rows     int            // the maximum rows per query; 0 for the default
 	Floats   bool           // read FLOAT at full precision instead of six digits
-	Renew    time.Duration  // the maximum age of the view; 0 for no limit
-	// Same reports whether a CREATE TABLE statement matches the table version to be read. It
+	Renew    time.Duration  // maximum age of the snapshot's transaction; 0 for no limit
+	// Same reports whether the output of SHOW CREATE TABLE matches the table definition t. It
 	// may be called concurrently.
 	Same func(t *schema.Table, create string) (bool, error)
 	// Repeats allows commits in the middle of a table without a key. After a crash, all of that
 	// table's rows are published again.
 	Repeats bool
 	Notices *NotificationConfig // nil disables notifications
-	// Before is this process's status of the same snapshot in earlier views, or the zero
-	// Status.
+	// Before is the Status of this process's previous Reader for the same snapshot, so that the
+	// counters continue after an interruption. It is zero if there was none.
 	Before Status
 }
 
@@ -64,10 +67,10 @@ type Table struct {
 	Window *ChangedKeys
 }
 
-// Reader takes a snapshot of tables. It yields Rows with the Read operation, Commits at which
-// the progress can be stored and, if enabled, Notifications. A completion notification precedes
-// the first Commit that records the completion. Reader returns io.EOF only at the end of the
-// snapshot.
+// Reader takes a snapshot of tables. It yields [event.Rows] with the Read operation, an
+// [event.Commit] wherever the progress can be stored and, if enabled, notifications. A
+// completion notification comes before the commit that stores the completion. Reader returns
+// io.EOF only at the end of the snapshot.
 type Reader struct {
 	cfg       Config
 	scheduler scheduler
@@ -77,13 +80,15 @@ type Reader struct {
 	buffers   bufferPool
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
-	err       error // the workers' error, valid once batches is closed
+	err       error // the workers' error; set before the batches channel is closed
 
-	// Owned by the goroutine that calls Next.
+	// Only the goroutine that calls Next accesses the following fields.
 	ready    []event.Item
 	progress *event.Progress
-	final    *batch   // a table's last batch, held because it may end the snapshot
-	deferred []*batch // the empty batches that arrived after final
+	// final is a table's last batch, held back until it is known whether its last row must be
+	// marked as the last of the snapshot.
+	final    *batch
+	deferred []*batch // empty batches that wait until Reader.final is emitted
 	partial  int      // the number of partly emitted tables without a key
 	finished bool
 	notified bool // the COMPLETED notification has been queued
@@ -92,9 +97,9 @@ type Reader struct {
 // Open starts reading in the background. Reading stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), stats: newStatusTracker(cfg)}
-	// The limit allows two queries per session, so that one can run while the other's rows are
-	// committed. Next holds back less than that (one batch per session, plus one), so the
-	// workers cannot deadlock.
+	// The limit on uncommitted rows allows two queries per connection, so that one can run
+	// while the other's rows are committed. The rows that Next holds back (one batch per
+	// connection, plus one) cannot use up the limit, so the workers cannot deadlock.
 	r.readAhead = newReadAhead(int64(len(cfg.Sessions)*max(maxReadAhead, 2*cfg.Rows)), cfg.Progress.Rows)
 	if err := r.scheduler.prepareTables(cfg); err != nil {
 		return nil, err
@@ -117,8 +122,9 @@ func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	return r, nil
 }
 
-// Durable records that progress p is committed. Workers read only a limited number of rows
-// beyond it. Durable is safe for concurrent use.
+// Durable records that the sink has committed the snapshot up to p. This lets the workers
+// continue, because they read only a limited number of uncommitted rows. It is safe for
+// concurrent use.
 func (r *Reader) Durable(p *event.Progress) { r.readAhead.markDurable(p.Rows) }
 
 // Close stops the workers and waits for them.
@@ -144,8 +150,8 @@ func (r *Reader) Next(ctx context.Context) (event.Item, error) {
 	return item, nil
 }
 
-// Poll implements [event.Poller] without blocking. It reports more until the snapshot ends, so
-// that a sink can commit many small tables together.
+// Poll implements [event.Poller] without blocking. It returns more=true until the snapshot
+// ends, so that a sink can commit many small tables together.
 func (r *Reader) Poll(ctx context.Context, _ time.Time) (item event.Item, more bool, err error) {
 	if len(r.ready) > 0 {
 		item, err = r.Next(ctx)
@@ -163,7 +169,7 @@ func (r *Reader) receiveBatch(ctx context.Context) error {
 			return nil
 		}
 		if errors.Is(r.err, io.EOF) { // a closed connection, not the end of the snapshot
-			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // must not match io.EOF
+			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // callers would mistake io.EOF for a complete snapshot
 		}
 		if r.err != nil {
 			return r.err

@@ -18,19 +18,19 @@ type table struct {
 	decoder *decoder
 	first   bool // this is the first table of the snapshot
 
-	// Guarded by the scheduler.
-	parts    []*part // the key ranges in order; nil until the table is planned
+	// The following fields are guarded by scheduler.mu.
+	parts    []*part // the key ranges in order; nil until the table is split
 	planning bool
-	create   string // the CREATE TABLE statement; set by planning
+	create   string // SHOW CREATE TABLE output from before the first read
 	micros   int64  // the server time at which reading started
 
-	// Owned by the goroutine that calls Reader.Next.
-	openParts     int    // the number of unfinished parts
+	// Only the goroutine that calls Reader.Next accesses the following fields.
+	openParts     int    // the number of key ranges not yet read completely
 	started       bool   // some rows have been emitted
-	held          *batch // the newest batch, not yet emitted
-	notified      bool   // the table's start has been reported
-	rows          int64  // the rows emitted, including by earlier sessions
-	completedRows int64  // the rows emitted from completed parts
+	held          *batch // the newest batch, held back in case it is the last
+	notified      bool   // the table's in-progress notification has been queued
+	rows          int64  // the rows emitted, including before a restart
+	completedRows int64  // the rows emitted from completed key ranges
 }
 
 // part is the key range (after, to] of a table.
@@ -39,24 +39,26 @@ type part struct {
 	after, to Key // nil means unbounded
 	taken     bool
 	cursor    Key // the last key emitted
-	view      int // the view in which the part was completed, or event.Unread
+	// view is the index in Progress.Views of the read view in which the key range was finished,
+	// or event.Unread if it is unfinished.
+	view int
 
-	notified bool  // the part's start has been reported
+	notified bool  // the range's in-progress notification has been queued
 	rows     int64 // the number of rows emitted
 }
 
-// batch holds consecutive row packets of one part.
+// batch holds consecutive MySQL row packets from one key range of a table.
 type batch struct {
 	part  *part
 	data  []byte
-	count int  // rows in data
-	last  int  // the offset of the last row in data
+	count int  // the number of rows in the batch
+	last  int  // the byte offset in batch.data of the last row
 	key   Key  // the key of the last row
-	end   bool // this is the part's last batch
+	end   bool // this is the last batch of its key range
 }
 
-// progressParts returns the table's parts for the stored progress. A partly read part is split
-// at its cursor.
+// progressParts returns the table's key ranges for the stored snapshot progress. A partly read
+// range is split at its last emitted key into a read and an unread range.
 func (t *table) progressParts(view int) (parts []event.Part) {
 	add := func(to Key, view int) {
 		if n := len(parts); n > 0 && parts[n-1].View == view {
@@ -73,12 +75,12 @@ func (t *table) progressParts(view int) (parts []event.Part) {
 	return parts
 }
 
-// scheduler assigns parts to workers, table by table.
+// scheduler assigns key ranges to the snapshot's workers, table by table.
 type scheduler struct {
 	mu       sync.Mutex // guards the fields below
 	changed  sync.Cond  // wakes waiting workers; uses mu
-	tables   []*table   // the tables that still have unclaimed parts
-	started  bool       // the first part has been claimed
+	tables   []*table   // the tables with key ranges that no worker has taken yet
+	started  bool       // a worker has taken the first key range
 	released bool       // the first batch has arrived, so all workers may run
 }
 
@@ -105,7 +107,8 @@ func (w *scheduler) prepareTables(cfg Config) error {
 	return nil
 }
 
-// restoreParts restores the parts of a partly read table from its stored progress.
+// restoreParts restores the key ranges of a partly read table from the stored snapshot
+// progress.
 func (t *table) restoreParts(p *event.TableProgress) {
 	if p == nil {
 		return
@@ -123,8 +126,9 @@ func (t *table) restoreParts(p *event.TableProgress) {
 	t.notified, t.rows, t.completedRows = t.started, p.Rows, p.Rows
 }
 
-// claimPart waits for an unclaimed part, and returns nil if none is left. Other workers wait
-// until the first part delivers a batch, so that the snapshot's first row is emitted first.
+// claimPart returns the next key range for a worker to read, or nil if none is left. Other
+// workers wait until the first worker delivers a batch, so that the row marked as the
+// snapshot's first is emitted first.
 func (w *scheduler) claimPart(ctx context.Context, plan func(*table) error) (*part, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -132,7 +136,7 @@ func (w *scheduler) claimPart(ctx context.Context, plan func(*table) error) (*pa
 	for ctx.Err() == nil {
 		switch {
 		case len(w.tables) == 0:
-			return nil, nil //nolint:nilnil // no parts are left
+			return nil, nil //nolint:nilnil // nil means that no key ranges are left
 		case w.started && !w.released || w.tables[0].planning:
 			w.changed.Wait()
 		case w.tables[0].create == "":
@@ -152,7 +156,8 @@ func (w *scheduler) wake() {
 	w.changed.Broadcast()
 }
 
-// runPlanner calls plan with the lock released, while the other workers wait.
+// runPlanner calls the given function to split t into key ranges. It releases w.mu during the
+// call, and the other workers wait for the result.
 func (w *scheduler) runPlanner(t *table, plan func(*table) error) error {
 	t.planning = true
 	w.mu.Unlock()
@@ -164,7 +169,7 @@ func (w *scheduler) runPlanner(t *table, plan func(*table) error) error {
 	return plan(t)
 }
 
-// takePart claims the next part of the first table, which must have an unclaimed one.
+// takePart assigns the first table's next free key range to the caller. There must be one.
 func (w *scheduler) takePart() *part {
 	t := w.tables[0]
 	free := func(p *part) bool { return !p.taken }
@@ -177,7 +182,7 @@ func (w *scheduler) takePart() *part {
 	return p
 }
 
-// releaseWorkers lets the remaining workers start.
+// releaseWorkers unblocks the workers that wait for the snapshot's first batch to arrive.
 func (w *scheduler) releaseWorkers() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -187,7 +192,7 @@ func (w *scheduler) releaseWorkers() {
 	}
 }
 
-// allClaimed reports whether every part has been claimed.
+// allClaimed reports whether every key range of every table has been assigned to a worker.
 func (w *scheduler) allClaimed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

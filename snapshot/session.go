@@ -10,8 +10,8 @@ import (
 type Session interface {
 	// Query runs statements, separated by semicolons, and returns their rows as text.
 	Query(ctx context.Context, statements string) ([][]sql.NullString, error)
-	// Stream runs one query and calls row with each text protocol row packet. The packet is
-	// valid only during the call.
+	// Stream runs one query and passes each text protocol row packet to the callback. The
+	// packet is valid only during the call.
 	Stream(ctx context.Context, query string, row func(packet []byte) error) error
 }
 
@@ -20,13 +20,15 @@ func Settings() []string {
 	return []string{
 		"SET NAMES utf8mb4",
 		"SET time_zone = '+00:00'" +
-			// With LIMIT and a large range, MySQL prefers scanning the index from its start to
-			// a range lookup. Only MySQL 8.0.21 and later execute this comment.
+			// Disable prefer_ordering_index: with LIMIT and a large key range, it makes MySQL
+			// scan the index from its start instead of seeking to the range. The /*!80021 */
+			// syntax hides the setting from servers that lack it.
 			" /*!80021 , optimizer_switch = 'prefer_ordering_index=off' */",
-		// Otherwise a key that contains an invalid date could not be compared.
+		// Allow invalid dates, so that a key such as 2024-02-31 can be used as a range bound.
 		"SET sql_mode = 'ALLOW_INVALID_DATES'",
-		// A key with a prefix index needs a sort, which compares only this many bytes. The
-		// value exceeds the longest possible unique prefix.
+		// Ordering by a key with a prefix index needs a filesort, which compares only
+		// max_sort_length bytes. 8192 exceeds the longest index prefix, so distinct keys always
+		// sort correctly.
 		"SET max_sort_length = 8192",
 	}
 }

@@ -13,8 +13,8 @@ import (
 var errUnexpectedResult = errors.New("unexpected query result from the server")
 
 const (
-	splitRounds = 20 // the maximum number of rounds that halve oversized segments
-	splitTries  = 3  // the maximum attempts to halve one segment
+	splitRounds = 20 // the maximum rounds of halving oversized key ranges
+	splitTries  = 3  // the maximum attempts to halve one key range
 )
 
 // segment is a key range whose first and last keys belong to existing rows.
@@ -25,10 +25,10 @@ type segment struct {
 	tries       int     // the failed attempts to halve the segment
 }
 
-// splitRange returns at most n-1 sorted keys that divide the rows in (after, to] into parts of
-// similar size. It reads only a few rows: it bisects key ranges and uses the optimizer's row
-// estimates. Sizes may therefore vary, although with evenly distributed keys no part reaches
-// twice its share. The parts always cover every row exactly once.
+// splitRange returns at most n-1 sorted keys that divide the rows in (after, to] into key
+// ranges of similar size. It reads only a few rows: it bisects ranges and uses the optimizer's
+// row estimates. Sizes may therefore vary, but with evenly distributed keys they stay below
+// twice the average. The ranges always cover every row exactly once.
 func splitRange(ctx context.Context, q Session, k keyCodec, after, to Key, n int) ([]Key, error) {
 	s := splitter{q: q, k: k}
 	segments, err := s.initialSegments(ctx, after, to)
@@ -48,7 +48,7 @@ func splitRange(ctx context.Context, q Session, k keyCodec, after, to Key, n int
 	return mergeSegments(segments, n), nil
 }
 
-// splitter queries the server for the bounds and sizes of segments.
+// splitter queries the server for the bounds and estimated row counts of key ranges.
 type splitter struct {
 	q Session
 	k keyCodec
@@ -72,8 +72,8 @@ func (s *splitter) lastKeyQuery(after, to Key) string {
 	return s.k.selectKeys(after, to) + " " + s.k.orderByDescending() + " LIMIT 1"
 }
 
-// findOversized returns the indexes of the segments that must be halved to form n similar
-// parts: those larger than half a part.
+// findOversized returns the indexes of the key ranges that hold more than 1/(2n) of all rows.
+// They must be halved before the ranges can be merged into n groups of similar size.
 func findOversized(segments []segment, n int) (large []int) {
 	limit := totalRows(segments) / float64(2*n)
 	for i := range segments {
@@ -91,8 +91,8 @@ func totalRows(segments []segment) (rows float64) {
 	return rows
 }
 
-// halveSegments splits each segment listed in large, if it has rows on both sides of its
-// estimated midpoint.
+// halveSegments splits the key ranges at the given indexes in two. A range stays whole if all
+// its rows are on one side of the estimated midpoint.
 func (s *splitter) halveSegments(ctx context.Context, segments []segment, large []int) ([]segment, error) {
 	var queries []string
 	for _, i := range large {
@@ -148,8 +148,9 @@ func (s *splitter) queryKeys(ctx context.Context, queries []string) ([]Key, erro
 	return keys, nil
 }
 
-// estimateRows queries the optimizer's row estimate for each segment. It avoids FORCE INDEX,
-// with which MySQL skips the index dive and reports 1.
+// estimateRows queries the optimizer's row estimate for each key range. It avoids FORCE INDEX,
+// with which MySQL skips the index dive and estimates 1 row.
+//
 // Source: MySQL manual, "Range Optimization", conditions for skipping index dives.
 func (s *splitter) estimateRows(ctx context.Context, segments []segment) error {
 	if len(segments) == 0 {
@@ -177,7 +178,7 @@ func (s *splitter) estimateRows(ctx context.Context, segments []segment) error {
 // parseExplainRows parses the "rows" column of EXPLAIN, which is NULL if the optimizer knows
 // that no rows match.
 func parseExplainRows(row []sql.NullString) (float64, error) {
-	const withPartitions = 12 // the column count in MySQL 5.7 and later; other servers have 10
+	const withPartitions = 12 // EXPLAIN columns in MySQL 5.7 and later; other servers have 10
 	column := 8
 	if len(row) == withPartitions {
 		column++
@@ -191,7 +192,8 @@ func parseExplainRows(row []sql.NullString) (float64, error) {
 	return strconv.ParseFloat(row[column].String, 64)
 }
 
-// mergeSegments merges segments into at most n parts and returns the bounds between them.
+// mergeSegments merges adjacent key ranges into at most n ranges of similar size, and returns
+// the keys that separate them.
 func mergeSegments(segments []segment, n int) (keys []Key) {
 	part, sum := totalRows(segments)/float64(n), 0.0
 	for i := 0; i+1 < len(segments) && len(keys) < n-1; i++ {
@@ -203,8 +205,8 @@ func mergeSegments(segments []segment, n int) (keys []Key) {
 	return keys
 }
 
-// guessMidpoint returns a key or key prefix between low and high. As a bound, a prefix
-// represents all keys that start with it.
+// guessMidpoint returns a key between low and high. The result may have only the leading key
+// columns, and then stands for all keys that start with those values.
 func (k keyCodec) guessMidpoint(low, high Key, try int) Key {
 	for i := range k.parts {
 		if low[i] != high[i] || i == len(k.parts)-1 {

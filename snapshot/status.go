@@ -27,11 +27,11 @@ type Status struct {
 	Remaining int // the number of tables not yet read completely
 	Of        []TableStatus
 
-	earlierRows int64 // the rows read by earlier processes
+	earlierRows int64 // the rows read before this process resumed the snapshot
 }
 
-// TableStatus is the snapshot progress of one table. Rows are counted when they are emitted, so
-// the last rows appear shortly after the table is complete.
+// TableStatus is the snapshot progress of one table. Rows are counted when they are emitted and
+// not when they are read, so the count may still rise shortly after Complete is set.
 type TableStatus struct {
 	ID schema.ID
 	Count
@@ -73,8 +73,8 @@ func (c Count) Left() time.Duration {
 	return time.Duration(float64(rows) / c.Speed() * float64(time.Second)).Round(time.Second)
 }
 
-// correctedEstimate returns the row estimate, corrected by the rows actually read. The server's
-// estimate can be off by half.
+// correctedEstimate returns the server's row estimate, or the actual count once that is final
+// or exceeds the estimate. The correction is needed because the estimate can be off by half.
 func (c Count) correctedEstimate() int64 {
 	if c.Complete || c.Expected > 0 && c.Rows > c.Expected {
 		return c.Rows
@@ -89,8 +89,9 @@ type statusTracker struct {
 	index  map[schema.ID]int // each table's index in status.Of; read-only after construction
 }
 
-// newStatusTracker continues from the status of earlier views. A table that is not in
-// cfg.Tables counts as complete: it was either read or is covered by the stream.
+// newStatusTracker returns a tracker that continues the counters of an interrupted snapshot
+// from cfg.Before. A table that is not in cfg.Tables counts as complete: it has been read, or
+// all its rows will be streamed from the binlog.
 func newStatusTracker(cfg Config) *statusTracker {
 	now := time.Now()
 	g := &statusTracker{status: Status{Count: Count{Began: cfg.Before.Began}, Remaining: len(cfg.Tables), Of: slices.Clone(cfg.Before.Of)}, index: map[schema.ID]int{}}
@@ -175,7 +176,8 @@ func (g *statusTracker) currentStatus() (s Status) {
 // Status returns the snapshot's progress. It is safe for concurrent use.
 func (r *Reader) Status() Status { return r.stats.currentStatus() }
 
-// countParts records a table's number of parts, including those read in earlier views.
+// countParts stores in the status how many key ranges t has, and how many of them are already
+// read.
 func (r *Reader) countParts(t *table) {
 	r.stats.updateTable(t.Table.Table.ID, func(s *TableStatus) { s.Parts, s.Read = len(t.parts), len(t.parts)-t.openParts })
 }
@@ -188,8 +190,8 @@ func (r *Reader) countBatch(b *batch) {
 	})
 }
 
-// recordArrival records the start time of the batch's table, and counts its part if the batch
-// completes it.
+// recordArrival updates the status of b's table: it sets the start time on the first batch, and
+// counts a key range as read on the range's last batch.
 func (r *Reader) recordArrival(b *batch) {
 	now := time.Now()
 	r.stats.updateTable(b.part.table.Table.Table.ID, func(s *TableStatus) {

@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	errPacketShort = errors.New("the packet is too short for its columns")
-	errPacketLong  = errors.New("the packet has extra data after its last column")
+	errPacketShort = errors.New("the row packet from the server is too short for its columns")
+	errPacketLong  = errors.New("the row packet from the server has extra data after its last column")
 )
 
 // decoder converts text protocol row packets to the values that the same rows have in the
@@ -25,7 +25,8 @@ type decoder struct {
 }
 
 // newDecoder returns a decoder for the rows of t, or an error if a column cannot be decoded.
-// The columns in exact are read without loss, as keys require.
+// The second argument lists the columns, such as key columns, that must be read without
+// rounding or lossy character conversion.
 func newDecoder(t *schema.Table, exact []int) (*decoder, error) {
 	d := &decoder{columns: make([]textColumn, len(t.Columns))}
 	for i := range t.Columns {
@@ -52,9 +53,9 @@ func (d *decoder) selectList() string {
 	return list.String()
 }
 
-// decodeRow decodes one packet into after, which has one element per column. The values alias
-// the packet or scratch, which is overwritten. Decoding errors wrap ErrDamaged and contain no
-// row values.
+// decodeRow decodes one row packet into the last argument, which has one element per column.
+// The values point into the packet or into *scratch, which each call overwrites. Decoding
+// errors wrap ErrDamaged and contain no row values.
 func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value) error {
 	if len(after) != len(d.columns) {
 		return fmt.Errorf("row buffer length %d does not match column count %d", len(after), len(d.columns))
@@ -81,7 +82,7 @@ func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value)
 	return nil
 }
 
-const fieldNull = 0xfb // marks a NULL; smaller values are one-byte lengths
+const fieldNull = 0xfb // first byte of a NULL field; a smaller byte is a field length
 
 // cutField splits the first field off a packet. field is nil only for NULL.
 func cutField(packet []byte) (field, rest []byte, err error) {
@@ -103,7 +104,7 @@ func cutField(packet []byte) (field, rest []byte, err error) {
 	return rest[:n:n], rest[n:], nil
 }
 
-// longLength reads a length that does not fit one byte.
+// longLength reads a multi-byte length-encoded integer of the MySQL protocol.
 func longLength(packet []byte) (n uint64, rest []byte, err error) {
 	size := 0
 	switch packet[0] {
@@ -114,7 +115,7 @@ func longLength(packet []byte) (n uint64, rest []byte, err error) {
 	case 0xfe:
 		size = 8
 	default:
-		return 0, nil, errors.New("invalid length prefix")
+		return 0, nil, errors.New("invalid length prefix in a row packet from the server")
 	}
 	if len(packet) <= size {
 		return 0, nil, errPacketShort

@@ -13,8 +13,9 @@ var (
 	errDocument = errors.New("the server returned an empty JSON document, which happens if the document exceeds max_allowed_packet; raise that server variable")
 )
 
-// compileBytes prepares the types that need no parsing. The server has already converted
-// strings to UTF-8 and decompressed compressed columns.
+// compileBytes chooses the decoder for string, binary, JSON and spatial columns. They need
+// little processing, because the server has already converted strings to UTF-8 and decompressed
+// compressed columns.
 func (c *textColumn) compileBytes(def *schema.Column) {
 	c.decode, c.kind = decodeBytes, event.String
 	switch def.Type {
@@ -49,7 +50,8 @@ func decodeJSON(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// decodePadded reads a BINARY, which the server pads with zero bytes.
+// decodePadded decodes a BINARY value and removes its zero padding, to match the value in the
+// binlog.
 func decodePadded(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	*v = event.Value{Kind: event.Binary, Bytes: trimZeros(text)}
 	return nil
@@ -64,9 +66,9 @@ func trimZeros(b []byte) []byte {
 	return b[:n:n]
 }
 
-// decodeUUID decodes MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into all 16 bytes. The
-// binlog omits trailing zeros, which Debezium moves to the front when streaming, but its
-// snapshot publishes the text unchanged.
+// decodeUUID decodes MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into 16 bytes. Unlike the
+// binlog, it keeps trailing zero bytes. Debezium pads a shortened binlog value at the front,
+// which changes the UUID, but its snapshots publish the correct UUID, and cdcd must match both.
 func decodeUUID(_ *textColumn, text []byte, scratch *[]byte, v *event.Value) error {
 	const length = 36
 	if len(text) != length {

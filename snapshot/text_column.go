@@ -31,7 +31,7 @@ type textColumn struct {
 // decodeFunc decodes the text of a non-NULL value into v. Errors never contain the value.
 type decodeFunc func(c *textColumn, text []byte, scratch *[]byte, v *event.Value) error
 
-// compile chooses the decoding function by the type.
+// compile chooses the SELECT expression and the decoding function for the column's type.
 func (c *textColumn) compile(def *schema.Column) error {
 	c.name, c.expression = def.Name, schema.QuoteName(def.Name)
 	switch def.Type {
@@ -55,8 +55,9 @@ func (c *textColumn) compile(def *schema.Column) error {
 	return nil
 }
 
-// makeExact selects a key column without loss, so that a bound taken from a row matches that
-// row exactly.
+// makeExact changes the column's SELECT expression to return the exact stored value, for
+// example an unrounded FLOAT. Key columns need this, because the next query starts after the
+// last key read.
 func (c *textColumn) makeExact(def *schema.Column) {
 	switch def.Type {
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
@@ -70,12 +71,13 @@ func (c *textColumn) makeExact(def *schema.Column) {
 	}
 }
 
-// makeExactString selects NULL for a string that does not survive a round trip through UTF-8.
-// Some character sets have duplicate characters or unassigned bytes. Using such a value as a
-// bound would skip rows or read them endlessly.
+// makeExactString makes the query return NULL, which is reported as an error, for a key string
+// that changes when converted to UTF-8 and back. This happens in character sets with duplicate
+// characters or unassigned bytes. Starting the next query from such a key would skip rows or
+// read them endlessly.
 func (c *textColumn) makeExactString(charset string) {
 	switch charset {
-	case "utf8mb4", "utf8mb3", "latin1", "ucs2", "utf16", "utf16le", "utf32": // these always round-trip
+	case "utf8mb4", "utf8mb3", "latin1", "ucs2", "utf16", "utf16le", "utf32": // these convert to UTF-8 and back without loss
 		return
 	}
 	name := c.expression

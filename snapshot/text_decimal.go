@@ -11,7 +11,7 @@ import (
 
 var errDecimal = errors.New("invalid DECIMAL value for the column's precision and scale")
 
-// decimalShape is the layout of decimals of one precision and scale.
+// decimalShape holds the digit counts and the binary layout of a DECIMAL column.
 type decimalShape struct {
 	whole, scale int
 	packed       decimal.Layout
@@ -30,8 +30,8 @@ func (c *textColumn) compileDecimal(def *schema.Column) error {
 	return nil
 }
 
-// splitDigits splits text into its sign, its integer digits without leading zeros, and exactly
-// scale fractional digits. It does not check that the bytes are digits.
+// splitDigits splits text into its sign, its integer digits without leading zeros, and its
+// s.scale fractional digits. It does not check that the bytes are digits.
 func (s *decimalShape) splitDigits(text []byte) (negative bool, whole, fraction []byte, ok bool) {
 	if len(text) > 0 && text[0] == '-' {
 		negative, text = true, text[1:]

@@ -81,8 +81,8 @@ func parseUint(text []byte) (n uint64, ok bool) {
 // maxFloatLength is the largest p for which FLOAT(p) is single precision.
 const maxFloatLength = 24
 
-// compileFloat prepares FLOAT and DOUBLE. The server prints six digits of a FLOAT,
-// as Debezium's snapshot does, and a DOUBLE in as many as it needs.
+// compileFloat chooses the decoder for a FLOAT or DOUBLE column. The server rounds a FLOAT to
+// six digits, which matches Debezium's snapshots. It returns a DOUBLE at full precision.
 func (c *textColumn) compileFloat(def *schema.Column) {
 	c.decode = decodeFloat64
 	if def.Type == schema.TypeFloat && (def.Length <= maxFloatLength || def.Scale >= 0) {
@@ -90,7 +90,7 @@ func (c *textColumn) compileFloat(def *schema.Column) {
 	}
 }
 
-// withFloats returns exact with the FLOAT columns added, so that they are read at full
+// withFloats adds t's FLOAT columns to a copy of the list of columns that are read at full
 // precision.
 func withFloats(t *schema.Table, exact []int) []int {
 	exact = slices.Clone(exact)
@@ -132,7 +132,7 @@ func parseFloat(text []byte, bits int) (float64, bool) {
 	return f, err == nil
 }
 
-// compileBit prepares a BIT, which comes as bytes, most significant first.
+// compileBit chooses the decoder for a BIT column, which the server sends as big-endian bytes.
 func (c *textColumn) compileBit(def *schema.Column) error {
 	bits := max(def.Length, 1)
 	if bits > 64 {
@@ -154,10 +154,11 @@ func decodeBit(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// compileMembers selects an ENUM or SET by number, because a label cannot distinguish the empty
-// member from the invalid value and may be altered by character set conversion. It selects
-// labels instead if those in the definition may be damaged: SHOW CREATE TABLE prints "?" for
-// characters outside the Basic Multilingual Plane.
+// compileMembers makes the query read an ENUM or SET as a number. A label is ambiguous, because
+// an empty member looks like an invalid value, and character set conversion may alter it.
+// Labels are read only if a member in the table definition contains "?", which SHOW CREATE
+// TABLE prints for characters outside the Basic Multilingual Plane, so the number could map to
+// a wrong label.
 func (c *textColumn) compileMembers(def *schema.Column) {
 	if slices.ContainsFunc(def.Members, func(label string) bool { return strings.Contains(label, "?") }) {
 		c.decode, c.kind = decodeBytes, event.String

@@ -26,8 +26,8 @@ type packetReader struct {
 	read    int     // the number of rows decoded
 	err     error
 
-	buffer  []byte      // the complete buffer
-	buffers *bufferPool // the pool to return buffer to, or nil
+	buffer  []byte      // the whole row buffer, kept so that it can be recycled
+	buffers *bufferPool // the pool for Recycle; nil if the buffer must not be reused
 }
 
 // newPacketReader returns a reader for buffer without copying it.

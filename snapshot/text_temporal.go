@@ -112,7 +112,7 @@ func decodeTimestamp(c *textColumn, text []byte, _ *[]byte, v *event.Value) erro
 	return nil
 }
 
-// decodeTime reads "-838:59:59.000000": hours have two digits or three.
+// decodeTime decodes a TIME such as "-838:59:59.000000". The hours have two or three digits.
 func decodeTime(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	negative := len(text) > 0 && text[0] == '-'
 	if negative {

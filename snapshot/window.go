@@ -9,30 +9,34 @@ import (
 	"cdcd/schema"
 )
 
-// ErrWindow means that concurrent transactions make the content of a view uncertain. A new view
-// may succeed.
-var ErrWindow = errors.New("cannot determine which changes the consistent view contains")
+// ErrWindow means that rows changed while a snapshot read was starting or running, and cdcd
+// cannot determine whether the read saw those changes. A retry in a new transaction may
+// succeed.
+var ErrWindow = errors.New("cannot determine which concurrent changes the snapshot contains")
 
-// Window collects the keys that transactions changed while a view was being opened. The view
-// may or may not contain those changes. A Window is not safe for concurrent use.
+// Window collects from the binlog the keys of the rows that changed while a consistent-snapshot
+// transaction was starting. The snapshot may or may not see those changes, so it skips the
+// rows, and their binlog events are published instead. A Window is not safe for concurrent use.
 type Window struct {
 	tables map[schema.ID]*ChangedKeys
-	open   map[schema.ID]*ChangedKeys // the keys of the uncommitted transaction
+	open   map[schema.ID]*ChangedKeys // keys changed by the current, uncommitted binlog transaction
 }
 
-// ChangedKeys is the set of changed keys of one table.
+// ChangedKeys holds the keys of one table's rows that changed concurrently with a snapshot
+// read.
 type ChangedKeys struct {
-	keys map[string]struct{} // nil if unknown is set
+	keys map[string]struct{} // the changed keys; nil if they could not all be recorded
 	// unknown means that the set is unusable: a changed row had no key or only a partial image,
 	// or there were too many keys.
 	unknown bool
 }
 
-// maxTouched limits the keys recorded per table, at about 100 bytes each. Exceeding it requires
-// a new view.
+// maxTouched limits the changed keys recorded per table, which use about 100 bytes each. If
+// more rows change, the snapshot read must be retried in a new transaction.
 const maxTouched = 300_000
 
-// Add records an item of the stream.
+// Add processes one binlog item. It records the keys of changed rows, and keeps them if their
+// transaction commits.
 func (w *Window) Add(item event.Item) error {
 	switch i := item.(type) {
 	case event.Begin, event.Rollback:
@@ -45,7 +49,7 @@ func (w *Window) Add(item event.Item) error {
 	return nil
 }
 
-// commitOpen merges the keys of the open transaction into the window.
+// commitOpen adds the keys changed by the binlog transaction that just committed to w.tables.
 func (w *Window) commitOpen() {
 	for id, t := range w.open {
 		ensureTouched(&w.tables, id).Merge(t)
@@ -105,9 +109,9 @@ func (t *ChangedKeys) addChange(r *event.Rows, keys keyCodec, before, after []ev
 	return nil
 }
 
-// isFullImage reports whether a row has a value for every non-generated column. Generated
-// columns may be missing: MariaDB 11.8 and later log them only for inserts, so they are
-// unavailable after an update whether or not the row was snapshotted.
+// isFullImage reports whether a binlog row image has a value for every non-generated column, so
+// that it can replace the snapshot row. Generated columns are ignored: MariaDB 11.8 and later
+// log them only for inserts, so an update lacks them in any case.
 func isFullImage(t *schema.Table, row []event.Value) bool {
 	for i := range row {
 		if k := row[i].Kind; (k == event.Absent || k == event.Default) && !t.Columns[i].Generated {
@@ -117,7 +121,8 @@ func isFullImage(t *schema.Table, row []event.Value) bool {
 	return true
 }
 
-// rowImages returns the images of a change, or nil if the change is not visible to SELECT.
+// rowImages returns the before and after images that the operation has. It returns nil if op is
+// 0, which [event.Rows.Shown] returns for rows that SELECT does not show.
 func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 	switch op {
 	case 0:
@@ -131,12 +136,12 @@ func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 	return [][]event.Value{after}
 }
 
-// Of returns a table's changed keys, or nil if there are none. It returns ErrWindow if they are
-// unknown.
+// Of returns the keys of a table's changed rows, or nil if there are none. It returns ErrWindow
+// if they could not all be recorded.
 func (w *Window) Of(id schema.ID) (*ChangedKeys, error) {
 	t := w.tables[id]
 	if t != nil && t.unknown {
-		return nil, fmt.Errorf("%w: rows of %s changed while the view was being opened", ErrWindow, id)
+		return nil, fmt.Errorf("%w: rows of %s changed while the snapshot's transaction was starting", ErrWindow, id)
 	}
 	return t, nil
 }
@@ -145,7 +150,8 @@ func (w *Window) Of(id schema.ID) (*ChangedKeys, error) {
 // none.
 func (w *Window) Touched(id schema.ID) *ChangedKeys { return w.tables[id] }
 
-// add records a key. It marks the set as unknown if there are too many.
+// add records a changed key. Above maxTouched keys, it discards them all and marks the set as
+// incomplete.
 func (t *ChangedKeys) add(key string) {
 	if t.unknown {
 		return
@@ -155,7 +161,8 @@ func (t *ChangedKeys) add(key string) {
 	}
 }
 
-// markKeysUnknown discards the keys and marks the set as unknown.
+// markKeysUnknown discards the keys and marks the set as incomplete, so that using it fails
+// with ErrWindow.
 func (t *ChangedKeys) markKeysUnknown() { t.unknown, t.keys = true, nil }
 
 // Merge adds the keys of other to t and returns t. If t is nil, it allocates a new set as
@@ -179,7 +186,8 @@ func (t *ChangedKeys) Merge(other *ChangedKeys) *ChangedKeys {
 // Size returns the number of recorded keys.
 func (t *ChangedKeys) Size() int { return len(t.keys) }
 
-// hasKeys reports whether the set is non-empty. The keys must be known; see [Window.Of].
+// hasKeys reports whether the set is non-empty. The result is meaningful only for a complete
+// set, such as one returned by [Window.Of].
 func (t *ChangedKeys) hasKeys() bool { return t != nil && len(t.keys) > 0 }
 
 func (t *ChangedKeys) contains(k Key) bool {

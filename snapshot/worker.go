@@ -17,25 +17,27 @@ import (
 )
 
 const (
-	batchBytes     = 64 << 10 // the target size of a batch
-	maxReadAhead   = 50_000   // the uncommitted rows per session, which a crash may repeat
-	maxQueryRows   = 25_000   // the maximum rows per query, which limits how long ALTER waits
-	firstQueryRows = 2_000    // the rows in a part's first query, before the row size is known
-	minQueryRows   = 5_000    // a query starts once the read-ahead limit allows this many rows
-	queryBytes     = 32 << 20 // the target size of a query result, assuming similar rows
+	batchBytes   = 64 << 10 // the target size of a batch
+	maxReadAhead = 50_000   // the maximum uncommitted rows per connection
+	// maxQueryRows is the default limit on rows per query. A query holds the table's metadata
+	// lock, so this limits how long ALTER TABLE waits.
+	maxQueryRows   = 25_000
+	firstQueryRows = 2_000    // LIMIT of a key range's first query, while the row size is unknown
+	minQueryRows   = 5_000    // a query waits until this many more uncommitted rows are allowed
+	queryBytes     = 32 << 20 // the target size in bytes of a query result
 )
 
-// worker reads parts on one session.
+// worker reads key ranges of tables on one MySQL connection.
 type worker struct {
 	session Session
 	reader  *Reader
-	opened  time.Time // when the view was opened
+	opened  time.Time // approximate start of the snapshot's transaction
 
 	row     []event.Value // the decoding buffer for a row of the current table
 	scratch []byte
 }
 
-// run reads parts until there are no more.
+// run reads key ranges until none is left.
 func (w *worker) run(ctx context.Context) error {
 	for {
 		p, err := w.reader.scheduler.claimPart(ctx, func(t *table) error { return w.planTable(ctx, t) })
@@ -48,7 +50,8 @@ func (w *worker) run(ctx context.Context) error {
 	}
 }
 
-// planTable verifies a table's definition and splits the table into parts.
+// planTable checks that a table's definition has not changed, and splits the table into key
+// ranges.
 func (w *worker) planTable(ctx context.Context, t *table) error {
 	err := w.withMetadataLock(ctx, t, func(create string) error {
 		same, err := w.reader.cfg.Same(t.Table.Table, create)
@@ -74,7 +77,8 @@ func (w *worker) planTable(ctx context.Context, t *table) error {
 	return nil
 }
 
-// splitTable creates the parts of a table that has no stored progress.
+// splitTable divides a table into key ranges, unless they were restored from an interrupted
+// snapshot.
 func (w *worker) splitTable(ctx context.Context, t *table) error {
 	if t.parts != nil {
 		return nil
@@ -95,9 +99,10 @@ func (w *worker) splitTable(ctx context.Context, t *table) error {
 	return nil
 }
 
-// withMetadataLock calls do with the table's CREATE TABLE statement while holding the table's
-// metadata lock. It then rolls back to a savepoint, which releases the lock so that DDL can
-// proceed (MySQL manual, "Metadata Locking"). MariaDB keeps the lock until the view ends.
+// withMetadataLock passes the table's CREATE TABLE statement to the callback while holding the
+// table's metadata lock. It then rolls back to a savepoint, which releases the lock so that DDL
+// can proceed (MySQL manual, "Metadata Locking"). MariaDB keeps the lock until the transaction
+// ends.
 func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create string) error) error {
 	name := schema.Backquoted(t.Table.Table.ID)
 	rows, err := w.session.Query(ctx, "SAVEPOINT cdcd;SELECT 1 FROM "+name+" LIMIT 0;"+schema.ShowCreate+name)
@@ -136,7 +141,7 @@ func stripAutoIncrement(create string) string {
 	return create[:i] + autoIncrementOption.ReplaceAllString(create[i:], "")
 }
 
-// readPart reads a part with a series of queries.
+// readPart reads the key range p with a series of queries.
 func (w *worker) readPart(ctx context.Context, p *part) error {
 	maxRows := cmp.Or(w.reader.cfg.Rows, maxQueryRows)
 	c := &partScanner{worker: w, part: p, after: p.after, maxRows: maxRows, limit: min(firstQueryRows, maxRows)}
@@ -163,7 +168,7 @@ func (w *worker) readPart(ctx context.Context, p *part) error {
 	}
 }
 
-// partScanner holds the state of the successive queries on one part.
+// partScanner pages through one key range of a table with successive queries.
 type partScanner struct {
 	*worker
 	part    *part
@@ -172,16 +177,16 @@ type partScanner struct {
 	limit   int // the LIMIT of the next query; 0 reads all rows
 
 	rows  int // the rows returned by the current query
-	bytes int // the size of those rows
+	bytes int // the bytes returned by the current query
 	sent  int // the rows of the current query sent to the Reader
 	batch *batch
 }
 
-// atEnd reports whether the last query reached the end of the part.
+// atEnd reports whether the last query reached the end of the key range.
 func (c *partScanner) atEnd() bool { return !c.part.table.keyed || c.rows < c.limit }
 
-// reserveQuery chooses the size of the next query and waits until the read-ahead limit allows
-// it.
+// reserveQuery chooses the LIMIT of the next query. It waits while too many rows are read but
+// not yet committed.
 func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.rows > 0 {
 		c.limit = min(c.maxRows, max(1, queryBytes/(c.bytes/c.rows+1)))
@@ -226,7 +231,8 @@ func (c *partScanner) buildQuery() string {
 	return q + " " + t.keys.orderBy() + " LIMIT " + strconv.Itoa(c.limit)
 }
 
-// addRow adds a row to the batch, unless the stream publishes that row.
+// addRow adds a row to the batch. It skips a row that changed while the snapshot was starting,
+// because its binlog event is published instead.
 func (c *partScanner) addRow(ctx context.Context, packet []byte) error {
 	c.rows++
 	c.bytes += len(packet)
@@ -276,7 +282,9 @@ func (c *partScanner) sendBatch(ctx context.Context) error {
 		}
 	}
 	c.batch = nil
-	if data := b.data; cap(data) > 2*len(data) { // free a mostly empty buffer: there may be thousands of small tables
+	// Copy the rows out of a mostly empty buffer, so that thousands of small tables do not each
+	// hold a full-size buffer.
+	if data := b.data; cap(data) > 2*len(data) {
 		b.data = bytes.Clone(data)
 		c.reader.buffers.put(data)
 	}

@@ -12,13 +12,14 @@ import (
 const maxVarint = 5
 
 // Append copies the records of b to the end of their partitions' queues. It blocks while
-// Config.BufferBytes is exceeded, while a backlog is far ahead of the brokers, and while it
-// looks up or creates a new topic. It returns a *TooLargeError if a record exceeds its topic's
-// limit. If the sink has stopped, it returns the cause.
+// Config.BufferBytes is exceeded, while far more records are buffered than can be in flight,
+// and while it looks up or creates a new topic. It returns a *TooLargeError if a record exceeds
+// its topic's max.message.bytes. If the sink has stopped, it returns the cause.
 func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for k.held > k.cfg.BufferBytes || k.aheadOfBrokers() { // Commit never blocks, so its memory is limited here
+	// Commit also uses buffer space but never blocks, so Append waits on its behalf.
+	for k.held > k.cfg.BufferBytes || k.aheadOfBrokers() {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}
@@ -31,16 +32,16 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	}
 	k.cfg.Events.Queue(k.held)
 	if g := k.batcher; g != nil && g.active == nil && k.ledger.openInterval().bytes > g.limits.stream {
-		wakeUp(k.wakeCommit) // the transaction is large enough to stream
+		wakeUp(k.wakeCommit) // start sending a large transaction before it ends
 	}
 	return context.Cause(k.ctx)
 }
 
-// aheadOfBrokers reports whether buffering more of a backlog would only waste memory: the
-// buffer is half full, and holds twice as much as can be in flight. It returns true only at a
-// boundary, so that all buffered records can be committed while Append waits.
+// aheadOfBrokers reports whether buffering more records would only waste memory: the buffer is
+// half full, and holds twice as much as can be in flight. It returns true only between source
+// transactions, so that all buffered records can be committed while Append waits.
 func (k *Kafka) aheadOfBrokers() bool {
-	const lanes = 2 // per broker
+	const lanes = 2 // maximum concurrent Produce requests per broker
 	maxInFlight := int64(lanes * k.cfg.MaxRequestBytes * len(k.senders))
 	return k.batcher != nil && k.batcher.more && k.ledger.tail == 0 && k.held > max(2*maxInFlight, k.cfg.BufferBytes/2)
 }
@@ -147,7 +148,8 @@ func (k *Kafka) growBatch(b *batch, n int) *batch {
 	return b
 }
 
-// push appends b to p's queue, as part of the open interval.
+// push appends b to p's queue, and counts b as unacknowledged in the newest interval (group of
+// records that are committed together).
 func (k *Kafka) push(p *partition, b *batch) { k.pushInto(k.ledger.openInterval(), p, b) }
 
 func (k *Kafka) pushInto(in *interval, p *partition, b *batch) {
@@ -189,7 +191,9 @@ func (k *Kafka) awaitSpace(ctx context.Context) error {
 	if k.space == nil {
 		k.space = make(chan struct{})
 		if k.batcher != nil {
-			wakeUp(k.wakeCommit) // stream a transaction that does not fit in the buffer
+			// The buffer is full, so the current transaction must be sent before it is
+			// complete.
+			wakeUp(k.wakeCommit)
 		}
 	}
 	return k.await(ctx, k.space)

@@ -51,25 +51,30 @@ var noProducer = producer{id: -1, epoch: -1}
 type batch struct {
 	buf      []byte
 	records  int32
-	interval *interval // the interval that contains the first record
+	interval *interval // the commit interval that contains the first record
 	opened   time.Time
 	// base and latest are the first and the largest record timestamp, in milliseconds. They are
 	// 0 if the records have no explicit timestamps and use the send time.
 	base, latest int64
 
-	boundary    uint64 // number of the boundary before the last record
-	markLen     int    // len(buf) at that boundary
+	// boundary is the number of Commit calls before the batch's last record was added.
+	boundary uint64
+	// markLen and markRecords are len(buf) and the record count at the last Commit call before
+	// the batch's last record. The batch can be split there.
+	markLen     int
 	markRecords int32
 
 	framed   bool // buf is final except for the fields that stampHeader writes
 	owner    producer
 	sequence int32
-	renumber bool // owner and sequence must be assigned before sending
-	stamped  bool // the header contains owner and sequence
-	numbered bool // owner and sequence were inherited from a split batch
+	renumber bool // the batch needs a producer ID and sequence number
+	stamped  bool // the producer ID, sequence number and CRC are in buf
+	// numbered is true for each half of a split batch, which keeps the original producer ID and
+	// sequence numbers.
+	numbered bool
 
 	attempts     int
-	maybeWritten bool // an earlier attempt may have been written to the log
+	maybeWritten bool // the broker may have stored an earlier attempt
 	renewed      bool // the batch has already been retried with a new producer ID
 }
 

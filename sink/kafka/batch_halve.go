@@ -15,9 +15,9 @@ func tooLarge(err error) bool {
 	return errors.Is(err, kafkago.MessageSizeTooLarge) || errors.Is(err, kafkago.RecordListTooLarge)
 }
 
-// halveHead replaces p's head, which Kafka rejected as too large, with two batches, and reduces
-// the size of later batches. The halves keep the original sequence numbers, so there is no gap
-// or duplicate.
+// halveHead splits p's oldest batch, which Kafka rejected as too large, into two batches, and
+// reduces the size of later batches. The halves keep the original sequence numbers, so the
+// broker sees no gap or duplicate.
 func (k *Kafka) halveHead(p *partition) error {
 	whole := p.head
 	records, err := whole.uncompressedRecords()
@@ -33,7 +33,7 @@ func (k *Kafka) halveHead(p *partition) error {
 		b.frame(codec, k.wire.attributes, time.Now(), &k.bufs)
 		k.held += int64(cap(b.buf))
 	}
-	k.ledger.addBatch(whole.interval) // the interval now has one more batch
+	k.ledger.addBatch(whole.interval) // the commit must wait for one more batch
 	p.head = nil
 	p.queue = slices.Insert(p.queue, 0, halves[:]...)
 	p.topic.batchReduction = max(p.topic.batchReduction, k.cfg.BatchSize-(headerSize+len(records))/2)
@@ -42,7 +42,8 @@ func (k *Kafka) halveHead(p *partition) error {
 	return nil
 }
 
-// uncompressedRecords returns the records of a framed batch.
+// uncompressedRecords returns b's encoded records, decompressed and without the batch header.
+// b.frame must have been called.
 func (b *batch) uncompressedRecords() ([]byte, error) {
 	codec := Compression(binary.BigEndian.Uint16(b.buf[offAttributes:]) & attrCodec)
 	return decompress(codec, b.buf[headerSize:])

@@ -18,9 +18,9 @@ func Refused(err error) bool {
 	return ok
 }
 
-// markRetryable marks a broker's error code as retryable, unless err is classified already: an
-// operator may be about to grant an ACL or change a setting. Every error passes through it
-// before it leaves a sink.
+// markRetryable marks a broker error as retryable, because an operator may be about to grant an
+// ACL or change a setting. An error that is already marked as retryable or permanent is
+// returned unchanged. The sink applies it to every error that it returns.
 func markRetryable(err error) error {
 	if _, classified := errors.AsType[target.Error](err); classified || !Refused(err) {
 		return err
@@ -39,7 +39,8 @@ func Unauthorized(err error) bool {
 	return false
 }
 
-// addFixHint adds the fix to ACL and transaction timeout errors. id is the transactional ID.
+// addFixHint appends advice for the operator to ACL and transaction timeout errors. id is the
+// transactional ID.
 func addFixHint(err error, id string) error {
 	code, _ := errors.AsType[kafkago.Error](err)
 	switch code {

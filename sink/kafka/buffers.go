@@ -11,7 +11,7 @@ type buffers struct {
 
 const (
 	sizeClasses   = 5
-	minBufferSize = 4 << 10 // the largest size class is 1 MiB
+	minBufferSize = 4 << 10 // the smallest size class; the largest is 1 MiB
 )
 
 // get returns an empty buffer with a capacity of at least n bytes. Buffers above the largest

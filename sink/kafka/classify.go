@@ -20,8 +20,8 @@ const (
 	Write      Step = iota // metadata, topic and Produce requests outside a transaction
 	WriteTxn               // Produce in a transaction
 	Coordinate             // FindCoordinator, InitProducerID, AddPartitionsToTxn
-	EndTxn                 // EndTxn that was sent, transaction.version 1
-	EndTxn2                // EndTxn that was sent, transaction.version 2
+	EndTxn                 // an EndTxn request under transaction.version 1, once sent
+	EndTxn2                // an EndTxn request under transaction.version 2, once sent
 )
 
 // Class is the way to handle an error.
@@ -29,13 +29,17 @@ type Class uint8
 
 // The error classes, in order of increasing severity.
 const (
-	Done    Class = iota // the batch is already in the log
+	Done    Class = iota // treat as success: the broker already has the batch
 	Retry                // resend to the same broker after a delay
 	Refresh              // look up the leader or coordinator, then resend
-	Once                 // retry, but Fatal on the second attempt
-	Renew                // the broker lost the producer state: use a new ID, unless the batch may be written
-	Resolve              // the transaction's outcome or ownership is unknown: repeat the takeover
-	Fatal                // retrying cannot succeed
+	Once                 // retry once; a second failure is fatal
+	// Renew means that the broker lost the producer state. The batch is resent with a new
+	// producer ID, unless an earlier attempt may have been stored.
+	Renew
+	// Resolve means that the transaction's outcome is unknown, or that another node may now run
+	// the connector. A new sink must call Takeover to find out.
+	Resolve
+	Fatal // retrying cannot succeed
 )
 
 var classNames = [...]string{"done", "retry", "refresh", "once", "renew", "resolve", "fatal"}
@@ -66,7 +70,8 @@ func Classify(step Step, err error) Class {
 		return Fatal
 	case errors.Is(err, context.Canceled): // the sink is closing
 		return Fatal
-	case step.endsTransaction(): // after an EOF or a timeout the broker may have committed, as it did in experiments
+	// After an EOF or a timeout, the broker may still have committed the transaction.
+	case step.endsTransaction():
 		return Resolve
 	}
 	// After a network error the broker may be down, and its partitions may have new leaders.
@@ -105,25 +110,29 @@ func (s Step) classifyCode(code kafkago.Error) Class {
 		kafkago.Unknown: // an unexpected broker exception; sequence numbers make resending safe
 		return s.unlessEnding(Retry)
 
-	case kafkago.InvalidTimestamp: // a clock is wrong; retry with new timestamps until it is fixed
+	// This machine's or the broker's clock is wrong, so retry with new timestamps until it is
+	// corrected.
+	case kafkago.InvalidTimestamp:
 		return Retry
 
 	case kafkago.ConcurrentTransactions, // the previous transaction is still completing; the request had no effect
 		kafkago.ThrottlingQuotaExceeded:
 		return Retry
 
-	case kafkago.OutOfOrderSequenceNumber, // the log lost batches, or producer.id.expiration.ms passed
-		kafkago.UnknownProducerId,    // older brokers return this code for the same causes
+	case kafkago.OutOfOrderSequenceNumber, // the broker lost batches, or the producer ID expired
+		kafkago.UnknownProducerId,    // older brokers' code for lost or expired producer state
 		kafkago.InvalidProducerEpoch: // the transaction was fenced or timed out, or the broker's producer state is stale
 		if s == Write {
 			return Renew
 		}
 		return Resolve
 
-	case kafkago.ProducerFenced, kafkago.TransactionCoordinatorFenced, // another owner took over
-		kafkago.InvalidTransactionState,  // fenced, or the commit raced with a timeout's abort (KAFKA-20785)
+	case kafkago.ProducerFenced, kafkago.TransactionCoordinatorFenced, // another node took over the connector
+		// The producer was fenced, or the transaction timed out just as it was committed
+		// (KAFKA-20785).
+		kafkago.InvalidTransactionState,
 		kafkago.InvalidProducerIDMapping, // transactional.id.expiration.ms passed
-		errAbortable:                     // KIP-890: abort and write again, as a takeover does
+		errAbortable:                     // KIP-890: the transaction must be aborted and rewritten
 		return Resolve
 
 	case kafkago.InvalidMessage: // a checksum error: network corruption if it occurs once, an encoder bug if twice
@@ -134,11 +143,13 @@ func (s Step) classifyCode(code kafkago.Error) Class {
 	return Fatal
 }
 
-// coordinatorMoved returns the class for an error from a broker that is not, or not yet, the
-// coordinator. Without transactions any broker can assign a producer ID. During EndTxn the
-// error may follow a partial write to the transaction log. With transaction.version 2 the epoch
-// identifies a repeated EndTxn, but with version 1 a retry could end the next transaction
-// (KAFKA-17754).
+// coordinatorMoved returns how to handle an error from a broker that is not, or not yet, the
+// transaction coordinator. Without transactions a plain retry is enough, because any broker can
+// assign a producer ID.
+//
+// An EndTxn request may have taken effect despite the error. Resending it is safe with
+// transaction.version 2, where the producer epoch identifies the duplicate. With version 1 it
+// could end the next transaction (KAFKA-17754).
 func (s Step) coordinatorMoved() Class {
 	switch s {
 	case Write:
@@ -151,8 +162,8 @@ func (s Step) coordinatorMoved() Class {
 	return Fatal
 }
 
-// unlessEnding returns c, or Resolve for EndTxn, which must not be repeated if it may have been
-// executed.
+// unlessEnding returns Resolve if s is an EndTxn request, and c otherwise. An EndTxn request
+// must not be resent if the broker may have executed it.
 func (s Step) unlessEnding(c Class) Class {
 	if s.endsTransaction() {
 		return Resolve

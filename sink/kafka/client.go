@@ -33,7 +33,7 @@ type client struct {
 	lastReset   atomic.Int64 // time of the last resetConnections, in Unix nanoseconds
 	answered    atomic.Bool  // at least one request has succeeded
 
-	versions map[int16]int16 // the brokers' highest version per API key; set at most once
+	versions map[int16]int16 // highest supported version by API key; set at most once
 }
 
 // supportedVersion returns wanted, or the brokers' highest version of the API if that is lower.
@@ -55,11 +55,13 @@ func newClient(c Config) (*client, error) {
 	}
 	cl := &client{
 		transport: &kafkago.Transport{
-			Dial:           c.newDialer(),
-			DialTimeout:    10 * time.Second,
-			IdleTimeout:    time.Minute,
-			MetadataTTL:    metadataMaxAge, // long, to keep an idle client quiet; resetConnections forces a refresh
-			MetadataTopics: []string{},     // brokers only: the sink caches topic metadata itself
+			Dial:        c.newDialer(),
+			DialTimeout: 10 * time.Second,
+			IdleTimeout: time.Minute,
+			// A long TTL avoids Metadata requests from an idle client. resetConnections forces
+			// a refresh when one is needed.
+			MetadataTTL:    metadataMaxAge,
+			MetadataTopics: []string{}, // brokers only: the sink caches topic metadata itself
 			ClientID:       c.ClientID,
 			SASL:           mechanism,
 		},
@@ -104,8 +106,9 @@ func (c *client) send(ctx context.Context, broker int32, req kmsg.Request) (kmsg
 	return resp, sent, err
 }
 
-// run performs x within the request timeout, and reports whether the broker may have received
-// the request. The caller may reuse x.parts after it returns.
+// run sends the request in x and reads the response, within the request timeout. It reports
+// whether the broker may have received the request. The caller may reuse x.parts after it
+// returns.
 func (c *client) run(ctx context.Context, x *exchange) (sent bool, err error) {
 	if err := c.throttle.wait(ctx, x.broker); err != nil {
 		return false, err

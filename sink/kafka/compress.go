@@ -36,7 +36,7 @@ func ParseCompression(name string) (Compression, error) {
 			return Compression(i), nil
 		}
 	}
-	return None, fmt.Errorf("sink: compression %q is not one of %v", name, compressionNames)
+	return None, fmt.Errorf("sink: compression.type %q is not one of %v", name, compressionNames)
 }
 
 // String returns the codec's name in compression.type.
@@ -90,7 +90,8 @@ type snappyCompressor struct{}
 func (*snappyCompressor) codec() Compression { return Snappy }
 
 func (*snappyCompressor) compress(dst, src []byte) []byte {
-	// Encode writes the stream header only to an empty slice, so it gets the free end of dst.
+	// xerial.Encode writes the stream header only if its destination is empty, so pass the
+	// unused capacity of dst and not dst itself.
 	return append(dst, xerial.Encode(dst[len(dst):], src)...)
 }
 

@@ -27,7 +27,8 @@ type Config struct {
 	// used.
 	Trusted func() (*x509.CertPool, error)
 	SASL    SASL
-	// Seen shares discovered brokers with sinks that are opened later. It may be nil.
+	// Seen caches discovered broker addresses, so that a reopened sink can connect even if all
+	// bootstrap brokers are gone. It may be nil.
 	Seen *Brokers
 	// Dial opens connections in place of a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -47,8 +48,9 @@ type Config struct {
 
 	Logger *zap.Logger
 	Events Events
-	// OnCommit receives each state passed to Commit once all earlier records are acknowledged.
-	// It is called in order from one goroutine, and must not call Flush or Close.
+	// OnCommit is called with each source position passed to Commit, once Kafka has
+	// acknowledged all records before it. It is called in order from one goroutine, and must
+	// not call Flush or Close.
 	OnCommit func(event.State)
 }
 

@@ -20,7 +20,8 @@ const (
 	failureLogInterval = 10 * time.Second
 )
 
-// controlLoop maintains the producer ID and the partition leaders for all senders.
+// controlLoop runs in the background, obtains a producer ID when one is needed, and keeps the
+// cached partition leaders up to date.
 func (k *Kafka) controlLoop() {
 	failures := 0
 	for k.ctx.Err() == nil {
@@ -37,8 +38,8 @@ func (k *Kafka) controlLoop() {
 	}
 }
 
-// markReachable ends the current outage after a successful refresh. If records are queued it
-// does nothing, because their delivery is the better indicator.
+// markReachable reports that Kafka is available again after a successful metadata refresh. If
+// records are queued it does nothing, because only their delivery proves that writes work.
 func (k *Kafka) markReachable() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -136,8 +137,8 @@ func (k *Kafka) initProducer(ctx context.Context) error {
 	return nil
 }
 
-// refreshLeaders reloads the leaders of all topics in use, and assigns each partition to its
-// leader's sender.
+// refreshLeaders reloads the partition leaders of all topics in use, and routes each
+// partition's batches to its current leader.
 func (k *Kafka) refreshLeaders(ctx context.Context) error {
 	k.mu.Lock()
 	names := make([]string, 0, len(k.topics))
@@ -237,8 +238,8 @@ func (k *Kafka) failDeletedTopic(name string, err error) error {
 	return err
 }
 
-// setLeader moves p to its leader's sender, so that p does not wait behind a request that the
-// old leader may never answer.
+// setLeader moves p to the send queue of its new leader, so that p does not wait behind a
+// request that the old leader may never answer.
 func (k *Kafka) setLeader(p *partition, leader int32) {
 	if p.queued && p.leader != leader {
 		k.senders[p.leader].dequeue(p)
@@ -255,8 +256,8 @@ func (k *Kafka) wakeAll() {
 	}
 }
 
-// await releases the lock, which the caller holds, and waits for c. Senders ignore
-// Config.Linger during the wait.
+// await waits for c with k.mu released; the caller must hold k.mu. To shorten the wait, batches
+// are sent without the Config.Linger delay in the meantime.
 func (k *Kafka) await(ctx context.Context, c <-chan struct{}) error {
 	k.waiters++
 	k.wakeAll()

@@ -19,16 +19,16 @@ var (
 	ErrDeliveryTimeout = errors.New("delivery timed out")
 )
 
-// ResolveError means that the outcome of a transaction, or the ownership of the connector, is
-// unknown. The caller must close the sink, open a new one and call Takeover, which determines
-// both.
+// ResolveError means that the sink does not know whether its last Kafka transaction committed,
+// or whether this node may still run the connector. The caller must close the sink, open a new
+// one and call Takeover, which determines both.
 type ResolveError struct {
 	Op  string // the failed operation, such as "produce" or "commit"
 	Err error
 }
 
 func (e *ResolveError) Error() string {
-	return fmt.Sprintf("sink: a new takeover must resolve the transaction after %s: %v", e.Op, e.Err)
+	return fmt.Sprintf("sink: the connector must restart to determine the outcome of its Kafka transaction after %s: %v", e.Op, e.Err)
 }
 
 func (e *ResolveError) Unwrap() error { return e.Err }
@@ -50,8 +50,8 @@ func (e *ProduceError) Error() string {
 
 func (e *ProduceError) Unwrap() error { return e.Err }
 
-// Retry implements [target.Error]. A new producer replaces a lost producer state, and a missing
-// ACL may be granted. Every other cause is final.
+// Retry implements [target.Error]. Only two causes are retryable: lost producer state, because
+// the next sink gets a new producer ID, and denied access, because an operator may grant it.
 func (e *ProduceError) Retry() (string, bool) { return "sink", e.Class == Renew || Unauthorized(e.Err) }
 
 // RejectedTopic implements [target.TopicError].
@@ -88,7 +88,9 @@ func mayBeWritten(err error) bool {
 		kafkago.OutOfOrderSequenceNumber, kafkago.UnknownProducerId, kafkago.InvalidProducerEpoch:
 		return false
 	}
-	return true // includes NOT_LEADER: the leader may change while waiting for acks
+	// This includes NOT_LEADER_OR_FOLLOWER, because a broker can lose leadership after it has
+	// appended the batch.
+	return true
 }
 
 // codeError converts a Kafka error code to an error. It returns nil for 0.

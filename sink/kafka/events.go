@@ -5,10 +5,10 @@ import "time"
 // Events holds optional callbacks for metrics and logs. They run on the sink's goroutines, must
 // return quickly and must not call the sink.
 type Events struct {
-	Connected func()           // the sink obtained a producer ID, or an outage ended
-	Produced  func(Produced)   // a request was acknowledged, wholly or in part
-	Failed    func(Failure)    // an attempt failed; Class determines whether the sink retries or stops
-	Queue     func(held int64) // the number of buffered bytes changed
+	Connected func()           // called when the sink gets a producer ID or an outage ends
+	Produced  func(Produced)   // called when a broker acknowledges batches
+	Failed    func(Failure)    // called for each failed attempt, even if it is retried
+	Queue     func(held int64) // called with the number of buffered bytes
 }
 
 // Produced summarizes the acknowledged batches of one request.

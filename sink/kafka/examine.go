@@ -15,8 +15,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// Examine checks whether a connector could start and write its records, as far as the brokers'
-// responses show. It does not modify the cluster, and returns when ctx is done at the latest.
+// Examine checks the brokers, ACLs and topics for problems that would keep a connector from
+// starting or writing records. It does not modify the cluster, and returns when ctx is done at
+// the latest.
 func Examine(ctx context.Context, c TxnConfig, n target.Needs) target.Report {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -46,10 +47,12 @@ func (k *Kafka) Examine(ctx context.Context, n target.Needs) target.Report {
 type checker struct {
 	target.Report
 
-	client       *client
-	cfg          TxnConfig
-	needs        target.Needs
-	beforeStart  bool // no sink is running, so the stored position must be checked too
+	client *client
+	cfg    TxnConfig
+	needs  target.Needs
+	// beforeStart is true if the connector has not started yet. The binlog position in the
+	// state topic is then checked too.
+	beforeStart  bool
 	fix          fixCommands
 	caps         capabilities
 	brokers      int
@@ -118,7 +121,9 @@ func (c *checker) describeBrokers(ctx context.Context) error {
 	}
 	node := resp.Brokers[0].NodeID
 	c.brokerConfig, err = c.client.resourceConfigs(ctx, node, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(node)))
-	if Refused(err) { // requires DescribeConfigs on the cluster, which a connector does not need
+	// Reading broker settings requires the ACL DescribeConfigs on the cluster. A connector runs
+	// without it, so a refusal is not an error.
+	if Refused(err) {
 		c.addFact("broker settings were not checked: the principal is not authorized to describe them")
 		return nil
 	}
@@ -154,7 +159,9 @@ func (c *checker) checkTransactions(ctx context.Context) error {
 				"Kafka cannot create or load the topic __transaction_state: its replication factor is %d, but the broker count is %d", replicas, c.brokers)
 		}
 		c.addFact("the brokers support transactions")
-		return nil // FindCoordinator would create the topic
+		// Skip the coordinator check, because FindCoordinator would create __transaction_state,
+		// and checks must not modify the cluster.
+		return nil
 	}
 	id := c.cfg.TransactionalID()
 	switch err := (&coordinatorCache{client: c.client, id: id, broker: anyBroker}).findCoordinator(ctx); {
@@ -165,7 +172,7 @@ func (c *checker) checkTransactions(ctx context.Context) error {
 	case err != nil:
 		return err
 	default:
-		c.addFact("the brokers support transactions and have a coordinator for %s", id)
+		c.addFact("the brokers support transactions and have a coordinator for transactional id %s", id)
 	}
 	return nil
 }

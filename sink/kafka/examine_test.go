@@ -25,7 +25,7 @@ func TestExamine_Position(t *testing.T) {
 		}
 		return strings.Join(r.Facts, "\n"), found
 	}
-	if facts, found := look(cfg.Cluster); found != "" || strings.Contains(facts, "the position is in") {
+	if facts, found := look(cfg.Cluster); found != "" || strings.Contains(facts, "position is stored in") {
 		t.Errorf("before the first start: %s, %s", facts, found)
 	}
 	x, err := OpenTransactional(t.Context(), cfg)
@@ -44,7 +44,7 @@ func TestExamine_Position(t *testing.T) {
 		if err := x.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if facts, found := look(cfg.Cluster); found != "" || !strings.Contains(facts, "the position is in __cdcd-state-shop") {
+		if facts, found := look(cfg.Cluster); found != "" || !strings.Contains(facts, "position is stored in topic __cdcd-state-shop") {
 			t.Errorf("beside a connector that runs: %s, %s", facts, found)
 		}
 	}

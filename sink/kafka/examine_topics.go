@@ -19,11 +19,12 @@ import (
 
 const maxTopicsPerRequest = 200
 
-// maxTopicsPerFix limits the topics in one suggested command. The next check reports the rest.
+// maxTopicsPerFix limits the number of topics in a command that is suggested as a fix. The
+// remaining topics appear when the operator runs the check again.
 const maxTopicsPerFix = 100
 
 // minMessageLimit is the smallest max.message.bytes that causes no warning. It is slightly
-// below Kafka's default, to match managed services.
+// below Kafka's default, so that the defaults of managed Kafka services pass too.
 const minMessageLimit = 1_000_000
 
 // The ACL operations that a connector needs on data topics and on its state topic.
@@ -52,7 +53,8 @@ func (l missingACLs) add(topic string, operations ...kmsg.ACLOperation) {
 	}
 }
 
-// reportMissingACLs adds one finding per set of operations, with the command that grants them.
+// reportMissingACLs reports one problem for each group of topics that lack the same ACLs, with
+// the kafka-acls command that grants them.
 func (c *checker) reportMissingACLs(l missingACLs) {
 	for _, key := range slices.Sorted(maps.Keys(l)) {
 		operations, topics := strings.Fields(key), l[key]
@@ -123,11 +125,12 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	last := c.checkPosition(ctx)
 	switch n := len(m.Partitions); {
 	case n > 1 && last != nil:
-		c.addFatal("", "invalid state topic: %s has %d partitions instead of one, and contains a position; if the data directory also has the position, delete the topic and resume with %s",
+		c.addFatal("", "invalid state topic: %s has %d partitions instead of one, and contains the connector's binlog position; "+
+			"if cdcd's data directory also has that position, delete the topic and resume with %s",
 			name, n, target.ResetCommand(c.cfg.Connector, "last"))
 		return nil
 	case n > 1:
-		c.addFatal(c.fix.commandLine("kafka-topics", "--delete", "--topic", name), "invalid state topic: %s has %d partitions instead of one, and contains no position", name, n)
+		c.addFatal(c.fix.commandLine("kafka-topics", "--delete", "--topic", name), "invalid state topic: %s has %d partitions instead of one, and contains no binlog position", name, n)
 		return nil
 	}
 	values, err := c.client.topicConfigs(ctx, name)
@@ -145,8 +148,8 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	return nil
 }
 
-// checkPosition returns the state record that a starting connector would read, or nil if there
-// is none.
+// checkPosition reports whether the connector's binlog position can be read from the state
+// topic. It returns the record with that position, or nil if there is none.
 func (c *checker) checkPosition(ctx context.Context) *target.StateRecord {
 	if !c.beforeStart {
 		return nil
@@ -155,11 +158,13 @@ func (c *checker) checkPosition(ctx context.Context) *target.StateRecord {
 	switch {
 	case Refused(err): // the missing ACL is reported separately
 	case err != nil:
-		c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the position cannot be read from %s: %v", target.StateTopic(c.cfg.Connector), err)})
-	case p.Foreign != nil: // no Fix: the operator must choose between several
+		c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the connector's binlog position cannot be read from topic %s: %v", target.StateTopic(c.cfg.Connector), err)})
+	// Another cluster wrote the position. The message lists several remedies, so the Fix field
+	// stays empty.
+	case p.Foreign != nil:
 		c.Found = append(c.Found, event.Finding{Fatal: true, Text: strings.TrimPrefix(p.Foreign.Error(), "sink: ")})
 	case p.Last != nil:
-		c.addFact("the position is in %s", target.StateTopic(c.cfg.Connector))
+		c.addFact("the connector's binlog position is stored in topic %s", target.StateTopic(c.cfg.Connector))
 	}
 	return p.Last
 }
@@ -177,11 +182,12 @@ func (c *checker) checkDataTopics(ctx context.Context) error {
 		absent = append(absent, missing...)
 	}
 	slices.Sort(absent)
-	c.addFact("existing connector topics: %d of %d", len(c.needs.Topics)-len(absent), len(c.needs.Topics))
+	c.addFact("connector topics that already exist: %d of %d", len(c.needs.Topics)-len(absent), len(c.needs.Topics))
 	return c.checkMissingTopics(ctx, acls, absent)
 }
 
-// checkTopicChunk checks the topics of one request, and returns the names of the missing ones.
+// checkTopicChunk checks a group of topics that fits in one Metadata request, and returns the
+// names of those that do not exist.
 func (c *checker) checkTopicChunk(ctx context.Context, acls missingACLs, chunk []target.Destination) (absent []string, err error) {
 	byName := map[string]target.Destination{}
 	for _, d := range chunk {
@@ -217,7 +223,9 @@ func (c *checker) checkTopicChunk(ctx context.Context, acls missingACLs, chunk [
 	if err != nil {
 		return nil, err
 	}
-	for i := range configs { // a topic has no values if the principal may not describe it
+	// Without the ACL DescribeConfigs a topic's configuration is empty, so those settings are
+	// not checked.
+	for i := range configs {
 		if name := configs[i].ResourceName; existing[name] != nil {
 			c.checkTopicSettings(byName[name], existing[name], configValues(&configs[i]))
 		}
@@ -242,7 +250,9 @@ func (c *checker) checkMissingTopics(ctx context.Context, acls missingACLs, name
 		return nil
 	}
 	customized := len(d.Configs) > 0 || d.Partitions > 0 && c.brokerSetting("num.partitions") != int(d.Partitions)
-	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" { // a running connector creates the topics soon
+	// Warn only before the connector starts, because a running connector soon creates the
+	// topics itself.
+	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" {
 		c.addWarning(fix, "auto.create.topics.enable is on: a consumer that connects first creates topics with the broker defaults instead of topic.creation.default.*: %s", listTopics(names))
 	}
 	var wanted []kmsg.CreateTopicsRequestTopic

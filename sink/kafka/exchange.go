@@ -27,14 +27,16 @@ type exchange struct {
 	broker      int32
 	key         int16
 	correlation int32
-	parts       [][]byte // the encoded request with its length prefix; in use until done
-	response    kmsg.Response
+	// parts holds the encoded request with its length prefix. It must not be modified until
+	// x.done is closed.
+	parts    [][]byte
+	response kmsg.Response
 
 	mu      sync.Mutex // guards the following fields
 	conn    deadliner  // the connection, once the exchange has started
 	began   bool
 	dropped bool
-	done    chan struct{} // closed when parts is no longer read
+	done    chan struct{} // closed when the request buffers may be reused
 }
 
 type deadliner interface{ SetDeadline(time.Time) error }
@@ -49,8 +51,8 @@ var (
 //nolint:staticcheck // kafka-go's spelling
 func (x *exchange) ApiKey() protocol.ApiKey { return protocol.ApiKey(x.key) }
 
-// Broker implements protocol.BrokerMessage. It routes by the sink's own metadata and ignores
-// kafka-go's cache.
+// Broker implements protocol.BrokerMessage. It returns the broker that the sink chose, and
+// ignores kafka-go's cached metadata.
 func (x *exchange) Broker(protocol.Cluster) (protocol.Broker, error) {
 	return protocol.Broker{ID: x.broker}, nil
 }
@@ -82,9 +84,9 @@ func (x *exchange) attachConn(rw io.ReadWriter) error {
 	return nil
 }
 
-// abandon cancels x, waits until parts is no longer in use, and reports whether the request may
-// have reached the broker. The wait is needed because kafka-go returns on context cancellation
-// while its connection may still be writing the buffers.
+// abandon cancels x, waits until the request buffers are no longer in use, and reports whether
+// the request may have reached the broker. The wait is needed because kafka-go returns on
+// context cancellation while its connection may still be writing the buffers.
 func (x *exchange) abandon() (sent bool) {
 	x.mu.Lock()
 	x.dropped = true
@@ -107,7 +109,8 @@ func (x *exchange) reset() {
 	x.began, x.conn = false, nil
 }
 
-// write sends small parts together and large ones straight from their buffers.
+// write writes the request to w. It combines small slices of x.parts into one write, and avoids
+// copying large ones.
 func (x *exchange) write(w io.Writer) error {
 	size := 0
 	for _, p := range x.parts {

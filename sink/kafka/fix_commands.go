@@ -9,7 +9,7 @@ import (
 	"cdcd/internal/message"
 )
 
-// fixCommands builds the Kafka CLI commands that findings and errors suggest.
+// fixCommands builds the Kafka CLI commands that warnings and errors suggest to the operator.
 type fixCommands struct {
 	brokers string
 	login   bool   // the commands need --command-config for TLS or SASL
@@ -22,7 +22,9 @@ func newFixCommands(c Config) fixCommands {
 	case c.SASL.User != "":
 		r.account = c.SASL.User
 	case r.login:
-		r.account = "NAME" // a placeholder: Kafka derives the principal from a certificate or token
+		// Kafka derives the principal from a certificate or token, so the operator must fill in
+		// its name.
+		r.account = "NAME"
 	}
 	return r
 }

@@ -21,17 +21,17 @@ type Kafka struct {
 	cfg    Config
 	client *client
 	bufs   buffers
-	codec  compressor // used by Append; each lane has its own
+	codec  compressor // for Append only; each sending goroutine has its own
 	log    *zap.Logger
 
 	wire    wireFormat
 	batcher *txnBatcher // nil if transactions are disabled
 
-	ctx         context.Context //nolint:containedctx // the goroutines' lifetime; its cause is why the sink stopped
+	ctx         context.Context //nolint:containedctx // ends the sink's goroutines, with the reason as its cause
 	stop        context.CancelCauseFunc
 	wg          sync.WaitGroup
 	wakeControl chan struct{} // wakes controlLoop
-	wakeCommit  chan struct{} // wakes notifyLoop, or the committer of a transactional sink
+	wakeCommit  chan struct{} // wakes notifyLoop or Transactional.run
 
 	mu          sync.Mutex // guards the following, and every topic, partition and sender
 	topics      map[string]*topic
@@ -40,13 +40,18 @@ type Kafka struct {
 	last        *topic
 	senders     map[int32]*sender
 	ledger      ledger
-	reached     []*interval   // completed intervals that are not yet reported, in order
-	n           uint64        // the last commit number; owned by notifyLoop after Takeover
-	held        int64         // buffered bytes: batch capacities plus intervalCost per boundary
-	waiters     int           // blocked Append and Flush calls, which disable lingering
-	space       chan struct{} // closed when held decreases; nil if there are no waiters
+	// reached holds the commits and flushes whose records are all acknowledged, oldest first,
+	// until the caller is notified.
+	reached []*interval
+	// n is the sequence number of the last commit. After Takeover, only notifyLoop accesses it.
+	n    uint64
+	held int64 // bytes counted against Config.BufferBytes
+	// waiters counts the blocked Append and Flush calls. While there are any, Config.Linger is
+	// ignored.
+	waiters int
+	space   chan struct{} // closed when buffer space is freed; nil without waiters
 
-	owner producer // noProducer until InitProducerID succeeds
+	owner producer // the producer ID and epoch, or noProducer if none yet
 	stale bool     // the partition leaders must be refreshed
 
 	failingSince time.Time // start of the current outage; zero if there is none
@@ -55,8 +60,8 @@ type Kafka struct {
 	streaks      failureStreaks
 }
 
-// intervalCost is the number of bytes that a pending boundary counts against
-// Config.BufferBytes.
+// intervalCost is the number of bytes that each pending commit or flush counts against
+// Config.BufferBytes, to account for its bookkeeping.
 const intervalCost = 256
 
 // Open starts a sink. It fails if the configuration is invalid or Kafka rejects the client. If
@@ -87,7 +92,7 @@ func newKafka(ctx context.Context, c Config, cl *client) *Kafka {
 		topics: map[string]*topic{}, topicsByRef: map[*format.Topic]*topic{}, senders: map[int32]*sender{},
 		ledger: newLedger(), owner: noProducer, wire: plainFormat, streaks: failureStreaks{},
 	}
-	k.codec, _ = newCompressor(c.Compression) // checked by withDefaults
+	k.codec, _ = newCompressor(c.Compression) // withDefaults has already validated the codec
 	k.ctx, k.stop = context.WithCancelCause(ctx)
 	return k
 }
@@ -102,17 +107,18 @@ func (k *Kafka) connect(ctx context.Context) error {
 	return nil
 }
 
-// Takeover confirms ownership and opens a session. It must be called before Append.
+// Takeover confirms that this node may run the connector, and obtains the last commit number
+// from o. It must be called before Append.
 func (k *Kafka) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	k.n = g.N
 	return err
 }
 
-// Commit marks a boundary, without blocking or delaying any records. Once all earlier records
-// are acknowledged, OnCommit receives s, in commit order. Of several pending boundaries with no
-// records between them, only the last is reported. The sink numbers commits itself and ignores
-// s.N.
+// Commit records s as the source position after the records appended so far. It does not block
+// or delay any records. Once those records are acknowledged, OnCommit receives s, in commit
+// order. Of several pending commits with no records between them, only the last is reported.
+// The sink numbers commits itself and ignores s.N.
 func (k *Kafka) Commit(_ context.Context, s event.State) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -123,8 +129,8 @@ func (k *Kafka) Commit(_ context.Context, s event.State) error {
 	return context.Cause(k.ctx)
 }
 
-// Flush waits until all records appended so far are acknowledged and their boundaries have been
-// passed to OnCommit.
+// Flush waits until all records appended so far are acknowledged and the earlier commits have
+// been reported to OnCommit.
 func (k *Kafka) Flush(ctx context.Context) error {
 	reached := make(chan struct{})
 	k.mu.Lock()
@@ -146,8 +152,8 @@ func (k *Kafka) Wait(ctx context.Context) error {
 }
 
 // Close stops the sink and waits for its goroutines. Unacknowledged records may or may not be
-// written. Completed boundaries are still passed to OnCommit. Close may be called more than
-// once.
+// written. Commits whose records are all acknowledged are still reported to OnCommit. Close may
+// be called more than once.
 func (k *Kafka) Close() error {
 	k.stop(ErrClosed)
 	k.wg.Wait()
@@ -180,8 +186,8 @@ func (k *Kafka) withoutLock(f func()) {
 // fail stops the sink. Only the first error is kept.
 func (k *Kafka) fail(err error) { k.stop(markRetryable(err)) }
 
-// collectCompleted moves completed intervals from the ledger to k.reached and signals
-// k.wakeCommit.
+// collectCompleted moves the commits whose records are all acknowledged to k.reached, and wakes
+// the goroutine that processes them.
 func (k *Kafka) collectCompleted() {
 	n := len(k.reached)
 	if k.reached = k.ledger.takeCompleted(k.reached); len(k.reached) > n {
@@ -189,8 +195,9 @@ func (k *Kafka) collectCompleted() {
 	}
 }
 
-// notifyLoop calls OnCommit for completed intervals, in order and without the lock. It also
-// reports those pending when the sink stops, because their records are written.
+// notifyLoop calls OnCommit for each commit whose records are all acknowledged, in order and
+// without holding k.mu. When the sink stops, it first reports the commits left in k.reached,
+// because their records are in Kafka.
 func (k *Kafka) notifyLoop() {
 	for {
 		k.mu.Lock()

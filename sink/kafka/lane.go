@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lane is one of a sender's goroutines. It has at most one request in flight.
+// lane is a goroutine that sends Produce requests to one broker, one request at a time.
 type lane struct {
 	*sender
 	wake  chan struct{}
@@ -20,10 +20,11 @@ type lane struct {
 	parts    produceParts
 }
 
-// startLane starts a new lane. The caller must hold Kafka.mu.
+// startLane starts a goroutine that sends Produce requests to s's broker. The caller must hold
+// Kafka.mu.
 func (s *sender) startLane() *lane {
 	l := &lane{sender: s, wake: make(chan struct{}, 1)}
-	l.codec, _ = newCompressor(s.k.cfg.Compression) // checked by withDefaults
+	l.codec, _ = newCompressor(s.k.cfg.Compression) // withDefaults has already validated the codec
 	if s.k.ctx.Err() == nil {
 		s.k.spawn(l.run)
 	}
@@ -74,12 +75,13 @@ func (l *lane) selectPartitions() time.Duration {
 	return wait
 }
 
-// secondLaneMinBytes is the minimum number of ready bytes for which the second lane sends a
-// request.
+// secondLaneMinBytes is how many bytes must be ready for a broker before a second, concurrent
+// Produce request is sent to it.
 const secondLaneMinBytes = 1 << 20
 
-// requestBudget returns the maximum size of the lane's next request. If many bytes are ready,
-// the main lane takes half and wakes the second lane for the rest.
+// requestBudget returns the maximum size in bytes of l's next Produce request. If much data is
+// ready, the broker's main sending goroutine takes half, and wakes a second one to send the
+// rest concurrently.
 func (l *lane) requestBudget() int {
 	bulk := 0
 	for _, p := range l.ready {
@@ -106,7 +108,8 @@ func (k *Kafka) effectiveLinger() time.Duration {
 	return k.cfg.Linger
 }
 
-// send writes the head batches of l.taken in one Produce request and handles the response.
+// send writes the oldest batch of each partition in l.taken in one Produce request, and handles
+// the response.
 func (l *lane) send() {
 	slices.SortFunc(l.taken, func(a, b *partition) int {
 		return cmp.Or(strings.Compare(a.topic.name, b.topic.name), cmp.Compare(a.index, b.index))
@@ -122,8 +125,8 @@ func (l *lane) send() {
 	l.k.handleResponse(l, resp, sent, err, time.Since(start))
 }
 
-// finalizeHead frames and stamps p's head batch. The lane owns the batch while p is busy, so
-// only the buffer accounting needs the lock.
+// finalizeHead compresses p's oldest batch and fills in its header. No other goroutine accesses
+// the batch while p.busy is set, so only the update of the buffered byte count needs the lock.
 func (l *lane) finalizeHead(p *partition, now time.Time) {
 	b := p.head
 	before := cap(b.buf)

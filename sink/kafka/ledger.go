@@ -6,39 +6,40 @@ import (
 	"cdcd/event"
 )
 
-// interval tracks the records between two boundaries. It is complete when every batch that
-// starts in it is acknowledged.
+// interval tracks a group of records that are committed together: those between two Commit or
+// Flush calls or, with transactions, those of one Kafka transaction. It is complete when every
+// batch that starts in it is acknowledged.
 type interval struct {
 	pending        int // number of unacknowledged batches that start in the interval
 	records        bool
 	closed         bool
 	bytes          int64        // total size of the records
-	upto           uint64       // number of the boundary that ends the interval
-	joined         int          // how many of parts have been added to the Kafka transaction
+	upto           uint64       // number of Commit calls up to the end of the interval
+	joined         int          // number of partitions added to the Kafka transaction
 	began          time.Time    // when the Kafka transaction began
-	parts          []*partition // the partitions with a batch in the interval; transactions only
-	topicsToVerify []string     // the topics whose IDs must be checked before the commit
+	parts          []*partition // the partitions that the Kafka transaction writes to
+	topicsToVerify []string     // topics to check for recreation before the commit
 
-	state   *event.State  // the state passed to Commit; nil if Flush closed the interval
+	state   *event.State  // the source position to commit; nil for a Flush call
 	reached chan struct{} // closed when Flush may return; nil for Commit
 }
 
-// ledger turns out-of-order batch acknowledgements into in-order boundary completions. A
-// boundary does not split a batch, so a batch may span several intervals. It is counted in the
-// first one, and each interval waits for all earlier ones. A ledger is not safe for concurrent
-// use.
+// ledger tracks unacknowledged batches, so that commits complete in order although brokers
+// acknowledge batches out of order. It groups the records between two commits into an interval.
+// A batch that spans several intervals is counted in the first one, and each interval waits for
+// all earlier ones. A ledger is not safe for concurrent use.
 type ledger struct {
-	intervals []*interval // oldest first; the last interval is open
+	intervals []*interval // oldest first; new records go to the last one
 
-	boundaries uint64 // number of boundaries so far
-	tail       int64  // bytes appended since the last boundary
+	boundaries uint64 // number of Commit calls so far; transactional sink only
+	tail       int64  // bytes appended since the last Transactional.Commit
 }
 
 func newLedger() ledger { return ledger{intervals: []*interval{{}}} }
 
 func (l *ledger) openInterval() *interval { return l.intervals[len(l.intervals)-1] }
 
-// addRecord counts a record of n bytes in the open interval.
+// addRecord adds a record of n bytes to the size of the next commit.
 func (l *ledger) addRecord(n int) {
 	in := l.openInterval()
 	in.records = true
@@ -46,7 +47,7 @@ func (l *ledger) addRecord(n int) {
 	l.tail += int64(n)
 }
 
-// addBatch counts a new batch as pending in the interval, until ackBatch is called.
+// addBatch increments the interval's count of unacknowledged batches. ackBatch decrements it.
 func (l *ledger) addBatch(in *interval) *interval {
 	in.pending++
 	return in
@@ -54,8 +55,9 @@ func (l *ledger) addBatch(in *interval) *interval {
 
 func (l *ledger) ackBatch(in *interval) { in.pending-- }
 
-// commit closes the open interval with s. If the interval is empty, s replaces the previous
-// boundary's state, so that empty commits use no memory while an acknowledgement is pending.
+// commit ends the current group of records at source position s. If there are no records since
+// the previous pending commit, s replaces that commit's position, so that empty commits use no
+// memory.
 func (l *ledger) commit(s event.State) {
 	if in := l.openInterval(); !in.records && len(l.intervals) > 1 {
 		if last := l.intervals[len(l.intervals)-2]; last.state != nil {
@@ -66,7 +68,8 @@ func (l *ledger) commit(s event.State) {
 	l.closeInterval(&s, nil)
 }
 
-// flush closes the open interval. The channel is closed when the interval is complete.
+// flush ends the current group of records without a source position. The channel is closed once
+// all records so far are acknowledged.
 func (l *ledger) flush(reached chan struct{}) { l.closeInterval(nil, reached) }
 
 func (l *ledger) closeInterval(s *event.State, reached chan struct{}) {
@@ -75,7 +78,8 @@ func (l *ledger) closeInterval(s *event.State, reached chan struct{}) {
 	l.intervals = append(l.intervals, &interval{})
 }
 
-// takeCompleted removes the leading completed intervals and appends them to dst.
+// takeCompleted moves intervals (groups of records that are committed together) to dst, oldest
+// first. It stops at the first one that still accepts records or has unacknowledged batches.
 func (l *ledger) takeCompleted(dst []*interval) []*interval {
 	n := 0
 	for n < len(l.intervals) && l.intervals[n].closed && l.intervals[n].pending == 0 {

@@ -7,8 +7,8 @@ import (
 )
 
 // partition is the ordered queue of batches for one partition. At most one batch is in flight,
-// so retries cannot reorder records. Fields are guarded by Kafka.mu, but the sender owns the
-// bytes of head while busy is set.
+// so retries cannot reorder records. Fields are guarded by Kafka.mu, except that the sending
+// goroutine accesses the in-flight batch without the lock.
 type partition struct {
 	topic  *topic
 	index  int32
@@ -17,17 +17,17 @@ type partition struct {
 	head  *batch   // the batch being sent; resent until acknowledged
 	queue []*batch // the batches after head; new records go to the last one
 
-	queued    bool // the partition is in a sender's ready list
-	busy      bool // head is in flight
+	queued    bool // the partition is in its leader's send queue
+	busy      bool // the oldest batch is in flight
 	notBefore time.Time
 	outcome   error // result of the last attempt
 
-	owner    producer // the producer that sequence belongs to
+	owner    producer // the producer ID that the sequence number is valid for
 	sequence int32
 	raw      bool      // batches are not compressed
 	joined   *interval // the last transaction that the partition was added to
 	written  *interval // the transaction of the last acknowledged batch
-	involved *interval // the newest interval with a batch for this partition
+	involved *interval // the newest transaction with a batch for this partition
 	hint     int       // size of the previous batch, used to size the next one
 }
 
@@ -63,8 +63,8 @@ func (p *partition) sendDelay(now time.Time, linger time.Duration) time.Duration
 // nextBatchSize returns the size in bytes of the next batch to send.
 func (p *partition) nextBatchSize() int { return len(p.firstBatch().buf) }
 
-// prepareHead makes the first batch the head and assigns its sequence number. A retried batch
-// keeps its number, unless the broker rejected its producer ID.
+// prepareHead moves the oldest batch to p.head for sending, and assigns its sequence number. A
+// retried batch keeps its number, unless the broker rejected its producer ID.
 func (p *partition) prepareHead(owner producer) {
 	if p.head == nil {
 		p.head, p.queue[0] = p.queue[0], nil

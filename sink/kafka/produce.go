@@ -25,11 +25,12 @@ func (d wireFormat) isFlexible() bool { return d.version >= 9 }
 // request is valid only until the next call to encode.
 type produceParts struct {
 	head  []byte // the request without its batches
-	cuts  []int  // offsets in head at which batches are inserted
+	cuts  []int  // byte offsets in the head field where batches belong
 	parts [][]byte
 }
 
-// encode returns the request, length included, for partitions sorted by topic.
+// encode returns a length-prefixed Produce request with the oldest batch of each partition in
+// ps, which must be sorted by topic.
 func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, timeout time.Duration, ps []*partition) [][]byte {
 	e.cuts = e.cuts[:0]
 	e.head = d.appendHeader(e.head[:0], clientID, correlation, timeout)
@@ -54,7 +55,8 @@ func (e *produceParts) encode(d wireFormat, clientID string, correlation int32, 
 	return e.interleaveBatches(ps)
 }
 
-// interleaveBatches returns the segments of head with the batches between them.
+// interleaveBatches returns the complete request as a list of slices, alternating between
+// request fields from e.head and record batches.
 func (e *produceParts) interleaveBatches(ps []*partition) [][]byte {
 	e.parts = e.parts[:0]
 	from := 0
@@ -71,7 +73,7 @@ func (d wireFormat) appendHeader(b []byte, clientID string, correlation int32, t
 	b = binary.BigEndian.AppendUint16(b, uint16(protocol.Produce))
 	b = binary.BigEndian.AppendUint16(b, uint16(d.version))
 	b = binary.BigEndian.AppendUint32(b, uint32(correlation))
-	b = binary.BigEndian.AppendUint16(b, uint16(len(clientID))) // the client ID is never a compact string
+	b = binary.BigEndian.AppendUint16(b, uint16(len(clientID))) // not a compact string, even in flexible versions
 	b = append(b, clientID...)
 	b = d.appendTags(b)
 	switch {

@@ -14,15 +14,16 @@ import (
 )
 
 // ParseProperties builds the connection settings from Kafka client properties. The error lists
-// every invalid property, with prefix before its name, and never contains secret values.
+// every invalid property and never contains secret values. The prefix argument is prepended to
+// property names in the error.
 func ParseProperties(prefix string, props map[string]string) (Config, error) {
 	k := propertyParser{prefix: prefix, props: props, resolve: expandEnv}
 	return k.parse()
 }
 
-// ReadProperties is like ParseProperties, but calls resolve to expand references in each value
-// and in the quoted options of sasl.jaas.config. An unresolvable or empty reference is an
-// error.
+// ReadProperties is like ParseProperties, but calls resolve to expand references such as
+// ${env:NAME} in each value and in the quoted options of sasl.jaas.config. A reference that
+// cannot be resolved, or resolves to an empty string, is an error.
 func ReadProperties(prefix string, props map[string]string, resolve func(string) (string, error)) (Config, error) {
 	resolveNonEmpty := func(value string) (string, error) {
 		text, err := resolve(value)
@@ -35,7 +36,9 @@ func ReadProperties(prefix string, props map[string]string, resolve func(string)
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		value := props[name]
 		if name == jaasConfig && len(jaasOptions(value)) > 0 {
-			continue // resolved per option later, because a password may contain JAAS syntax
+			// References such as ${env:NAME} are expanded after the JAAS line is parsed,
+			// because a password may contain quotes or semicolons.
+			continue
 		}
 		text, err := resolveNonEmpty(value)
 		if err != nil {
@@ -68,7 +71,7 @@ func (k *propertyParser) parse() (Config, error) {
 type propertyParser struct {
 	prefix  string
 	props   map[string]string
-	resolve func(string) (string, error) // expands references in sasl.jaas.config options
+	resolve func(string) (string, error) // expands ${...} references in sasl.jaas.config options
 	config  Config
 	tls     tls.Config
 	errs    []error
@@ -91,7 +94,7 @@ var properties = map[string]func(*propertyParser, string){
 	"security.protocol":                     func(*propertyParser, string) {},
 	"sasl.mechanism":                        func(k *propertyParser, v string) { k.config.SASL.Mechanism = v },
 	jaasConfig:                              (*propertyParser).parseJAAS,
-	tokenURL:                                func(*propertyParser, string) {}, // parseOAuth reads the four token properties
+	tokenURL:                                func(*propertyParser, string) {}, // parseOAuth reads this property and the next three
 	tokenClient:                             func(*propertyParser, string) {},
 	tokenSecret:                             func(*propertyParser, string) {},
 	tokenScope:                              func(*propertyParser, string) {},
@@ -134,10 +137,11 @@ func (k *propertyParser) applySecurityProtocol() {
 	}
 }
 
-// parseJAAS reads the username and password from sasl.jaas.config. Both may be references.
+// parseJAAS reads the username and password from sasl.jaas.config. Both may be references such
+// as ${env:NAME}.
 func (k *propertyParser) parseJAAS(v string) {
 	if _, tokens := tokenMechanisms[k.props["sasl.mechanism"]]; tokens {
-		return // applySecurityProtocol parses these mechanisms' options
+		return // parseOAuth or parseAWS reads the options instead
 	}
 	given, ok := k.resolveJAASOptions(v, func(name string) bool { return name == "username" || name == "password" })
 	if !ok {
@@ -145,11 +149,12 @@ func (k *propertyParser) parseJAAS(v string) {
 	}
 	k.config.SASL.User, k.config.SASL.Password = given["username"], given["password"]
 	if _, ok := given["password"]; !ok || k.config.SASL.User == "" {
-		k.addError(jaasConfig, `: want … required username="…" password="…";`)
+		k.addError(jaasConfig, `: want a username and a password, as in <login module> required username="…" password="…";`)
 	}
 }
 
-// resolveJAASOptions returns the options in line that wanted selects, with references expanded.
+// resolveJAASOptions parses a sasl.jaas.config value and returns the options for which
+// wanted(name) is true, with references such as ${env:NAME} expanded.
 func (k *propertyParser) resolveJAASOptions(line string, wanted func(name string) bool) (given map[string]string, ok bool) {
 	given = map[string]string{}
 	options := jaasOptions(line)

@@ -29,8 +29,8 @@ var tokenMechanisms = map[string][]string{
 	"AWS_MSK_IAM": {"software.amazon.msk.auth.iam.IAMClientCallbackHandler"},
 }
 
-// callbackHandler returns a parser that accepts only the classes in tokenMechanisms. Password
-// mechanisms ignore the property.
+// callbackHandler returns a parser for a SASL callback handler property. It accepts only the
+// Java classes that cdcd emulates. With PLAIN and SCRAM the property is ignored.
 func callbackHandler(name string) func(*propertyParser, string) {
 	return func(k *propertyParser, class string) {
 		mechanism := k.props["sasl.mechanism"]
@@ -71,7 +71,7 @@ func (k *propertyParser) parseOAuth() {
 	case err != nil, at.User != nil, !slices.Contains([]string{"http", "https", "file"}, at.Scheme), at.Scheme != "file" && at.Host == "":
 		k.addError(tokenURL, ": want https://host/path without credentials, or file:///path")
 	case at.Scheme != "file" && (o.ID == "" || o.Secret == ""):
-		k.addError(jaasConfig, `: OAUTHBEARER needs … required clientId="…" clientSecret="…"; or %s and %s`, tokenClient, tokenSecret)
+		k.addError(jaasConfig, `: OAUTHBEARER needs client credentials; add the options clientId="…" clientSecret="…", or set %s and %s`, tokenClient, tokenSecret)
 	}
 	o.TLS = k.tokenTLS(given, tlsOption)
 }

@@ -68,7 +68,7 @@ func TestReadProperties_References(t *testing.T) {
 	f("client.id", "${empty}", "kafka.client.id: ${empty} is empty")
 	f("sasl.jaas.config", `username="u" password="${none}"`, "kafka.sasl.jaas.config: password: leads nowhere")
 	f("sasl.jaas.config", `username="u" password="${empty}"`, "kafka.sasl.jaas.config: password: ${empty} is empty")
-	f("sasl.jaas.config", `username="u" pasword="s3cret"`, `kafka.sasl.jaas.config: want … required username="…" password="…";`)
+	f("sasl.jaas.config", `username="u" pasword="s3cret"`, `kafka.sasl.jaas.config: want a username and a password, as in <login module> required username="…" password="…";`)
 }
 
 func TestParseProperties_Refuses(t *testing.T) {

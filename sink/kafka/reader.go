@@ -97,7 +97,8 @@ func (r *Reader) findLeader(ctx context.Context) (*partitionReader, error) {
 	return state, nil
 }
 
-// resetToEarliest returns the earliest offset, to replace the out-of-range offset from.
+// resetToEarliest returns the partition's earliest offset, at which reading resumes after an
+// OFFSET_OUT_OF_RANGE error.
 func (r *Reader) resetToEarliest(ctx context.Context, from int64) (int64, error) {
 	first, err := r.partition.listOffset(ctx, earliest, committed)
 	if err != nil {

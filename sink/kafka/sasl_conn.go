@@ -22,7 +22,7 @@ var errExpired = errors.New("sink: the connection's SASL session is about to exp
 type saslConn struct {
 	net.Conn
 	expires time.Time // zero if the session never expires
-	sending bool      // a request has started, and its response has not
+	sending bool      // true from a request's first byte until its response arrives
 	login   []byte    // the partial SaslAuthenticate response; nil if none is expected
 }
 
@@ -91,7 +91,8 @@ func (s *saslConn) Read(b []byte) (int, error) {
 }
 
 // readLifetime buffers the SaslAuthenticate response and reads its last field, the session
-// lifetime in milliseconds. It reserves a fifth of the lifetime for requests in flight.
+// lifetime in milliseconds. It sets s.expires to 80% of the lifetime, so that requests in
+// flight have time to finish.
 func (s *saslConn) readLifetime(b []byte) {
 	s.login = append(s.login, b...)
 	if len(s.login) < 4 || len(s.login) < 4+int(binary.BigEndian.Uint32(s.login)) {

@@ -22,8 +22,9 @@ type sender struct {
 	k      *Kafka
 	broker int32
 
-	// A broker handles a connection's requests sequentially. The main lane normally sends
-	// everything, and the second lane uses another connection under heavy load.
+	// main and second are the goroutines that send Produce requests. A broker handles a
+	// connection's requests sequentially, so under heavy load the second one sends on another
+	// connection.
 	main, second *lane
 
 	ready       []*partition // partitions with batches to send, oldest first
@@ -37,7 +38,8 @@ type sender struct {
 // idleWait is how long a goroutine without work sleeps unless it is woken.
 const idleWait = time.Hour
 
-// enqueue adds p to its sender's ready list, unless it is already queued or in flight.
+// enqueue adds p to the send queue of its leader, unless p is already queued or has a batch in
+// flight.
 func (k *Kafka) enqueue(p *partition) {
 	if p.queued || p.busy || !p.hasPending() {
 		return
@@ -63,7 +65,7 @@ func (k *Kafka) senderFor(broker int32) *sender {
 	return s
 }
 
-// dequeue removes p from the ready list.
+// dequeue removes p from the broker's send queue.
 func (s *sender) dequeue(p *partition) {
 	s.ready = slices.DeleteFunc(s.ready, func(q *partition) bool { return q == p })
 	p.queued = false
@@ -130,8 +132,9 @@ func (l *lane) adjustRequestLimit(sent bool, err error) error {
 		err, size, len(l.taken))
 }
 
-// classifyOutcome classifies a batch's error. Without transactions it retries authorization
-// errors, because each restart of the sink would duplicate the records after the last boundary.
+// classifyOutcome returns how to handle a batch's error. Without transactions, authorization
+// errors are retried, because each restart of the sink would duplicate the records written
+// since the last commit.
 func (k *Kafka) classifyOutcome(outcome error) Class {
 	if k.batcher == nil && Unauthorized(outcome) {
 		return Retry
@@ -165,7 +168,7 @@ func (k *Kafka) reportProduced(done Produced) {
 	k.collectCompleted()
 }
 
-// acknowledgeHead releases p's head batch after Kafka has written it.
+// acknowledgeHead frees p's oldest batch after Kafka has acknowledged it.
 func (k *Kafka) acknowledgeHead(p *partition, done *Produced, now time.Time) {
 	b := p.head
 	p.head, p.notBefore, p.written = nil, time.Time{}, p.joined
@@ -215,10 +218,10 @@ func (k *Kafka) handleFailedBatch(p *partition, broker int32, class Class, repor
 	k.checkDelivery(p)
 }
 
-// renewProducer switches to a new producer ID after the broker rejected p's head for the old
-// one. This is safe only if no earlier attempt may have been written: the batch is then not in
-// the log, and all earlier batches are. Otherwise it could be written twice with other records
-// in between, so the sink stops and the connector resumes from the last boundary.
+// renewProducer switches to a new producer ID after the broker rejected p's oldest batch
+// because it lost the producer state. Brokers cannot detect duplicates across producer IDs, so
+// this is safe only if no earlier attempt can have been stored. Otherwise the sink stops, and
+// the connector resumes from the last committed position.
 func (k *Kafka) renewProducer(p *partition) {
 	b := p.head
 	if b.maybeWritten || b.renewed {
@@ -249,8 +252,8 @@ func (k *Kafka) checkDelivery(p *partition) {
 	}
 }
 
-// retryDelay returns the delay after consecutive failures. Its maximum is about how long the
-// sink takes to notice that Kafka is available again.
+// retryDelay returns the backoff after consecutive failures. The maximum is short, so that the
+// sink resumes quickly after a Kafka outage.
 func retryDelay(failures int) time.Duration {
 	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: 500 * time.Millisecond}
 	return backoff.Delay(failures)

@@ -12,8 +12,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// Peek reads a connector's last committed state without modifying anything or fencing the
-// owner. It retries until ctx is done or an error is fatal.
+// Peek reads a connector's last committed position from its state topic, without modifying
+// anything or fencing the running connector's producer. It retries until ctx is done or an
+// error is fatal.
 func Peek(ctx context.Context, c TxnConfig) (target.Peeked, error) {
 	c, err := c.withDefaults()
 	if err != nil {

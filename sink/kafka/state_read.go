@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	readStep  = 64 // number of trailing offsets to search first
+	readStep  = 64 // number of offsets to search first, from the topic's end
 	readBytes = 8 << 20
 )
 
@@ -27,8 +27,8 @@ const (
 	latest, earliest            = -1, -2
 )
 
-// errOpenTransaction means that another producer has an open transaction in the state topic,
-// which may hide a later state record.
+// errOpenTransaction means that another producer has an open transaction in the state topic. A
+// read_committed fetch stops there, so it could miss the latest position.
 var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; wait for it to time out or, if a broker was killed during the commit, run kafka-transactions --abort")
 
 // partitionReader reads partition 0 of a topic from its leader. The state topic has no other
@@ -45,9 +45,9 @@ type record struct {
 	key, value []byte
 }
 
-// lastState returns the last committed state record. It searches backwards in growing steps,
-// because control records, aborted transactions and compaction leftovers may follow that
-// record.
+// lastState returns the last committed record that holds the connector's position. It searches
+// the state topic backwards in growing steps, because transaction markers, aborted records and
+// offsets removed by compaction may follow that record.
 func (l *partitionReader) lastState(ctx context.Context) (target.StateRecord, bool, error) {
 	start, end, err := l.offsetRange(ctx)
 	if err != nil {
@@ -79,8 +79,8 @@ func (l *partitionReader) lastStateIn(ctx context.Context, start, end int64) (ta
 	return target.StateRecord{}, false, nil
 }
 
-// readTables returns all table versions in offset order. If a version appears twice, the later
-// record takes precedence.
+// readTables returns all table definitions in the state topic, in offset order. If a version
+// number appears twice, the later record takes precedence.
 func (l *partitionReader) readTables(ctx context.Context) ([]target.TableRecord, error) {
 	start, end, err := l.offsetRange(ctx)
 	if err != nil {
@@ -156,8 +156,8 @@ func (l *partitionReader) read(ctx context.Context, from, to int64, f func(recor
 // stateWait is the maximum wait time for Fetch requests on the state topic.
 const stateWait = 100 * time.Millisecond
 
-// fetch requests the records starting at offset from. If there are none, the broker blocks for
-// at most wait.
+// fetch requests the records starting at the given offset. If there are none, the broker waits
+// for new ones for at most the given duration.
 func (l *partitionReader) fetch(ctx context.Context, from int64, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
@@ -192,7 +192,7 @@ func readBatches(b []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTran
 	for {
 		h, rest, ok := cutBatch(b)
 		if !ok {
-			return next, nil // the last batch may be truncated
+			return next, nil // not an error: a Fetch response may end with a partial batch
 		}
 		if err := h.validate(); err != nil {
 			return next, err

@@ -19,23 +19,24 @@ import (
 // stateFormat is the version of the state record format. Later versions are rejected.
 const stateFormat = 1
 
-// stateKey is the key of state records; compaction keeps the last one.
+// stateKey is the Kafka key of the records that store the connector's position, so compaction
+// keeps only the latest position.
 const stateKey = "state"
 
 // ModeExactlyOnce is the StateRecord.Mode that a transactional sink writes.
 const ModeExactlyOnce = "exactly_once"
 
-// envelope is a stored state record with its checksum. marshalState builds it manually, because
-// encoding/json would scan Data a second time.
+// envelope is the JSON wrapper that stores a StateRecord with its checksum. marshalState builds
+// it by concatenation, because json.Marshal would needlessly parse Data again.
 type envelope struct {
 	CRC  string          `json:"crc"`
 	Data json.RawMessage `json:"data"`
 }
 
-// compressThreshold is the size from which an envelope is stored compressed. During a snapshot
-// the state lists every table, and with thousands of them could exceed max.message.bytes. A
-// compressed value starts with a varint length whose high bit is set at this size, so it cannot
-// be confused with the '{' of JSON.
+// compressThreshold is the size from which a state topic record is compressed. During a
+// snapshot the record lists every table, so it could otherwise exceed max.message.bytes. A
+// compressed value starts with a varint length whose high bit is set at this size, so a reader
+// can distinguish it from the '{' of JSON.
 const compressThreshold = 16 << 10
 
 // maxState limits the decompressed size of a state record.
@@ -80,7 +81,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 		return r, fmt.Errorf("state record: %w", err)
 	}
 	if format.V != stateFormat {
-		return r, fmt.Errorf("state record: format %d; this release reads %d: use the release that wrote it, or a later one", format.V, stateFormat)
+		return r, fmt.Errorf("state record: format %d is not supported; this cdcd release reads format %d: use the release that wrote it, or a later one", format.V, stateFormat)
 	}
 	if err := json.Unmarshal(e.Data, &r); err != nil {
 		return r, fmt.Errorf("state record: %w", err)
@@ -88,15 +89,15 @@ func parseState(value []byte) (target.StateRecord, error) {
 	return r, nil
 }
 
-// tableKey returns the record key for t. It includes a checksum, so that a version number that
-// was discarded and reused gets a different key.
+// tableKey returns the state topic key for the table definition t. It includes a checksum, so
+// that two definitions get different keys even if a version number is reused.
 func tableKey(t target.TableRecord) string {
 	return "table/" + strconv.FormatUint(uint64(t.Version), 10) + "/" + checksum(t.Data)
 }
 
 func compressTable(t target.TableRecord) []byte { return s2.EncodeBetter(nil, t.Data) }
 
-// maxTable limits the decompressed size of a table version.
+// maxTable limits the decompressed size of a table definition in the state topic.
 const maxTable = 16 << 20
 
 func parseTable(key string, value []byte) (target.TableRecord, error) {
@@ -141,10 +142,11 @@ func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	adopt := target.ResetCommand(c.Connector, "kafka")
 	switch {
 	case r.Cluster != c.Cluster:
-		return fmt.Errorf("%w: %s was written by cluster.name %q, and this is %q. Connector names must be unique per Kafka cluster: rename this connector or, if %q no longer exists, resume from its position with %s",
+		return fmt.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q. Connector names must be unique per Kafka cluster: "+
+			"rename this connector or, if %q no longer exists, resume from its position with %s",
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
 	case r.Kafka != kafkaID:
-		return fmt.Errorf("%w: %s was written in Kafka cluster %s, and this is %s: a copied state topic may not match the data topics. "+
+		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s: a copied state topic may not match the data topics. "+
 			"If all records up to its position were copied, resume from it with %s; otherwise use --to last for the position in the raft log, or --to now",
 			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, adopt)
 	}

@@ -17,8 +17,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// openStateTopic finds or creates the state topic, and rejects one whose settings could lose
-// the state. It runs before any other topic is used, so a failure has no side effects.
+// openStateTopic finds or creates the topic that stores the connector's position, and rejects
+// it if its settings would let Kafka delete the position. It runs before any other topic is
+// used, so a failure has no side effects.
 func (t *Transactional) openStateTopic(ctx context.Context) error {
 	return t.retryRequest(ctx, "state topic", Write, func(ctx context.Context) (bool, error) {
 		resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
@@ -51,8 +52,8 @@ func (t *Transactional) createStateTopic(ctx context.Context, controller int32) 
 	return t.k.createTopic(ctx, controller, r)
 }
 
-// annotateNameCollision explains an InvalidTopic error. State topic names are always legal, so
-// the cause must be a collision.
+// annotateNameCollision adds the cause to an InvalidTopic error. State topic names are always
+// legal, so the name must collide with an existing topic that differs only in '.' and '_'.
 func (t *Transactional) annotateNameCollision(err error) error {
 	if !errors.Is(err, kafkago.InvalidTopic) {
 		return err
@@ -64,7 +65,7 @@ func (t *Transactional) annotateNameCollision(err error) error {
 // registerStateTopic validates the state topic and adds it to the sink's topics.
 func (t *Transactional) registerStateTopic(ctx context.Context, m *kmsg.MetadataResponseTopic) error {
 	if n := len(m.Partitions); n > 1 {
-		return fmt.Errorf("%w: %s has %d partitions instead of one; if you do not need its position, delete it so that cdcd recreates it",
+		return fmt.Errorf("%w: %s has %d partitions instead of one; if you do not need the binlog position stored in the topic, delete it so that cdcd recreates it",
 			ErrStateTopic, t.stateTopic, n)
 	}
 	if err := t.checkSettings(ctx); err != nil {
@@ -85,8 +86,8 @@ func (t *Transactional) registerStateTopic(ctx context.Context, m *kmsg.Metadata
 	return nil
 }
 
-// stateSettings are required to keep the last state record indefinitely and readable. The
-// compression.type value is Kafka's default.
+// stateSettings lists the settings that the state topic needs so that the last position is kept
+// indefinitely and stays readable.
 var stateSettings = []struct{ name, value, reason string }{
 	{"cleanup.policy", "compact", "the last position must be kept however old it is"},
 	{"retention.ms", "-1", "nothing may be deleted by age if compaction is ever switched off"},
@@ -95,9 +96,9 @@ var stateSettings = []struct{ name, value, reason string }{
 
 const compressionType = "compression.type"
 
-// optionalStateSettings are settings that managed services may reject. Small segments save
-// space: each commit adds a record, and Kafka compacts only closed segments, which are 1 GiB by
-// default.
+// optionalStateSettings are state topic settings that are omitted if a managed Kafka service
+// rejects them. Small segments save space: each commit adds a record, and Kafka compacts only
+// closed segments, which are 1 GiB by default.
 var optionalStateSettings = []struct{ name, value string }{
 	{compressionType, "producer"},
 	{"segment.bytes", "104857600"},
@@ -214,14 +215,15 @@ func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 		g.k.fail(err)
 		return err
 	}
-	err = fmt.Errorf("%w: %s was deleted while in use, and its position is lost. The raft log has every commit unless cdcd is killed now: stop it gracefully, and resume with %s",
+	err = fmt.Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position. "+
+		"Do not kill cdcd: stop it gracefully, so that the raft log has the latest position, and resume with %s",
 		ErrStateTopic, g.stateTopic, target.ResetCommand(g.connector, "last"))
 	g.k.fail(err)
 	return err
 }
 
-// writeState queues the new table versions and the state record for an interval that was just
-// closed.
+// writeState queues the last records of a Kafka transaction: any new table definitions and the
+// connector's position. Both go to the state topic.
 func (g *txnBatcher) writeState(in *interval) {
 	b := g.stateBatch()
 	for _, t := range g.tables {
@@ -237,8 +239,9 @@ func (g *txnBatcher) writeState(in *interval) {
 	g.pushState(in, b)
 }
 
-// maxStateBatch is the size at which a new batch of table versions is started. The initial
-// schema load can produce thousands of versions, each smaller than the topic's limit.
+// maxStateBatch is the size at which a new batch of table definitions is started. The initial
+// schema load can produce thousands of definitions, which in one batch could exceed the state
+// topic's max.message.bytes.
 const maxStateBatch = 256 << 10
 
 func (g *txnBatcher) stateBatch() *batch {
@@ -256,7 +259,7 @@ func (b *batch) addPlain(key, value []byte) {
 	b.add(slices.Concat(key, value), &r)
 }
 
-// stateRecord returns the state record for s in the current session.
+// stateRecord builds the record that stores the source position s in the state topic.
 func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 	return target.StateRecord{
 		Format: stateFormat, State: s, Session: t.session,
@@ -267,7 +270,7 @@ func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 func (t *Transactional) encodeState(s event.State) (key, value []byte) {
 	value, err := marshalState(t.stateRecord(s))
 	if err != nil {
-		t.k.fail(fmt.Errorf("sink: state record: %w", err)) // the position cannot be encoded
+		t.k.fail(fmt.Errorf("sink: state record: %w", err))
 	}
 	return []byte(stateKey), value
 }

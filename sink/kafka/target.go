@@ -15,7 +15,7 @@ type Target struct {
 	TxnConfig
 	AtLeastOnce bool      // write without transactions
 	Fallback    bool      // write without transactions if the brokers are too old for them
-	Clusters    *Clusters // keeps discovered brokers for later sessions; may be nil
+	Clusters    *Clusters // caches broker addresses across connector restarts; may be nil
 }
 
 var _ target.Transactional = (*Transactional)(nil)
@@ -23,7 +23,8 @@ var _ target.Transactional = (*Transactional)(nil)
 // Name returns "kafka".
 func (Target) Name() string { return "kafka" }
 
-// Open returns a [Transactional] or a [Kafka].
+// Open opens a [Transactional] sink for exactly-once delivery, or a [Kafka] sink for
+// at-least-once delivery.
 func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	if t.Clusters != nil {
 		t.Seen = t.Clusters.brokersFor(t.Brokers)
@@ -41,7 +42,7 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 		if !t.Fallback || !errors.Is(err, ErrTooOld) {
 			return nil, err
 		}
-		t.Logger.Warn("delivery is at least once, since exactly.once.support is only requested", zap.String("connector", t.Connector), zap.Error(err))
+		t.Logger.Warn("delivery is at least once, since exactly.once.support is only requested and the brokers are too old for exactly-once delivery", zap.String("connector", t.Connector), zap.Error(err))
 	}
 	k, err := Open(ctx, t.Config)
 	if err != nil {
@@ -50,10 +51,10 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 	return k, nil
 }
 
-// Examine calls [Examine].
+// Examine checks the brokers, ACLs and topics that the connector needs. See [Examine].
 func (t Target) Examine(ctx context.Context, n target.Needs) target.Report {
 	return Examine(ctx, t.TxnConfig, n)
 }
 
-// Peek calls [Peek].
+// Peek reads the connector's last committed position from its state topic. See [Peek].
 func (t Target) Peek(ctx context.Context) (target.Peeked, error) { return Peek(ctx, t.TxnConfig) }

@@ -164,7 +164,7 @@ func TestParseProperties_RefusesLogins(t *testing.T) {
 	f(tokenURL+": is not set", "sasl.mechanism", "OAUTHBEARER")
 	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "https://me:s3cret@id.example/token")
 	f(tokenURL+": want https://host/path", "sasl.mechanism", "OAUTHBEARER", tokenURL, "id.example/token")
-	f(`OAUTHBEARER needs … required clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
+	f(`OAUTHBEARER needs client credentials; add the options clientId="…"`, "sasl.mechanism", "OAUTHBEARER", tokenURL, url, tokenSecret, "s3cret")
 	f("kafka.sasl.jaas.config: ssl.truststore.location: open /none", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, jaasConfig, `x required clientId="a" clientSecret="s3cret" ssl.truststore.location="/none";`)
 	f("awsRoleArn is not supported", "sasl.mechanism", "AWS_MSK_IAM", jaasConfig, `x required awsRoleArn="arn:1";`)
 	f("Java class com.example.Mine is not supported", "sasl.mechanism", "OAUTHBEARER", tokenURL, url, "sasl.login.callback.handler.class", "com.example.Mine")

@@ -21,16 +21,19 @@ const defaultLimit = 1<<20 + 12
 
 // topic holds a topic's partitions and size limit. Fields are guarded by Kafka.mu.
 type topic struct {
-	name           string
-	id             [16]byte // the topic ID; zero if unknown
-	limit          int      // the topic's max.message.bytes
-	batchReduction int      // bytes subtracted from Config.BatchSize after Kafka rejected a batch
+	name  string
+	id    [16]byte // the topic ID; zero if unknown
+	limit int      // the topic's max.message.bytes
+	// batchReduction is subtracted from Config.BatchSize for this topic. It grows when Kafka
+	// rejects a batch as too large.
+	batchReduction int
 	partitions     []*partition
-	missing        missingTimer // runs while brokers report the topic or some partitions as missing
+	missing        missingTimer // how long brokers have reported the topic or a partition missing
 	span           writeSpan
 }
 
-// topicFor returns the topic for ref. It releases the lock while it looks up a new topic.
+// topicFor returns the cached metadata of the topic that ref names. It releases k.mu while it
+// looks up a new topic.
 func (k *Kafka) topicFor(ctx context.Context, ref *format.Topic) (*topic, error) {
 	if ref == k.lastRef {
 		return k.last, nil
@@ -77,7 +80,7 @@ func (k *Kafka) lookupTopic(ctx context.Context, name string) (*topic, error) {
 }
 
 // lookupTopicOnce is one attempt of lookupTopic. After creating the topic it returns
-// LeaderNotAvailable, because other brokers may not know the topic yet.
+// LeaderNotAvailable, so that the caller retries until the brokers know the new topic.
 func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error) {
 	resp, err := k.client.fetchMetadata(ctx, []string{name})
 	if err != nil {
@@ -162,7 +165,7 @@ func (k *Kafka) createTopic(ctx context.Context, controller int32, t kmsg.Create
 	return kafkago.LeaderNotAvailable
 }
 
-// sendCreateTopics returns one result per topic.
+// sendCreateTopics sends one CreateTopics request and returns one result per topic.
 func (k *Kafka) sendCreateTopics(ctx context.Context, controller int32, topics ...kmsg.CreateTopicsRequestTopic) ([]kmsg.CreateTopicsResponseTopic, error) {
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.SetVersion(4) // v4 accepts -1 for the broker's defaults (KIP-464)

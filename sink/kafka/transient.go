@@ -13,14 +13,14 @@ const (
 	// coordinatorGracePeriod is longer, because a new Kafka cluster creates and loads its
 	// transaction log at the first request.
 	coordinatorGracePeriod = 5 * time.Second
-	// maxStreakGap is the longest pause between two failures of one streak. It is well above the
-	// maximum retry delay.
+	// maxStreakGap is the longest time between two failures that still count as consecutive. It
+	// is well above the maximum retry delay, so failed retries always count.
 	maxStreakGap = 2 * time.Second
 )
 
 // isTransient reports whether f is a retryable broker error that usually clears quickly, as
-// after the creation of a topic. ACL and size errors need an operator's attention, and a request
-// that timed out has already been failing for seconds.
+// after the creation of a topic, and so need not be logged at once. It excludes ACL and size
+// errors, which need an operator, and timeouts, which have already lasted seconds.
 func (f Failure) isTransient() bool {
 	if Unauthorized(f.Err) || tooLarge(f.Err) || errors.Is(f.Err, kafkago.RequestTimedOut) {
 		return false
@@ -44,7 +44,8 @@ type streakKey struct {
 	partition int32
 }
 
-// extend adds f to its streak and returns the streak's duration.
+// extend records the failure f, and returns how long the same operation has been failing on the
+// same partition.
 func (s failureStreaks) extend(f Failure, now time.Time) time.Duration {
 	key := streakKey{f.Op, f.Topic, f.Partition}
 	streak := s[key]

@@ -21,26 +21,28 @@ type TxnConfig struct {
 	Connector string
 	Cluster   string // cluster.name, the same for all nodes of the cdcd cluster
 
-	// Timeout is transaction.timeout.ms, the time for which a crashed owner's open transaction
+	// Timeout is transaction.timeout.ms, the time for which a crashed node's open transaction
 	// can block consumers. The default is 60 s. The sink limits a transaction to 80% of it.
 	Timeout time.Duration
-	// A Kafka transaction that exceeds Age or Size ends at the next boundary. The defaults are
-	// 200 ms and 64 MiB. A transaction larger than half of BufferBytes is streamed before it is
-	// complete.
+	// A Kafka transaction that exceeds Age or Size is committed when the current source
+	// transaction ends. The defaults are 200 ms and 64 MiB. If a transaction is larger than
+	// half of BufferBytes, sending starts before it is complete.
 	Age  time.Duration
 	Size int64
-	// Split lets Offer split a source transaction that would exceed Timeout. Otherwise the sink
-	// fails with ErrOversize.
+	// Split allows a source transaction that would exceed Timeout to be written as several
+	// Kafka transactions; see [Transactional.Offer]. Otherwise the sink fails with ErrOversize.
 	Split bool
 	// Quiet is the interval between commits that only advance the position and contain no
 	// records. The default is 5 s.
 	Quiet time.Duration
-	// Classic forces the original transaction protocol (KIP-98) and skips the version check. It
-	// is for Kafka-compatible brokers that have their own protection against late writes.
+	// Classic forces the original transaction protocol (KIP-98) and skips the check for Kafka
+	// 3.6 or later. It is for Kafka-compatible brokers that have their own way to reject a
+	// Produce request that arrives after its transaction has ended.
 	Classic bool
 }
 
-// TransactionalID returns the connector's transactional.id, which one owner holds at a time.
+// TransactionalID returns the connector's transactional.id. It is the same on every node, so a
+// node that takes over the connector fences the previous one.
 func (c TxnConfig) TransactionalID() string { return "cdcd-" + c.Cluster + "-" + c.Connector }
 
 func (c TxnConfig) withDefaults() (TxnConfig, error) {
@@ -65,7 +67,7 @@ var (
 	// ErrOversize means that a source transaction cannot be written within the Kafka
 	// transaction timeout.
 	ErrOversize = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to let consumers see such transactions in parts")
-	errPaused   = errors.New("the remaining rows did not arrive within the Kafka transaction timeout")
+	errPaused   = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout")
 	// ErrAborted is returned by calls after Abort.
 	ErrAborted = errors.New("sink: aborted")
 	// ErrUnfinished is returned by Flush if the records to flush share a Kafka transaction with
@@ -73,7 +75,7 @@ var (
 	ErrUnfinished = errors.New("sink: cannot commit a Kafka transaction that contains an incomplete source transaction")
 )
 
-// Transactional writes records and the following position in Kafka transactions, so that
+// Transactional writes records and their binlog position in the same Kafka transaction, so that
 // consumers with isolation.level=read_committed see each source transaction atomically and
 // exactly once. Call Takeover once, then use it like [Kafka]. Any error stops the sink. After a
 // *ResolveError, open a new sink and call Takeover again.
@@ -82,14 +84,16 @@ type Transactional struct {
 	batcher     *txnBatcher
 	cfg         TxnConfig
 	protocol    txnProtocol
-	markerWait  markerWait // owned by the committer
+	markerWait  markerWait // accessed only by the Transactional.run goroutine
 	coordinator coordinatorCache
 	id          string
 	kafkaID     string
 	session     uint64
 
-	stateTopic   string
-	open         bool // a transaction may be open; owned by the committer, then by shutdown
+	stateTopic string
+	// open is true if a Kafka transaction may be open. It needs no lock, because shutdown
+	// accesses it only after Transactional.run has returned.
+	open         bool
 	shutdownOnce sync.Once
 	shutdownErr  error
 }
@@ -145,15 +149,15 @@ func (t *Transactional) connect(ctx context.Context) error {
 // Append is like [Kafka.Append]. The records belong to the transaction of the next Commit.
 func (t *Transactional) Append(ctx context.Context, b *format.Batch) error { return t.k.Append(ctx, b) }
 
-// Commit marks the end of a source transaction, without blocking. OnCommit receives s, or a
-// later state, once all earlier records are committed in Kafka. The sink numbers Kafka
-// transactions itself and ignores s.N.
+// Commit marks the end of a source transaction at position s, without blocking. OnCommit
+// receives s, or a later position, once all earlier records are committed in Kafka. The sink
+// numbers Kafka transactions itself and ignores s.N.
 func (t *Transactional) Commit(_ context.Context, s event.State) error {
 	return t.addBoundary(s, false)
 }
 
-// CommitWithNext is like Commit, but signals that another commit follows soon, as in a backlog.
-// The Kafka transaction waits for it for up to TxnConfig.Age.
+// CommitWithNext is like Commit, but signals that another source transaction follows soon. The
+// sink waits up to TxnConfig.Age so that both can share one Kafka transaction.
 func (t *Transactional) CommitWithNext(_ context.Context, s event.State) error {
 	return t.addBoundary(s, true)
 }
@@ -169,16 +173,17 @@ func (t *Transactional) addBoundary(s event.State, more bool) error {
 // Wait blocks until the sink stops and returns the cause. It returns nil if ctx is done first.
 func (t *Transactional) Wait(ctx context.Context) error { return t.k.Wait(ctx) }
 
-// PutTables adds table versions to the transaction of the next Commit.
+// PutTables queues table definitions for the state topic. They are written in the Kafka
+// transaction of the next Commit.
 func (t *Transactional) PutTables(tables []target.TableRecord) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
 	t.batcher.tables = append(t.batcher.tables, tables...)
 }
 
-// Offer proposes to split the current source transaction after the appended records, with s as
-// the state to resume from. It reports whether it split, which it does only to avoid the Kafka
-// transaction timeout.
+// Offer lets the sink commit the records appended so far, in the middle of a source
+// transaction, with s as the position to resume from. The sink does so only to avoid the Kafka
+// transaction timeout. Offer reports whether it did.
 func (t *Transactional) Offer(s event.State) bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
@@ -193,9 +198,9 @@ func (t *Transactional) Offer(s event.State) bool {
 	return true
 }
 
-// Flush waits until all earlier boundaries are committed in Kafka and passed to OnCommit. It
-// returns ErrUnfinished if that requires more records, which happens under load if the source
-// stops in the middle of a transaction.
+// Flush waits until all earlier Commit calls are committed in Kafka and reported to OnCommit.
+// It returns ErrUnfinished if their Kafka transaction also contains the start of an incomplete
+// source transaction, which can happen under load.
 func (t *Transactional) Flush(ctx context.Context) error {
 	k, g := t.k, t.batcher
 	k.mu.Lock()
@@ -225,13 +230,13 @@ func (t *Transactional) Abort(ctx context.Context) error { return t.shutdown(ctx
 // closeTimeout limits how long Close waits for Kafka.
 const closeTimeout = time.Second
 
-// Close is like Abort with a short timeout. The next owner writes the uncommitted records
-// again.
+// Close is like Abort with a short timeout. The uncommitted records are written again when the
+// connector next starts.
 func (t *Transactional) Close() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.k.ctx), closeTimeout)
 	defer cancel()
 	if err := t.shutdown(ctx, ErrClosed); err != nil {
-		t.k.log.Info("could not abort the open transaction; the next owner will abort it", zap.Error(err))
+		t.k.log.Info("could not abort the open transaction; Kafka aborts it when the connector next starts or the transaction times out", zap.Error(err))
 	}
 	return nil
 }

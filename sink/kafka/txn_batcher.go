@@ -9,9 +9,10 @@ import (
 	"cdcd/sink/target"
 )
 
-// txnBatcher groups records into Kafka transactions, one per ledger interval. The first
-// interval is being sent, later closed ones wait for it, and the last one receives new records.
-// An interval is closed only at a boundary. Fields are guarded by Kafka.mu.
+// txnBatcher groups records into Kafka transactions, each represented by an [interval]. The
+// oldest transaction is being sent, later ones wait for it, and the newest receives new
+// records. A Kafka transaction ends only where Commit was called or Offer was accepted. Fields
+// are guarded by Kafka.mu.
 type txnBatcher struct {
 	k          *Kafka
 	limits     limits
@@ -19,27 +20,30 @@ type txnBatcher struct {
 	connector  string
 	encode     func(event.State) (key, value []byte)
 
-	active *interval    // the interval whose batches may be sent, or nil
-	state  *event.State // the state at the open interval's last boundary, or nil
-	since  time.Time    // time of the open interval's first boundary
-	more   bool         // another boundary is about to follow the last one
+	active *interval // the Kafka transaction that is being sent, or nil
+	// state is the source position of the last Commit call in the newest Kafka transaction, or
+	// nil if there is no such call yet.
+	state  *event.State
+	since  time.Time // time of the first Commit call in the newest Kafka transaction
+	more   bool      // another Commit call is expected soon
 	tables []target.TableRecord
-	n      uint64 // commit number of the last closed interval
+	n      uint64 // sequence number of the last fully assembled Kafka transaction
 
 	committed    time.Time     // time of the last commit
-	durable      uint64        // number of committed boundaries
+	durable      uint64        // number of Commit calls that are committed in Kafka
 	flushWaiters int           // number of blocked Flush calls
-	progress     chan struct{} // closed when durable increases; nil if there are no waiters
+	progress     chan struct{} // closed at the next Kafka commit; nil if no Flush call waits
 }
 
 // limits holds the transaction thresholds derived from TxnConfig.
 type limits struct {
 	age, quiet time.Duration
 	bytes      int64
-	stream     int64 // an interval with more bytes is sent before it is complete
+	stream     int64 // size above which a transaction is sent before it is complete
 }
 
-// canExtend reports whether the open interval's records may be added to b.
+// canExtend reports whether new records may be added to b. A batch must not span two Kafka
+// transactions.
 func (k *Kafka) canExtend(b *batch) bool {
 	return k.batcher == nil || b.interval == k.ledger.openInterval()
 }
@@ -50,9 +54,9 @@ func (k *Kafka) canSend(p *partition) bool {
 	return g == nil || g.active != nil && p.firstBatch().interval == g.active && p.joined == g.active
 }
 
-// isVerified reports whether p's leader has verified that p is in the active transaction. Until
-// then the leader checks with the coordinator, and rejects one of two concurrent requests
-// (Kafka's AddPartitionsToTxnManager).
+// isVerified reports whether p's leader has already accepted a batch for p in the current
+// transaction. Until then the leader verifies each request with the transaction coordinator,
+// and rejects one of two concurrent requests (Kafka's AddPartitionsToTxnManager).
 func (k *Kafka) isVerified(p *partition) bool {
 	return k.batcher == nil || k.canSend(p) && p.written == k.batcher.active
 }
@@ -65,7 +69,7 @@ func (k *Kafka) produceStep() Step {
 	return WriteTxn
 }
 
-// trackPartition records that the interval contains a batch for p.
+// trackPartition adds p to the list of partitions that the given Kafka transaction writes to.
 func (g *txnBatcher) trackPartition(in *interval, p *partition) {
 	if p.involved == in {
 		return
@@ -77,9 +81,10 @@ func (g *txnBatcher) trackPartition(in *interval, p *partition) {
 	}
 }
 
-// addBoundary records the end of a source transaction. It closes the open interval if that has
-// reached the size limit, or is active and has reached the age limit. The age of a waiting
-// interval is ignored, because a backlog is cheaper to commit in one transaction.
+// addBoundary records the end of a source transaction. It also ends the newest Kafka
+// transaction if that has reached the size limit, or is being sent and has reached the age
+// limit. The age limit does not apply before sending starts, because a backlog is cheaper to
+// commit in one transaction.
 func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	l := &g.k.ledger
 	if g.state == nil {
@@ -94,7 +99,8 @@ func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	wakeUp(g.k.wakeCommit)
 }
 
-// minCommitBytes is the size from which a transaction no longer waits for more of a backlog.
+// minCommitBytes is the size from which a Kafka transaction is sent at once, even if more
+// source transactions are about to follow.
 const minCommitBytes = 2 << 20
 
 // nextTransactionDelay returns the time until the next transaction is due: zero or less if it
@@ -106,7 +112,7 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 	case in.closed:
 		return 0
 	case in.bytes > g.limits.stream, in.records && g.k.space != nil:
-		return 0 // too large to buffer, so start streaming
+		return 0 // too large to buffer, so send it before it is complete
 	case g.state == nil:
 		return idleWait
 	case in.bytes > l.tail && g.more && g.flushWaiters == 0 && in.bytes < minCommitBytes:
@@ -117,9 +123,9 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 	return g.committed.Add(g.limits.quiet).Sub(now)
 }
 
-// activateNext makes the first interval, which must be due, the active one. A small interval is
-// closed at its last boundary. A large one stays open and grows while it is sent, because each
-// commit costs Kafka and cdcd about 10 ms of CPU time regardless of its size.
+// activateNext selects the oldest pending Kafka transaction for sending. A small one ends with
+// its last complete source transaction. A large one keeps accepting records while it is sent,
+// because each commit costs Kafka and cdcd about 10 ms of CPU time regardless of its size.
 func (g *txnBatcher) activateNext() *interval {
 	in := g.k.ledger.intervals[0]
 	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 {
@@ -129,30 +135,32 @@ func (g *txnBatcher) activateNext() *interval {
 	return in
 }
 
-// closeIfDrained closes the active interval if it is fully acknowledged and ends at a boundary,
-// which means that the source has no more records ready.
+// closeIfDrained ends the Kafka transaction that is being sent if all its records are
+// acknowledged and no source transaction is in progress. The source then has no more records
+// ready, so there is no reason to wait.
 func (g *txnBatcher) closeIfDrained() {
 	if in := g.active; !in.closed && in.pending == 0 && g.state != nil && g.k.ledger.tail == 0 {
 		g.closeAtBoundary()
 	}
 }
 
-// hasPartialTransaction reports whether the active interval cannot be committed until the
-// current source transaction ends.
+// hasPartialTransaction reports whether the Kafka transaction that is being sent cannot be
+// committed until the current source transaction ends.
 func (g *txnBatcher) hasPartialTransaction() bool {
 	return g.active != nil && !g.active.closed && g.state != nil && g.k.ledger.tail > 0
 }
 
-// isStreaming reports whether the active interval is waiting for the end of a large source
-// transaction, and not just for acknowledgements.
+// isStreaming reports whether the Kafka transaction that is being sent is waiting for the end
+// of a large source transaction, and not just for acknowledgements.
 func (g *txnBatcher) isStreaming() bool {
 	in := g.active
 	return in != nil && !in.closed && (g.state == nil || g.k.ledger.tail > g.limits.stream)
 }
 
-// shouldSplit reports whether the streamed source transaction must be split now for its
-// buffered records to be sent within limit, at the throughput so far. It returns false during
-// the first half of limit, while the estimate is unreliable.
+// shouldSplit reports whether a large source transaction must be split now for the Kafka
+// transaction to finish within the time limit. It estimates the time to send the buffered
+// records from the throughput so far. It returns false until half of the limit has elapsed,
+// because an earlier estimate is unreliable.
 func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	if !g.isStreaming() {
 		return false
@@ -163,8 +171,8 @@ func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
 }
 
-// closeAtBoundary closes the open interval at its last boundary and queues that boundary's
-// state record.
+// closeAtBoundary ends the newest Kafka transaction at the last Commit call, and queues that
+// call's position for the state topic. Later records move to the next transaction.
 func (g *txnBatcher) closeAtBoundary() {
 	l := &g.k.ledger
 	in := l.openInterval()
@@ -186,7 +194,8 @@ func (g *txnBatcher) closeAtBoundary() {
 	g.state = nil
 }
 
-// moveTail moves p's records after the last boundary to the next interval.
+// moveTail moves the records appended to p since the last Commit call to the next Kafka
+// transaction.
 func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 	at, last := len(p.queue), g.k.ledger.boundaries
 	for at > 0 && p.queue[at-1].interval == in && p.queue[at-1].followsBoundary(last) {
@@ -209,21 +218,21 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 	}
 }
 
-// markBoundary saves the batch's size at a boundary. It must be called before adding each
-// record.
+// markBoundary saves b's current size if Commit has been called since its previous record, so
+// that b can later be split there. It must be called before adding each record.
 func (b *batch) markBoundary(boundary uint64) {
 	if b.boundary != boundary || b.records == 0 {
 		b.boundary, b.markLen, b.markRecords = boundary, len(b.buf), b.records
 	}
 }
 
-// followsBoundary reports whether all of b is after the last boundary.
+// followsBoundary reports whether all records of b were appended after the last Commit call.
 func (b *batch) followsBoundary(last uint64) bool { return b.boundary == last && b.markRecords == 0 }
 
-// spansBoundary reports whether b has records on both sides of the last boundary.
+// spansBoundary reports whether b has records from both before and after the last Commit call.
 func (b *batch) spansBoundary(last uint64) bool { return b.boundary == last && b.markRecords > 0 }
 
-// splitAtBoundary moves the records after the marked boundary into a new batch.
+// splitAtBoundary moves the records appended since the last Commit call into a new batch.
 func (b *batch) splitAtBoundary(bufs *buffers) *batch {
 	from := b.buf[b.markLen:]
 	rest := &batch{buf: bufs.get(headerSize + len(from))[:headerSize], opened: b.opened, base: b.base, latest: b.latest}
@@ -235,7 +244,8 @@ func (b *batch) splitAtBoundary(bufs *buffers) *batch {
 	return rest
 }
 
-// moveRecord appends the first encoded record in from to b, and returns the remaining records.
+// moveRecord appends the first of the given encoded records to b, and returns the remaining
+// ones.
 func (b *batch) moveRecord(from []byte) (rest []byte) {
 	size, n := binary.Varint(from)
 	record := from[n : n+int(size)]
@@ -245,7 +255,8 @@ func (b *batch) moveRecord(from []byte) (rest []byte) {
 	return from[n+int(size):]
 }
 
-// addFramed appends an encoded record, inserting its new offset delta between head and tail.
+// addFramed appends an encoded record with a new offset delta. head and tail are the record's
+// bytes before and after that field.
 func (b *batch) addFramed(head, tail []byte) {
 	b.buf = binary.AppendVarint(b.buf, int64(len(head)+varintLen(b.records)+len(tail)))
 	b.buf = append(b.buf, head...)
@@ -254,7 +265,8 @@ func (b *batch) addFramed(head, tail []byte) {
 	b.records++
 }
 
-// markCommitted records that the interval's transaction is committed, and wakes Flush.
+// markCommitted records that the given Kafka transaction is committed, and wakes blocked Flush
+// calls.
 func (g *txnBatcher) markCommitted(in *interval, now time.Time) {
 	g.active, g.committed, g.durable = nil, now, in.upto
 	if g.progress != nil {

@@ -23,7 +23,8 @@ func (e *TxnError) Error() string {
 
 func (e *TxnError) Unwrap() error { return e.Err }
 
-// As exposes a broker error as a [target.Error], without hiding the error code in Err.
+// As lets errors.As treat a broker error as a retryable [target.Error], while e.Err remains the
+// plain Kafka error.
 func (e *TxnError) As(to any) bool { return errors.As(markRetryable(e.Err), to) }
 
 // coordinatorCache caches the transaction coordinator's broker ID until an error invalidates
@@ -31,7 +32,7 @@ func (e *TxnError) As(to any) bool { return errors.As(markRetryable(e.Err), to) 
 type coordinatorCache struct {
 	client *client
 	id     string
-	broker int32 // anyBroker while not known
+	broker int32 // the coordinator's broker ID, or anyBroker if unknown
 
 	unavailable time.Time // when the coordinator became unavailable; zero if it is available
 }
@@ -82,8 +83,8 @@ func (c *coordinatorCache) annotateUnavailable(err error, now time.Time) error {
 	return fmt.Errorf("%w: Kafka cannot create or load the topic __transaction_state; check that the broker count is at least transaction.state.log.replication.factor (default 3), and see the broker log for the cause", err)
 }
 
-// initProducer makes one attempt to acquire the transactional ID. Kafka aborts the previous
-// owner's uncommitted transaction and rejects its later requests.
+// initProducer sends one InitProducerID request for the transactional ID. Kafka then aborts the
+// previous producer's uncommitted transaction and rejects its later requests.
 func (t *Transactional) initProducer(ctx context.Context) (producer, bool, error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.SetVersion(t.k.client.supportedVersion(kmsg.InitProducerID, 4))

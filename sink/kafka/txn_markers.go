@@ -10,32 +10,33 @@ import (
 	"cdcd/retry"
 )
 
-// markerWait controls how the committer waits for a transaction's commit markers. EndTxn
-// returns before they are written, and the broker delays an early request by 20 ms
-// (transaction.version 2) or rejects it (version 1). A fixed pause would usually be too long
-// and sometimes too short, so the committer polls the coordinator, starting when the markers
-// are likely to be written.
+// markerWait controls how the sink waits for a transaction's commit markers before it starts
+// the next transaction. EndTxn returns before the markers are written, and until then the
+// broker delays new writes by 20 ms (transaction.version 2) or rejects them (version 1). A
+// fixed pause would usually be too long and sometimes too short, so the sink polls the
+// coordinator, starting when the markers are likely to be written.
 type markerWait struct {
-	delay           time.Duration // delay before the first poll
+	delay           time.Duration // time from a commit to the first DescribeTransactions poll
 	pollingDisabled bool          // the coordinator rejects DescribeTransactions
 }
 
 const (
 	initialPollDelay = 500 * time.Microsecond
-	minPollDelayStep = 50 * time.Microsecond // the smallest increase of the delay
+	minPollDelayStep = 50 * time.Microsecond // the smallest step by which markerWait.delay grows
 	maxPollDelay     = 5 * time.Millisecond
-	// fallbackPause is the fixed wait that is used if polling fails.
+	// fallbackPause is how long to wait for commit markers if the coordinator cannot be polled.
 	fallbackPause = 2 * time.Millisecond
-	// immediatePolls is the number of polls repeated without a pause, because even the shortest
-	// sleep takes a millisecond.
+	// immediatePolls is how many times the coordinator is polled for commit markers without a
+	// pause in between, because even the shortest sleep takes a millisecond.
 	immediatePolls = 4
-	// maxMarkerWait limits the wait. The next transaction then starts anyway, and retries its
-	// errors as usual.
+	// maxMarkerWait limits the wait for commit markers. The next transaction then starts
+	// anyway, and retries any requests that the broker rejects.
 	maxMarkerWait = time.Second
 )
 
-// adjustDelay adapts the delay to the first poll's result, so that about one first poll in five
-// is too early.
+// adjustDelay tunes the time between a commit and the first poll for its commit markers. The
+// delay shrinks if that poll found the markers written and grows otherwise, so that about one
+// first poll in five is too early.
 func (s *markerWait) adjustDelay(complete bool) {
 	if complete {
 		s.delay -= s.delay / 32
@@ -71,8 +72,9 @@ func (t *Transactional) awaitMarkers() {
 	}
 }
 
-// handlePollError falls back to a fixed pause. Polling resumes with the next transaction,
-// unless the error is fatal, such as a missing ACL.
+// handlePollError waits a fixed time for the commit markers after a DescribeTransactions
+// request failed. Polling resumes with the next transaction, unless the error is fatal, such as
+// a missing ACL.
 func (t *Transactional) handlePollError(ctx context.Context, err error) {
 	class := Classify(Coordinate, err)
 	t.markerWait.pollingDisabled = class == Fatal

@@ -49,25 +49,26 @@ func parseCapabilities(resp *kmsg.ApiVersionsResponse) capabilities {
 	return a
 }
 
-// Either of these versions identifies Kafka 3.6 or later, which rejects a delayed Produce
-// request for a finished transaction instead of leaving a hanging transaction (KIP-890).
-// Brokers verify this with AddPartitionsToTxn v4, which future releases may hide from clients
+// AddPartitionsToTxn v4 or metadata.version 12 identifies Kafka 3.6 or later, which rejects a
+// delayed Produce request for a finished transaction instead of leaving a hanging transaction
+// (KIP-890). Either is sufficient, because future releases may stop advertising v4 to clients
 // (KAFKA-15757).
 const (
 	verifyingRequest  = 4
 	verifyingMetadata = 12 // metadata.version 3.6-IV0
 )
 
-// selectProtocol chooses by the finalized feature transaction.version. API versions are not
-// enough: a cluster at version 1 accepts version 2 requests without providing their guarantees.
+// selectProtocol chooses the transaction protocol from the cluster's transaction.version
+// feature. API versions are not enough: a cluster at transaction.version 1 accepts version 2
+// requests without providing their guarantees.
 func (a capabilities) selectProtocol(classic bool) (txnProtocol, error) {
 	join, metadata := a.versions[kmsg.AddPartitionsToTxn.Int16()], a.features["metadata.version"]
 	switch {
 	case classic:
 		return protocolV1{}, nil
 	case join < verifyingRequest && metadata < verifyingMetadata:
-		return nil, fmt.Errorf("%w: the highest AddPartitionsToTxn version is %d, not %d, and the feature metadata.version is %d, not %d; "+
-			"upgrade Kafka, set cdcd.transaction.protocol=classic for brokers that are not Kafka, or set exactly.once.support=disabled",
+		return nil, fmt.Errorf("%w: the highest AddPartitionsToTxn version is %d (need %d), and the feature metadata.version is %d (need %d); "+
+			"upgrade Kafka, set cdcd.transaction.protocol=classic for brokers that are not Apache Kafka, or set exactly.once.support=disabled",
 			ErrTooOld, join, verifyingRequest, metadata, verifyingMetadata)
 	case a.features["transaction.version"] >= 2:
 		return protocolV2{}, nil
@@ -95,8 +96,8 @@ func (protocolV2) endTransaction(ctx context.Context, t *Transactional, owner pr
 	return next, err
 }
 
-// protocolV1 implements KIP-98. The client registers each partition with the coordinator, and
-// the epoch changes only on takeover.
+// protocolV1 implements the transactions of KIP-98. The client registers each partition with
+// the coordinator, and the producer epoch changes only with InitProducerID.
 type protocolV1 struct{}
 
 func (protocolV1) produceFormat(id string) wireFormat {
@@ -138,7 +139,8 @@ func groupByTopic(ps []*partition) []kmsg.AddPartitionsToTxnRequestTopic {
 	return topics
 }
 
-// codeNotAttempted is OPERATION_NOT_ATTEMPTED: another partition was at fault.
+// codeNotAttempted is OPERATION_NOT_ATTEMPTED: the broker skipped this partition because
+// another one in the request failed.
 const codeNotAttempted = 55
 
 // mostSevereError returns the error with the highest Class in resp, ignoring

@@ -40,8 +40,8 @@ func (t *Transactional) awaitTransaction() *interval {
 	return nil
 }
 
-// pollTransaction activates and returns the next interval if it is due. Otherwise it returns
-// how long to wait.
+// pollTransaction returns the next Kafka transaction and marks it as active, if it is time to
+// send it. Otherwise it returns how long to wait.
 func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
@@ -51,8 +51,8 @@ func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration
 	return t.batcher.activateNext(), 0
 }
 
-// writeTransaction adds partitions to the transaction as they receive records, and commits once
-// the interval is closed and fully acknowledged.
+// writeTransaction adds partitions to the Kafka transaction as they receive records, and
+// commits it once its last record has been appended and all records are acknowledged.
 func (t *Transactional) writeTransaction(in *interval) error {
 	limit := time.NewTimer(t.streamTimeout())
 	defer limit.Stop()
@@ -76,8 +76,9 @@ func (t *Transactional) writeTransaction(in *interval) error {
 	}
 }
 
-// timeoutError returns the error for a source transaction that is still incomplete at the time
-// limit. If splitting is enabled, the cause must be a stalled source, so the error is
+// timeoutError returns the error for a source transaction that is still incomplete shortly
+// before the Kafka transaction timeout. With TxnConfig.Split, a transaction that is merely
+// large would have been split by then, so the source must have stalled and the error is
 // retryable.
 func (t *Transactional) timeoutError() error {
 	if t.cfg.Split {
@@ -86,8 +87,9 @@ func (t *Transactional) timeoutError() error {
 	return ErrOversize
 }
 
-// streamTimeout returns how long a source transaction may be streamed into one Kafka
-// transaction. If splitting is enabled, the limit is higher so that Offer splits first.
+// streamTimeout returns how long a Kafka transaction may wait for the end of a large source
+// transaction. With TxnConfig.Split the timeout is longer, so that the source transaction is
+// split before it expires.
 func (t *Transactional) streamTimeout() time.Duration {
 	if t.cfg.Split {
 		return t.cfg.Timeout * 19 / 20
@@ -101,8 +103,8 @@ func (t *Transactional) isStreaming() bool {
 	return t.batcher.isStreaming()
 }
 
-// addNewPartitions adds the interval's new partitions to the Kafka transaction and queues them
-// for sending. It reports whether the interval is complete.
+// addNewPartitions adds newly used partitions to the Kafka transaction and queues them for
+// sending. It reports whether the transaction is ready to commit.
 func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error) {
 	k := t.k
 	k.mu.Lock()
@@ -127,7 +129,7 @@ func (t *Transactional) addNewPartitions(in *interval) (complete bool, err error
 	return complete, nil
 }
 
-// commit commits the transaction and passes its state to OnCommit.
+// commit commits the Kafka transaction and passes its source position to OnCommit.
 func (t *Transactional) commit(in *interval) error {
 	if err := t.verifyTopicIDs(in); err != nil {
 		return err
@@ -163,7 +165,7 @@ func (t *Transactional) commitContext() (context.Context, context.CancelFunc) {
 	}
 }
 
-// leaderGracePeriod is how long LeaderNotAvailable is not reported as a failure. A new topic
+// leaderGracePeriod is how long LeaderNotAvailable is retried silently, because a new topic
 // briefly has no leader.
 const leaderGracePeriod = 3 * time.Second
 
@@ -172,7 +174,7 @@ const leaderGracePeriod = 3 * time.Second
 func (t *Transactional) retryRequest(ctx context.Context, op string, step Step, f func(context.Context) (sent bool, err error)) error {
 	begun := time.Now()
 	deadline := begun.Add(t.cfg.Timeout)
-	backoff := retry.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond} // most causes last milliseconds
+	backoff := retry.Backoff{Min: 5 * time.Millisecond, Max: 100 * time.Millisecond} // short, because most errors clear within milliseconds
 	var last error                                                                   // the last error that was not caused by cancellation
 	for n := 1; ; n++ {
 		sent, err := f(ctx)
@@ -225,7 +227,8 @@ func (t *Transactional) classifyAttempt(step Step, sent bool, n int, err error) 
 	return class
 }
 
-// reportSuccess ends the current outage if the successful attempt n was a retry.
+// reportSuccess reports that Kafka is available again if a request succeeded after retries. n
+// is the number of attempts.
 func (t *Transactional) reportSuccess(n int) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()

@@ -10,13 +10,13 @@ import (
 	"cdcd/sink/target"
 )
 
-// Takeover makes this sink the connector's owner in Kafka. It must be called once, before
-// Append. Its steps are:
+// Takeover makes this sink the connector's only writer by fencing earlier producers. It must be
+// called once, before Append. Its steps are:
 //
-//  1. Call o.Confirm before every InitProducerID request.
-//  2. Retry InitProducerID until the previous owner's transaction has ended.
-//  3. Read the last state record. Writing a later one now requires fencing this sink.
-//  4. Call o.Begin with the result.
+//  1. Check with o.Confirm that this node runs the connector, before every InitProducerID.
+//  2. Retry InitProducerID until the previous producer's transaction has ended.
+//  3. Read the last position from the state topic. Fenced producers can no longer change it.
+//  4. Pass the producer ID and the position to o.Begin.
 //
 // After an error the sink can only be closed.
 func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
@@ -36,13 +36,14 @@ func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err != nil {
-		return fmt.Errorf("sink: begin session for transactional id %s: %w", t.id, err)
+		return fmt.Errorf("sink: register this node as the producer for transactional id %s: %w", t.id, err)
 	}
 	t.startSession(owner, grant)
 	return nil
 }
 
-// startSession stores the producer and the session number, and starts the committer.
+// startSession stores the producer ID and the number of this connector run, and starts the
+// goroutine that commits Kafka transactions.
 func (t *Transactional) startSession(owner producer, grant target.Grant) {
 	k := t.k
 	k.mu.Lock()
@@ -53,7 +54,8 @@ func (t *Transactional) startSession(owner producer, grant target.Grant) {
 	k.spawn(t.run)
 }
 
-// acquireProducer confirms ownership and fences the previous owner (steps 1 and 2 of Takeover).
+// acquireProducer confirms that this node may run the connector, and obtains a producer ID and
+// epoch, which fences the previous producer.
 func (t *Transactional) acquireProducer(ctx context.Context, confirm func(context.Context) error) (producer, error) {
 	owner := noProducer
 	err := t.retryRequest(ctx, "producer id", Coordinate, func(ctx context.Context) (sent bool, err error) {
@@ -66,7 +68,7 @@ func (t *Transactional) acquireProducer(ctx context.Context, confirm func(contex
 	return owner, err
 }
 
-// lastState reads the last committed state record (step 3 of Takeover).
+// lastState reads the connector's last committed position from the state topic.
 func (t *Transactional) lastState(ctx context.Context) (r target.StateRecord, found bool, err error) {
 	err = t.withStateReader(ctx, func(ctx context.Context, l *partitionReader) error {
 		r, found, err = l.lastState(ctx)
@@ -75,9 +77,10 @@ func (t *Transactional) lastState(ctx context.Context) (r target.StateRecord, fo
 	return r, found, err
 }
 
-// Tables returns the table versions in the state topic in commit order, to rebuild a cluster
-// that lost all its disks. If a version appears twice, the later record takes precedence. The
-// caller must ignore versions newer than the last state's.
+// Tables returns the table definitions in the state topic in commit order, to rebuild a cdcd
+// cluster that lost all its disks. If a version number appears twice, the later record takes
+// precedence. The caller must ignore definitions that are newer than the last committed
+// position.
 func (t *Transactional) Tables(ctx context.Context) (tables []target.TableRecord, err error) {
 	err = t.withStateReader(ctx, func(ctx context.Context, l *partitionReader) error {
 		tables, err = l.readTables(ctx)

@@ -15,13 +15,14 @@ import (
 )
 
 // AWS provides credentials for AWS_MSK_IAM. It tries the same sources as the AWS SDKs, in
-// order: the environment, a web identity, the shared files, the container and the instance. It
-// is safe for concurrent use.
+// order: environment variables, a web identity token, the files in ~/.aws, the container
+// credentials endpoint and EC2 instance metadata. It is safe for concurrent use.
 type AWS struct {
-	// Profile selects a profile in the shared files. If it is set, no other source is tried.
+	// Profile selects a profile in the AWS credentials and config files. If it is set, no other
+	// source of credentials is tried.
 	Profile string
 
-	getenv    func(string) string // nil for os.Getenv
+	getenv    func(string) string // reads environment variables; nil uses os.Getenv
 	transport http.RoundTripper   // nil uses a new http.Transport
 
 	mu        sync.Mutex  // held during a fetch, so that concurrent callers share the result
@@ -37,7 +38,8 @@ type Credentials struct {
 	Until      time.Time // the expiry time; zero if they never expire
 }
 
-// Format prints the access key ID for every verb and flag.
+// Format implements fmt.Formatter. It prints only the access key ID, so that logs cannot reveal
+// the secret.
 func (c Credentials) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, c.ID) }
 
 // errTryNextSource means that one source has no credentials.
@@ -72,7 +74,7 @@ func (a *AWS) findCredentials(ctx context.Context, region string) (Credentials, 
 	if a.Profile != "" {
 		c, err := a.fromSharedFiles(a.Profile)
 		if errors.Is(err, errTryNextSource) {
-			err = fmt.Errorf("the AWS shared files have no profile %s with aws_access_key_id and aws_secret_access_key", a.Profile)
+			err = fmt.Errorf("the AWS credentials and config files have no profile %s with aws_access_key_id and aws_secret_access_key", a.Profile)
 		}
 		return c, err
 	}
@@ -115,7 +117,8 @@ func (a *AWS) send(r *http.Request) (status int, body []byte, err error) {
 	return roundTrip(transport, r)
 }
 
-// selectProxy bypasses the proxy for IP addresses, which the local metadata services use.
+// selectProxy returns the HTTP proxy for r. Requests to an IP address bypass the proxy, because
+// the AWS metadata services are reachable only from this machine.
 func selectProxy(r *http.Request) (*url.URL, error) {
 	if net.ParseIP(r.URL.Hostname()) != nil {
 		return nil, nil //nolint:nilnil // http.Transport treats nil, nil as no proxy

@@ -114,7 +114,7 @@ func (a *AWS) fromInstance(ctx context.Context) (Credentials, error) {
 		return Credentials{}, errTryNextSource
 	}
 	endpointURL := strings.TrimRight(cmp.Or(a.lookupEnv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), instanceHost), "/") + "/latest/"
-	probeCtx, cancel := context.WithTimeout(ctx, time.Second) // outside EC2 the endpoint never responds
+	probeCtx, cancel := context.WithTimeout(ctx, time.Second) // short, because outside EC2 the endpoint never responds
 	defer cancel()
 	token, err := a.requestMetadata(probeCtx, http.MethodPut, endpointURL+"api/token", "X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "300")
 	if err != nil {

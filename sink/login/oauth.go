@@ -31,7 +31,7 @@ type OAuth struct {
 	ID, Secret, Scope string
 	// Extensions are sent to the broker with the token.
 	Extensions map[string]string
-	TLS        *tls.Config // used for the endpoint; nil trusts the system roots
+	TLS        *tls.Config // for the token endpoint; nil trusts the system root CAs
 
 	mu        sync.Mutex // held during a fetch, so that concurrent callers share the result
 	token     string     // guarded by mu
@@ -104,7 +104,7 @@ func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration
 		return "", 0, err
 	}
 	var g tokenResponse
-	_ = json.Unmarshal(body, &g) // only the token is required, and is checked below
+	_ = json.Unmarshal(body, &g) // invalid JSON is reported below as a missing token
 	switch {
 	case status >= 400 && status < 500 && status != http.StatusTooManyRequests && status != http.StatusRequestTimeout:
 		return "", 0, fmt.Errorf("%w: %d %s; check the client's id, secret and scope", ErrRefused, status, g.Error)
@@ -118,7 +118,7 @@ func (o *OAuth) fetch(ctx context.Context) (token string, lifetime time.Duration
 	}
 	seconds, err := strconv.ParseFloat(strings.Trim(string(g.ExpiresIn), `"`), 64)
 	if err != nil || seconds == 0 {
-		return g.AccessToken, time.Until(jwtExpiry(g.AccessToken)), nil // expires_in is optional
+		return g.AccessToken, time.Until(jwtExpiry(g.AccessToken)), nil // without expires_in, use the JWT's exp claim
 	}
 	const year = 365 * 24 * 3600 // keeps the duration from overflowing
 	return g.AccessToken, time.Duration(min(seconds, year) * float64(time.Second)), nil

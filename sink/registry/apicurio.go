@@ -44,8 +44,8 @@ func (c *Client) idOf(m versionMetadata) *int64 {
 	return m.ContentID
 }
 
-// latestArtifact returns the ID of the artifact's latest version, which must have the same
-// encoding as s.
+// latestArtifact returns the schema ID of the Apicurio artifact's latest version. It fails
+// unless that schema serializes values exactly as s does.
 func (c *Client) latestArtifact(ctx context.Context, s Schema, artifact string) (int64, error) {
 	get := request{method: http.MethodGet, path: artifact + "/meta", header: http.Header{"Accept": {"application/json"}}}
 	var version versionMetadata

@@ -13,14 +13,15 @@ import (
 	"github.com/twmb/avro"
 )
 
-// annotationKey matches the keys of attributes that do not affect the encoding. It cannot match
-// within a string, in which quotes are escaped.
+// annotationKey matches the JSON keys of Avro schema attributes that do not affect the binary
+// encoding. It cannot match inside a JSON string, because quotes are escaped there.
 var annotationKey = regexp.MustCompile(`"(default|logicalType|precision|scale|order|aliases)"\s*:`)
 
 var unknownType = regexp.MustCompile(`unknown (?:type|primitive) "(.*)"`)
 
-// parseAvro parses a schema as leniently as a registry does. The library would reject an invalid
-// default or decimal, so annotations become custom properties: "scale" is Props["@scale"].
+// parseAvro parses a schema as leniently as a registry does. Package avro would reject an
+// invalid default or decimal, so such attributes are first renamed to custom properties, which
+// it does not validate: "scale" becomes Props["@scale"].
 func parseAvro(text string) (*avro.Schema, error) {
 	s, err := avro.Parse(annotationKey.ReplaceAllString(text, `"@$1":`), allowAnyName())
 	if err == nil {
@@ -44,7 +45,7 @@ func logicalType(n *avro.SchemaNode) (name string, scale int64) {
 	return name, scale
 }
 
-// scopedType is a type with the namespace in which its name is resolved.
+// scopedType is an Avro type together with its enclosing namespace.
 type scopedType struct {
 	*avro.SchemaNode
 
@@ -66,7 +67,8 @@ func listTypes(n *avro.SchemaNode, scope string) []scopedType {
 	return all
 }
 
-// namespaceOf returns the namespace of a named type. A qualified name overrides the attribute.
+// namespaceOf returns the namespace of a named Avro type. A dotted name takes precedence over
+// the "namespace" attribute.
 func namespaceOf(n *avro.SchemaNode) string {
 	if i := strings.LastIndexByte(n.Name, '.'); i >= 0 {
 		return n.Name[:i]
@@ -74,9 +76,9 @@ func namespaceOf(n *avro.SchemaNode) string {
 	return n.Namespace
 }
 
-// sameForm reports whether values of two Avro schemas have the same bytes and the same names.
-// If both schemas give a value a logical type, the types and their scales must be equal too.
-// Source: the parsing canonical form of Avro's specification.
+// sameForm reports whether two Avro schemas have the same Parsing Canonical Form, as defined by
+// the Avro specification, and so serialize values identically. If both schemas give a value a
+// logical type, the logical types and their scales must be equal too.
 func sameForm(a, b string) bool {
 	x, errX := parseAvro(a)
 	y, errY := parseAvro(b)

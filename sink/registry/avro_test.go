@@ -41,7 +41,7 @@ func TestBreaks(t *testing.T) {
 	f("", number, "before.c: it is new, NOT NULL, and has no default (READER_FIELD_MISSING_DEFAULT_VALUE)")
 	f(maybe, number, "before.c: NULL cannot be read as int (TYPE_MISMATCH)")
 	f(wide, number, "before.c: long cannot be read as int (TYPE_MISMATCH)")
-	f(wide, maybe, "before.c: long can no longer be read (MISSING_UNION_BRANCH)")
+	f(wide, maybe, "before.c: long values cannot be read with the new schema (MISSING_UNION_BRANCH)")
 	f(number, text, "before.c: int cannot be read as string (TYPE_MISMATCH)")
 	f(`,{"name":"g","type":{"type":"record","name":"P","fields":[{"name":"x","type":"double"}]}}`,
 		`,{"name":"g","type":{"type":"record","name":"P","fields":[{"name":"x","type":"int"}]}}`, "before.g.x: double cannot be read as int (TYPE_MISMATCH)")
@@ -100,7 +100,7 @@ func TestReader_JSON(t *testing.T) {
 	f(`{"type":"map","values":"int"}`, "02026b0200", `{"k":1}`)
 	f(`{"type":"enum","name":"e","symbols":["a","b"]}`, "02", `"b"`)
 	f(`{"type":"record","name":"r","fields":[{"name":"f","type":{"type":"fixed","name":"x","size":1}},{"name":"g","type":["null","r"]}]}`, "ff00", `{"f":"/w==","g":null}`)
-	f(`"int"`, "0202", "the value does not fit schema 1")
+	f(`"int"`, "0202", "the value cannot be decoded with the Avro schema with id 1")
 
 	// Fields and entries keep their order, and repeated keys remain.
 	f(`{"type":"record","name":"my-db.r","fields":[{"name":"z","type":"int"},{"name":"ä","type":"int"},{"name":"a","type":"int"}]}`, "020406", `{"z":1,"ä":2,"a":3}`)

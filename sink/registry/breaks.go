@@ -9,15 +9,16 @@ import (
 	"github.com/twmb/avro"
 )
 
-// Incompatibility is an incompatibility that prevents a new schema from reading values written with an
-// old one.
+// Incompatibility describes a change that prevents a new Avro schema from reading values
+// written with an old one.
 type Incompatibility struct {
 	Field string // the field's dotted path; "" for the whole value
 	Rule  string // Avro's name for the incompatibility
 	Why   string
 }
 
-// String returns the reason, followed by the rule in parentheses.
+// String returns the reason, followed in parentheses by Avro's name for it, such as
+// TYPE_MISMATCH.
 func (b Incompatibility) String() string { return b.Why + " (" + b.Rule + ")" }
 
 // Column returns the table column that contains the field, without a "before." or "after."
@@ -28,9 +29,9 @@ func (b Incompatibility) Column() string {
 	return name
 }
 
-// Breaks lists the reasons why the Avro schema next cannot read values written with the schema
-// written. Registries reject these changes under BACKWARD compatibility, their default. Breaks
-// returns nil if either schema is invalid.
+// Breaks lists the reasons why values written with an old Avro schema (the first argument)
+// cannot be read with a new one (the second). Registries reject these changes under BACKWARD
+// compatibility, their default. Breaks returns nil if either schema is invalid.
 //
 // Source: schema resolution in the Avro specification; org.apache.avro.SchemaCompatibility.
 func Breaks(written, next string) []Incompatibility {
@@ -42,12 +43,15 @@ func Breaks(written, next string) []Incompatibility {
 	return comparison{}.compareTypes(resolveReferences(r.Root()), resolveReferences(w.Root()), "")
 }
 
-// resolveReferences replaces each reference by its definition. Unlike the library's
-// ExpandReferences, it also resolves recursive types, so the result may contain cycles.
+// resolveReferences replaces each reference to a named Avro type by its definition. Unlike
+// ExpandReferences in package avro, it also resolves recursive types, so the result may contain
+// cycles.
 func resolveReferences(root *avro.SchemaNode) *avro.SchemaNode {
 	defined := map[string]*avro.SchemaNode{}
 	for _, t := range listTypes(root, "") {
-		switch { // Type does not identify a reference: a record may be named "map"
+		// t.Type alone cannot distinguish a reference to a named type from a built-in type,
+		// because an Avro record may be named "map".
+		switch {
 		case t.Name != "":
 			defined[fullName(t.SchemaNode)] = t.SchemaNode
 		case t.Items == nil && t.Values == nil && t.Branches == nil && !isPrimitive(t.Type):
@@ -61,8 +65,9 @@ func isPrimitive(name string) bool {
 	return slices.Contains([]string{"null", "boolean", "int", "long", "float", "double", "bytes", "string"}, name)
 }
 
-// comparison is the set of record pairs already compared. It ensures that a record used by both
-// row images is reported once.
+// comparison is the set of (reader, writer) Avro record types already compared. The "before"
+// and "after" fields share a record type, whose incompatibilities would otherwise be reported
+// twice.
 type comparison map[[2]string]bool
 
 // Avro's names for the kinds of incompatibility.
@@ -103,7 +108,7 @@ var promotions = map[string][]string{
 
 // compareUnion returns nil if any branch of the reader's union can read the writer's type.
 func (c comparison) compareUnion(reader, writer *avro.SchemaNode, at string) []Incompatibility {
-	missing := []Incompatibility{{Field: at, Rule: ruleMissingBranch, Why: typeName(writer) + " can no longer be read"}}
+	missing := []Incompatibility{{Field: at, Rule: ruleMissingBranch, Why: typeName(writer) + " values cannot be read with the new schema"}}
 	for _, branch := range reader.Branches {
 		found := c.compareTypes(&branch, writer, at)
 		if len(found) == 0 {

@@ -31,16 +31,16 @@ type Client struct {
 	lookupMu sync.Mutex // held during a lookup, so that concurrent callers share the result
 
 	mu    sync.Mutex
-	known map[Schema]int64 // guarded by mu
+	known map[Schema]int64 // cached schema IDs; guarded by mu
 
-	highest   Schema // the known schema with the highest id; guarded by mu
-	highestID int64  // guarded by mu
+	highest   Schema // the cached schema with the highest ID; guarded by mu
+	highestID int64  // the highest cached schema ID; guarded by mu
 }
 
-// Schema is a schema under a subject.
+// Schema is the text of a schema together with its registry subject.
 type Schema struct {
 	Subject, Text string
-	Group         string // the group of Apicurio's artifact, unless the configuration names one
+	Group         string // the Apicurio artifact group; Config.Group overrides it
 }
 
 // New returns a client. It opens no connection.
@@ -80,7 +80,9 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	key := s
 	if c.cfg.API == Apicurio && c.cfg.Find != Latest {
-		key.Subject, key.Group = "", "" // Apicurio's client caches by schema text, so it uses only the first subject
+		// Cache by schema text alone, as Apicurio's Java client does. A schema that several
+		// subjects share is therefore resolved only under the first one.
+		key.Subject, key.Group = "", ""
 	}
 	if id, ok := c.cachedID(key); ok {
 		return id, nil
@@ -144,7 +146,9 @@ func (c *Client) get(ctx context.Context, s Schema, path string, result any) err
 func (c *Client) retryRequest(ctx context.Context, s Schema, r request, result any) error {
 	retryCtx, cancel := context.WithTimeout(ctx, c.cfg.Patience)
 	defer cancel()
-	var lastErr error // prefer a server's error to the last attempt's timeout
+	// lastErr is the error to report. The final timeout does not overwrite an earlier, more
+	// informative error.
+	var lastErr error
 	retryable := true
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: c.cfg.Patience}
 	err := backoff.Do(retryCtx, func() (_ bool, err error) {

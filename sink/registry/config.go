@@ -13,8 +13,8 @@ import (
 
 // Config holds a registry's connection settings and selects how schema IDs are resolved.
 type Config struct {
-	Name string   // the converter's name, used in errors
-	URLs []string // interchangeable servers, without credentials
+	Name string   // the key or value converter that errors refer to
+	URLs []string // URLs of the registry's servers, without credentials
 	API  API
 
 	Header http.Header // sent with each request; may contain secrets
@@ -27,20 +27,20 @@ type Config struct {
 
 	// Type is the schema type, such as JSON or PROTOBUF. It is "" for Avro.
 	Type string
-	// Same reports whether two schemas of that type have the same encoding. It may be nil for
-	// Avro.
+	// Same reports whether a local and a registered schema serialize values identically. If it
+	// is nil, they are compared as Avro schemas.
 	Same func(local, registered string) bool
 
-	// OtherSpelling returns an equivalent text under which a schema may already be registered.
-	// It may be nil.
+	// OtherSpelling returns a different but equivalent text for a schema. That text is looked
+	// up too, so that an existing registration is reused. It may be nil.
 	OtherSpelling func(text string) string
-	// DisabledRules overrides whether a rule is disabled. A key is the name of a rule, its type
-	// between underscores, or _default_.
+	// DisabledRules overrides whether a Confluent data contract rule is disabled. A key is a
+	// rule name, a rule type between underscores such as _ENCRYPT_, or _default_ for all rules.
 	DisabledRules map[string]bool
 
 	Find      LookupStrategy
 	ID        int64 // the schema ID to use with [Fixed]
-	Normalize bool  // normalize.schemas
+	Normalize bool  // ask the registry to normalize schemas (normalize.schemas)
 	// GlobalID selects Apicurio's global ID instead of its content ID.
 	GlobalID bool
 	Group    string // the Apicurio artifact group; "" for the default
@@ -63,8 +63,8 @@ type LookupStrategy uint8
 const (
 	Register LookupStrategy = iota // register the schema if it is new
 	LookUp                         // the schema must already be registered
-	Latest                         // use the subject's latest schema, which must have the same encoding
-	Fixed                          // use the schema Config.ID, which must have the same encoding
+	Latest                         // use the subject's latest schema, which must match the records
+	Fixed                          // use the ID in Config.ID, whose schema must match the records
 )
 
 // defaultTimeout is much shorter than the Kafka transaction timeout, because a transaction may
@@ -83,7 +83,7 @@ func ParseURLs(list []string) (urls []string, user *url.Userinfo, err error) {
 			user, u.User = u.User, nil
 		}
 		if u.RawQuery != "" || u.Fragment != "" {
-			return nil, nil, errors.New("a URL has a query or a fragment; in a password, write %3F for ? and %23 for #")
+			return nil, nil, errors.New("the URL must not contain a query or a fragment; in a password, write %3F for ? and %23 for #")
 		}
 		urls = append(urls, strings.TrimRight(u.String(), "/"))
 	}

@@ -24,8 +24,8 @@ func (c *Client) findConfluent(ctx context.Context, s Schema) (int64, error) {
 	case LookUp, Register:
 	}
 	lookUp := fmt.Sprintf("%s?normalize=%t&deleted=false", subject, c.cfg.Normalize)
-	// Try cdcd's spelling first, so that a subject with both keeps the ID that cdcd has used
-	// before.
+	// The schema may be registered under two equivalent texts. Look up the one that cdcd
+	// generates first, so that the schema ID stays the same if the subject has both.
 	for _, text := range c.equivalentTexts(s.Text) {
 		id, err := c.postSchema(ctx, s, text, lookUp)
 		if refused, ok := errors.AsType[*RefusedError](err); !ok || refused.Status == 0 {
@@ -38,7 +38,8 @@ func (c *Client) findConfluent(ctx context.Context, s Schema) (int64, error) {
 	return c.postSchema(ctx, s, s.Text, fmt.Sprintf("%s/versions?normalize=%t", subject, c.cfg.Normalize))
 }
 
-// equivalentTexts returns the texts under which a schema may be registered, or nil if it has only one.
+// equivalentTexts returns a schema's text and the equivalent text from Config.OtherSpelling, or
+// nil if there is no second text to look up.
 func (c *Client) equivalentTexts(text string) []string {
 	if c.cfg.OtherSpelling == nil || c.cfg.Normalize {
 		return nil
@@ -86,8 +87,8 @@ func (c *Client) requireID(s Schema, id *int64, err error) (int64, error) {
 	return *id, nil
 }
 
-// existingID returns the ID of the registered schema at path, which must have the same encoding
-// as s.
+// existingID fetches the registered schema at the given URL path and returns its ID. It fails
+// unless that schema serializes values exactly as s does.
 func (c *Client) existingID(ctx context.Context, s Schema, path string, id int64) (int64, error) {
 	var result struct {
 		ID      int64

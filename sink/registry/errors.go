@@ -11,7 +11,7 @@ import (
 
 // UnavailableError reports that a registry is unavailable.
 type UnavailableError struct {
-	Name   string // the converter's name
+	Name   string // the key or value converter that uses the registry
 	Schema Schema // the requested schema
 	Err    error  // the last attempt's error
 }
@@ -26,7 +26,7 @@ func (e *UnavailableError) Unwrap() error { return e.Err }
 
 // RefusedError reports a registry failure that retrying cannot fix.
 type RefusedError struct {
-	Name    string // the converter's name
+	Name    string // the key or value converter that uses the registry
 	Subject string
 	Status  int    // the HTTP status; 0 if cdcd rejected a successful response
 	Reason  string // the registry's message, with schemas removed
@@ -34,7 +34,7 @@ type RefusedError struct {
 	// check failed.
 	Breaks []Incompatibility
 
-	hint string // the fix for the registry's error code; overrides statusHints
+	hint string // advice for the registry's error code; overrides statusHints
 }
 
 // Error returns the subject, the reason and the suggested fix.
@@ -56,11 +56,11 @@ var statusHints = map[int]string{
 	http.StatusUnauthorized: "check the credentials",
 	http.StatusForbidden:    "grant permission to register schemas, or register them yourself and disable auto-registration",
 	http.StatusNotFound:     "register the schema, enable auto-registration, or check the URL",
-	http.StatusConflict:     "the subject's compatibility does not allow the change: relax it for this change",
+	http.StatusConflict:     "the subject's compatibility does not allow the change: temporarily relax the subject's compatibility level in the registry",
 }
 
-// hintFor returns the advice for the error code in a response, or "". Several unrelated
-// errors share the status 422.
+// hintFor returns advice for the error_code in a registry response, or "". The HTTP status is
+// not specific enough, because several unrelated errors share 422.
 func (c *Client) hintFor(body []byte) string {
 	var response struct {
 		Code int `json:"error_code"`
@@ -88,8 +88,9 @@ const maxMessageLength = 1000
 // schemaStart matches the start of a JSON schema, which may be escaped inside a string.
 var schemaStart = regexp.MustCompile(`\{\s*\\?"`)
 
-// withoutSchemas removes schemas from a message, because their defaults are literals from SQL
-// statements. If a schema's end cannot be found, the rest of the message is dropped.
+// withoutSchemas removes schemas from a registry's error message, because they contain column
+// defaults, which may be sensitive. If a schema's end cannot be found, the rest of the message
+// is dropped.
 func withoutSchemas(text string) string {
 	var b strings.Builder
 	for {

@@ -8,8 +8,8 @@ import (
 	"net/url"
 )
 
-// annotateConflict adds the incompatible fields to a compatibility error. Registries describe
-// them in different formats, or not at all.
+// annotateConflict adds the incompatible fields to a schema compatibility error. It compares
+// the schemas itself, because registries report the fields in different formats, or not at all.
 func (c *Client) annotateConflict(ctx context.Context, s Schema, err error) error {
 	refused, ok := errors.AsType[*RefusedError](err)
 	if !ok || refused.Status != http.StatusConflict {

@@ -44,12 +44,13 @@ func (r *Reader) JSON(ctx context.Context, data []byte) ([]byte, error) {
 	if t == nil {
 		return data[prefixSize:], nil
 	}
-	if t.String() == `"bytes"` { // top-level bytes have no length prefix
+	// If the whole schema is "bytes", the value is written raw, without Avro's length prefix.
+	if t.String() == `"bytes"` {
 		return json.Marshal(data[prefixSize:])
 	}
 	var v any
 	if rest, err := t.Decode(data[prefixSize:], &v); err != nil || len(rest) > 0 {
-		return nil, fmt.Errorf("the value does not fit schema %d", id)
+		return nil, fmt.Errorf("the value cannot be decoded with the Avro schema with id %d", id)
 	}
 	return appendJSON(nil, v), nil
 }
@@ -66,10 +67,12 @@ func (c *Client) fetchSchema(ctx context.Context, id uint32) (*avro.Schema, erro
 	return compileDecoder(result.Schema)
 }
 
-// entriesField is the only field of a record that replaces a map. It is not a valid Avro name.
+// entriesField names the only field of the Avro record that compileDecoder substitutes for each
+// map. It is not a valid Avro name, so it cannot clash with a real field.
 const entriesField = "@entries"
 
-// compileDecoder returns a schema that decodes values for appendJSON.
+// compileDecoder parses an Avro schema, and adapts it so that decoded values keep the order of
+// record fields and map entries when they are printed as JSON.
 func compileDecoder(text string) (*avro.Schema, error) {
 	s, err := parseAvro(text)
 	if err != nil {
@@ -79,7 +82,8 @@ func compileDecoder(text string) (*avro.Schema, error) {
 	if root.Type == "bytes" {
 		return avro.Parse(`"bytes"`)
 	}
-	// A Go map would lose the order of the entries. An array of pairs has the same encoding.
+	// Decode each Avro map as an array of key-value pairs, which has the same binary encoding,
+	// because a Go map would lose the order of the entries.
 	for i, t := range slices.Backward(listTypes(root, "")) {
 		if t.Values != nil {
 			fields := []avro.SchemaField{{Name: "key", Type: avro.SchemaNode{Type: "string"}}, {Name: "value", Type: *t.Values}}
@@ -89,7 +93,8 @@ func compileDecoder(text string) (*avro.Schema, error) {
 			*t.SchemaNode = avro.SchemaNode{Type: "record", Name: fmt.Sprint("@map", i), Namespace: t.scope, Fields: fields}
 		}
 	}
-	// The library passes a record's properties to decodeRecord, but not its fields.
+	// Store each record's field names in a custom property. decodeRecord needs their order, and
+	// package avro passes it only the properties.
 	for _, t := range listTypes(root, "") {
 		var names []any
 		for _, f := range t.Fields {
@@ -103,7 +108,8 @@ func compileDecoder(text string) (*avro.Schema, error) {
 // member is a field of a record or an entry of a map.
 type member struct{ key, value any }
 
-// decodeRecord returns the ordered members of a record, or of a map that compileDecoder replaced.
+// decodeRecord returns the fields of an Avro record, or the entries of an Avro map, as
+// key-value pairs in their original order.
 func decodeRecord(v any, n *avro.SchemaNode) (any, error) {
 	fields, members := v.(map[string]any), []member{}
 	if entries, ok := fields[entriesField].([]any); ok {
@@ -121,10 +127,11 @@ func decodeRecord(v any, n *avro.SchemaNode) (any, error) {
 	return members, nil
 }
 
-// maxScale exceeds the decimal scale of any supported database.
+// maxScale caps the scale of a printed decimal. No supported database has a scale this large.
 const maxScale = 1000
 
-// decodeDecimal converts a decimal to a JSON number. It skips other bytes.
+// decodeDecimal converts an Avro decimal to a JSON number. Other values of type bytes are left
+// to the default decoder.
 func decodeDecimal(v any, n *avro.SchemaNode) (any, error) {
 	name, scale := logicalType(n)
 	if name != "decimal" || scale < 0 {
@@ -134,7 +141,7 @@ func decodeDecimal(v any, n *avro.SchemaNode) (any, error) {
 	return json.Number(java.AppendPlainDecimal(nil, digits, negative, int(min(scale, maxScale)))), nil
 }
 
-// appendJSON appends a decoded value.
+// appendJSON appends a decoded Avro value to dst as JSON.
 func appendJSON(dst []byte, value any) []byte {
 	switch v := value.(type) {
 	case []member:
@@ -155,7 +162,7 @@ func appendJSON(dst []byte, value any) []byte {
 		if json.Valid(number) {
 			return append(dst, number...)
 		}
-		value = string(number) // NaN or an infinity
+		value = string(number) // JSON has no NaN or infinity, so write a string
 	case string:
 		value = strings.ToValidUTF8(v, "\uFFFD")
 	}

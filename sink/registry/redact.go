@@ -8,10 +8,12 @@ import (
 	"syscall"
 )
 
-// errAmbiguousURL replaces a network error, which would contain the host and the port.
-var errAmbiguousURL = errors.New("its URL has an @ after the host; in a password, write %2F for /")
+// errAmbiguousURL replaces a network error for a URL whose credentials may have been parsed as
+// host and port. The network error would reveal them.
+var errAmbiguousURL = errors.New("the registry URL has an @ after the host; if the password contains /, write it as %2F")
 
-// ambiguousURLError keeps the cause of a network error if that has no address.
+// ambiguousURLError returns errAmbiguousURL in place of a network error that may reveal
+// credentials. It keeps only the system error, such as "connection refused".
 func ambiguousURLError(err error) error {
 	if cause, ok := errors.AsType[syscall.Errno](err); ok {
 		return fmt.Errorf("%w; %w", cause, errAmbiguousURL)
@@ -19,12 +21,12 @@ func ambiguousURLError(err error) error {
 	return errAmbiguousURL
 }
 
-// isAmbiguous reports whether a URL from [ParseURLs] may still contain a login. An unescaped
-// / in a password turns the login into a host and a path.
+// isAmbiguous reports whether a URL from [ParseURLs] may still contain credentials. If a
+// password has an unescaped /, user:password is parsed as host, port and path.
 func isAmbiguous(address string) bool { return strings.Contains(address, "@") }
 
-// RedactURL returns a URL from [ParseURLs] in a form for messages. It omits the path, which
-// may be a secret or the value of a reference.
+// RedactURL returns a URL from [ParseURLs] that is safe to log. It omits the path, which may
+// contain a secret or come from a reference such as ${env:NAME}.
 func RedactURL(address string) string {
 	u, err := url.Parse(address)
 	switch {

@@ -10,7 +10,7 @@ import (
 // are omitted, because only consumers run them.
 type ruleSet struct {
 	DomainRules, EncodingRules []rule
-	EnableAt                   string // where the rules run
+	EnableAt                   string // the component that runs the rules, such as GATEWAY
 }
 
 type rule struct {
@@ -18,20 +18,24 @@ type rule struct {
 	Disabled         bool
 }
 
-// checkRules returns an error if a producer must run one of the rules. Ignoring an encryption
-// rule would publish the protected fields in clear text.
+// checkRules returns an error if the schema has a data contract rule that producers must run,
+// because cdcd cannot run rules. Ignoring an encryption rule would publish the protected fields
+// in clear text.
+//
 // Source: AbstractKafkaSchemaSerDe.executeRules.
 func (c *Client) checkRules(s Schema, rules ruleSet) error {
 	for _, r := range slices.Concat(rules.DomainRules, rules.EncodingRules) {
 		if r.Mode != "WRITE" && r.Mode != "WRITEREAD" || c.isDisabled(r, rules.EnableAt) {
 			continue
 		}
-		// Confluent's converters run no rule after a lookup, but consumers would still decrypt.
+		// Confluent's converters run no rules if they only look up the schema ID, so the rule
+		// can be ignored. Encryption rules are the exception, because consumers would still try
+		// to decrypt.
 		if c.cfg.Find == LookUp && !strings.HasPrefix(r.Type, "ENCRYPT") {
 			continue
 		}
 		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: fmt.Sprintf(
-			"the schema has the rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)}
+			"the schema has the data contract rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)}
 	}
 	return nil
 }

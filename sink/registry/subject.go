@@ -12,14 +12,14 @@ const (
 	ByTopicAndRecord               // TopicRecordNameStrategy
 )
 
-// Subject returns the subject name for a schema. side is "key" or "value". record is the
-// schema's record name, or "" if the schema is not a record.
+// Subject returns the subject name for a schema. The side argument is "key" or "value". The
+// record argument is the name of the schema's record type, or "" for other types.
 func (n Naming) Subject(topic, side, record string) (string, error) {
 	switch {
 	case n == ByTopic:
 		return topic + "-" + side, nil
 	case record == "":
-		return "", errors.New("the subject name strategy requires a record, but the " + side + " is not a record; use TopicNameStrategy")
+		return "", errors.New("the subject name strategy requires a schema of type record, but the " + side + " is not a record; use TopicNameStrategy")
 	case n == ByRecord:
 		return record, nil
 	}

@@ -9,12 +9,12 @@ import (
 	"net/url"
 )
 
-// Verify checks that the registry still resolves the highest id that it gave this client.
-// A registry that was emptied, or restored from an old backup, has lost at least that one.
-// Verify sends the request that a consumer would send, or none if the client has no id yet.
+// Verify detects a registry that was emptied or restored from an old backup. It fetches the
+// schema with the highest ID that this client has received, as a consumer would, because that
+// is the first one to be lost. It does nothing if the client has no ID yet.
 //
-// It returns a description of the lost schema, or "" if the id is valid. An error means
-// that the registry gave no conclusive answer.
+// It returns a description of the lost schema, or "" if the ID is valid. An error means that
+// the registry gave no conclusive answer.
 func (c *Client) Verify(ctx context.Context) (lost string, err error) {
 	c.mu.Lock()
 	s, id, used := c.highest, c.highestID, len(c.known) > 0
@@ -29,7 +29,8 @@ func (c *Client) Verify(ctx context.Context) (lost string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// Kafka Connect schemas, the only other artifact type, cannot be compared.
+	// Skip the comparison if Config.Artifact is set: the schema is then a Kafka Connect schema,
+	// which checkForm cannot compare.
 	if c.cfg.Artifact == "" && text != s.Text && c.checkForm(s, text, id) != nil {
 		lost = fmt.Sprintf("%s: id %d of subject %s belongs to another schema", c.cfg.Name, id, s.Subject)
 	}

@@ -43,7 +43,8 @@ func appendPretty(dst []byte, topic string, key, value []byte) []byte {
 	return appendColumns(dst, before, after)
 }
 
-// appendPlain formats any other record, such as a tombstone, a heartbeat or a non-JSON value.
+// appendPlain formats a record that is not a change event, such as a tombstone, a heartbeat or
+// a non-JSON value.
 func appendPlain(dst []byte, topic string, key, value []byte) []byte {
 	if value == nil {
 		dst = append(dst, "TOMBSTONE "...)

@@ -37,7 +37,8 @@ func New(w io.Writer, o Options) *Stdout {
 	return &Stdout{w: bufio.NewWriter(w), opts: o}
 }
 
-// Takeover confirms ownership and opens a session.
+// Takeover confirms that this process may run the connector, and obtains the last commit number
+// from o.
 func (s *Stdout) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	s.n = g.N
@@ -78,13 +79,14 @@ func (s *Stdout) Commit(_ context.Context, state event.State) error {
 // Flush flushes the output buffer.
 func (s *Stdout) Flush(context.Context) error { return s.w.Flush() }
 
-// Wait returns when ctx ends: nothing runs in the background.
+// Wait blocks until ctx is done and returns nil, because Stdout has no background work that
+// could fail.
 func (*Stdout) Wait(ctx context.Context) error {
 	<-ctx.Done()
 	return nil
 }
 
-// Examine returns an empty report.
+// Examine returns an empty report, because printing has no requirements to check.
 func (*Stdout) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
 
 // Close flushes the output buffer. It does not close the underlying writer.
@@ -131,7 +133,9 @@ func appendEscaped(dst, text []byte) []byte {
 		r, size := utf8.DecodeRune(text[i:])
 		if affectsTerminal(r) {
 			dst, start = append(dst, text[start:i]...), i+size
-			if r < ' ' { // only white space between tokens is valid unescaped
+			// In valid JSON such a character can only be white space between tokens, so a space
+			// is equivalent.
+			if r < ' ' {
 				dst = append(dst, ' ')
 			} else {
 				dst = hex.AppendEncode(append(dst, `\u`...), []byte{byte(r >> 8), byte(r)})

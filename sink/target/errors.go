@@ -5,14 +5,16 @@ import (
 	"fmt"
 )
 
-// Error is an error that reports whether it can be retried. The first one in a chain decides.
+// Error is an error that reports whether it can be retried. If several wrapped errors implement
+// it, the outermost one decides.
 type Error interface {
 	error
-	// Retry returns the error's class in logs and metrics, and whether a new session may succeed.
+	// Retry returns the error's category for logs and metrics, and whether restarting the
+	// connector may succeed.
 	Retry() (class string, ok bool)
 }
 
-// Retryable returns err as an [Error] after which the connector starts a new session.
+// Retryable wraps err in an [Error] that makes the connector restart instead of failing.
 func Retryable(class string, err error) error { return &classifiedError{err, class, true} }
 
 // Permanent returns err as an [Error] that fails the connector, even if its cause is retryable.
@@ -27,7 +29,8 @@ type classifiedError struct {
 func (e *classifiedError) Unwrap() error         { return e.error }
 func (e *classifiedError) Retry() (string, bool) { return e.class, e.retry }
 
-// TopicError is an error about one topic. The connector adds the names of the topic's tables.
+// TopicError is an error about one topic. The connector uses it to add the MySQL tables that
+// are written to that topic to the message.
 type TopicError interface {
 	error
 	// RejectedTopic returns the topic that rejected records, or "" if the cause lies elsewhere.
@@ -35,8 +38,8 @@ type TopicError interface {
 }
 
 var (
-	// ErrNotOwner means that [Owner.Confirm] failed.
-	ErrNotOwner = Retryable("owner", errors.New("ownership is not confirmed"))
+	// ErrNotOwner means that this node could not confirm that the connector is assigned to it.
+	ErrNotOwner = Retryable("owner", errors.New("cannot confirm that the connector is assigned to this node"))
 	// ErrMax means that a sink has written the requested number of records. The connector stops
 	// without failing.
 	ErrMax = errors.New("sink: printed the requested number of records")
@@ -49,7 +52,8 @@ type PartitionError struct {
 	Index            int // the index of the record in the format.Batch
 }
 
-// Error omits the partition, which may be the value of a column.
+// Error omits the partition number, because it may come from a column, and messages must not
+// reveal row data.
 func (e *PartitionError) Error() string {
 	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has a partition count of %d; add partitions, or correct the transform", e.Topic, e.Count)
 }

@@ -5,44 +5,47 @@ import (
 	"fmt"
 )
 
-// Owner represents the node for which a sink writes. Takeover uses it to confirm ownership and
-// to reconcile Kafka's position with the one stored outside Kafka.
+// Owner represents the node that runs the connector. A starting sink uses it to confirm that
+// the connector is still assigned to this node, and to reconcile the binlog position in the
+// state topic with the one that cdcd stores itself.
 type Owner interface {
-	// Confirm returns nil if this process currently owns the connector. It is called before
-	// every InitProducerID request, because even a rejected one would abort the real owner's
-	// transaction.
+	// Confirm returns nil if the connector is currently assigned to this process. It is called
+	// before every InitProducerID request, because even a rejected request would abort the
+	// transaction of the node that really runs the connector.
 	Confirm(ctx context.Context) error
-	// Begin records the producer for all potential owners and chooses the position to resume
-	// from. It returns once both are durable. Otherwise a paused owner could wake up, fence its
-	// successor and duplicate the successor's records.
+	// Begin stores the producer ID and epoch where all nodes can read them, and chooses the
+	// position to resume from. It must not return until both are durable. Otherwise a stalled
+	// node could wake up, fence the node that replaced it and duplicate that node's records.
 	Begin(ctx context.Context, c Claim) (Grant, error)
 }
 
-// Claim holds the producer and the state that a sink obtained during a takeover.
+// Claim holds the producer ID and the last committed position that a starting sink obtained
+// from Kafka.
 type Claim struct {
 	// AtLeastOnce is true if the sink uses no Kafka transactions. Read it with [Claim.Transactional].
 	AtLeastOnce bool
 	// ProducerID and Epoch identify the transactional producer. Without one, both are -1.
 	ProducerID int64
 	Epoch      int16
-	// Last is the last committed state, or nil. No other producer can commit a later one
-	// without fencing this sink.
+	// Last is the last committed position in the state topic, or nil. No other producer can
+	// commit a later one without fencing this sink.
 	Last *StateRecord
 	// Foreign wraps ErrForeignState if another deployment wrote Last, and is nil otherwise.
 	Foreign error
 }
 
-// Transactional reports whether the sink uses Kafka transactions. A sink that was written
-// before AtLeastOnce existed sets only a negative ProducerID.
+// Transactional reports whether the sink uses Kafka transactions. It also checks ProducerID,
+// because older Sink implementations indicate at-least-once delivery only with a negative ID.
 func (c Claim) Transactional() bool { return !c.AtLeastOnce && c.ProducerID >= 0 }
 
-// Grant holds the session and commit numbers with which a sink starts writing.
+// Grant is the result of [Owner.Begin]: the counters with which a sink labels its commits.
 type Grant struct {
-	Session uint64 // the session number; never decreases within the state topic
+	Session uint64 // number of this connector run; never decreases in the state topic
 	N       uint64 // number of the last commit; the next one is N+1
 }
 
-// TakeoverWithoutFencing confirms ownership and opens a session for a sink without transactions.
+// TakeoverWithoutFencing implements Takeover for a sink without transactions. It confirms that
+// this node may run the connector, and calls o.Begin without a producer ID.
 func TakeoverWithoutFencing(ctx context.Context, o Owner) (Grant, error) {
 	if err := o.Confirm(ctx); err != nil {
 		return Grant{}, fmt.Errorf("%w: %w", ErrNotOwner, err)

@@ -2,7 +2,8 @@ package target
 
 import "cdcd/event"
 
-// Report is the result of checking a target.
+// Report is the result of checking whether a connector can write to a [Target], such as a Kafka
+// cluster.
 type Report struct {
 	Facts []string // descriptions of the checks that passed
 	Found []event.Finding
@@ -10,8 +11,8 @@ type Report struct {
 
 // Needs describes a connector's requirements for a Kafka cluster.
 type Needs struct {
-	// Plain means that the connector writes without transactions. Requested means that it falls
-	// back to that if the brokers do not support them.
+	// Plain means that the connector never uses Kafka transactions. Requested means
+	// exactly.once.support=requested: it uses them only if the brokers support them.
 	Plain, Requested bool
 	Tombstones       bool // the connector writes tombstones for deleted rows
 	Topics           []Destination
@@ -20,5 +21,5 @@ type Needs struct {
 // Destination is a topic that a connector writes to.
 type Destination struct {
 	Name    string
-	Keyless string // a keyless table that is written to the topic, or ""
+	Keyless string // name of a table whose records in this topic have no key, or ""
 }

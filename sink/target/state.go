@@ -2,33 +2,35 @@ package target
 
 import "cdcd/event"
 
-// StateRecord is the record that each Kafka transaction writes to the connector's state topic.
+// StateRecord stores a connector's source position. Each Kafka transaction writes one to the
+// connector's state topic.
 type StateRecord struct {
 	Format  int         `json:"v"`
 	State   event.State `json:"state"`
-	Session uint64      `json:"session"` // never decreases within the topic
+	Session uint64      `json:"session"` // number of the connector run that wrote it; never decreases
 	Cluster string      `json:"cluster"` // name of the cdcd cluster
 	Kafka   string      `json:"kafka"`   // id of the Kafka cluster
 	Mode    string      `json:"mode"`
 }
 
-// TableRecord is a table version in the state topic. Data is opaque to the sink, which stores
-// it compressed.
+// TableRecord is one version of a table definition, as stored in the state topic. Data is
+// opaque to the sink, which stores it compressed.
 type TableRecord struct {
 	Version event.TableVersion
 	Data    []byte
 }
 
-// Peeked is the result of reading the state topic while the owner may still be writing.
+// Peeked is the result of reading the state topic without fencing the connector, which may
+// still be writing.
 type Peeked struct {
-	Last    *StateRecord // nil if the topic is missing or has no state record
+	Last    *StateRecord // the last committed position; nil if there is none
 	Foreign error        // wraps ErrForeignState if another deployment wrote Last
-	// Open means that a transaction is open after Last. It belongs to a running owner, or to a
-	// crashed one that has not been fenced yet.
+	// Open means that the state topic has an uncommitted transaction after the record in Last.
+	// It belongs to the running connector, or to a crashed node that has not been fenced yet.
 	Open bool
 }
 
-// Claim returns the claim that a takeover would produce now.
+// Claim converts p to a [Claim] with the position that a sink would read if it started now.
 func (p Peeked) Claim() Claim { return Claim{Last: p.Last, Foreign: p.Foreign} }
 
 // ResetCommand returns the command line that resets a connector's position.

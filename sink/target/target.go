@@ -7,30 +7,33 @@ import (
 	"cdcd/sink/format"
 )
 
-// Target is a messaging system, with the settings of one connector.
+// Target is a destination for records, such as a Kafka cluster, with the settings of one
+// connector.
 type Target interface {
 	Examiner
 	// Name returns the kind of system, such as "kafka".
 	Name() string
-	// Open opens the sink of one session.
+	// Open opens a sink for one run of the connector.
 	Open(ctx context.Context, h Hooks) (Sink, error)
-	// Peek returns the last committed state, without fencing the connector's owner.
+	// Peek returns the last committed source position, without fencing the running connector.
 	Peek(ctx context.Context) (Peeked, error)
 }
 
-// Examiner checks whether a target meets a connector's needs. It changes nothing.
+// Examiner checks whether a connector can write to a destination such as a Kafka cluster,
+// without modifying it.
 type Examiner interface {
 	Examine(ctx context.Context, n Needs) Report
 }
 
 // Hooks are a sink's callbacks. They may run on any goroutine, and must not call the sink.
 type Hooks struct {
-	Committed func(event.State) // receives the durable states, in order
-	Health    func(error)       // receives the result of each request
+	Committed func(event.State) // called in order with each durably committed position
+	Health    func(error)       // called with each request's error, or nil on success
 }
 
-// Sink is an open connection to a target. After an error it can only be closed. The error should
-// be an [Error]; of the others, a connector retries only network errors.
+// Sink is an open connection to a [Target]. After an error it can only be closed. Its errors
+// should implement [Error]. If one does not, the connector retries only if it is a network
+// error.
 type Sink interface {
 	Writer
 	Examiner
@@ -41,31 +44,37 @@ type Sink interface {
 // Writer writes encoded records, in order for each key. One goroutine at a time calls Append and
 // Commit.
 type Writer interface {
-	// Takeover confirms ownership and opens a session. It is called once, before Append.
+	// Takeover confirms that this node may run the connector, and calls o.Begin to choose the
+	// position to resume from. It is called once, before Append.
 	Takeover(ctx context.Context, o Owner) error
 	// Append copies the batch's records. It blocks while the sink's buffer is full.
 	Append(ctx context.Context, b *format.Batch) error
-	// Commit marks a boundary between source transactions, and does not wait. Once all earlier
-	// records are durable, Hooks.Committed receives s or a later state, with the commit's number.
+	// Commit marks the end of a source transaction at position s, without blocking. Once all
+	// earlier records are durable, Hooks.Committed receives s or a later position, with N set
+	// to the commit's sequence number.
 	Commit(ctx context.Context, s event.State) error
-	// Flush waits until every committed state is durable and reported.
+	// Flush waits until all earlier commits are durable and have been reported to
+	// Hooks.Committed.
 	Flush(ctx context.Context) error
 	// Close releases the sink without flushing it. It may be called more than once.
 	Close() error
 }
 
-// Transactional is a Sink that stores records, table versions and the state atomically. Its
-// Takeover fences the previous owner, and its Close discards uncommitted records.
-type Transactional interface { //nolint:interfacebloat // transactions provide all of these together
+// Transactional is a Sink that stores records, table definitions and the source position
+// atomically. Its Takeover fences the node that ran the connector before, and its Close
+// discards uncommitted records.
+type Transactional interface { //nolint:interfacebloat // exactly-once delivery needs all of these methods
 	Sink
-	// CommitWithNext is Commit during a backlog: the sink may wait for the next boundary.
+	// CommitWithNext is like Commit, but signals that another source transaction follows soon,
+	// so the sink may wait and commit both together.
 	CommitWithNext(ctx context.Context, s event.State) error
-	// Offer proposes to split the open source transaction after the appended records, with s as
-	// the state to resume from. It reports whether the sink commits there.
+	// Offer lets the sink commit the records appended so far, in the middle of a source
+	// transaction, with s as the position to resume from. It reports whether the sink does so.
 	Offer(s event.State) bool
-	// PutTables adds table versions to the next commit, so that a lost store can be rebuilt.
+	// PutTables adds table definitions to the next commit, so that they can be restored if
+	// cdcd's data directory is lost.
 	PutTables(tables []TableRecord)
-	// Tables returns the committed table versions, in commit order.
+	// Tables returns the committed table definitions, in commit order.
 	Tables(ctx context.Context) ([]TableRecord, error)
 	// Abort closes the sink, and returns an error if it could not abort the open transaction.
 	Abort(ctx context.Context) error
