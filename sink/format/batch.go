@@ -12,16 +12,17 @@ import (
 // sink finds its partitions without hashing a name per record.
 type Topic struct{ Name string }
 
-// Record is one record of a [Batch]; offsets point into Batch.Data.
+// Record is one Kafka record of a [Batch]. Its key and value are stored in Batch.Data.
 type Record struct {
 	Topic *Topic
-	// Start is where the key begins; the value follows it directly. A length of
+	// Start is the offset of the key in Batch.Data; the value follows it directly. A length of
 	// -1 is a Kafka null.
 	Start, KeyLen, ValueLen int32
-	// Block is how many bytes before the end of the value the transaction block belongs, or 0.
+	// Block is where the transaction metadata must be inserted, in bytes before the end of the
+	// value, or 0 for nowhere.
 	//
-	// Deprecated: A [Plan] records this itself, also for blocks that transforms have moved.
-	// [Batch.Take] reads Block only in other records.
+	// Deprecated: A [Plan] tracks this position internally, even if transforms move the
+	// metadata. [Batch.Take] reads Block only in records that no Plan produced.
 	Block int32
 	// Headers are the record's headers as a v2 record batch holds them: varint
 	// count, then per header varint length, name, varint length (-1 for null),
@@ -37,10 +38,12 @@ type Record struct {
 	Timestamp int64
 	// Pinned is true if the record goes to the partition PinnedTo, whatever its key.
 	Pinned    bool
-	sharesKey bool // a tombstone whose key is the bytes of the previous record's key
+	sharesKey bool // true for a tombstone that reuses the previous record's key bytes
 	PinnedTo  int32
 
-	late *lateRecord // nil if [Batch.Take] has nothing to count or fill in
+	// late describes how [Batch.Take] adds transaction metadata to the record. It is nil if
+	// none is needed.
+	late *lateRecord
 }
 
 // Partition returns the record's partition in a topic of count partitions. It returns false if
@@ -61,9 +64,10 @@ func (r *Record) Partition(count int) (int, bool) {
 type Batch struct {
 	Data    []byte
 	Records []Record
-	// Dropped is the number of changes that transforms dropped in the last call of
-	// [Plan.Append], after the last change that they kept. It is 0 without [Config.Counted].
-	// [Batch.Take] counts the earlier ones; pass these to [Counts.Add].
+	// Dropped is the number of consecutive changes that transforms dropped at the end of the
+	// last [Plan.Append] call. They still count in the transaction metadata, so the caller must
+	// pass this number to [Counts.Add]; [Batch.Take] counts only dropped changes that precede a
+	// record. It is 0 unless [Config.Counted] is set.
 	Dropped int
 	// BeforeCompile, if not nil, is called before compiling a record whose structure depends on
 	// the row, as it may after transforms. Compiling registers schemas. A caller that fills
@@ -75,7 +79,7 @@ type Batch struct {
 	scratch scratch
 }
 
-// scratch is the working memory of the plan that fills a batch.
+// scratch holds the buffers that are reused while rows are encoded into a batch.
 type scratch struct {
 	before, after []event.Value
 	event         shape.Event
@@ -83,22 +87,24 @@ type scratch struct {
 	row           shape.Row
 	room          shape.Arena // memory for the values of the current row
 
-	// feedRoom is separate from room, which may hold the key and value that are passed to a
-	// feed.
+	// feedRoom is the arena for encoding records that belong to no table, such as transaction
+	// boundaries. It is separate because their input key and value may be allocated in the room
+	// field.
 	feedRoom shape.Arena
-	feedMeta event.Meta // always zero
+	feedMeta event.Meta // empty binlog metadata, for records that belong to no table
 
-	states     [feedRecord + 1][]formState // indexed by recordKind
-	statesUsed [feedRecord + 1]int32       // number of states that the current event uses
+	states     [feedRecord + 1][]formState // cached per-event output, indexed by recordKind
+	statesUsed [feedRecord + 1]int32       // number of entries of states in use for the current event
 
-	// The headers that were last encoded for the whole event.
+	// lastHeaders caches the encoding of lastList, so that records of the same event can share
+	// it.
 	lastList    *headerList
 	lastHeaders []byte
 
 	tag     shape.Value
 	answer  []byte // the encoded row value that selects a [decisionNode] child
 	header  []byte // the value of one header
-	headers []byte // headers that records of the batch refer to
+	headers []byte // backing memory for Record.Headers
 }
 
 // resize makes room for rows of n columns.
@@ -122,10 +128,10 @@ func (b *Batch) Reset() {
 type Identity struct {
 	GTID  string // the source transaction's GTID or file:pos; "" omits cdcd.gtid and cdcd.seq
 	Seq   int64  // number of rows in the transaction before this event
-	Split int    // part number if the transaction was split, otherwise 0
+	Split int    // part number if the transaction spans Kafka transactions, or 0
 
-	Stream   string // ID of the revision sequence; "" omits cdcd.stream and cdcd.revision
-	Revision int64  // revision of the first record
+	Stream   string // value of cdcd.stream; "" omits that header and cdcd.revision
+	Revision int64  // cdcd.revision header of the first record
 	Copied   bool   // true for snapshot rows, which all have the same revision
 }
 

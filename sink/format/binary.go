@@ -50,7 +50,8 @@ func (enc *Encoder) binaryEncoder() func(dst, b []byte) []byte {
 	return nil
 }
 
-// encodedReading returns a reading that encodes the bytes of r as a string.
+// encodedReading returns a [shape.Reading] that converts a binary column to a hex or base64
+// string. It pads the bytes first if r does.
 func encodedReading(r shape.Reading, encode func(dst, b []byte) []byte) shape.Reading {
 	size := 0
 	if padded, ok := r.(shape.PaddedReading); ok {

@@ -2,8 +2,9 @@ package format
 
 import "time"
 
-// clock is a cheaper time.Now, which reads both the wall clock and the monotonic clock. clock
-// reads the wall clock at most once per millisecond. The zero value is ready to use.
+// clock is a cheaper replacement for time.Now. Whereas time.Now reads both the wall clock and
+// the monotonic clock on every call, clock reads the wall clock at most once per millisecond.
+// The zero value is ready to use.
 type clock struct {
 	lastRead time.Time
 	nanos    int64 // lastRead in nanoseconds since the epoch

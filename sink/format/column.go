@@ -14,29 +14,37 @@ import (
 type column struct {
 	schema  shape.Schema
 	field   string
-	accepts shape.Kinds // the kinds of row values that the readings support
+	accepts shape.Kinds // the kinds of row values that are valid for this column
 
 	streamed shape.Reading
-	snapshot shape.Reading // reads snapshot values and defaults; nil means streamed
-	// restreamed converts a snapshot value to its streamed form, if the binlog stores the value
-	// differently. If it is nil, streamed is used.
+	// snapshot converts snapshot values and defaults. If it is nil, the streamed field is used.
+	snapshot shape.Reading
+	// restreamed converts a snapshot value to what would be published for the same value from
+	// the binlog. It is needed only if the binlog stores the value differently; if it is nil,
+	// the streamed field is used.
 	restreamed shape.Reading
 
-	required   shape.Reading // if set, replaces streamed and snapshot in a NOT NULL column
-	errInvalid error         // rejects invalid values in a NOT NULL column; nil treats them as NULL
+	// required, if set, converts the values of a NOT NULL column, in place of the streamed and
+	// snapshot fields.
+	required shape.Reading
+	// errInvalid is the error for an invalid value in a NOT NULL column. If it is nil, the
+	// value is treated as NULL.
+	errInvalid error
 
 	// literal parses a DEFAULT clause, and returns false if it is invalid. literal is nil if
 	// Debezium drops the defaults of this type.
-	literal      func(d schema.Default) (event.Value, bool)
-	exactLiteral func(d schema.Default) (event.Value, bool) // parses a default as the server does; nil means literal
-	zero         shape.Value                                // replaces NULL in a NOT NULL column without a default
-	placeholder  *shape.Value                               // placeholder for a value that the row image omits; nil if the type has none
-	null         shape.Value                                // published for NULL and for values that cannot be converted
-	fallback     *shape.Value                               // a custom converter's replacement for NULL, if any
+	literal func(d schema.Default) (event.Value, bool)
+	// exactLiteral parses a DEFAULT clause as the server does, rather than as Debezium does. If
+	// it is nil, the literal field is used.
+	exactLiteral func(d schema.Default) (event.Value, bool)
+	zero         shape.Value  // replaces NULL in a NOT NULL column without a default
+	placeholder  *shape.Value // placeholder for a value that the row image omits; nil if the type has none
+	null         shape.Value  // published for NULL and for values that cannot be converted
+	fallback     *shape.Value // a custom converter's replacement for NULL, if any
 }
 
-// applyNotNull selects the reading for a NOT NULL column, which cannot publish invalid values
-// as NULL.
+// applyNotNull switches a NOT NULL column to the conversion in col.required, if there is one,
+// because such a column cannot publish invalid values as NULL.
 func (col *column) applyNotNull(c *schema.Column) {
 	if c.Nullable || col.required == nil {
 		col.errInvalid = nil
@@ -45,7 +53,8 @@ func (col *column) applyNotNull(c *schema.Column) {
 	col.streamed, col.snapshot = col.required, col.required
 }
 
-// compileColumn compiles one column. An error names the column.
+// compileColumn builds the Kafka Connect schema and the value conversions for a table column.
+// An error names the column.
 // Source: BinlogValueConverters.schemaBuilder, TableSchemaBuilder.addField.
 func (enc *Encoder) compileColumn(id schema.ID, c *schema.Column) (column, error) {
 	col, err := enc.columnForType(id, c)

@@ -23,8 +23,8 @@ type Config struct {
 	Version        string // source.version
 
 	Release Release // debezium.version, 3.6 when empty
-	// KeepInt16 reports whether a TINYINT column remains INT16, as in Debezium 3.6
-	// (cdcd.tinyint.int16.columns). A nil function matches no column.
+	// KeepInt16 reports whether to publish a TINYINT column as INT16, as Debezium 3.6 does,
+	// instead of 3.7's INT8 (cdcd.tinyint.int16.columns). A nil function matches no column.
 	KeepInt16 func(id schema.ID, column string) bool
 
 	// KeyPrinter and ValuePrinter encode keys and values (key.converter, value.converter). nil
@@ -40,7 +40,7 @@ type Config struct {
 
 	Tombstones     bool   // tombstones.on.delete
 	ContextHeaders bool   // extended.headers.enabled
-	TaskID, RunID  string // values of the context headers
+	TaskID, RunID  string // values of the __debezium.context.taskId and runId headers
 
 	DecimalMode        DecimalMode
 	TimeMode           TimeMode
@@ -51,13 +51,13 @@ type Config struct {
 	TimeAdjuster       bool     // enable.time.adjuster
 	Query              bool     // include.query
 	Comments           bool     // include.schema.comments
-	// Tags are the names of the statement tags that are published as headers, in the order of
-	// [event.Meta].Tags (cdcd.context.headers).
+	// Tags are the names of the SQL comment tags that are published as record headers
+	// (cdcd.context.headers). [event.Meta].Tags holds their values in the same order.
 	Tags        []string
 	Placeholder string // unavailable.value.placeholder
 
-	// Skip lists the operations that produce no records (skipped.operations). Their rows are
-	// still counted, so the setting can be changed at any time.
+	// Skip lists the operations that produce no records (skipped.operations). Skipped rows are
+	// still counted, so changing the setting does not renumber the rows of a transaction.
 	Skip []event.Op
 	// SkipUnchanged skips updates that change none of the value's columns, even if they change
 	// the key (skip.messages.without.change).
@@ -72,7 +72,7 @@ type Config struct {
 	// KeysAsStreamed makes snapshot records write key columns as streamed records do
 	// (cdcd.snapshot.keys.as.streamed).
 	KeysAsStreamed bool
-	// LegacyKeys keeps the key bytes of release 0.2 (cdcd.key.compatibility).
+	// LegacyKeys encodes record keys exactly as cdcd 0.2 did (cdcd.key.compatibility).
 	LegacyKeys bool
 	// DecodeText converts a default that is written in hex from its column's character set
 	// to UTF-8. If it is nil, such a default is published as it is written.
@@ -162,7 +162,7 @@ func (c *Config) setDefaultsAndValidate() error {
 		c.Clock = func() int64 { return time.Now().UnixNano() }
 	}
 	if !validPrefix.MatchString(c.TopicPrefix) {
-		return fmt.Errorf("topic.prefix %q: letters, digits, '_', '.' and '-' are allowed", c.TopicPrefix)
+		return fmt.Errorf("topic.prefix %q: only letters, digits, '_', '.' and '-' are allowed", c.TopicPrefix)
 	}
 	if c.Connector != "mysql" && c.Connector != "mariadb" {
 		return fmt.Errorf("connector %q: want mysql or mariadb", c.Connector)

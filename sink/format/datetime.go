@@ -40,8 +40,8 @@ func (enc *Encoder) datetimeColumn(c *schema.Column) column {
 	return col
 }
 
-// epochReading reads a DATETIME as the time since the epoch. calendar validates and may adjust
-// the date, and unit converts from microseconds.
+// epochReading converts a DATETIME to the time since the epoch. The calendar function validates
+// and may adjust the date. The unit function converts microseconds to the output unit.
 func (enc *Encoder) epochReading(calendar func(*event.Civil) bool, unit func(us int64) (int64, bool)) shape.Reading {
 	return shape.IntegerReading{Kind: shape.Int64, Get: func(v *event.Value) (int64, bool) {
 		c := event.UnpackCivil(v.Num)

@@ -2,7 +2,7 @@ package format
 
 import "cdcd/internal/java"
 
-// These names remain so that released programs compile.
+// These names remain so that code written for earlier releases still compiles.
 
 // HashSetCopy returns the iteration order of a copy of a java.util.HashSet.
 //
@@ -26,7 +26,8 @@ const Exactly = 1 << 31
 
 func (r *Record) legacyPartition() (int, bool) { return int(r.Hash &^ Exactly), r.Hash&Exactly != 0 }
 
-// setLegacyPartition mirrors PinnedTo in Hash. Heartbeats have always had a Hash of 0.
+// setLegacyPartition also stores PinnedTo in Hash, for callers that still use [Exactly].
+// Partition 0 is stored without that bit, because heartbeats have always had a Hash of 0.
 func (r *Record) setLegacyPartition() {
 	if r.Hash = uint32(r.PinnedTo); r.Hash != 0 {
 		r.Hash |= Exactly
@@ -35,7 +36,8 @@ func (r *Record) setLegacyPartition() {
 
 func (r *Record) setLegacyBlock(fromEnd int) { r.Block = int32(fromEnd) }
 
-// appendLegacyValue appends a value. If r.Block is set, it counts r and fills in the block.
+// appendLegacyValue appends a record's value. If the deprecated r.Block is set, it also counts
+// r as a change and inserts the transaction metadata at that position.
 func (c *Counts) appendLegacyValue(dst, value []byte, r *Record, table int) []byte {
 	if r.Block <= 0 {
 		return append(dst, value...)

@@ -11,23 +11,25 @@ import (
 	"cdcd/sink/transform"
 )
 
-// Encoder compiles plans that encode Debezium's change events. It supports every
-// printer; the default matches Kafka Connect's JsonConverter. It is safe for concurrent use.
+// Encoder compiles a [Plan] for each table, which encodes its rows as Debezium change events.
+// The output format is configurable and defaults to that of Kafka Connect's JsonConverter. An
+// Encoder is safe for concurrent use.
 type Encoder struct {
 	cfg      Config
 	comments bool               // column comments are part of the schema
-	context  []transform.Header // the context headers of every record
-	tags     []transform.Header // the headers for statement tags
+	context  []transform.Header // the __debezium.context.* headers
+	tags     []transform.Header // the headers listed in cdcd.context.headers
 
-	// The context and tag headers, compiled.
+	// commonHeaders holds the compiled headers of the context and tags fields, which all tables
+	// share.
 	commonHeaders map[transform.Header]*header
-	commonLists   []*headerList // the context headers alone, and followed by the tags
+	commonLists   []*headerList // two header lists: context, and context plus tags
 
-	systemTime bool // no other clock is configured
+	systemTime bool // true if Config.Clock was nil
 
 	key, value, header shape.Printer
 
-	source *shape.Node   // the source block, without a table
+	source *shape.Node   // template of the "source" field, without db and table
 	block  shape.Field   // the envelope's transaction field
 	times  []*shape.Node // the envelope's ts_ms, ts_us and ts_ns
 
@@ -43,7 +45,7 @@ func NewEncoder(cfg Config) (*Encoder, error) {
 		return nil, err
 	}
 	enc := &Encoder{cfg: cfg, systemTime: systemTime, topics: map[string]*Topic{}}
-	enc.comments = cfg.Comments || cfg.Connector == "mariadb" // Debezium's MariaDB connector ignores the property
+	enc.comments = cfg.Comments || cfg.Connector == "mariadb" // Debezium always includes comments for MariaDB
 	enc.context, enc.tags = enc.contextHeaders(), tagHeaders(cfg.Tags)
 	enc.key, enc.value = cfg.KeyPrinter, cfg.ValuePrinter
 	if enc.key == nil {
@@ -84,7 +86,7 @@ func (enc *Encoder) compileColumns(t *schema.Table) ([]column, error) {
 	columns := make([]column, len(t.Columns))
 	for i := range t.Columns {
 		if t.Columns[i].Implicit {
-			continue // implicit columns are never published
+			continue // hidden columns that the server adds are never published
 		}
 		var err error
 		if columns[i], err = enc.compileColumn(t.ID, enc.withTextDefault(t, i)); err != nil {

@@ -44,9 +44,8 @@ func (enc *Encoder) enumSchema(name string, members []string) shape.Schema {
 	return *shape.Logical(shape.String, name, shape.Param{Key: "allowed", Value: enc.joinAllowedLabels(members)})
 }
 
-// memberIndex returns the index of a default's label, or -1 if there is none. It ignores case
-// and trailing spaces, as the server does in most collations, in which two labels cannot differ
-// only in those.
+// memberIndex returns the index of an ENUM or SET label in members, or -1 if it is absent. It
+// ignores case and trailing spaces, as the server does in most collations.
 func memberIndex(members []string, label string) int {
 	label = strings.TrimRight(label, " ")
 	for i, m := range members {
@@ -77,7 +76,7 @@ func memberBits(members []string, labels string) (bits uint64, ok bool) {
 // Source: Debezium 3.7.1, io.debezium.data.EnumeratedValues.
 func (enc *Encoder) joinAllowedLabels(members []string) string {
 	backslash := `\\`
-	if enc.cfg.Release == Debezium37 { // 3.7 escapes a label that is already SQL-escaped
+	if enc.cfg.Release == Debezium37 { // Debezium 3.7 escapes backslashes twice
 		backslash += backslash
 	}
 	escaped := make([]string, len(members))

@@ -10,7 +10,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// compile builds the key and value nodes of the table's records, and initializes p.forms.
+// compile builds the key and value templates for each kind of record that the table produces,
+// and stores them in p.forms.
 // Source: TableSchemaBuilder, Envelope.
 func (p *plan) compile(columns []column) error {
 	name := shape.AdjustSchemaName(string(p.encoder.cfg.SchemaNames), p.topic)
@@ -28,7 +29,7 @@ func (p *plan) compile(columns []column) error {
 		p.preEscapeJSON = p.canPreEscapeJSON(after)
 	} else {
 		for kind, change := range changes {
-			if !p.encoder.cfg.Counted || recordKind(kind) == readRecord { // transforms must see that the block is null
+			if !p.encoder.cfg.Counted || recordKind(kind) == readRecord { // no transaction metadata: transforms get a constant null
 				change.Parts[blockIndex] = &shape.Node{Schema: p.encoder.block.Schema, Source: shape.Constant{}}
 			}
 		}
@@ -135,7 +136,7 @@ func (p *plan) buildKeys(name string, columns []column) (streamed, snapshot *sha
 	return streamed, snapshot, nil
 }
 
-// fieldNames maps the fields of a struct to their columns.
+// fieldNames maps Kafka Connect field names to column names, to detect collisions.
 type fieldNames map[string]string
 
 // add returns an error if another column already has the field name.

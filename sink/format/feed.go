@@ -26,7 +26,8 @@ func (enc *Encoder) newFeed(topic string, key, value *shape.Schema, pinned bool,
 	return f
 }
 
-// givenNode returns a node that reads [shape.Row].Given.
+// givenNode returns a node for the key (i = 0) or value (i = 1) that the caller supplies in
+// [shape.Row].Given.
 func givenNode(s *shape.Schema, i int) *shape.Node {
 	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) { return r.Given[i], nil })}
 }
@@ -51,7 +52,7 @@ func (f *feed) appendRecord(b *Batch, key, value *shape.Value, number int) error
 		err = b.appendRecord(state, number, nil, false)
 	}
 	if err != nil {
-		return fmt.Errorf("encode a record of topic %s, which belongs to no table: %w", f.topic, err)
+		return fmt.Errorf("encode a metadata record for topic %s: %w", f.topic, err)
 	}
 	return nil
 }

@@ -18,8 +18,9 @@ type form struct {
 	headers    *headerList
 	partition  *shape.Node // nil to partition by key
 	timestamp  *shape.Node // nil to use the send time
-	lateFields []lateField // the parts of the transaction block in the value
-	// complete is the value's [shape.Envelope].Complete, or nil.
+	lateFields []lateField // where the value needs transaction metadata inserted
+	// complete inserts transaction metadata into nested bytes of the encoded value, as
+	// CloudEvents needs. It may be nil.
 	complete func(dst []byte, start int, block *shape.Value) []byte
 }
 
@@ -29,32 +30,37 @@ type output struct {
 	labels  *converterHeaders // nil if the converter adds no headers
 }
 
-// formInput is one kind of record, before the transforms.
+// formInput is the template for one kind of record, such as a create or a tombstone, before the
+// transforms run.
 type formInput struct {
 	transform.Record
 
-	tags   []transform.Header // appended to the headers if the row's statement sets them
+	tags   []transform.Header // headers that are added only if the SQL statement sets the tag
 	images []*shape.Node      // the before and after structs of an update
 }
 
-// formSet selects the form for the rows of one kind of record. One of its fields is set.
+// formSet holds the compiled templates for one kind of record: either a single template, or a
+// decision tree that selects one by row values. Exactly one field is set.
 type formSet struct {
 	only *form
 	tree *formTree
 }
 
-// rewritesRecords reports whether a transform or the value converter sees whole records. Then a
-// row can decide the form, and a form may be invalid for a kind of record that never occurs.
+// rewritesRecords reports whether transforms or the value converter can restructure records. If
+// so, record templates must be compiled on demand: the structure may depend on row values, and
+// an error must not be reported for a kind of record that never occurs.
 func (enc *Encoder) rewritesRecords() bool {
 	_, envelops := enc.value.(shape.Enveloper)
 	return envelops || len(enc.cfg.Transforms) > 0
 }
 
-// initFormSets initializes a set for each input. All inputs have the same topic. table is for
-// the transforms' log, and "" if the records belong to no table.
+// initFormSets initializes sets[i] with the record templates for inputs[i]. All inputs have the
+// same topic. The table name appears in the log messages of transforms; it is "" if the records
+// belong to no table.
 //
-// Records that nothing rewrites are compiled now, so errors surface early. They are compiled
-// together, so they share schema text and column encoders.
+// If no transform or converter restructures the records, the templates are compiled
+// immediately, so errors surface early. They are compiled together, so they share schema text
+// and column encoders.
 func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table string) (err error) {
 	if enc.rewritesRecords() {
 		for i := range inputs {
@@ -82,7 +88,8 @@ func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, table strin
 	return nil
 }
 
-// compiler compiles records of one topic. It compiles a node only once.
+// compiler compiles the record templates of one topic. It caches keys, values and headers, so
+// each is compiled only once.
 type compiler struct {
 	encoder      *Encoder
 	topic        string
@@ -99,7 +106,8 @@ func (enc *Encoder) newCompiler(topic string) *compiler {
 	}
 }
 
-// compileForm compiles a record after the transforms. images is as in [formInput].
+// compileForm compiles the template of a transformed record. For an update, images holds the
+// original before and after structs; otherwise it is nil.
 func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *form, err error) {
 	enc := c.encoder
 	r.Key, r.Value = writableBy(enc.key, r.Key), writableBy(enc.value, r.Value)
@@ -120,8 +128,9 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 		return nil, fmt.Errorf("value.converter: topic %s: %w", r.Topic, err)
 	}
 	f.key, f.value = c.keys.outputs[r.Key], c.values.outputs[r.Value]
-	// Transforms copy the nodes that they change. If both original structs of an update remain,
-	// each column has the same reading in both, as Repeating requires.
+	// Reusing the bytes of an update's unchanged columns is safe only if the before and after
+	// structs are converted identically. That holds if the value still contains both original
+	// nodes, because transforms copy any node that they change.
 	if images != nil && f.value.program != nil && containsNode(r.Value, images[0]) && containsNode(r.Value, images[1]) {
 		f.value.program = f.value.program.Repeating()
 	}
@@ -132,8 +141,9 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	return f, err
 }
 
-// writableBy returns n, or nil if n has no schema and the printer needs one. Only HoistField
-// builds such a node, from null. A schema for it would be incompatible with a registry's subject.
+// writableBy returns n, or nil if n is schemaless and the output format p needs a schema. Only
+// HoistField produces a schemaless value, when its input is null. Inventing a schema for it
+// would fail the schema registry's compatibility check.
 func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 	c, isJSON := p.(json.Converter)
 	if _, isString := p.(plain.String); n != nil && n.Schema.Schemaless && !isString && (!isJSON || c.Registry != nil) {

@@ -10,8 +10,8 @@ import (
 	"cdcd/sink/transform"
 )
 
-// formTree is a decision tree that selects a form by the row values that the transforms ask
-// for. It compiles a form when the first row needs it.
+// formTree is a decision tree that selects a record template (a form) by the row values that
+// the transforms depend on. It compiles each template when a row first needs it.
 type formTree struct {
 	encoder *Encoder
 	table   string
@@ -23,10 +23,11 @@ type formTree struct {
 	size   int // estimated bytes of all nodes
 }
 
-// decisionNode reads one row value and selects a child, or is a leaf with a form.
+// decisionNode reads one row value and selects a child, or is a leaf that holds a compiled
+// record template.
 type decisionNode struct {
-	readValue shape.Computed // nil in a leaf
-	form      *form          // nil if the record is dropped
+	readValue shape.Computed // reads the row value that selects a child; nil in a leaf
+	form      *form          // a leaf's record template; nil if transforms drop the record
 	size      int            // estimated bytes, without the children
 
 	mu       sync.RWMutex
@@ -39,7 +40,8 @@ func (n *decisionNode) child(answer []byte) *decisionNode {
 	return n.children[string(answer)]
 }
 
-// lookup returns the form for the current row of b, or nil if the record is dropped.
+// lookup returns the record template for the current row of b, or nil if transforms drop the
+// record.
 func (f *formTree) lookup(b *Batch) (*form, error) {
 	at, s := f.root.Load(), &b.scratch
 	for at != nil && at.readValue != nil {
@@ -59,7 +61,8 @@ func (f *formTree) lookup(b *Batch) (*form, error) {
 	return f.addPath(&s.row)
 }
 
-// addPath adds the nodes that a row needs, and returns its form.
+// addPath adds the tree nodes that are missing for a row, and returns the row's record
+// template.
 func (f *formTree) addPath(r *shape.Row) (*form, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -96,7 +99,7 @@ func (f *formTree) addPath(r *shape.Row) (*form, error) {
 func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	r, c := f.input.Record, transform.Context{Answers: answers}
 	r.Headers = slices.Clone(r.Headers)
-	if f.input.tags != nil { // transforms can test whether a header exists
+	if f.input.tags != nil { // transforms may test for tag headers, so branch on which are set
 		mask, err := c.Ask(tagMask)
 		if err != nil {
 			return &decisionNode{readValue: c.Asked}, nil //nolint:nilerr // the error only means that a row value is needed
@@ -140,9 +143,10 @@ func (e payloadSchemaError) Error() string {
 
 func (e payloadSchemaError) Unwrap() error { return e.err }
 
-// A [formTree] is a cache. It evicts entries while it exceeds both maxCachedForms and
-// maxCachedBytes, so it holds many small forms and a useful number of large ones. It also evicts
-// above hardCachedBytes, because one form of an outbox payload can take megabytes.
+// Limits of a [formTree], which caches compiled record templates. It evicts entries while it
+// exceeds both maxCachedForms and maxCachedBytes, so it holds many small templates and a useful
+// number of large ones. It also evicts above hardCachedBytes, because the template for one
+// outbox payload can take megabytes.
 const (
 	maxCachedForms  = 1000
 	maxCachedBytes  = 32 << 20
@@ -190,9 +194,9 @@ func (f *formTree) enforceLimits() {
 	}
 }
 
-// evictLeaf removes one leaf below parent, and the nodes that this leaves empty. Map iteration
-// picks the leaf at random. Unlike LRU, that needs no write on a hit, and keeps most hits if
-// rows cycle through slightly more values than fit.
+// evictLeaf removes a random leaf below parent, and any ancestors that become empty. Unlike
+// LRU, random eviction needs no write on a cache hit, and keeps a high hit rate if rows cycle
+// through slightly more values than the cache holds.
 func (f *formTree) evictLeaf(parent *decisionNode) {
 	for answer, child := range parent.children {
 		if f.evictLeaf(child); len(child.children) > 0 {

@@ -57,8 +57,8 @@ func digestName(name string) string {
 // digests maps each algorithm to a function that appends the hex digest of data to dst. data
 // may overlap dst's memory.
 var digests = map[string]func(dst, data []byte) []byte{
-	"MD5":         func(dst, b []byte) []byte { s := md5.Sum(b); return hex.AppendEncode(dst, s[:]) },  //nolint:gosec // see the import
-	"SHA-1":       func(dst, b []byte) []byte { s := sha1.Sum(b); return hex.AppendEncode(dst, s[:]) }, //nolint:gosec // see the import
+	"MD5":         func(dst, b []byte) []byte { s := md5.Sum(b); return hex.AppendEncode(dst, s[:]) },  //nolint:gosec // the user chooses the algorithm, as in Debezium
+	"SHA-1":       func(dst, b []byte) []byte { s := sha1.Sum(b); return hex.AppendEncode(dst, s[:]) }, //nolint:gosec // the user chooses the algorithm, as in Debezium
 	"SHA-224":     func(dst, b []byte) []byte { s := sha256.Sum224(b); return hex.AppendEncode(dst, s[:]) },
 	"SHA-256":     func(dst, b []byte) []byte { s := sha256.Sum256(b); return hex.AppendEncode(dst, s[:]) },
 	"SHA-384":     func(dst, b []byte) []byte { s := sha512.Sum384(b); return hex.AppendEncode(dst, s[:]) },

@@ -26,14 +26,15 @@ func (enc *Encoder) contextHeaders() []transform.Header {
 	return list
 }
 
-// header is a compiled header.
+// header holds what is needed to encode one Kafka record header.
 type header struct {
 	name     string
 	constant []byte         // name and value, encoded, if they are the same in every record
 	program  *shape.Program // writes the value if it is not constant
 	perRow   bool           // the value can differ between the rows of an event
 
-	// A tag has a writer instead of a program, and is omitted if the statement does not set it.
+	// writeTag is set instead of program for a header that carries an SQL comment tag
+	// (cdcd.context.headers). The header is omitted if the statement does not set the tag.
 	writeTag shape.Writer
 	tagIndex int
 }
@@ -41,13 +42,14 @@ type header struct {
 // headerList is the compiled headers of a record.
 type headerList struct {
 	source   []transform.Header
-	all      []*header // adjacent constant headers are merged into one
-	constant []byte    // count and headers, encoded, if all are constant
+	all      []*header // the headers in order, with adjacent constant ones merged
+	constant []byte    // the whole encoded list, if every header is constant
 	perRow   bool
 	late     []lateHeader
 }
 
-// compileCommonHeaders compiles the context and tag headers, which all tables share.
+// compileCommonHeaders compiles the headers that all tables share: __debezium.context.* and
+// those listed in cdcd.context.headers.
 func (enc *Encoder) compileCommonHeaders() (err error) {
 	c := enc.newCompiler("")
 	for _, headers := range [][]transform.Header{enc.context, slices.Concat(enc.context, enc.tags)} {
@@ -73,7 +75,7 @@ func (c *compiler) compileHeaders(headers []transform.Header) (*headerList, erro
 		}
 	}
 	list := &headerList{source: headers}
-	var constants []byte // the constant headers after the last one in list.all
+	var constants []byte // encoded constant headers not yet added to list.all
 	for i, h := range headers {
 		compiled, err := c.compileHeader(h)
 		if err == nil && isLate(h.Value) {
@@ -151,7 +153,7 @@ func (s *scratch) prepareHeaders(state *formState) (err error) {
 	return err
 }
 
-// encodeHeaders returns the headers of the current row, as a v2 record holds them.
+// encodeHeaders returns the headers of the current row in Kafka's v2 record format.
 func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
 	all, count := state.form.headers.all, int64(len(state.form.headers.source))
 	for _, h := range all {
@@ -177,7 +179,7 @@ func (s *scratch) encodeHeaders(state *formState) (_ []byte, err error) {
 	return s.keepHeaders(dst), nil
 }
 
-// appendHeaderValue runs the program of a header, and appends its name and value.
+// appendHeaderValue evaluates header h for the current row, and appends its name and value.
 func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.EventCache) (_ []byte, err error) {
 	s.row.Null = false
 	if s.header, _, err = h.program.Append(s.header[:0], shared, &s.row); err != nil || s.row.Null {
@@ -186,8 +188,8 @@ func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.EventCa
 	return appendHeader(dst, h.name, s.header), nil
 }
 
-// keepHeaders stores extended, which is s.headers plus the headers of one record, and returns
-// the added part.
+// keepHeaders takes the result of appending one record's headers to s.headers. It stores that
+// slice back in s.headers and returns the appended part.
 func (s *scratch) keepHeaders(extended []byte) []byte {
 	start := len(s.headers)
 	s.headers = extended

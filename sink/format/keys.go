@@ -20,7 +20,8 @@ func (enc *Encoder) streamKeyColumns(t *schema.Table, columns []column) {
 	}
 }
 
-// asStreamed returns the reading that gives a snapshot value the form it has in the stream.
+// asStreamed returns the conversion that publishes a snapshot value exactly as if it came from
+// the binlog.
 func (col *column) asStreamed() shape.Reading {
 	if col.restreamed != nil {
 		return col.restreamed
@@ -28,8 +29,8 @@ func (col *column) asStreamed() shape.Reading {
 	return col.streamed
 }
 
-// KeyHazards lists the key columns of a table, by index, that break the rule of one key
-// for each row.
+// KeyHazards lists, by index, the key columns of a table whose encoding is problematic: for
+// example, one row may get two different Kafka keys, or two rows the same key.
 type KeyHazards struct {
 	// Snapshot lists columns that may be encoded differently in a snapshot and in the stream.
 	// [Config.KeysAsStreamed] prevents that.
@@ -37,10 +38,11 @@ type KeyHazards struct {
 	// Text lists columns for which the text that a snapshot selects differs from the binlog
 	// value. No setting prevents that.
 	Text []int
-	// Adjusted columns have the same bytes for the years 99 and 1999, because of
-	// [Config.TimeAdjuster].
+	// Adjusted lists date columns in which years such as 99 and 1999 produce the same key,
+	// because of enable.time.adjuster.
 	Adjusted []int
-	// HexDefault columns keep a default in hex because of [Config.LegacyKeys].
+	// HexDefault lists text columns whose DEFAULT is published as an undecoded hex literal,
+	// because [Config.LegacyKeys] is set.
 	HexDefault []int
 }
 
@@ -52,9 +54,10 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		c := &t.Columns[i]
 		col, err := enc.compileColumn(t.ID, c)
 		if c.Implicit || err != nil {
-			continue // Plan reports the error
+			continue // Encoder.Plan reports compile errors
 		}
-		// A snapshot selects all digits of the columns in the table's own key.
+		// A snapshot reads floating-point columns at full precision only if they are in the
+		// table's own key. Others may be rounded.
 		rounded := (c.Type == schema.TypeFloat || c.Type == schema.TypeDouble || c.Type == schema.TypeReal) && !slices.Contains(t.Key, i)
 		switch {
 		case c.Type == schema.TypeJSON && enc.cfg.Connector != "mariadb", rounded && c.Type != schema.TypeFloat && c.Scale >= 0:
@@ -71,8 +74,9 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	return h
 }
 
-// differsInSnapshot compares both readings on the values that Debezium writes in two ways.
-// The result thus reflects the time mode and custom converters.
+// differsInSnapshot reports whether the column can be published differently from a snapshot and
+// from the binlog. It converts known problem values both ways, so the result reflects
+// time.precision.mode and custom converters.
 func (col *column) differsInSnapshot(c *schema.Column) bool {
 	var probes []event.Value
 	switch c.Type {

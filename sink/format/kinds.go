@@ -15,16 +15,17 @@ const (
 	readRecord
 	truncateRecord
 	tombstoneRecord
-	oldKeyDelete // an update of the key produces these three
+	oldKeyDelete // a key change produces this record and the next two
 	oldKeyTombstone
 	newKeyCreate
-	tableKinds // the number of kinds that a table has
+	tableKinds // the number of record kinds above
 
 	feedRecord = tableKinds
 )
 
-// formInputs returns the table's records by kind. changes are the envelopes of the first five
-// kinds. The keys are nil for a table without a key.
+// formInputs returns the table's record templates, indexed by [recordKind]. The changes slice
+// holds the values for createRecord through truncateRecord. The streamed and snapshot arguments
+// are the keys for binlog and snapshot rows; they are nil if the table has no key.
 func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node) []formInput {
 	context := p.encoder.context
 	toNew, toOld := context, context
@@ -49,12 +50,13 @@ func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node)
 		r.Topic = p.topic
 		inputs[kind] = formInput{Record: r, tags: p.encoder.tags}
 	}
-	inputs[readRecord].tags = nil // a snapshot row has no statement
+	inputs[readRecord].tags = nil // tags come from SQL statements, which snapshot rows lack
 	inputs[updateRecord].images = changes[updateRecord].Parts[:afterIndex+1]
 	return inputs
 }
 
-// otherKey returns a key that reads the other image of an update that changes the key.
+// otherKey returns the value of the __debezium.newkey or __debezium.oldkey header of a key
+// change: a copy of key that reads the opposite row image.
 func otherKey(key *shape.Node) *shape.Node {
 	other := &shape.Node{Schema: key.Schema}
 	for _, part := range key.Parts {

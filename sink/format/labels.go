@@ -12,7 +12,8 @@ type converterHeaders struct {
 	encoded []byte
 }
 
-// compileLabels returns nil if the converter adds no headers.
+// compileLabels encodes the record headers that converter p adds for schema s. It returns nil
+// if there are none.
 func compileLabels(p shape.Printer, topic string, s *shape.Schema) (l *converterHeaders, err error) {
 	labeler, ok := p.(shape.Labeler)
 	if !ok || s == nil {
@@ -29,7 +30,8 @@ func compileLabels(p shape.Printer, topic string, s *shape.Schema) (l *converter
 	return l, err
 }
 
-// appendLabels appends the converters' headers to a record's, except for a null key or value.
+// appendLabels adds the headers of the key and value converters to r. A converter adds none if
+// its key or value is null.
 func (s *scratch) appendLabels(r *Record, key, value *converterHeaders) {
 	if key == nil || r.KeyLen < 0 {
 		key = &converterHeaders{}

@@ -10,12 +10,13 @@ import (
 	"cdcd/sink/transform"
 )
 
-// The transaction block is "late": it is known only when [Batch.Take] puts records in order.
+// The transaction block is the "transaction" field of a change event. It is called "late" here
+// because it is inserted after encoding, when [Batch.Take] puts the records in binlog order.
 
-// lateField describes the placeholder for the transaction block, or for one of its fields, in a
-// value.
+// lateField describes how to replace placeholder bytes in an encoded value with the transaction
+// metadata, or with one of its fields.
 type lateField struct {
-	field int // see [shape.Late].Field
+	field int // 1 + index of the transaction metadata field; 0 for all
 	size  int // size of the placeholder in bytes
 	write shape.Writer
 }
@@ -23,8 +24,8 @@ type lateField struct {
 // lateHeader is a header that holds the transaction block or one of its fields. It is null
 // until [Batch.Take] fills it in.
 type lateHeader struct {
-	index int // index among the form's headers
-	field int // see [shape.Late].Field
+	index int // index among the headers of the record template
+	field int // 1 + index of the transaction metadata field; 0 for all
 	write shape.Writer
 }
 
@@ -32,11 +33,12 @@ type lateHeader struct {
 // transaction block.
 type lateRecord struct {
 	form *form
-	gaps []shape.Gap // offsets into the value, in order
-	// changes is how many changes to count first: those of the same event that were dropped
-	// since the previous late record, and this record unless it is a tombstone.
+	gaps []shape.Gap // where to insert metadata into the encoded value, in order
+	// changes is added to the transaction's event count before this record's metadata is
+	// computed. It includes this record, unless it is a tombstone, and the changes of the same
+	// event that transforms dropped just before it.
 	changes   int
-	prepended int // number of headers before the form's own
+	prepended int // number of headers inserted before those of the template
 }
 
 // containsLate reports whether n is or contains a part of the transaction block.
@@ -52,10 +54,12 @@ func isLate(n *shape.Node) bool {
 	return ok
 }
 
-// checkLate returns an error if a record has the transaction block where it cannot be filled in.
+// checkLate returns an error if transforms moved the transaction metadata to a part of the
+// record where it cannot be inserted after encoding, such as the key.
 func (enc *Encoder) checkLate(r *transform.Record) error {
-	// Only the JSON converter can leave a gap for a whole value. A key must precede the gap,
-	// because offset 0 means no gap.
+	// The transaction metadata can be the entire value only with the JSON converter. The record
+	// must also have a key: otherwise the value could start at buffer offset 0, which means
+	// "nothing to insert".
 	_, isJSON := enc.value.(json.Converter)
 	switch {
 	case containsLate(r.Key):
@@ -71,7 +75,8 @@ func (enc *Encoder) checkLate(r *transform.Record) error {
 	return nil
 }
 
-// appendLateFields appends the late fields of n. at describes the location of n in the value.
+// appendLateFields appends an entry for each node in n that holds transaction metadata. The
+// argument at is the name and path of n within the record's value.
 func (enc *Encoder) appendLateFields(dst []lateField, n *shape.Node, at shape.Field) []lateField {
 	if late, ok := n.Source.(shape.Late); ok {
 		f := lateField{field: late.Field}
@@ -86,11 +91,12 @@ func (enc *Encoder) appendLateFields(dst []lateField, n *shape.Node, at shape.Fi
 	return dst
 }
 
-// addLate records the gaps of the current row's value. blockAt and start are the offsets in
-// b.Data of the whole block, if there is one, and of the value. The result is valid until
-// [Batch.Reset]; if b.late grows, it keeps pointing to the old array.
+// addLate records where transaction metadata must be inserted into the current row's encoded
+// value. In b.Data, the value begins at start, and the whole metadata struct belongs at
+// blockAt, unless that is 0. The result is valid until [Batch.Reset], even if b.late is
+// reallocated.
 func (b *Batch) addLate(f *form, blockAt, start int, counted bool) *lateRecord {
-	b.late = slices.Grow(b.late, 1)[:len(b.late)+1] // reuses the memory of gaps
+	b.late = slices.Grow(b.late, 1)[:len(b.late)+1] // unlike append, keeps the element's gaps slice for reuse
 	l := &b.late[len(b.late)-1]
 	l.form, l.gaps = f, l.gaps[:0]
 	l.changes, l.prepended, b.Dropped = b.Dropped, 0, 0
@@ -109,10 +115,13 @@ func (b *Batch) addLate(f *form, blockAt, start int, counted bool) *lateRecord {
 	return l
 }
 
-// appendValue appends a value with its gaps filled in.
+// appendValue appends an encoded value, replacing its placeholders with the transaction
+// metadata in block.
 func (l *lateRecord) appendValue(dst, value []byte, block *shape.Value) []byte {
 	at, start := 0, len(dst)
-	fields, next := l.form.lateFields, 0 // a field may occur twice, as a string and as a number
+	// Match the fields in order, because the same metadata field may occur twice: as a string
+	// and as a number.
+	fields, next := l.form.lateFields, 0
 	for _, g := range l.gaps {
 		for range fields {
 			if next == len(fields) {
@@ -132,7 +141,8 @@ func (l *lateRecord) appendValue(dst, value []byte, block *shape.Value) []byte {
 	return dst
 }
 
-// blockField returns the part of a block that [shape.Late].Field selects.
+// blockField returns one field of the transaction metadata, counting from 1, or the whole
+// struct if field is 0.
 func blockField(block *shape.Value, field int) *shape.Value {
 	if field == 0 {
 		return block
@@ -140,7 +150,8 @@ func blockField(block *shape.Value, field int) *shape.Value {
 	return &block.Items[field-1]
 }
 
-// fillHeaders returns a copy of a record's headers with the values of the late ones.
+// fillHeaders returns a copy of a record's encoded headers, with the values of the transaction
+// metadata headers filled in from block.
 func (s *scratch) fillHeaders(headers []byte, l *lateRecord, block *shape.Value) []byte {
 	dst, pending := s.headers, l.form.headers.late
 	_, at := binary.Varint(headers)
@@ -159,7 +170,8 @@ func (s *scratch) fillHeaders(headers []byte, l *lateRecord, block *shape.Value)
 	return s.keepHeaders(append(dst, headers[copied:]...))
 }
 
-// skipBytes returns the offset after the header name or value that starts at an offset.
+// skipBytes returns the index after the length-prefixed header name or value that starts at
+// headers[at].
 func skipBytes(headers []byte, at int) int {
 	length, n := binary.Varint(headers[at:])
 	return at + n + max(int(length), 0)

@@ -21,7 +21,8 @@ type Mapper struct {
 	Action  Action
 }
 
-// Action is the change that a [Mapper] applies. Printing an Action does not reveal its salt.
+// Action is the change that a [Mapper] applies, such as masking, hashing or truncation.
+// Printing an Action does not reveal a hash's salt.
 type Action struct {
 	masks bool // true if the action hides the original value
 	apply func(enc *Encoder, c *schema.Column, col *column)
@@ -79,7 +80,7 @@ func Truncate(n int) Action {
 		switch {
 		case col.schema.Kind == shape.String:
 			col.rewriteValues(c, truncateString(n))
-		case col.schema.Kind == shape.Bytes && col.schema.Name == "": // logical types are not a ByteBuffer in Java
+		case col.schema.Kind == shape.Bytes && col.schema.Name == "": // Debezium does not truncate logical types such as Decimal
 			col.rewriteValues(c, func(dst []byte, start int) []byte { return dst[:min(len(dst), start+n)] })
 		}
 	}}
@@ -102,7 +103,7 @@ var maskedParam = shape.Param{Key: "masked", Value: "true"}
 // rewriter changes the string or bytes in dst[start:] and returns the updated dst.
 type rewriter func(dst []byte, start int) []byte
 
-// rewriteValues applies change to every value of the column. It does not change NULL, or the
+// rewriteValues applies the change function to every value of the column, except NULL and the
 // default that a converter may write for NULL. In a NOT NULL column, the replacement for NULL
 // is changed like any other value.
 func (col *column) rewriteValues(c *schema.Column, change rewriter) {

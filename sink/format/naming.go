@@ -11,7 +11,9 @@ import (
 // Naming controls the topic names of tables (topic.naming.strategy). The zero Naming is
 // Debezium's default: prefix, database and table, sanitised.
 type Naming struct {
-	OnlyTable bool // omit the database, as Debezium's schema strategies do because MySQL has no schemas
+	// OnlyTable omits the database from the topic name, as Debezium's SchemaTopicNamingStrategy
+	// does for MySQL.
+	OnlyTable bool
 	Escape    bool // escape invalid characters instead of replacing them with '_', so names stay distinct
 	// Rename maps a table's default topic to another one (topic.regex). It may be nil.
 	Rename func(topic string) string

@@ -10,18 +10,19 @@ import (
 	"cdcd/sink/shape"
 )
 
-// substitutes holds the replacements for a value that a row image omits; see Given and Lost in
-// [shape.Column].
+// substitutes holds the replacements for a value that a row image omits: the server's default
+// if an INSERT did not set the column, and a placeholder if the value is unknown.
 type substitutes struct{ serverDefault, placeholder *shape.Value }
 
-// keySubstitutes returns the substitutes for a key column. There is no placeholder, because a
-// row with an unknown key cannot be published.
+// keySubstitutes returns what to publish if the row image omits a key column. Only the server's
+// default is allowed, because a row with an unknown key cannot be published.
 func (col *column) keySubstitutes(c *schema.Column) substitutes {
 	return substitutes{serverDefault: col.serverDefault(c)}
 }
 
-// afterSubstitutes returns the substitutes for the after image. A nullable column whose type
-// cannot hold the placeholder uses NULL for unknown values; see also [writer.markUnavailable].
+// afterSubstitutes returns what to publish if the after image omits the column. If a nullable
+// column's type cannot hold unavailable.value.placeholder, an unknown value becomes NULL; see
+// also [writer.markUnavailable].
 func (col *column) afterSubstitutes(c *schema.Column) substitutes {
 	o := substitutes{serverDefault: col.serverDefault(c), placeholder: col.placeholder}
 	if o.placeholder == nil && c.Nullable {
@@ -30,9 +31,9 @@ func (col *column) afterSubstitutes(c *schema.Column) substitutes {
 	return o
 }
 
-// beforeSubstitutes returns the substitutes for the before image. A NOT NULL column without a
-// placeholder uses its type's zero value, as it does for NULL, because only the key of the old
-// row is essential.
+// beforeSubstitutes returns what to publish if the before image omits the column. If a NOT NULL
+// column's type cannot hold unavailable.value.placeholder, an unknown value becomes the type's
+// zero value. This is not an error, because only the key of the old row is essential.
 // Source: JdbcValueConverters.convertValue.
 func (col *column) beforeSubstitutes(c *schema.Column) substitutes {
 	o := col.afterSubstitutes(c)
@@ -42,9 +43,10 @@ func (col *column) beforeSubstitutes(c *schema.Column) substitutes {
 	return o
 }
 
-// serverDefault returns the value that the server stores if an INSERT omits the column, or nil
-// if the table definition does not determine it. MySQL logs such columns, but MariaDB omits
-// virtual ones.
+// serverDefault returns the value that the server stores if an INSERT omits the column. It
+// returns nil if that value is not constant, as for a generated column or DEFAULT NOW(). MySQL
+// writes such values to the binlog, so they need no substitute, but MariaDB omits virtual
+// columns.
 func (col *column) serverDefault(c *schema.Column) *shape.Value {
 	d := c.Default
 	switch {
@@ -126,7 +128,8 @@ func (w *writer) mayHaveUnloggedChange(after []event.Value) bool {
 	return w.partial && slices.ContainsFunc(w.unlogged, func(i int) bool { return after[i].Kind == event.Absent })
 }
 
-// addRowImageHint adds the fix to an error about a missing column.
+// addRowImageHint adds configuration advice to err if it reports a column that is missing from
+// the row image.
 func (p *plan) addRowImageHint(err error) error {
 	e, ok := errors.AsType[*shape.MissingError](err)
 	switch {

@@ -19,15 +19,17 @@ type Plan interface {
 
 // plan writes the records of one table version. It is immutable.
 type plan struct {
-	encoder       *Encoder
-	table         *schema.Table
-	topic         string // the topic before transforms
-	forms         [tableKinds]formSet
-	keyColumns    []*shape.Column // compared to detect a key change
-	valueColumns  []*shape.Column // the columns that SkipUnchanged compares
-	unlogged      []int           // columns that may change although the images omit them; for SkipUnchanged
-	preEscapeJSON bool            // the row reader may escape JSON columns; see canPreEscapeJSON
-	after         []*shape.Node   // the columns of the after image
+	encoder      *Encoder
+	table        *schema.Table
+	topic        string // the topic before transforms
+	forms        [tableKinds]formSet
+	keyColumns   []*shape.Column // compared to detect a key change
+	valueColumns []*shape.Column // the columns that SkipUnchanged compares
+	// unlogged holds the indexes of MariaDB's generated columns, which an update may change
+	// without logging them. It is set only with Config.SkipUnchanged.
+	unlogged      []int
+	preEscapeJSON bool          // the row reader may escape JSON columns; see canPreEscapeJSON
+	after         []*shape.Node // the columns of the after image
 }
 
 var _ Plan = (*plan)(nil)
@@ -52,15 +54,15 @@ func (p *plan) Append(b *Batch, r *event.Rows) (int, error) {
 type writer struct {
 	*plan
 	*Batch
-	*shape.Row // points into the batch's scratch
+	*shape.Row // points to Batch.scratch.row
 
 	op      event.Op // the event's operation, or the current row's in a system-versioned table
 	row     int
-	partial bool // rows may omit values
+	partial bool // true if the row images may omit columns
 }
 
-// beginEvent makes w the writer of an event. It sets the fields one by one, because copying a whole
-// struct costs as much as a small row.
+// beginEvent initializes w for a rows event. It sets the fields one by one, because assigning a
+// whole struct takes as long as encoding a small row.
 func (w *writer) beginEvent(p *plan, b *Batch, r *event.Rows) {
 	s := &b.scratch
 	s.resize(len(p.table.Columns))
@@ -69,13 +71,14 @@ func (w *writer) beginEvent(p *plan, b *Batch, r *event.Rows) {
 	w.op, w.partial = r.Op, r.Partial
 }
 
-// setImages sets the rows that the next records read.
+// setImages sets the row images from which the next records are encoded.
 func (w *writer) setImages(key, before, after, other []event.Value) {
 	images := &w.Images
 	images[shape.Key], images[shape.Before], images[shape.After], images[shape.Other] = key, before, after, other
 }
 
-// setChange sets the images for a change of the writer's operation.
+// setChange selects the row images that provide the key, before and after for the operation
+// w.op.
 func (w *writer) setChange(before, after []event.Value) {
 	switch w.op {
 	case event.Delete:
@@ -209,7 +212,7 @@ func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
 		return err
 	}
 	var keyOf *Record
-	if w.forms[kind].only != nil { // the delete was not rewritten or dropped
+	if w.forms[kind].only != nil { // without transforms, the delete's key bytes can be reused
 		keyOf = &w.Records[len(w.Records)-1]
 	}
 	return w.appendRecord(tombstone, w.row, keyOf, false)
@@ -218,7 +221,7 @@ func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
 // writeRecord writes one record that is not a tombstone.
 func (w *writer) writeRecord(kind recordKind) error {
 	w.Room.Reset()
-	if kind != readRecord { // a snapshot row has no number within its event
+	if kind != readRecord { // source.row is always 0 for snapshot rows
 		w.Number = int64(w.row)
 	}
 	state, err := w.selectForm(&w.forms[kind], kind)

@@ -13,18 +13,20 @@ const maxData = math.MaxInt32
 
 var (
 	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB")
-	errNegativePartition = errors.New("a transform chose a negative partition; correct the field that it reads")
+	errNegativePartition = errors.New("a transform chose a negative partition; correct the field from which it reads the partition number")
 )
 
-// formState is the text that a form writes for all rows of the current event.
+// formState caches the encoded parts of a record template that are the same for all rows of the
+// current event.
 type formState struct {
 	form       *form
 	key, value shape.EventCache
-	header     []shape.EventCache // one entry for each header
+	header     []shape.EventCache // the cached per-event output of each header
 	headers    []byte             // the encoded headers, unless they depend on the row
 }
 
-// beginEvent invalidates the form states and starts a row of an event.
+// beginEvent marks the output cached for the previous event as stale, and returns an empty row
+// for the new event.
 func (s *scratch) beginEvent(room *shape.Arena) *shape.Row {
 	s.statesUsed, s.lastList = [len(s.statesUsed)]int32{}, nil
 	gaps := s.row.Gaps[:0]
@@ -33,9 +35,9 @@ func (s *scratch) beginEvent(room *shape.Arena) *shape.Row {
 	return &s.row
 }
 
-// selectForm returns the state of the current row's form, or nil if the record is dropped. Each
-// kind of record has its own states, so the next event usually finds the same form in a state
-// and rewrites only what has changed.
+// selectForm returns the record template for the current row with its cached per-event output,
+// or nil if transforms drop the record. Each kind of record has its own cache entries, so the
+// next event usually finds the same template there and re-encodes only the values that changed.
 func (b *Batch) selectForm(set *formSet, kind recordKind) (_ *formState, err error) {
 	s, f := &b.scratch, set.only
 	if f == nil {
@@ -67,9 +69,9 @@ func (b *Batch) selectForm(set *formSet, kind recordKind) (_ *formState, err err
 	return state, err
 }
 
-// appendRecord appends the record of the current row. A tombstone reuses the key of keyOf,
-// the previous record, unless that is nil. counted is true for a change that counts in the
-// transaction metadata.
+// appendRecord appends the record of the current row. For a tombstone, keyOf may be the
+// preceding delete, whose key bytes are then reused. If counted is true, the record counts as
+// an event in the transaction metadata.
 func (b *Batch) appendRecord(state *formState, row int, keyOf *Record, counted bool) (err error) {
 	s, f := &b.scratch, state.form
 	b.Records = slices.Grow(b.Records, 1)
@@ -114,8 +116,9 @@ func (b *Batch) appendRecord(state *formState, row int, keyOf *Record, counted b
 	return nil
 }
 
-// appendOutput appends a key or a value. It returns the length, which is -1 for null, and the
-// offset in b.Data at which the transaction block is missing, if any.
+// appendOutput encodes a key or a value into b.Data. It returns the length, which is -1 for
+// null, and the offset in b.Data at which the transaction metadata must be inserted, or 0 if
+// there is none.
 func (b *Batch) appendOutput(p *shape.Program, shared *shape.EventCache) (length int32, blockAt int, err error) {
 	if p == nil {
 		return -1, 0, nil

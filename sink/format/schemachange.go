@@ -17,7 +17,7 @@ type SchemaChange struct {
 	DDL      string
 	Type     string        // CREATE, ALTER or DROP; "" leaves tableChanges empty
 	ID       schema.ID     // the changed table
-	Table    *schema.Table // nil for DROP
+	Table    *schema.Table // the table definition after the change; nil for DROP
 }
 
 // SchemaChanges writes the records of the schema change topic. It is immutable.
@@ -34,8 +34,8 @@ func (enc *Encoder) SchemaChanges() *SchemaChanges {
 	return enc.SchemaChangesNaming(func(charset string) string { return charset })
 }
 
-// SchemaChangesNaming is like SchemaChanges. charset maps the character set names of package
-// schema to those of the server.
+// SchemaChangesNaming is like [Encoder.SchemaChanges], but calls the charset function to
+// translate the character set names in table definitions to the names that the server uses.
 func (enc *Encoder) SchemaChangesNaming(charset func(string) string) *SchemaChanges {
 	text, long := shape.Plain(shape.String), shape.Plain(shape.Int64)
 	name := func(kind string) string {
@@ -144,7 +144,7 @@ func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int
 		code = jdbcTinyInt
 	}
 	name := shape.Text(typeName(c))
-	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.encoder.cfg.Connector == "mysql") // matches Debezium's MySQL parser
+	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.encoder.cfg.Connector == "mysql") // Debezium's MySQL parser also sets this for ON UPDATE
 	return shape.Fields(
 		shape.Text(c.Name), shape.Integer(shape.Int32, int64(code)), shape.Value{}, name, name,
 		shape.TextOrNull(s.charset(c.Charset)), int32OrNull(typeLength(c)), int32OrNull(typeScale(c)),
@@ -224,7 +224,7 @@ const (
 	jdbcNVarchar  = -9
 )
 
-// jdbcType is the code of a column's type.
+// jdbcType returns the java.sql.Types code of a column's type.
 // Source: MySqlAntlrDdlParser.
 func jdbcType(c *schema.Column) int {
 	switch c.TypeText {

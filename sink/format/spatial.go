@@ -18,7 +18,7 @@ func (enc *Encoder) geometryColumn() column {
 	s := shape.StructOf("io.debezium.data.geometry.Geometry", shape.Field{Name: "wkb", Schema: &shape.Schema{Kind: shape.Bytes, Array: true}}, sridField())
 	s.Doc, s.Optional = new("Geometry"), true
 	fields, zero := []shape.Reading{wkb, srid}, []shape.Value{shape.Raw([]byte{1, 7, 8: 0}), {}}
-	if enc.cfg.Release == Debezium37 { // a field that only PostgreSQL's connector fills
+	if enc.cfg.Release == Debezium37 { // 3.7 adds "extensions", which is null except for PostgreSQL
 		text := shape.Plain(shape.String)
 		s.Version = 2
 		s.Fields = append(s.Fields, shape.Field{Name: "extensions", Schema: &shape.Schema{Kind: shape.Map, Keys: text, Items: text, Optional: true}})

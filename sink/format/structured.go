@@ -49,7 +49,7 @@ func structReading(components []component) (r shape.StructReading) {
 	return r
 }
 
-// calendar reads the date and the time of a stored value.
+// calendar splits a temporal column value into its date and time components.
 type calendar func(v *event.Value) event.Civil
 
 func (at calendar) dateComponents() []component {
@@ -69,11 +69,12 @@ func (at calendar) datetimeComponents(more ...component) []component {
 	}, more)
 }
 
-// asStored is the calendar for snapshot values, to which enable.time.adjuster does not apply.
+// asStored returns the date and time of v unchanged. It is used for snapshot values, to which
+// enable.time.adjuster does not apply.
 func asStored(v *event.Value) event.Civil { return event.UnpackCivil(v.Num) }
 
-// withAdjustedYear is the calendar for streamed values. It leaves a zero or invalid date
-// unchanged.
+// withAdjustedYear returns the date and time of a binlog value, with enable.time.adjuster
+// applied. It leaves a zero or invalid date unchanged.
 func (enc *Encoder) withAdjustedYear(v *event.Value) event.Civil {
 	c := asStored(v)
 	if c.IsDate() {
@@ -82,7 +83,7 @@ func (enc *Encoder) withAdjustedYear(v *event.Value) event.Civil {
 	return c
 }
 
-// inUTC is the calendar of TIMESTAMP.
+// inUTC returns the date and time of a TIMESTAMP value in UTC.
 func inUTC(v *event.Value) event.Civil {
 	if v.Num == 0 {
 		return event.Civil{}
@@ -90,7 +91,7 @@ func inUTC(v *event.Value) event.Civil {
 	return event.CivilAt(v.Int64())
 }
 
-// structuredDate maps DATE.
+// structuredDate maps DATE to a struct, for time.precision.mode=structured.
 // Source: io.debezium.time.StructuredDate.
 func (enc *Encoder) structuredDate() column {
 	components := func(at calendar) []component { return append(at.dateComponents(), specialValue()) }
@@ -99,7 +100,7 @@ func (enc *Encoder) structuredDate() column {
 	return col
 }
 
-// structuredDatetime maps DATETIME.
+// structuredDatetime maps DATETIME to a struct, for time.precision.mode=structured.
 // Source: io.debezium.time.StructuredTimestamp.
 func (enc *Encoder) structuredDatetime(c *schema.Column) column {
 	components := func(at calendar) []component { return at.datetimeComponents(specialValue(), precisionComponent(c)) }
@@ -108,7 +109,7 @@ func (enc *Encoder) structuredDatetime(c *schema.Column) column {
 	return col
 }
 
-// structuredTimestamp maps TIMESTAMP.
+// structuredTimestamp maps TIMESTAMP to a struct, for time.precision.mode=structured.
 // Source: io.debezium.time.StructuredZonedTimestamp.
 func structuredTimestamp(c *schema.Column) column {
 	return structuredColumn("StructuredZonedTimestamp", shape.KindsOf(event.Timestamp), timestampLiteral, calendar(inUTC).datetimeComponents(
@@ -116,7 +117,8 @@ func structuredTimestamp(c *schema.Column) column {
 		specialValue(), precisionComponent(c)))
 }
 
-// structuredTime maps TIME. Each component carries the sign.
+// structuredTime maps TIME to a struct, for time.precision.mode=structured. In a negative TIME,
+// every nonzero component is negative.
 // Source: io.debezium.time.StructuredDuration.
 func structuredTime(c *schema.Column) column {
 	none := shape.Integer(shape.Int32, 0)

@@ -5,8 +5,9 @@ import (
 	"cdcd/sink/transform"
 )
 
-// tagHeaders returns a header for each tag name. The tags of a statement follow the other
-// headers of its records. A tag that the statement does not set has no header.
+// tagHeaders returns a record header for each SQL comment tag listed in cdcd.context.headers.
+// These headers come after the others, and are omitted if the row's statement does not set the
+// tag.
 func tagHeaders(names []string) (list []transform.Header) {
 	for i, name := range names {
 		value := &shape.Node{Schema: shape.Plain(shape.String), Source: shape.EventString(func(e *shape.Event) (string, bool) {
@@ -18,7 +19,8 @@ func tagHeaders(names []string) (list []transform.Header) {
 	return list
 }
 
-// tagValue returns "" if the event's statement does not set tag i.
+// tagValue returns the value of SQL comment tag i, or "" if the event's statement does not set
+// it.
 func tagValue(e *shape.Event, i int) string {
 	if e.Meta.Tags == nil || i >= len(*e.Meta.Tags) {
 		return ""
@@ -26,7 +28,8 @@ func tagValue(e *shape.Event, i int) string {
 	return (*e.Meta.Tags)[i]
 }
 
-// tagMask returns a bit for each tag that the row's statement sets. There are at most 64 tags.
+// tagMask returns a bit mask of the SQL comment tags that the row's statement sets. There are
+// at most 64 tags.
 func tagMask(r *shape.Row) (shape.Value, error) {
 	v := shape.Value{Kind: shape.Int64}
 	if r.Event.Meta.Tags == nil {

@@ -7,9 +7,10 @@ import (
 	"cdcd/schema"
 )
 
-// withTextDefault returns a column of t, with its default decoded if that is text in hex.
-// MySQL shows a default in hex if utf8mb3 cannot represent it, as with an emoji. The table
-// version keeps the literal, because a connector with legacy keys still publishes it.
+// withTextDefault returns column i of t. If it is a text column whose default is a hex literal,
+// the default is decoded. MySQL shows a default in hex if utf8mb3 cannot represent it, as with
+// an emoji. t itself is not modified, because a connector with [Config.LegacyKeys] still
+// publishes the literal.
 func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	d, ok := enc.decodeDefault(&t.Columns[i])
 	if !ok || enc.keepsLegacyBytes(t, i) {
@@ -20,7 +21,8 @@ func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	return &c
 }
 
-// keptHexDefaults returns the columns whose default is not decoded because of legacy keys.
+// keptHexDefaults returns the indexes of the columns whose hex default stays undecoded, so that
+// record keys match those of cdcd 0.2.
 func (enc *Encoder) keptHexDefaults(t *schema.Table) (columns []int) {
 	for i := range t.Columns {
 		if _, ok := enc.decodeDefault(&t.Columns[i]); ok && enc.keepsLegacyBytes(t, i) {
@@ -30,8 +32,9 @@ func (enc *Encoder) keptHexDefaults(t *schema.Table) (columns []int) {
 	return columns
 }
 
-// keepsLegacyBytes reports whether a column may reach a key that must stay as in release 0.2.
-// A default is part of the key's schema, and replaces NULL.
+// keepsLegacyBytes reports whether column i may be part of a record key that must match cdcd
+// 0.2 byte for byte. Its default must then not change, because the default appears in the key's
+// schema and replaces NULL.
 func (enc *Encoder) keepsLegacyBytes(t *schema.Table, i int) bool {
 	return enc.cfg.LegacyKeys && (slices.Contains(enc.keyColumns(t), i) || enc.cfg.Transforms.KeysFromValues())
 }

@@ -10,8 +10,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// Transactions writes transaction metadata: the records of the transaction topic,
-// and the blocks in the envelopes of a transaction's changes. It is immutable.
+// Transactions writes transaction metadata: the records of the transaction topic, and the
+// "transaction" field of each change event. It is immutable.
 // Source: TransactionMonitor, AbstractTransactionStructMaker.
 type Transactions struct {
 	*feed
@@ -39,7 +39,7 @@ func (t *Transactions) Begin(b *Batch, id string, ms int64) error {
 	return t.appendBoundary(b, "BEGIN", id, ms, nil)
 }
 
-// End appends the record that closes the counted transaction.
+// End appends the END record of a transaction, with the event counts in c.
 func (t *Transactions) End(b *Batch, c *Counts, ms int64) error {
 	return t.appendBoundary(b, "END", c.ID, ms, c)
 }
@@ -73,7 +73,7 @@ type Counts struct {
 	total  int64
 	index  map[schema.ID]int // index into Tables
 
-	block lateField // fills in the placeholder at [Record].Block
+	block lateField // inserts metadata into records that set [Record].Block
 	room  shape.Arena
 	last  shape.Value // the result of lastBlock
 }
@@ -89,7 +89,8 @@ func NewCounts(id string, tables []event.TableCount) *Counts {
 	return c
 }
 
-// Add counts n changes of a table that have no record: see [Batch.Dropped].
+// Add counts n changes of a table whose records were dropped by transforms; see
+// [Batch.Dropped].
 func (c *Counts) Add(table schema.ID, n int) { c.add(c.tableIndex(table), n) }
 
 func (c *Counts) add(table, n int) {
@@ -168,8 +169,8 @@ func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error
 	return nil
 }
 
-// lastBlock returns the block of the change that was counted last. It is valid until the next
-// call.
+// lastBlock returns the "transaction" field (id, total_order, data_collection_order) for the
+// most recently counted change. The result is valid until the next call.
 func (c *Counts) lastBlock(table int) *shape.Value {
 	c.room.Reset()
 	c.last = c.room.Fields(3)

@@ -22,7 +22,8 @@ func uuidColumn() column {
 	}
 }
 
-// appendShiftedUUID drops the trailing zero bytes first, as the binlog does.
+// appendShiftedUUID formats a UUID from a snapshot as if it came from the binlog, which drops
+// trailing zero bytes.
 func appendShiftedUUID(dst []byte, v *event.Value) ([]byte, bool) {
 	return appendUUID(dst, &event.Value{Kind: v.Kind, Bytes: bytes.TrimRight(v.Bytes, "\x00")})
 }

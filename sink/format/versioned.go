@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 )
 
-// writeVersioned writes the rows of a system-versioned table as SELECT shows them. History rows
-// produce no records, but are still counted.
+// writeVersioned writes the changes to a MariaDB system-versioned table that a plain SELECT
+// would see. History rows produce no records, but still advance the row number.
 func (w *writer) writeVersioned(r *event.Rows) error {
 	before, after := w.scratch.before, w.scratch.after
 	for ; ; w.row++ {

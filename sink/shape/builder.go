@@ -8,11 +8,17 @@ import (
 
 // Builder assembles a [Program].
 type Builder struct {
-	text    []byte       // literal text that belongs to no step or event field yet
-	late    *Gap         // the gap in text, if any
-	pending []eventField // event fields that belong to no step yet
+	// text is the literal output that has been added but is not yet attached to a step of the
+	// program.
+	text []byte
+	// late locates the bytes in text that transaction metadata will replace. It is nil if there
+	// are none.
+	late *Gap
+	// pending holds the per-event values, such as source.pos, that are not yet attached to a
+	// step.
+	pending []eventField
 	steps   []step
-	shared  []eventField // the event fields of all steps
+	shared  []eventField // per-event values that are already attached to steps
 	ends    []int
 }
 
@@ -42,7 +48,7 @@ func (b *Builder) FactWord(from EventString, null []byte, write func(dst []byte,
 	b.addEventField(eventField{word: from, null: null, quoted: write})
 }
 
-// Cells adds columns of a row image.
+// Cells adds a step that encodes the given columns from one row image.
 func (b *Builder) Cells(of Image, cells []Cell) {
 	b.addStep(step{kind: stepCells, image: of, cells: cells})
 }
@@ -52,8 +58,9 @@ func (b *Builder) Number(f func(dst []byte, n int64) []byte) {
 	b.addStep(step{kind: stepRowNumber, number: f})
 }
 
-// Whole adds a step that calls f with the whole row. If f writes a placeholder for a [Late]
-// value, it must record the offset in [Row].Late.
+// Whole adds a step that calls f with the whole row. If f writes a placeholder for the
+// transaction metadata, which is inserted after encoding, f must store the placeholder's offset
+// in dst in [Row].Late.
 func (b *Builder) Whole(f func(dst []byte, r *Row) ([]byte, error)) {
 	b.addStep(step{kind: stepWholeRow, whole: f})
 }
@@ -68,7 +75,8 @@ func (b *Builder) Computed(from Computed, write Writer) {
 	})
 }
 
-// Late adds the placeholder text for a [Late] value.
+// Late adds text as a placeholder for transaction metadata, which replaces it after the record
+// is encoded.
 func (b *Builder) Late(text []byte, of Late) {
 	if b.late != nil {
 		b.addEventField(eventField{})
@@ -79,7 +87,7 @@ func (b *Builder) Late(text []byte, of Late) {
 
 func (b *Builder) addEventField(f eventField) {
 	if b.pending == nil {
-		b.pending = make([]eventField, 0, 12) // enough for an envelope
+		b.pending = make([]eventField, 0, 12) // enough for a standard Debezium change event
 	}
 	f.text, f.late = b.takeText(), b.late
 	b.pending, b.late = append(b.pending, f), nil
@@ -97,7 +105,8 @@ func (b *Builder) addStep(t step) {
 	b.steps = append(b.steps, t)
 }
 
-// flush attaches the pending event fields and text to the last step.
+// flush attaches the buffered per-event values and literal text to the last step of the
+// program.
 func (b *Builder) flush() {
 	if b.flushFields(); len(b.text) == 0 {
 		return
@@ -109,11 +118,13 @@ func (b *Builder) flush() {
 	b.steps[len(b.steps)-1].end = b.takeText()
 }
 
-// maxSharedText limits the leading text that is stored with the event fields. That text is
-// copied once per event and again per row, so longer text, such as a schema, gets its own step.
+// maxSharedText is the longest literal prefix, in bytes, that is stored in the [EventCache].
+// Cached text is copied once per event and again per row, so longer text, such as a schema, is
+// written directly to each record instead.
 const maxSharedText = 256
 
-// flushFields attaches the pending event fields to the last step, or to a new one.
+// flushFields attaches the buffered per-event values to the last step of the program, or to a
+// new step.
 func (b *Builder) flushFields() {
 	if len(b.pending) == 0 && b.late == nil {
 		return
@@ -134,8 +145,8 @@ func (b *Builder) flushFields() {
 	b.pending, b.ends = b.pending[:0], append(b.ends, len(b.shared))
 }
 
-// takeText returns a padded copy of the pending text and clears it. The copy drops the buffer's
-// spare capacity, because there may be thousands of programs.
+// takeText returns a copy of b.text and empties b.text. Copying saves memory: otherwise each of
+// thousands of programs would retain the buffer's spare capacity.
 func (b *Builder) takeText() []byte {
 	text := clonePadded(b.text)
 	b.text = b.text[:0]

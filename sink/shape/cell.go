@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 )
 
-// Cell is a column that a printer has compiled. It is kept small, because it is accessed for
-// every value of every row.
+// Cell holds what is needed to encode one column in one output format. It is kept small,
+// because it is accessed for every value of every row.
 type Cell struct {
 	text     []byte // literal text before the value
 	encode   Encoder
@@ -16,15 +16,19 @@ type Cell struct {
 	fallback *cellFallback
 }
 
-// cellFallback holds the rarely used data for values that a cell's encoder does not handle.
+// cellFallback holds the output for column values that are NULL, invalid or missing from the
+// row image. It is rarely needed, so it is kept outside [Cell].
 type cellFallback struct {
-	null, serverDefault, placeholder []byte // the encoded Null, Given and Lost of the [Column]; nil if unset
+	// These are [Column].Null, [Column].Given and [Column].Lost, already encoded. Each is nil
+	// if unset.
+	null, serverDefault, placeholder []byte
 	name                             string
 	errInvalid                       error
 }
 
-// NewCell compiles a column. null is the encoding of c.Null. write encodes c.Given and c.Lost,
-// and must not replace a null with the schema's default.
+// NewCell returns a Cell that writes text followed by the encoded value of column c. The null
+// argument is the output for SQL NULL. The write function encodes the substitutes for a missing
+// value (c.Given and c.Lost); it must not replace a null with the schema's default.
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
 	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit}
 	if c.Given != nil {
@@ -36,8 +40,8 @@ func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) 
 	return Cell{text: clonePadded(text), encode: encode, index: int32(c.Index), accepts: c.Accepts, fallback: r}
 }
 
-// appendCells appends the cells of a row. If starts is not nil, it receives the offset of each
-// cell.
+// appendCells appends the encoded columns of a row. If starts is not nil, it receives the
+// offset in dst of each column.
 func appendCells(dst []byte, cells []Cell, row []event.Value, starts []int) ([]byte, error) {
 	for i := range cells {
 		c := &cells[i]
@@ -81,8 +85,8 @@ func (c *Cell) fallbackText(kind event.Kind) ([]byte, error) {
 	return r.null, nil
 }
 
-// LeadingColumns returns the number of leading parts that are columns of the same image. Their
-// cells can form one step of a program.
+// LeadingColumns counts the nodes at the start of parts that are columns of the same row image.
+// One [Builder.Cells] call can encode them together.
 func LeadingColumns(parts []*Node) (n int) {
 	var image Image
 	for _, part := range parts {

@@ -2,7 +2,8 @@ package shape
 
 import "cdcd/internal/java"
 
-// These functions moved to an internal package. They remain so that released programs compile.
+// These functions moved to an internal package. They remain so that code written for earlier
+// releases still compiles.
 
 // AppendFloat appends Java's Double.toString (size 64) or Float.toString (size 32).
 //

@@ -4,7 +4,8 @@ import (
 	"encoding/binary"
 )
 
-// Known returns the value of a node that does not depend on the row.
+// Known returns the node's value and true if that value is constant. It returns false if the
+// value depends on the row.
 func (n *Node) Known() (Value, bool) {
 	if c, ok := n.Source.(Constant); ok {
 		return c.Value, true

@@ -37,13 +37,15 @@ type (
 	Computed func(r *Row) (Value, error)
 	// RowNumber is the number of the row within its event.
 	RowNumber struct{}
-	// Late is the transaction block, which holds the order of a change within its transaction.
-	// It is null until the records are put in order. Field is 1 + the index of a field of the
-	// block, or 0 for the whole block.
+	// Late is the source of a change event's "transaction" field (the transaction block), which
+	// holds the order of the change within its transaction. That order is known only after
+	// encoding, so null is written first and replaced later. Field is 1 + the index of a field
+	// of the block, or 0 for the whole block.
 	Late struct{ Field int }
 )
 
-// ErrLate is returned if a record needs a [Late] value before it is known.
+// ErrLate is returned if a transform or converter needs the transaction metadata of a change,
+// which is known only after the record is encoded.
 var ErrLate = errors.New("cannot use the transaction block here, because it is filled in after the transforms; " +
 	"copy it unchanged to a header, or to a field of a JSON, Avro or Protobuf value")
 
@@ -63,7 +65,7 @@ const (
 	After  Image = iota // the row after the change
 	Before              // the row before the change
 	Key                 // the image that provides the record's key
-	Other               // if an update changes the key, the image with the other key
+	Other               // for a key change, the image that Key does not select
 	imageCount
 )
 
@@ -76,12 +78,12 @@ type Column struct {
 	Reading Reading
 	// Null is published for SQL NULL and for values that Kafka Connect cannot represent.
 	Null Value
-	// Misfit is the error for a value that Kafka Connect cannot represent in a NOT NULL column.
-	// If Misfit is nil, Null is published instead.
+	// Misfit is the error to return if the column is NOT NULL and Kafka Connect cannot
+	// represent its value. If Misfit is nil, the Null field is published instead.
 	Misfit error
-	// Given is the default that the server stores if an INSERT omits the column. Lost is the
-	// placeholder for an unknown value that the row image omits. A row is rejected if it needs
-	// Lost and Lost is nil.
+	// Given and Lost replace a value that is missing from the row image. Given is the default
+	// that the server stores if an INSERT omits the column. Lost is published if the value is
+	// unknown; if Lost is nil, such a row is an error.
 	Given, Lost *Value
 }
 

@@ -7,7 +7,7 @@ import (
 	"cdcd/event"
 )
 
-// substitute selects the replacement for a value that a [Reading] does not read.
+// substitute selects what to publish for a column that is NULL or missing from the row image.
 type substitute uint8
 
 const (

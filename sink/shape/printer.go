@@ -11,8 +11,9 @@ type Printer interface {
 	Compile(topic string, nodes ...*Node) ([]*Program, error)
 	// Writer returns a writer for the topic's keys or values that have schema s.
 	Writer(topic string, s *Schema) (Writer, error)
-	// Gap returns the size in bytes of the placeholder for a [Late] field, and the writer of
-	// the value that replaces it.
+	// Gap describes how to insert transaction metadata into field f of an already encoded
+	// record. It returns the number of placeholder bytes to remove and the writer of their
+	// replacement.
 	Gap(f Field) (size int, w Writer)
 }
 
@@ -31,17 +32,17 @@ type Label struct {
 // Enveloper is a [Printer] that replaces the record's value with one built from the whole
 // record.
 type Enveloper interface {
-	// Envelop returns the new value, or nil for null. header returns the last header with the
-	// given name, or nil if there is none.
+	// Envelop returns the record's new value, or nil for null. The header function returns the
+	// record's last header with the given name, or nil if there is none.
 	Envelop(topic string, value *Node, header func(name string) *Node) (*Envelope, error)
 }
 
 // Envelope is the value that an [Enveloper] builds.
 type Envelope struct {
 	Value *Node
-	// Complete inserts the transaction block into the encoded value in dst[start:], and returns
-	// the updated dst. It handles blocks inside a Bytes value, which cannot contain a [Late]
-	// node. It is nil if there are no such blocks.
+	// Complete inserts the transaction metadata (block) into the encoded value in dst[start:],
+	// and returns the updated dst. It is needed if the metadata belongs inside a nested Bytes
+	// value, where a [Late] node cannot mark its position. Otherwise it is nil.
 	Complete func(dst []byte, start int, block *Value) []byte
 }
 

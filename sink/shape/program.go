@@ -2,20 +2,21 @@ package shape
 
 import "cdcd/event"
 
-// Program is a node that a printer has compiled into per-event and per-row work. It is
-// immutable.
+// Program is a list of steps that encodes a key, value or header for each row. A [Printer]
+// compiles it from a [Node]. It is immutable.
 type Program struct {
 	steps       []step
 	eventFields []eventField // values that are the same for all rows of an event
 	ends        []int        // end index in eventFields, for each step that has event fields
 }
 
-// step is one instruction of a program. It writes, in order: literal text, the output that kind
-// selects, its event fields, and the program's trailing text.
+// step is one instruction of a [Program]. It writes, in order: literal text, the row-specific
+// output that the kind field selects, any values that all rows of the event share, and the
+// literal text in the end field.
 type step struct {
 	text   []byte
 	kind   stepKind
-	image  Image // the row image that cells read
+	image  Image // the row image that the columns are read from
 	cells  []Cell
 	number func(dst []byte, n int64) []byte
 	whole  func(dst []byte, r *Row) ([]byte, error)
@@ -27,9 +28,9 @@ type stepKind uint8
 
 const (
 	stepText      stepKind = iota
-	stepCells              // writes the cells
-	stepBefore             // writes the cells and records their offsets for stepAfter
-	stepAfter              // writes the cells, copying unchanged ones from stepBefore
+	stepCells              // writes columns of a row image
+	stepBefore             // writes the before image and remembers each column's offset
+	stepAfter              // writes the after image, reusing the bytes of unchanged columns
 	stepRowNumber          // writes the row number
 	stepWholeRow           // calls step.whole
 	stepOpen               // starts a length-prefixed section
@@ -44,21 +45,24 @@ type Row struct {
 	Room   *Arena
 	// Given holds the key and value of a record that has no table row, such as a heartbeat.
 	Given [2]Value
-	// Whole holds the value that a [Builder.Whole] step is writing. Late is the output offset
-	// of the placeholder for the transaction block, or 0 if there is none.
+	// Whole holds the value that a [Builder.Whole] step is writing. Late is the byte offset in
+	// the output at which the transaction metadata will be inserted, or 0 if there is none.
 	Whole Value
 	Late  int
-	// Gaps are the placeholders for individual fields of the transaction block.
+	// Gaps are the positions in the output at which single fields of the transaction metadata
+	// will be inserted.
 	Gaps []Gap
 	// Null is set by the program if the whole key or value is a Kafka null.
 	Null bool
 }
 
-// Gap locates the placeholder for a [Late] field in a program's output.
+// Gap marks where transaction metadata will be inserted into an encoded record. At is the byte
+// offset. Field is 1 + the index of a metadata field, or 0 for the whole struct.
 type Gap struct{ At, Field int }
 
-// Append appends a row to dst. [Program.Share] must have prepared s for the row's event. late
-// is the offset in dst of the placeholder for the transaction block, or 0 if there is none.
+// Append encodes a row and appends it to dst. [Program.Share] must have prepared s for the
+// row's event. The late result is the offset in dst at which the transaction metadata must be
+// inserted, or 0 if there is none.
 func (p *Program) Append(dst []byte, s *EventCache, r *Row) (out []byte, late int, err error) {
 	r.Late = 0
 	steps := p.steps
@@ -125,10 +129,10 @@ func appendText(dst, text []byte) []byte {
 	return append(dst, text...)
 }
 
-// Unknown appends the comma-separated names of the fields that an image omits and whose values
-// are unknown.
+// Unknown appends the comma-separated names of the fields that a row image omits and whose
+// values are unknown.
 //
-// Deprecated: It finds nothing in a program that writes whole values. Use [Column.Omits].
+// Deprecated: Unknown misses columns that a [Builder.Whole] step writes. Use [Column.Omits].
 func (p *Program) Unknown(dst []byte, image Image, row []event.Value) []byte {
 	for i := range p.steps {
 		if p.steps[i].image != image {

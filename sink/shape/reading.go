@@ -10,16 +10,17 @@ import (
 // Reading converts a row value to a Kafka Connect value.
 type Reading interface {
 	// Read returns the converted value, or null if Kafka Connect cannot represent v. The result
-	// may refer to the memory of the row or of room.
+	// may share memory with v or with the arena.
 	Read(v *event.Value, room *Arena) Value
 }
 
-// Arena is an arena for the values of one row. The zero value is ready to use.
+// Arena provides reusable memory for the converted values of one row. The zero value is ready
+// to use.
 type Arena struct {
 	bytes  []byte
 	items  []Value
 	opened []int // start offsets of the open length-prefixed sections
-	starts []int // offsets of the cells of an update's before image
+	starts []int // output offset of each column of an update's before image
 	cached []cachedValue
 }
 
@@ -38,7 +39,8 @@ func (r *Arena) Reset() {
 	}
 }
 
-// keepBytes stores the extended buffer in r and returns the part that begins at start.
+// keepBytes stores bytes, the result of appending to r.bytes, back in r and returns
+// bytes[start:].
 func (r *Arena) keepBytes(bytes []byte, start int) []byte {
 	r.bytes = bytes
 	return bytes[start:len(bytes):len(bytes)]
@@ -104,8 +106,9 @@ type (
 	LabelsReading struct{ Members []string }
 	// VectorReading reads a VECTOR as an array of Float32.
 	VectorReading struct{}
-	// StructReading reads all fields of a struct from the same row value. A value shorter than
-	// Least bytes is read as null.
+	// StructReading converts one column value, such as a POINT, to a struct. Each entry of
+	// Fields computes one field. Least is the minimum size in bytes; a shorter value is read as
+	// null.
 	StructReading struct {
 		Fields []Reading
 		Least  int
@@ -170,7 +173,7 @@ func (r PaddedReading) Read(v *event.Value, room *Arena) Value {
 	return ComputedReading{Kind: Bytes, Append: r.Append}.Read(v, room)
 }
 
-// Append appends the bytes to dst.
+// Append appends the bytes of v to dst, padded with zeros to r.Size.
 func (r PaddedReading) Append(dst []byte, v *event.Value) ([]byte, bool) {
 	var zeros [MaxPadded]byte
 	dst = append(dst, v.Bytes...)

@@ -5,14 +5,15 @@ import (
 	"slices"
 )
 
-// Repeating returns a program for updates with the same output as p. It encodes unchanged
-// columns once and copies them to the after image. The caller must ensure that each column has
-// the same reading in both images. Repeating returns p if p encodes the two images differently.
+// Repeating returns a faster version of p for updates: it encodes unchanged columns once and
+// copies their bytes to the after image. The caller must ensure that each column uses the same
+// [Reading] in the before and after images. Repeating returns p if p encodes the two images
+// differently.
 func (p *Program) Repeating() *Program {
 	var before, after []int
 	for i := range p.steps {
 		switch t := &p.steps[i]; {
-		case t.kind == stepClose: // inserting a length prefix may invalidate the cell offsets
+		case t.kind == stepClose: // a length prefix may shift the bytes that would be copied
 			return p
 		case t.kind == stepCells && t.image == Before:
 			before = append(before, i)
@@ -32,7 +33,8 @@ func (p *Program) Repeating() *Program {
 	return &repeating
 }
 
-// appendBefore appends the before image of an update and records the offset of each cell.
+// appendBefore appends the before image of an update. It records the offset in dst of each
+// column, so that appendAfter can copy the unchanged ones.
 func (r *Row) appendBefore(dst []byte, cells []Cell) ([]byte, error) {
 	starts := slices.Grow(r.Room.starts[:0], len(cells)+1)[:len(cells)+1]
 	dst, err := appendCells(dst, cells, r.Images[Before], starts)
@@ -40,8 +42,8 @@ func (r *Row) appendBefore(dst []byte, cells []Cell) ([]byte, error) {
 	return dst, err
 }
 
-// appendAfter appends the after image of an update. It copies each run of unchanged cells from
-// the before image in one operation.
+// appendAfter appends the after image of an update. It copies each run of unchanged columns
+// from the already encoded before image.
 func (r *Row) appendAfter(dst []byte, cells []Cell) (_ []byte, err error) {
 	before, after, starts := r.Images[Before], r.Images[After], r.Room.starts
 	run := 0

@@ -6,12 +6,13 @@ import (
 	"slices"
 )
 
-// RejectNull returns a node that fails on a row in which n, or a field of it, is null although
-// its schema requires a value. Transforms can produce such a node, and Kafka Connect rejects it.
-// A printer calls RejectNull if its records name a schema.
+// RejectNull wraps n so that evaluating it fails if n, or one of its fields, is null but has a
+// required schema. Transforms can produce such values, and Kafka Connect rejects them. A
+// printer calls RejectNull if its output includes a schema or a schema ID.
 func (n *Node) RejectNull() *Node { return n.rejectNull(nil) }
 
-// RejectNullFields is [Node.RejectNull] for a printer that writes a null node as a Kafka null.
+// RejectNullFields is like [Node.RejectNull], but checks only the fields of n. It is for
+// printers that write a Kafka null if n itself is null.
 func (n *Node) RejectNullFields() *Node {
 	if n.Source != nil {
 		return n
@@ -29,8 +30,9 @@ func (n *Node) RejectNullFields() *Node {
 	return checked
 }
 
-// rejectNull checks a field, or a whole key or value if field is nil. Only constant and computed
-// nodes can be null against their schema.
+// rejectNull adds a null check to n, which is the given struct field, or a whole key or value
+// if field is nil. Only constant and computed nodes can be null despite a required schema, so
+// the others need no check.
 func (n *Node) rejectNull(field *Field) *Node {
 	if n.Source == nil {
 		return n.RejectNullFields()
@@ -45,7 +47,7 @@ func (n *Node) rejectNull(field *Field) *Node {
 		case err != nil || !v.Null() || r.Null: // r.Null: the whole record is a Kafka null
 			return v, err
 		case field == nil:
-			return v, errors.New("the key or value is null, but its schema is required; filter out such records, or extract an optional field")
+			return v, errors.New("the key or value is null, but its schema is required (not optional); filter out such records, or extract an optional field")
 		}
 		return v, fmt.Errorf("required field %s is null; change the transform that produces it", field.Name)
 	})}

@@ -19,7 +19,8 @@ const (
 	Array
 	Map
 	Struct
-	// Pending marks a [Late] value that is not known yet.
+	// Pending stands for transaction metadata, which is known only after the record is encoded;
+	// see [Late].
 	Pending
 )
 

@@ -4,14 +4,16 @@ import "cdcd/digits"
 
 // eventField is literal text followed by a value that all rows of an event share.
 type eventField struct {
-	text    []byte
-	number  EventInt // at most one of number and word is set
-	word    EventString
-	null    []byte
-	digits  func(dst []byte, n int64) []byte
-	decimal bool // digits writes only decimal digits, which [digits.Replace] can update
+	text   []byte
+	number EventInt // at most one of number and word is set
+	word   EventString
+	null   []byte
+	digits func(dst []byte, n int64) []byte
+	// decimal is true if the number is written as plain decimal digits, so [digits.Replace] can
+	// update it in place.
+	decimal bool
 	quoted  func(dst []byte, text string) []byte
-	late    *Gap // the placeholder for a [Late] value in text, if any
+	late    *Gap // where in text to insert transaction metadata, or nil
 }
 
 // fieldValue is the value of an eventField for one event, with its offsets in EventCache.text.
@@ -47,12 +49,13 @@ func (f *eventField) appendValue(dst []byte, value *fieldValue) []byte {
 type EventCache struct {
 	program *Program
 	text    []byte
-	parts   [][]byte     // slices of text, one for each step that has event fields
-	values  []fieldValue // one for each of Program.eventFields
+	parts   [][]byte     // text, split by the program step that writes it
+	values  []fieldValue // the cached value of each entry of Program.eventFields
 	next    []byte       // scratch buffer for encoding a changed value
 
-	// late is the offset of the transaction block's placeholder in parts[lateStep]. fields are
-	// the placeholders for individual fields of the block, which only transforms produce.
+	// These fields locate where transaction metadata is inserted after encoding. The whole
+	// struct goes at parts[lateStep][late]. The fields slice locates single metadata fields,
+	// which only transforms produce.
 	late, lateStep int
 	fields         []lateField
 }
@@ -62,8 +65,8 @@ type lateField struct {
 	step int
 }
 
-// recordGaps adds the placeholders of a step to r.Gaps. start is the output offset of the
-// step's shared text.
+// recordGaps adds to r.Gaps the positions in a step's output at which transaction metadata
+// fields will be inserted. start is the offset of the step's cached text in the record buffer.
 func (s *EventCache) recordGaps(step, start int, r *Row) {
 	for _, f := range s.fields {
 		if f.step == step {
@@ -99,7 +102,7 @@ func (p *Program) Share(s *EventCache, e *Event) {
 		s.parts = append(s.parts, dst[start:])
 	}
 	s.text = dst
-	for i, start := 0, 0; i < len(s.parts); i++ { // the text may have moved while it grew
+	for i, start := 0, 0; i < len(s.parts); i++ { // append may have reallocated dst, so slice it again
 		end := start + len(s.parts[i])
 		s.parts[i], start = dst[start:end], end
 	}
@@ -141,7 +144,8 @@ func (p *Program) updateShared(s *EventCache, e *Event) bool {
 	return true
 }
 
-// addGap records a placeholder in the shared text of a step.
+// addGap records where transaction metadata will be inserted into the cached text of a program
+// step.
 func (s *EventCache) addGap(step int, g Gap) {
 	if g.Field > 0 {
 		s.fields = append(s.fields, lateField{Gap: g, step: step})

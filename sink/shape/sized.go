@@ -6,7 +6,8 @@ import (
 )
 
 // Open starts a section that is prefixed with its length as a varint. The section must not
-// contain a [Late] value, because filling that in would change the length.
+// contain transaction metadata ([Late]), because inserting it after encoding would change the
+// length.
 func (b *Builder) Open() { b.addStep(step{kind: stepOpen}) }
 
 // Close ends the section that Open started.

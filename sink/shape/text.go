@@ -4,8 +4,8 @@ import (
 	"cdcd/event"
 )
 
-// Rewritten returns a reading that modifies the string or bytes that r reads. change must
-// rewrite dst[start:] and return the updated dst.
+// Rewritten returns a [Reading] that applies the change function to the string or bytes that r
+// produces. That function must rewrite dst[start:] and return the updated dst.
 func Rewritten(r Reading, change func(dst []byte, start int) []byte) ComputedReading {
 	kind, read := appenderFor(r)
 	return ComputedReading{Kind: kind, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
@@ -18,7 +18,8 @@ func Rewritten(r Reading, change func(dst []byte, start int) []byte) ComputedRea
 	}}
 }
 
-// appenderFor returns the kind and the Appender of a string or bytes reading.
+// appenderFor returns the type that r produces (String or Bytes) and a function that appends
+// r's result to a buffer.
 func appenderFor(r Reading) (Kind, Appender) {
 	switch r := r.(type) {
 	case StoredReading:

@@ -44,7 +44,7 @@ func newCast(o *Options, s side) Transform {
 		case named:
 			t.fields[strings.TrimSpace(field)] = to
 		case len(spec) > 1:
-			o.addError("spec", "a type without a field applies to the whole key or value, and must be the only item")
+			o.addError("spec", "a type without a field name casts the whole key or value, so it must be the only item in the list")
 		default:
 			t.whole = to
 		}
@@ -180,7 +180,8 @@ func castDecimal(d java.Decimal, to shape.Kind) shape.Value {
 	return castInt(d.Int64(), to)
 }
 
-// castString parses a string. The error does not contain it, because it is a row value.
+// castString parses a string as a number or a Boolean. Errors omit the string, because it is
+// row data.
 func castString(text string, to shape.Kind) (shape.Value, error) {
 	switch to {
 	case shape.Boolean:

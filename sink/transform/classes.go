@@ -12,7 +12,7 @@ func New(class string, o *Options) (Transform, error) {
 	s := side(part == "Key")
 	if sided := keyValueClasses()[name]; sided != nil {
 		if part != "Key" && part != "Value" {
-			return nil, fmt.Errorf("%s: use %s$Key or %s$Value", class, name, name)
+			return nil, fmt.Errorf("%s: the class name needs a suffix; use %s$Key or %s$Value", class, name, name)
 		}
 		return withLegacyVariant(o, s, func(o *Options) Transform { return sided(o, s) }), nil
 	}
@@ -76,7 +76,7 @@ func unsupportedClassError(class, name string) error {
 	case "DecodeLogicalDecodingMessageContent", "TimescaleDb":
 		return fmt.Errorf("%q is for PostgreSQL: MySQL and MariaDB have no such events", class)
 	case "":
-		return fmt.Errorf("%q is not a transform; set the transform's class", class)
+		return fmt.Errorf("%q is not a transform class name; set the transform's type property", class)
 	case "OpenLineage":
 		return fmt.Errorf("%q is not supported: cdcd does not emit OpenLineage events", class)
 	}

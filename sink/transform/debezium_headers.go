@@ -16,7 +16,7 @@ type headerToValue struct {
 	move            bool
 }
 
-// headerField is the value of a header with the path of its field.
+// headerField is a header's value and the path of the field that HeaderToValue copies it to.
 type headerField struct {
 	path  []string
 	value *shape.Node
@@ -28,7 +28,7 @@ func newHeaderToValue(o *Options) Transform {
 	case len(t.fields) == 0:
 		o.addError("fields", "is required")
 	case len(t.headers) != len(t.fields):
-		o.addError("headers", "must list as many names as there are fields: got %d, want %d", len(t.headers), len(t.fields))
+		o.addError("headers", "must list one header for each item of the \"fields\" option: got %d, want %d", len(t.headers), len(t.fields))
 	}
 	t.move = o.readEnum("operation", "move", "copy") == "move"
 	o.requiredString("operation")
@@ -42,7 +42,7 @@ func (t *headerToValue) Apply(c *Context, r *Record) (_ bool, err error) {
 	}
 	if r.IsTombstone() {
 		if t.move {
-			r.Deleted = nil // the tombstone no longer shares headers with its delete event
+			r.Deleted = nil // Kafka Connect now stops sharing the delete event's headers
 		}
 		return true, nil
 	}
@@ -57,7 +57,8 @@ func (t *headerToValue) Apply(c *Context, r *Record) (_ bool, err error) {
 	return true, err
 }
 
-// listedHeaders returns the listed headers in the order of the record.
+// listedHeaders returns the headers of r that the "headers" option names, in the order in which
+// r has them.
 func (t *headerToValue) listedHeaders(r *Record) (list []headerField) {
 	for _, h := range r.Headers {
 		for i, name := range t.headers {
@@ -69,9 +70,10 @@ func (t *headerToValue) listedHeaders(r *Record) (list []headerField) {
 	return list
 }
 
-// insertFields sets the fields of a struct first, and then those of nested structs, which it
-// creates if necessary. If keepSchemas is set, an overwritten field keeps its schema if the
-// new value fits it.
+// insertFields returns struct n with the header values in list inserted as fields. It sets
+// top-level fields first and then nested ones, creating parent structs as needed. If
+// keepSchemas is true, an overwritten field keeps its schema if the new value has the same
+// scalar type.
 func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.Node, error) {
 	f, err := copyFields(n, true)
 	if err != nil {
@@ -129,7 +131,7 @@ func newChanged(o *Options) Transform {
 func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 	var before, after *shape.Node
 	switch {
-	case r.IsTombstone() && r.Deleted != nil: // the tombstone shares headers with its delete event
+	case r.IsTombstone() && r.Deleted != nil: // as in Kafka Connect, a tombstone gets its delete event's headers
 	case r.IsTombstone() || !r.IsEnvelope():
 		return true, nil
 	default:
@@ -156,11 +158,12 @@ func (t *changedFields) Apply(c *Context, r *Record) (_ bool, err error) {
 	return true, nil
 }
 
-// compareImages computes the names of the changed or the unchanged fields. A field that only
-// one image has counts as changed.
+// compareImages returns a function that lists the fields that an update changed, or those that
+// it did not if wantChanged is false. A field that exists in only one row image counts as
+// changed.
 func compareImages(before, after *shape.Node, wantChanged bool) (shape.Computed, error) {
 	if !isStruct(before) || !isStruct(after) {
-		return nil, fmt.Errorf("the fields before and after must be structs, not %s and %s", before.Schema, after.Schema)
+		return nil, fmt.Errorf("the \"before\" and \"after\" fields must be structs, not %s and %s", before.Schema, after.Schema)
 	}
 	type pair struct {
 		name          shape.Value

@@ -172,7 +172,7 @@ func TestDebezium_Records(t *testing.T) {
 		wantChange(t, "c", false, want, specs...)
 	}
 	const outbox, unwrap = "EventRouter;", "ExtractNewRecordState;"
-	f("table.field.event.key: the outbox has no column aggregate_id", outbox+"table.field.event.key=aggregate_id")
+	f("table.field.event.key: the outbox table has no column aggregate_id", outbox+"table.field.event.key=aggregate_id")
 	f("key=null", outbox+"table.field.event.key=")
 	f("route.by.field: column aggregateid is NULL", outbox+"route.by.field=aggregateid")
 	f("route.by.field: column id has the type INT32", outbox+"route.by.field=id")
@@ -192,7 +192,7 @@ func TestDebezium_Records(t *testing.T) {
 
 	f(`"created":null`, "TimezoneConverter;converted.timezone=+01:00;release=3.7")
 	f("from -18:00 to +18:00", "TimezoneConverter;converted.timezone=+19:00")
-	f(`"x": want a number`, "SwapGeometryCoordinates;srids=x")
+	f(`"x": an SRID must be a 32-bit integer`, "SwapGeometryCoordinates;srids=x")
 	f("  c =[]", "ExtractChangedRecordState;header.changed.name= c ")
 	f(`"f":"t","a":{"x":"c"}}`, unwrap+"add.headers=op,table", "HeaderToValue;headers=__op,__table;fields=a.x,f;operation=move")
 }

@@ -8,11 +8,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// fieldMapper is a transform that replaces fields of the value at any depth. It returns nil for
-// a field that it does not replace.
+// fieldMapper is a transform that replaces fields of the record's value at any depth. The
+// function returns a field's replacement, or nil to keep the field.
 //
-// Debezium's classes of this kind copy each struct with Struct.get, so every null is also
-// replaced with its default.
+// The transform also replaces every null with its default, because the corresponding Debezium
+// transforms copy each struct with Struct.get.
 type fieldMapper func(field *shape.Node) *shape.Node
 
 func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
@@ -26,12 +26,12 @@ func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// differsFrom02 is always true, because release 0.2 kept the nulls. It also converted a
-// geometry that is the whole value.
+// differsFrom02 is always true, because cdcd 0.2 did not replace nulls with their defaults. It
+// also converted a geometry that is the record's whole value.
 func (fieldMapper) differsFrom02() bool { return true }
 
 func (t fieldMapper) mapStruct(n *shape.Node, replaceNull bool) *shape.Node {
-	f, _ := copyFields(n, false) // n is a struct
+	f, _ := copyFields(n, false) // cannot fail: n is a struct
 	s, changed := *n.Schema, false
 	s.Fields = slices.Clone(s.Fields)
 	for i, part := range f.parts {

@@ -30,8 +30,9 @@ func checkFieldNames(input, output *Record) error {
 	return nil
 }
 
-// hasDuplicate reports whether a struct, at any depth, has two fields with this name. Before
-// a transform these can only be columns. A later transform may drop them, and reading one fails.
+// hasDuplicate reports whether a struct, at any depth, has two fields with this name.
+// Duplicates in a transform's input come from colliding column names. They are tolerated,
+// because a later transform may drop them; reading one is an error.
 func hasDuplicate(s *shape.Schema, name string) bool {
 	count := 0
 	for _, f := range s.Fields {

@@ -19,7 +19,8 @@ func requireField(n *shape.Node, path ...string) (*shape.Node, error) {
 	return n, nil
 }
 
-// requireImages returns the fields before and after of an envelope.
+// requireImages returns the "before" and "after" fields of a change event, or an error if one
+// is missing.
 func requireImages(envelope *shape.Node) (before, after *shape.Node, err error) {
 	if before, err = requireField(envelope, envelopeBefore); err != nil {
 		return nil, nil, err
@@ -28,7 +29,8 @@ func requireImages(envelope *shape.Node) (before, after *shape.Node, err error) 
 	return before, after, err
 }
 
-// knownText returns the string at a path, or "" if it is missing or depends on the row.
+// knownText returns the constant string in the nested field of n that path names. It returns ""
+// if the field is missing or its value depends on the row.
 func knownText(n *shape.Node, path ...string) string {
 	for _, name := range path {
 		if n = n.Field(name); n == nil {

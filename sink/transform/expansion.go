@@ -13,12 +13,13 @@ import (
 	"cdcd/sink/shape"
 )
 
-// expansion converts a JSON string to a struct. The schema is inferred from each payload, so
-// the record is compiled once for each distinct schema.
+// expansion converts the JSON payload of an outbox row to a struct (table.expand.json.payload).
+// The schema is inferred from each payload, so a record template is compiled for each distinct
+// schema.
 // Source: io.debezium.transforms.outbox.JsonSchemaData.
 type expansion struct {
-	nullAsBytes    bool   // a null has the type BYTES, and is not omitted
-	emptyAsStrings bool   // an empty array is an array of strings, and is not omitted
+	nullAsBytes    bool   // keep a JSON null as optional BYTES instead of omitting it
+	emptyAsStrings bool   // keep an empty array as a string array instead of omitting it
 	objectsOnly    bool   // a payload that is an array stays a string
 	adjustNames    string // field.name.adjustment.mode
 }
@@ -27,7 +28,7 @@ func newExpansion(o *Options) *expansion {
 	e := &expansion{
 		nullAsBytes:    o.readEnum("table.json.payload.null.behavior", "ignore", "optional_bytes") != "ignore",
 		emptyAsStrings: o.readEnum("table.json.payload.empty.array.behavior", "ignore", "optional_string") != "ignore",
-		objectsOnly:    o.debezium37(), // Debezium 3.6 fails on an array
+		objectsOnly:    o.debezium37(), // Debezium 3.7 leaves an array payload as a string; 3.6 fails
 		adjustNames:    o.readEnum("field.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
 	if !o.readBool("table.expand.json.payload", false) {
@@ -70,8 +71,9 @@ func (e *expansion) expandColumn(c *Context, name string, column *shape.Node) (*
 	return expanded.Cached(), nil
 }
 
-// classifyPayload returns the encoded schema of a payload, a string that names an exceeded limit,
-// or null if the payload has no schema.
+// classifyPayload infers the schema of a JSON payload and returns it encoded as a value. If the
+// payload exceeds a limit, it returns a String that names the limit. If no schema can be
+// inferred, it returns null.
 func (e *expansion) classifyPayload(name string, text []byte) shape.Value {
 	encoded, err := e.inferEncodedSchema(name, text)
 	if limit, ok := errors.AsType[payloadLimitError](err); ok {
@@ -105,18 +107,19 @@ func (e *expansion) inferEncodedSchema(name string, text []byte) (shape.Value, e
 	return new(schemaEncoder).encode(name, s)
 }
 
-// expander expands one payload. Its methods take the index of a token in doc.
+// expander converts one JSON outbox payload to a Kafka Connect value. Its methods identify a
+// JSON value by its index in doc.tokens.
 type expander struct {
 	*expansion
 
 	doc     jsonDocument
-	scalars [shape.Bytes + 1]*shape.Schema   // shared by all fields of a kind
-	indexes map[*shape.Schema]map[string]int // field positions in wide structs
+	scalars [shape.Bytes + 1]*shape.Schema   // one shared schema per scalar type
+	indexes map[*shape.Schema]map[string]int // field index by name, for structs with many fields
 
-	values, nameBytes int // counted by checkRecordSize
+	values, nameBytes int // number of values and bytes of field names in the record
 }
 
-// fieldName returns the adjusted name of a key.
+// fieldName returns a JSON object key, adjusted according to field.name.adjustment.mode.
 func (x *expander) fieldName(key int32) string {
 	return shape.AdjustFieldName(x.adjustNames, string(x.doc.unquote(key)))
 }
@@ -180,8 +183,9 @@ func (x *expander) kindOf(i int32) shape.Kind {
 
 func (x *expander) isNull(i int32) bool { return x.doc.firstByte(i) == 'n' }
 
-// inferSchema returns the schema of a value, without struct names. It returns nil if the value
-// is omitted. Some items of an array may not match the schema: see [expander.fitValue].
+// inferSchema returns the schema of JSON value i, without struct names. It returns nil for a
+// null or an empty array that is omitted from the record. It does not check that all items of
+// an array match the schema; [expander.fitValue] does.
 func (x *expander) inferSchema(i int32) (*shape.Schema, error) {
 	switch kind := x.kindOf(i); {
 	case kind == shape.Struct:
@@ -208,7 +212,8 @@ func (x *expander) inferStruct(i int32) (*shape.Schema, error) {
 	return s, nil
 }
 
-// addField appends a field with the schema of a value, unless the value is omitted.
+// addField adds a field to s, with the schema inferred from a JSON value. It adds none for a
+// null or an empty array that is omitted from the record.
 func (x *expander) addField(s *shape.Schema, name string, value int32) error {
 	switch field, err := x.inferSchema(value); {
 	case err != nil || field == nil:
@@ -269,7 +274,8 @@ func equalInferred(a, b *shape.Schema) bool {
 		slices.EqualFunc(a.Fields, b.Fields, func(f, g shape.Field) bool { return f.Name == g.Name && equalInferred(f.Schema, g.Schema) })
 }
 
-// mergeFields adds the fields that into lacks, and replaces those that were only null so far.
+// mergeFields merges the second struct schema into the first. It adds missing fields, and
+// replaces BYTES fields, because that type only means that the JSON value was null.
 func (x *expander) mergeFields(into, from *shape.Schema) {
 	for _, f := range from.Fields {
 		switch i := x.findField(into, f.Name); {
@@ -281,8 +287,8 @@ func (x *expander) mergeFields(into, from *shape.Schema) {
 	}
 }
 
-// fitValue returns an error if a value does not have the type of schema s. It adds the nested fields
-// that only later items of an array have, which Debezium drops.
+// fitValue returns an error if JSON value i does not match schema s. It extends s with nested
+// fields that appear only in later items of an array; Debezium drops such fields.
 func (x *expander) fitValue(i int32, s *shape.Schema) error {
 	switch {
 	case x.isNull(i) && s.Optional:
@@ -335,8 +341,8 @@ func (x *expander) hasCollidingKeys(i int32) bool {
 	return false
 }
 
-// memberTokens returns the token of each item or field that a value has under schema s. It is 0
-// for a missing field.
+// memberTokens returns the token indexes of the items of JSON array i. For an object, it
+// returns those of its values in the field order of s, with 0 for a missing field.
 func (x *expander) memberTokens(i int32, s *shape.Schema) []int32 {
 	if s.Kind == shape.Array {
 		return slices.AppendSeq(make([]int32, 0, x.doc.countItems(i)), x.doc.items(i))
@@ -358,8 +364,9 @@ func memberSchema(s *shape.Schema, k int) *shape.Schema {
 	return s.Fields[k].Schema
 }
 
-// checkRecordSize counts the values and names that the record would have. Each object of an
-// array gets the fields of all the others, so this can be the square of the payload's size.
+// checkRecordSize returns an error if the expanded payload would have too many values or too
+// many bytes of field names. Each object in an array gets the fields of all the others, so the
+// record can grow quadratically with the size of the JSON.
 func (x *expander) checkRecordSize(i int32, s *shape.Schema) error {
 	if first := x.doc.firstByte(i); first != '{' && first != '[' {
 		return nil
@@ -419,11 +426,13 @@ func (x *expander) compositeValue(i int32, s *shape.Schema) shape.Value {
 	return shape.Fields(items...)
 }
 
-// schemaEncoder converts an inferred schema to a value, for [Context.Ask].
+// schemaEncoder represents an inferred schema as a [shape.Value], so that [Context.Ask] can use
+// it as the cache key of a record template.
 type schemaEncoder struct{ fields, pathBytes int }
 
-// encode names each struct by its path. It counts the paths of all fields, because Flatten
-// uses them as names.
+// encode converts s to a value, naming each struct by its dotted path. It limits the total
+// length of all field paths, because a later Flatten transform would turn them into field
+// names.
 func (e *schemaEncoder) encode(path string, s *shape.Schema) (shape.Value, error) {
 	v := shape.Value{Kind: s.Kind}
 	if s.Optional {

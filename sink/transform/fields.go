@@ -26,14 +26,15 @@ func newReplaceField(o *Options, s side) Transform {
 	for _, pair := range o.readList("renames") {
 		from, to, ok := strings.Cut(pair, ":")
 		if !ok || to == "" || strings.Contains(to, ":") {
-			o.addError("renames", "%q: want old:new", pair)
+			o.addError("renames", "%q: must have the form oldName:newName", pair)
 		}
 		t.renames[from] = to
 	}
 	return t
 }
 
-// renamedList reads a list that had another name until Kafka 4. The new name takes precedence.
+// renamedList reads a list option that was also accepted as oldName until Kafka 4. The new name
+// takes precedence.
 func renamedList(o *Options, name, oldName string) []string {
 	list, old := o.readList(name), o.readList(oldName)
 	if len(old) == 0 {
@@ -45,7 +46,7 @@ func renamedList(o *Options, name, oldName string) []string {
 	if slices.Equal(list, old) {
 		return list
 	}
-	if o.affectsKey = true; o.changedSince02() { // an upgrade must not publish a field that is excluded
+	if o.affectsKey = true; o.changedSince02() { // cdcd 0.2 merged both lists; an upgrade must not expose fields
 		return append(list, old...)
 	}
 	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect if " + name + " is set, as in Kafka Connect"})
@@ -91,7 +92,7 @@ type insertion string
 func readInsertion(o *Options, name string) insertion {
 	i := insertion(o.readTrimmed(name, ""))
 	if i != "" && (i.fieldName() == "" || len(i.fieldName()) < len(i)-1) {
-		o.addError(name, "%q: want a field name, and at most one ? or ! after it", i)
+		o.addError(name, "%q: must be a field name, optionally followed by ? (optional field) or ! (required field)", i)
 	}
 	return i
 }
@@ -115,9 +116,9 @@ func newInsertField(o *Options, s side) Transform {
 	case o.isSet("offset.field"):
 		o.addError("offset.field", "applies only to sink connectors: a record has no offset before it is written")
 	case t.topic+t.partition+t.timestamp+t.fixed == "":
-		o.addError("static.field", "none of topic.field, partition.field, timestamp.field and static.field is set")
+		o.addError("static.field", "at least one of topic.field, partition.field, timestamp.field and static.field must be set")
 	case t.fixed != "" && !o.isSet("static.value"):
-		o.addError("static.value", "is required by static.field")
+		o.addError("static.value", "is required if static.field is set")
 	}
 	return t
 }
@@ -209,11 +210,11 @@ func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
 	if n == nil {
 		return true, nil
 	}
-	inNull := false // a null struct has no defaults
+	inNull := false // if the parent struct is null, field defaults do not apply
 	for _, name := range t.path {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("there is no field %s", strings.Join(t.path, "."))
+			return false, fmt.Errorf("the record has no field %s to extract", strings.Join(t.path, "."))
 		}
 		n, inNull = field, n.IsNull() && !t.legacy
 	}
@@ -243,7 +244,7 @@ func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
 	for _, name := range t.fields {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("there is no field %s", name)
+			return false, fmt.Errorf("the record has no field %s to copy to the key", name)
 		}
 		if t.replaceNull {
 			field = field.Defaulted()
@@ -316,7 +317,7 @@ func (t *flatten) Apply(_ *Context, r *Record) (bool, error) {
 		return true, nil
 	}
 	if n.Schema.Kind != shape.Struct {
-		return false, fmt.Errorf("want a struct, not %s", n.Schema)
+		return false, fmt.Errorf("the key or value must be a struct, but has type %s", n.Schema)
 	}
 	flat := fields{schema: n.Schema}
 	if err := t.collectFields(&flat, "", n, n.Schema.Optional); err != nil {
@@ -344,7 +345,7 @@ func (t *flatten) collectFields(into *fields, prefix string, n *shape.Node, opti
 			return fmt.Errorf("field %s: cannot flatten a MAP", name)
 		}
 		s := *n.Schema.Fields[i].Schema
-		if s.Optional = nullable; !n.IsNull() || t.legacy { // a null struct has no defaults
+		if s.Optional = nullable; !n.IsNull() || t.legacy { // field defaults do not apply if the parent struct is null
 			part = part.Defaulted()
 		}
 		into.names, into.parts = append(into.names, name), append(into.parts, withSchema(part, &s))

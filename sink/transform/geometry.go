@@ -20,8 +20,9 @@ const wkbHeaderSize = 5 // the byte order and the type
 
 var errGeometry = errors.New("the geometry is not valid WKB")
 
-// mapGeometries returns a transform that converts a copy of the WKB of each geometry. A POINT
-// column has another schema, and is not converted.
+// mapGeometries returns a transform that calls convert on a copy of the WKB bytes of each
+// geometry field. It skips POINT columns, because they use Debezium's Point schema rather than
+// Geometry.
 func mapGeometries(convert func(wkb []byte, srid *shape.Value, version int) ([]byte, error)) Transform {
 	return fieldMapper(func(n *shape.Node) *shape.Node {
 		if f := n.Schema.Fields; n.Schema.Name != "io.debezium.data.geometry.Geometry" || len(f) < 2 || f[0].Name != "wkb" || f[1].Name != "srid" {
@@ -48,7 +49,7 @@ func newSwapGeometry(o *Options) Transform {
 		for _, item := range o.debeziumList("srids") {
 			srid, err := strconv.ParseInt(item, 10, 32)
 			if err != nil {
-				o.addError("srids", "%q: want a number", item)
+				o.addError("srids", "%q: an SRID must be a 32-bit integer", item)
 			}
 			srids = append(srids, srid)
 		}
@@ -74,7 +75,8 @@ func wkbByteOrder(wkb []byte) binary.ByteOrder {
 // wkbStep processes a part of a geometry at the start of b, and returns the bytes after it.
 type wkbStep func(b []byte) (rest []byte, ok bool)
 
-// swapCoordinates is the step that swaps the coordinates of a geometry in place.
+// swapCoordinates swaps x and y in place in the WKB geometry at the start of b, and returns the
+// bytes after that geometry.
 func swapCoordinates(b []byte) (rest []byte, ok bool) {
 	if len(b) < wkbHeaderSize+4 { // an SRID, a count or a coordinate always follows
 		return nil, false
@@ -112,7 +114,7 @@ func swapCoordinates(b []byte) (rest []byte, ok bool) {
 	return nil, false
 }
 
-// repeatStep reads a count, and runs step that many times.
+// repeatStep reads a 32-bit WKB element count from b, and calls step for each element.
 func repeatStep(b []byte, order binary.ByteOrder, step wkbStep) (rest []byte, ok bool) {
 	if len(b) < 4 {
 		return nil, false
@@ -124,8 +126,9 @@ func repeatStep(b []byte, order binary.ByteOrder, step wkbStep) (rest []byte, ok
 	return rest, ok
 }
 
-// newGeometryFormat adds the SRID to the WKB, or removes it. The option names the target format
-// in Debezium 3.7, whose geometry schema has version 2, and the source format in Debezium 3.6.
+// newGeometryFormat returns a transform that adds the SRID to a geometry's WKB bytes, or
+// removes it. The "format" option names the source format in Debezium 3.6, but the target
+// format in 3.7. The transform recognizes 3.7 by version 2 of the geometry schema.
 // Source: io.debezium.transforms.GeometryFormatTransformer.
 func newGeometryFormat(o *Options) Transform {
 	ewkb := o.readEnum("format", "wkb", "ewkb") == "ewkb"

@@ -12,7 +12,7 @@ import (
 // Source: org.apache.kafka.connect.transforms.InsertHeader.
 type insertHeader struct {
 	name  string
-	value *shape.Node // nil for null
+	value *shape.Node // the header's value; nil for null
 }
 
 func newInsertHeader(o *Options) Transform {
@@ -59,12 +59,12 @@ func newHeaderFrom(o *Options, s side) Transform {
 	return t
 }
 
-// parseFieldHeaders reads the parallel lists fields and headers, and reports whether the
-// operation is move.
+// parseFieldHeaders reads the options "fields" and "headers", which must list the same number
+// of names. It also reports whether the "operation" option is "move".
 func parseFieldHeaders(o *Options) (fields, headers []string, moves bool) {
 	fields, headers = o.requiredList("fields"), o.requiredList("headers")
 	if len(fields) != len(headers) {
-		o.addError("headers", "must list as many names as there are fields: got %d, want %d", len(headers), len(fields))
+		o.addError("headers", "must list one header for each item of the \"fields\" option: got %d, want %d", len(headers), len(fields))
 	}
 	moves = o.readEnum("operation", "move", "copy") == "move"
 	o.requiredString("operation")
@@ -83,7 +83,7 @@ func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
 	for i, name := range t.fields {
 		at := slices.Index(f.names, name)
 		if at < 0 {
-			return false, fmt.Errorf("there is no field %s", name)
+			return false, fmt.Errorf("the record has no field %s to copy to a header", name)
 		}
 		r.Headers = append(r.Headers, Header{Name: t.headers[i], Value: f.parts[at]})
 	}

@@ -2,7 +2,8 @@ package transform
 
 import "slices"
 
-// KeysFromValues reports whether a step derives a record's key or partition from its value.
+// KeysFromValues reports whether any transform in the chain derives a record's key or partition
+// from the record's value.
 func (chain Chain) KeysFromValues() bool {
 	return slices.ContainsFunc(chain, func(s Step) bool {
 		switch s.currentTransform().(type) {

@@ -13,8 +13,8 @@ type legacyTransform interface {
 // keyWriter is a transform that may change the key without reading the value.
 type keyWriter interface{ writesKey() bool }
 
-// KeepLegacyKeys calls keep for each step whose keys or partitions may differ from release 0.2.
-// If keep returns true, the step behaves as in that release.
+// KeepLegacyKeys calls keep with the name of each transform that may produce different record
+// keys or partitions than in cdcd 0.2. If keep returns true, that transform behaves as in 0.2.
 func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 	reachesKey := false
 	for i, s := range slices.Backward(chain) {
@@ -29,22 +29,24 @@ func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 	}
 }
 
-// changedSince02 is an alternative to differsFrom02 for constructors. It records that the
-// output may differ from release 0.2, which causes the transform to be built a second time. It
-// returns true in that second build, which must reproduce the release.
+// changedSince02 is called by a transform's constructor if its options produce different output
+// than in cdcd 0.2. The call makes [withLegacyVariant] run the constructor a second time. It
+// returns true only in that second run, which must build a transform that behaves as in 0.2.
 func (o *Options) changedSince02() (legacy bool) {
 	o.changed = true
 	return o.as02
 }
 
-// legacyPair is a transform with its variant for release 0.2.
+// legacyPair holds two versions of a transform: the current one, and one that behaves as in
+// cdcd 0.2.
 type legacyPair struct {
 	side
 
 	current, legacy Transform
 }
 
-// withLegacyVariant builds a transform, and its variant if it calls [Options.changedSince02].
+// withLegacyVariant builds a transform. If the constructor calls [Options.changedSince02], it
+// also builds a version that behaves as in cdcd 0.2, and returns both as a [legacyPair].
 func withLegacyVariant(o *Options, s side, build func(*Options) Transform) Transform {
 	t := build(o)
 	if !o.changed {
@@ -54,7 +56,7 @@ func withLegacyVariant(o *Options, s side, build func(*Options) Transform) Trans
 	old.as02 = true
 	legacy := build(old)
 	if len(old.errs) > 0 {
-		return t // release 0.2 refused these options
+		return t // cdcd 0.2 rejected these options, so there is nothing to preserve
 	}
 	if o.affectsKey {
 		s = keySide
@@ -71,7 +73,8 @@ func (t *legacyPair) Apply(c *Context, r *Record) (bool, error) {
 	return t.current.Apply(c, r)
 }
 
-// currentTransform returns the step's transform without its variant for release 0.2.
+// currentTransform returns the step's transform. If the step also has a version that behaves as
+// in cdcd 0.2, it returns the current one.
 func (s *Step) currentTransform() Transform {
 	if pair, ok := s.Transform.(*legacyPair); ok {
 		return pair.current

@@ -6,11 +6,12 @@ import (
 	"cdcd/sink/shape"
 )
 
-// differsFrom02 is always true, because the difference depends on the fields of the record.
+// differsFrom02 is always true, because whether the output differs from cdcd 0.2 depends on the
+// record's fields, which are not known yet.
 func (*headerToValue) differsFrom02() bool { return true }
 
-// insert02 inserts the last header of each name, in the order of the options. An overwritten
-// field gets the schema of the header.
+// insert02 copies headers into fields as cdcd 0.2 did: it uses the last header of each name, in
+// the order of the "headers" option. An overwritten field gets the schema of the header.
 func (t *headerToValue) insert02(r *Record) (n *shape.Node, err error) {
 	n = r.Value
 	for i, name := range t.headers {

@@ -8,16 +8,18 @@ import (
 	"cdcd/sink/shape"
 )
 
-// partition02 is the schema name of a partition that was chosen as in release 0.2. A later
-// EventRouter keeps such a partition, and discards any other.
+// partition02 is a schema name that marks a partition number as chosen by PartitionRouting in
+// cdcd 0.2 compatibility mode. A later EventRouter resets the record's partition unless it has
+// this mark.
 const partition02 = "cdcd.Partition02"
 
-// differsFrom02 is always true, because the difference depends on the types of the columns.
+// differsFrom02 is always true, because whether partitions differ from cdcd 0.2 depends on the
+// column types, which are not known yet.
 func (*partitionRouting) differsFrom02() bool { return true }
 
-// followPath02 reproduces followPath of release 0.2. It ignores spaces within names, and the
-// default of a field that is always null. A field of a null transaction block is hashed as its
-// 1-based index.
+// followPath02 finds a field of partition.payload.fields as cdcd 0.2 did. It ignores spaces
+// within names, and skips a field that is always null even if it has a default. If the
+// "transaction" struct is null, each of its fields evaluates to its 1-based index.
 func followPath02(n *shape.Node, path []string, image string) *shape.Node {
 	names := strings.Split(strings.ReplaceAll(strings.Join(path, "."), " ", ""), ".")
 	if block := n.Field("transaction"); block != nil && block.IsNull() && len(names) == 2 && names[0] == "transaction" {

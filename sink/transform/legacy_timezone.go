@@ -7,12 +7,13 @@ import (
 	"cdcd/sink/shape"
 )
 
-// differsFrom02 is always true, because a difference can depend on the defaults and values of
-// the columns.
+// differsFrom02 is always true, because whether the output differs from cdcd 0.2 depends on
+// column defaults and values, which are not known yet.
 func (*timezone) differsFrom02() bool { return true }
 
-// selectFields02 reproduces release 0.2, which converted whole tables and source fields even if
-// exclude.list named them, and accepted only lower-case scopes.
+// selectFields02 selects the fields to convert as cdcd 0.2 did. That release converted whole
+// tables and source.* fields even if exclude.list named them, and accepted the prefixes
+// "source:" and "topic:" only in lower case.
 func (t *timezone) selectFields02(r *Record) fieldSelector {
 	listed, matched := listedFields(parseZoneRules(t.items, func(word string) bool { return word == envelopeSource || word == "topic" }), r)
 	return func(parent, field string) bool {
@@ -27,8 +28,8 @@ func (t *timezone) selectFields02(r *Record) fieldSelector {
 	}
 }
 
-// convertZoned02 reproduces release 0.2, which looked up the offset by UTC time and omitted the
-// offset's seconds.
+// convertZoned02 converts a ZonedTimestamp as cdcd 0.2 did, which looked up the time zone
+// offset by UTC time and omitted the offset's seconds.
 func (t *timezone) convertZoned02(v shape.Value) shape.Value {
 	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
 	if err != nil {

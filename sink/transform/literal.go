@@ -16,21 +16,23 @@ import (
 	"cdcd/sink/shape"
 )
 
-// maxLiteralDepth bounds the nesting of a header literal. docs/reference/limits.md lists it.
+// maxLiteralDepth limits the nesting of lists and maps in InsertHeader's value.literal.
+// docs/reference/limits.md lists it.
 const maxLiteralDepth = 100
 
 var (
 	errNotTyped    = errors.New("the literal is a string")
 	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would silently change")
-	errLiteralSize = errors.New("the literal is nested too deeply, or has too large a number")
-	errLiteralMix  = errors.New("the literal mixes dates or times with numbers, which Kafka Connect would convert")
+	errLiteralSize = errors.New("the literal is nested too deeply, or contains a number that is too large")
+	errLiteralMix  = errors.New("the literal mixes dates or times with numbers in one list or map, which is not supported")
 )
 
 // typedLiteral is a parsed literal. The zero value is null.
 type typedLiteral struct {
 	schema *shape.Schema
 	value  shape.Value
-	// text replaces value for a list or map whose members have no common schema.
+	// text is the string form of a list or map whose members have no common schema. If it is
+	// set, the value field is unused.
 	text string
 }
 
@@ -58,7 +60,8 @@ func splitLiteral(literal string) []string { return literalToken.FindAllString(l
 
 type literalParser struct{ tokens []string }
 
-// accept skips blank tokens other than the last, and consumes the next token if it matches.
+// accept consumes the next token if it equals the given one, and reports whether it did. It
+// first skips whitespace tokens, but never the final token.
 func (p *literalParser) accept(token string) bool {
 	for len(p.tokens) > 1 && java.Trim(p.tokens[0]) == "" {
 		p.tokens = p.tokens[1:]
@@ -70,7 +73,8 @@ func (p *literalParser) accept(token string) bool {
 	return true
 }
 
-// parse reads one value. Kafka Connect ignores the tokens after a number, a list or a map.
+// parse reads one value. Like Kafka Connect, it ignores any tokens that follow a top-level
+// number, list or map.
 func (p *literalParser) parse(depth int) (typedLiteral, error) {
 	wordAllowed := depth > 0 || len(p.tokens) == 1
 	switch {
@@ -222,7 +226,8 @@ func alignLiterals(list []typedLiteral) (*shape.Schema, error) {
 	return common, nil
 }
 
-// joinLiterals prints literals with the separators in rotation, starting at the second.
+// joinLiterals joins the literals, writing separators[i%len(separators)] before item i. For
+// example, ",:" produces k:v,k:v.
 func joinLiterals(list []typedLiteral, separators string) string {
 	var b strings.Builder
 	for i, l := range list {

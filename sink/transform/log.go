@@ -6,7 +6,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// ForTable returns a chain whose log entries name the table, unless that is "".
+// ForTable returns a copy of the chain whose log entries include the table name. If table is
+// empty, it returns the chain unchanged.
 func (chain Chain) ForTable(table string) Chain {
 	if table == "" {
 		return chain

@@ -46,7 +46,7 @@ func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		part := f.parts[i]
 		mask, err := t.maskValue(part.Schema)
-		if _, late := part.Source.(shape.Late); late { // a late value is never null, but cannot be read yet
+		if _, late := part.Source.(shape.Late); late { // transaction metadata: unknown yet but never null, so always mask it
 			if err != nil {
 				return false, fmt.Errorf("field %s: %w", name, err)
 			}
@@ -76,14 +76,14 @@ func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	case s.Kind == shape.String:
 		return shape.Text(t.replacement), nil
 	case s.Kind == shape.Boolean, s.Kind == shape.Array, s.Kind == shape.Map:
-		return shape.Value{}, fmt.Errorf("cannot mask the type %s with a replacement", s)
+		return shape.Value{}, fmt.Errorf("cannot mask the type %s with a replacement value; remove the \"replacement\" option", s)
 	case s.Kind == shape.Bytes && t.legacy:
 		return shape.Value{Kind: shape.Bytes}, nil
 	}
 	number, ok := java.ParseDecimal(java.Trim(t.replacement))
 	switch {
 	case !ok:
-		return shape.Value{}, errors.New("the replacement is not a number")
+		return shape.Value{}, errors.New("the replacement is not a number, but the masked field is numeric")
 	case s.Kind == shape.Float32:
 		return shape.Real(s.Kind, number.Float(64)), nil
 	case s.Kind != shape.Bytes:
@@ -96,5 +96,6 @@ func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	return shape.Raw(number.Bytes()), nil
 }
 
-// maxDecimalBytes is the size of the largest decimal that the printers write.
+// maxDecimalBytes is the size of the largest unscaled decimal value that the output formats can
+// encode.
 const maxDecimalBytes = 40

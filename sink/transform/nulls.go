@@ -2,7 +2,9 @@ package transform
 
 import "cdcd/sink/shape"
 
-// prepareNulls makes a null key or value look to a step as it would in Kafka Connect.
+// prepareNulls makes the step see nulls as it would in Kafka Connect. It replaces a key or
+// value that is null in the current row with a constant null, and tracks whether a tombstone
+// still shares its delete event's headers.
 func (s *Step) prepareNulls(c *Context, r *Record) error {
 	if r.Deleted != nil && s.copiesHeadersOfDelete(r) {
 		r.Deleted = nil
@@ -20,8 +22,9 @@ func (s *Step) prepareNulls(c *Context, r *Record) error {
 	return nil
 }
 
-// resolveNull returns a constant null if n is null in this row. The steps can then test for a
-// tombstone without a row, also if a column or an outbox payload has become the whole value.
+// resolveNull returns a constant null if n is null in the current row, and n otherwise.
+// Transforms see only record templates, so they need this to recognize a tombstone when a
+// nullable column or an outbox payload has become the whole value.
 func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 	switch n.Source.(type) {
 	case nil, shape.Constant, shape.Late:
@@ -41,8 +44,9 @@ func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 	return n, err
 }
 
-// unhoistNulls undoes HoistField on a tombstone or a null key, if the step would read the result.
-// Kafka Connect has separate code for values without a schema, which cdcd does not reproduce.
+// unhoistNulls restores a null key or value that HoistField wrapped in a schemaless map, if
+// this step would read its fields. This is needed because cdcd does not implement Kafka
+// Connect's transforms for schemaless values.
 func (s *Step) unhoistNulls(r *Record) {
 	for _, side := range []side{keySide, valueSide} {
 		if n := side.nodePtr(r); *n != nil && (*n).Schema.Schemaless && s.readsFields(side) {
@@ -64,9 +68,10 @@ func (s *Step) readsFields(of side) bool {
 	return of == valueSide
 }
 
-// copiesHeadersOfDelete reports whether Kafka Connect would copy the headers of the delete
-// event before tombstone r in this step. The two records then stop sharing headers, so the
-// tombstone lacks those that later steps add to the delete event.
+// copiesHeadersOfDelete reports whether this step, in Kafka Connect, would copy the headers of
+// the delete event that precedes tombstone r. The two records initially share one header list.
+// After a copy, headers that later steps add to the delete event no longer appear on the
+// tombstone.
 //
 // Source: SourceRecord.newRecord.
 func (s *Step) copiesHeadersOfDelete(r *Record) bool {
@@ -77,7 +82,7 @@ func (s *Step) copiesHeadersOfDelete(r *Record) bool {
 	}
 	switch t := s.currentTransform().(type) {
 	case *regexRouter:
-		matches, _ := t.topic.TryMatches(r.Topic) // an error would already have failed the delete event
+		matches, _ := t.topic.TryMatches(r.Topic) // any error was already reported for the preceding delete event
 		return matches
 	case *hoistField, *extractField, *valueToKey, *timestampRouter, *insertHeader, *dropHeaders:
 		return true

@@ -16,8 +16,12 @@ type Options struct {
 	known map[string]string // the options that the transform has read, with their defaults
 	errs  []OptionError
 
-	changed, as02 bool // see changedSince02
-	affectsKey    bool // treat a difference from release 0.2 as affecting the key
+	// changed is true if these options produce different output than in cdcd 0.2. as02 is true
+	// while the version of the transform that behaves as in 0.2 is built.
+	changed, as02 bool
+	// affectsKey makes any difference from cdcd 0.2 count as a change to record keys, even if
+	// the transform does not modify the key itself.
+	affectsKey    bool
 	ignoreRemoved bool
 	warnings      []OptionError
 	patterns      *java.PatternBudget
@@ -34,10 +38,12 @@ func NewOptions(set map[string]string) *Options {
 // Errors returns the validation errors.
 func (o *Options) Errors() []OptionError { return o.errs }
 
-// IgnoreRemoved selects the behavior of Debezium 3.7, which ignores the options that were removed.
+// IgnoreRemoved selects the behavior of Debezium 3.7, which ignores removed options such as
+// drop.tombstones.
 func (o *Options) IgnoreRemoved() { o.ignoreRemoved = true }
 
-// UsePatternBudget makes the regular expressions of the options count against a shared budget.
+// UsePatternBudget compiles the transform's regular expressions with b, which limits the
+// combined size of all patterns that share it.
 func (o *Options) UsePatternBudget(b *java.PatternBudget) { o.patterns = b }
 
 // Warnings describes the recognized options that are set but have no effect.
@@ -104,7 +110,7 @@ func (o *Options) readBool(name string, def bool) bool {
 	case "true", "false":
 		return text == "true"
 	}
-	o.addError(name, "want true or false")
+	o.addError(name, "must be true or false")
 	return def
 }
 
@@ -115,7 +121,7 @@ func (o *Options) readInt(name string, def int) int {
 	}
 	n, err := strconv.Atoi(strings.TrimSpace(o.set[name]))
 	if err != nil {
-		o.addError(name, "want a number")
+		o.addError(name, "must be an integer")
 	}
 	return n
 }

@@ -20,7 +20,7 @@ type outbox struct {
 
 	topic            *java.Rewrite
 	placements       []placement
-	ignoreMissing    bool   // skip a placement whose column is missing
+	ignoreMissing    bool   // skip missing columns of table.fields.additional.placement
 	tombstoneOnEmpty bool   // an empty payload becomes a tombstone
 	onUpdate         string // table.op.invalid.behavior
 	expand           *expansion
@@ -30,7 +30,7 @@ type outbox struct {
 // placement is an item of table.fields.additional.placement.
 type placement struct{ column, target, name string }
 
-// The targets of a placement.
+// The parts of a record to which table.fields.additional.placement can copy a column.
 const (
 	toHeader    = "header"
 	toEnvelope  = "envelope"
@@ -44,7 +44,7 @@ func newOutbox(o *Options) Transform {
 		id: o.readString("table.field.event.id", "id"), key: o.readString("table.field.event.key", "aggregateid"),
 		payload: o.readString("table.field.event.payload", "payload"), timestamp: o.readString("table.field.event.timestamp", ""),
 		version: o.readString("table.field.event.schema.version", ""), routeBy: o.readString("route.by.field", "aggregatetype"),
-		topic: o.compileRewrite("route.topic.regex", // Debezium passes both options to Kafka's RegexRouter
+		topic: o.compileRewrite("route.topic.regex", // trimmed, because Debezium passes both to Kafka's RegexRouter
 			o.readTrimmed("route.topic.regex", "(?<routedByValue>.*)"), o.readTrimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
 		ignoreMissing:    o.readEnum("table.field.additional.missing", "error", "ignore") == "ignore",
 		tombstoneOnEmpty: o.readBool("route.tombstone.on.empty.payload", false),
@@ -122,7 +122,8 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 	return true, t.tombstoneIfEmpty(c, r, payload)
 }
 
-// insertedRow returns the row of a create or a read, and nil for any other change.
+// insertedRow returns the after image of an insert or a snapshot row, and nil for any other
+// change.
 func (t *outbox) insertedRow(c *Context, r *Record) (*shape.Node, error) {
 	if _, err := requireField(r.Value, "op"); err != nil {
 		return nil, err
@@ -158,7 +159,7 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	check := func(option, name string, kinds ...shape.Kind) {
 		switch s := row.Schema.Field(name); {
 		case s == nil:
-			errs = append(errs, fmt.Errorf("%s: the outbox has no column %s", option, name))
+			errs = append(errs, fmt.Errorf("%s: the outbox table has no column %s", option, name))
 		case kinds != nil && !slices.Contains(kinds, s.Kind):
 			errs = append(errs, fmt.Errorf("%s: column %s has the type %s; want %s", option, name, s, shape.Plain(kinds[0])))
 		}
@@ -167,7 +168,7 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	check("table.field.event.id", t.id)
 	check("route.by.field", t.routeBy)
 	if t.key != "" && row.Schema.Field(t.key) == nil {
-		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox has no column %s; name the key column, or set an empty value for events without a key", t.key))
+		errs = append(errs, fmt.Errorf("table.field.event.key: the outbox table has no column %s; set this option to the key column, or to an empty value for events without a key", t.key))
 	}
 	if t.timestamp != "" {
 		check("table.field.event.timestamp", t.timestamp, shape.Int64)
@@ -187,7 +188,8 @@ func (t *outbox) checkColumns(row *shape.Node) error {
 	return cmp.Or(errs...)
 }
 
-// hasPlacement reports whether any placement has the target.
+// hasPlacement reports whether table.fields.additional.placement copies any column to the
+// target: header, envelope or partition.
 func (t *outbox) hasPlacement(target string) bool {
 	return slices.ContainsFunc(t.placements, func(p placement) bool { return p.target == target })
 }
@@ -218,8 +220,8 @@ func (t *outbox) placeHeadersAndPartition(c *Context, r *Record, row *shape.Node
 	}
 }
 
-// differsFrom02 reports whether a column chooses the partition. Release 0.2 used its default
-// for a NULL.
+// differsFrom02 reports whether partitions can differ from cdcd 0.2. They can if a column
+// selects the partition, because 0.2 replaced a NULL with the column's default.
 func (t *outbox) differsFrom02() bool { return t.hasPlacement(toPartition) }
 
 func partitionFromColumn(name string, column *shape.Node) *shape.Node {
@@ -231,7 +233,8 @@ func partitionFromColumn(name string, column *shape.Node) *shape.Node {
 	})
 }
 
-// buildEnvelope returns a struct with the payload and the columns that are placed beside it.
+// buildEnvelope returns a struct with the outbox payload and the columns that
+// table.fields.additional.placement puts in the envelope.
 func (t *outbox) buildEnvelope(c *Context, row, payload *shape.Node, route string) (*shape.Node, error) {
 	name := row.Schema.Name
 	dot := strings.LastIndexByte(name, '.') + 1
@@ -252,9 +255,10 @@ func (t *outbox) buildEnvelope(c *Context, row, payload *shape.Node, route strin
 	return f.buildStruct(), nil
 }
 
-// eventTime returns the record's timestamp: that of the column, or else the envelope's ts_ms.
+// eventTime returns the record's timestamp: the column named by table.field.event.timestamp, or
+// the change event's ts_ms if that option is unset or the column is NULL.
 func (t *outbox) eventTime(envelope, row *shape.Node) *shape.Node {
-	processed, missing := requireField(envelope, "ts_ms") // needed only if the column is NULL
+	processed, missing := requireField(envelope, "ts_ms") // the error matters only if the timestamp column is NULL
 	if t.timestamp == "" {
 		return processed
 	}

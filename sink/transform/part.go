@@ -16,7 +16,7 @@ const (
 	valueSide side = false // the class name ends in $Value
 )
 
-// writesKey implements [keyWriter] for the transforms that embed a side.
+// writesKey reports whether a transform is the $Key variant. It implements [keyWriter].
 func (s side) writesKey() bool { return s == keySide }
 
 func (s side) operand() side { return s }
@@ -49,7 +49,7 @@ type fields struct {
 // defaults.
 func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	if n.Schema.Kind != shape.Struct {
-		return f, fmt.Errorf("want a struct, not %s", n.Schema)
+		return f, fmt.Errorf("the transform requires a struct, but its input has type %s", n.Schema)
 	}
 	f.schema, f.parts, f.isNull = n.Schema, slices.Clone(n.Open()), n.IsNull()
 	for i, field := range n.Schema.Fields {
@@ -63,8 +63,9 @@ func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	return f, nil
 }
 
-// add appends a field. [Chain.Apply] rejects the record if the name is already in use, unless
-// both fields are the same column or constant: keeping one of them loses nothing.
+// add appends a field. If a field with that name already holds the same column or constant, it
+// is replaced, which loses nothing. Any other duplicate name makes [Chain.Apply] reject the
+// record.
 func (f *fields) add(name string, part *shape.Node) {
 	if i := slices.Index(f.names, name); i >= 0 && sameSource(f.parts[i], part) {
 		f.parts[i] = part

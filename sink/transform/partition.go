@@ -28,7 +28,7 @@ func newPartitionRouting(o *Options) Transform {
 		t.paths = append(t.paths, splitTrimmed(field, "."))
 	}
 	if t.count <= 0 || t.count > math.MaxInt32 {
-		o.addError("partition.topic.num", "want the number of the topic's partitions")
+		o.addError("partition.topic.num", "must be a positive integer: the number of partitions in the topic")
 	}
 	t.murmur = isOption(o.readString("partition.hash.function", "java"), "murmur") // Debezium reads any other value as java
 	return t
@@ -82,8 +82,9 @@ func (t *partitionRouting) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// changedImage returns the name of the envelope field that "change" stands for in a path, or ""
-// if the operation is unknown.
+// changedImage returns "before" or "after": the field that the prefix "change" refers to in
+// partition.payload.fields. It returns "" if the operation is unknown, and also reports whether
+// the event is a truncate.
 func changedImage(envelope *shape.Node) (name string, truncated bool) {
 	if before, after, err := requireImages(envelope); err == nil {
 		if after.IsNull() {
@@ -100,8 +101,9 @@ func changedImage(envelope *shape.Node) (name string, truncated bool) {
 	return envelopeAfter, false
 }
 
-// followPath returns the field at a path, or nil if it is missing or in a null struct. "change"
-// stands for image.
+// followPath returns the nested field of n at path, or nil if it is missing or inside a null
+// struct. The path element "change" is replaced with the image argument, which is "before" or
+// "after".
 func followPath(n *shape.Node, path []string, image string) *shape.Node {
 	for i, name := range path {
 		if name == "change" && i < len(path)-1 {

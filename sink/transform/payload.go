@@ -16,9 +16,9 @@ import (
 // Limits of an outbox payload that is expanded. docs/reference/limits.md lists them.
 const (
 	maxPayloadDepth     = 1000     // Jackson's limit, which also applies to Debezium
-	maxPayloadValues    = 1 << 20  // values in the JSON text, and in the record including missing fields
+	maxPayloadValues    = 1 << 20  // limit for the JSON text, and for the expanded record
 	maxPayloadFields    = 100_000  // fields in the inferred schema
-	maxPayloadNameBytes = 16 << 20 // applies separately to schema paths and to record field names
+	maxPayloadNameBytes = 16 << 20 // total bytes of schema field paths, or of record field names
 )
 
 // payloadLimitError names the limit that a payload exceeds.
@@ -31,25 +31,26 @@ const (
 	errPayloadValues payloadLimitError = "1,048,576 values"
 	errPayloadFields payloadLimitError = "100,000 fields in the schema"
 	errPayloadNames  payloadLimitError = "16 MiB of field names"
-	errPayloadKeys   payloadLimitError = "one key per adjusted field name"
+	errPayloadKeys   payloadLimitError = "JSON keys must stay unique after field.name.adjustment.mode is applied"
 )
 
 var errNotExpandable = errors.New("the payload is not a JSON object or array with consistent types")
 
-// jsonDocument is a JSON text with an index of its values and keys, in their order. The
-// tokens of encoding/json would take ten times the time and memory.
+// jsonDocument is a JSON text with the positions of its keys and values, in document order. It
+// is used instead of encoding/json's tokenizer, which takes ten times the time and memory.
 type jsonDocument struct {
 	text   []byte
 	tokens []jsonToken
-	// repeated has the keys that occur more than once in their object. It maps the first
-	// occurrence to the last, whose value applies, and the others to 0.
+	// repeated holds the token indexes of duplicate object keys. A key's first occurrence maps
+	// to its last occurrence, whose value is used. Every later occurrence maps to 0 and is
+	// skipped.
 	repeated map[int32]int32
 }
 
 // jsonToken is a key or a value. The members of an object or array follow it.
 type jsonToken struct {
-	start, end int32 // offsets in the text; a column has at most 1 GiB
-	next       int32 // index of the first token after the members
+	start, end int32 // byte offsets in the JSON; int32 suffices for a 1 GiB column
+	next       int32 // index of the next token that is not nested in this one
 }
 
 // parseJSONDocument indexes the object or array at the start of text. Like Jackson, it
@@ -85,7 +86,7 @@ func parseJSONDocument(text []byte) (jsonDocument, error) {
 		}
 		end := endOfToken(text, at)
 		d.tokens = append(d.tokens, jsonToken{start: int32(at), end: int32(end), next: int32(len(d.tokens) + 1)})
-		if len(d.tokens)-min(keys, len(d.tokens)/2) > maxPayloadValues { // invalid text may have more colons than keys
+		if len(d.tokens)-min(keys, len(d.tokens)/2) > maxPayloadValues { // keys counts colons, so cap it in case the JSON is invalid
 			return jsonDocument{}, errPayloadValues
 		}
 		at = end - 1
@@ -136,7 +137,7 @@ func (d *jsonDocument) findRepeatedKeys(object int32) {
 	const maxScanned = 16
 	var names [maxScanned][]byte
 	var keys [maxScanned]int32
-	var index map[string]int32 // holds the keys after the first maxScanned
+	var index map[string]int32 // keys that do not fit in the two arrays above
 	scanned := 0
 	for key := object + 1; key < d.next(object); key = d.next(key + 1) {
 		name := d.unquote(key)
@@ -164,7 +165,8 @@ func (d *jsonDocument) findRepeatedKeys(object int32) {
 	}
 }
 
-// entries yields the tokens of each distinct key of an object and of its value.
+// entries yields the token indexes of the key and the value for each distinct key of a JSON
+// object.
 func (d *jsonDocument) entries(object int32) iter.Seq2[int32, int32] {
 	return func(yield func(key, value int32) bool) {
 		for key := object + 1; key < d.next(object); key = d.next(key + 1) {

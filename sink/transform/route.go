@@ -14,7 +14,7 @@ import (
 type regexRouter struct{ topic *java.Rewrite }
 
 func newRegexRouter(o *Options) Transform {
-	o.affectsKey = true // the topic may be copied into the key
+	o.affectsKey = true // a later transform may copy the topic name into the key
 	return &regexRouter{topic: o.compileRewrite("regex", o.requiredTrimmed("regex"), o.requiredTrimmed("replacement"))}
 }
 
@@ -33,7 +33,8 @@ type logicalRouter struct {
 	identity *java.Rewrite // derives the key field from the original topic; nil uses it unchanged
 	adjust   string        // schema.name.adjustment.mode
 
-	// identity02 is set if key.field.regex has surrounding blanks, which release 0.2 removed.
+	// identity02 is like identity, but with the whitespace around key.field.regex trimmed, as
+	// in cdcd 0.2. It is nil if there is no such whitespace.
 	identity02 *java.Rewrite
 }
 
@@ -47,7 +48,7 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 		unique: o.readBool("key.enforce.uniqueness", true), field: o.readString("key.field.name", field),
 		adjust: o.readEnum("schema.name.adjustment.mode", "none", "avro", "avro_unicode"),
 	}
-	for _, size := range caches { // accepted and ignored: cdcd needs no cache
+	for _, size := range caches { // cache size options are accepted, but cdcd needs no cache
 		o.readInt(size, 16)
 	}
 	regex, replacement := o.readString("key.field.regex", ""), o.readString("key.field.replacement", "")
@@ -59,7 +60,7 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 	}
 	t.identity = o.compileRewrite("key.field.regex", regex, replacement)
 	if trimmed := strings.TrimSpace(regex); trimmed != regex {
-		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // release 0.2 would not have started with an invalid pattern
+		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // if invalid, cdcd 0.2 produced no keys to stay compatible with
 	}
 	return t
 }

@@ -8,16 +8,17 @@ import (
 	"cdcd/sink/shape"
 )
 
-// rowErrors adds the step and field names to the errors of a record's computed fields.
+// rowErrors wraps the computed fields of a record template, so that an error on a row names the
+// transform and the field that caused it.
 type rowErrors struct {
 	step string
-	// annotated maps each node that was seen to its replacement. A replacement maps to itself,
-	// so later steps leave it unchanged.
+	// annotated maps each visited node to its error-wrapping replacement. A replacement maps to
+	// itself, so it is not wrapped again after later transforms.
 	annotated map[*shape.Node]*shape.Node
 }
 
-// beginStep attributes subsequently created nodes to step. Nodes that exist before the first
-// step are not annotated.
+// beginStep sets the transform name to report in the errors of nodes that are created from now
+// on. Nodes that exist before the first transform keep their errors unchanged.
 func (e *rowErrors) beginStep(step string, r *Record) {
 	if e.annotated == nil {
 		e.annotated = map[*shape.Node]*shape.Node{}
@@ -36,8 +37,9 @@ func (e *rowErrors) annotateRecord(r *Record) {
 	}
 }
 
-// annotateNode returns n, or a copy whose new computed parts annotate their errors. path
-// locates n within the key, value or header, and is "" at the top level.
+// annotateNode returns n, or a copy in which newly computed fields add the transform and field
+// names to their errors. The whole argument names the enclosing key, value or header; path
+// locates n within it, and is "" at the top level.
 func (e *rowErrors) annotateNode(n *shape.Node, whole, path string) *shape.Node {
 	if n == nil {
 		return nil

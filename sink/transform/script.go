@@ -68,7 +68,8 @@ func (t *script) shouldEvaluate(r *Record) (applies, keep bool, err error) {
 	return true, true, nil
 }
 
-// evaluate returns the result of the expression. It asks for the row only if the result depends on it.
+// evaluate returns the result of the expression for r. A constant result is computed once; any
+// other is requested for each row through [Context.Ask].
 func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
 	headers := make(map[string]*shape.Node, len(r.Headers))
 	for _, h := range r.Headers {

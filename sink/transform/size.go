@@ -21,19 +21,19 @@ func newRecordSize(o *Options) Transform {
 	t := &recordSize{maxBytes: o.readInt("max.bytes", 0), minFieldSize: o.readInt("min.field.size", 25000)}
 	var err error
 	if t.ratio, err = strconv.ParseFloat(java.Trim(o.readString("compression.ratio", "1.0")), 64); err != nil || !(t.ratio > 0) || math.IsInf(t.ratio, 0) {
-		o.addError("compression.ratio", "want a number above 0")
+		o.addError("compression.ratio", "must be a positive number")
 	}
 	if t.maxBytes <= 0 {
-		o.addError("max.bytes", "want a number above 0")
+		o.addError("max.bytes", "must be a positive integer")
 	}
 	if t.minFieldSize < 0 {
-		o.addError("min.field.size", "want a number that is not negative")
+		o.addError("min.field.size", "must not be negative")
 	}
 	return t
 }
 
-// differsFrom02 is always true: release 0.2 did not truncate a record that lacks one of the two
-// images, or a default.
+// differsFrom02 is always true, because cdcd 0.2 truncated less: it skipped default values, and
+// records that lack the before or after field.
 func (*recordSize) differsFrom02() bool { return true }
 
 func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
@@ -62,7 +62,8 @@ func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// excessBytes returns a node with the bytes by which the record's estimated size exceeds max.bytes.
+// excessBytes returns a node that computes by how many bytes the record's estimated size
+// exceeds max.bytes.
 func (t *recordSize) excessBytes(r *Record) *shape.Node {
 	fixed := int64(len(r.Topic)+8) + 100*int64(len(r.Headers))
 	key, value := r.Key, r.Value
@@ -91,7 +92,7 @@ func offsetSize(m *event.Meta) int64 {
 	switch {
 	case m.Snapshot == event.LastRow: // entries: server, gtids, file, pos, ts_sec
 		return 500
-	case m.Snapshot != "": // the same entries, plus snapshot
+	case m.Snapshot != "": // entries: server, gtids, file, pos, ts_sec, snapshot
 		return 600
 	case m.Txn != nil && m.Txn.GTID != "":
 		return 800
@@ -99,8 +100,8 @@ func offsetSize(m *event.Meta) int64 {
 	return 700 // entries: server, file, pos, ts_sec, server_id, event, row
 }
 
-// truncatableColumns returns the string and binary fields of a row, with their defaults. The
-// entries of other fields are nil.
+// truncatableColumns returns one entry per field of a row image: the field, with null replaced
+// by its default, if it is a string or bytes, and nil otherwise.
 func truncatableColumns(c *Context, row *shape.Node) []*shape.Node {
 	if !isStruct(row) {
 		return nil
@@ -117,8 +118,9 @@ func truncatableColumns(c *Context, row *shape.Node) []*shape.Node {
 	return columns
 }
 
-// truncateRow removes a share of the excess from each long column. The excess is divided between
-// the two images, and then between the columns of each, in proportion to their lengths.
+// truncateRow shortens the long columns of a row image to fit max.bytes. The excess bytes are
+// divided between the before and after images, and then between the columns of each, in
+// proportion to their lengths.
 func (t *recordSize) truncateRow(row *shape.Node, columns, otherImage []*shape.Node, excess *shape.Node) *shape.Node {
 	if len(columns) == 0 {
 		return row
@@ -142,7 +144,7 @@ func (t *recordSize) truncateRow(row *shape.Node, columns, otherImage []*shape.N
 			case length >= 0:
 				v.Bytes = v.Bytes[:length]
 			case column != original:
-				return original.Value(r) // a null stays null
+				return original.Value(r) // not truncated, so keep a null instead of its default
 			}
 			return v, nil
 		})}

@@ -23,7 +23,7 @@ type timestampConverter struct {
 	field       string // "" for the whole key or value
 	target      string
 	pattern     string
-	format      *java.DateFormat // nil without a pattern
+	format      *java.DateFormat // the compiled "format" option; nil if it is not set
 	unit        time.Duration    // the unit of Unix times, from unix.precision
 	replaceNull bool
 }
@@ -43,7 +43,7 @@ func newTimestampConverter(o *Options, s side) Transform {
 	if strings.TrimSpace(t.pattern) != "" {
 		t.format = compileDateFormat(o, "format", t.pattern)
 	} else if t.target == "string" {
-		o.addError("format", "is required by target.type=string")
+		o.addError("format", "is required if target.type=string")
 	}
 	return t
 }
@@ -72,9 +72,10 @@ func (t *timestampConverter) targetSchema() *shape.Schema {
 	return nil
 }
 
-// timeConversions are the operations of a timestampConverter whose results differ in release 0.2.
+// timeConversions holds the operations of TimestampConverter that have two implementations: the
+// current one, and that of cdcd 0.2.
 type timeConversions struct {
-	parse    func(text []byte) (int64, error) // nil without a pattern
+	parse    func(text []byte) (int64, error) // parses to epoch milliseconds; nil without the "format" option
 	format   func(dst []byte, millis int64) []byte
 	multiply func(n, factor int64) int64
 	days     func(millis int64) (int64, error)
@@ -133,7 +134,7 @@ func (t *timestampConverter) Apply(c *Context, r *Record) (keep bool, err error)
 	}
 	switch i := slices.Index(f.names, t.field); {
 	case i < 0:
-	case n.IsNull(): // the field may have any type
+	case n.IsNull(): // no value to convert, so the field's type is not checked
 		f.parts[i] = constantNode(t.schemaFor(f.parts[i]), shape.Value{})
 	default:
 		if f.parts[i], err = t.convertNode(f.parts[i], &conversions); err != nil {
@@ -186,7 +187,7 @@ func (t *timestampConverter) millisReader(s *shape.Schema, c *timeConversions) (
 	}
 	return func(v shape.Value) (int64, error) {
 		if c.parse == nil {
-			return 0, errors.New("the option format is required to parse a string")
+			return 0, errors.New("the \"format\" option is required to parse a string")
 		}
 		millis, err := c.parse(v.Bytes)
 		if err != nil {
@@ -196,7 +197,8 @@ func (t *timestampConverter) millisReader(s *shape.Schema, c *timeConversions) (
 	}, nil
 }
 
-// targetValue returns a time in the target type. row is nil for a constant.
+// targetValue converts milliseconds since the epoch to target.type. The row provides memory for
+// a string result; it is nil when a constant is converted.
 func (t *timestampConverter) targetValue(millis int64, c *timeConversions, row *shape.Row) (shape.Value, error) {
 	switch t.target {
 	case "string":

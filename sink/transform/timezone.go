@@ -24,7 +24,7 @@ type timezone struct {
 
 // zoneRule is an item of include.list or exclude.list.
 type zoneRule struct {
-	scope string // "topic", "source" for a table, or "" for either
+	scope string // what name refers to: "topic", "source" (a table) or "" (either)
 	name  string
 	field string // "" for all fields
 }
@@ -68,8 +68,9 @@ func isZoneScope(word string) bool {
 	return strings.EqualFold(word, envelopeSource) || strings.EqualFold(word, "topic")
 }
 
-// parseZoneRules parses the items of a list. A scope also applies to the following items.
-// Debezium accepts a scope that is not in lower case, but then matches tables and topics.
+// parseZoneRules parses the items of include.list or exclude.list. A "topic:" or "source:"
+// prefix also applies to the following items. As in Debezium, a prefix that is not in lower
+// case matches both tables and topics.
 func parseZoneRules(items []string, isScope func(string) bool) (rules []zoneRule) {
 	scope := ""
 	for _, item := range items {
@@ -84,8 +85,9 @@ func parseZoneRules(items []string, isScope func(string) bool) (rules []zoneRule
 	return rules
 }
 
-// listedFields returns the fields that the rules list for a record. Rules for its topic take
-// precedence over those for its table, and these over rules without a scope.
+// listedFields returns the fields that include.list or exclude.list names for a record. It uses
+// the first group of rules that matches: "topic:" rules, then "source:" rules, then rules
+// without a prefix.
 func listedFields(rules []zoneRule, r *Record) (fields []string, matched bool) {
 	table := knownText(r.Value, envelopeSource, "table")
 	for _, by := range [][2]string{{"topic", r.Topic}, {envelopeSource, table}, {"", r.Topic}, {"", table}} {
@@ -104,7 +106,8 @@ func listedFields(rules []zoneRule, r *Record) (fields []string, matched bool) {
 	return nil, false
 }
 
-// fieldSelector reports whether a field of before, after or source is converted.
+// fieldSelector reports whether to convert a field's time zone. The parent is "before", "after"
+// or "source".
 type fieldSelector func(parent, field string) bool
 
 func (t *timezone) selectFields(r *Record) fieldSelector {
@@ -182,7 +185,7 @@ func (t *timezone) converterFor(c *Context, parent string, f shape.Field) func(s
 		return t.convertZoned
 	}
 	if perSecond := ticksPerSecond(f.Schema.Name); perSecond > 0 {
-		return func(v shape.Value) shape.Value { // the value is a local time of the zone
+		return func(v shape.Value) shape.Value { // treats the value as a local time in converted.timezone
 			return shape.Integer(v.Kind, v.Int64()-t.localOffset(event.FloorDiv(v.Int64(), perSecond))*perSecond)
 		}
 	}
@@ -207,8 +210,8 @@ func ticksPerSecond(schemaName string) int64 {
 	return 0
 }
 
-// convertZoned writes the same instant with the zone's offset. Like Debezium, it looks up the
-// offset by the local time in the value, and not by the instant.
+// convertZoned formats a ZonedTimestamp as the same instant in converted.timezone. Like
+// Debezium, it looks up the UTC offset by the value's local time, not by the instant.
 func (t *timezone) convertZoned(v shape.Value) shape.Value {
 	const withOffsetSeconds = time.RFC3339Nano + ":00"
 	at, err := time.Parse(time.RFC3339Nano, string(v.Bytes))
@@ -223,7 +226,7 @@ func (t *timezone) convertZoned(v shape.Value) shape.Value {
 	return shape.Value{Kind: shape.String, Bytes: appendOffset(text, offset)}
 }
 
-// appendOffset appends the id of a java.time.ZoneOffset.
+// appendOffset appends a UTC offset as java.time.ZoneOffset prints it, such as Z or +08:00.
 func appendOffset(dst []byte, seconds int64) []byte {
 	layout := "+15:04"
 	switch {
@@ -244,8 +247,8 @@ func (t *timezone) offsetAt(unix int64) int64 {
 	return int64(seconds)
 }
 
-// localOffset returns the zone's offset at a local time. In a gap or an overlap it returns the
-// offset before the transition.
+// localOffset returns the zone's UTC offset, in seconds, at a local time. If a clock change
+// skips or repeats that time, it returns the offset before the change.
 // Source: java.time.zone.ZoneRules.getOffset.
 func (t *timezone) localOffset(local int64) int64 {
 	before, after := t.offsetAt(local-86400), t.offsetAt(local+86400)

@@ -18,9 +18,12 @@ type Record struct {
 	Headers    []Header
 	Partition  *shape.Node // an Int32; if nil or null, the key selects the partition
 	Timestamp  *shape.Node // an Int64 in milliseconds; nil uses the send time
-	Deleted    *shape.Node // a tombstone's delete event, as long as the two share headers
+	// Deleted is, for a tombstone, the value of the preceding delete event. In Kafka Connect
+	// the two records share one header list until a transform copies it; Deleted is then set to
+	// nil.
+	Deleted *shape.Node
 
-	predicateErr error // set by a failed Predicate, which cannot return an error
+	predicateErr error // error from a Predicate, whose signature has no error result
 }
 
 // Header is a header of a record.
@@ -48,8 +51,8 @@ func (r *Record) IsEnvelope() bool {
 	return r.Value != nil && strings.HasSuffix(r.Value.Schema.Name, ".Envelope")
 }
 
-// Transform is one step of a chain. It may modify the record but not its existing nodes, which
-// other records share.
+// Transform is a single message transform. It may modify the [Record], but must copy any
+// [shape.Node] that it changes, because other records share the nodes.
 type Transform interface {
 	// Apply returns false for a record that is dropped.
 	Apply(c *Context, r *Record) (keep bool, err error)
@@ -59,7 +62,8 @@ type Transform interface {
 // successive calls to [Context.Ask] return.
 type Context struct {
 	Answers []shape.Value
-	// Asked computes the first requested row value that was missing from Answers.
+	// Asked is set if a transform needs a row value that is not in Answers. The caller
+	// evaluates it on the row, appends the result to the answers, and runs the chain again.
 	Asked shape.Computed
 	// RoutedBy is the name of the last step that changed the topic.
 	RoutedBy string
@@ -71,9 +75,9 @@ type Context struct {
 // errNeedsRowValue interrupts a chain until the caller supplies a row value.
 var errNeedsRowValue = errors.New("a transform needs a row value")
 
-// Ask returns a row value on which the record's shape depends. If Answers is exhausted, it sets
-// Asked and returns an error. The record is compiled once per distinct value, so there should
-// be few of them.
+// Ask returns a row value that determines the record's structure or topic. It takes the next
+// entry of c.Answers; if there is none, it stores question in c.Asked and returns an error. A
+// record template is compiled for each distinct value, so there should be few of them.
 func (c *Context) Ask(question shape.Computed) (shape.Value, error) {
 	if len(c.Answers) == 0 {
 		c.Asked = question
@@ -84,7 +88,8 @@ func (c *Context) Ask(question shape.Computed) (shape.Value, error) {
 	return answer, nil
 }
 
-// AskNode is like Ask for the value of n, but returns a constant directly.
+// AskNode returns the value of n: directly if it is constant, and through [Context.Ask] if it
+// depends on the row.
 func (c *Context) AskNode(n *shape.Node) (shape.Value, error) {
 	if v, ok := n.Known(); ok {
 		return v, nil
@@ -100,7 +105,7 @@ type Step struct {
 	Negate    bool
 
 	log        *zap.Logger
-	legacyKeys bool // see [Chain.KeepLegacyKeys]
+	legacyKeys bool // produce the keys and partitions of cdcd 0.2
 }
 
 // Predicate reports whether a step applies to a record.
@@ -119,12 +124,13 @@ func (chain Chain) Logged(log *zap.Logger) Chain {
 	return logged
 }
 
-// Apply runs the chain and reports whether to keep the record. If c.Asked is set afterwards,
-// the result is not final, and the caller must run the chain again with that value.
+// Apply runs the transforms and reports whether to keep the record. If c.Asked is set
+// afterwards, a transform needs a row value: the caller must add it to c.Answers and run the
+// chain again.
 //
-// Later per-row errors, from a computed field or from c.Asked, are also wrapped in a
-// [StepError] that names the output field. A transform therefore adds only the cause and any
-// other field that it read.
+// Errors that occur later, when a computed field or c.Asked is evaluated for a row, are also
+// wrapped in a [StepError] with the names of the transform and the output field. A transform's
+// own errors need not repeat those names.
 func (chain Chain) Apply(c *Context, r *Record) (keep bool, err error) {
 	var errs rowErrors
 	for i := range chain {

@@ -70,7 +70,7 @@ func (u *unwrap) readRemovedOptions(o *Options) {
 	drops, mode := o.readBool("drop.tombstones", true), o.readEnum("delete.handling.mode", "drop", "none", "rewrite")
 	if o.isSet("drop.tombstones") || o.isSet("delete.handling.mode") {
 		if o.isSet("delete.tombstone.handling.mode") {
-			o.addError("delete.tombstone.handling.mode", "replaces drop.tombstones and delete.handling.mode; remove them")
+			o.addError("delete.tombstone.handling.mode", "cannot be combined with the older options drop.tombstones and delete.handling.mode; remove them")
 		}
 		u.keepTombstones = !drops
 		if u.onDelete = mode; mode == "none" {
@@ -98,21 +98,22 @@ func (u *unwrap) Apply(c *Context, r *Record) (bool, error) {
 		return true, u.unwrapUpsert(c, r, envelope, after)
 	}
 	before, err := requireField(envelope, envelopeBefore)
-	if err != nil || before.IsNull() || u.onDelete == deleteDrop { // both images of a truncate are null
+	if err != nil || before.IsNull() || u.onDelete == deleteDrop { // drop truncates too: their before and after are both null
 		return false, err
 	}
 	return true, u.unwrapDelete(c, r, envelope, before)
 }
 
-// addTombstoneHeaders also adds the headers of the preceding delete, if both records still
-// share their headers.
+// addTombstoneHeaders applies add.headers to a tombstone. In Kafka Connect, a tombstone may
+// share its header list with the preceding delete event; if so, it also gets the headers that
+// are added to that event.
 func (u *unwrap) addTombstoneHeaders(c *Context, r *Record) error {
 	if r.Deleted != nil {
 		if err := u.addHeaders(c, r, r.Deleted); err != nil {
 			return err
 		}
 	}
-	r.Deleted = nil // the unwrapped delete has a copy of the headers
+	r.Deleted = nil // unwrapping copies the delete's headers, which ends the sharing
 	for _, h := range u.headers {
 		if h.field == "op" {
 			r.Headers = append(r.Headers, Header{Name: h.name, Value: stringNode("d")})
@@ -149,7 +150,8 @@ func (u *unwrap) unwrapUpsert(c *Context, r *Record, envelope, after *shape.Node
 	return u.dropFields(c, r)
 }
 
-// unwrapDelete drops fields before it adds fields, unlike unwrapUpsert.
+// unwrapDelete converts a delete event according to delete.tombstone.handling.mode. Unlike
+// unwrapUpsert, it drops fields before it applies add.fields.
 func (u *unwrap) unwrapDelete(c *Context, r *Record, envelope, before *shape.Node) (err error) {
 	if err := u.routeByField(c, r, before); err != nil {
 		return err
@@ -213,7 +215,8 @@ func (u *unwrap) routeByField(c *Context, r *Record, row *shape.Node) error {
 	return err
 }
 
-// dropFields removes the fields that the first header named drop.fields.header.name lists.
+// dropFields removes the fields that are listed in a record header. The option
+// drop.fields.header.name names the header; if it occurs more than once, the first is used.
 func (u *unwrap) dropFields(c *Context, r *Record) error {
 	if java.Trim(u.dropHeader) == "" {
 		return nil
@@ -282,7 +285,8 @@ func parseReferences(o *Options, option string) (list []reference) {
 	return list
 }
 
-// defaultParent returns the struct that an unqualified field belongs to, or "" for the envelope.
+// defaultParent returns the struct in which to look up an unqualified name from add.fields or
+// add.headers: "transaction", "source", or "" for the top level of the change event.
 func defaultParent(field string) string {
 	switch field {
 	case "id", "total_order", "data_collection_order":
@@ -293,8 +297,9 @@ func defaultParent(field string) string {
 	return envelopeSource
 }
 
-// resolve returns the field with an optional schema, or nil if it does not exist. If the parent
-// lacks the field, the envelope's field of that name is used.
+// resolve returns the field that an item of add.fields or add.headers refers to, with an
+// optional schema. It looks in the struct ref.parent, then at the top level of the change
+// event, and returns nil if neither has the field.
 func (ref reference) resolve(c *Context, envelope *shape.Node) (*shape.Node, error) {
 	parent := envelope
 	if ref.parent != "" {

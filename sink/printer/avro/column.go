@@ -101,8 +101,9 @@ func storedEncoder(r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// computedEncoder returns an encoder that calls read and then fills in the length prefix. It
-// re-encodes text that is not valid UTF-8 as Java does, using the end of dst as scratch space.
+// computedEncoder returns an encoder that writes the output of the read function with a length
+// prefix. If text is true, invalid UTF-8 is re-encoded as Java does, using the end of dst as
+// scratch space.
 func computedEncoder(read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		start := len(dst)

@@ -24,11 +24,13 @@ type Converter struct {
 	// ScaleLast puts the precision and scale of a decimal after its logicalType, as release 3
 	// of Apicurio's converter does.
 	ScaleLast bool
-	// LegacyNames gives different structs with one name the same record, as release 0.2 did.
-	// Such a schema does not describe the bytes, but its id keeps keys in their partitions.
+	// LegacyNames maps all Kafka Connect structs with the same name to one Avro record type,
+	// even if their fields differ, as cdcd 0.2 did. Such a schema is wrong, but its ID is part
+	// of the key bytes, so correcting it would move keys to other partitions.
 	LegacyNames bool
-	// Register registers a schema and returns the prefix for its values. It is called when a
-	// record is compiled, not for each row. If it is nil, there is no prefix.
+	// Register registers a schema and returns the bytes that precede each encoded key or value,
+	// such as the magic byte and schema ID. It is called when a record template is compiled,
+	// not for each row. If it is nil, no such bytes are written.
 	Register func(Schema) ([]byte, error)
 	// Label returns the record headers that identify the schema of a key or value. It may be
 	// nil.
@@ -115,12 +117,13 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return printing.CompileRegistered(topic, nodes, c.registerSchema, comp.compileProgram)
 }
 
-// compiler compiles the nodes of a table, which have most of their parts in common.
+// compiler compiles the key or value templates of a table into programs that write Avro. The
+// templates share most of their columns, so it caches the column encoders.
 type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // caches the structs that contain only columns
+	cells map[*shape.Node][]shape.Cell // column encoders of each struct that contains only columns
 }
 
 func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
@@ -174,7 +177,8 @@ func (c *compiler) compileNode(n *shape.Node) {
 	}
 }
 
-// compileFields compiles the parts of a struct.
+// compileFields compiles the fields of a struct. If all of them are columns, they become one
+// program step.
 func (c *compiler) compileFields(n *shape.Node) {
 	if len(n.Parts) == 0 || shape.LeadingColumns(n.Parts) < len(n.Parts) {
 		for _, part := range n.Parts {

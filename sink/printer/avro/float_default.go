@@ -8,8 +8,9 @@ import (
 	"cdcd/internal/java"
 )
 
-// floatDefault matches a float field of our schema text, from its type to its default. It
-// cannot match within a string, in which quotes are escaped.
+// floatDefault matches a float field in a schema that this package generated, from "type"
+// through the default value. It cannot match inside a JSON string by accident, because quotes
+// are escaped there.
 var floatDefault = sync.OnceValue(func() *regexp.Regexp {
 	const (
 		text  = `"(?:[^"\\]|\\.)*"`
@@ -19,8 +20,8 @@ var floatDefault = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(,"type":(?:` + float + `|\[` + float + `,"null"\])(?:,"doc":` + text + `)?,"default":)([-\d.E]+)`)
 })
 
-// WidenFloatDefaults returns a schema of this package as Avro 1.11 prints it, which Confluent's
-// release 7 uses: the default of a float field has the digits of a double.
+// WidenFloatDefaults rewrites a generated schema so that the defaults of float fields have
+// double precision. Avro 1.11, which Confluent Platform 7 uses, prints them that way.
 func WidenFloatDefaults(schema string) string {
 	var out []byte
 	end := 0

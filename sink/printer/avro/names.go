@@ -7,17 +7,18 @@ import (
 	"cdcd/sink/shape"
 )
 
-// recordNames assigns the names of the records in one schema. Avro defines a name once and
-// refers to it afterwards, so structs that differ need different names.
+// recordNames assigns names to the Avro record types in one schema. Avro defines a name once
+// and refers to it afterwards, so Kafka Connect structs that differ need different names.
 type recordNames struct {
 	assigned map[recordKey]string
 	taken    map[string]bool // the full names in use
 
 	layouts map[layoutKey]int // caches the results of layoutID
-	numbers map[string]int    // maps the description of a layout to its ID
+	numbers map[string]int    // IDs assigned by layoutID, keyed by a schema's fingerprint
 }
 
-// recordKey identifies the structs that share a record.
+// recordKey identifies an Avro record type. Kafka Connect structs with equal keys use the same
+// type.
 type recordKey struct {
 	fullName string
 	layout   int
@@ -32,13 +33,13 @@ func newRecordNames() recordNames {
 	return recordNames{assigned: map[recordKey]string{}, taken: map[string]bool{}, layouts: map[layoutKey]int{}, numbers: map[string]int{}}
 }
 
-// assignName returns the record name for a struct, and whether that record is already defined.
-// If another record has the name, it appends a number, starting at 2. If byName is true, the
-// name alone identifies a record.
+// assignName returns the name of the Avro record type for a Kafka Connect struct, and whether
+// that type is already defined. If a different type has the name, it appends a number, starting
+// at 2. If byName is true, structs with the same name always use the same type.
 //
-// Unnamed structs share a record only if they are equal, as in Confluent's converter. Named
-// structs share one if their values have the same encoding: for example, two geometry columns
-// may differ in their comments.
+// Otherwise, unnamed structs use the same type only if their schemas are equal, as in
+// Confluent's converter. Named structs need only have the same binary encoding: for example,
+// two geometry columns may differ in their comments.
 func (r recordNames) assignName(namespace, name string, s *shape.Schema, byName bool) (assigned string, defined bool) {
 	key := recordKey{fullName: qualifyName(namespace, name)}
 	if !byName {

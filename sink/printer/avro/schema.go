@@ -27,8 +27,9 @@ var logicalTypes = map[string]string{
 	shape.DecimalName: "decimal", shape.DateName: "date", shape.TimeName: "time-millis", shape.TimestampName: "timestamp-millis",
 }
 
-// validName matches the field names that Java's Avro library accepts. Apicurio's registry would
-// store any other, and its consumers could not parse the schema.
+// validName matches the field names that Java's Avro library accepts. They must be checked
+// here, because Apicurio's registry would accept a schema with an invalid name, which consumers
+// could then not parse.
 var validName = regexp.MustCompile(`^[\pL_][\pL\p{Nd}_]*$`)
 
 // defaultName is the record name for an unnamed struct.
@@ -90,7 +91,7 @@ func (c Converter) fieldName(name string) string {
 	return name
 }
 
-// scrubName makes a name valid.
+// scrubName converts a name to a valid Avro name (scrub.invalid.names).
 // Source: AvroData.doScrubName.
 func scrubName(name string) string {
 	if name != "" && (!printing.IsWordByte(name[0]) || name[0] <= '9') {
@@ -112,7 +113,7 @@ func (w *schemaWriter) write(text string) { w.text = append(w.text, text...) }
 
 func (w *schemaWriter) writeQuoted(text string) { w.text = shape.AppendQuoted(w.text, text) }
 
-// writeMember writes a member of an object.
+// writeMember writes a comma and a string member of a JSON object.
 func (w *schemaWriter) writeMember(name, value string) {
 	w.write(`,"` + name + `":`)
 	w.writeQuoted(value)
@@ -264,7 +265,7 @@ func (w *schemaWriter) writeConnectMetadata(s *shape.Schema) {
 	}
 }
 
-// writeDefault writes a default.
+// writeDefault writes a field's default value as JSON.
 // Source: AvroData.defaultValueFromConnect.
 func (w *schemaWriter) writeDefault(s *shape.Schema, v *shape.Value) {
 	switch v.Kind {

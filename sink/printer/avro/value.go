@@ -67,7 +67,8 @@ func (c Converter) appendBare(dst []byte, s *shape.Schema, v *shape.Value) []byt
 	return appendLong(dst, v.Int64())
 }
 
-// appendItems appends an array or a map: one block, and an empty one after it.
+// appendItems appends an array or a map as one Avro block with all items, followed by the empty
+// block that ends it.
 func (c Converter) appendItems(dst []byte, s *shape.Schema, items []shape.Value) []byte {
 	entry := 1
 	if s.Kind == shape.Map {

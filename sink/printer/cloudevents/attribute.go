@@ -40,8 +40,9 @@ func (e *composer) convertAttribute(name string, n *shape.Node) *shape.Node {
 	return &shape.Node{Schema: s, Source: withDefault(n).Source}
 }
 
-// withDefault is like [shape.Node.Defaulted], but keeps a [shape.EventString] source, which is
-// evaluated only once per event.
+// withDefault returns a node that replaces null with the default of n's schema. Unlike
+// [shape.Node.Defaulted], it keeps evaluating a [shape.EventString] once per event instead of
+// once per row.
 func withDefault(n *shape.Node) *shape.Node {
 	word, ok := n.Source.(shape.EventString)
 	if !ok || n.Schema.Default == nil {
@@ -56,11 +57,11 @@ func withDefault(n *shape.Node) *shape.Node {
 	})}
 }
 
-// decimalSource returns a source for the integer n as a decimal string.
+// decimalSource returns a [shape.Source] that formats the integer node n as a decimal string.
 func decimalSource(n *shape.Node) shape.Source {
 	n = n.Defaulted()
 	switch from := n.Source.(type) {
-	case shape.EventInt, shape.Late: // the printers convert these to strings
+	case shape.EventInt, shape.Late: // the JSON and Avro encoders convert these to strings
 		return from
 	case shape.Constant:
 		if from.Value.Null() {
@@ -113,8 +114,9 @@ func (e *composer) requiredHeader(name string) *shape.Node {
 	})}
 }
 
-// errorNode returns a node that fails with e.err unless the record's value is null, in which
-// case the event is null too. Its schema has the zero Kind.
+// errorNode defers e.err until a row is encoded, because a null record value is not an error:
+// it produces a null CloudEvent. The node's schema has the zero Kind, by which
+// [Converter.Compile] recognizes it.
 func (e *composer) errorNode() *shape.Node {
 	cause := fmt.Errorf("value.converter: %w", e.err)
 	return &shape.Node{Schema: &shape.Schema{}, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {

@@ -115,7 +115,7 @@ func TestEnvelop_Refuses(t *testing.T) {
 	f(cloudevents.Converter{}, change("before", "after", "op"), none, "lacks the source or op field")
 	f(cloudevents.Converter{}, change("after", "source", "op"), none, "lacks the field before")
 	f(traced, change("before", "after", "source", "op"), none, "missing header traceparent")
-	f(cloudevents.Converter{Headers: cloudevents.Headers{Change: true}}, text, func(string) *shape.Node { return text }, "must be a struct, not type STRING")
+	f(cloudevents.Converter{Headers: cloudevents.Headers{Change: true}}, text, func(string) *shape.Node { return text }, "must be a struct to be used as CloudEvents data, but has type STRING")
 	number := func(string) *shape.Node { return constant(shape.Plain(shape.Int64), shape.Integer(shape.Int64, 1)) }
 	f(traced, change("before", "after", "source", "op"), number, "header traceparent has type INT64")
 }

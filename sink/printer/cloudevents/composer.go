@@ -14,7 +14,7 @@ type composer struct {
 
 	value       *shape.Node
 	source, op  *shape.Node
-	transaction *shape.Node // nil if the record has no transaction block
+	transaction *shape.Node // the change's transaction metadata; nil if there is none
 	header      func(name string) *shape.Node
 
 	names []string
@@ -66,7 +66,7 @@ func (c Converter) Envelop(topic string, value *shape.Node, header func(name str
 
 func (e *composer) addAttribute(name string, n *shape.Node) {
 	if slices.Contains(e.names, name) {
-		e.setError("the event has two attributes named %s; rename the field that was added to source", name)
+		e.setError("the event has two attributes named %s; rename the field that a transform added to the source struct", name)
 	}
 	e.names, e.parts = append(e.names, name), append(e.parts, n)
 }
@@ -88,7 +88,7 @@ func (e *composer) findMetadata() bool {
 			return false
 		}
 		if s.Kind != shape.Struct {
-			e.setError("the event data must be a struct, not type %s", s)
+			e.setError("the record value must be a struct to be used as CloudEvents data, but has type %s", s)
 		}
 	case s.Name == "":
 		e.setError("cannot recognize a change event, because its %s schema has no name; set metadata.source=header", s)
@@ -135,7 +135,7 @@ func (e *composer) addExtensions() {
 	for _, f := range e.source.Schema.Fields {
 		e.addAttribute(extensionName(f.Name), e.convertAttribute("source."+f.Name, e.sourceField(f.Name)))
 	}
-	var block []*shape.Node // empty if the transaction block is null
+	var block []*shape.Node // fields of the transaction metadata; empty if it is null
 	if e.transaction != nil {
 		block = e.transaction.Open()
 	}

@@ -13,8 +13,9 @@ type Converter struct {
 	Events, Data shape.Printer
 	// Registry is the schema registry URL for the dataschema attribute.
 	Registry string
-	// Apart registers the data schemas under "<topic>-data", because the event schemas use the
-	// topic's own subject.
+	// Apart registers the schema of the data attribute as if for the topic "<topic>-data". This
+	// is needed if the schema of the enclosing CloudEvent uses the topic's own registry
+	// subject.
 	Apart bool
 
 	Connector  string // "mysql" or "mariadb"
@@ -28,9 +29,9 @@ type Converter struct {
 // Headers selects the metadata that is read from record headers instead of being derived from
 // the value (metadata.source).
 type Headers struct {
-	Change   bool // the operation, the source block and the transaction block
+	Change   bool // read op, source and transaction from headers
 	ID, Type bool
-	DataName bool // the name of the data's schema
+	DataName bool // read the data's schema name from the dataSchemaName header
 }
 
 var _ shape.Enveloper = Converter{}
@@ -43,7 +44,9 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return c.Events.Compile(topic, nodes...)
 }
 
-// compileErrorNode compiles the result of [composer.errorNode] without registering a schema.
+// compileErrorNode returns a program for a record that cannot be converted to a CloudEvent. It
+// writes a Kafka null if the record's value is null and fails otherwise, so it registers no
+// schema.
 func compileErrorNode(n *shape.Node) *shape.Program {
 	var b shape.Builder
 	b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {
@@ -59,8 +62,8 @@ func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 	return c.Events.Writer(topic, s)
 }
 
-// Gap implements [shape.Printer]. It converts a late Int64 to a string if the field is a string
-// attribute.
+// Gap implements [shape.Printer]. If f is a string attribute, the returned writer converts
+// Int64 transaction metadata, such as total_order, to a string.
 func (c Converter) Gap(f shape.Field) (int, shape.Writer) {
 	size, write := c.Events.Gap(f)
 	if f.Schema.Kind != shape.String {

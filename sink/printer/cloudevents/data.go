@@ -11,7 +11,7 @@ import (
 type eventData struct {
 	node   *shape.Node
 	schema *shape.Node   // the dataschema attribute; nil if the data is inline
-	late   *blockPatcher // nil unless encoded data contains the transaction block
+	late   *blockPatcher // inserts transaction metadata into Avro data; nil if not needed
 }
 
 func (e *composer) contentType() string {
@@ -21,15 +21,16 @@ func (e *composer) contentType() string {
 	return "application/json"
 }
 
-// buildData returns the event's data. For MySQL it contains only before and after, unless the
-// metadata comes from headers. Otherwise it is the whole value.
+// buildData returns the data attribute of the CloudEvent. It is the record's whole value for
+// MariaDB, or if the metadata comes from headers. Otherwise it contains only the before and
+// after fields.
 // Source: RecordAndMetadataBaseImpl.dataSchema, RecordAndMetadataHeaderImpl.dataSchema.
 func (e *composer) buildData() eventData {
 	s := shape.Schema{Kind: shape.Struct, Name: "io.debezium.connector." + e.Connector + ".Data"}
 	if e.Headers.DataName {
 		v, known := e.requiredHeader("dataSchemaName").Known()
 		if s.Name = string(v.Bytes); !known {
-			e.setError("header dataSchemaName must not depend on the row")
+			e.setError("header dataSchemaName must be a constant, but its value depends on the row")
 		}
 	}
 	if e.Connector != "mysql" || e.Headers.Change {
@@ -62,7 +63,7 @@ func (e *composer) encodeData(topic string, d eventData) eventData {
 	const minPrefixLen = 5                 // a zero magic byte and a four-byte schema ID
 	prefix := write(nil, new(shape.Value)) // encoding null produces only the prefix
 	if len(prefix) < minPrefixLen {
-		e.setError("the encoded data does not start with a schema ID")
+		e.setError("the encoded CloudEvents data attribute does not start with a schema ID")
 		return d
 	}
 	id := int32(binary.BigEndian.Uint32(prefix[1:]))
@@ -82,7 +83,8 @@ func (e *composer) encodeData(topic string, d eventData) eventData {
 	return result
 }
 
-// withoutLate returns n with its [shape.Late] parts replaced by null.
+// withoutLate returns n with null in place of its transaction metadata, which is known only
+// after encoding.
 func withoutLate(n *shape.Node) *shape.Node {
 	if _, late := n.Source.(shape.Late); late {
 		return &shape.Node{Schema: n.Schema, Source: shape.Constant{}}

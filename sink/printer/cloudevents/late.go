@@ -9,29 +9,32 @@ import (
 	"cdcd/sink/shape"
 )
 
-// blockPatcher inserts the transaction block into Avro-encoded event data. A printer cannot
-// leave a gap in that data, because it is length-prefixed or base64-encoded.
+// blockPatcher inserts transaction metadata into the Avro-encoded data attribute of a
+// CloudEvent. The usual insertion at a byte offset does not work there, because the attribute
+// is length-prefixed or base64-encoded.
 type blockPatcher struct {
-	printer   shape.Printer // encodes the data
+	printer   shape.Printer // encodes the data attribute as Avro
 	prefixLen int           // number of bytes before the Avro payload
 	data      *shape.Node
 	event     *shape.Schema // the event's schema, whose last field is the data; nil for JSON events
 }
 
-// containsLate reports whether n is or contains a [shape.Late] node.
+// containsLate reports whether n is or contains transaction metadata, which is inserted after
+// encoding.
 func containsLate(n *shape.Node) bool {
 	_, is := n.Source.(shape.Late)
 	return is || slices.ContainsFunc(n.Parts, containsLate)
 }
 
-// patchEvent implements [shape.Envelope].Complete.
+// patchEvent inserts the transaction metadata (block) into the encoded CloudEvent in
+// dst[start:]. It implements [shape.Envelope].Complete.
 func (l *blockPatcher) patchEvent(dst []byte, start int, block *shape.Value) []byte {
 	if l.event == nil {
 		end := len(dst) - len(`"}`)
 		at := start + bytes.LastIndexByte(dst[start:end], '"') + 1
 		old, err := base64.StdEncoding.AppendDecode(nil, dst[at:end])
 		if err != nil {
-			return dst // this package did not write the value
+			return dst // not the base64 that this package writes; leave it unchanged
 		}
 		dst = base64.StdEncoding.AppendEncode(dst[:at], l.patchData(old, block))
 		return append(dst, `"}`...)
@@ -53,8 +56,8 @@ func (l *blockPatcher) patchData(old []byte, block *shape.Value) []byte {
 	return result
 }
 
-// patchNode copies the value of n from src to dst, filling in its late parts. It also returns
-// the rest of src.
+// patchNode copies the Avro encoding of n from src to dst, filling in the transaction metadata
+// from block. It also returns the unread rest of src.
 func (l *blockPatcher) patchNode(dst, src []byte, n *shape.Node, block *shape.Value) (out, rest []byte) {
 	if from, is := n.Source.(shape.Late); is {
 		gap, write := l.printer.Gap(shape.Field{Schema: n.Schema})

@@ -12,8 +12,8 @@ type Converter struct {
 	Schemas        bool // schemas.enable: write the schema with each payload
 	KeepNulls      bool // replace.null.with.default=false
 	DecimalNumeric bool // decimal.format=NUMERIC
-	// Framed names a top-level field that is written with its own schema and payload, in the
-	// format that Schemas enables.
+	// Framed names a top-level field that is wrapped in its own {"schema":…,"payload":…}
+	// object.
 	Framed string
 	// Registry, if not nil, provides an ID that is written instead of the schema, as Apicurio's
 	// ExtJsonConverter does.
@@ -65,7 +65,8 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 // frame is the text before and after a payload.
 type frame struct{ open, end []byte }
 
-// frameFor returns the frame for payloads with schema s.
+// frameFor returns the JSON text that surrounds a payload with schema s. It is empty if neither
+// a schema nor a schema ID is written.
 func (c Converter) frameFor(topic string, s *shape.Schema) (frame, error) {
 	switch {
 	case c.Registry != nil:
@@ -83,17 +84,19 @@ func (c Converter) withSchema(s *shape.Schema) frame {
 	return newFrame(c.appendSchema([]byte(`{"schema":`), s, ""))
 }
 
-// newFrame returns a frame that starts with open, which holds the schema or its ID.
+// newFrame returns the JSON text that surrounds a payload. The open argument is the start of
+// the object, including the schema or its ID.
 func newFrame(open []byte) frame {
 	return frame{open: slices.Clip(append(open, `,"payload":`...)), end: []byte{'}'}}
 }
 
-// compiler compiles the nodes of a table, which have most of their parts in common.
+// compiler compiles the key or value templates of a table into programs that write JSON. The
+// templates share most of their columns, so it caches the column encoders.
 type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // caches runs of adjacent columns, keyed by the first node
+	cells map[*shape.Node][]shape.Cell // encoders of adjacent columns, keyed by the first column
 	root  *shape.Node
 }
 
@@ -131,8 +134,8 @@ func (c *compiler) compileNode(n *shape.Node) {
 	}
 }
 
-// compileFields compiles the parts of a struct. Adjacent columns form one step, whose cells
-// other records may share.
+// compileFields compiles the fields of a struct. Adjacent columns become one program step, and
+// their encoders are cached for the table's other kinds of record.
 func (c *compiler) compileFields(n *shape.Node) {
 	c.Text('{')
 	for i := 0; i < len(n.Parts); {

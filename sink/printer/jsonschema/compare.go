@@ -26,7 +26,8 @@ func Same(ours, registered string) bool {
 	return reflect.DeepEqual(normalizeSchema(a), normalizeSchema(b))
 }
 
-// collectScales adds the scales of the decimals that are written as bytes, by their path.
+// collectScales stores in scales the scale of each bytes-encoded decimal in schema, keyed by
+// its path in the schema.
 func collectScales(scales map[string]string, path string, schema any) {
 	switch s := schema.(type) {
 	case []any:

@@ -10,11 +10,12 @@ type Converter struct {
 	Payload shape.Printer
 	Numeric bool // decimal.format=NUMERIC; must match Payload
 	Closed  bool // object.additional.properties=false
-	// LegacyNumbers prints numeric defaults as doubles, as release 0.2 did. The id of such a
-	// schema keeps keys in their partitions.
+	// LegacyNumbers prints numeric defaults as doubles, as cdcd 0.2 did. The schema ID is part
+	// of the key bytes, so a changed schema would move keys to other partitions.
 	LegacyNumbers bool
-	// Register registers a schema and returns the prefix for its values. It is called when a
-	// record is compiled, not for each row. If it is nil, there is no prefix.
+	// Register registers a schema and returns the bytes that precede each encoded key or value,
+	// such as the magic byte and schema ID. It is called when a record template is compiled,
+	// not for each row. If it is nil, no such bytes are written.
 	Register func(Schema) ([]byte, error)
 }
 
@@ -71,8 +72,9 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return programs, nil
 }
 
-// kafkaNullIfRequired makes a null key or value a Kafka null if its schema requires a value, as
-// Confluent's converter does. A transform that extracts a field of a deleted row produces one.
+// kafkaNullIfRequired turns a null key or value with a required schema into a Kafka null, as
+// Confluent's converter does. Such nulls occur if a transform extracts a field of a deleted
+// row.
 func kafkaNullIfRequired(n *shape.Node) *shape.Node {
 	if _, computed := n.Source.(shape.Computed); n.Schema.Optional || n.Schema.Default != nil || !computed && !n.IsNull() {
 		return n

@@ -86,7 +86,7 @@ func (w *schemaWriter) writeNonNull(s *shape.Schema, index int) {
 	case s.Kind == shape.Map && s.Keys.Optional || s.Kind == shape.Map && s.Keys.Kind != shape.String:
 		kind = "array"
 	}
-	if s.Kind != shape.Boolean { // for a Boolean, the type is written last
+	if s.Kind != shape.Boolean { // Confluent's converter writes a Boolean's type last
 		w.writeKey("type")
 		w.writeQuoted(kind)
 	}

@@ -33,7 +33,8 @@ func (b Bytes) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program, er
 	return compileNodes(appendBytes, nodes), nil
 }
 
-// withKafkaNulls makes a null Bytes value a Kafka null, even if the delegate writes it.
+// withKafkaNulls wraps each Bytes node so that a null value becomes a Kafka null, instead of
+// the delegate converter's encoding of null.
 func withKafkaNulls(nodes []*shape.Node) []*shape.Node {
 	out := slices.Clone(nodes)
 	for i, n := range nodes {

@@ -5,8 +5,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// appender appends a value with schema s. If the value contains a [shape.Late] field, it stores
-// that field's offset in late.
+// appender appends a value with schema s. If the value contains transaction metadata, which is
+// inserted after encoding, it sets *late to the offset in dst where that belongs.
 type appender func(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte
 
 // compileNodes returns programs that evaluate a whole value and then encode it.

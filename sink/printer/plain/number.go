@@ -29,7 +29,8 @@ func (c Number) Writer(_ string, s *shape.Schema) (shape.Writer, error) {
 	return newWriter(appendNumber, s), c.checkSchema(s)
 }
 
-// Gap implements [shape.Printer]. A number contains no late fields.
+// Gap implements [shape.Printer]. It returns no writer, because transaction metadata cannot be
+// inserted into a single number.
 func (Number) Gap(shape.Field) (int, shape.Writer) { return 0, nil }
 
 // checkSchema rejects kinds other than c.Kind, as the Java converters do.

@@ -90,7 +90,7 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 		switch fields[i].Kind {
 		case 0:
 			continue
-		case shape.Pending: // must not be the first field, because Gap writes a leading comma
+		case shape.Pending: // transaction metadata: inserted later after a comma, so never first
 			*late = len(dst)
 			continue
 		}

@@ -152,8 +152,9 @@ func storedEncoder(f field, r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// computedEncoder returns an encoder that calls read and then fills in the length prefix. It
-// re-encodes text that is not valid UTF-8 as Java does, using the end of dst as scratch space.
+// computedEncoder returns an encoder that writes the output of the read function as a
+// length-delimited field. If text is true, invalid UTF-8 is re-encoded as Java does, using the
+// end of dst as scratch space.
 func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		begin := len(dst)

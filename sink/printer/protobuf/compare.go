@@ -18,7 +18,7 @@ func Same(ours, registered string) bool {
 // resolveTypes replaces the type of each field with its full name, without a leading dot.
 func resolveTypes(words []string) []string {
 	declared := map[string]bool{}
-	scopes := map[int]string{} // maps the index of a field's type to its scope
+	scopes := map[int]string{} // enclosing message name, by token index of a field's type
 	stack := []string{""}      // full names of the open blocks, each with a trailing dot
 	for i, word := range words {
 		scope := stack[len(stack)-1]

@@ -14,19 +14,21 @@ type Converter struct {
 	Wrappers  bool // wrapper.for.nullables
 	KeepNulls bool // ignore.default.for.nullables
 	Scrub     bool // scrub.invalid.names
-	// LegacySchemas registers the schemas of release 0.2, whose ids keep keys in their
-	// partitions: wrappers.proto without json_name, and one message for sibling structs with
-	// one name.
+	// LegacySchemas generates schemas as cdcd 0.2 did: wrappers.proto lacks json_name, and
+	// sibling structs with the same name share one message type. The schema ID is part of the
+	// key bytes, so a changed schema would move keys to other partitions.
 	LegacySchemas bool
-	// Register registers a schema and returns the prefix for its values. It is called when a
-	// record is compiled, not for each row. If it is nil, there is no such prefix.
+	// Register registers a schema and returns the bytes that precede each encoded key or value,
+	// such as the magic byte and schema ID. It is called when a record template is compiled,
+	// not for each row. If it is nil, no such bytes are written.
 	Register func(Schema) ([]byte, error)
 }
 
 var _ shape.Printer = Converter{}
 
-// registerSchema returns the prefix of a message: the result of Register, followed by the
-// message indexes.
+// registerSchema registers the Protobuf schema for s. It returns the bytes that precede each
+// message in Confluent's wire format: the result of c.Register, followed by the message
+// indexes.
 func (c Converter) registerSchema(topic string, s *shape.Schema) ([]byte, error) {
 	schema, indexes, err := c.buildSchema(topic, s)
 	if err != nil || c.Register == nil {
@@ -79,14 +81,17 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return printing.CompileRegistered(topic, nodes, c.registerSchema, comp.compileProgram)
 }
 
-// compiler compiles the nodes of a table, which have most of their parts in common.
+// compiler compiles the key or value templates of a table into programs that write Protobuf.
+// The templates share most of their columns, so it caches the column encoders.
 type compiler struct {
 	Converter
 
 	shape.Builder
-	cells map[*shape.Node][]shape.Cell // caches runs of adjacent columns, keyed by the first node
+	cells map[*shape.Node][]shape.Cell // encoders of adjacent columns, keyed by the first column
 	depth int                          // nesting depth of the current struct
-	late  []shape.Late                 // nested late fields, which are written at the end of the message
+	// late holds the transaction metadata fields of nested messages. They are written at the
+	// end of the top-level message, so that inserting them changes no length prefix.
+	late []shape.Late
 }
 
 func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
@@ -104,8 +109,8 @@ func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
 	})
 }
 
-// compileFields compiles the parts of a struct. Adjacent columns form one step, whose cells
-// other records may share.
+// compileFields compiles the fields of a struct. Adjacent columns become one program step, and
+// their encoders are cached for the table's other kinds of record.
 func (c *compiler) compileFields(n *shape.Node) {
 	for i := 0; i < len(n.Parts); {
 		count := shape.LeadingColumns(n.Parts[i:])

@@ -45,7 +45,7 @@ func (n *namer) adjustName(name string) string {
 	return name
 }
 
-// scrubName makes a name valid.
+// scrubName converts a name to a valid Protobuf identifier (scrub.invalid.names).
 // Source: ProtobufData.doScrubName.
 func scrubName(name string) string {
 	if name != "" && (name[0] == '_' || isDigit(name[0])) {

@@ -65,7 +65,7 @@ type scope map[string]bool
 
 func (s scope) add(name string) error {
 	if s[name] {
-		return fmt.Errorf("duplicate name %s; rename or exclude a column", name)
+		return fmt.Errorf("duplicate name %s in a Protobuf message; rename or exclude a column", name)
 	}
 	s[name] = true
 	return validateName(name)
@@ -152,7 +152,7 @@ func (w *schemaWriter) fieldType(s *shape.Schema, field string, known map[string
 		if w.LegacySchemas || w.sameMessage(known[kind], s) {
 			return kind, nil, nil
 		}
-		kind = base + strconv.Itoa(n) // a different struct has this name
+		kind = base + strconv.Itoa(n) // a different struct has this name, so try a numbered one
 	}
 	known[kind] = s
 	message, err = w.formatMessage(kind, s, indent)

@@ -53,10 +53,12 @@ func isScalar(s *shape.Schema) bool {
 	return !is && s.Kind < shape.Array
 }
 
-// wrapperSchema returns the schema and the message indexes of a key or value that is not a struct.
+// wrapperSchema returns the schema (wrappers.proto) and the message indexes for a key or value
+// that is not a struct.
 //
 // For a decimal, date or time, Confluent's converter also registers wrappers.proto, but writes
-// the well-known message of that type. The file lacks this message, so the indexes are empty.
+// a message such as google.type.Date. That message is not in wrappers.proto, so the list of
+// indexes is empty.
 func (c Converter) wrapperSchema(topic string, s *shape.Schema) (Schema, []byte, error) {
 	if s.Kind >= shape.Array {
 		return Schema{}, nil, fmt.Errorf("cannot write %s as a whole key or value in Protobuf; keep it in a struct", s)

@@ -8,8 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// CompileRegistered compiles nodes whose output starts with a schema id. It calls register once
-// for each schema, except for a Kafka null, which needs none.
+// CompileRegistered compiles keys or values for a format whose output starts with a schema
+// registry ID. It calls register once per distinct schema. A node that is always null becomes a
+// Kafka null, so its schema is not registered.
 func CompileRegistered(topic string, nodes []*shape.Node, register func(topic string, s *shape.Schema) ([]byte, error),
 	compile func(prefix []byte, n *shape.Node) *shape.Program,
 ) ([]*shape.Program, error) {
@@ -31,7 +32,8 @@ func CompileRegistered(topic string, nodes []*shape.Node, register func(topic st
 	return programs, nil
 }
 
-// CompileValue returns a program that evaluates n into r.Whole, and calls write unless it is null.
+// CompileValue returns a program that stores the value of n in [shape.Row].Whole and calls
+// write to encode it. A null value becomes a Kafka null instead.
 func CompileValue(n *shape.Node, write func(dst []byte, r *shape.Row) []byte) *shape.Program {
 	var b shape.Builder
 	b.Whole(func(dst []byte, r *shape.Row) (_ []byte, err error) {
@@ -46,7 +48,9 @@ func CompileValue(n *shape.Node, write func(dst []byte, r *shape.Row) []byte) *s
 	return b.Program()
 }
 
-// NewEncoder returns the encoder of a constant, or of a reading that the printer does not know.
+// NewEncoder returns a generic column encoder, for conversions that have no format-specific
+// one. It converts each value with r and encodes the result with write. A constant is encoded
+// only once.
 func NewEncoder(r shape.Reading, write shape.Writer) shape.Encoder {
 	if constant, ok := r.(shape.ConstantReading); ok {
 		if constant.Value.Null() {

@@ -8,8 +8,10 @@ import (
 
 var errDivisionByZero = errors.New("division by zero")
 
-// calculate applies +, -, *, / or % to two numbers. The result has the wider class of the two,
-// and at least Integer or Double. Integers and Longs overflow, and their quotient is a BigDecimal.
+// calculate applies +, -, *, / or % to two numbers as Groovy does. The result is a Double if
+// either operand is floating-point. Otherwise division returns a BigDecimal, and the other
+// operators return the wider operand type, at least Integer. Integer and Long wrap around on
+// overflow.
 // Source: org.codehaus.groovy.runtime.typehandling.NumberMath.
 func (f *frame) calculate(operator byte, a, b *value) (value, error) {
 	if err := f.chargeDecimalWork(a, b); err != nil {
@@ -25,7 +27,7 @@ func (f *frame) calculate(operator byte, a, b *value) (value, error) {
 		return divideDecimals(a, b).toValue(classBigDecimal)
 	case wider == classBigInteger && operator == '%': // Groovy uses BigInteger.mod here
 		if b.toDecimal().Unscaled.Sign() < 0 {
-			return value{}, errors.New("the modulus is negative")
+			return value{}, errors.New("the right operand of % must be positive for a BigInteger")
 		}
 		return bigNumber(wider, new(big.Int).Mod(a.toDecimal().Unscaled, b.toDecimal().Unscaled), 0), nil
 	case wider >= classBigInteger:
@@ -56,7 +58,7 @@ func calculateFloats(operator byte, x, y float64) float64 {
 	return math.Mod(x, y)
 }
 
-// groovyNegate implements the unary minus, which keeps the class.
+// groovyNegate implements unary minus. The result has the same Java type as the operand.
 func groovyNegate(_ *frame, args []value) (value, error) {
 	switch v := &args[0]; {
 	case v.isIntegral():

@@ -89,10 +89,11 @@ func (f *frame) javaEquals(a, b *value) (bool, error) {
 	case classSchema:
 		return equalSchemas(refOf[shape.Schema](a), refOf[shape.Schema](b)), f.chargeWork(workPerClockCheck / 64)
 	}
-	return false, unsupportedFor(*a, *b) // Java compares most other classes by identity
+	return false, unsupportedFor(*a, *b) // Java compares most others by identity, which is not tracked
 }
 
-// equalStructs compares the schemas, and the fields without their defaults.
+// equalStructs reports whether two structs have equal schemas and field values. Nulls are not
+// replaced with defaults.
 // Source: Struct.equals.
 func (f *frame) equalStructs(a, b *value) (bool, error) {
 	if !equalSchemas(structSchema(a), structSchema(b)) {
@@ -125,8 +126,8 @@ func isLate(n *shape.Node) bool {
 	return late
 }
 
-// identical implements Groovy's ===. Two equal objects are known to be the same object only if
-// Java caches or interns them.
+// identical implements Groovy's ===, which compares object identity. For equal values the
+// result is known only if Java caches or interns them; otherwise it returns an error.
 func (f *frame) identical(a, b *value) (bool, error) {
 	if equal, err := f.javaEquals(a, b); a.class != b.class || err == nil && !equal {
 		return false, nil
@@ -137,7 +138,7 @@ func (f *frame) identical(a, b *value) (bool, error) {
 	return false, fmt.Errorf("%w; === compares identities in Groovy, so write ==", unsupportedFor(*a, *b))
 }
 
-// isIn implements Groovy's in.
+// isIn implements Groovy's "in" operator.
 // Source: DefaultGroovyMethods.isCase.
 func (f *frame) isIn(v, container *value) (bool, error) {
 	switch {
@@ -172,8 +173,8 @@ func (f *frame) indexOfItem(list, v *value, equal func(f *frame, a, b *value) (b
 	return -1, nil
 }
 
-// rangeContains reports whether v is an item of a range. A range of two Integers contains no
-// Short and no Long; any other range compares by value.
+// rangeContains reports whether v is in the Groovy range r. If both bounds are Integers, a
+// Short or Long never matches. Other ranges compare by numeric value.
 // Source: IntRange.contains, NumberRange.contains.
 func (f *frame) rangeContains(r, v *value) (bool, error) {
 	first, last := &r.items[0], &r.items[1]
@@ -218,7 +219,7 @@ func (f *frame) compare(a, b *value) (int, error) {
 	default:
 		return 0, unsupportedFor(*a, *b)
 	}
-	if a.class == classGString { // a GString compares itself with the string form of any object
+	if a.class == classGString { // valid in Groovy, which compares as strings, but not implemented
 		return 0, unsupportedFor(*a, *b)
 	}
 	return 0, undefinedFor(*a, *b)
@@ -242,8 +243,8 @@ func compareFloats(x, y float64) int {
 	return cmp.Compare(x, y)
 }
 
-// asNumber returns the operand of a comparison with a number: the number itself, the code of a
-// single character, or null for any other value.
+// asNumber converts v for comparison with a number. A number is unchanged, a one-character
+// string becomes its character code, and anything else becomes null.
 func asNumber(v *value) value {
 	if v.isNumber() {
 		return *v

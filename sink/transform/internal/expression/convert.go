@@ -148,10 +148,12 @@ var numberTypes = map[string]class{
 	"BigDecimal": classBigDecimal,
 }
 
-// isPrimitiveType distinguishes int from Integer, and so on.
+// isPrimitiveType reports whether a Java type name starts in lower case, like int but not
+// Integer.
 func isPrimitiveType(name string) bool { return name >= "a" }
 
-// conversionTo returns the function of `as typeName`, or nil if the type is not supported.
+// conversionTo returns the function that implements Groovy's `as typeName` cast, or nil if the
+// type is not supported.
 func conversionTo(typeName string) function {
 	var convert function
 	switch to, isNumber := numberTypes[typeName]; {
@@ -170,7 +172,7 @@ func conversionTo(typeName string) function {
 	return keepingNull(convert)
 }
 
-// keepingNull returns a function that is null if its first operand is null.
+// keepingNull wraps apply so that it returns null if its first operand is null.
 func keepingNull(apply function) function {
 	return func(f *frame, args []value) (value, error) {
 		if args[0].isNull() {
@@ -180,8 +182,8 @@ func keepingNull(apply function) function {
 	}
 }
 
-// declarationOf returns the conversion of values that are assigned to a variable of a type, or nil
-// if the type is not supported.
+// declarationOf returns the function that converts a value assigned to a variable declared as
+// typeName, or nil if the type is not supported.
 func declarationOf(typeName string) function {
 	convert := conversionTo(typeName)
 	switch typeName {
@@ -189,7 +191,7 @@ func declarationOf(typeName string) function {
 		return convert
 	case "int", "long", "Integer", "Long":
 		return func(f *frame, args []value) (value, error) {
-			if args[0].isText() { // unlike the "as" operator, an assignment converts a single character to its code
+			if args[0].isText() { // Groovy would assign a character code, which is not implemented
 				return value{}, unsupportedFor(args...)
 			}
 			return convert(f, args)

@@ -39,7 +39,8 @@ func (d decimal) toValue(c class) (value, error) {
 
 func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
 
-// chargeDecimalWork accounts for an operation on two numbers that may be long.
+// chargeDecimalWork counts arithmetic on very large or very precise numbers towards the next
+// check of the evaluation's time limit.
 func (f *frame) chargeDecimalWork(a, b *value) error {
 	if a.ref == nil && b.ref == nil && max(a.scale, -a.scale, b.scale, -b.scale) < 100 {
 		return nil
@@ -65,7 +66,7 @@ func decimalFromBytes(b []byte, scale int32) value {
 
 var (
 	decimalSyntax = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+))(?:[eE]([-+]?\d+))?$`)
-	errNotANumber = errors.New("the string is not a number of that type")
+	errNotANumber = errors.New("the string is not a valid number of the requested type")
 )
 
 // parseDecimal implements new BigDecimal(String).
@@ -139,7 +140,8 @@ func calculateDecimals(operator byte, a, b decimal) decimal {
 	case '-':
 		return decimal{x.Sub(x, y), scale}
 	}
-	// The scale of the remainder follows from that of BigDecimal.divideToIntegralValue.
+	// Compute the remainder as Java does, a - a.divideToIntegralValue(b) * b, so that it gets
+	// the same scale.
 	quotient := decimal{x.Quo(x, y), 0}.towardScale(a.Scale - b.Scale)
 	return calculateDecimals('-', a, calculateDecimals('*', quotient, b))
 }
@@ -185,6 +187,6 @@ func divideDecimals(dividend, divisor *value) decimal {
 	precision := max(a.precision(), b.precision()) + extraPrecision
 	q, _ := truncatedQuotient(a, b, preferred+precision+b.precision()+1)
 	q = q.round(q.precision() - precision)
-	q = q.round(q.precision() - precision) // 99…9 may have become 100…0
+	q = q.round(q.precision() - precision) // round again: a carry (99…9 to 100…0) may have added a digit
 	return q.round(q.Scale - max(a.Scale, b.Scale, minScale))
 }

@@ -38,7 +38,8 @@ type Expression struct {
 	variables int
 }
 
-// Record is the shape of the records to which a plan applies.
+// Record describes the topic and structure of the records on which an expression is evaluated,
+// independently of any row.
 type Record struct {
 	Topic      string
 	Key, Value *shape.Node            // nil means null without a schema
@@ -46,13 +47,15 @@ type Record struct {
 }
 
 // Parse parses an expression that must return a value of the given kind: [shape.Boolean], or
-// [shape.String], which may also be null. Its regular expressions count against patterns.
+// [shape.String], which may also be null. The patterns argument limits the combined size of the
+// regular expressions that are compiled.
 func Parse(source string, language Language, result shape.Kind, patterns *java.PatternBudget) (*Expression, error) {
 	e := &Expression{source: source, language: language, result: result}
 	if err := e.parse(patterns); err != nil {
 		return nil, err
 	}
-	// Planning without a record finds the unsupported operations on literals.
+	// Evaluate the constant parts now, without a record, to report unsupported operations on
+	// literals as configuration errors.
 	p := newPlanner(e, nil)
 	p.plan(e.root)
 	if p.unsupported != nil {
@@ -61,14 +64,15 @@ func Parse(source string, language Language, result shape.Kind, patterns *java.P
 	return e, nil
 }
 
-// Plan is an expression for one shape of record. It is safe for concurrent use.
+// Plan is an expression that is compiled for records with one topic and structure. It is safe
+// for concurrent use.
 type Plan struct {
 	expression *Expression
 	evaluate   evaluator
 	frames     sync.Pool
 }
 
-// Plan prepares the expression for the records of one shape.
+// Plan compiles the expression for records with the topic and structure of r.
 func (e *Expression) Plan(r *Record) *Plan {
 	return &Plan{
 		expression: e,

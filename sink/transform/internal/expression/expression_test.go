@@ -105,11 +105,11 @@ func TestEvaluate_ErrorsContainNoValues(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", source, err, want)
 		}
 	}
-	f("value.after.name.toInteger() > 1", "cannot evaluate value.after.name.toInteger(): the string is not a number of that type")
+	f("value.after.name.toInteger() > 1", "cannot evaluate value.after.name.toInteger(): the string is not a valid number of the requested type")
 	f("value.after[value.after.name] == 1", "cannot evaluate value.after[value.after.name]: the record has no such field")
 	f("value.after.name\n  < 5", "cannot evaluate value.after.name < 5: the operation is not defined for String and Integer")
-	f("value.after.get('name').replace('secret', \"x\").toInteger() > 1", "cannot evaluate value.after.get('name').replace('…', '…').toInteger(): the string is not a number of that type")
-	f("header.none.value == 1", "cannot evaluate header.none.value: the receiver is null; use ?. or test for null first")
+	f("value.after.get('name').replace('secret', \"x\").toInteger() > 1", "cannot evaluate value.after.get('name').replace('…', '…').toInteger(): the string is not a valid number of the requested type")
+	f("header.none.value == 1", "cannot evaluate header.none.value: the receiver is null in a field access or method call; use ?. or test for null first")
 	f("value.after.name", "the expression returned String instead of a Boolean")
 }
 

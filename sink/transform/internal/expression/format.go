@@ -18,7 +18,8 @@ func toStringMethod(f *frame, args []value) (value, error) {
 	return stringValue(s), err
 }
 
-// appendText appends a string within the memory limit.
+// appendText appends s to dst. It returns an error if that would exceed the evaluation's memory
+// limit.
 func (f *frame) appendText(dst, s []byte) ([]byte, error) {
 	if err := f.allocate(len(s) + 1); err != nil {
 		return nil, err
@@ -75,7 +76,7 @@ func (f *frame) appendStruct(dst []byte, v *value) ([]byte, error) {
 		switch fields[i].class {
 		case classNull:
 			continue
-		case classByteArray: // Java prints its address
+		case classByteArray: // Java prints an identity hash, which cannot be reproduced
 			return nil, unsupportedFor(fields[i])
 		}
 		if dst, err = f.appendText(dst, []byte(separator+structSchema(v).Fields[i].Name+"=")); err != nil {

@@ -17,8 +17,8 @@ const (
 	memoryPerColumnByte = 16
 	maxDuration         = 10 * time.Second
 
-	// workPerClockCheck is the number of bytes that are processed between two readings of the
-	// clock. A typical evaluation never reads it.
+	// workPerClockCheck is the number of bytes that an evaluation processes between checks of
+	// its time limit. A typical evaluation processes fewer, so it never calls time.Now.
 	workPerClockCheck = 1 << 20
 	valueSize         = int(unsafe.Sizeof(value{}))
 )
@@ -28,9 +28,9 @@ var errLimit = errors.New("the expression exceeds the limit")
 
 // frame is the state of one evaluation.
 type frame struct {
-	row       *shape.Row // nil while planning
+	row       *shape.Row // the current row; nil while constants are precomputed
 	variables []value
-	arena     []value // operands, and the items of lists and structs
+	arena     []value // memory for operands and for the items of lists and structs
 	returned  bool    // a return statement has run
 	usage
 }
@@ -51,11 +51,11 @@ func (f *frame) reset() {
 	f.row, f.arena, f.returned, f.usage = nil, f.arena[:0], false, usage{}
 }
 
-// reserve returns n null values that are valid until the frame is reset. Their size counts at the
-// next check of the limits.
+// reserve allocates n null values that are valid until the frame is reset. It adds their size
+// to the memory usage, but does not check the memory limit itself.
 func (f *frame) reserve(n int) []value {
 	start := len(f.arena)
-	if start+n > cap(f.arena) { // earlier values stay in the old array
+	if start+n > cap(f.arena) { // no copy: slices returned earlier keep using the old array
 		f.arena, start = make([]value, 0, max(2*cap(f.arena), n, 16)), 0
 	}
 	f.arena = f.arena[:start+n]
@@ -65,7 +65,8 @@ func (f *frame) reserve(n int) []value {
 
 func (f *frame) memoryLimit() int { return maxMemory + memoryPerColumnByte*f.largestColumn }
 
-// allocate accounts for size bytes of memory. Call it before the memory is allocated.
+// allocate adds size bytes to the evaluation's memory usage, and returns an error if a limit is
+// exceeded. Call it before the memory is allocated.
 func (f *frame) allocate(size int) error {
 	if f.allocated += size; f.allocated > f.memoryLimit() {
 		return errMemoryLimit()
@@ -73,9 +74,9 @@ func (f *frame) allocate(size int) error {
 	return f.chargeWork(size)
 }
 
-// checkWorstCase checks an upper bound on a result's size, for operations whose exact size is
-// not known in advance. The bound is rarely reached, so it may be several times the memory
-// limit.
+// checkWorstCase returns an error if the largest possible size of a result is far above the
+// memory limit. It is for operations whose exact size is not known in advance. The worst case
+// is rare, so up to eight times the limit is allowed.
 func (f *frame) checkWorstCase(size float64) error {
 	if size > 8*float64(f.memoryLimit()) {
 		return errMemoryLimit()
@@ -87,7 +88,8 @@ func errMemoryLimit() error {
 	return fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20)
 }
 
-// chargeWork accounts for the time that it takes to process size bytes.
+// chargeWork records that size bytes were processed. After every workPerClockCheck bytes, it
+// checks the evaluation's time and memory limits.
 func (f *frame) chargeWork(size int) error {
 	if f.work += size; f.work < workPerClockCheck {
 		return nil

@@ -34,7 +34,8 @@ func jsTruth(v *value) bool {
 	return v.class != classString || len(v.bytes) > 0
 }
 
-// toJSPrimitives converts the operands in place.
+// toJSPrimitives converts the operands to JavaScript primitives in place. A BigDecimal becomes
+// a string, and any other object is an error.
 func (f *frame) toJSPrimitives(args []value) (err error) {
 	for i := range args {
 		switch v := &args[i]; {
@@ -147,7 +148,7 @@ func (f *frame) jsStrictlyEqual(a, b *value) (bool, error) {
 	case a.class == classStruct && a.items == nil && b.items == nil && a.ref != b.ref:
 		return false, nil
 	}
-	return false, unsupportedFor(*a, *b) // objects are compared by identity
+	return false, unsupportedFor(*a, *b) // JavaScript compares objects by identity, which is not tracked
 }
 
 func (f *frame) jsLooselyEqual(a, b *value) (bool, error) {
@@ -180,7 +181,7 @@ func jsNegate(f *frame, args []value) (value, error) {
 	return doubleValue(-jsNumber(&args[0])), nil
 }
 
-// jsTemplate joins the strings of its operands.
+// jsTemplate converts its operands to strings and concatenates them, like a template literal.
 func jsTemplate(f *frame, args []value) (value, error) {
 	var s []byte
 	err := f.toJSPrimitives(args)
@@ -244,7 +245,8 @@ func (f *frame) jsItem(v *value, index float64) (value, error) {
 	return v.items[int(index)], nil
 }
 
-// jsOnStrings restricts a method to a string as its receiver, and converts its argument to a string.
+// jsOnStrings wraps a method so that it requires a string receiver and converts its argument to
+// a string.
 func jsOnStrings(apply function) function {
 	return onText(func(f *frame, args []value) (value, error) {
 		if err := f.toJSPrimitives(args); err != nil {
@@ -285,8 +287,9 @@ func jsTrim(_ *frame, args []value) (value, error) {
 	return stringValue(bytes.TrimFunc(args[0].bytes, isJSWhitespace)), nil
 }
 
-// jsSubstring returns the method substring or slice. Both clamp their bounds; slice counts negative
-// ones from the end, and substring swaps descending ones.
+// jsSubstring returns the implementation of JavaScript's slice() if slice is true, and of
+// substring() otherwise. Both clamp their indexes to the string. slice() counts negative
+// indexes from the end; substring() swaps the indexes if start > end.
 func jsSubstring(slice bool) function {
 	return onText(func(f *frame, args []value) (value, error) {
 		if err := f.toJSPrimitives(args); err != nil {

@@ -10,7 +10,8 @@ import (
 // Limits of the source text. docs/reference/limits.md lists them.
 const (
 	maxDepth = 1000
-	// maxTokens also bounds the depth of evaluation: a || b || c nests to the left.
+	// maxTokens limits the length of an expression. It thereby also limits the recursion depth
+	// of evaluation, because a chain such as a || b || c nests one level per operator.
 	maxTokens              = 200_000
 	maxArithmeticOperators = 1000
 	maxNumberLength        = 100
@@ -53,7 +54,7 @@ type lexer struct {
 	language Language
 	token        // the current token
 	previous int // end offset of the previous token
-	brackets int // open parentheses and brackets, within which a line break has no meaning
+	brackets int // number of open ( and [; line breaks inside them are ignored
 	tokens   int
 }
 
@@ -135,7 +136,7 @@ func (l *lexer) skipSpace(at int) (end int, lineBreak bool) {
 			// In Groovy a comment that spans lines ends a statement only if no code follows it.
 			at += len(comment) + len("/**/")
 			if after = strings.TrimLeft(after, " \t"); strings.HasPrefix(after, "/*") && strings.ContainsAny(comment, "\r\n") {
-				l.failAt(at, "start the second comment on a new line")
+				l.failAt(at, "a comment directly after a multi-line comment is not supported; start the second comment on a new line")
 			}
 		default:
 			return at, lineBreak

@@ -17,8 +17,8 @@ var (
 	interpolatedName = regexp.MustCompile(`^[A-Za-z_]\w*`)
 )
 
-// parseNumber reads a number literal. A minus sign belongs to the literal, because it affects
-// the class: -2147483648 is an Integer.
+// parseNumber reads a number literal. A minus sign is part of the literal, because it affects
+// the Java type: -2147483648 is an Integer, but 2147483648 is a Long.
 func (p *parser) parseNumber(sign string) value {
 	p.checkLimit(len(p.text), maxNumberLength, "characters in a number")
 	var v value
@@ -29,11 +29,11 @@ func (p *parser) parseNumber(sign string) value {
 	} else if m := decimalLiteral.FindStringSubmatch(p.text); m != nil {
 		v, suffix = p.fractionOf(sign+strings.ReplaceAll(m[1], "_", ""), strings.ToLower(m[2])), m[2]
 	} else {
-		p.fail("invalid number")
+		p.fail("invalid number literal")
 	}
 	if p.language != Groovy {
 		if suffix != "" || strings.Contains(p.text, "_") {
-			p.fail("invalid number")
+			p.fail("invalid number literal: type suffixes and underscores are supported only in Groovy")
 		}
 		v = doubleValue(v.toFloat())
 	}
@@ -73,7 +73,7 @@ func (p *parser) fractionOf(text, suffix string) value {
 	return v
 }
 
-// parseString reads a string literal from its opening delimiter on.
+// parseString reads a string literal. The current token must be its opening delimiter.
 func (p *parser) parseString() node {
 	start, quote := p.start, p.text[0]
 	interpolates := p.checkQuote(quote)
@@ -100,7 +100,7 @@ func (p *parser) parseString() node {
 	p.next()
 	last := stringValue(text)
 	if parts == nil {
-		last.flag = true // Java interns literals
+		last.flag = true // marks the string as interned, as Java literals are
 		return &literal{last}
 	}
 	if p.language != Groovy {
@@ -111,8 +111,9 @@ func (p *parser) parseString() node {
 	return template
 }
 
-// checkQuote rejects the other language's delimiter, and reports whether a string with this
-// delimiter can contain expressions.
+// checkQuote fails on a string delimiter that is not supported in the language: a backtick in
+// Groovy, or a slash in JavaScript. It reports whether the string can contain ${…}
+// expressions.
 func (p *parser) checkQuote(quote byte) (interpolates bool) {
 	switch {
 	case p.language == Groovy && quote == '`':
@@ -133,7 +134,8 @@ func (p *parser) appendEscape(text []byte, at int) ([]byte, int) {
 		return append(text, meanings[i]), at + 1
 	}
 	if len(rest) >= len("u0000") && rest[0] == 'u' {
-		// Groovy decodes the result again if it is a backslash.
+		// Reject \u005C, because Groovy would treat the resulting backslash as the start of
+		// another escape.
 		if unit, err := strconv.ParseUint(rest[1:5], 16, 16); err == nil && unit != '\\' {
 			return appendString(text, java.AppendChar(nil, uint16(unit))), at + 5
 		}
@@ -142,7 +144,8 @@ func (p *parser) appendEscape(text []byte, at int) ([]byte, int) {
 	return nil, 0
 }
 
-// appendSlashyEscape is appendEscape within /…/, where only \/ and \u are escape sequences.
+// appendSlashyEscape is like appendEscape, but for Groovy's /…/ strings, in which only \/ and
+// \u are escape sequences.
 func (p *parser) appendSlashyEscape(text []byte, at int) ([]byte, int) {
 	switch rest := p.source[at+1:]; {
 	case strings.HasPrefix(rest, "/"):
@@ -200,7 +203,7 @@ func (p *parser) parseInterpolation(at int) node {
 		n = p.newOperation(at, groovyProperty, n, &literal{stringValue([]byte(name))})
 	}
 	if rest := strings.TrimPrefix(p.source[p.end:], "."); rest != "" && rest[0] >= 0x80 {
-		p.failAt(at, "write ${…} before a character that is not ASCII") // the character could be part of the name
+		p.failAt(at, "$name is ambiguous here; write ${…} before a character that is not ASCII") // the character could be part of the name
 	}
 	return n
 }

@@ -8,8 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// method is a method of any class. The parser does not know the class of the receiver, so apply
-// checks it. Methods with a regular expression are in parser.resolveRegexpMethod.
+// method describes a method that expressions can call. The receiver's type is unknown at parse
+// time, so the apply function checks it. Methods that take a regular expression are defined in
+// [parser.resolveRegexpMethod] instead.
 type method struct {
 	name                       string
 	languages                  Language
@@ -17,7 +18,8 @@ type method struct {
 	apply                      function // args[0] is the receiver
 }
 
-// javaStructs are the languages in which a struct has its Java methods.
+// javaStructs is the set of languages in which an expression can call the Java methods of a
+// Kafka Connect Struct.
 const javaStructs = Groovy | JavaScript
 
 var methods = []method{
@@ -109,7 +111,7 @@ func (m method) call(f *frame, args []value) (value, error) {
 	return m.apply(f, args)
 }
 
-// onText restricts a method to a string as its receiver.
+// onText wraps a method so that it fails unless its receiver is a string.
 func onText(apply function) function {
 	return func(f *frame, args []value) (value, error) {
 		switch v := &args[0]; {
@@ -124,7 +126,8 @@ func onText(apply function) function {
 	}
 }
 
-// onTexts restricts a method to strings as its receiver and its arguments.
+// onTexts wraps a method so that it fails unless its receiver and all its arguments are
+// strings.
 func onTexts(apply function) function {
 	return onText(func(f *frame, args []value) (value, error) {
 		for i := range args {
@@ -139,7 +142,8 @@ func onTexts(apply function) function {
 	})
 }
 
-// equalsMethod is Object.equals, except that Groovy compares a list with a sequence as == does.
+// equalsMethod implements equals(). It follows Java's Object.equals, except that two lists are
+// compared with Groovy's ==.
 func equalsMethod(f *frame, args []value) (value, error) {
 	a, b := &args[0], &args[1]
 	equal := f.javaEquals

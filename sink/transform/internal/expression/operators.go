@@ -39,7 +39,8 @@ func groovyOperator(operator string) function {
 	}
 }
 
-// predicateOperator returns a function that reports whether the result of test is want.
+// predicateOperator turns the test function into a binary operator. If want is false, the
+// result is negated, as for != and !in.
 func predicateOperator(test func(f *frame, a, b *value) (bool, error), want bool) function {
 	return func(f *frame, args []value) (value, error) {
 		result, err := test(f, &args[0], &args[1])
@@ -47,10 +48,11 @@ func predicateOperator(test func(f *frame, a, b *value) (bool, error), want bool
 	}
 }
 
-// unordered is the order of two numbers if one is NaN. The other orders are -1, 0 and 1.
+// unordered is the result of a comparison with NaN. The other results are -1, 0 and 1.
 const unordered = 2
 
-// relationTable returns the result of a relational operator for each order, at the index order+1.
+// relationTable returns the results of the operator <, <=, > or >= for four cases, in order:
+// less, equal, greater, and a comparison with NaN.
 func relationTable(operator string) [4]bool {
 	return [4]bool{operator[0] == '<', len(operator) == 2, operator[0] == '>', false}
 }
@@ -92,7 +94,7 @@ func (f *frame) calculateNonNumeric(operator byte, args []value) (value, error) 
 	return value{}, unsupportedFor(args...)
 }
 
-// interpolate joins its operands to a GString.
+// interpolate concatenates its operands into a GString, Groovy's interpolated string type.
 func interpolate(f *frame, args []value) (v value, err error) {
 	v.class = classGString
 	for i := 0; i < len(args) && err == nil; i++ {
@@ -101,7 +103,8 @@ func interpolate(f *frame, args []value) (v value, err error) {
 	return v, err
 }
 
-// reflectedProperties are the names that Groovy resolves on a Struct before it tries Struct.get.
+// reflectedProperties are the names for which Groovy's struct.name returns a property of the
+// Java object instead of the field with that name.
 var reflectedProperties = []string{
 	"class", "metaClass", "MetaClass", "metaPropertyValues", "MetaPropertyValues",
 	"properties", "Properties", "values", "Values", "Schema",

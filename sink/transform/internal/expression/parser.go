@@ -7,8 +7,8 @@ import (
 	"cdcd/internal/java"
 )
 
-// parser builds the syntax tree. It selects the function of each operation by the language, so
-// later steps do not depend on the language.
+// parser builds the syntax tree. It attaches the Groovy or JavaScript implementation to each
+// operation, so evaluation need not distinguish the languages.
 type parser struct {
 	lexer
 	patterns *java.PatternBudget
@@ -49,7 +49,7 @@ func (e *Expression) parse(patterns *java.PatternBudget) (err error) {
 	return nil
 }
 
-// parseNested calls parse one level of nesting deeper.
+// parseNested calls the parse function for a nested construct, and enforces the nesting limit.
 func (p *parser) parseNested(parse func() node) node {
 	p.checkLimit(p.depth, maxDepth, "levels of nesting")
 	p.depth++
@@ -58,7 +58,8 @@ func (p *parser) parseNested(parse func() node) node {
 	return n
 }
 
-// newOperation returns a node for the source from start to the previous token.
+// newOperation returns an operation node whose source text runs from offset start to the end of
+// the previous token.
 func (p *parser) newOperation(start int, apply function, operands ...node) *operation {
 	return &operation{apply: apply, operands: operands, start: start, end: p.previous}
 }
@@ -198,7 +199,8 @@ func (p *parser) compilePattern(n node, position int) *java.Regexp {
 	return re
 }
 
-// literalString returns an operand that must be known when the expression is parsed.
+// literalString returns the text of n, a regular expression or its replacement. It fails unless
+// n is a string literal, because patterns are compiled at parse time.
 func (p *parser) literalString(n node, position int) string {
 	l, ok := n.(*literal)
 	if !ok || l.value.class != classString {
@@ -210,7 +212,7 @@ func (p *parser) literalString(n node, position int) string {
 func (p *parser) parseConversion() function {
 	convert := conversionTo(p.text)
 	if convert == nil {
-		p.fail("unsupported type")
+		p.fail("unsupported type after the \"as\" operator")
 	}
 	p.next()
 	return convert
@@ -223,7 +225,7 @@ func (p *parser) parseInstanceOf(want bool) function {
 	}
 	classes, ok := instancesOf[name]
 	if !ok {
-		p.failAt(start, "unsupported type")
+		p.failAt(start, "unsupported type after instanceof")
 	}
 	return func(_ *frame, args []value) (value, error) {
 		return booleanValue(slices.Contains(classes, args[0].class) == want), nil
@@ -246,7 +248,7 @@ func (p *parser) parseUnary() node {
 		if n := p.parseNumber("-"); !p.is(".", "?.", "[", "?[") {
 			return &literal{n}
 		}
-		p.lexer = before // -1.abs() negates the result of the method
+		p.lexer = before // backtrack: -1.abs() means -(1.abs())
 	}
 	n := p.newOperation(start, groovyNegate, p.parseNested(p.parseUnary))
 	n.staticType = staticTypeOf(n.operands[0])

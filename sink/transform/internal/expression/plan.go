@@ -9,13 +9,15 @@ import (
 	"cdcd/sink/shape"
 )
 
-// evaluator computes a node for the row of a frame.
+// evaluator computes the value of a syntax tree node for the row in f.
 type evaluator func(f *frame) (value, error)
 
-// planned is a syntax node compiled for one record shape.
+// planned is a syntax tree node that is compiled for records of one structure.
 type planned struct {
 	evaluate evaluator
-	constant *value // nil if the node depends on the row, has a side effect or fails
+	// constant is the precomputed value. It is nil if the node depends on the row, has a side
+	// effect or fails.
+	constant *value
 }
 
 func planConstant(v value) planned {
@@ -26,11 +28,12 @@ func planError(err error) planned {
 	return planned{evaluate: func(*frame) (value, error) { return value{}, err }}
 }
 
-// errNeedsRow is returned by an evaluation without a row that has to read the row.
+// errNeedsRow is returned while constants are precomputed, if a value turns out to depend on
+// the row.
 var errNeedsRow = errors.New("the value depends on the row")
 
-// unreadFieldError is errNeedsRow from an operation whose result is the value of a node. The
-// planner replaces the operation with a direct read of that node.
+// unreadFieldError is an [errNeedsRow] for an operation that only reads a record field, such as
+// value.after.id. The planner replaces the operation with a direct read of that field.
 type unreadFieldError struct{ node *shape.Node }
 
 func (*unreadFieldError) Error() string { return errNeedsRow.Error() }
@@ -38,11 +41,13 @@ func (*unreadFieldError) Unwrap() error { return errNeedsRow }
 
 // planner turns the syntax tree into evaluators. It runs every operation whose operands are constant.
 type planner struct {
-	expression  *Expression
-	record      *Record // nil: all bindings are unknown
-	frame       *frame  // never reset, so it owns the items of constant lists
-	constants   map[*variable]*value
-	unsupported error // the first constant operation that is unsupported or exceeds a limit
+	expression *Expression
+	record     *Record // nil during Parse, when no record is known yet
+	frame      *frame  // never reset, because constant lists point into its memory
+	constants  map[*variable]*value
+	// unsupported is the first error from a constant operation that is unsupported or exceeds a
+	// limit.
+	unsupported error
 }
 
 func newPlanner(e *Expression, r *Record) *planner {
@@ -142,8 +147,9 @@ func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator
 // stringLiteral matches a string literal. Group 1 is set if it is the name of a field or header.
 var stringLiteral = regexp.MustCompile(`((?:[\w\])]\??\[|\.(?:get\w*|field|containsKey)\()\s*)?('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)|([~(]\s*)/(?:[^/\\]|\\.)*/`)
 
-// abbreviate shortens source text to one line. It keeps the end, which is the part that failed.
-// It omits string literals, which may be row values or come from a reference to a secret.
+// abbreviate shortens expression text to one line for an error message. It keeps the end, which
+// is the part that failed. It redacts string literals, which may contain row values or secrets
+// from a config provider.
 func abbreviate(source string) string {
 	const maxLength = 80
 	source = stringLiteral.ReplaceAllStringFunc(source, func(literal string) string {

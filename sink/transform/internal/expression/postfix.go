@@ -19,7 +19,7 @@ func (p *parser) parsePostfix(n node, start int) node {
 		switch {
 		case p.language != Groovy:
 			link.safe, link.shortCircuits = safe, behindSafe
-		case safe: // Groovy evaluates the arguments first, and continues with the next link
+		case safe: // Groovy's ?. skips only this call, not its arguments or later calls
 			link.apply = keepingNull(link.apply)
 		}
 		n, behindSafe = link, behindSafe || safe
@@ -49,7 +49,7 @@ func (p *parser) parseMember(receiver node, start int) *operation {
 	case p.kind == tokenQuote && p.language == Groovy && name != "/":
 		quoted, ok := p.parseString().(*literal)
 		if !ok {
-			p.failAt(position, "write get(…) for a computed field name")
+			p.failAt(position, "a field name after a dot cannot contain ${…}; write get(…) for a computed field name")
 		}
 		name = string(quoted.value.bytes)
 	default:
@@ -72,7 +72,7 @@ func (p *parser) checkProperty(receiver node, name string, position int) {
 		return
 	}
 	if slices.Contains(reflectedProperties, name) {
-		p.failAt(position, "in Groovy this is a property of the Java object; write get('%s') for the field", name)
+		p.failAt(position, "Groovy reads this name as a property of the Java object; write get('%s') for the field", name)
 	}
 }
 
@@ -100,7 +100,8 @@ func (p *parser) resolveMethod(name string, operands []node, position int) funct
 	return nil
 }
 
-// resolveRegexpMethod compiles the pattern of a method that has one. It returns nil for other methods.
+// resolveRegexpMethod returns the implementation of a method that uses a regular expression,
+// such as matches or split, and compiles its pattern. It returns nil for other methods.
 func (p *parser) resolveRegexpMethod(name string, operands []node, position int) function {
 	switch arguments := len(operands) - 1; {
 	case name == "matches" && arguments == 1:
@@ -115,8 +116,8 @@ func (p *parser) resolveRegexpMethod(name string, operands []node, position int)
 		}
 		return replaceMethod(rewrite, pattern, replacement, name == "replaceAll")
 	case name == "find" && arguments == 0:
-		// A stored Matcher would continue after its previous match, but values in this package
-		// are immutable.
+		// In Groovy, each find() on a stored Matcher continues after the previous match. This
+		// package keeps no such state, so it allows find() only directly on the result of =~.
 		if receiver, ok := operands[0].(*operation); !ok || receiver.opaque != classMatcher {
 			p.failAt(position, "find() is supported only as (a =~ b).find()")
 		}

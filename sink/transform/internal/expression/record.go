@@ -42,7 +42,7 @@ func (p *planner) planBinding(name string) planned {
 	return p.planRead(n)
 }
 
-// planRead plans the reading of a node that depends on the row.
+// planRead returns an evaluator that reads the record field n from each row.
 func (p *planner) planRead(n *shape.Node) planned {
 	t := typeOf(n.Schema)
 	return planned{evaluate: func(f *frame) (value, error) {
@@ -57,7 +57,9 @@ func (p *planner) planRead(n *shape.Node) planned {
 	}}
 }
 
-// read returns the value of a node. The caller must return the result unchanged; see unreadFieldError.
+// read returns the value of the record field n. The caller must return the result unchanged,
+// because the planner may replace the whole calling operation with a direct read of n; see
+// [unreadFieldError].
 func (f *frame) read(n *shape.Node) (value, error) {
 	if n == nil {
 		return value{}, nil
@@ -185,7 +187,7 @@ func (f *frame) readField(v *value, name []byte, withDefault bool) (value, error
 		}
 		result, err := f.read(field)
 		if result.class == classString && string(name) == "op" && strings.HasSuffix(s.Name, ".Envelope") {
-			result.flag = true // the string is interned, because it is a constant in Envelope.Operation
+			result.flag = true // marks op as interned: it is a string constant in Debezium
 		}
 		return result, err
 	}
@@ -195,7 +197,8 @@ func (f *frame) readField(v *value, name []byte, withDefault bool) (value, error
 	return v.items[i], nil
 }
 
-// readFields returns all fields of a struct, without defaults.
+// readFields returns the values of all fields of a struct. It does not replace nulls with
+// defaults.
 func (f *frame) readFields(v *value) ([]value, error) {
 	n := refOf[shape.Node](v)
 	if n == nil {
@@ -219,7 +222,8 @@ func (f *frame) readFields(v *value) ([]value, error) {
 	return converted.items, err
 }
 
-// typedGetter returns a method such as Struct.getString, which ignores the default.
+// typedGetter returns the implementation of a method such as Struct.getString. Unlike
+// Struct.get, it does not replace null with the field's default.
 func typedGetter(kind shape.Kind) function {
 	return func(f *frame, args []value) (value, error) {
 		if args[0].class != classStruct || !args[1].isText() {
@@ -227,7 +231,7 @@ func typedGetter(kind shape.Kind) function {
 		}
 		if s := structSchema(&args[0]); fieldIndex(s, args[1].bytes) >= 0 {
 			if actual := s.Fields[fieldIndex(s, args[1].bytes)].Schema; actual.Kind != kind {
-				return value{}, fmt.Errorf("the field has the type %s", actual)
+				return value{}, fmt.Errorf("the field has the type %s, which does not match the getter method", actual)
 			}
 		}
 		return f.readField(&args[0], args[1].bytes, false)

@@ -12,8 +12,9 @@ import (
 // matchSize estimates the memory for the positions of one match.
 const matchSize = 64
 
-// prepareMatch checks the subject of a match, and accounts for its time. A backtracking pattern can
-// be slow on a short subject, so the clock is read after every few matches.
+// prepareMatch is called before a regular expression is matched against subject. It rejects
+// unpaired surrogates. It also checks the time limit at least every four matches, because a
+// backtracking pattern can be slow even on a short string.
 func (f *frame) prepareMatch(subject []byte) error {
 	if hasSurrogate(subject) {
 		return fmt.Errorf("%w for a string that contains half of a surrogate pair", ErrUnsupported)
@@ -29,7 +30,8 @@ func (f *frame) matches(re *java.Regexp, subject []byte) (value, error) {
 	return booleanValue(matches), err
 }
 
-// matchOperator implements ==~, which matches the whole string form of any value but null.
+// matchOperator implements ==~, which tests whether the operand, converted to a string, matches
+// re entirely. Null never matches.
 func matchOperator(re *java.Regexp) function {
 	return func(f *frame, args []value) (value, error) {
 		subject, err := f.toString(&args[0])
@@ -40,7 +42,8 @@ func matchOperator(re *java.Regexp) function {
 	}
 }
 
-// findOperator implements =~, for which null is the string "null".
+// findOperator implements =~, which searches the operand for re. A null operand is searched as
+// the string "null".
 func findOperator(re *java.Regexp) function {
 	return func(f *frame, args []value) (value, error) {
 		subject, err := f.toString(&args[0])
@@ -65,7 +68,7 @@ func (f *frame) firstMatch(matcher *value) (value, error) {
 	case err != nil:
 		return value{}, err
 	case offsets == nil:
-		return value{}, errors.New("the regular expression does not match")
+		return value{}, errors.New("the regular expression does not match, so there is no match at index 0")
 	}
 	if err := f.allocate(len(offsets) / 2 * valueSize); err != nil {
 		return value{}, err
@@ -128,7 +131,8 @@ func makeStrings[S string | []byte](f *frame, c class, parts []S) (value, error)
 
 // replaceMethod implements replaceAll and replaceFirst.
 func replaceMethod(rewrite *java.Rewrite, pattern, replacement string, all bool) function {
-	// The groups of different matches can overlap only within a lookaround.
+	// Estimate the largest possible result. With a lookaround, the captured groups of different
+	// matches can overlap, so every match may copy the whole input.
 	references := strings.Count(replacement, "$")
 	overlaps := all && references > 0 && (strings.Contains(pattern, "(?=") || strings.Contains(pattern, "(?<="))
 	return onText(func(f *frame, args []value) (value, error) {

@@ -21,7 +21,8 @@ func (p *parser) parseStatements() node {
 	}
 }
 
-// leaveScope removes all variables from the scope except the count earliest ones.
+// leaveScope removes the variables of a block that has ended. count is the number of variables
+// that were in scope before the block.
 func (p *parser) leaveScope(count int) {
 	for _, name := range p.declared[count:] {
 		delete(p.scope, name)

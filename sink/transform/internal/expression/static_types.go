@@ -31,8 +31,9 @@ func staticTypeOf(n node) staticType {
 	return staticType{}
 }
 
-// wideningConversion returns the conversion of both results of a conditional expression to the wider of their
-// types, or nil. The result of true ? 1 : 2L is a Long.
+// wideningConversion returns a function that converts the result of a conditional expression to
+// the wider numeric type of its branches a and b, or nil if none is needed. For example, true ?
+// 1 : 2L is a Long.
 // Source: WideningCategories.lowestUpperBound.
 func wideningConversion(a, b node) function {
 	x, y := staticTypeOf(a).class, staticTypeOf(b).class
@@ -42,7 +43,8 @@ func wideningConversion(a, b node) function {
 	return keepingNull(numberValue(max(x, y)))
 }
 
-// applyWidening wraps a conditional expression in convert, unless that is nil.
+// applyWidening returns a node that applies the numeric conversion convert to the result of n.
+// It returns n if convert is nil.
 func (p *parser) applyWidening(start int, n node, convert function) node {
 	if convert == nil {
 		return n
@@ -50,8 +52,9 @@ func (p *parser) applyWidening(start int, n node, convert function) node {
 	return p.newOperation(start, convert, n)
 }
 
-// primitiveOperator is groovyOperator for two operands of primitive types. Groovy compiles their
-// comparison to other bytecode, for which -0.0 equals 0.0, and NaN is greater than any operand.
+// primitiveOperator is like groovyOperator, for two operands of primitive types such as int or
+// double. Groovy compares primitives differently from objects: -0.0 equals 0.0, and any
+// comparison with NaN yields "greater".
 func primitiveOperator(operator string) function {
 	apply, holds := groovyOperator(operator), relationTable(operator)
 	switch operator {

@@ -16,7 +16,7 @@ type (
 	// variable is a local variable. All its uses share one node.
 	variable struct {
 		slot       int
-		declaredAs function // converts an assigned value; nil for def
+		declaredAs function // converts to the declared type; nil for an untyped variable
 		staticType staticType
 		final      bool
 		reassigned bool
@@ -30,16 +30,18 @@ type (
 		apply      function
 		operands   []node
 		start, end int // byte offsets in the source text
-		// opaque is the class of the result if that is always a GString or a Matcher, which
-		// Debezium rejects as the result of an expression.
+		// opaque is classGString or classMatcher if the operation always returns that type, and
+		// zero otherwise. Debezium rejects both as the result of an expression, so the parser
+		// checks for them.
 		opaque     class
 		staticType staticType
-		// shortCircuits is set for the operations after ?. in a JavaScript chain. If the
-		// receiver is skipped, so is the operation.
+		// shortCircuits is true for the operations that follow ?. in a JavaScript chain, such
+		// as .c in a?.b.c. They are skipped if a is null.
 		shortCircuits bool
 		safe          bool // the operator is ?. in JavaScript
 	}
-	// fallback returns left if keepsLeft is true for it, and otherwise evaluates right.
+	// fallback is a short-circuit operator: &&, ||, ?: or ??. Its value is the left operand if
+	// keepsLeft returns true for it; only otherwise is the right operand evaluated.
 	fallback struct {
 		left, right   node
 		keepsLeft     func(v *value) bool

@@ -16,7 +16,7 @@ import (
 // Strings are held in UTF-8, but Java and JavaScript index and compare UTF-16 units. The functions
 // in this file convert only if a string contains a character for which the two differ.
 
-// surrogateLead is the first of the three bytes of a surrogate.
+// surrogateLead is the first byte of a UTF-16 surrogate in its three-byte UTF-8 form.
 const surrogateLead = 0xED
 
 func hasSurrogate(s []byte) bool {
@@ -31,7 +31,8 @@ func hasSurrogate(s []byte) bool {
 	}
 }
 
-// splitSurrogates encodes each UTF-16 unit separately, so that operations on bytes act on units.
+// splitSurrogates re-encodes each character above U+FFFF as two three-byte surrogates, so that
+// byte operations give the same results as Java's on UTF-16.
 func splitSurrogates(s []byte) []byte {
 	split := make([]byte, 0, len(s))
 	for len(s) > 0 {
@@ -59,7 +60,8 @@ func joinSurrogates(s []byte) []byte {
 	return joined
 }
 
-// appendString appends s, and joins two halves of a surrogate pair that meet.
+// appendString appends s to dst. If dst ends with a high surrogate and s starts with a low one,
+// it combines them into one character.
 func appendString(dst, s []byte) []byte {
 	const surrogateSize = 3
 	if end := len(dst) - surrogateSize; end >= 0 && len(s) >= surrogateSize && dst[end] == surrogateLead && s[0] == surrogateLead {
@@ -72,7 +74,9 @@ func appendString(dst, s []byte) []byte {
 	return append(dst, s...)
 }
 
-// prepareSearch returns s and part in a form in which a byte search finds half of a surrogate pair.
+// prepareSearch prepares a byte search for part in s. If part contains an unpaired surrogate,
+// it splits the surrogate pairs of both strings, so that the search can match half of a pair,
+// as in Java.
 func prepareSearch(s, part []byte) (_, _ []byte) {
 	if hasSurrogate(part) {
 		return splitSurrogates(s), splitSurrogates(part)
@@ -94,8 +98,8 @@ func compareStrings(a, b []byte) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// byteOffset returns the position of a UTF-16 index in s. It reports whether the index is in the
-// middle of the character at that position.
+// byteOffset converts a UTF-16 index to a byte offset in s. It also reports whether the index
+// falls between the halves of a surrogate pair.
 func byteOffset(s []byte, index int) (offset int, splitsPair bool) {
 	for index > 0 && offset < len(s) {
 		r, size := java.DecodeRune(s[offset:])

@@ -10,36 +10,37 @@ import (
 // class is the Java class of a value. It decides the result of most operations.
 type class uint8
 
-// The supported classes. Each comment lists the fields of value that hold the data.
+// The supported Java classes. Each comment names the fields of the [value] struct that hold the
+// data.
 const (
 	classNull      class = iota
-	classUndefined       // JavaScript only; flag is set if ?. produced the value
-	classBoolean         // stored in flag
+	classUndefined       // JavaScript only; value.flag is set if ?. produced it
+	classBoolean         // stored in value.flag
 
-	classByte       // stored in num
-	classShort      // stored in num
-	classInteger    // stored in num
-	classLong       // stored in num
-	classBigInteger // stored in num, or in ref as a *big.Int if it does not fit
-	classBigDecimal // stored like classBigInteger, with scale
-	classFloat      // num holds the bits of a float64
-	classDouble     // num holds the bits of a float64
+	classByte       // stored in value.num
+	classShort      // stored in value.num
+	classInteger    // stored in value.num
+	classLong       // stored in value.num
+	classBigInteger // stored in value.num, or in value.ref as a *big.Int if too large
+	classBigDecimal // unscaled value stored like classBigInteger, plus value.scale
+	classFloat      // value.num holds the bits of a float64
+	classDouble     // value.num holds the bits of a float64
 
-	classString      // stored in bytes; flag is set if Java would intern the string
-	classGString     // stored in bytes
-	classDate        // num holds milliseconds since the epoch
-	classByteBuffer  // stored in bytes
-	classByteArray   // stored in bytes
-	classList        // stored in items
-	classStringArray // stored in items
-	classRange       // items holds the two bounds; flag is set if the second is excluded
-	classMap         // num holds the number of entries
-	classStruct      // ref is a *shape.Node, or a *shape.Schema with the raw field values in items
-	classSchema      // ref is a *shape.Schema
-	classField       // ref is a *shape.Field
-	classHeaders     // ref is a *Record
-	classHeader      // ref is a *shape.Node
-	classMatcher     // bytes holds the input and ref the *java.Regexp; flag is set on a match
+	classString      // stored in value.bytes; value.flag is set if Java would intern it
+	classGString     // Groovy's interpolated string, stored in value.bytes
+	classDate        // value.num holds milliseconds since the epoch
+	classByteBuffer  // stored in value.bytes
+	classByteArray   // stored in value.bytes
+	classList        // stored in value.items
+	classStringArray // stored in value.items
+	classRange       // value.items holds the bounds; value.flag excludes the second
+	classMap         // value.num holds the number of entries
+	classStruct      // value.ref is a *shape.Node, or a *shape.Schema for value.items
+	classSchema      // value.ref is a *shape.Schema
+	classField       // value.ref is a *shape.Field
+	classHeaders     // all headers of a record; value.ref is a *Record
+	classHeader      // one record header; value.ref is a *shape.Node
+	classMatcher     // value.bytes is the input, .ref the *java.Regexp, .flag the result
 	// classNullProxy is the proxy object that Debezium passes to GraalJS for a null key or
 	// value. It is not null, but reading any of its properties fails.
 	classNullProxy
@@ -90,7 +91,7 @@ func integralValue(c class, n int64) value {
 func floatingValue(c class, x float64) value {
 	switch {
 	case math.IsNaN(x):
-		x = math.NaN() // one bit pattern, as in Double.equals
+		x = math.NaN() // normalized, because Double.equals treats all NaNs as equal
 	case c == classFloat:
 		x = float64(float32(x))
 	}
@@ -159,7 +160,7 @@ func groovyTruth(v *value) bool {
 }
 
 var (
-	errNullReceiver = errors.New("the receiver is null; use ?. or test for null first")
+	errNullReceiver = errors.New("the receiver is null in a field access or method call; use ?. or test for null first")
 	errNullOperand  = errors.New("an operand is null")
 	errOutOfRange   = errors.New("the index is out of range")
 )
@@ -169,7 +170,7 @@ func unsupportedFor(operands ...value) error {
 	return fmt.Errorf("%w for %s", ErrUnsupported, classNames(operands))
 }
 
-// undefinedFor returns the error for operands on which the real engine fails, too.
+// undefinedFor returns the error for operand types that Groovy or JavaScript itself rejects.
 func undefinedFor(operands ...value) error {
 	return fmt.Errorf("the operation is not defined for %s", classNames(operands))
 }
