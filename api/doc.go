@@ -1,7 +1,8 @@
 // Package api serves cdcd's HTTP endpoints: /metrics for Prometheus, /healthz and /readyz for
-// probes, /status for operators, connector signals, and /connectors/{name}/notifications, which
-// replaces Debezium's JMX notifications. Package connect implements the Kafka Connect routes.
+// liveness and readiness probes, /status for operators, connector signals, and
+// /connectors/{name}/notifications, which replaces Debezium's JMX notifications. Package
+// connect implements the Kafka Connect routes.
 //
-// By default any caller may read, and no response contains a row value. Changes and passwords
-// require a token or, if none is configured, a request from the same machine.
+// By default any caller may read, and no response contains a row value. Making changes and
+// reading passwords require a token or, if none is configured, a request from the same machine.
 package api

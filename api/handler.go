@@ -19,14 +19,14 @@ import (
 	"cdcd/internal/status"
 )
 
-// Handler returns the handler of a [Server]. local reports whether the server listens on a
-// loopback address. The daemon is ready when all its components are ready.
+// Handler returns the HTTP handler of a [Server]. Pass true for local if the server listens on
+// a loopback address. /readyz succeeds only if all components in cfg.Parts are ready.
 func Handler(cfg Config, local bool) http.Handler {
 	rules := cfg.Access
 	rules.Token = cmp.Or(rules.Token, cfg.Token)
 	g, err := access.New(rules, local, newRefusalReporter(cfg).rejectRequest)
 	if err != nil {
-		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { connect.Refuse(w, err) }) // Open rejects such a configuration earlier
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { connect.Refuse(w, err) }) // Open rejects invalid access rules before this point
 	}
 	return g.Pages(newRouter(cfg, g))
 }
@@ -58,7 +58,7 @@ func serveHealthz(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteStrin
 
 type health struct {
 	components func() map[string]Component
-	cluster    func(context.Context) any // optional
+	cluster    func(context.Context) any // returns the cluster status; may be nil
 	access     *access.Guard
 }
 
@@ -74,7 +74,8 @@ func notReadyReasons(all map[string]Component) map[string]string {
 }
 
 // serveReadyz responds with 503 while a component is not ready. Callers with the read role also
-// get the reasons. With exclude=replication it ignores the state of the connectors' replicas.
+// get the reasons. With ?exclude=replication it ignores replication problems of the MySQL
+// replicas that connectors read from.
 func (p health) serveReadyz(w http.ResponseWriter, r *http.Request) {
 	reasons := notReadyReasons(p.components())
 	if slices.Contains(r.URL.Query()["exclude"], "replication") {

@@ -23,7 +23,8 @@ type boundedListener struct {
 	open  atomic.Int64
 }
 
-// Accept returns the next connection that is within the limit.
+// Accept returns the next connection. It closes new connections while the maximum number are
+// open.
 func (l *boundedListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.Listener.Accept()
@@ -44,7 +45,7 @@ type boundedConn struct {
 	release func()
 }
 
-// Close closes the connection and releases its slot.
+// Close closes the connection and decrements the listener's count of open connections.
 func (c *boundedConn) Close() error {
 	c.release()
 	return c.Conn.Close()

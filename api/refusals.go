@@ -39,8 +39,8 @@ func newRefusalReporter(cfg Config) *refusalReporter {
 	return r
 }
 
-// rejectRequest sends the refusal, and logs and counts it. It never logs credentials or the
-// body.
+// rejectRequest responds to an unauthorized request and logs it. It counts the request if it
+// attempted a change. It never logs credentials or the body.
 func (f *refusalReporter) rejectRequest(w http.ResponseWriter, r *http.Request, refusal *access.Refusal) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		f.count.WithLabelValues(strconv.Itoa(refusal.Code)).Inc()

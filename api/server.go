@@ -27,8 +27,8 @@ type Component interface {
 	Status() any
 }
 
-// Notifier is a Component that keeps recent notifications. A connector's component is named
-// "connector NAME".
+// Notifier is a Component that keeps a connector's recent notifications. The server looks it up
+// in Config.Parts under the key "connector NAME".
 type Notifier interface {
 	// Notifications returns the recent notifications as a value to encode as JSON.
 	Notifications() any
@@ -49,11 +49,11 @@ type Connectors interface {
 type Connector struct {
 	Target offsets.Target
 	Node   string          // "" while the connector is unassigned
-	Phase  connector.Phase // "" until Node has reported a phase
+	Phase  connector.Phase // lifecycle phase; "" until the node reports one
 	Reason string          // why the connector makes no progress
 }
 
-// Config describes a server.
+// Config configures the HTTP server.
 type Config struct {
 	Listen   string // host:port
 	Gatherer prometheus.Gatherer
@@ -61,23 +61,24 @@ type Config struct {
 	Parts func() map[string]Component
 	// Cluster returns the status of the whole cluster. It may be nil.
 	Cluster func(context.Context) any
-	// Connectors serves signals and, if it is a [connect.Worker], the Kafka Connect routes. It
-	// may be nil.
+	// Connectors delivers signals to connectors. If it also implements [connect.Worker], the
+	// server offers the Kafka Connect REST API. It may be nil.
 	Connectors Connectors
 	// Loggers holds the log levels that /admin/loggers sets. If it is nil, those levels have no
 	// effect.
 	Loggers *connect.Loggers
 	// Version is the release of cdcd.
 	Version string
-	// Token is required for changes. If it is empty and Listen is a loopback address, local
-	// callers may make changes.
+	// Token is the API token that clients must send to make changes. If it is empty and Listen
+	// is a loopback address, local callers may make changes without one.
 	Token string
-	// Access holds further rules. Its Token, if set, overrides Token.
+	// Access holds the users, roles and allowed CORS origins. If Access.Token is set, it
+	// overrides Config.Token.
 	Access access.Rules
 	TLS    access.TLS
 	Logger *zap.Logger // optional
-	// AuditLogger logs changes and refused requests. Loggers must not apply to it. If it is
-	// nil, Logger is used.
+	// AuditLogger logs changes and refused requests. It must ignore the levels set through
+	// /admin/loggers, so that clients cannot silence it. If it is nil, Logger is used.
 	AuditLogger *zap.Logger
 	// Registerer registers the server's metrics. It may be nil.
 	Registerer prometheus.Registerer
@@ -138,7 +139,8 @@ func Open(ctx context.Context, cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// newHTTP bounds how long a slow client may hold a connection.
+// newHTTP returns an HTTP server with timeouts that limit how long a slow client can hold a
+// connection.
 func newHTTP(handler http.Handler, log *zap.Logger) *http.Server {
 	return &http.Server{
 		Handler:           recoverPanics(handler, log),

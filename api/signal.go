@@ -44,7 +44,7 @@ func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 	}
 	role := access.Operate
 	if _, moves := action.(signal.SetPosition); moves {
-		role = access.Administer // like an offset change, it can skip or repeat records
+		role = access.Administer // setting the position can skip or repeat records
 	}
 	s.access.Require(role, func(w http.ResponseWriter, r *http.Request) { s.deliverSignal(w, r, m) })(w, r)
 }

@@ -25,26 +25,30 @@ var filterProperties = []string{
 	"database.whitelist", "database.blacklist", "table.whitelist", "table.blacklist",
 }
 
-// configChange is a connector's new configuration, with its previous one and its state.
+// configChange holds a connector's new configuration, its previous configuration and its stored
+// position, which together show whether the change captures additional tables.
 type configChange struct {
 	worker   config.Worker
 	name     string
 	props    property.Map
-	previous property.Map // nil if unknown
+	previous property.Map // previous configuration; nil if unknown
 	stored   event.State
 }
 
-// readConfigChange must be called before props is stored.
+// readConfigChange pairs the new configuration, props, with the one stored in the cluster. Call
+// it before storing props, which overwrites the previous configuration.
 func readConfigChange(from registry, key property.Key, worker config.Worker, name string, props property.Map) configChange {
 	c := configChange{worker: worker, name: name, props: props}
 	var sealed []byte
 	from.Read(func(s *offsets.State) { sealed, c.stored = s.LastConfig(name), s.Offset(name) })
-	c.previous, _ = openConfig(key, name, sealed) // addedTables reports a missing configuration
+	// On error c.previous is nil, which addedTables handles as an unknown configuration.
+	c.previous, _ = openConfig(key, name, sealed)
 	return c
 }
 
-// addedTables returns the result of [connector.AddedTables]. It connects to the database server
-// only if an include or exclude list has changed.
+// addedTables returns the newly captured tables whose existing rows would not be published, and
+// the commands that snapshot them. It does not connect to the database server if the include
+// and exclude lists are unchanged.
 func (c configChange) addedTables(ctx context.Context) (tables, commands []string, err error) {
 	changed := slices.ContainsFunc(filterProperties, func(name string) bool { return c.previous[name] != c.props[name] })
 	if c.stored.Position.IsZero() || c.previous != nil && !changed {
@@ -59,8 +63,9 @@ func (c configChange) addedTables(ctx context.Context) (tables, commands []strin
 	return connector.AddedTables(ctx, cfg, c.previousFilter(), c.stored)
 }
 
-// previousFilter returns nil if the filter is unknown. It parses only the previous lists,
-// because other references of the previous configuration may no longer resolve.
+// previousFilter returns the table filter of the previous configuration, or nil if it is
+// unknown. It takes only the include and exclude lists from that configuration, because ${...}
+// references in the other properties may no longer resolve.
 func (c configChange) previousFilter() *config.Filter {
 	if c.previous == nil {
 		return nil
@@ -79,7 +84,8 @@ func (c configChange) previousFilter() *config.Filter {
 	return cfg.Filter
 }
 
-// warnAddedTables logs the added tables, with one line for each command.
+// warnAddedTables warns about newly captured tables whose existing rows are not published. It
+// logs one line for each command that the operator must run to snapshot them.
 func (c configChange) warnAddedTables(ctx context.Context, log *zap.Logger) {
 	const maxNamed = 100
 	var tables, commands []string
@@ -100,8 +106,8 @@ func (c configChange) warnAddedTables(ctx context.Context, log *zap.Logger) {
 	}
 }
 
-// AddedTables returns the tables that a configuration would add without their existing rows,
-// and the commands that snapshot them.
+// AddedTables returns the tables that the new configuration would start to capture without
+// publishing their existing rows, and the commands that snapshot those tables.
 func (c connectWorker) AddedTables(ctx context.Context, name string, props property.Map) (tables, commands []string, err error) {
 	return readConfigChange(c.node, c.key, c.settings.worker(), name, props).addedTables(ctx)
 }

@@ -51,9 +51,9 @@ func (a Admin) Delete(ctx context.Context, name string) error {
 // change.
 const pollInterval = 50 * time.Millisecond
 
-// resume sets a connector's target to Running, and restarts the connector if it has failed. The
-// leader learns of a failure up to a second after the node shows it, so a report without a
-// failure is trusted only if it is newer than this call.
+// resume sets a connector's target state to Running, and restarts the connector if it has
+// failed. A failure takes up to a second to reach the leader, so resume waits for a status
+// report that is newer than this call before it concludes that the connector has not failed.
 func (a Admin) resume(ctx context.Context, name string) error {
 	requestedAt := time.Now()
 	for {
@@ -74,7 +74,8 @@ func (a Admin) resume(ctx context.Context, name string) error {
 	}
 }
 
-// reportedSince reports whether the leader's report on a connector is newer than moment.
+// reportedSince reports whether the leader's latest status report for the connector is newer
+// than the given time.
 func reportedSince(c cluster.ConnectorView, moment time.Time) bool {
 	return c.ReportAge <= time.Since(moment).Seconds()
 }
@@ -95,8 +96,9 @@ func (a Admin) Restart(ctx context.Context, name string) error {
 	return a.applyRestart(ctx, name, v)
 }
 
-// applyRestart restarts a connector whose target is Running. Below Level2, older nodes do not
-// know the Restart command, so it pauses and resumes the connector instead.
+// applyRestart restarts a connector whose target state is Running. If the cluster's feature
+// level is below Level2, some nodes may not know the Restart command, so it pauses and resumes
+// the connector instead.
 func (a Admin) applyRestart(ctx context.Context, name string, v cluster.View) error {
 	if v.Level >= offsets.Level2 {
 		return a.cluster.Apply(ctx, offsets.Restart{Connector: name, Revision: v.Connectors[name].Revision})
@@ -108,7 +110,7 @@ func (a Admin) applyRestart(ctx context.Context, name string, v cluster.View) er
 	waitErr := a.awaitUnplaced(ctx, name)
 	resumeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTimeout)
 	defer cancel()
-	return errors.Join(waitErr, a.cluster.Apply(resumeCtx, run)) // resume even after an error
+	return errors.Join(waitErr, a.cluster.Apply(resumeCtx, run)) // never leave the connector paused
 }
 
 // awaitUnplaced waits until a connector is no longer assigned to any node.
@@ -124,8 +126,8 @@ func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 	}
 }
 
-// awaitEnded waits until a stopped connector has flushed its pending records. It ignores
-// reports older than this call, because the connector may have started since.
+// awaitEnded waits until a stopped connector has flushed its pending records. It ignores status
+// reports older than this call, because the connector may have started after they were sent.
 func (a Admin) awaitEnded(ctx context.Context, name string) error {
 	var stoppingErr error
 	requestedAt := time.Now()

@@ -40,7 +40,7 @@ type Config struct {
 	Secrets struct {
 		Programs []string `yaml:"programs"` // programs that ${exec:…} may run
 	} `yaml:"secrets"`
-	// Kafka holds the client properties, under Kafka's names.
+	// Kafka holds the Kafka client properties, such as bootstrap.servers.
 	Kafka kafkaProperties `yaml:"kafka"`
 	// Worker holds the Kafka Connect worker properties, which apply to all connectors.
 	Worker     kafkaProperties `yaml:"worker"`
@@ -103,14 +103,14 @@ func (c Config) validate() error {
 		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q", c.Node.ID))
 	}
 	if t := c.Cluster.Timing; t != "" && !strings.EqualFold(t, "lan") && !strings.EqualFold(t, "wan") {
-		errs = append(errs, fmt.Errorf("cluster.timing: %q: want lan or wan", t))
+		errs = append(errs, fmt.Errorf("cluster.timing: %q: must be lan or wan", t))
 	}
 	if t := c.Cluster.TLS; (t.CA == "") != (t.Cert == "") || (t.Cert == "") != (t.Key == "") {
-		errs = append(errs, errors.New("cluster.tls needs ca, cert and key"))
+		errs = append(errs, errors.New("cluster.tls needs ca, cert and key; set all three or none"))
 	}
 	for _, program := range c.Secrets.Programs {
 		if !filepath.IsAbs(program) || strings.ContainsFunc(program, unicode.IsSpace) {
-			errs = append(errs, fmt.Errorf("secrets.programs: %q: want the absolute path of a program, without spaces or arguments", program))
+			errs = append(errs, fmt.Errorf("secrets.programs: %q: must be the absolute path of a program, without spaces or arguments", program))
 		}
 	}
 	return errors.Join(append(errs, c.HTTP.validate())...)

@@ -22,7 +22,7 @@ type httpConfig struct {
 		CA   string `yaml:"ca"`
 	} `yaml:"tls"`
 	Users   map[string]httpUser `yaml:"users"`
-	Guests  string              `yaml:"guests"` // "read" or "none"
+	Guests  string              `yaml:"guests"` // unauthenticated role: "read" or "none"
 	Origins []string            `yaml:"origins"`
 }
 
@@ -38,7 +38,7 @@ func (c httpConfig) validate() error {
 		errs = append(errs, errors.New("http.tls needs cert and key"))
 	}
 	if g, err := access.ParseRole(c.guestRole()); err != nil || g > access.Read {
-		errs = append(errs, fmt.Errorf("http.guests: %q: want read or none", c.Guests))
+		errs = append(errs, fmt.Errorf("http.guests: %q: must be read or none", c.Guests))
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
 		u := c.Users[name]
@@ -90,9 +90,9 @@ func (c httpConfig) accessRules(refs property.References) (r access.Rules, err e
 	return r, nil
 }
 
-// resolveHTTPToken resolves the token of the named setting, or returns "" if none is
-// configured. A reference to an empty value is an error, because it would silently disable the
-// token.
+// resolveHTTPToken resolves any ${...} reference in a configured API token. It returns "" if no
+// token is configured. A reference to an empty value is an error, because it would silently
+// disable the token.
 func resolveHTTPToken(refs property.References, name, configured string) (string, error) {
 	if configured == "" {
 		return "", nil

@@ -18,7 +18,7 @@ import (
 // strings, which are joined with commas.
 type kafkaProperties map[string]string
 
-// UnmarshalYAML reads a mapping.
+// UnmarshalYAML reads a YAML mapping of property names to values.
 func (p *kafkaProperties) UnmarshalYAML(unmarshal func(any) error) error {
 	var values map[string]stringOrList
 	if err := unmarshal(&values); err != nil {
@@ -36,7 +36,9 @@ type stringOrList string
 // UnmarshalYAML reads a string or a list of strings.
 func (t *stringOrList) UnmarshalYAML(unmarshal func(any) error) error {
 	stringErr := unmarshal((*string)(t))
-	var value any // not a slice: the library panics on a non-list tagged as a list
+	// Decoding directly into a slice would make the YAML library panic if the value is tagged
+	// as a list but is not one.
+	var value any
 	if stringErr == nil || unmarshal(&value) != nil {
 		return stringErr
 	}
@@ -61,7 +63,8 @@ type connectorFiles struct {
 	Formats   string `yaml:"formats"` // "json" or "all"
 }
 
-// UnmarshalYAML reads a directory name or a mapping.
+// UnmarshalYAML accepts either a directory name, or a mapping with the keys "directory" and
+// "formats".
 func (c *connectorFiles) UnmarshalYAML(unmarshal func(any) error) error {
 	if err := unmarshal(&c.Directory); err == nil {
 		return nil
@@ -72,7 +75,7 @@ func (c *connectorFiles) UnmarshalYAML(unmarshal func(any) error) error {
 
 func (c connectorFiles) validate() error {
 	if f := c.Formats; f != "" && !strings.EqualFold(f, "json") && !c.allFormats() {
-		return fmt.Errorf("connectors.formats: %q: want json or all", f)
+		return fmt.Errorf("connectors.formats: %q: must be json or all", f)
 	}
 	return nil
 }
@@ -101,8 +104,8 @@ func describeYAMLType(t reflect.Type) string {
 	return "a string"
 }
 
-// checkYAML refuses text that exceeds a limit, has a syntax error, or is not UTF-8 outside
-// its comments.
+// checkYAML returns an error if the YAML exceeds the limits of [textfile.YAMLParser], has a
+// syntax error, or contains invalid UTF-8 outside comments.
 func checkYAML(text []byte) error {
 	if _, err := new(textfile.YAMLParser).Parse(string(text), 0); err != nil || utf8.Valid(text) {
 		return err

@@ -85,9 +85,9 @@ func (c connectWorker) Delete(ctx context.Context, name string) error {
 	return wrapUnavailable(c.Admin.Delete(ctx, name))
 }
 
-// DebeziumVersion returns the Debezium version whose records a connector writes. Status requests
-// must be fast, so it reads the local raft state and contacts no secret store. It returns the
-// default if the value cannot be resolved.
+// DebeziumVersion returns the Debezium version whose record format a connector reproduces.
+// Status requests must be fast, so it reads the local raft state and contacts no secret store.
+// It returns the default version if debezium.version cannot be resolved that way.
 func (c connectWorker) DebeziumVersion(name string) string {
 	const key = "debezium.version"
 	var stored []byte

@@ -30,7 +30,8 @@ func (l levelFilterCore) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapco
 	return l.Core.Check(e, to)
 }
 
-// ignoringLevels returns a logger that the levels set over HTTP do not apply to.
+// ignoringLevels returns a logger that is not affected by log level changes made through the
+// REST API.
 func ignoringLevels(log *zap.Logger) *zap.Logger {
 	return log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
 		if l, ok := c.(levelFilterCore); ok {

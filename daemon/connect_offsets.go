@@ -26,11 +26,13 @@ func (c connectWorker) loadConfig(ctx context.Context, name string) (config.Conf
 	return c.Parse(name, s.Config)
 }
 
-// Place returns the position stored in raft. It is about a second behind the position in Kafka
-// while the connector runs, and final if the connector is paused or stopped.
+// Place returns the connector's binlog position as stored in raft. While the connector runs,
+// this is about a second behind the position committed to Kafka. For a paused or stopped
+// connector it is the final position.
 //
-// Debezium requires a file name even with GTIDs. If the position has none, Place uses the
-// server's current binlog file, provided that the server is reachable.
+// Debezium's offset format requires a binlog file name even with GTIDs. If the position has
+// none, Place uses the database server's current binlog file, provided that the server is
+// reachable.
 func (c connectWorker) Place(ctx context.Context, name string) (*connect.Place, error) {
 	if err := c.awaitStopped(ctx, name); err != nil {
 		return nil, wrapUnavailable(err)
@@ -107,7 +109,8 @@ func (c connectWorker) Move(ctx context.Context, name string, to connector.Targe
 	return wrapUnavailable(h.Reset(ctx, state))
 }
 
-// offsetStore returns the store for a connector's current generation.
+// offsetStore returns access to the connector's offsets in raft. The store is bound to the
+// connector's current generation, which identifies its assignment to a node.
 func (c connectWorker) offsetStore(name string) offsetStore {
 	var generation offsets.Generation
 	c.node.Read(func(s *offsets.State) { generation = s.Generation(name) })

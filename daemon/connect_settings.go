@@ -14,9 +14,10 @@ import (
 	"cdcd/source"
 )
 
-// Settings returns the stored settings of the named connectors, or of all if names is empty. It
-// reflects every change made before the call. A configuration that this node cannot decrypt is
-// an error if its connector was named, and is otherwise returned empty.
+// Settings returns the stored settings of the named connectors, or of all connectors if none is
+// named. It reflects every change made before the call. If this node cannot decrypt a
+// configuration, a request by name fails, while a request for all connectors returns that
+// configuration empty.
 func (c connectWorker) Settings(ctx context.Context, names ...string) (map[string]connect.Settings, error) {
 	if err := c.node.Sync(ctx); err != nil {
 		return nil, wrapUnavailable(err)
@@ -63,7 +64,8 @@ func (c connectWorker) Configure(ctx context.Context, name string, config proper
 	if err := c.node.Apply(ctx, change); err != nil {
 		return wrapUnavailable(err)
 	}
-	pending.warnAddedTables(context.WithoutCancel(ctx), c.log) // the change is stored, even if the client has disconnected
+	// The change is already stored, so log the warning even if the client has disconnected.
+	pending.warnAddedTables(context.WithoutCancel(ctx), c.log)
 	return nil
 }
 
@@ -73,7 +75,7 @@ func (c connectWorker) Parse(name string, config property.Map) (config.Config, e
 	return cfg, err
 }
 
-// Reach logs in to a connector's server.
+// Reach checks that the connector can log in to its database server.
 func (c connectWorker) Reach(ctx context.Context, cfg config.Config) error {
 	server, err := source.Dial(ctx, cfg.Source())
 	if err != nil {

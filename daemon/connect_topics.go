@@ -25,8 +25,8 @@ const topicReportInterval = time.Second
 const maxTopicsPerCommand = 1000
 
 // topicTracker collects the topics that this node's connectors write to, for the Kafka Connect
-// REST API. It records a topic once in each round of topicReportInterval, so after a reset of
-// the topic list, a topic reappears with its next record.
+// REST API. It starts a new round of collection every topicReportInterval, so after a client
+// resets a connector's topic list, each topic reappears when it is next written to.
 type topicTracker struct {
 	round atomic.Uint32
 
@@ -39,7 +39,7 @@ func (n *topicTracker) wrapOpener(open connector.SinkOpener) connector.SinkOpene
 	return func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 		s, err := open(ctx, cfg, h)
 		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
-		switch s := s.(type) { // the wrapper must not hide transactions
+		switch s := s.(type) { // a transactional sink must stay transactional
 		case target.Transactional:
 			return watchedTransactional{s, w}, err
 		case target.Sink:
@@ -75,7 +75,8 @@ func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
 type topicWatch struct {
 	tracker   *topicTracker
 	connector string
-	seen      map[*format.Topic]uint32 // last round that recorded the topic, from 1
+	// seen holds the last topicTracker round, counted from 1, in which each topic was recorded.
+	seen map[*format.Topic]uint32
 }
 
 func (w *topicWatch) recordTopics(b *format.Batch) {
@@ -105,7 +106,8 @@ func (n *topicTracker) add(connector, topic string) {
 	n.names[connector][topic] = true
 }
 
-// nextRound starts a new round and returns the topics recorded in the previous one.
+// nextRound returns the topics written to since the previous call, by connector, and starts a
+// new round of collection.
 func (n *topicTracker) nextRound() map[string]map[string]bool {
 	n.round.Add(1)
 	n.mu.Lock()
@@ -115,7 +117,7 @@ func (n *topicTracker) nextRound() map[string]map[string]bool {
 	return names
 }
 
-// run stores new topics periodically, and a last time when ctx ends.
+// run stores the names of newly used topics in raft, periodically and once more when ctx ends.
 func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Logger) {
 	tick := time.NewTicker(topicReportInterval)
 	defer tick.Stop()
@@ -133,8 +135,9 @@ func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Log
 	}
 }
 
-// storeNewTopics stores the recorded topics that the cluster does not have yet. It stores
-// nothing below Level2, because older nodes could not read the command.
+// storeNewTopics adds the recently used topics to each connector's topic list in raft. It
+// stores nothing if the cluster's feature level is below Level2, because older nodes could not
+// read the raft command.
 func (n *topicTracker) storeNewTopics(ctx context.Context, node *cluster.Node) error {
 	for connector, topics := range n.nextRound() {
 		var fresh []string

@@ -14,12 +14,14 @@ import (
 const (
 	// maxStartAttempts is how many times a node starts a connector that may have crashed it.
 	maxStartAttempts = 3
-	// suspectTimeout limits how long one suspect (see [crashGuard]) delays the start of the
-	// next.
+	// suspectTimeout limits how long a connector that is suspected of crashing the process can
+	// delay the start of the next suspected connector. See [crashGuard].
 	suspectTimeout = 5 * time.Minute
-	// A connector that reports an error is waiting for a server, and processes nothing. After
-	// blamelessAfter an exit does not count against it. After yieldAfter the next suspect starts;
-	// that takes longer, because two suspects that run together share the blame.
+	// A connector that reports an error is waiting for a server, so it is unlikely to crash the
+	// process. Once the error has lasted for blamelessAfter, a crash is not counted against the
+	// connector. Once it has lasted for yieldAfter, the next suspected connector may start.
+	// yieldAfter is longer because a crash may be blamed on both connectors if they run
+	// together.
 	blamelessAfter = time.Second
 	yieldAfter     = 15 * time.Second
 )
@@ -30,14 +32,14 @@ var (
 	errSuspectQueued = errors.New("waiting for another connector to catch up: after an unclean exit, the connectors that were starting are started one at a time")
 )
 
-// startNote counts the starts of one connector revision that neither became stable nor ended
-// cleanly.
+// startNote counts how often the process exited uncleanly while one revision of a connector's
+// configuration was starting. It is saved to disk to detect crash loops.
 type startNote struct {
 	Revision uint64 `json:"revision"`
 	Attempts int    `json:"attempts"`
 }
 
-// attempt is a job that this process has started.
+// attempt tracks one start of a connector by this process.
 type attempt struct {
 	job          connector.Job
 	started      time.Time
@@ -50,14 +52,16 @@ func (a *attempt) blockedFor(d time.Duration, now time.Time) bool {
 	return !a.failingSince.IsZero() && now.Sub(a.failingSince) >= d
 }
 
-// crashGuard decides which jobs may start, so that a connector that kills its process cannot
-// keep a node down. It has no clock and does no I/O; [starter] stores its notes.
+// crashGuard decides which connectors may start, so that a connector that crashes the process
+// cannot keep a node down. It has no clock and does no I/O; [starter] saves the counts of start
+// attempts to disk.
 //
 // A suspect is a connector that was starting when an earlier process exited uncleanly. Suspects
-// start one at a time, so that the next exit is blamed on one of them only. Other connectors
-// start at once.
+// start one at a time, so that the next exit is blamed on only one of them. Other connectors
+// start immediately.
 type crashGuard struct {
-	suspects map[string]startNote // loaded from the notes of earlier processes
+	// suspects holds the connectors that were starting when an earlier process crashed.
+	suspects map[string]startNote
 	jobs     map[string]connector.Job
 	attempts map[string]*attempt
 }
@@ -66,13 +70,14 @@ func newCrashGuard(suspects map[string]startNote) *crashGuard {
 	return &crashGuard{suspects: suspects, attempts: map[string]*attempt{}}
 }
 
-// assign replaces the jobs that the cluster has placed on this node.
+// assign replaces the set of connectors that the cluster has assigned to this node.
 func (g *crashGuard) assign(jobs []connector.Job) {
 	previous := g.jobs
 	g.jobs = map[string]connector.Job{}
 	for _, j := range jobs {
 		g.jobs[j.Name] = j
-		// A new generation on the same node is a pause and a resume that were applied together.
+		// If the generation changed but the node did not, the connector was paused and resumed
+		// between two calls. A resume resets its count of crashes.
 		if was, ok := previous[j.Name]; ok && was.Generation != j.Generation {
 			delete(g.suspects, j.Name)
 		}
@@ -80,16 +85,18 @@ func (g *crashGuard) assign(jobs []connector.Job) {
 	}
 }
 
-// clearSuspect removes a suspect that should no longer run (revision 0) or has a newer
-// revision. A resume, a restart and a new configuration each raise the revision. An older
-// revision only means that the node is still replaying the raft log.
+// clearSuspect resets a connector's count of crashes if the connector should no longer run
+// (revision 0) or has a newer revision. A resume, a restart and a new configuration each
+// increase the revision. An older revision is ignored: it only means that the node is still
+// replaying the raft log.
 func (g *crashGuard) clearSuspect(name string, revision uint64) {
 	if revision == 0 || revision > g.suspects[name].Revision {
 		delete(g.suspects, name)
 	}
 }
 
-// observeRuns clears the attempts of connectors that are stable or have ended without a crash.
+// observeRuns updates the start attempts from the connectors' current status. A connector that
+// runs stably, or has ended without a crash, is no longer suspected of crashing the process.
 func (g *crashGuard) observeRuns(runs []connector.Run, now time.Time) {
 	running := map[string]connector.Run{}
 	for _, r := range runs {
@@ -99,7 +106,7 @@ func (g *crashGuard) observeRuns(runs []connector.Run, now time.Time) {
 		r, ok := running[name]
 		ok = ok && sameJob(r.Job, a.job)
 		switch {
-		case !ok && sameJob(g.jobs[name], a.job): // its predecessor is still stopping
+		case !ok && sameJob(g.jobs[name], a.job): // the connector's previous run is still stopping
 		case !ok:
 			g.clearAttempt(a)
 			delete(g.attempts, name)
@@ -113,8 +120,8 @@ func (g *crashGuard) observeRuns(runs []connector.Run, now time.Time) {
 	}
 }
 
-// isSettled reports whether observeRuns has nothing to do: every attempt is cleared and still
-// assigned.
+// isSettled reports whether every started connector is past its startup and still assigned to
+// this node, in which case observeRuns has nothing to do.
 func (g *crashGuard) isSettled() bool {
 	for name, a := range g.attempts {
 		if !a.cleared || !sameJob(g.jobs[name], a.job) {
@@ -124,7 +131,8 @@ func (g *crashGuard) isSettled() bool {
 	return true
 }
 
-// isReadingSecrets recognizes the reason that is a normal step of a start, and not an outage.
+// isReadingSecrets reports whether a connector is not ready only because it is reading from a
+// secret store. That is a normal step of startup, not an outage.
 func isReadingSecrets(reason error) bool {
 	_, ok := errors.AsType[*connector.DeferredBuildError](reason)
 	return ok
@@ -135,8 +143,8 @@ func (g *crashGuard) clearAttempt(a *attempt) {
 	delete(g.suspects, a.job.Name)
 }
 
-// next returns the jobs that may start now: all that are not suspects, and one suspect if no
-// other suspect is still starting. The suspect with the fewest attempts goes first.
+// next returns the connectors that may start now. Connectors suspected of crashing the process
+// start one at a time, in order of fewest start attempts. All others start immediately.
 func (g *crashGuard) next(now time.Time) (jobs []connector.Job) {
 	var queued []connector.Job
 	for _, j := range g.withheldJobs() {
@@ -164,15 +172,15 @@ func (g *crashGuard) isSuspectStarting(now time.Time) bool {
 	return false
 }
 
-// recordStarts records an attempt for each job, after which admittedJobs includes the job.
+// recordStarts marks the connectors as started, so that admittedJobs includes them.
 func (g *crashGuard) recordStarts(jobs []connector.Job, now time.Time) {
 	for _, j := range jobs {
 		g.attempts[j.Name] = &attempt{job: j, started: now}
 	}
 }
 
-// notesToSave returns the notes that the next process needs if this one exits while jobs are
-// starting.
+// notesToSave returns the counts of start attempts to write to disk. Starts in progress are
+// counted in advance, so that the next process sees them if this one crashes.
 func (g *crashGuard) notesToSave(starting []connector.Job, now time.Time) map[string]startNote {
 	notes := maps.Clone(g.suspects)
 	count := func(j connector.Job) {
@@ -190,7 +198,7 @@ func (g *crashGuard) notesToSave(starting []connector.Job, now time.Time) map[st
 	return notes
 }
 
-// admittedJobs returns the jobs to run.
+// admittedJobs returns the assigned connectors that have been allowed to start.
 func (g *crashGuard) admittedJobs() []connector.Job {
 	return g.selectJobs(g.hasStarted)
 }

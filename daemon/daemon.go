@@ -34,17 +34,20 @@ type Daemon struct {
 	loggers      connect.Loggers
 	topics       topicTracker
 	monitors     monitors
-	stopTracking context.CancelFunc // stops topics and monitors
+	stopTracking context.CancelFunc // stops the goroutines of d.topics and d.monitors
 	tracking     sync.WaitGroup
 
-	rejected         rejectedFiles
-	unresolved       *error                // unresolved references that cordon the node until restart
+	rejected rejectedFiles
+	// unresolved is the error for ${...} references that this node cannot resolve. If it is
+	// set, the node accepts no connectors until it restarts.
+	unresolved       *error
 	submitted        atomic.Bool           // this node's connector files have been submitted
-	cordoned         atomic.Pointer[error] // why this node cannot run all connectors
+	cordoned         atomic.Pointer[error] // why this node accepts no connectors, or nil
 	stopResubmitting context.CancelFunc
 	resubmitting     sync.WaitGroup
 
-	// deferred holds the connector files that cannot be stored until the cluster is finalized.
+	// deferred holds the connector files that cannot be stored until "cdcd cluster finalize"
+	// completes an upgrade.
 	deferred atomic.Pointer[rejectedFiles]
 
 	fatal chan error // receives a disk error, which ends the process
@@ -81,7 +84,7 @@ func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	return d, nil
 }
 
-// startRaft starts raft.
+// startRaft opens this node's member of the raft cluster and registers its metrics.
 func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus.Registry) (err error) {
 	c := cfg.ClusterConfig()
 	c.Logger, c.Registerer = d.log.Named("cluster"), registry
@@ -110,7 +113,8 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 		v, err := d.node.LeaderView(ctx)
 		return err == nil && decryptsOnOtherNodes(v, connector), err
 	}}
-	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, d.log) }) // the state is current now
+	// The monitors start after Sync, because they need an up-to-date raft state.
+	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, d.log) })
 	if err := d.checkReferences(ctx, s); err != nil {
 		return err
 	}
@@ -180,7 +184,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 		defer cancel()
 		if err := d.node.Leave(ctx); err != nil {
-			d.log.Warn("not every connector was handed over", zap.Error(err))
+			d.log.Warn("not every connector was handed over to another node before shutdown", zap.Error(err))
 		}
 	}
 	if d.runner != nil {

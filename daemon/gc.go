@@ -5,8 +5,9 @@ import (
 	"sync"
 )
 
-// bulkGCPercent is the GOGC value used while thousands of tables are stored or loaded. Their
-// temporary encodings would otherwise double the memory of the process for a second's work.
+// bulkGCPercent is the GOGC value used while thousands of table definitions are stored or
+// loaded. With the default value, the garbage from this brief work would double the memory of
+// the process.
 const bulkGCPercent = 50
 
 // gcTuner lowers GOGC while at least one caller needs it. Its methods may be called
@@ -17,12 +18,12 @@ type gcTuner struct {
 	savedPercent int // the GOGC value to restore
 }
 
-// lowerPercent lowers GOGC until end is called.
+// lowerPercent lowers GOGC until the returned function is called.
 func (t *gcTuner) lowerPercent() (end func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.users++; t.users == 1 {
-		if t.savedPercent = debug.SetGCPercent(bulkGCPercent); t.savedPercent < bulkGCPercent { // already lower, or off with a memory limit
+		if t.savedPercent = debug.SetGCPercent(bulkGCPercent); t.savedPercent < bulkGCPercent { // GOGC was already lower or off, so keep it
 			debug.SetGCPercent(t.savedPercent)
 		}
 	}

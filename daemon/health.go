@@ -15,7 +15,7 @@ import (
 // connectors whose files were rejected.
 func (d *Daemon) Components() map[string]api.Component {
 	out := map[string]api.Component{"cluster": nodeComponent{d.node, d.submitted.Load(), d.cordoned.Load()}}
-	reason := d.node.Ready() // without a leader nothing starts
+	reason := d.node.Ready() // explains why connectors wait, such as no leader
 	for _, name := range d.node.Awaited() {
 		out[ConnectorPrefix+name] = ConnectorComponent{connector.Run{Status: connector.Status{Phase: connector.Starting, Err: reason}, LagSeconds: -1}}
 	}
@@ -37,11 +37,11 @@ func (d *Daemon) Components() map[string]api.Component {
 type nodeComponent struct {
 	*cluster.Node
 	submitted bool
-	cordoned  *error // why the node cannot run all connectors
+	cordoned  *error // why the node accepts no connectors, or nil
 }
 
-// Ready returns an error if the node is not participating in the cluster, is cordoned, or has
-// not submitted its connector files yet.
+// Ready returns an error if the node is not participating in the cluster, is not accepting
+// connectors, or has not yet submitted its connector files to the cluster.
 func (n nodeComponent) Ready() error {
 	err := n.Node.Ready()
 	if expired := n.CheckCertificate(); expired != nil {
@@ -61,7 +61,7 @@ func (n nodeComponent) Ready() error {
 // Status returns the node's view of the cluster.
 func (n nodeComponent) Status() any { return n.Node.Status() }
 
-// failedComponent is a component that is listed only while it has an error.
+// failedComponent is an entry of /readyz and /status that exists only to report an error.
 type failedComponent struct{ err error }
 
 // Ready returns the error.
@@ -123,5 +123,5 @@ func (c ConnectorComponent) Notifications() any {
 	return append([]connector.Notification{}, c.Run.Notifications...)
 }
 
-// ConnectorPrefix is the prefix of a connector's component name.
+// ConnectorPrefix precedes a connector's name in the keys of /readyz and /status.
 const ConnectorPrefix = status.ConnectorPrefix

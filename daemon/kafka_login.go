@@ -13,9 +13,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// kafkaLogin opens connections to the Kafka cluster of cdcd.yaml. If Kafka rejects the
-// credentials, it resolves their references again for the next connection, because the password
-// may have been rotated. Its methods may be called concurrently.
+// kafkaLogin opens connections to the Kafka cluster configured in cdcd.yaml. If Kafka rejects
+// the credentials, it reads them again from their ${...} references for the next connection,
+// because the password may have been rotated. Its methods may be called concurrently.
 type kafkaLogin struct {
 	mu       sync.Mutex // guards settings
 	settings Settings
@@ -31,7 +31,8 @@ func (k *kafkaLogin) currentSettings() Settings {
 	return k.settings
 }
 
-// openSink is a [connector.SinkOpener].
+// openSink opens a connector's Kafka sink, and reloads the credentials if Kafka rejects them.
+// It is a [connector.SinkOpener].
 func (k *kafkaLogin) openSink(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 	out, err := k.currentSettings().sinkTarget(cfg).Open(ctx, h)
 	if kafka.Unauthorized(err) {
@@ -40,7 +41,7 @@ func (k *kafkaLogin) openSink(ctx context.Context, cfg config.Config, h target.H
 	return out, err
 }
 
-// openTopic is a [connector.TopicOpener].
+// openTopic opens a reader for a connector's signal topic. It is a [connector.TopicOpener].
 func (k *kafkaLogin) openTopic(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
 	return incremental.KafkaTopics(k.currentSettings().Kafka)(t, log)
 }

@@ -13,12 +13,13 @@ import (
 	"cdcd/offsets"
 )
 
-// Until a cluster is finalized, any connector may run on a node of an older release. A new or
-// changed configuration is therefore refused if its records would depend on the node. A
-// stored one keeps running, with a warning.
+// Until "cdcd cluster finalize" completes an upgrade, any connector may run on a node of the
+// older release. A new or changed configuration is therefore rejected if the two releases would
+// write different records for it. A configuration that is already stored keeps running, with a
+// warning.
 
-// checkLevel returns an error that lists the properties that need a higher level than the
-// cluster has.
+// checkLevel returns an error that lists the properties that cannot be used until "cdcd cluster
+// finalize" raises the cluster's feature level.
 func checkLevel(r registry, worker config.Worker, props property.Map) error {
 	return worker.CheckLevel(props, int(levelOf(r)))
 }
@@ -28,14 +29,16 @@ func levelOf(r registry) (level offsets.Level) {
 	return level
 }
 
-// CheckLevel returns why a configuration cannot be stored before the cluster is finalized.
-// It accepts the configuration that is already stored.
+// CheckLevel returns an error if a configuration uses properties that require "cdcd cluster
+// finalize" first. It always accepts the configuration that is already stored.
 func (c connectWorker) CheckLevel(ctx context.Context, name string, props property.Map) error {
 	refusal := checkLevel(c.node, c.settings.worker(), props)
 	if refusal == nil {
 		return nil
 	}
-	all, err := c.Settings(ctx, name) // also catches up with a finalize that has just finished
+	// Settings also syncs with the leader, so the second check below sees an upgrade that was
+	// just finalized.
+	all, err := c.Settings(ctx, name)
 	if err != nil {
 		return refusal
 	}
@@ -51,8 +54,9 @@ func withoutName(props property.Map) property.Map {
 	return props
 }
 
-// checkFileLevel returns an offsets.ErrLevel if a file cannot be stored before the cluster is
-// finalized. stored is the current configuration, or nil.
+// checkFileLevel returns offsets.ErrLevel if a connector file uses properties that require
+// "cdcd cluster finalize" first. The stored argument is the connector's current configuration,
+// or nil.
 func (s submission) checkFileLevel(f configfile.Connector, stored []byte) error {
 	if stored != nil && equalExceptSealed(s.key, f, stored) {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"cdcd/connector"
 )
 
-// loadWindow is the period over which a connector's load is averaged.
+// loadWindow is the period over which a connector's read rate is averaged.
 const loadWindow = 30 * time.Second
 
 // loadAverage is the moving average of the bytes per second that a connector reads.
@@ -32,7 +32,7 @@ func (l *loadAverage) update(bytes uint64, now time.Time) float64 {
 	if elapsed <= 0 {
 		return l.rate
 	}
-	if bytes < l.bytes { // changed metric tags have replaced the counter
+	if bytes < l.bytes { // the counter restarts when the metric tags change
 		l.bytes = 0
 	}
 	weight := 1 - math.Exp(-elapsed.Seconds()/loadWindow.Seconds())

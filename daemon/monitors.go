@@ -23,11 +23,12 @@ import (
 	"cdcd/retry"
 )
 
-// monitors runs a [monitor.Monitor] for each connector that is placed on this node. The leader
-// also monitors the connectors that are placed nowhere, such as paused ones. The zero value
-// monitors nothing until run is called. Its methods may be called concurrently.
+// monitors runs a [monitor.Monitor], which checks the database server, for each connector
+// assigned to this node. The leader also monitors connectors that are assigned to no node, such
+// as paused ones. The zero value monitors nothing until run is called. Its methods may be
+// called concurrently.
 type monitors struct {
-	running atomic.Pointer[map[string]runningMonitor] // replaced, never modified
+	running atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
 }
 
 type runningMonitor struct {
@@ -37,16 +38,18 @@ type runningMonitor struct {
 	stop context.CancelFunc
 }
 
-// monitorTarget holds the connector state that triggers an immediate check when it changes.
+// monitorTarget describes a monitored connector. If any field changes, the connector's database
+// server is checked again immediately.
 type monitorTarget struct {
 	configVersion
 
-	placed      bool // the connector is placed on this node
+	placed      bool // the connector is assigned to this node
 	hasPosition bool
 }
 
-// configVersion changes whenever a connector resolves its configuration: each session
-// resolves the references again, and may connect to another server.
+// configVersion identifies a connector's resolved configuration. It includes the session ID
+// because each start of the connector resolves the ${...} references again, and may then
+// connect to a different database server.
 type configVersion struct {
 	revision uint64
 	session  offsets.SessionID
@@ -56,7 +59,8 @@ func configVersionOf(s *offsets.State, name string) configVersion {
 	return configVersion{s.Revision(name), s.Session(name).ID}
 }
 
-// monitorsInterval is how often the monitors are compared with the placement.
+// monitorsInterval is how often monitors are started and stopped to match the assignment of
+// connectors to nodes.
 const monitorsInterval = 500 * time.Millisecond
 
 // run starts and stops monitors until ctx ends, and waits for them.
@@ -103,7 +107,7 @@ func monitorTargets(node *cluster.Node) map[string]monitorTarget {
 	return targets
 }
 
-// forEachStatus calls f for every connector that has been checked.
+// forEachStatus calls f with the latest monitoring result of each connector that has one.
 func (m *monitors) forEachStatus(f func(name string, s *monitor.Status, placed bool)) {
 	running := m.running.Load()
 	if running == nil {
@@ -124,8 +128,8 @@ func (m *monitors) Collect(to chan<- prometheus.Metric) {
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
 }
 
-// maxReportedWarnings bounds the size of a heartbeat. A server may have 256 replication
-// channels.
+// maxReportedWarnings limits the warnings per connector in a node's heartbeat to the leader. A
+// MySQL server can have 256 replication channels, each with its own warning.
 const maxReportedWarnings = 16
 
 // sourceReports returns the monitoring results to send to the leader.
@@ -150,9 +154,10 @@ func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 	return all
 }
 
-// addComponents adds a failed component for each connector of this node whose server has a
-// problem that blocks changes. It is separate from the connector's own report, because moving
-// the connector would not help.
+// addComponents adds a failed /readyz entry for each connector on this node whose database
+// server has a problem that blocks changes, such as stopped replication. This is not reported
+// as a connector error, because the leader would then move the connector to another node, which
+// would not help.
 func (m *monitors) addComponents(parts map[string]api.Component) {
 	m.forEachStatus(func(name string, s *monitor.Status, placed bool) {
 		var errs []error
@@ -175,10 +180,11 @@ type monitoredConnector struct {
 	name   string
 
 	parsed  *monitor.Config
-	version configVersion // the version that parsed was built from
+	version configVersion // version of the configuration cached in c.parsed
 }
 
-// Config parses each version once, since resolving a reference may call a secret store.
+// Config returns the connector's monitoring configuration. The result is cached until the
+// configuration changes or refresh is true, because parsing may call a secret store.
 func (c *monitoredConnector) Config(refresh bool) (*monitor.Config, error) {
 	var sealed []byte
 	var version configVersion
@@ -199,7 +205,8 @@ func (c *monitoredConnector) Config(refresh bool) (*monitor.Config, error) {
 	return c.parsed, nil
 }
 
-// Position returns the position in raft, which is about a second behind that in Kafka.
+// Position returns the binlog position stored in raft, which is about a second behind the
+// position committed to Kafka.
 func (c *monitoredConnector) Position() (pos event.Position) {
 	c.node.Read(func(s *offsets.State) { pos = s.Offset(c.name).Position })
 	return pos

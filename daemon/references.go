@@ -11,12 +11,14 @@ import (
 	"cdcd/offsets"
 )
 
-// errUnresolved applies only to this node: other nodes may have the missing file or variable.
+// errUnresolved means that a ${...} reference names a file or environment variable that is
+// missing on this node. Other nodes may have it.
 var errUnresolved = errors.New("a reference in the configuration cannot be resolved on this node, so the node runs no connectors; " +
 	"provide the missing file or variable and restart the node")
 
-// checkReferences cordons this node until it restarts, if a connector would fail here because
-// of a missing file or variable and the cluster has other nodes.
+// checkReferences stops this node from accepting connectors until it restarts, if a connector
+// refers to a file or environment variable that is missing here. It does nothing in a
+// single-node cluster.
 func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
 	names := s.unresolvedConnectors()
 	if len(names) == 0 {
@@ -32,9 +34,9 @@ func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
 	return nil
 }
 
-// unresolvedConnectors returns the connectors that should run but have references that this
-// node cannot resolve. Their files contain the same references, so only rejected files are
-// checked.
+// unresolvedConnectors returns the connectors that should run but have ${...} references that
+// this node cannot resolve. Such a reference also makes the node reject the connector's file,
+// so only connectors with rejected files are checked.
 func (s submission) unresolvedConnectors() (names []string) {
 	for _, r := range s.rejected {
 		var config []byte
@@ -54,7 +56,8 @@ func (s submission) unresolvedConnectors() (names []string) {
 	return names
 }
 
-// unresolvedError marks the failure of a connector that another node may be able to run.
+// unresolvedError means that a connector failed because this node cannot resolve a ${...}
+// reference. Another node may be able to run the connector.
 type unresolvedError struct{ error }
 
 // Unwrap returns the cause.

@@ -21,7 +21,7 @@ type rejectedFiles []rejectedFile
 type rejectedFile struct {
 	connector string // empty if the file names no connector
 	file      string
-	err       error // all problems
+	err       error // every reason for the rejection, joined
 }
 
 // add records an error for a file and returns the updated list.
@@ -59,7 +59,8 @@ func (all rejectedFiles) hasConnector(connector string) bool {
 	return slices.ContainsFunc(all, func(r rejectedFile) bool { return r.connector == connector })
 }
 
-// mayDefine reports whether one of the files names the connector or has no readable name.
+// mayDefine reports whether a rejected file might define the connector: either the file names
+// it, or no connector name could be read from the file.
 func (all rejectedFiles) mayDefine(connector string) bool {
 	return all.hasConnector("") || all.hasConnector(connector)
 }
@@ -71,8 +72,9 @@ func (all rejectedFiles) logErrors(log *zap.Logger) {
 	}
 }
 
-// addComponents adds each file to a node's components as a failed connector. If the cluster
-// already stores the connector, the file becomes a separate component.
+// addComponents lists each rejected file in /readyz and /status as a failed connector. If the
+// cluster already stores a configuration for that connector, the file gets its own entry
+// instead, so that the connector's real status stays visible.
 func (all rejectedFiles) addComponents(parts map[string]api.Component, isStored func(connector string) bool) {
 	for _, r := range all {
 		if r.connector != "" && isStored(r.connector) {

@@ -19,20 +19,21 @@ import (
 // resubmitInterval is how often pending connector files are submitted again.
 const resubmitInterval = 5 * time.Second
 
-// levelPollInterval is how often a node with deferred files checks the level of the cluster.
+// levelPollInterval is how often a node checks whether "cdcd cluster finalize" has run, while
+// connector files are waiting for it.
 const levelPollInterval = 200 * time.Millisecond
 
-// decryptsOnOtherNodes reports whether a configuration that this node cannot decrypt is
-// presumably valid: the cluster has other nodes, and none of them reports a decryption error
-// for the connector. If cluster.secret was changed on all nodes, one of them reports that
-// error.
+// decryptsOnOtherNodes reports whether other nodes can presumably decrypt a configuration that
+// this node cannot: the cluster has other nodes, and none reports a decryption error for the
+// connector. If cluster.secret had changed on all nodes, one of them would report that error.
 func decryptsOnOtherNodes(v cluster.View, connector string) bool {
 	c := v.Connectors[connector]
 	return len(v.Members) > 1 && (c.Node == v.Node || !property.SaysUnopened(c.Error))
 }
 
-// resubmitFiles submits the files again until none is pending. While this node cannot decrypt a
-// stored configuration, it accepts no connectors, because it would fail to run them.
+// resubmitFiles retries storing the connector files in the cluster until all are stored. While
+// this node cannot decrypt a stored configuration, it accepts no connectors, because it would
+// fail to run them.
 func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []configfile.Connector, waiting rejectedFiles) {
 	if names := waiting.causedBy(errOtherSecret).connectorNames(); len(names) > 0 {
 		s.log.Error("not submitting connector files to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
@@ -41,9 +42,9 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 		s.log.Error("cannot store the connector's file before the cluster is finalized", zap.String("connector", r.connector), zap.Error(r.err))
 	}
 	s.fullLog = s.log
-	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // the first attempt already logged the other files
-	// submitted is the level at the last attempt. It starts at 0 because the cluster may have
-	// been finalized since the caller's attempt.
+	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // do not repeat the first attempt's warnings
+	// submitted is the cluster's feature level at the last attempt. It starts at 0 to force one
+	// retry, because the level may have risen since the caller's attempt.
 	var submitted offsets.Level
 	for {
 		undecryptable, deferred := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(offsets.ErrLevel)
@@ -67,7 +68,7 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 		left, err := s.submitFiles(ctx, files)
 		if err != nil {
 			d.log.Warn("cannot submit the connector files to the cluster; retrying", zap.Error(err))
-			_ = retry.Sleep(ctx, resubmitInterval-pause) // the next round returns if ctx has ended
+			_ = retry.Sleep(ctx, resubmitInterval-pause) // the next iteration returns if ctx has ended
 			continue
 		}
 		waiting, submitted = left, level

@@ -33,7 +33,7 @@ type runner struct {
 	tables  tableCache
 	limiter connector.Limiter
 	metrics connectorMetrics
-	loads   map[string]*loadAverage // used only by Reports
+	loads   map[string]*loadAverage // read rate by connector; used only by Reports
 }
 
 var _ cluster.Runner = (*runner)(nil)
@@ -118,7 +118,8 @@ func (r *runner) Reports() map[string]cluster.Report {
 			Generation: offsets.Generation(run.Generation), Revision: run.Revision, Phase: string(run.Phase),
 			N: run.State.N, LagSeconds: run.LagSeconds, CommitLagSeconds: run.CommitLagSeconds, Load: r.measureLoad(run),
 		}
-		// The leader moves a connector that reports an error, and a suspect could crash the next node.
+		// Do not report errSuspectQueued. The leader would move the connector to another node,
+		// and a connector that is suspected of crashing this node could crash that one too.
 		if reason := run.Reason(); reason != nil && !errors.Is(reason, errSuspectQueued) {
 			report.Error, report.Unresolved = reason.Error(), isUnresolved(reason)
 		}

@@ -15,7 +15,8 @@ import (
 	"cdcd/connector/property"
 )
 
-// secretFile holds the key that a single node generates if cluster.secret is not set.
+// secretFile is the file in the data directory that holds the encryption key that a single node
+// generates if cluster.secret is not set.
 const secretFile = "secret"
 
 // secretKey returns the key that encrypts passwords in the raft log. It is derived from
@@ -34,9 +35,10 @@ func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 	return loadOrCreateKey(filepath.Join(c.Node.Data, secretFile))
 }
 
-// checkNoLiteralSecrets returns an error if a file contains a secret that needs encryption. It
-// accepts a file that an earlier release, which recognized fewer secrets, has already stored:
-// rejecting it would prevent the upgrade.
+// checkNoLiteralSecrets returns an error if a connector file contains a plaintext secret that
+// would need encryption. Files that are already stored in the cluster are exempt: earlier
+// releases treated fewer properties as secrets, and rejecting those files now would prevent the
+// upgrade.
 func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
 	stored, err := readSubmitted(data)
 	errs := []error{err}
@@ -73,7 +75,7 @@ func loadOrCreateKey(path string) (property.Key, error) {
 	return key, nil
 }
 
-// openConfig is the inverse of sealConfig.
+// openConfig decodes a configuration stored by sealConfig and decrypts its secrets.
 func openConfig(key property.Key, name string, config []byte) (property.Map, error) {
 	var sealed property.Map
 	if err := json.Unmarshal(config, &sealed); err != nil {
@@ -95,8 +97,8 @@ func sealConfig(key property.Key, name string, props property.Map) ([]byte, erro
 	return json.Marshal(sealed)
 }
 
-// equalExceptSealed reports whether a stored configuration was encrypted with another key but
-// otherwise equals the file, as after a change of cluster.secret.
+// equalExceptSealed reports whether a stored configuration cannot be decrypted, but equals the
+// connector file apart from its secrets. This happens after cluster.secret changes.
 func equalExceptSealed(key property.Key, f configfile.Connector, stored []byte) bool {
 	var sealed property.Map
 	if _, err := openConfig(key, f.Name, stored); err == nil || json.Unmarshal(stored, &sealed) != nil {

@@ -24,7 +24,7 @@ type Settings struct {
 	files      []configfile.Connector // the valid connector files
 	rejected   rejectedFiles          // the invalid connector files
 
-	knownBrokers *kafka.Clusters // nil outside a running daemon
+	knownBrokers *kafka.Clusters // Kafka brokers seen so far; nil outside a running daemon
 }
 
 // sinkTarget chooses the system that a connector writes to.
@@ -32,7 +32,8 @@ func (s Settings) sinkTarget(cfg config.Config) target.Target {
 	return cfg.KafkaTarget(s.Kafka, s.Config.Cluster.Name, s.knownBrokers)
 }
 
-// Examine checks a connector's server, target and schema registries. It changes nothing.
+// Examine checks a connector's database server, Kafka cluster and schema registries. It changes
+// nothing.
 func (s Settings) Examine(ctx context.Context, cfg config.Config) []connector.CheckResult {
 	return connector.ExamineWith(ctx, cfg, s.sinkTarget(cfg))
 }
@@ -123,7 +124,8 @@ func ParseConnector(log *zap.Logger, worker config.Worker, name string, props ma
 	return cfg, err
 }
 
-// catchPanic calls f, which reads a connector's configuration. It logs and returns a panic of f.
+// catchPanic calls f, which loads a connector's configuration. If f panics, catchPanic logs the
+// panic and returns it as an error.
 func catchPanic(log *zap.Logger, connector string, f func()) error {
 	err := panics.Catch(f)
 	if err == nil {

@@ -19,15 +19,17 @@ import (
 )
 
 const (
-	// startsFile, in the data directory, holds a startNote for each connector that is starting.
-	// It belongs to the node and not to raft, so it needs no quorum. Earlier releases ignore it.
+	// startsFile is the file in the data directory that counts the start attempts of each
+	// starting connector, to detect crash loops. It is outside raft, so writing it needs no
+	// quorum. Earlier releases ignore it.
 	startsFile = "starts.json"
 	// startsInterval is how often the starter checks whether connectors have become stable.
 	startsInterval = 100 * time.Millisecond
 )
 
-// starter passes the cluster's jobs to the manager as the [crashGuard] allows. It writes a
-// connector's note before the connector starts.
+// starter passes the connectors assigned to this node to the connector manager, as soon as the
+// [crashGuard] allows them to start. It first records each start in starts.json, so that a
+// crash can be attributed to the connector.
 type starter struct {
 	manager *connector.Manager
 	dir     string
@@ -38,15 +40,17 @@ type starter struct {
 	assigned chan struct{}
 	stop     context.CancelFunc
 	running  sync.WaitGroup
-	saved    map[string]startNote // owned by the goroutine
-	saveErr  error                // result of the last write; owned by the goroutine
+	saved    map[string]startNote // contents of starts.json; owned by the run goroutine
+	// saveErr is the result of the last write of starts.json. It is owned by the run goroutine.
+	saveErr error
 
 	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
 	granted bool
 }
 
-// openStarter loads the notes of the previous process and starts the starter's goroutine.
+// openStarter loads the start attempts that the previous process recorded in starts.json, and
+// starts the goroutine that starts connectors.
 func openStarter(ctx context.Context, m *connector.Manager, dir string, revision func(string) uint64, log *zap.Logger) *starter {
 	notes, err := readStartNotes(dir)
 	if err != nil {
@@ -65,7 +69,8 @@ func openStarter(ctx context.Context, m *connector.Manager, dir string, revision
 	return s
 }
 
-// readStartNotes never returns a nil map.
+// readStartNotes reads the start attempts of each connector from starts.json. The map is never
+// nil, even on error.
 func readStartNotes(dir string) (map[string]startNote, error) {
 	var notes map[string]startNote
 	text, err := os.ReadFile(filepath.Join(dir, startsFile))
@@ -81,8 +86,9 @@ func readStartNotes(dir string) (map[string]startNote, error) {
 	return notes, nil
 }
 
-// assign is like [connector.Manager.Assign]. It stops connectors at once, and leaves starting
-// them to the goroutine, which has to wait for the disk.
+// assign sets the connectors that this node should run. Removed connectors are stopped
+// immediately. New ones are started by the run goroutine, because each start must first be
+// recorded on disk.
 func (s *starter) assign(jobs []connector.Job, granted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,8 +102,9 @@ func (s *starter) assign(jobs []connector.Job, granted bool) {
 	}
 }
 
-// clearSuspectsLocked forgets the suspects that an operator has paused, resumed, changed or deleted.
-// Without a grant, the node's copy of the cluster's state may be too old to judge by.
+// clearSuspectsLocked resets the crash counts of connectors that an operator has paused,
+// resumed, changed or deleted. It does nothing unless the leader currently allows this node to
+// run connectors, because the local raft state may otherwise be stale.
 func (s *starter) clearSuspectsLocked() {
 	if !s.granted {
 		return
@@ -141,8 +148,8 @@ func (s *starter) step(now time.Time) {
 	s.manager.Assign(s.guard.admittedJobs(), s.granted)
 }
 
-// saveNotes writes the notes if they have changed. If that fails, connectors start without the
-// guard's protection, and the next step retries.
+// saveNotes writes the counts of start attempts to starts.json if they have changed. If the
+// write fails, connectors start without crash loop protection, and the next call retries.
 func (s *starter) saveNotes(notes map[string]startNote) {
 	if maps.Equal(notes, s.saved) {
 		return
@@ -159,7 +166,8 @@ func (s *starter) saveNotes(notes map[string]startNote) {
 	s.saveErr = err
 }
 
-// listRuns returns the manager's runs, and the jobs that have not started.
+// listRuns returns the status of the connectors on this node, including those that are assigned
+// but have not started.
 func (s *starter) listRuns() []connector.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,7 +194,8 @@ func (s *starter) crashLoopsWithoutGrant() (runs []connector.Run) {
 	return runs
 }
 
-// close stops all connectors gracefully, and clears the notes of those that ran.
+// close stops all connectors gracefully. It removes those that ran from starts.json, so that
+// the next process does not suspect them of a crash.
 func (s *starter) close() {
 	s.stop()
 	s.running.Wait()

@@ -42,7 +42,8 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// connectorState returns the label of a connector's state. A stale view has no phases.
+// connectorState returns the value of the metric's "state" label. If stale is true, the leader
+// was unreachable, so the state of a connector that should run is unknown.
 func connectorState(c cluster.ConnectorView, stale bool) string {
 	switch {
 	case c.Target != offsets.Running.String():

@@ -12,8 +12,8 @@ import (
 	"cdcd/schema"
 )
 
-// raftStore implements [connector.Store] on the cluster. It encodes and decodes the table
-// versions, which the cluster stores as bytes.
+// raftStore implements [connector.Store] on the raft cluster. It encodes and decodes the
+// versioned table definitions, which raft stores as opaque bytes.
 type raftStore struct {
 	store *cluster.Store
 	cache *tableCache // process-wide; may be nil if no tables are read
@@ -30,7 +30,8 @@ func (r raftStore) Level() offsets.Level { return r.store.Level() }
 // Confirm checks with the cluster that this node still owns the connector.
 func (r raftStore) Confirm(ctx context.Context) error { return wrapUnavailable(r.store.Confirm(ctx)) }
 
-// Session makes this process the connector's owner.
+// Session registers this process in raft as the only writer of the connector's state, and
+// returns the new session ID.
 func (r raftStore) Session(ctx context.Context, p connector.Producer, above uint64) (uint64, error) {
 	id, err := r.store.Session(ctx, offsets.Producer(p), offsets.SessionID(above))
 	return uint64(id), wrapUnavailable(err)
@@ -49,7 +50,8 @@ func convertStored(s cluster.Stored) connector.Stored {
 	}
 }
 
-// Mirror stores a state without its row keys, which are stored only in Kafka.
+// Mirror copies the connector's committed state to raft. It omits the primary key values that
+// mark snapshot progress, which are stored only in Kafka.
 func (r raftStore) Mirror(s event.State) {
 	s.Snapshot, s.Signals = s.Snapshot.WithoutKeys(), s.Signals.WithoutKeys()
 	r.store.Mirror(s)
@@ -57,11 +59,11 @@ func (r raftStore) Mirror(s event.State) {
 
 func (r raftStore) Flush(ctx context.Context) error { return r.store.Flush(ctx) }
 
-// tableBatch is how many table versions are stored at once.
+// tableBatch is the number of table definitions that are encoded and stored at a time.
 const tableBatch = 256
 
-// PutTables stores table versions in batches, so that an initial load of thousands of tables
-// does not keep three representations of each in memory.
+// PutTables stores versioned table definitions in raft. It works in batches, so that the
+// encoded copies of thousands of definitions are not all in memory at once.
 func (r raftStore) PutTables(ctx context.Context, tables []*schema.Table) error {
 	if len(tables) > tableBatch {
 		defer r.cache.saveMemory()()

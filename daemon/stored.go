@@ -21,8 +21,7 @@ import (
 	"cdcd/source"
 )
 
-// Timeouts for raft requests, for Kafka requests, and for a connector to finish stopping. A
-// single node elects itself immediately.
+// Timeouts for raft requests, for Kafka requests, and for a connector to finish stopping.
 const (
 	raftTimeout  = 10 * time.Second
 	kafkaTimeout = 8 * time.Second
@@ -36,8 +35,8 @@ type StoredConnector struct {
 	close    func() error
 	config   config.Config
 	settings Settings
-	offsets  connector.Offsets // set by loadOffsets
-	level    offsets.Level     // the cluster's level, read with the offsets
+	offsets  connector.Offsets // positions in raft and Kafka; set by loadOffsets
+	level    offsets.Level     // the cluster's feature level; set by loadOffsets
 	client   *cluster.Client   // nil unless connected to a running cluster
 }
 
@@ -52,12 +51,13 @@ type offsetStore interface {
 // tableStore reads and edits a connector's table versions in the cluster.
 type tableStore interface {
 	History(ctx context.Context) ([]cluster.StoredTable, error)
-	// Forget and PutTables need a session.
+	// Forget and PutTables modify the schema history, so the caller must call Session first.
 	Forget(ctx context.Context, v offsets.TableVersion) error
 	PutTables(ctx context.Context, tables []cluster.Table) error
 }
 
-// Inspect opens a connector for reading. Path names cdcd.yaml.
+// Inspect opens a connector's stored offsets and table definitions for reading. The path
+// argument is the location of cdcd.yaml.
 func Inspect(ctx context.Context, path, name string, log *zap.Logger) (*StoredConnector, error) {
 	sc, err := openStored(ctx, path, name, true, log)
 	if err != nil {
@@ -99,9 +99,9 @@ func (sc *StoredConnector) Online() bool { return sc.client != nil }
 func (sc *StoredConnector) Close() error { return sc.close() }
 
 // openStored opens a connector's stored state. For a single node it opens the data directory,
-// so the daemon must be stopped. Otherwise it connects to the running cluster. It does not
-// resolve the references of other connectors, because a shell may lack the daemon's
-// environment.
+// so the daemon must be stopped. Otherwise it connects to the running cluster. It resolves only
+// this connector's ${...} references, because the operator's shell may lack environment
+// variables that other connectors need.
 func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.Logger) (*StoredConnector, error) {
 	cfg, err1 := LoadConfig(path)
 	files, rejected, _, err2 := loadConnectors(cfg.Connectors, path)
@@ -115,7 +115,7 @@ func openStored(ctx context.Context, path, name string, readOnly bool, log *zap.
 	if readOnly { // reading needs no database connection
 		delete(file.Config, "database.password")
 	}
-	s, err := NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon's log has the warnings
+	s, err := NewSettings(cfg, []configfile.Connector{file}, zap.NewNop()) // the daemon already logs these warnings
 	if err != nil {
 		return nil, err
 	}
@@ -180,13 +180,13 @@ func openNode(ctx context.Context, c Config, log *zap.Logger) (*cluster.Node, er
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
 	if err := node.WaitLeader(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("wait for raft: %w", err), node.Close())
+		return nil, errors.Join(fmt.Errorf("wait for the raft leader election: %w", err), node.Close())
 	}
 	return node, nil
 }
 
-// loadOffsets reads the offsets from raft and Kafka. A Kafka error is recorded in the offsets
-// instead of being returned.
+// loadOffsets reads the connector's positions from raft and Kafka. If Kafka cannot be read, the
+// error is stored in sc.offsets.Unread instead of being returned.
 func (sc *StoredConnector) loadOffsets(ctx context.Context) error {
 	stored, err := sc.loadFromRaft(ctx)
 	if err != nil {
@@ -206,19 +206,19 @@ func (sc *StoredConnector) loadFromRaft(ctx context.Context) (cluster.Stored, er
 	return sc.store.Load(ctx)
 }
 
-// waitStopped ensures that no node is writing for the connector. If the connector is still
-// stopping, it waits.
+// waitStopped returns an error if the connector is running on any node. If the connector is
+// still stopping, it waits.
 func (sc *StoredConnector) waitStopped(ctx context.Context) error {
 	if sc.client == nil {
-		return nil // this process has locked the data directory
+		return nil // no daemon runs: we hold the data directory's lock
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	return Admin{sc.client}.awaitEnded(ctx, sc.config.Name)
 }
 
-// PlanReset returns the state that a reset would store. It resolves an explicit position on the
-// database server.
+// PlanReset returns the connector state that resetting the offsets would store, without storing
+// it. If the target is an explicit binlog position, it is looked up on the database server.
 func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (event.State, error) {
 	var position event.Position
 	switch to {
@@ -232,8 +232,9 @@ func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (
 	return sc.offsets.Reset(to, position)
 }
 
-// Reset stores the state in a new operator session. That session has no producer, which gives
-// its state precedence over the state in Kafka.
+// Reset stores s in raft as the state from which the connector resumes. It writes in a new
+// session without a Kafka producer, which makes s take precedence over the position in the
+// Kafka state topic.
 func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 	if err := sc.openSession(ctx); err != nil {
 		return err
@@ -241,8 +242,8 @@ func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 	return sc.storeState(ctx, s)
 }
 
-// storeState stores a state in the operator's session, without the key version if the cluster
-// is not finalized.
+// storeState writes the connector state to raft; call openSession first. If the cluster's
+// feature level is below Level3, it omits s.Keys, which older nodes do not support.
 func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
 	if sc.level < offsets.Level3 {
 		s.Keys = ""
@@ -250,7 +251,8 @@ func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error 
 	return sc.store.Reset(ctx, s)
 }
 
-// openSession opens the operator's session.
+// openSession registers this process in raft as the writer of the connector's state, without a
+// Kafka producer, so that an operator's command can edit the state.
 func (sc *StoredConnector) openSession(ctx context.Context) error {
 	_, err := sc.store.Session(ctx, offsets.NoProducer, offsets.SessionID(sc.offsets.Above()))
 	return err

@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-// History returns all table versions in order.
+// History returns every stored version of the connector's table definitions, oldest first.
 func (sc *StoredConnector) History(ctx context.Context) ([]*schema.Table, error) {
 	stored, err := sc.store.History(ctx)
 	if err != nil {
@@ -29,9 +29,9 @@ func (sc *StoredConnector) TablesAt(ctx context.Context, v schema.Version) (*sch
 	return connector.TablesAt(sc.config, history, v)
 }
 
-// DefineTable appends a table version to the connector's current history, then stores the state
-// that activates it. A failure between the two steps has no effect: the connector discards the
-// version when it starts.
+// DefineTable appends a table definition to the connector's schema history, then stores the
+// connector state that refers to it. A failure between the two steps is harmless: the connector
+// discards the unreferenced definition when it starts.
 func (sc *StoredConnector) DefineTable(ctx context.Context, table *schema.Table, state event.State) error {
 	versions, err := encodeTables([]*schema.Table{table})
 	if err != nil {

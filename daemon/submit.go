@@ -26,22 +26,25 @@ const submittedFile = "submitted.json"
 
 // submission stores this node's connector files in the cluster.
 //
-// A file is applied only if it is new or has changed since this node last submitted it. A later
-// change from another node's file, a deletion and a pause therefore stay in effect. Removing a
-// file changes nothing. A node with a new data directory has no record of its submissions, but
-// it reverts nothing either, because the cluster records which files were submitted.
+// A file is applied only if it is new or has changed since this node last submitted it.
+// Restarting a node therefore does not undo a later update, deletion or pause of the connector.
+// Removing a file changes nothing. A node with a new data directory has no record of its
+// submissions, but it undoes nothing either, because the cluster also records which files were
+// submitted.
 type submission struct {
 	registry registry
 	key      property.Key
 	dataDir  string
 	worker   config.Worker
 	log      *zap.Logger
-	// fullLog is the original logger if log is restricted to errors, otherwise nil.
+	// fullLog is the unfiltered logger during retries, when s.log logs only errors. Otherwise
+	// it is nil.
 	fullLog *zap.Logger
-	// checks run concurrently, because each may wait for a database server. submit sets it.
+	// checks tracks the goroutines that look for newly captured tables. They run concurrently,
+	// because each may wait for a database server. It is set by submitFiles.
 	checks *sync.WaitGroup
-	// rejected lists the files that may be valid at a later start. The record of their previous
-	// submission is kept until then.
+	// rejected lists the invalid connector files. Their entries in submitted.json are kept, so
+	// that they are not treated as new if they are valid again at a later start.
 	rejected rejectedFiles
 	// decryptsElsewhere reports whether other nodes can decrypt a stored configuration that
 	// this node cannot. It is nil if there are no other nodes.
@@ -54,9 +57,9 @@ type registry interface {
 	Apply(ctx context.Context, c offsets.Command) error
 }
 
-// submitFiles stores the new and changed files in the cluster. The registry must be up to date.
-// It returns the files that must wait, either because this node cannot decrypt a valid stored
-// configuration or because the cluster is not finalized.
+// submitFiles stores the new and changed connector files in the cluster. The local raft state
+// must be up to date. It returns the files to retry later: those whose stored configuration
+// only other nodes can decrypt, and those that require "cdcd cluster finalize" first.
 func (s submission) submitFiles(ctx context.Context, files []configfile.Connector) (waiting rejectedFiles, err error) {
 	before, err := readSubmitted(s.dataDir)
 	if err != nil {
@@ -106,8 +109,9 @@ func (s submission) storedConfig(f configfile.Connector) (config []byte) {
 	return config
 }
 
-// logUnchangedFile logs how an unchanged file differs from the cluster's state, and warns about
-// unencrypted credentials.
+// logUnchangedFile handles a connector file that this node has already submitted. It logs if
+// the connector has since been deleted or reconfigured, and warns about unencrypted
+// credentials.
 func (s submission) logUnchangedFile(f configfile.Connector) {
 	log := s.log.With(zap.String("connector", f.Name))
 	if names := property.HasLiteralSecrets(f.Config); s.key.IsZero() && len(names) > 0 {
@@ -122,8 +126,9 @@ func (s submission) logUnchangedFile(f configfile.Connector) {
 	}
 }
 
-// submitFile stores a file in the cluster unless it is outdated, and returns the file's sealed
-// configuration. before is this node's previous submission, or nil if there is none.
+// submitFile stores a connector file in the cluster, unless that would undo a newer change. It
+// returns the file's configuration with its secrets encrypted. The before argument is the
+// configuration that this node last submitted, or nil.
 func (s submission) submitFile(ctx context.Context, f configfile.Connector, before []byte) ([]byte, error) {
 	stored := s.storedConfig(f)
 	if stored != nil && s.matchesFile(stored, f) {

@@ -21,8 +21,10 @@ func (s submission) isOutdated(f configfile.Connector, stored, before []byte) (o
 	return err != nil || !s.matchesFile(before, configfile.Connector{Name: f.Name, Config: current})
 }
 
-// fileOrigin identifies the file that a configuration came from and the configuration that it
-// replaces. It returns nil if there is no file, or if older nodes could not read the result.
+// fileOrigin returns the name and digest of a connector file and the digest of the
+// configuration that it replaces, which let the cluster recognize outdated files later. It
+// returns nil if the configuration is not from a file, or if the cluster may have older nodes
+// that cannot read this data.
 func (s submission) fileOrigin(f configfile.Connector, stored []byte) *offsets.File {
 	var level offsets.Level
 	s.registry.Read(func(st *offsets.State) { level = st.Level() })

@@ -18,11 +18,11 @@ type tableCache struct {
 	gc gcTuner // lowers GOGC during bulk loads and stores
 
 	mu             sync.Mutex
-	byHash         map[offsets.Hash]weak.Pointer[schema.Table] // one table for each definition
-	sizeAfterSweep int                                         // number of entries after the last sweep
+	byHash         map[offsets.Hash]weak.Pointer[schema.Table] // keyed by the hash of the encoded definition
+	sizeAfterSweep int                                         // len(byHash) after the last sweepLocked
 }
 
-// saveMemory makes the garbage collector run more often until end is called.
+// saveMemory makes the garbage collector run more often until the returned function is called.
 func (d *tableCache) saveMemory() (end func()) {
 	if d == nil {
 		return func() {}
@@ -34,7 +34,7 @@ func (d *tableCache) decodeTables(stored []cluster.StoredTable) (out []*schema.T
 	out = make([]*schema.Table, len(stored))
 	for i, k := range stored {
 		if out[i], err = d.decodeTable(k); err != nil {
-			return nil, fmt.Errorf("load the tables: %w", err)
+			return nil, fmt.Errorf("load the stored table definitions: %w", err)
 		}
 	}
 	return out, nil

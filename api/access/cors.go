@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Pages adds CORS headers for the listed origins, and responds to their preflight requests.
+// Pages wraps a handler to add CORS headers for the origins in Rules.Origins, and to respond to
+// their preflight requests.
 func (g *Guard) Pages(next http.Handler) http.Handler {
 	if len(g.Origins) == 0 {
 		return next

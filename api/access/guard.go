@@ -25,8 +25,8 @@ type Rules struct {
 // User is a caller identified by a token or a verified client certificate.
 type User struct {
 	Name        string
-	Token       string // optional
-	Certificate string // the subject's common name or an alternative name; optional
+	Token       string // the user's API token; optional
+	Certificate string // CN or SAN of the user's client certificate; optional
 	Role        Role
 }
 
@@ -39,13 +39,13 @@ type Guard struct {
 	crossOrigin *http.CrossOriginProtection
 }
 
-// New returns a guard. local reports whether the server listens on a loopback address. refuse
-// responds to unauthorized requests.
+// New returns a Guard that enforces the rules. Pass true for local if the server listens on a
+// loopback address. The refuse callback writes the response to an unauthorized request.
 func New(r Rules, local bool, refuse func(http.ResponseWriter, *http.Request, *Refusal)) (*Guard, error) {
 	g := &Guard{Rules: r, local: local, refuse: refuse, crossOrigin: http.NewCrossOriginProtection()}
 	for _, origin := range r.Origins {
 		if err := g.crossOrigin.AddTrustedOrigin(origin); err != nil {
-			return nil, fmt.Errorf("%w: want an origin such as https://host or http://host:port", err)
+			return nil, fmt.Errorf("%w: an origin must look like https://host or http://host:port", err)
 		}
 	}
 	if r.Token != "" {
@@ -55,7 +55,7 @@ func New(r Rules, local bool, refuse func(http.ResponseWriter, *http.Request, *R
 }
 
 // Refusal is the reason why a request is unauthorized.
-type Refusal struct { //nolint:errname // it is also a response
+type Refusal struct { //nolint:errname // named as an HTTP response, not as an error
 	Code int // the HTTP status code
 	Why  string
 }
@@ -63,7 +63,8 @@ type Refusal struct { //nolint:errname // it is also a response
 // Error returns the reason.
 func (r *Refusal) Error() string { return r.Why }
 
-// Require returns a handler that calls next only if the caller has the role want.
+// Require returns a handler that calls the next handler only if the caller has at least the
+// given role.
 func (g *Guard) Require(want Role, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if refusal := g.Check(r, want); refusal != nil {
@@ -79,7 +80,8 @@ func (g *Guard) Require(want Role, next http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// Check returns nil if the caller has the role want, and the refusal otherwise.
+// Check returns nil if the caller has at least the given role. Otherwise it returns the reason
+// for rejecting the request.
 func (g *Guard) Check(r *http.Request, want Role) *Refusal {
 	if err := g.crossOrigin.Check(r); err != nil {
 		return &Refusal{http.StatusForbidden, "cross-origin request rejected; list the page's origin in http.origins"}
@@ -127,7 +129,7 @@ func (g *Guard) Name(r *http.Request) string {
 // authenticate identifies the caller. A token takes precedence over a certificate.
 func (g *Guard) authenticate(r *http.Request) (user User, known bool) {
 	if token := requestToken(r); token != "" {
-		sum := sha256.Sum256([]byte(token)) // hashed so that timing does not reveal the length
+		sum := sha256.Sum256([]byte(token)) // hashed so that timing does not reveal token lengths
 		for _, u := range g.Users {
 			if own := sha256.Sum256([]byte(u.Token)); u.Token != "" && subtle.ConstantTimeCompare(own[:], sum[:]) == 1 {
 				user, known = u, true

@@ -9,13 +9,15 @@ import (
 	"cdcd/offsets"
 )
 
-// addedTablesFinder is an optional extension of [Worker].
+// addedTablesFinder is a [Worker] that can list the tables that a new configuration would start
+// to capture. Implementing it is optional.
 type addedTablesFinder interface {
 	AddedTables(ctx context.Context, name string, config property.Map) (tables, commands []string, err error)
 }
 
-// addedTables responds with the tables that the configuration in the body would add without
-// their existing rows, and the commands that snapshot them. It changes nothing.
+// addedTables responds with the tables that the submitted configuration would start to capture
+// without publishing their existing rows, and the commands that snapshot those tables. It
+// changes nothing.
 func (c rest) addedTables(r *http.Request) (reply, error) {
 	finder, supported := c.Worker.(addedTablesFinder)
 	if !supported {

@@ -20,8 +20,8 @@ import (
 // cluster stores, to allow for JSON escaping.
 const maxBody = 2 * offsets.MaxEntry
 
-// readObject parses the body as a JSON object. If fields are given, it rejects any other field.
-// Its errors contain no values.
+// readObject parses the request body as a JSON object. If field names are given, it rejects any
+// other field. Its errors never quote values, which may be secret.
 func readObject(r *http.Request, fields ...string) (map[string]json.RawMessage, error) {
 	text, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody))
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
@@ -56,7 +56,7 @@ func syntaxErrorOffset(err error) string {
 // properties is a connector configuration from a request.
 type properties struct {
 	set  property.Map
-	null []string // sorted names of the null properties
+	null []string // sorted names of the properties sent as JSON null
 }
 
 // readConfig parses the body as a connector configuration.
@@ -114,7 +114,7 @@ func readCreateRequest(r *http.Request) (c createRequest, err error) {
 	}
 	var config map[string]json.RawMessage
 	if err := json.Unmarshal(body["config"], &config); err != nil || config == nil {
-		return c, newProblem(http.StatusBadRequest, "config: want an object with the properties of the connector")
+		return c, newProblem(http.StatusBadRequest, "config: must be a JSON object with the properties of the connector")
 	}
 	if c.config, err = readProperties(config); err != nil || isNull(body["initial_state"]) {
 		return c, err
@@ -126,7 +126,7 @@ func readCreateRequest(r *http.Request) (c createRequest, err error) {
 	targets := map[string]offsets.Target{"RUNNING": offsets.Running, "PAUSED": offsets.Paused, "STOPPED": offsets.Stopped}
 	target, known := targets[strings.ToUpper(state)]
 	if !known {
-		return c, newProblem(http.StatusBadRequest, "initial_state: want RUNNING, PAUSED or STOPPED")
+		return c, newProblem(http.StatusBadRequest, "initial_state: must be RUNNING, PAUSED or STOPPED")
 	}
 	c.target = target
 	return c, nil

@@ -26,7 +26,8 @@ type taskID struct {
 	Task      int    `json:"task"`
 }
 
-// connectorInfo describes a connector to the caller of r.
+// connectorInfo builds the response that describes a connector. Secrets are masked unless the
+// client may read them.
 func (c rest) connectorInfo(r *http.Request, name string, s Settings, at Connector) info {
 	i := info{Name: name, Config: c.visibleConfig(r, name, s.Config), Tasks: []taskID{}, Type: "source"}
 	if at.hasTask() {
@@ -35,8 +36,8 @@ func (c rest) connectorInfo(r *http.Request, name string, s Settings, at Connect
 	return i
 }
 
-// visibleConfig returns the configuration with its name. It masks secrets unless the caller may
-// read them.
+// visibleConfig returns the configuration to send to the client, including the "name" property.
+// It masks secrets unless the client may read them.
 func (c rest) visibleConfig(r *http.Request, name string, config property.Map) property.Map {
 	shown := withName(name, config)
 	if c.canReadSecrets(r) {
@@ -54,7 +55,8 @@ func withName(name string, config property.Map) property.Map {
 	return config
 }
 
-// listConnectors responds with the connector names, or with the details that expand selects.
+// listConnectors responds with the connector names, or with the details requested by
+// ?expand=status and ?expand=info.
 func (c rest) listConnectors(r *http.Request) (reply, error) {
 	all, err := c.Worker.States(r.Context())
 	if err != nil {
@@ -192,7 +194,8 @@ func (c rest) patchConfig(r *http.Request) (reply, error) {
 	})
 }
 
-// updateConfig stores the result of update. It retries after a concurrent modification.
+// updateConfig passes a connector's current settings to the update callback, then validates and
+// stores the configuration that it returns. It retries after a concurrent modification.
 func (c rest) updateConfig(r *http.Request, update func(name string, old Settings) (properties, error)) (reply, error) {
 	ctx, name := r.Context(), r.PathValue("name")
 	for {

@@ -8,9 +8,9 @@ import (
 	"cdcd/connector/property"
 )
 
-// describeExtra returns the definitions that an edit form needs besides the standard ones: the
-// options of the configured plugins, and every other property in config. Forms such as AKHQ's
-// drop any property without a definition when they save.
+// describeExtra returns the property definitions that a UI needs besides the standard ones: the
+// options of the configured plugins, and every other property in config. UIs such as AKHQ drop
+// any property without a definition when they save a connector.
 func describeExtra(config property.Map, standard []property.Described) (all []property.Described) {
 	defined, groupSize := map[string]bool{}, map[string]int{}
 	add := func(d property.Described) {
@@ -48,22 +48,24 @@ func describeExtra(config property.Map, standard []property.Described) (all []pr
 	return all
 }
 
-// Every option repeats its plugin's prefix, so these limits keep a small request from causing a
-// huge response. Beyond them, only the properties in the request are defined.
+// The validation response defines every option of each configured plugin, and each option's
+// name repeats the plugin's prefix. These limits keep a small request from causing a huge
+// response. If one is exceeded, only the options that the request sets are defined.
 const (
 	maxSlotName         = 256
 	maxExtraDefinitions = 1000
 )
 
-// otherGroup is the form group of properties without a specific definition.
+// otherGroup is the group under which a UI shows properties that have no specific definition.
 const otherGroup = "Other"
 
 func describeGeneric(name string, t property.Type, group string) property.Described {
 	return property.Described{Definition: property.Definition{Name: name, Type: t}, Group: group, Importance: "LOW"}
 }
 
-// pluginSlot returns the option prefix, form group and plugin kind for a property that selects
-// a plugin class. For any other property it returns empty strings.
+// pluginSlot recognizes a property that selects a plugin class, such as transforms.x.type. It
+// returns the prefix of the plugin's options, their group in a UI, and the kind of plugin. For
+// any other property it returns empty strings.
 func pluginSlot(name string) (prefix, group, kind string) {
 	section, rest, _ := strings.Cut(name, ".")
 	alias, isType := strings.CutSuffix(rest, ".type")

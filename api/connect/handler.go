@@ -23,7 +23,7 @@ type Config struct {
 	Worker  Worker
 	Access  *access.Guard
 	Loggers *Loggers // this node's log levels
-	// Commit is the release of cdcd.
+	// Commit is the cdcd version, which GET / returns in its "commit" field.
 	Commit string
 	Logger *zap.Logger
 }
@@ -82,8 +82,8 @@ func Register(t *Router, cfg Config) {
 	t.add(http.MethodPut, "/connectors/{name}/fence", true, c.readHandler(rejectInternal))
 }
 
-// serveValidation admits readers, but rejects unknown credentials instead of treating their
-// sender as anonymous.
+// serveValidation serves config/validate to callers with at least the read role. It rejects
+// invalid credentials instead of treating the caller as anonymous.
 func (c rest) serveValidation(w http.ResponseWriter, r *http.Request) {
 	role := access.Read
 	if r.Header.Get("Authorization") != "" && c.Access.Name(r) == "" {
@@ -134,7 +134,8 @@ func (c rest) newHandler(timeout time.Duration, do endpoint) http.HandlerFunc {
 	}
 }
 
-// changeHandler serves an endpoint that requires role, and logs each successful change.
+// changeHandler serves an endpoint that requires the given role, and logs each successful
+// change.
 func (c rest) changeHandler(role access.Role, timeout time.Duration, action string, do endpoint) http.HandlerFunc {
 	return c.Access.Require(role, c.newHandler(timeout, func(r *http.Request) (reply, error) {
 		a, err := do(r)
@@ -146,8 +147,9 @@ func (c rest) changeHandler(role access.Role, timeout time.Duration, action stri
 	}))
 }
 
-// canReadSecrets reports whether the caller may read passwords, which requires the right to set
-// them. It checks the request as a POST, so that cross-origin protection applies too.
+// canReadSecrets reports whether the caller may read passwords, which requires the administer
+// role. It checks the request as if it were a POST, because cross-origin protection does not
+// apply to GET.
 func (c rest) canReadSecrets(r *http.Request) bool {
 	post := r.Clone(r.Context())
 	post.Method = http.MethodPost

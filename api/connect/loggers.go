@@ -23,7 +23,7 @@ type Loggers struct {
 	set map[string]loggerLevel
 }
 
-// loggerLevel is a level as Kafka Connect shows it.
+// loggerLevel is a log level in the JSON format of Kafka Connect's /admin/loggers.
 type loggerLevel struct {
 	Level    string `json:"level"`
 	Modified *int64 `json:"last_modified"` // Unix milliseconds; null if never changed

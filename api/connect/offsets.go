@@ -76,8 +76,8 @@ func (c rest) setOffsets(r *http.Request, to func(prefix string) (connector.Targ
 	return ok(map[string]string{"message": done}), c.Worker.Move(r.Context(), name, position)
 }
 
-// parseOffsets parses a list that must contain exactly one offset. Its errors contain no
-// values.
+// parseOffsets parses the "offsets" list of a request, which must contain exactly one offset.
+// Its errors never quote values from the request.
 func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error) {
 	badRequest := func(format string, args ...any) (connector.Target, error) {
 		return "", newProblem(http.StatusBadRequest, format, args...)
@@ -87,21 +87,22 @@ func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error)
 		Offset    map[string]json.RawMessage `json:"offset"`
 	}
 	if err := json.Unmarshal(sent, &all); err != nil && !isNull(sent) {
-		return badRequest("offsets: want a list of {\"partition\": {…}, \"offset\": {…}}")
+		return badRequest("offsets: must be a list of {\"partition\": {…}, \"offset\": {…}}")
 	}
 	switch {
 	case len(all) == 0:
 		return badRequest("Partitions / offsets need to be provided for an alter offsets request")
 	case len(all) > 1 || len(all[0].Partition) != 1 || all[0].Partition["server"] != prefix:
-		return badRequest("offsets: want exactly one offset, with the partition {\"server\": %q}", prefix)
+		return badRequest("offsets: must contain exactly one offset, with the partition {\"server\": %q}", prefix)
 	case all[0].Offset == nil:
 		return connector.ToNow, nil
 	}
 	return parseOffset(all[0].Offset)
 }
 
-// parseOffset converts a Debezium offset. If Debezium stopped inside a transaction, or saw no
-// event after it, the whole transaction is read again.
+// parseOffset converts a Debezium offset to the position from which to resume. If Debezium
+// stopped inside a transaction, or before it saw the event that follows the transaction, the
+// whole transaction is read again.
 func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	text := map[string]string{}
 	for _, name := range []string{"file", "pos", "gtids", "snapshot", "incremental_snapshot_collections"} {
@@ -122,7 +123,7 @@ func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	}
 	switch snapshot := strings.ToUpper(text["snapshot"]); {
 	case snapshot != "" && snapshot != "FALSE" && snapshot != "INCREMENTAL":
-		return connector.ToNow, nil // the snapshot restarts, as in Debezium
+		return connector.ToNow, nil // an unfinished snapshot restarts, as in Debezium
 	case text["gtids"] != "":
 		return connector.Target(text["gtids"]), nil
 	case text["file"] == "":

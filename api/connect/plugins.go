@@ -52,7 +52,8 @@ func connectorClasses() (all []string) {
 	return all
 }
 
-// listPlugins lists the connectors, or all classes that a configuration may name.
+// listPlugins lists the connector classes. With ?connectorsOnly=false it also lists the other
+// plugins, such as converters and transforms.
 func (c rest) listPlugins(r *http.Request) (reply, error) {
 	type description struct {
 		Class   string `json:"class"`
@@ -171,11 +172,13 @@ func (c rest) validateConfig(r *http.Request) (reply, error) {
 	return ok(newValidation(p.set, c.findConfigErrors(r.Context(), p.set["name"], p))), nil
 }
 
-// describeWithoutValidation serves a caller who may only read, such as a UI that needs the
-// definitions to display a configuration. Validation would resolve references and log in to any
-// server that the caller names. The response has an error, so that no script takes it as success.
+// describeWithoutValidation returns only the property definitions, which a read-only UI needs
+// to display a configuration. Read-only callers may not validate, because validation resolves
+// ${...} references and logs in to any server that the caller names. The response includes an
+// error, so that scripts do not mistake it for success.
 func describeWithoutValidation(config property.Map) (reply, error) {
-	const maxProperties, maxNameBytes = 1000, 64 << 10 // the response is much larger than the request
+	// Limit the request, because each property in it adds a full definition to the response.
+	const maxProperties, maxNameBytes = 1000, 64 << 10
 	nameBytes := 0
 	for name := range config {
 		nameBytes += len(name)
@@ -209,16 +212,17 @@ func newValidation(config property.Map, errs []configError) validation {
 		add(d, shownValue(masked, d))
 	}
 	for _, d := range describeExtra(config, standard) {
-		add(d, nil) // the value may be a secret
+		add(d, nil) // omit the value, which may be a secret
 	}
-	for _, name := range slices.Sorted(maps.Keys(messages)) { // missing properties without a definition
+	for _, name := range slices.Sorted(maps.Keys(messages)) { // errors of properties that are not listed above
 		add(describeGeneric(name, property.Text, otherGroup), nil)
 	}
 	return v
 }
 
-// shownValue returns a property's value or default. Like Kafka Connect, it does so only for
-// Connect's own properties.
+// shownValue returns a property's value or default for the validation response. As in Kafka
+// Connect, it returns nil unless the property belongs to the Connect framework rather than to
+// Debezium.
 func shownValue(config property.Map, d property.Described) *string {
 	value, set := config[d.Name]
 	if !set {

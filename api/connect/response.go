@@ -13,7 +13,7 @@ import (
 )
 
 // Problem is an error response in Kafka Connect's format.
-type Problem struct { //nolint:errname // it is also a response
+type Problem struct { //nolint:errname // named as an HTTP response, not as an error
 	Code    int    `json:"error_code"`
 	Message string `json:"message"`
 }
@@ -25,14 +25,15 @@ func newProblem(code int, format string, args ...any) *Problem {
 	return &Problem{code, fmt.Sprintf(format, args...)}
 }
 
-// Answer writes a body as JSON.
+// Answer writes an HTTP response with the given status code and a JSON body.
 func Answer(w http.ResponseWriter, code int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(body) // fails only if the client disconnected
 }
 
-// Refuse writes err, a [Problem] or an error of the daemon, as an error response.
+// Refuse writes err as an error response in Kafka Connect's format. If err is not a [Problem],
+// the status code is derived from the error.
 func Refuse(w http.ResponseWriter, err error) {
 	p, ok := errors.AsType[*Problem](err)
 	if !ok {
@@ -65,8 +66,8 @@ func statusCode(err error) int {
 // unchanged.
 func Missing(err error, name string) error { return asNotFound(err, notFound, name) }
 
-// asNotFound is like [Missing], but takes the message, because Kafka Connect's wording differs
-// between routes.
+// asNotFound converts offsets.ErrUnknownConnector to a 404 [Problem]. The caller supplies the
+// message, because Kafka Connect's wording differs between routes.
 func asNotFound(err error, format, name string) error {
 	if errors.Is(err, offsets.ErrUnknownConnector) {
 		return newProblem(http.StatusNotFound, format, name)

@@ -12,7 +12,8 @@ import (
 	"cdcd/offsets"
 )
 
-// Connector and task states. Clients recognize no others.
+// Kafka Connect's states of connectors and tasks. Do not add states: Connect clients would not
+// recognize them.
 const (
 	running    = "RUNNING"
 	failed     = "FAILED"
@@ -40,7 +41,7 @@ type taskStatus struct {
 	ID int `json:"id"`
 	workState
 
-	Trace string `json:"trace,omitempty"` // set if the task failed
+	Trace string `json:"trace,omitempty"` // the error message, if the task failed
 }
 
 // hasTask reports whether the connector's task is running or paused.
@@ -77,9 +78,10 @@ func statusOf(name, version string, c Connector) status {
 	return s
 }
 
-// versionReporter is an optional extension of [Worker].
+// versionReporter is a [Worker] that knows each connector's debezium.version. Implementing it
+// is optional.
 type versionReporter interface {
-	// DebeziumVersion returns the Debezium version whose records a connector writes.
+	// DebeziumVersion returns the Debezium version whose record format a connector reproduces.
 	DebeziumVersion(name string) string
 }
 

@@ -91,10 +91,11 @@ func (c rest) findConfigErrors(ctx context.Context, name string, p properties) [
 	return all
 }
 
-// levelChecker is a [Worker] whose cluster may contain nodes of an older release.
+// levelChecker is a [Worker] that can reject properties that older nodes do not support during
+// a rolling upgrade.
 type levelChecker interface {
-	// CheckLevel returns a join of [property.Error] for the properties that cannot be stored
-	// before the cluster is finalized.
+	// CheckLevel returns a joined error with one [property.Error] for each property that cannot
+	// be used until "cdcd cluster finalize" has run.
 	CheckLevel(ctx context.Context, name string, config property.Map) error
 }
 

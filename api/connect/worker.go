@@ -13,12 +13,13 @@ import (
 type Connector struct {
 	Target offsets.Target
 	Node   string          // "" while the connector is unassigned
-	Phase  connector.Phase // "" until Node has reported a phase
+	Phase  connector.Phase // lifecycle phase; "" until the node reports one
 	Reason string          // why the connector makes no progress
-	// Leader is the node that is reported as the worker of an unassigned connector.
+	// Leader is the ID of the raft leader. The REST API reports it as the worker_id of an
+	// unassigned connector.
 	Leader string
 	// Rested is true if the connector has not run since it was stopped, or since it was created
-	// as paused or stopped.
+	// as paused or stopped. A paused connector then has no task in the REST API.
 	Rested bool
 }
 
@@ -33,14 +34,15 @@ type Settings struct {
 // Worker gives the Kafka Connect routes access to the whole cluster. A change is durable when
 // its method returns. Methods return offsets.ErrUnknownConnector for an unknown connector, and
 // connector.ErrUnavailable while the cluster has no leader.
-type Worker interface { //nolint:interfacebloat // it covers every route
+type Worker interface { //nolint:interfacebloat // one interface serves the whole REST API
 	// States returns the state of every connector.
 	States(ctx context.Context) (map[string]Connector, error)
 	// Settings returns the settings of the named connectors that exist, or of all connectors if
 	// names is empty.
 	Settings(ctx context.Context, names ...string) (map[string]Settings, error)
-	// Configure replaces the configuration whose revision is over, or creates the connector
-	// with target t if over is 0. It returns offsets.ErrChanged if the revision differs.
+	// Configure replaces a connector's configuration. The "over" argument is the expected
+	// current revision; if it is 0, Configure creates the connector with target state t. It
+	// returns offsets.ErrChanged if the current revision differs.
 	Configure(ctx context.Context, name string, config property.Map, over uint64, t offsets.Target) error
 	// Parse parses a configuration in the same way as a starting connector.
 	Parse(name string, config property.Map) (config.Config, error)
@@ -50,7 +52,7 @@ type Worker interface { //nolint:interfacebloat // it covers every route
 	// Restart restarts a connector unless it is paused or stopped.
 	Restart(ctx context.Context, name string) error
 	Delete(ctx context.Context, name string) error
-	// ForgetTopics clears Settings.Topics.
+	// ForgetTopics clears the list of topics that a connector has written to.
 	ForgetTopics(ctx context.Context, name string) error
 	// Place returns the position at which a connector resumes, or nil if it has none.
 	Place(ctx context.Context, name string) (*Place, error)

@@ -48,14 +48,14 @@ const (
 
 // checkResult is the result of cdcd check for one connector.
 type checkResult struct {
-	Connector   string   `json:"connector"` // "" if the file has no name
+	Connector   string   `json:"connector"` // connector name; "" if the file sets none
 	File        string   `json:"file"`
 	Result      string   `json:"result"`
 	Errors      []string `json:"errors"`
 	Warnings    []string `json:"warnings"`
 	Differences []string `json:"differences"` // differences from Debezium
 
-	Findings []finding `json:"findings,omitempty"` // set only with --connect
+	Findings []finding `json:"findings,omitempty"` // results of the --connect checks
 
 	config map[string]string
 }
@@ -136,11 +136,13 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 	return all, nil
 }
 
-// unusableFiles maps the files that the daemon skips or rejects in its connectors directory to
-// the reason. By default the daemon accepts fewer formats than cdcd check.
+// unusableFiles returns the files in the connectors directory that the daemon would skip or
+// reject, each with the reason. Such a file could otherwise pass, because by default the daemon
+// accepts fewer formats than cdcd check.
 func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
 	reader := configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all")}
-	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath) // the directory may exist only on the node
+	// Ignore the error: the directory may exist only on the machine that runs the daemon.
+	dir, _ := reader.Folder(c.Connectors.Directory, yamlPath)
 	fix := "set connectors: {directory: DIR, formats: all} in cdcd.yaml, or convert it to a *.json file with name and config"
 	if reader.All {
 		fix = "use the extension .json, .properties or .yaml"
@@ -176,7 +178,7 @@ func readConnectors(path, config string) ([]configfile.Connector, error) {
 	}
 	files := reader.File(path)
 	if len(files) == 0 {
-		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: want connector.class, or kind: KafkaConnector", path)}}
+		files = []configfile.Connector{{Path: path, Err: fmt.Errorf("%s: no connector found: the file must contain connector.class or kind: KafkaConnector", path)}}
 	}
 	return files, nil
 }
@@ -206,7 +208,7 @@ func checkConnector(worker config.Worker, f configfile.Connector) checkResult {
 		c.Differences = append(c.Differences, "value.converter: not set; cdcd uses JSON with schemas, not your Connect worker's converter")
 	}
 	for _, problem := range splitErrors(err) {
-		if errors.Is(problem, fs.ErrNotExist) { // the file may exist on the node
+		if errors.Is(problem, fs.ErrNotExist) { // the referenced file may exist where the daemon runs
 			c.Warnings = append(c.Warnings, problem.Error())
 			continue
 		}
@@ -258,7 +260,7 @@ func printResults(w io.Writer, all []checkResult) error {
 func (c *checkResult) summaryLine() string {
 	line := cmp.Or(c.Connector, c.File) + ": " + c.Result
 	if c.Result == resultRefused && len(c.Errors) == 0 {
-		return line // the findings follow with the reason
+		return line // printFindings prints the reason below this line
 	}
 	if c.Result == resultRefused {
 		return line + ": " + strings.Join(c.Errors, "; ")

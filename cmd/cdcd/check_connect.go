@@ -18,7 +18,8 @@ import (
 // checkTimeout limits the --connect checks of one connector.
 const checkTimeout = 2 * time.Minute
 
-// The levels of findings. They are part of the JSON output and must not change.
+// The severities of cdcd check --connect results. They are part of the JSON output and must not
+// change.
 const (
 	levelOK      = "ok"
 	levelWarning = "warning"
@@ -30,7 +31,7 @@ type finding struct {
 	Level string `json:"level"`
 	Part  string `json:"part"` // server, kafka or schema registry
 	Text  string `json:"text"`
-	Fix   string `json:"fix,omitempty"` // the statement, command or setting that fixes it
+	Fix   string `json:"fix,omitempty"` // statement, command or setting that fixes the problem
 }
 
 // settingsFor loads cdcd.yaml and resolves its references.
@@ -98,7 +99,8 @@ func (c *checkResult) checkServers(ctx context.Context, s daemon.Settings) (abor
 	return nil
 }
 
-// printFindings prints each fix on its own line, so that it is easy to copy.
+// printFindings prints the results of the --connect checks. Each suggested fix gets its own
+// line, so that it is easy to copy.
 func printFindings(w io.Writer, all []finding) error {
 	for _, f := range all {
 		if _, err := fmt.Fprintf(w, "  %-7s  %s: %s\n", f.Level, f.Part, event.Printable(f.Text)); err != nil {

@@ -9,8 +9,8 @@ import (
 	"cdcd/sink/format"
 )
 
-// versionWarning returns a warning if debezium.version selects other records than the running
-// Debezium version writes, and "" otherwise.
+// versionWarning returns a warning if debezium.version selects a record format that differs
+// from that of the Debezium version now running in Kafka Connect. Otherwise it returns "".
 func versionWarning(worker config.Worker, props map[string]string, running string) string {
 	const name = "debezium.version"
 	var major, minor int
@@ -21,7 +21,7 @@ func versionWarning(worker config.Worker, props map[string]string, running strin
 	if major > 3 || major == 3 && minor >= 7 {
 		want, other = other, want
 	}
-	// A reference or an invalid value is neither release.
+	// A ${...} reference or an invalid value equals neither version, so it causes no warning.
 	if cmp.Or(strings.TrimSpace(props[name]), worker.Properties[name], string(format.Debezium36)) != string(other) {
 		return ""
 	}

@@ -92,7 +92,7 @@ nodes use that address only if their own cluster.peers does not list the node.`,
 		},
 	}
 	cmd.Flags().StringVar(&node, "node", "", "node.id of the new node")
-	cmd.Flags().StringVar(&address, "address", "", "host:port at which the other nodes reach it")
+	cmd.Flags().StringVar(&address, "address", "", "host:port at which the other nodes reach the new node")
 	markRequired(cmd, "node", "address")
 	return cmd
 }
@@ -131,7 +131,8 @@ func printCertificate(t io.Writer, until time.Time) {
 	}
 }
 
-// viewCommand makes cmd print a part of the cluster view, as JSON or as tables.
+// viewCommand makes cmd fetch the cluster status and print it. The part function selects the
+// JSON output, and the tables function writes the text output.
 func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any, tables func(t io.Writer, c *cluster.Client, v cluster.View)) *cobra.Command {
 	var asJSON bool
 	cmd.Args = cobra.NoArgs
@@ -154,8 +155,8 @@ func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any
 	return cmd
 }
 
-// staleViewError returns an error if the view did not come from the leader, so that a script
-// does not mistake it for the current state.
+// staleViewError returns an error if the cluster status did not come from the leader, so that a
+// script does not mistake it for the current state.
 func staleViewError(v cluster.View) error {
 	if !v.Stale {
 		return nil

@@ -68,7 +68,8 @@ func recoverCluster(out io.Writer, config string, keep []string, yes bool) error
 	return errors.Join(applyRecovery(out, cfg, r, yes), r.Close())
 }
 
-// applyRecovery prints the recovery plan, and commits it if yes is set.
+// applyRecovery prints how the recovery would change the cluster's members, and applies the
+// change if --yes was given.
 func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bool) error {
 	if err := printRecovery(out, cfg, r); err != nil {
 		return err
@@ -89,7 +90,7 @@ func applyRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery, yes bo
 func printRecovery(out io.Writer, cfg daemon.Config, r *cluster.Recovery) error {
 	t := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	printf := printfTo(t)
-	printf("The log of node %s of cluster %s ends with term %d, index %d.\n\n", r.Node, cfg.Cluster.Name, r.Term, r.Index)
+	printf("The raft log of node %s of cluster %s ends with term %d, index %d.\n\n", r.Node, cfg.Cluster.Name, r.Term, r.Index)
 	printf("MEMBER\tADDRESS\tBEFORE\tAFTER\n")
 	after := map[string]string{}
 	for _, m := range r.After {

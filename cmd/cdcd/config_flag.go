@@ -10,7 +10,7 @@ import (
 
 const (
 	localConfig  = "cdcd.yaml"
-	systemConfig = "/etc/cdcd/cdcd.yaml" // installed by the packages
+	systemConfig = "/etc/cdcd/cdcd.yaml" // installed by the Linux packages
 )
 
 // addConfigFlag adds --config to a command that inspects or controls an existing node.
@@ -19,8 +19,9 @@ func addConfigFlag(flags *pflag.FlagSet, path *string) {
 	*path = chooseConfig(localConfig, systemConfig)
 }
 
-// chooseConfig returns system if local is not visible and system may exist. If system is
-// inaccessible, the user then sees the permission error.
+// chooseConfig returns the default for --config. It prefers the local file, and otherwise
+// returns the system-wide path unless that is known not to exist. An inaccessible system-wide
+// file is still chosen, so that the user sees the permission error.
 func chooseConfig(local, system string) string {
 	if _, err := os.Lstat(local); err == nil {
 		return local

@@ -11,8 +11,9 @@ import (
 	"cdcd/internal/message"
 )
 
-// addedTablesWarning returns the lines that apply prints if a file adds tables without their
-// existing rows. Call it before the file is applied. A non-empty config is added to the commands.
+// addedTablesWarning returns the warning that "cdcd connectors apply" prints if a file captures
+// new tables whose existing rows would not be published. Call it before the file is applied. If
+// config is not empty, the suggested snapshot commands include it as --config.
 func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
 	const maxNamed = 20
 	var added struct{ Tables, Commands []string }
@@ -22,7 +23,7 @@ func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connect
 	}
 	problem, refused := errors.AsType[*connect.Problem](err)
 	switch {
-	case refused && problem.Code == http.StatusNotFound: // a node of an earlier release
+	case refused && problem.Code == http.StatusNotFound: // older releases lack this endpoint
 		return nil
 	case err != nil:
 		return []string{"warning: cannot check whether the file adds tables, whose existing rows would need a snapshot: " + err.Error()}

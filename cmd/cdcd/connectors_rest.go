@@ -20,7 +20,8 @@ import (
 	"cdcd/textfile"
 )
 
-// restCommand makes cmd call do with a client for a node's REST API.
+// restCommand adds the flags that select a node to cmd, and makes cmd run the callback with a
+// client for that node's REST API.
 func restCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Command, n nodeClient, args []string) error) *cobra.Command {
 	var f nodeFlags
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -35,8 +36,8 @@ func restCommand(config *string, cmd *cobra.Command, do func(cmd *cobra.Command,
 	return cmd
 }
 
-// forEachConnector calls do for every connector in the files and directories, and prints the
-// outcome. The notes are printed on separate lines.
+// forEachConnector runs the callback for every connector in the given files and directories. It
+// prints the outcome that the callback returns, followed by one line for each returned note.
 func forEachConnector(cmd *cobra.Command, paths []string, do func(configfile.Connector) (done string, notes []string, err error)) error {
 	printf := printfTo(cmd.OutOrStdout())
 	var errs []error
@@ -104,7 +105,7 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 		return "", nil, err
 	}
 	wanted := maps.Clone(f.Config)
-	wanted["name"] = f.Name // the node's response includes the name
+	wanted["name"] = f.Name // the stored configuration always includes "name"
 	outcome, mayAddTables := "created", true
 	if !missing {
 		names := changedProperties(known, wanted)
@@ -124,7 +125,8 @@ func (n nodeClient) applyConnector(ctx context.Context, f configfile.Connector, 
 	return outcome, notes, err
 }
 
-// changedProperties returns the names of the properties that differ, with hash salts masked.
+// changedProperties returns the names of the properties that differ. A salt that is part of a
+// name, as in column.mask.hash.*.with.salt.*, is masked.
 func changedProperties(a, b property.Map) (names []string) {
 	for name := range a {
 		if value, ok := b[name]; !ok || value != a[name] {

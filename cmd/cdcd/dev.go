@@ -50,7 +50,7 @@ protobuf start an in-memory schema registry and print its URL.`,
 	cmd.Flags().StringVar(&f.http, "http", "127.0.0.1:8083", "HTTP listen address; port 0 selects a free port")
 	cmd.Flags().StringVar(&f.prefix, "prefix", "", "topic.prefix (default: the first database in --tables)")
 	cmd.Flags().BoolVar(&f.snapshot, "snapshot", false, "snapshot the existing rows first")
-	cmd.Flags().StringVar(&f.format.text, "format", "json", "record format and its options, as for cdcd tail, except pretty")
+	cmd.Flags().StringVar(&f.format.text, "format", "json", "record format and its options; accepts the formats of cdcd tail, except \"pretty\"")
 	return cmd
 }
 
@@ -77,7 +77,8 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	// The registry outlives an interrupt, because the connector flushes records while it stops.
+	// The schema registry keeps running after an interrupt, because the connector still needs
+	// it to flush records while it stops.
 	serving, stop := context.WithCancel(context.WithoutCancel(cmd.Context()))
 	defer stop()
 	registry := ""
@@ -118,7 +119,7 @@ func runDev(cmd *cobra.Command, f devFlags) (err error) {
 func startBroker(address string) (*kfake.Cluster, error) {
 	host, port, err := net.SplitHostPort(address)
 	if ip := net.ParseIP(host); err != nil || ip == nil || !ip.IsLoopback() {
-		return nil, fmt.Errorf("--kafka %q: want a loopback address with a port, such as 127.0.0.1:9092", address)
+		return nil, fmt.Errorf("--kafka %q: must be a loopback address with a port, such as 127.0.0.1:9092", address)
 	}
 	n, err := strconv.Atoi(port)
 	if err != nil {

@@ -25,10 +25,11 @@ import (
 // by its options.
 type formatFlag struct {
 	text     string
-	registry string // the URL of a schema registry; "" for one in memory
+	registry string // schema registry URL; "" starts an in-memory registry
 }
 
-// pretty is the human-readable format. The others show what a consumer receives.
+// pretty is the human-readable value of --format. The other formats show what a Kafka consumer
+// receives.
 const pretty = "pretty"
 
 // scalarFormats cannot encode a row: a transform must first extract a single value.
@@ -55,7 +56,7 @@ func converterClasses() map[string]string {
 	return classes
 }
 
-// confluent is the package of the converters that need a schema registry.
+// confluent is the Java package prefix of the converters that need a schema registry.
 const confluent = "io.confluent."
 
 func needsRegistry(props map[string]string) bool {
@@ -84,7 +85,7 @@ func (f formatFlag) properties() (map[string]string, error) {
 		class = name
 	}
 	if class == "" {
-		return nil, fmt.Errorf("--format %q: want one of %s, or the class of a converter", name, formatNames())
+		return nil, fmt.Errorf("--format %q: must be one of %s, or the class of a converter", name, formatNames())
 	}
 	props := map[string]string{"value.converter": class}
 	if !strings.HasSuffix(class, ".CloudEventsConverter") { // CloudEvents applies only to values
@@ -117,8 +118,9 @@ func (f formatFlag) newSinkFactory(ctx context.Context, tasks *sync.WaitGroup, p
 	return func(h target.Hooks) connector.Sink { return decodingSink{plain(h), reader} }, err
 }
 
-// openRegistry adds the registry's URL to props, and returns a reader that decodes the records.
-// An in-memory registry runs in tasks until ctx is done.
+// openRegistry adds the schema registry's URL to props, and returns a reader that decodes
+// records with that registry. If no URL was given, it starts an in-memory registry that runs
+// until ctx is done.
 func (f formatFlag) openRegistry(ctx context.Context, tasks *sync.WaitGroup, props map[string]string) (*schemas.Reader, error) {
 	address := f.registry
 	if address == "" {

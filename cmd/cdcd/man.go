@@ -26,8 +26,8 @@ func manCommand() *cobra.Command {
 	}
 }
 
-// manLayout takes the version, the summary and the commands. It has no date, so that
-// packages are reproducible.
+// manLayout is the format string of the man page. Its arguments are the version, the summary
+// and the commands. It contains no date, so that package builds are reproducible.
 const manLayout = `.TH CDCD 1 "" "cdcd %s" "User Commands"
 .nh
 .ad l

@@ -42,10 +42,12 @@ func markRequired(cmd *cobra.Command, names ...string) {
 	}
 }
 
-// opener is [daemon.Inspect] or [daemon.Edit].
+// opener opens a connector's stored state: [daemon.Inspect] for reading, or [daemon.Edit] for
+// writing.
 type opener func(ctx context.Context, config, connector string, log *zap.Logger) (*daemon.StoredConnector, error)
 
-// withStored calls do with the stored state of the selected connector.
+// withStored opens the stored state of the connector named by --connector, passes it to the
+// callback, and closes it.
 func withStored(cmd *cobra.Command, f offsetsFlags, open opener, do func(*daemon.StoredConnector) error) error {
 	stored, err := open(cmd.Context(), f.config, f.connector, newLogger(cmd.ErrOrStderr(), quiet))
 	if err != nil {
@@ -83,13 +85,13 @@ func describeKafkaState(s connector.Offsets) string {
 	}
 	text := fmt.Sprintf("%s, written by session %d of cluster.name %s to %s", describePosition(s.Kafka.Last.State), s.Kafka.Last.Session, s.Kafka.Last.Cluster, topic)
 	if s.Kafka.Open {
-		text += "; an open Kafka transaction follows, which the next start ends"
+		text += "; an open Kafka transaction follows, which the connector ends at its next start"
 	}
 	return text
 }
 
-// describePosition formats a state. A state set by an operator has no table definitions, and
-// may have no position.
+// describePosition formats a connector's stored position for display. A state written by cdcd
+// offsets reset has no table definitions, and may have no position.
 func describePosition(s event.State) string {
 	switch {
 	case s.Position.IsZero():
@@ -108,8 +110,8 @@ func describeNextStart(s connector.Offsets) string {
 	return describeStartDecision(s)
 }
 
-// describeStartDecision is like describeNextStart, but treats an unreadable state topic as
-// empty.
+// describeStartDecision describes where the connector would resume. Unlike describeNextStart,
+// it treats an unreadable Kafka state topic as empty.
 func describeStartDecision(s connector.Offsets) string {
 	state, err := s.Next()
 	switch {

@@ -107,21 +107,21 @@ func describeReset(s connector.Offsets, to connector.Target, state event.State) 
 func resetWarning(to connector.Target) string {
 	switch to {
 	case connector.ToLast:
-		return "Records after that position are written again. Earlier records that Kafka has lost are not restored."
+		return "Records after the new position are written again. Earlier records that Kafka has lost are not restored."
 	case connector.ToKafka:
 		return "The position in raft is discarded, and changes after the new position are read again. None is lost, but\n" +
 			"those that are already in the data topics are duplicated."
 	case connector.ToNow:
-		return "Changes between the stored position and that start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
+		return "Changes between the stored position and the next start are skipped. If snapshot.mode takes a snapshot, it publishes the rows that\n" +
 			"exist then, but no deletes: consumers keep the rows that were deleted meanwhile. To remove them, see \"Delete stale rows\" in\n" +
 			"docs/guides/libraries.md before you start the connector."
 	}
-	return "No table may have been altered since that position, because all rows are decoded with the current table\n" +
+	return "Make sure that no table was altered since the new position, because all rows are decoded with the current table\n" +
 		"definitions. Changes after the position are written even if they were published before. Unpublished\n" +
 		"changes before it are skipped."
 }
 
-// confirm prompts for the connector's name, unless yes is set.
+// confirm asks the user to confirm by typing the connector's name, unless --yes was given.
 func confirm(cmd *cobra.Command, yes bool, name string) error {
 	if yes {
 		return nil
@@ -136,5 +136,5 @@ func confirm(cmd *cobra.Command, yes bool, name string) error {
 	case answer == "" && errors.Is(err, io.EOF):
 		return errors.New("nothing was changed: no confirmation on standard input; pass --yes")
 	}
-	return errors.New("nothing was changed: that is not the connector's name")
+	return errors.New("nothing was changed: the input is not the connector's name")
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// jsonFlags adds --json, and --output json, which means the same.
+// jsonFlags adds the --json and --output flags. "--output json" is equivalent to --json.
 func jsonFlags(cmd *cobra.Command, asJSON *bool, usage string) {
 	cmd.Flags().BoolVar(asJSON, "json", false, usage)
 	cmd.Flags().Var(outputFormat{asJSON}, "output", "output format: text, or json (same as --json)")
@@ -26,11 +26,11 @@ func (f outputFormat) String() string {
 // Set parses the name of a format.
 func (f outputFormat) Set(form string) error {
 	if form != "text" && form != "json" {
-		return errors.New("want text or json")
+		return errors.New("the output format must be text or json")
 	}
 	*f.asJSON = form == "json"
 	return nil
 }
 
-// Type returns the placeholder for the value in the help.
+// Type returns the word that --help prints after the flag name.
 func (f outputFormat) Type() string { return "format" }

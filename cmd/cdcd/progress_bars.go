@@ -34,7 +34,8 @@ func progressBars(p *daemon.SnapshotProgress, columns, lines int) []string {
 	return layOut(rows, columns)
 }
 
-// visibleTables selects at most room tables, starting just before the first incomplete one.
+// visibleTables selects as many tables as fit in the given number of lines, starting just
+// before the first table whose snapshot is incomplete.
 func visibleTables(tables []daemon.TableProgress, room int) []daemon.TableProgress {
 	if len(tables) <= room {
 		return tables
@@ -54,7 +55,7 @@ func visibleTables(tables []daemon.TableProgress, room int) []daemon.TableProgre
 type progressRow struct {
 	name                                  string
 	share                                 int    // percentage of the bar to fill
-	percent, rows, of, bytes, speed, left string // "" if unknown
+	percent, rows, of, bytes, speed, left string // formatted cells; "" if unknown
 }
 
 func newProgressRow(name string, p daemon.Progress) progressRow {
@@ -78,10 +79,12 @@ func newProgressRow(name string, p daemon.Progress) progressRow {
 	return r
 }
 
-// leastDetail is the most compact layout. Layout 0 shows every cell.
+// leastDetail is the number of the most compact progress layout. Layout 0 shows everything, and
+// each higher number omits more to fit a narrower terminal.
 const leastDetail = 4
 
-// cells are the columns after the name and the bar.
+// cells returns the columns that follow the table name and the bar. A higher value of detail
+// omits more of them.
 func (r progressRow) cells(detail int) []string {
 	cells := []string{r.percent, r.rows + " rows", r.left}
 	if detail < 1 {
@@ -134,7 +137,7 @@ func layOutIn(rows []progressRow, columns, detail int) (lines []string, fits boo
 }
 
 func (r progressRow) renderBar(columns int) string {
-	full := columns * min(max(r.share, 0), 100) / 100 // another release may report a value out of range
+	full := columns * min(max(r.share, 0), 100) / 100 // clamped: the percentage may come from another release
 	return "  [" + strings.Repeat("#", full) + strings.Repeat(".", columns-full) + "]"
 }
 

@@ -30,7 +30,7 @@ Run it as the user that owns node.data. With a package, use "systemctl start cdc
 			return runDaemon(cmd.Context(), cmd, config)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "cdcd.yaml", "the daemon's configuration")
+	cmd.Flags().StringVar(&config, "config", "cdcd.yaml", "path of the daemon's configuration file")
 	return cmd
 }
 

@@ -46,8 +46,8 @@ single node, stop the daemon first.`,
 	return cmd
 }
 
-// showTables prints the definitions stored in raft, which lag a running connector by up to a
-// second.
+// showTables prints the table definitions stored in raft. They may be up to a second older than
+// those that a running connector uses.
 func showTables(ctx context.Context, stored *daemon.StoredConnector, out io.Writer, table string) error {
 	history, err := stored.History(ctx)
 	if err != nil {
@@ -94,8 +94,8 @@ func printSQL(out io.Writer, sql string) error {
 	return err
 }
 
-// formatTable returns a table version as valid SQL. Names are escaped in the header comment, so
-// that it stays on one line.
+// formatTable returns a table definition as SQL, preceded by a "--" comment. Control characters
+// in that comment are escaped, because a line break would make the SQL invalid.
 func formatTable(t *schema.Table) string {
 	head := event.Printable(fmt.Sprintf("-- %s, version %d", t.ID, t.Version))
 	switch {
@@ -113,7 +113,7 @@ func formatTable(t *schema.Table) string {
 func tableID(text string) (schema.ID, error) {
 	database, name, _ := strings.Cut(text, ".")
 	if database == "" || name == "" {
-		return schema.ID{}, fmt.Errorf("--table: want database.table, not %q", text)
+		return schema.ID{}, fmt.Errorf("--table: must have the form database.table, not %q", text)
 	}
 	return schema.ID{Database: database, Name: name}, nil
 }

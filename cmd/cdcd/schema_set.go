@@ -43,7 +43,7 @@ and stop the connector with "cdcd connectors stop NAME".`,
 	}
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.table, "table", "", "the table, as database.table")
-	cmd.Flags().StringVar(&f.from, "from", "", "first transaction with this definition: a GTID, or file:pos without GTIDs")
+	cmd.Flags().StringVar(&f.from, "from", "", "first transaction that uses this definition: a GTID, or file:pos if the server has no GTIDs")
 	cmd.Flags().StringVar(&f.file, "file", "", "file with the CREATE TABLE statement, - for stdin")
 	cmd.Flags().BoolVar(&f.yes, "yes", false, "skip the confirmation")
 	markRequired(cmd, "table", "from", "file")

@@ -13,7 +13,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// sourceFlags configures a connector for tail and dev, which use no connector file.
+// sourceFlags holds the flags that configure the connector of "cdcd tail" and "cdcd dev", which
+// use no connector file.
 type sourceFlags struct {
 	dsn        string
 	tables     string
@@ -39,14 +40,14 @@ var connectorClasses = map[string]string{
 // dsnReference matches a reference such as ${env:NAME}.
 var dsnReference = regexp.MustCompile(`\$\{[^}]*\}`)
 
-// parseURL parses --mysql. Its errors never quote the URL: if the password has an unescaped
-// delimiter, any component may contain a part of it.
+// parseURL parses --mysql. Its errors never quote the URL: if the password contains an
+// unescaped character such as "/", part of the password may be parsed as the host or path.
 func (s *sourceFlags) parseURL() (*url.URL, error) {
 	u, err := url.Parse(dsnReference.ReplaceAllStringFunc(s.dsn, func(ref string) string {
 		return strings.ReplaceAll(url.QueryEscape(ref), "+", "%20")
 	}))
 	if err != nil {
-		return nil, errors.New("--mysql is not a URL: mysql://user:password@host:port" + passwordEscapeHint)
+		return nil, errors.New("--mysql is not a URL of the form mysql://user:password@host:port" + passwordEscapeHint)
 	}
 	if _, ok := connectorClasses[u.Scheme]; !ok || u.Hostname() == "" {
 		return nil, errors.New("--mysql must look like mysql://user:password@host:port or mariadb://user:password@host:port")
@@ -111,7 +112,8 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 	return props, nil
 }
 
-// optionStart matches the "name=" that starts an option. Values may contain spaces.
+// optionStart matches the "name=" that starts an option of --transform or --format. Options are
+// split there and not at spaces, because values may contain spaces.
 var optionStart = regexp.MustCompile(`(?:^|\s)[\w.]+=`)
 
 func splitOptions(text string) (options []string) {

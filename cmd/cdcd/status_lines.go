@@ -15,7 +15,8 @@ import (
 	"cdcd/internal/status"
 )
 
-// nodeStatus is a decoded /status. Parts are decoded on demand, because their types differ.
+// nodeStatus is a decoded /status response. The status of each component stays raw JSON until
+// it is needed, because the components have different types.
 type nodeStatus status.Response[cluster.View, json.RawMessage]
 
 // renderLines formats the node's readiness, the cluster's connectors and their errors, and the
@@ -81,7 +82,8 @@ func (s nodeStatus) printTable(t *tabwriter.Writer) {
 	}
 }
 
-// printSources adds a second table with the database servers, once one has been checked.
+// printSources prints a table with the replication state of each connector's database server.
+// It prints nothing if no server has been checked yet.
 func (s nodeStatus) printSources(t *tabwriter.Writer) {
 	printf, first := printfTo(t), true
 	for _, name := range slices.Sorted(maps.Keys(s.Cluster.Connectors)) {
@@ -106,7 +108,8 @@ func (s nodeStatus) printSources(t *tabwriter.Writer) {
 	}
 }
 
-// sourceWarnings returns the warnings about a connector's server that are not among the reasons.
+// sourceWarnings returns the warnings about a connector's database server, except those already
+// printed as reasons why the node is not ready.
 func (s nodeStatus) sourceWarnings(name string) (lines []string) {
 	source := s.Cluster.Connectors[name].Source
 	if source == nil {
@@ -172,7 +175,7 @@ func (s nodeStatus) incrementalSection(name string) []string {
 	return lines
 }
 
-// incrementalLines returns a line for each table.
+// incrementalLines returns one line of incremental snapshot progress for each table.
 func incrementalLines(p *daemon.IncrementalProgress) (lines []string) {
 	for _, t := range p.Tables {
 		line := event.Printable(t.Table) + "  " + strconv.FormatInt(t.Rows, 10) + " rows"

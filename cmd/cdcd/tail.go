@@ -51,14 +51,14 @@ needs the option apicurio.registry.url.`,
 	cmd.Flags().StringVar(&f.from, "from", "now", "start position: now or earliest")
 	cmd.Flags().IntVar(&f.max, "max", 0, "exit after this many records (default: no limit)")
 	cmd.Flags().StringVar(&f.format.text, "format", pretty, formatNames()+", or a converter class; options may follow, as in 'json schemas.enable=true'")
-	cmd.Flags().StringVar(&f.format.registry, "registry", "", "URL of a schema registry, in which the schemas stay registered (default: an in-memory registry)")
+	cmd.Flags().StringVar(&f.format.registry, "registry", "", "URL of the schema registry; registered schemas remain there after exit (default: an in-memory registry)")
 	return cmd
 }
 
 func (f tailFlags) validate() error {
 	var errs []error
 	if f.from != "now" && f.from != "earliest" {
-		errs = append(errs, fmt.Errorf("--from %q: want now or earliest", f.from))
+		errs = append(errs, fmt.Errorf("--from %q: must be now or earliest", f.from))
 	}
 	if f.snapshot && f.from != "now" {
 		errs = append(errs, errors.New("--snapshot cannot be combined with --from: a snapshot reads the current rows"))
@@ -127,8 +127,9 @@ func runTail(cmd *cobra.Command, f tailFlags) error {
 	return err
 }
 
-// checkLogin returns authentication and TLS errors immediately. A connector would retry them,
-// but an interactive user can correct the command.
+// checkLogin logs in to the database server, so that authentication and TLS errors end the
+// command immediately. The connector would keep retrying them, but an interactive user can
+// correct the command.
 func checkLogin(ctx context.Context, cfg config.Config) error {
 	srv, err := source.Dial(ctx, cfg.Source())
 	switch {

@@ -36,8 +36,8 @@ func newTailScreen(stdout, stderr io.Writer, withSnapshot bool) tailScreen {
 	return tailScreen{bar: bar, log: newTextLogger(bar, quiet)}
 }
 
-// watchSnapshot draws the progress until the snapshot completes or end is called, and then
-// prints a summary.
+// watchSnapshot draws the progress until the snapshot completes or the returned function is
+// called, and then prints a summary.
 func (t tailScreen) watchSnapshot(status func() *snapshot.Status) (end func()) {
 	if t.bar == nil {
 		return func() {}
@@ -61,7 +61,8 @@ func (t tailScreen) watchSnapshot(status func() *snapshot.Status) (end func()) {
 	return func() { close(ended); done.Wait() }
 }
 
-// drawProgress reports whether to keep drawing. A write error does not stop the snapshot.
+// drawProgress draws the progress bars, or the summary if the snapshot has ended. It reports
+// whether to keep drawing. A write error stops only the drawing, not the snapshot.
 func (t tailScreen) drawProgress(p *daemon.SnapshotProgress, more bool) bool {
 	switch {
 	case p == nil:

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// screen is a terminal.
+// screen is terminal output with a known size.
 type screen interface {
 	io.Writer
 	// Size returns the current size of the terminal.
@@ -62,14 +62,16 @@ func (f *footer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// draw replaces the block. Each line must fit the terminal's width.
+// draw replaces the lines at the bottom of the terminal. Each line must fit the terminal's
+// width.
 func (f *footer) draw(lines []string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.redrawLocked(nil, lines)
 }
 
-// redrawLocked uses a single write to avoid flicker.
+// redrawLocked erases the footer, prints any text that goes above it, and prints the new footer
+// lines. It uses a single write to avoid flicker.
 func (f *footer) redrawLocked(above []byte, lines []string) error {
 	var b bytes.Buffer
 	if n := len(f.lines); n > 0 {

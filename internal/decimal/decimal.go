@@ -18,10 +18,11 @@ const MaxSmall = 18
 // MaxPrecision is the largest precision of a DECIMAL.
 const MaxPrecision = 65
 
-// Layout is the layout of packed decimals of one precision and scale.
+// Layout describes how MySQL's binary DECIMAL format groups the digits for one precision and
+// scale.
 type Layout struct {
 	Size   int // size in bytes
-	n      int // number of groups in use
+	n      int // number of digit groups in use
 	groups [16]digitGroup
 }
 
@@ -32,8 +33,9 @@ var digitBytes = [10]uint8{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 // Powers contains the powers of ten that fit an int64.
 var Powers = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
-// Set fills an empty layout. It reports false for a type that no server supports: MySQL allows a
-// precision of 65 and a scale of 30, MariaDB a scale of 38.
+// Set initializes a zero Layout for DECIMAL(precision, scale). It returns false if no server
+// supports that type: the maximum precision is 65, and the maximum scale is 30 in MySQL and 38
+// in MariaDB.
 func (s *Layout) Set(precision, scale int) bool {
 	if precision < 1 || precision > MaxPrecision || scale < 0 || scale > 38 || scale > precision {
 		return false
@@ -58,8 +60,9 @@ func (s *Layout) addGroup(width int) {
 	}
 }
 
-// readGroup returns the value of group i, which starts at b[at], and where the
-// next one starts. flip inverts the bits of a negative number.
+// readGroup returns the value of digit group i, which starts at b[at], and the index at which
+// the next group starts. Each byte is XORed with flip, which is 0xff for a negative number and
+// 0 otherwise.
 func (s *Layout) readGroup(b []byte, i, at int, flip byte) (uint64, int) {
 	g := s.groups[i]
 	end := at + int(g.size)
@@ -68,7 +71,7 @@ func (s *Layout) readGroup(b []byte, i, at int, flip byte) (uint64, int) {
 		x = x<<8 | uint64(c^flip)
 	}
 	if i == 0 {
-		x &^= 1 << (8*uint(g.size) - 1) // clear the sign bit, which is always set here
+		x &^= 1 << (8*uint(g.size) - 1) // clear the sign bit, which is not part of the digits
 	}
 	return x, end
 }
@@ -102,7 +105,7 @@ func (s *Layout) Unscaled(b []byte) (int64, error) {
 	return int64(sum), nil
 }
 
-// unscaledWord is Unscaled for a decimal that fits a register.
+// unscaledWord is the fast path of Unscaled for a packed decimal of at most 8 bytes.
 func (s *Layout) unscaledWord(b []byte) (int64, error) {
 	var w, sum uint64
 	for _, c := range b {
@@ -132,12 +135,15 @@ func AppendScaled(dst []byte, unscaled int64, scale int) []byte {
 		return dst
 	}
 	point := len(dst)
-	dst = digits.AppendUint(dst, one+n%one) // the leading 1 is a placeholder for the point
+	// Adding 10^scale preserves the fraction's leading zeros. The decimal point then overwrites
+	// the extra leading 1.
+	dst = digits.AppendUint(dst, one+n%one)
 	dst[point] = '.'
 	return dst
 }
 
-// Declared returns the precision and scale with MySQL's defaults.
+// Declared returns a DECIMAL column's precision and scale. If they are not declared, it returns
+// MySQL's defaults of 10 and 0.
 func Declared(def *schema.Column) (precision, scale int) {
 	precision, scale = def.Length, max(def.Scale, 0)
 	if precision <= 0 {
@@ -165,8 +171,9 @@ func (s *Layout) AppendDigits(dst, b []byte) (_ []byte, negative bool) {
 	return dst, flip != 0
 }
 
-// AppendPacked appends the packed form of an unscaled number, whose text is padded with leading
-// zeros to the precision. It reports false if the text contains anything but digits.
+// AppendPacked appends a number in MySQL's binary DECIMAL format. The input is its digits
+// without the decimal point, padded with leading zeros to the precision. AppendPacked returns
+// false if the input contains anything but digits.
 func (s *Layout) AppendPacked(dst, text []byte, negative bool) ([]byte, bool) {
 	start := len(dst)
 	for _, g := range s.groups[:s.n] {
@@ -191,7 +198,7 @@ func (s *Layout) AppendPacked(dst, text []byte, negative bool) ([]byte, bool) {
 // TwosComplement writes the unscaled number to dst, big-endian. It does not validate the digits.
 func (s *Layout) TwosComplement(dst *[40]byte, b []byte) {
 	flip := decimalFlip(b)
-	var limbs [5]uint64 // least significant first
+	var limbs [5]uint64 // 64-bit words, least significant first
 	var x uint64
 	for i, at := 0, 0; i < s.n; i++ {
 		x, at = s.readGroup(b, i, at, flip)

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// calendarField is a field of java.util.Calendar. The fields of the date come first.
+// calendarField is a field of java.util.Calendar. All date fields have lower values than the
+// time-of-day fields.
 type calendarField int
 
 const (
@@ -36,8 +37,8 @@ func fieldOfLetter(letter byte) calendarField {
 	}[strings.IndexByte(dateLetters, letter)]
 }
 
-// calendar resolves fields to a time like a lenient java.util.GregorianCalendar. If fields
-// conflict, those that were set last apply.
+// calendar computes a time from date and time fields, like a lenient
+// java.util.GregorianCalendar. If fields conflict, those that were set last take precedence.
 type calendar struct {
 	values [fieldCount]int
 	stamps [fieldCount]int // the order in which the fields were set; 0 for unset
@@ -56,7 +57,8 @@ func (c *calendar) valueOr(field calendarField, unset int) int {
 	return c.values[field]
 }
 
-// pairStamp returns the later stamp of two fields, or 0 unless both are set.
+// pairStamp returns the sequence number at which the later of two fields was set, or 0 if
+// either is unset.
 func (c *calendar) pairStamp(a, b calendarField) int {
 	if c.stamps[a] == 0 || c.stamps[b] == 0 {
 		return 0
@@ -64,7 +66,8 @@ func (c *calendar) pairStamp(a, b calendarField) int {
 	return max(c.stamps[a], c.stamps[b])
 }
 
-// wallMillis returns the time without a zone offset.
+// wallMillis returns the calendar's time in milliseconds since the epoch, treating the fields
+// as UTC.
 // Source: CalendarBuilder.establish, GregorianCalendar.computeTime.
 func (c *calendar) wallMillis() int64 {
 	year := c.valueOr(fieldYear, 1970)
@@ -76,7 +79,8 @@ func (c *calendar) wallMillis() int64 {
 	if c.stamps[fieldWeekYear] <= c.stamps[fieldYear] {
 		return millis
 	}
-	// The era of the week year is that of the date which the other fields specify.
+	// The week-based year (pattern letter Y) is BC if the date computed from the other fields
+	// is BC.
 	if year = c.values[fieldWeekYear]; time.UnixMilli(millis).UTC().Year() <= 0 {
 		year = 1 - year
 	}
@@ -91,7 +95,8 @@ func (c *calendar) timeOfDay() int64 {
 	return int64(((hour*60+c.values[fieldMinute])*60+c.values[fieldSecond])*1000 + c.values[fieldMillisecond])
 }
 
-// dayField returns the field that determines the day.
+// dayField chooses which of the competing fields, such as day of month and day of year,
+// determines the date.
 // Source: Calendar.selectFields.
 func (c *calendar) dayField() calendarField {
 	weekOfMonth := c.pairStamp(fieldWeekOfMonth, fieldDayOfWeek)
@@ -118,6 +123,7 @@ func (c *calendar) dayField() calendarField {
 	return fieldWeekdayInMonth
 }
 
+// resolveDate returns midnight of the day that the calendar's fields select in the given year.
 // Source: GregorianCalendar.getFixedDate.
 func (c *calendar) resolveDate(year int) time.Time {
 	month, dayOfWeek := c.valueOr(fieldMonth, 1), c.valueOr(fieldDayOfWeek, 1)
@@ -135,11 +141,12 @@ func (c *calendar) resolveDate(year int) time.Time {
 	case n >= 0:
 		return onOrBefore(midnight(year, month, 7*n), dayOfWeek)
 	}
-	return onOrBefore(midnight(year, month+1, 7*(n+1)), dayOfWeek) // counted from the month's end
+	return onOrBefore(midnight(year, month+1, 7*(n+1)), dayOfWeek) // a negative n counts from the month's end
 }
 
-// weekDate returns the day of a week year. A day of the week that is out of range carries into
-// the week, and is then read as an ISO day, with 1 for Monday.
+// weekDate returns the date for the calendar's week number and day of the week in the given
+// week-based year. As in Java, a day outside 1 to 7 overflows into another week and is then
+// interpreted with ISO numbering, in which 1 is Monday.
 // Source: CalendarBuilder.establish, GregorianCalendar.setWeekDate.
 func (c *calendar) weekDate(year int) time.Time {
 	week, day := c.valueOr(fieldWeekOfYear, 1), c.valueOr(fieldDayOfWeek, 1)
@@ -154,7 +161,8 @@ func midnight(year, month, day int) time.Time {
 	return time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
 }
 
-// dayInWeek returns a day of a week, if week 1 contains first.
+// dayInWeek returns the date of the given weekday in the given week. Week 1 is the week that
+// contains the date passed as the first argument.
 func dayInWeek(first time.Time, week, dayOfWeek int) time.Time {
 	return onOrBefore(endOfWeek(first), dayOfWeek).AddDate(0, 0, 7*(week-1))
 }

@@ -14,19 +14,20 @@ import (
 // the Julian calendar before 15 October 1582.
 type DateFormat struct {
 	parts        []DatePart
-	centuryStart time.Time // start of the range of two-digit years
+	centuryStart time.Time // two-digit years fall in the 100 years from this time
 }
 
-// DatePart is a run of one pattern letter, or literal text.
+// DatePart is one element of a date pattern: a repeated pattern letter such as "yyyy", or
+// literal text.
 type DatePart struct {
-	Letter byte // 0 for literal text
+	Letter byte // the pattern letter; 0 for literal text
 	Text   string
 }
 
 const dateLetters = "GyYMLwWDdFEuaHkKhmsSzZX"
 
-// CompileDateFormat compiles a pattern. A two-digit year is parsed as one of the 100 years that
-// start 80 years before now.
+// CompileDateFormat compiles a SimpleDateFormat pattern. As in Java, a two-digit year is parsed
+// as a year between 80 years before and 20 years after the given time.
 func CompileDateFormat(pattern string, now time.Time) (*DateFormat, error) {
 	const yearsBack = 80
 	f := &DateFormat{centuryStart: now.UTC().AddDate(-yearsBack, 0, 0)}
@@ -40,6 +41,7 @@ func CompileDateFormat(pattern string, now time.Time) (*DateFormat, error) {
 	return f, nil
 }
 
+// cutDatePart splits the first element off a date pattern.
 // Source: SimpleDateFormat.compile.
 func cutDatePart(pattern string) (part DatePart, rest string, err error) {
 	c := pattern[0]
@@ -65,7 +67,7 @@ func cutQuotedText(pattern string) (part DatePart, rest string, err error) {
 	for {
 		before, after, closed := strings.Cut(pattern, "'")
 		if !closed {
-			return part, "", errors.New("a quote is not closed")
+			return part, "", errors.New("a single quote in the date pattern is not closed")
 		}
 		text.WriteString(before)
 		if !strings.HasPrefix(after, "'") {
@@ -118,7 +120,7 @@ const (
 	utcLongName     = "Coordinated Universal Time"
 )
 
-// textValue returns the text of a part that is not a number.
+// textValue formats t for a non-numeric pattern element, such as a month name or time zone.
 func (p DatePart) textValue(t time.Time) string {
 	choose := func(condition bool, yes, no string) string {
 		if condition {
@@ -146,12 +148,12 @@ func (p DatePart) textValue(t time.Time) string {
 	return p.Text
 }
 
-// numericValue returns the value of a numeric part. A week starts on Sunday, and the first week of a
-// month or year is the one that contains its first day.
+// numericValue returns the value of t for a numeric pattern element. Weeks start on Sunday, and
+// week 1 contains the first day of the month or year.
 func (p DatePart) numericValue(t time.Time) int {
 	switch p.Letter {
 	case 'y':
-		return max(t.Year(), 1-t.Year()) // the year of the era
+		return max(t.Year(), 1-t.Year()) // years are positive in both eras: year 0 is 1 BC
 	case 'Y':
 		return endOfWeek(t).Year()
 	case 'M', 'L':

@@ -21,13 +21,15 @@ var (
 type dateParser struct {
 	rest []byte
 	calendar
-	zone          zone
-	hasZone       bool // an earlier field was a zone
-	ambiguousYear bool // the two-digit year equals that of centuryStart
+	zone    zone
+	hasZone bool // a time zone has already been parsed from this input
+	// ambiguousYear is set if a two-digit year could be at either end of the 100-year range, so
+	// the rest of the date decides the century.
+	ambiguousYear bool
 }
 
-// Parse returns the time at the start of text, in milliseconds since the epoch. It ignores the
-// rest of text, and a field that is out of range carries into the next larger one.
+// Parse parses the date at the start of the input and returns milliseconds since the epoch.
+// Trailing text is ignored. An out-of-range field overflows, so January 32 is February 1.
 // Source: SimpleDateFormat.parse.
 func (f *DateFormat) Parse(text []byte) (int64, error) {
 	p := dateParser{rest: text}
@@ -69,8 +71,9 @@ func (p *dateParser) acceptFold(prefix string) bool {
 
 func skipBlanks(text []byte) []byte { return bytes.TrimLeft(text, " \t") }
 
-// cutInteger reads an integer. It rejects the other forms that java.text.DecimalFormat reads,
-// because their value depends on the Java version or has overflowed.
+// cutInteger reads a 32-bit integer in ASCII digits. Unlike java.text.DecimalFormat, it rejects
+// exponents, other digits and larger numbers, for which Java's result overflows or depends on
+// the Java version.
 func cutInteger(text []byte) (value int, rest []byte, err error) {
 	digits, negative := bytes.CutPrefix(text, []byte("-"))
 	for rest = digits; len(rest) > 0 && isDigit(rune(rest[0])); rest = rest[1:] {
@@ -93,11 +96,13 @@ func cutInteger(text []byte) (value int, rest []byte, err error) {
 	return value, rest, nil
 }
 
-// maxDateField keeps the calendar's arithmetic within the range in which Java's does not overflow.
+// maxDateField is the largest accepted value of a date field, such as the year. Larger values
+// could overflow in Java's Calendar, whose result would then differ from ours.
 const maxDateField = 100_000_000
 
-// parseNumberField reads a number. If another number abuts it, it takes at most as many
-// characters as the part has letters, including leading blanks.
+// parseNumberField reads a numeric date or time field. If the pattern has another numeric field
+// directly after it, as in yyyyMM, it reads at most one character per pattern letter, counting
+// leading blanks.
 // Source: SimpleDateFormat.subParse.
 func (p *dateParser) parseNumberField(part DatePart, abuts bool, centuryStart int) error {
 	text := p.rest
@@ -135,7 +140,8 @@ func (p *dateParser) parseNumberField(part DatePart, abuts bool, centuryStart in
 	return nil
 }
 
-// parseTextField reads a name or a zone. Only a zone may have leading blanks.
+// parseTextField reads an era, AM/PM, a month or weekday name, or a time zone. Only a time zone
+// may have leading blanks.
 func (p *dateParser) parseTextField(part DatePart) (err error) {
 	switch part.Letter {
 	case 'G':
@@ -155,7 +161,8 @@ func (p *dateParser) parseTextField(part DatePart) (err error) {
 	return err
 }
 
-// parseEither sets field to the index of the list that contains the next name.
+// parseEither reads one of several names, such as AM or PM, and sets the calendar field to the
+// index of the list that contains the name.
 func (p *dateParser) parseEither(field calendarField, lists ...[]string) error {
 	for value, names := range lists {
 		if slices.ContainsFunc(names, p.acceptFold) {
@@ -166,7 +173,8 @@ func (p *dateParser) parseEither(field calendarField, lists ...[]string) error {
 	return errDateMismatch
 }
 
-// parseName reads the full or abbreviated name of one of the values from 1 to last.
+// parseName reads a full or abbreviated month or weekday name, and sets the calendar field to
+// its number, counted from 1.
 func (p *dateParser) parseName(field calendarField, last int, nameOf func(int) string) error {
 	for value := 1; value <= last; value++ {
 		if name := nameOf(value); p.acceptFold(name) || p.acceptFold(name[:shortNameLength]) {

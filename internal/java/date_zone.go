@@ -15,13 +15,14 @@ var (
 // zone is a parsed time zone.
 type zone struct {
 	minutes int // offset east of UTC
-	since   int // the first year in which minutes is valid; 0 for all years
+	since   int // first year with this UTC offset; 0 for all years
 }
 
-// namedZones lists the names that Java 17 to 25 resolve to the same offset. Java applies the
-// historical offset of a city, so a name is valid only since that offset last changed.
+// namedZones lists the time zone names for which Java versions 17 to 25 agree on the UTC
+// offset. Java maps each name to a city and uses that city's historical offsets, so a name is
+// accepted only for dates after its offset last changed.
 var namedZones = []struct {
-	standard, daylight string // the daylight time is one hour ahead
+	standard, daylight string // zone names; daylight time is one hour ahead
 	zone
 }{
 	{"EST", "EDT", zone{-300, 1900}},
@@ -62,7 +63,7 @@ func (z zone) toUTC(wallMillis int64) (int64, error) {
 	return wallMillis - int64(z.minutes)*time.Minute.Milliseconds(), nil
 }
 
-// parseZone reads the zone of z or Z: +hhmm, GMT, GMT+h:mm or a name.
+// parseZone reads a time zone for the pattern letter z or Z: +hhmm, GMT, GMT+h:mm or a name.
 func (p *dateParser) parseZone() error {
 	if p.acceptFold("GMT") {
 		if p.zone = (zone{}); !p.atSign() {
@@ -73,7 +74,9 @@ func (p *dateParser) parseZone() error {
 	if p.rest = skipBlanks(p.rest); p.atSign() {
 		return p.parseOffset(2, "", true)
 	}
-	// For some names, Java keeps the offset of an earlier zone field.
+	// If the input has two time zones, Java sometimes keeps the first offset when the second
+	// zone is a name. A name is therefore rejected after another zone, except for UTC after a
+	// zero offset.
 	if p.zone == (zone{}) && (p.acceptFold("UTC") || p.acceptFold(utcLongName)) {
 		return nil
 	}
@@ -84,7 +87,7 @@ func (p *dateParser) parseZone() error {
 		for hours, name := range []string{named.standard, named.daylight} {
 			if name != "" && p.accept(name) {
 				if r, _ := utf8.DecodeRune(p.rest); unicode.IsLetter(r) {
-					return errZoneName // it may be the start of another name
+					return errZoneName // the match is only a prefix of a longer name
 				}
 				p.zone = zone{named.minutes + 60*hours, named.since}
 				return nil
@@ -94,7 +97,8 @@ func (p *dateParser) parseZone() error {
 	return errZoneName
 }
 
-// parseISOZone reads the zone of X, XX or XXX: Z, or +hh, +hhmm or +hh:mm.
+// parseISOZone reads an ISO 8601 time zone: "Z", or +hh for the pattern X, +hhmm for XX and
+// +hh:mm for XXX.
 func (p *dateParser) parseISOZone(letters int) error {
 	p.rest = skipBlanks(p.rest)
 	switch {
@@ -113,7 +117,7 @@ func (p *dateParser) atSign() bool {
 	return len(p.rest) > 0 && (p.rest[0] == '+' || p.rest[0] == '-')
 }
 
-// parseOffset reads a sign, the hours and optionally the minutes.
+// parseOffset reads a UTC offset: a sign, the hours and optionally the minutes.
 // Source: SimpleDateFormat.subParseNumericZone.
 func (p *dateParser) parseOffset(minHourDigits int, separator string, hasMinutes bool) error {
 	negative := p.rest[0] == '-'

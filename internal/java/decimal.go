@@ -6,16 +6,17 @@ import (
 	"strconv"
 )
 
-// AppendDecimal appends BigDecimal.toString of an unscaled value in two's complement. It does
-// not allocate for up to 40 bytes, which hold every DECIMAL of MySQL.
+// AppendDecimal appends a decimal formatted as by BigDecimal.toString. The unscaled value is in
+// two's complement. It does not allocate for values of up to 40 bytes, which is enough for any
+// MySQL DECIMAL.
 func AppendDecimal(dst, unscaled []byte, scale int) []byte {
 	var buf [100]byte
 	digits, negative := unscaledDigits(&buf, unscaled)
 	return AppendDecimalDigits(dst, digits, negative, scale)
 }
 
-// AppendDecimalDigits is [AppendDecimal] for the digits of the unscaled value, without leading
-// zeros.
+// AppendDecimalDigits is like [AppendDecimal], but takes the unscaled value as decimal digits
+// without leading zeros.
 func AppendDecimalDigits(dst, digits []byte, negative bool, scale int) []byte {
 	exponent := len(digits) - 1 - scale
 	if scale >= 0 && exponent >= -6 {
@@ -51,7 +52,7 @@ func AppendPlainDecimal(dst, digits []byte, negative bool, scale int) []byte {
 
 // unscaledDigits returns the decimal digits of the magnitude of a number in two's complement.
 func unscaledDigits(buf *[100]byte, b []byte) (digits []byte, negative bool) {
-	var limbs [5]uint64 // least significant first
+	var limbs [5]uint64 // 64-bit words, least significant first
 	negative = len(b) > 0 && b[0] >= 0x80
 	if len(b) > 8*len(limbs) {
 		n := NewDecimal(b, 0).Unscaled

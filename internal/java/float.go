@@ -6,10 +6,10 @@ import (
 	"strconv"
 )
 
-// AppendFloat appends Double.toString (size 64) or Float.toString (size 32): the shortest
-// digits that parse as f, with at least one after the point, in scientific notation from 10^7
-// and below 10^-3. This is the algorithm of JDK 19 and later; older versions print an extra
-// digit for a few numbers.
+// AppendFloat formats f like Java's Double.toString (size 64) or Float.toString (size 32). It
+// writes the fewest digits that parse back to f, with at least one after the point. Magnitudes
+// below 10^-3 or of at least 10^7 use scientific notation. This matches JDK 19 and later; older
+// versions print an extra digit for a few numbers.
 func AppendFloat(dst []byte, f float64, size int) []byte {
 	if size == 32 {
 		f = float64(float32(f))
@@ -52,15 +52,15 @@ func appendScientific(dst []byte, f float64, size int) []byte {
 	if text[e+1] == '-' {
 		dst = append(dst, '-')
 	}
-	exponent := text[e+2:] // at least two digits
+	exponent := text[e+2:] // Go pads the exponent to two digits; Java does not
 	if exponent[0] == '0' {
 		exponent = exponent[1:]
 	}
 	return append(dst, exponent...)
 }
 
-// Saturate casts a double to the integer type with the given range, as Java does: NaN becomes 0,
-// and a number outside the range becomes its nearest end.
+// Saturate casts a double to the integer type with the given range, as Java does: NaN becomes
+// 0, and other numbers are clamped to the range.
 func Saturate(x float64, lowest, highest int64) int64 {
 	switch {
 	case math.IsNaN(x):

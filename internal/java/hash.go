@@ -8,7 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// LongHash returns Long.hashCode. Double and Date hash their bits and milliseconds the same way.
+// LongHash returns Java's Long.hashCode. It also gives the hashCode of a Double if n is its
+// bits, and of a Date if n is its milliseconds.
 func LongHash(n int64) int32 { return int32(n ^ n>>32) }
 
 // StringHash returns String.hashCode.

@@ -24,7 +24,8 @@ func MapOrder[T any](entries []T, name func(T) string, size int) []T {
 	return entries
 }
 
-// MapCapacity returns the initial capacity of a map that is constructed from n entries.
+// MapCapacity returns the initial capacity of a Java HashMap that is constructed from a
+// collection of n entries.
 func MapCapacity(n int) int { return n*4/3 + 1 }
 
 // MapBucket returns the bucket of a String in a HashMap whose capacity is a power of two.
@@ -40,7 +41,7 @@ func MapHash(s string) uint32 {
 }
 
 // SetOrder returns the iteration order of a java.util.HashSet to which the names were added.
-// size is as in [MapOrder].
+// The size argument is the set's initial capacity, or 0 for the default.
 func SetOrder(names []string, size int) []string {
 	return MapOrder(names, func(name string) string { return name }, size)
 }
@@ -48,7 +49,8 @@ func SetOrder(names []string, size int) []string {
 // HashSetOf returns the iteration order of a HashSet that is constructed from a list.
 func HashSetOf(names []string) []string { return SetOrder(names, max(16, MapCapacity(len(names)))) }
 
-// HashSetCopy returns the iteration order of a copy of a HashSet to which the names were added.
+// HashSetCopy returns the iteration order of new HashSet(s), where s is a default HashSet to
+// which the names were added.
 func HashSetCopy(names []string) []string { return HashSetOf(SetOrder(names, 0)) }
 
 // ConcurrentOrder returns the iteration order of a java.util.concurrent.ConcurrentHashMap to
@@ -65,8 +67,9 @@ func ConcurrentOrder(names []string) []string {
 	return slices.Concat(buckets...)
 }
 
-// doubleBuckets resizes a ConcurrentHashMap. The last run of entries that move to the same
-// bucket keeps its order. The entries before it are prepended one by one, which reverses them.
+// doubleBuckets doubles the capacity as Java's ConcurrentHashMap does. In each old bucket, the
+// trailing entries that all move to the same new bucket keep their order. The earlier entries
+// are prepended one by one, which reverses them.
 // Source: ConcurrentHashMap.transfer on OpenJDK 17.
 func doubleBuckets(old [][]string) [][]string {
 	capacity := 2 * len(old)

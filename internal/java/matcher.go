@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// Matcher is an immutable, compiled list of regular expressions. A nil Matcher represents an
-// unset list.
+// Matcher is an immutable, compiled list of regular expressions, such as column.exclude.list. A
+// nil Matcher represents an unset list.
 //
 // Matcher ignores the case of all letters, while Debezium ignores only that of ASCII letters.
-// Following Debezium would publish columns that a running connector excludes or masks.
+// Changing to Debezium's rule would make existing connectors publish columns that they now
+// exclude or mask.
 //
-// A method without an error result passes a [*MatchError] to panics.Abort, which fails the
-// connector or the check.
+// If a match fails, for example by timing out, methods that cannot return an error pass a
+// [*MatchError] to panics.Abort. This fails the connector or the configuration check.
 type Matcher struct{ items []*Regexp }
 
 // ParseMatcher compiles a list as Debezium's include and exclude lists are
@@ -22,7 +23,8 @@ type Matcher struct{ items []*Regexp }
 // expressions that cannot be used.
 func ParseMatcher(list string) (*Matcher, error) { return new(PatternBudget).ParseMatcher(list) }
 
-// ParseMatcher is [ParseMatcher] within the budget.
+// ParseMatcher is like the function [ParseMatcher], but counts the expressions toward the total
+// size limits that b tracks.
 func (b *PatternBudget) ParseMatcher(list string) (*Matcher, error) {
 	items, err := splitPatterns(list)
 	if err != nil || len(items) == 0 {
@@ -80,7 +82,8 @@ func splitPatterns(text string) ([]string, error) {
 // Match reports whether an expression matches the whole name. The nil Matcher matches nothing.
 func (m *Matcher) Match(name string) bool { return must(m.TryMatch(name)) }
 
-// TryMatch is like [Matcher.Match], but returns the error.
+// TryMatch is like [Matcher.Match], but returns an error instead of panicking if a match fails,
+// for example by timing out.
 func (m *Matcher) TryMatch(name string) (bool, error) {
 	i, err := m.findIndex(name)
 	return m != nil && i < len(m.items), err
@@ -104,7 +107,8 @@ func (m *Matcher) findIndex(name string) (int, error) {
 	return len(m.items), nil
 }
 
-// Idle returns the expressions, as they were written, that match none of names.
+// Idle returns the source text of each regular expression in the list that matches none of the
+// given names.
 func (m *Matcher) Idle(names []string) []string {
 	if m == nil {
 		return nil

@@ -14,8 +14,8 @@ func Trim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }
 
-// ASCIIDigit maps a decimal digit of any script to ASCII. Java reads single UTF-16 units, so
-// it does not know the digits outside the basic plane.
+// ASCIIDigit converts a Unicode decimal digit to the ASCII digit. Digits above U+FFFF are
+// returned unchanged, because Java's number parsers do not recognize them.
 func ASCIIDigit(r rune) rune {
 	if r <= unicode.MaxASCII || r > 0xFFFF || !unicode.IsDigit(r) {
 		return r
@@ -27,7 +27,8 @@ func ASCIIDigit(r rune) rune {
 	return '0' + (r-zero)%10
 }
 
-// ParseInt is Long.parseLong, or its equivalent for fewer bits.
+// ParseInt parses an integer of the given bit size, like Java's Long.parseLong or
+// Integer.parseInt.
 func ParseInt(text string, bits int) (n int64, ok bool) {
 	n, err := strconv.ParseInt(strings.Map(ASCIIDigit, text), 10, bits)
 	return n, err == nil
@@ -47,7 +48,8 @@ func ParseFloat(text string, bits int) (f float64, ok bool) {
 	return f, true
 }
 
-// maxDecimalScale bounds the work that a short text such as 1e999999999 can cause.
+// maxDecimalScale limits the scale and digits of a parsed decimal, so that a short input such
+// as 1e999999999 cannot cause huge computations.
 const maxDecimalScale = 10_000
 
 var decimalSyntax = regexp.MustCompile(`^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$`)
@@ -58,8 +60,8 @@ type Decimal struct {
 	Scale    int
 }
 
-// ParseDecimal is the constructor of BigDecimal. Unlike Java, it rejects more than 10,000
-// digits and a scale beyond ±10,000.
+// ParseDecimal parses a string like Java's new BigDecimal(String). Unlike Java, it rejects more
+// than 10,000 digits and a scale beyond ±10,000.
 func ParseDecimal(text string) (d Decimal, ok bool) {
 	m := decimalSyntax.FindStringSubmatch(strings.Map(ASCIIDigit, text))
 	if len(m) == 0 || m[2]+m[3] == "" || len(m[2])+len(m[3]) > maxDecimalScale {
@@ -77,7 +79,7 @@ func ParseDecimal(text string) (d Decimal, ok bool) {
 	return d, max(d.Scale, -d.Scale) <= maxDecimalScale
 }
 
-// NewDecimal returns the decimal whose unscaled value is in two's complement.
+// NewDecimal returns a Decimal from a big-endian two's complement unscaled value and a scale.
 func NewDecimal(unscaled []byte, scale int) Decimal {
 	n := new(big.Int).SetBytes(unscaled)
 	if len(unscaled) > 0 && unscaled[0] >= 0x80 {

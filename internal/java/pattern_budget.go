@@ -2,22 +2,26 @@ package java
 
 import "fmt"
 
-// Limits of the regular expressions that share a budget. docs/reference/limits.md lists them.
+// Limits on the total size of all regular expressions compiled with one PatternBudget.
+// docs/reference/limits.md lists them.
 const (
-	maxPatterns      = 50_000
-	maxPatternBytes  = 1 << 20
-	maxPatternGrowth = 100_000 // instructions beyond two for each byte of a pattern
+	maxPatterns     = 50_000
+	maxPatternBytes = 1 << 20
+	// maxPatternGrowth limits the number of compiled instructions, not counting two free
+	// instructions for each byte of pattern text.
+	maxPatternGrowth = 100_000
 )
 
-// PatternBudget bounds the total size of a set of regular expressions, such as those of one
-// signal. A short pattern can compile to a large program: [a-z]{1000} takes 200 KB. The zero
-// value is a full budget.
+// PatternBudget limits the total size of a set of regular expressions, such as those in one
+// snapshot signal. It also counts their compiled size, because a short pattern can be large in
+// memory: [a-z]{1000} takes 200 KB. The zero value is ready to use.
 type PatternBudget struct {
 	patterns, bytes, growth int
 	err                     error
 }
 
-// Err returns the first limit that was exceeded, or nil. The error contains no pattern.
+// Err returns an error for the first size limit that was exceeded, or nil. The error does not
+// quote any pattern.
 func (b *PatternBudget) Err() error { return b.err }
 
 func (b *PatternBudget) checkLimit(count, limit int, unit string) {
@@ -26,7 +30,8 @@ func (b *PatternBudget) checkLimit(count, limit int, unit string) {
 	}
 }
 
-// chargeText counts patterns and their length.
+// chargeText adds a number of patterns and their length in bytes to the totals. It returns an
+// error if a limit is exceeded.
 func (b *PatternBudget) chargeText(patterns, bytes int) error {
 	b.patterns += patterns
 	b.bytes += bytes
@@ -35,7 +40,8 @@ func (b *PatternBudget) chargeText(patterns, bytes int) error {
 	return b.err
 }
 
-// chargeProgram counts the size of a pattern of the given length before it is compiled.
+// chargeProgram adds a pattern's estimated compiled size to the total, and returns an error if
+// a limit is exceeded. Call it before compiling the pattern.
 func (b *PatternBudget) chargeProgram(t *translation, length int) error {
 	b.growth += max(0, t.size-2*length) + t.compileCost
 	b.checkLimit(b.growth, maxPatternGrowth, "instructions for repetitions; write + or * instead of {n,m}")

@@ -13,25 +13,27 @@ import (
 
 // Regexp is a compiled java.util.regex.Pattern. It is safe for concurrent use.
 //
-// It matches with package regexp, in linear time, if that gives Java's result for the pattern
-// and the text. Otherwise it backtracks, and a match can fail with a [*MatchError].
+// It uses Go's linear-time regexp package if that gives the same result as Java for the pattern
+// and the input. Otherwise it uses a backtracking engine, which can fail with a [*MatchError].
 type Regexp struct {
 	pattern string
 	traits
-	groups      []captureGroup // groups[0] is group 1
+	groups      []captureGroup // capturing groups; index 0 holds group 1
 	whole, part engines
 }
 
-// engines compiles a pattern for each engine at its first use.
+// engines holds one pattern for both Go's regexp package and the backtracking regexp2 package.
+// Each is compiled on first use.
 type engines struct {
 	linear       func() (*regexp.Regexp, error)
 	backtracking func() (*backtracker, error)
 }
 
-// MatchError reports a match without a result, such as one that exceeded the time limit.
+// MatchError reports that a regular expression match could not be completed, for example
+// because it exceeded the time limit.
 type MatchError struct {
 	Pattern string
-	Reason  string // contains neither the pattern nor the text
+	Reason  string // why the match failed; quotes neither pattern nor input
 }
 
 func (e *MatchError) Error() string {
@@ -41,7 +43,8 @@ func (e *MatchError) Error() string {
 // CompileRegexp compiles a Java regular expression.
 func CompileRegexp(pattern string) (*Regexp, error) { return new(PatternBudget).CompileRegexp(pattern) }
 
-// CompileRegexp is [CompileRegexp] within the budget.
+// CompileRegexp is like the function [CompileRegexp], but counts the expression toward the
+// total size limits that b tracks.
 func (b *PatternBudget) CompileRegexp(pattern string) (*Regexp, error) {
 	if err := b.chargeText(1, len(pattern)); err != nil {
 		return nil, patternError(pattern, err)
@@ -88,8 +91,8 @@ func newEngines(t *translation, prefix, suffix string) engines {
 	}
 }
 
-// isLinear reports whether package regexp returns the same result as Java for this text. whole
-// selects a full match instead of a search.
+// isLinear reports whether Go's linear-time regexp package gives the same result as Java for
+// this input. Pass true for a match of the whole input, and false for a search.
 func (re *Regexp) isLinear(text string, whole bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(text)
 	switch {
@@ -151,9 +154,11 @@ func (re *Regexp) Groups(text string) ([]int, error) {
 	return matches[0], nil
 }
 
-// findAll returns the offsets of the first limit matches, or of all if limit is negative.
+// findAll returns the byte offsets in text of each match and its groups. If limit is not
+// negative, it is the maximum number of matches.
 func (re *Regexp) findAll(text string, limit int) (matches [][]int, err error) {
-	// Package regexp skips an empty repetition, and an empty match right after another match.
+	// Unlike Java, Go's regexp package skips an empty repetition and an empty match directly
+	// after another match. Patterns that can produce these need the backtracking engine.
 	if re.isLinear(text, false) && !re.hasEmptyLoop && (limit == 1 || !re.matchesEmpty) {
 		linear, err := re.part.linear()
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 // Limits of one backtracking match. docs/reference/limits.md lists them.
 const (
 	matchTimeout      = time.Second
-	maxBacktrackSlots = 4 << 20 // a slot is 8 bytes
+	maxBacktrackSlots = 4 << 20 // entries of regexp2's stack, 8 bytes each
 )
 
 var (
@@ -21,23 +21,27 @@ var (
 	errFoldedReference = errors.New("a case-insensitive back-reference is not supported on non-ASCII letters")
 )
 
-// backtracker matches with regexp2.
+// backtracker matches a pattern with the backtracking engine regexp2.
 //
-// To measure the time, regexp2 runs one goroutine in the process, which ends about two seconds
-// after the last match. A test that backtracks must call regexp2.StopTimeoutClock before a check
-// for goroutine leaks, and must not start that goroutine inside a testing/synctest bubble.
+// To enforce timeouts, regexp2 runs a background goroutine, which ends about two seconds after
+// the last match. A test that uses this engine must call regexp2.StopTimeoutClock before
+// checking for goroutine leaks, and must not start that goroutine inside a testing/synctest
+// bubble.
 type backtracker struct{ re *regexp2.Regexp }
 
 func compileBacktracker(pattern string) (*backtracker, error) {
 	re, err := regexp2.Compile(pattern, regexp2.OptionMaxBacktrackingStackSize(maxBacktrackSlots))
 	if err != nil {
-		return nil, errors.New("unsupported combination of constructs") // err quotes the translation
+		// Drop err, because it quotes the translated pattern and not the one that the user
+		// wrote.
+		return nil, errors.New("the pattern combines regular expression features in an unsupported way")
 	}
 	re.MatchTimeout = matchTimeout
 	return &backtracker{re}, nil
 }
 
-// withoutPattern removes the translated pattern from an error of package regexp.
+// withoutPattern removes the pattern from a regexp syntax error, because it is the translation
+// to Go syntax and not what the user wrote.
 func withoutPattern(err error) error {
 	if e, ok := errors.AsType[*syntax.Error](err); ok {
 		return errors.New(e.Code.String())
@@ -45,8 +49,8 @@ func withoutPattern(err error) error {
 	return err
 }
 
-// retryTimeout calls match, and again after a timeout: the limit is in wall-clock time, so a
-// process that was suspended exceeds it with any pattern.
+// retryTimeout runs a match and retries it once if it times out. The timeout is in wall-clock
+// time, so any pattern can exceed it if the process was suspended.
 func retryTimeout(match func() error) error {
 	err := match()
 	if errors.Is(err, regexp2.ErrMatchTimeout) {
@@ -69,7 +73,8 @@ func (b *backtracker) match(text string) (matches bool, err error) {
 	return matches, err
 }
 
-// findAll returns the byte offsets of the first limit matches and of their groups.
+// findAll returns the byte offsets in text of each match and its groups. If limit is positive,
+// it is the maximum number of matches.
 func (b *backtracker) findAll(text string, groups, limit int) (matches [][]int, err error) {
 	runes := []rune(text)
 	offsets := make([]int, 0, len(runes)+1)
@@ -79,7 +84,9 @@ func (b *backtracker) findAll(text string, groups, limit int) (matches [][]int, 
 	offsets = append(offsets, len(text))
 	err = retryTimeout(func() error {
 		matches = nil
-		start, expired := time.Now(), false // regexp2 limits only each single match
+		// regexp2's timeout applies to each match separately, so the total time is limited
+		// here.
+		start, expired := time.Now(), false
 		err := b.re.FindRunesMatches(runes, 0, func(m regexp2.MatchView) bool {
 			at := make([]int, 0, 2*(groups+1))
 			for group := range groups + 1 {

@@ -30,7 +30,8 @@ func (p *regexpParser) parseClass() (runeSet, error) {
 		if right, err = p.parseUnion(); err != nil {
 			break
 		}
-		// Java's result for a single & in the right operand depends on what precedes it.
+		// Reject an unescaped & on the right side of &&, because Java interprets it differently
+		// depending on what precedes it.
 		if strings.Contains(strings.ReplaceAll(before[:len(before)-len(p.rest)], `\&`, ""), "&") {
 			return nil, errIntersection
 		}
@@ -69,6 +70,8 @@ func (p *regexpParser) parseUnion() (runeSet, error) {
 	}
 }
 
+// parseClassItem reads one item of a character class: a character, a range, or a nested or
+// predefined class.
 // Source: Pattern.range.
 func (p *regexpParser) parseClassItem() (runeSet, error) {
 	if p.accept("[") {
@@ -96,7 +99,7 @@ func (p *regexpParser) parseClassItem() (runeSet, error) {
 	return set, p.countRanges(set)
 }
 
-// foldCase returns the characters that match r under the current flags.
+// foldCase returns the characters in r and, if matching is case-insensitive, their other cases.
 func (p *regexpParser) foldCase(r runeRange) runeSet {
 	switch {
 	case !p.flags.ignoreCase:

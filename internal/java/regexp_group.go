@@ -18,10 +18,10 @@ type groupState uint8
 
 const (
 	groupClosed     groupState = 1 << iota
-	groupOptional              // a match can skip it
-	groupInLoop                // a group around it repeats
-	groupAtomic                // in a lookahead, atomic group or possessive repetition
-	groupUnreliable            // in a lookbehind or negative lookahead
+	groupOptional              // the pattern can match without this group
+	groupInLoop                // the group is inside a repeated group
+	groupAtomic                // the group is in a lookahead, atomic group or possessive repetition
+	groupUnreliable            // the group is in a lookbehind or negative lookahead
 )
 
 func (p *regexpParser) markGroups(first int, state groupState) {
@@ -30,9 +30,9 @@ func (p *regexpParser) markGroups(first int, state groupState) {
 	}
 }
 
-// checkGroupReference rejects a reference to a group whose text differs between the engines.
-// Java keeps the captures of an atomic construct after a failure, and it matches a lookbehind
-// from left to right.
+// checkGroupReference rejects a reference to a group that might capture different text here
+// than in Java. Unlike regexp2, Java keeps the captures inside an atomic construct after
+// backtracking past it, and matches a lookbehind from left to right.
 func checkGroupReference(groups []captureGroup, number int) error {
 	if number > len(groups) {
 		return fmt.Errorf("the expression has no group %d", number)
@@ -72,7 +72,8 @@ var (
 	namedReference = regexp.MustCompile(`\A\\k<(\w+)>`)
 )
 
-// parseFlags reads and applies "(?flags" and the byte end, if they come next.
+// parseFlags reads and applies inline flags such as "(?i)" or "(?i:", if they come next. The
+// end argument is the expected final byte, ')' or ':'.
 func (p *regexpParser) parseFlags(end byte) (found bool, err error) {
 	if !strings.HasPrefix(p.rest, "(?") {
 		return false, nil
@@ -101,7 +102,8 @@ func (p *regexpParser) atCaptureGroup() bool {
 	return p.rest[0] == '(' && (!strings.HasPrefix(p.rest, "(?") || namedGroup.MatchString(p.rest))
 }
 
-// openGroup reads the start of a group and returns it without a name or flags.
+// openGroup reads the opening of a group and returns its kind, such as "(", "(?:" or "(?=",
+// without any group name or flags.
 func (p *regexpParser) openGroup() (string, error) {
 	if p.atCaptureGroup() {
 		var group captureGroup
@@ -126,6 +128,7 @@ func (p *regexpParser) openGroup() (string, error) {
 	return "(?:", err
 }
 
+// parseGroup translates a parenthesized group or lookaround.
 // Source: Pattern.group0.
 func (p *regexpParser) parseGroup() (fragment, error) {
 	defer p.leaveNested()
@@ -170,6 +173,7 @@ func (p *regexpParser) parseGroup() (fragment, error) {
 	return f, err
 }
 
+// parseBackReference translates a back-reference such as \1 or \k<name>.
 // Source: Pattern.ref.
 func (p *regexpParser) parseBackReference() (f fragment, err error) {
 	var number int
@@ -198,8 +202,9 @@ func (p *regexpParser) parseBackReference() (f fragment, err error) {
 	return fragment{size: 1, nullable: true, earlyEmpty: true}, nil
 }
 
-// cutGroupNumber reads one digit, and more digits while they form the number of one of the
-// groups. It returns -1 if text does not start with a digit.
+// cutGroupNumber reads a group number. It always consumes the first digit, and consumes further
+// digits only while the number does not exceed the count of groups. It returns -1 if text does
+// not start with a digit.
 func cutGroupNumber(text string, groups int) (number int, rest string) {
 	if text == "" || !isDigit(rune(text[0])) {
 		return -1, text

@@ -16,48 +16,56 @@ const (
 	maxRanges  = 4 << 20 // character ranges in all classes and literals
 )
 
-// rangesPerInstruction lets a large character class, such as \pL, count as several instructions.
+// rangesPerInstruction is the number of character ranges that count as one instruction when a
+// pattern's compiled size is estimated. A large class such as \pL thus counts as many
+// instructions.
 const rangesPerInstruction = 16
 
-// translation is a Java pattern in the syntax of each engine. Every character is written as an
-// explicit set, so the flags and predefined classes of the engines have no influence.
+// translation is a Java pattern rewritten for Go's regexp package and for regexp2. Character
+// classes and case-insensitive letters are expanded to explicit sets, so the result does not
+// depend on how those packages define flags and classes.
 type translation struct {
 	linear, backtracking string
 	traits
 	groups []captureGroup
-	size   int // estimated instructions
-	// compileCost is in instructions. The compile time of regexp2 is quadratic in the quantifiers.
+	size   int // estimated number of compiled instructions
+	// compileCost is the extra number of instructions counted toward the size limit for a
+	// pattern that is slow to compile. regexp2's compile time grows with the square of the
+	// number of quantifiers.
 	compileCost int
 }
 
-// traits are the properties of a pattern that decide which engine matches it.
+// traits are the features of a pattern that decide whether Go's regexp package can match it, or
+// the backtracking engine is needed.
 type traits struct {
-	needsBacktracking  bool // a lookaround, atomic group, possessive quantifier or back-reference
-	hasLineAnchor      bool // (?m)^ or (?m)$
-	hasInputEnd        bool // $ or \Z, which also match before a final line terminator
-	hasInnerInputEnd   bool // a $ or \Z is not the last element of the pattern
-	hasLineStart       bool // (?m)^, which does not match an empty text
+	needsBacktracking  bool // has a lookaround, atomic group, possessive quantifier or back-reference
+	hasLineAnchor      bool // has ^ or $ in multiline mode
+	hasInputEnd        bool // has $ or \Z, which in Java also match before a final newline
+	hasInnerInputEnd   bool // has $ or \Z before the end of the pattern
+	hasLineStart       bool // has (?m)^, which in Java does not match empty input
 	hasWordBoundary    bool
-	hasFoldedReference bool // a back-reference that ignores the case of ASCII letters only
-	hasEmptyLoop       bool // a repetition whose body can match the empty string
+	hasFoldedReference bool // has a back-reference that ignores ASCII case only
+	hasEmptyLoop       bool // has a repetition whose body can match the empty string
 	matchesEmpty       bool
 }
 
 type regexpFlags struct {
 	ignoreCase, multiline, dotAll bool
-	unicodeCase                   bool // ignoreCase applies to all letters
+	unicodeCase                   bool // ignoreCase also applies to non-ASCII letters
 }
 
 // fragment describes a part of the pattern that has been translated.
 type fragment struct {
-	size     int  // estimated instructions
-	nullable bool // it can match the empty string
-	// earlyEmpty is set if an empty match may depend on the position, or be tried before a
-	// longer match. Java ends a repetition at an empty match, even below the minimum count.
+	size     int  // estimated number of compiled instructions
+	nullable bool // the fragment can match the empty string
+	// earlyEmpty is set if the fragment may match the empty string only at some positions, or
+	// may prefer it to a longer match. Repeating such a fragment can give a different result in
+	// Java, which ends a repetition at an empty match even below the minimum count.
 	earlyEmpty bool
 }
 
-// regexpParser translates a pattern in one pass.
+// regexpParser translates a Java pattern to the syntax of Go's regexp package and of regexp2,
+// in one pass.
 // Source: java.util.regex.Pattern.
 type regexpParser struct {
 	rest                 string
@@ -65,7 +73,7 @@ type regexpParser struct {
 	linear, backtracking strings.Builder
 	traits
 	groups        []captureGroup
-	references    []int // the groups of the back-references
+	references    []int // numbers of the groups that back-references refer to
 	inLookbehind  bool
 	depth, ranges int
 	quantifiers   int
@@ -124,10 +132,11 @@ func (p *regexpParser) enterNested() error {
 
 func (p *regexpParser) leaveNested() { p.depth-- }
 
-// countRanges bounds the work on character classes before the budget is charged.
+// countRanges returns an error once the pattern has more than maxRanges character ranges. This
+// limits the work during parsing, because the other size limits are checked only afterwards.
 func (p *regexpParser) countRanges(set runeSet) error {
 	if p.ranges += len(set); p.ranges > maxRanges {
-		return errors.New("expression too large")
+		return errors.New("expression too large: it contains too many character ranges")
 	}
 	return nil
 }
@@ -170,7 +179,8 @@ func (p *regexpParser) parseSequence() (fragment, error) {
 	return all, nil
 }
 
-// parseAtom translates one element that may take a quantifier, and emits it as one atom.
+// parseAtom translates one character, class, group, anchor or back-reference. It writes the
+// result as a single unit, so that a following quantifier applies to all of it.
 func (p *regexpParser) parseAtom() (fragment, error) {
 	switch {
 	case p.atQuantifier():
@@ -230,8 +240,8 @@ const (
 	wordEdge   = `(?<=` + wordBefore + `)(?!` + wordAfter + `)|(?<!` + wordBefore + `)(?=` + wordAfter + `)`
 )
 
-// parseAnchor reads an anchor, if one comes next. Its linear form is valid only for the texts
-// that [Regexp.isLinear] accepts.
+// parseAnchor reads an anchor, if one comes next, and returns its translations for Go's regexp
+// package and for regexp2. The first is correct only for inputs that [Regexp.isLinear] accepts.
 func (p *regexpParser) parseAnchor() (linear, backtracking string) {
 	switch {
 	case p.flags.multiline && p.accept("^"):
@@ -257,8 +267,8 @@ func (p *regexpParser) parseAnchor() (linear, backtracking string) {
 	return "", ""
 }
 
-// atQuantifier reports whether a quantifier comes next. Java rejects a brace without a digit;
-// release 0.2 accepted it as a literal.
+// atQuantifier reports whether a quantifier comes next. A "{" that is not followed by a digit
+// is a literal: Java rejects it, but cdcd 0.2 accepted it.
 func (p *regexpParser) atQuantifier() bool {
 	return p.rest != "" && strings.IndexByte("?*+", p.rest[0]) >= 0 ||
 		len(p.rest) > 1 && p.rest[0] == '{' && isDigit(rune(p.rest[1]))
@@ -279,10 +289,10 @@ func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
 	}
 	m := repeatCount.FindStringSubmatch(p.rest)
 	if m == nil {
-		return 0, 0, errors.New(`repetition is not closed; in a list, write {n\,m} for {n,m}`)
+		return 0, 0, errors.New(`repetition is not closed; in a comma-separated list, write {n\,m} for {n,m}`)
 	}
 	p.accept(m[0])
-	least, _ = strconv.Atoi(m[1]) // the largest int if it overflows
+	least, _ = strconv.Atoi(m[1]) // an overflow gives MaxInt, which is rejected below
 	most, _ = strconv.Atoi(m[3])
 	switch {
 	case m[2] == "":
@@ -296,17 +306,19 @@ func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
 	return least, most, nil
 }
 
-// atomStart describes an atom before it is read.
+// atomStart records the facts about a pattern element that parseQuantifier needs, before the
+// element is parsed.
 type atomStart struct {
-	firstGroup        int // the index of its first capturing group
+	firstGroup        int // index in regexpParser.groups of the element's first group
 	isGroup, captures bool
 }
 
-// mergeBarrier matches everywhere. It keeps regexp2 from merging nested repetitions, which
-// changes the meaning of (?:a++)? and (?:a{2,4})+.
+// mergeBarrier is a no-op assertion that is inserted between nested repetitions. Without it,
+// regexp2 would merge them and change the meaning of patterns such as (?:a++)? and (?:a{2,4})+.
 const mergeBarrier = `(?!\z.)`
 
-// parseQuantifier translates the quantifier of body.
+// parseQuantifier translates the quantifier, such as * or {2,4}, that follows the given
+// fragment.
 func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment, error) {
 	firstGroup := start.firstGroup
 	least, most, err := p.parseRepeatCount()
@@ -330,11 +342,13 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 		p.emit("?")
 		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 	case p.accept("+"):
-		if start.isGroup && least > 1 { // Java also makes each repetition atomic
+		if start.isGroup && least > 1 { // unlike regexp2, Java also makes each iteration atomic
 			return body, errors.New("a possessive minimum count above 1 is not supported on a group; write (?>...) around the group")
 		}
 		p.emit("+" + mergeBarrier)
-		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0 // empty only at some positions
+		// A possessive repetition matches the empty string only at positions where it cannot
+		// match more.
+		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 		err = p.makeAtomic(firstGroup)
 	}
 	if least == 0 {
@@ -342,12 +356,14 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	}
 	if loops {
 		p.hasEmptyLoop = p.hasEmptyLoop || body.nullable
-		if start.captures && !body.nullable { // Java may discard an empty repetition
+		// Mark only the groups nested in the repeated group. If the repeated group can be
+		// empty, mark it too, because Java may discard its empty capture.
+		if start.captures && !body.nullable {
 			firstGroup++
 		}
 		p.markGroups(firstGroup, groupInLoop)
 	}
-	const tooLarge = 1 << 30 // exceeds every budget, but cannot overflow
+	const tooLarge = 1 << 30 // above every size limit; capping at it avoids overflow
 	size := min(body.size*max(least, most, 1)+max(most-least, 1), tooLarge)
 	return fragment{size, body.nullable || least == 0, body.earlyEmpty}, err
 }

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// runeRange includes both of its ends.
+// runeRange is an inclusive range of characters.
 type runeRange struct{ lo, hi rune }
 
 // runeSet is a set of characters. Its ranges may overlap and need not be sorted.
@@ -18,7 +18,7 @@ type runeSet []runeRange
 
 const lineTerminators = "\n\r\u0085\u2028\u2029"
 
-// setOfRanges returns the set whose ranges are the consecutive pairs of characters in ends.
+// setOfRanges builds a set from pairs of range bounds: "09az" gives 0-9 and a-z.
 func setOfRanges(ends []rune) runeSet {
 	s := make(runeSet, 0, len(ends)/2)
 	for pair := range slices.Chunk(ends, 2) {
@@ -60,7 +60,8 @@ func (s runeSet) intersect(other runeSet) runeSet {
 	return append(s.complement(), other.complement()...).complement()
 }
 
-// withOtherCases returns r and the other cases of its letters, limited to characters up to last.
+// withOtherCases returns the characters in r and their upper- and lower-case variants. Case is
+// ignored only for code points up to the given maximum.
 func withOtherCases(r runeRange, last rune) runeSet {
 	s := runeSet{r}
 	add := func(c rune) {
@@ -82,7 +83,8 @@ func withOtherCases(r runeRange, last rune) runeSet {
 	return s
 }
 
-// pattern returns the set as one atom in the syntax that regexp and regexp2 share.
+// pattern formats the set as a character class or single character that is valid in both regexp
+// and regexp2.
 func (s runeSet) pattern() string {
 	s = s.normalize()
 	out := []byte{'['}
@@ -114,7 +116,8 @@ func isASCIILetter(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <
 
 func isDigit(r rune) bool { return r >= '0' && r <= '9' }
 
-// namedRanges has the ranges of the predefined classes, such as \d, and of the POSIX classes.
+// namedRanges maps predefined classes, such as \d, and POSIX classes to their characters. Each
+// pair of characters in a value is an inclusive range.
 var namedRanges = map[string]string{
 	"d": "09", "s": "\t\r  ", "w": "09AZ__az", "v": "\n\r\u0085\u0085\u2028\u2029",
 	"h": "\t\t  \u00a0\u00a0\u1680\u1680\u180e\u180e\u2000\u200a\u202f\u202f\u205f\u205f\u3000\u3000",

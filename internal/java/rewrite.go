@@ -20,7 +20,7 @@ type Rewrite struct {
 // replacementPart is literal text or a reference to a group.
 type replacementPart struct {
 	text  string
-	group int // -1 for text
+	group int // group number; -1 for literal text
 }
 
 // ParseRewrite compiles a Java regular expression and a replacement, in which $1 and ${name}
@@ -29,7 +29,8 @@ func ParseRewrite(regex, replacement string) (*Rewrite, error) {
 	return new(PatternBudget).ParseRewrite(regex, replacement)
 }
 
-// ParseRewrite is [ParseRewrite] within the budget.
+// ParseRewrite is like the function [ParseRewrite], but counts the expression toward the total
+// size limits that b tracks.
 func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error) {
 	re, err := b.CompileRegexp(regex)
 	if err != nil {
@@ -45,8 +46,8 @@ func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error
 // TryMatches reports whether the expression matches the whole text.
 func (r *Rewrite) TryMatches(text string) (bool, error) { return r.re.Matches(text) }
 
-// TryApply replaces the first match if the expression matches the whole text, and otherwise
-// returns text. The first match can be shorter than the text.
+// TryApply returns the input unchanged unless the expression matches all of it. It then
+// replaces the first match that a search finds, which may be only a prefix of the input.
 // Source: Matcher.matches, Matcher.replaceFirst.
 func (r *Rewrite) TryApply(text string) (string, error) {
 	if ok, err := r.re.Matches(text); !ok {
@@ -55,10 +56,11 @@ func (r *Rewrite) TryApply(text string) (string, error) {
 	return r.ReplaceFirst(text)
 }
 
-// Matches is like [Rewrite.TryMatches], but passes an error to [panics.Abort].
+// Matches reports whether the expression matches the whole text. If matching fails, for example
+// by timing out, it calls [panics.Abort].
 func (r *Rewrite) Matches(text string) bool { return must(r.TryMatches(text)) }
 
-// Apply is like [Rewrite.TryApply], but passes an error to [panics.Abort].
+// Apply is like [Rewrite.TryApply], but calls [panics.Abort] instead of returning an error.
 func (r *Rewrite) Apply(text string) string { return must(r.TryApply(text)) }
 
 func must[T any](v T, err error) T {
@@ -97,6 +99,8 @@ func (r *Rewrite) replace(text string, limit int) (string, error) {
 	return b.String(), nil
 }
 
+// parseReplacement splits a replacement string into literal text and group references such as
+// $1.
 // Source: Matcher.appendExpandedReplacement.
 func parseReplacement(groups []captureGroup, text string) (parts []replacementPart, err error) {
 	for text != "" {
@@ -131,7 +135,7 @@ func cutGroupReference(groups []captureGroup, text string) (number int, rest str
 		number, err = groupNumber(groups, m[1])
 		rest = text[len(m[0]):]
 	} else if number, rest = cutGroupNumber(text, len(groups)); number < 0 {
-		err = errors.New("a number or a name in braces must follow $")
+		err = errors.New("a group number, or a group name in braces, must follow $")
 	}
 	if err != nil {
 		return 0, "", err

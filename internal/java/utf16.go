@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// The functions in this file treat bytes as a Java String: UTF-8 in which an unpaired surrogate
-// takes three bytes.
+// The functions in this file represent a Java String as UTF-8 bytes. An unpaired surrogate,
+// which Java allows but UTF-8 does not, is encoded in three bytes like any other code point.
 
 // DecodeRune is [utf8.DecodeRune] that also decodes an unpaired surrogate.
 func DecodeRune(s []byte) (rune, int) {
@@ -33,7 +33,7 @@ func TruncateString(dst []byte, start, n int) []byte {
 	for left := n; left > 0 && end < len(dst); left-- {
 		r, size := DecodeRune(dst[end:])
 		if r > 0xFFFF {
-			if left == 1 { // the high surrogate stays
+			if left == 1 { // the cut splits a surrogate pair: keep its first half
 				high, _ := utf16.EncodeRune(r)
 				return AppendChar(dst[:end], uint16(high))
 			}
@@ -92,7 +92,7 @@ func AppendSerializedString(dst, s []byte) []byte {
 		binary.BigEndian.PutUint16(dst[start-2:], uint16(n))
 		return dst
 	}
-	dst = slices.Insert(dst, start, 0, 0, 0, 0, 0, 0) // a long string has eight bytes of length
+	dst = slices.Insert(dst, start, 0, 0, 0, 0, 0, 0) // strings above 65,535 bytes have an 8-byte length
 	dst[start-3] = '|'
 	binary.BigEndian.PutUint64(dst[start-2:], uint64(n))
 	return dst

@@ -10,7 +10,7 @@ import (
 // QuotedString matches a string formatted with %q. Callers use it to redact a message.
 var QuotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
-// List joins at most limit names with commas, and adds the number of the others.
+// List joins names with commas. Names beyond the limit are summarized as "and N more".
 func List(names []string, limit int) string {
 	if more := len(names) - limit; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), more)

@@ -54,15 +54,15 @@ func (l nameList) compilePatterns(foldCase bool) *regexp.Regexp {
 	return regexp.MustCompile(flags + "^(?:" + expr.String() + ")$")
 }
 
-// filters are the replication filters of a channel.
+// filters holds the replicate-* filter options of a MySQL replication channel.
 type filters struct {
 	doDB, ignoreDB       nameList
 	doTable, ignoreTable nameList
 	wildDo, wildIgnore   nameList
-	rewrite              string // "(from,to),…" on MySQL, "from->to,…" on MariaDB
+	rewrite              string // replicate-rewrite-db: "(from,to),…" on MySQL, "from->to,…" on MariaDB
 }
 
-// caseRules says which filters ignore letter case.
+// caseRules specifies which kinds of replication filter are case-insensitive.
 type caseRules struct{ databases, tables, patterns bool }
 
 // caseRules returns the case sensitivity of the server's replication filters.
@@ -77,9 +77,9 @@ func (c *checker) caseRules() caseRules {
 	return caseRules{fold, fold, fold}
 }
 
-// compile returns a function that names the filter that excludes a table's row events, or ""
-// if they are applied. The order of the rules is that of the MySQL manual, "How Servers
-// Evaluate Replication Filtering Rules".
+// compile returns a function that tests a table against the replication filters. The function
+// returns the name of the option that excludes the table, or "" if the table is replicated. It
+// follows the order in the MySQL manual, "How Servers Evaluate Replication Filtering Rules".
 func (f filters) compile(fold caseRules) func(schema.ID) string {
 	wildDo, wildIgnore := f.wildDo.compilePatterns(fold.patterns), f.wildIgnore.compilePatterns(fold.patterns)
 	rewritten := f.rewrittenDatabases()
@@ -109,8 +109,9 @@ func (f filters) compile(fold caseRules) func(schema.ID) string {
 	}
 }
 
-// ignoredNames returns the tables and patterns that the filters ignore by name. Such tables may
-// exist only on the source.
+// ignoredNames returns the tables and patterns listed in the replicate-ignore-* and
+// replicate-wild-ignore-table filters. Such tables may exist only on the primary, so listing
+// the replica's tables would miss them.
 func (f filters) ignoredNames() (ids []schema.ID) {
 	for name := range strings.SplitSeq(string(f.ignoreTable)+","+strings.ReplaceAll(string(f.wildIgnore), `\`, ""), ",") {
 		if database, table, ok := strings.Cut(name, "."); ok {
@@ -127,8 +128,8 @@ func (f filters) ignoredNames() (ids []schema.ID) {
 
 var rewriteRule = regexp.MustCompile(`\(([^,]*),([^)]*)\)|([^,]*)->([^,]*)`)
 
-// rewrittenDatabases returns the databases that are the source of a replicate-rewrite-db rule
-// and not the target of one.
+// rewrittenDatabases returns the databases that receive no changes because replicate-rewrite-db
+// redirects them: those on the "from" side of a rule and on no "to" side.
 func (f filters) rewrittenDatabases() map[string]bool {
 	rules := rewriteRule.FindAllStringSubmatch(f.rewrite, -1)
 	rewritten := map[string]bool{}
@@ -141,7 +142,7 @@ func (f filters) rewrittenDatabases() map[string]bool {
 	return rewritten
 }
 
-// checkFilters reports the captured tables that no channel replicates.
+// checkFilters reports captured tables that the replication filters of every channel exclude.
 func (c *checker) checkFilters(ctx context.Context) error {
 	channels := c.status.Channels
 	if len(channels) == 0 || slices.ContainsFunc(channels, func(ch Channel) bool { return ch.filters == filters{} }) {
@@ -185,7 +186,8 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	p := c.addProblem("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		withFix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
-	// Without an include list, the connector is meant to capture whatever the replica replicates.
+	// A connector without an include list is meant to capture only what the replica receives,
+	// so the filters make it unready only if they exclude all its tables.
 	if certain && c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
 		p.markBlocking()
 	}
@@ -195,7 +197,8 @@ func (c *checker) checkFilters(ctx context.Context) error {
 // maxNames limits the number of tables that a message names.
 const maxNames = 10
 
-// tableList caches the captured tables, because a server may have tens of thousands.
+// tableList caches the names of the captured tables, because a server may have tens of
+// thousands of tables to list.
 type tableList struct {
 	ids     []schema.ID
 	expires time.Time
@@ -203,14 +206,15 @@ type tableList struct {
 
 const tableListTTL = time.Minute
 
-// ignoresTable reports whether a table is not captured, or is the signal table, which may be written
-// on the replica itself.
+// ignoresTable reports whether the replication filter check skips a table. It skips tables that
+// are not captured, and the signal table, which may be written directly on the replica.
 func (c *checker) ignoresTable(id schema.ID) bool {
 	return !c.cfg.Filter.Table(id) || c.cfg.Filter.Signals(id)
 }
 
-// capturedTables returns the captured tables. It includes those that table.include.list names
-// but the server lacks, since a filter also excludes CREATE TABLE.
+// capturedTables returns the captured tables. It includes tables that are named in
+// table.include.list but do not exist on the server, because a replication filter may have
+// skipped their CREATE TABLE.
 func (c *checker) capturedTables(ctx context.Context) ([]schema.ID, error) {
 	if time.Now().Before(c.tables.expires) {
 		return c.tables.ids, nil

@@ -6,7 +6,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Collect sends the status as the metrics of a connector.
+// Collect sends the results of the server check as Prometheus metrics, labelled with the
+// connector's name.
 func (s *Status) Collect(connector string, to chan<- prometheus.Metric) {
 	gauge := func(name, help string, value float64, labels prometheus.Labels) {
 		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("cdcd_"+name, help, []string{"connector"}, labels), prometheus.GaugeValue, value, connector)

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// interval is the time between two checks. With checkTimeout it bounds the age of a Status.
+	// interval is the pause between checks of the database server. A Status is therefore at
+	// most interval + checkTimeout old.
 	interval     = 10 * time.Second
 	checkTimeout = 15 * time.Second
 	// maxLoginBackoff limits the growing delay after a failed login.
@@ -26,18 +27,21 @@ const (
 	repeatInterval = time.Hour
 )
 
-// Status is the result of a check. It contains no secrets and no row values.
+// Status is the result of checking a database server's replication and binlog retention. It
+// contains no secrets and no row values.
 type Status struct {
 	Channels       []Channel
 	FilteredTables int
-	// Purge is nil until it is known. A failed check keeps the previous value.
+	// Purge predicts when the server may purge a binlog file that the connector needs. It is
+	// nil if unknown. A failed check keeps the previous value.
 	Purge    *Purge
 	Problems []*Problem
 
 	ReplicationChecked, RetentionChecked bool
 }
 
-// Replication summarizes the channels as "running", "stopped", "none" or "unknown".
+// Replication summarizes the server's replication channels as "running", "stopped", "none" or
+// "unknown".
 func (s *Status) Replication() string {
 	switch {
 	case slices.ContainsFunc(s.Channels, func(c Channel) bool { return !c.Running() }):
@@ -50,13 +54,14 @@ func (s *Status) Replication() string {
 	return "unknown"
 }
 
-// Problem is a condition that an operator should know of.
+// Problem is a condition of the database server that needs an operator's attention, such as
+// stopped replication.
 type Problem struct {
 	event.Finding
 	// Blocking means that changes of captured tables do not reach the server's binlog now.
 	Blocking bool
 
-	key string // identifies the problem while the numbers in its text change
+	key string // identifies the problem across checks, even if its text changes
 }
 
 func (p *Problem) withFix(text string) *Problem {
@@ -71,7 +76,8 @@ type Config struct {
 	Source  source.Config
 	Streams bool // the connector reads the binlog
 	Filter  Filter
-	// LiteralName returns the table that an entry of the include list names, unless it is a pattern.
+	// LiteralName converts a table.include.list entry to a table name. It returns false if the
+	// entry is a pattern rather than a plain name.
 	LiteralName func(entry string) (schema.ID, bool)
 }
 
@@ -85,21 +91,23 @@ type Filter interface {
 
 // Connector provides a connector's configuration and position to a [Monitor].
 type Connector interface {
-	// Config returns the current configuration. If refresh is set, the previous one did not
-	// work, and its references are resolved again.
+	// Config returns the connector's current configuration. If refresh is true, as after a
+	// failed login, it must resolve ${...} references again.
 	Config(refresh bool) (*Config, error)
-	// Position returns the stored position, which is zero before the first start.
+	// Position returns the connector's stored binlog position, which is zero before its first
+	// start.
 	Position() event.Position
 }
 
-// Monitor checks the server of one connector.
+// Monitor periodically checks the replication and binlog retention of one connector's database
+// server.
 type Monitor struct {
 	connector Connector
 	log       *zap.Logger
 	status    atomic.Pointer[Status]
 	wake      chan struct{}
 
-	// The remaining fields belong to Run.
+	// The remaining fields are accessed only by the goroutine that calls Run.
 	cfg     *Config
 	login   loginState
 	tables  tableList
@@ -107,12 +115,13 @@ type Monitor struct {
 	logged  map[string]loggedProblem
 }
 
-// loginState holds the backoff after failed logins. It limits calls to a secret store and
-// rejected passwords, which may lock the account. It is zero after a successful login.
+// loginState holds the backoff after failed database logins. The backoff avoids frequent calls
+// to a secret store, and repeated attempts with a wrong password, which could lock the account.
+// A successful login resets it.
 type loginState struct {
 	err     error
 	backoff time.Duration
-	next    time.Time // when references are resolved again, and a rejected login is retried
+	next    time.Time // when to reload credentials and retry a rejected login
 }
 
 type loggedProblem struct {
@@ -142,7 +151,8 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 }
 
-// CheckNow requests a check, even after a rejected login. It does not wait for it.
+// CheckNow triggers an immediate check of the server, skipping any login backoff. It does not
+// wait for the check.
 func (m *Monitor) CheckNow() {
 	select {
 	case m.wake <- struct{}{}:
@@ -175,9 +185,9 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 	m.logChanges(c.status.Problems, err == nil)
 }
 
-// connect logs in for each check, so that it follows the server's address like a connector
-// that reconnects, and holds none of the account's connections in between. It returns no
-// server for a connector that does not read the binlog.
+// connect opens a new database connection for each check. The monitor thus reaches the same
+// server as a reconnecting connector would, and uses none of the account's connections between
+// checks. It returns nil if the connector does not read the binlog.
 func (m *Monitor) connect(ctx context.Context) (server *source.Server, err error) {
 	due := !time.Now().Before(m.login.next)
 	if !due && (m.cfg == nil || errors.Is(m.login.err, source.ErrAccess)) {
@@ -220,9 +230,11 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Posit
 		return err
 	}
 	err = c.checkReplication(ctx)
-	if len(c.status.Channels) > 0 && !c.info.LogsReplicated { // the connector detects this only if replication runs when it starts
+	// The connector checks log_replica_updates only at startup, so it misses replication that
+	// is started later.
+	if len(c.status.Channels) > 0 && !c.info.LogsReplicated {
 		c.addProblem("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
-			withFix("enable it in the server's option file, and restart the server")
+			withFix("enable log_replica_updates (log_slave_updates) in the server's option file, and restart the server")
 	}
 	if pos.IsZero() {
 		c.status.Purge, c.status.RetentionChecked = nil, true
@@ -231,7 +243,8 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker, pos event.Posit
 	return errors.Join(err, c.checkRetention(ctx, pos, &m.history))
 }
 
-// logChanges logs new and resolved problems. An incomplete check resolves none.
+// logChanges logs problems that are new or resolved since the last check. If the check was
+// incomplete, a missing problem is not treated as resolved.
 func (m *Monitor) logChanges(problems []*Problem, complete bool) {
 	current := map[string]loggedProblem{}
 	for _, p := range problems {
@@ -281,7 +294,8 @@ type checker struct {
 	status    *Status
 }
 
-// readVariables reads the variables that [source.ServerInfo] lacks.
+// readVariables reads the global server variables that the checks need in addition to
+// [source.ServerInfo].
 func (c *checker) readVariables(ctx context.Context) error {
 	rows, err := c.server.Query(ctx, "SHOW GLOBAL VARIABLES WHERE Variable_name IN "+
 		"('read_only', 'gtid_slave_pos', 'group_replication_group_name', 'max_binlog_total_size', 'binlog_space_limit')")

@@ -14,7 +14,8 @@ import (
 	"cdcd/source"
 )
 
-// maxReplicaLag is how far a replica may fall behind, in addition to its configured delay.
+// maxReplicaLag is the replication lag, beyond any configured delay, above which a problem is
+// reported.
 const maxReplicaLag = time.Minute
 
 // Channel is the state of one replication channel.
@@ -36,7 +37,7 @@ type Thread struct {
 	ErrorCode int
 }
 
-// Running reports whether both threads run.
+// Running reports whether both the I/O thread and the SQL thread are running.
 func (c Channel) Running() bool { return c.IO.Running && c.SQL.Running }
 
 // String names the channel in a message.
@@ -47,7 +48,8 @@ func (c Channel) String() string {
 	return "channel " + strconv.Quote(c.Name)
 }
 
-// parseChannel reads a row of SHOW REPLICA STATUS. MySQL 8.0.22 renamed several columns.
+// parseChannel parses a row of SHOW REPLICA STATUS. It accepts both the old and the new names
+// of the columns that MySQL 8.0.22 renamed.
 func parseChannel(row map[string]sql.NullString) Channel {
 	text := func(columns ...string) string {
 		for _, column := range columns {
@@ -131,7 +133,7 @@ func (c *checker) checkChannel(channel Channel) {
 		if io != "" && applier != "" {
 			reason = io + " and " + applier
 		}
-		fix := "START REPLICA; if the server is no longer a replica, RESET REPLICA ALL"
+		fix := "run START REPLICA; if the server is no longer a replica, run RESET REPLICA ALL"
 		if channel.IO.Connecting || channel.IO.ErrorCode != 0 || channel.SQL.ErrorCode != 0 {
 			fix = statusStatement(c.info) + " shows the error; correct its cause, then START REPLICA"
 		}
@@ -161,8 +163,9 @@ func (t Thread) describeState(name string) string {
 	return fmt.Sprintf("the %s thread is %s", name, state)
 }
 
-// checkWithoutPrivilege warns that the channels cannot be read. MariaDB needs a privilege that
-// is useless on a primary, so it warns there only if the server shows signs of replication.
+// checkWithoutPrivilege warns that the account lacks the privilege to read the replication
+// status. On MariaDB this is an extra privilege that a primary does not need, so there it warns
+// only if the server appears to be a replica.
 func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 	privilege := "REPLICATION CLIENT"
 	if c.info.Flavor == event.MariaDB {

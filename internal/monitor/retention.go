@@ -11,20 +11,22 @@ import (
 	"cdcd/source"
 )
 
-// Purge says when the server may purge the oldest binlog file that a connector needs.
+// Purge predicts when the server may purge the oldest binlog file that a connector needs.
 type Purge struct {
-	// Retention is the server's setting. It is 0 if Never is set, or if there is no guarantee.
+	// Retention is how long the server is configured to keep binlog files. It is 0 if they
+	// never expire, or if the server may purge them at any time.
 	Retention time.Duration
 	// Never means that the server does not purge files by age.
 	Never bool
 	// Deadline is the earliest time of the purge, by the local clock.
 	Deadline time.Time
 
-	file    string // the needed file; "" if it was purged
-	written bool   // the server is still writing to the file
+	file    string // oldest binlog file needed; "" if already purged
+	written bool   // the server is still writing to that binlog file
 }
 
-// Seconds returns the time until the deadline. It is not negative, and infinite for Never.
+// Seconds returns the time until the server may purge the binlog file. It is 0 if the deadline
+// has passed, and +Inf if files never expire.
 func (p Purge) Seconds() float64 {
 	if p.Never {
 		return math.Inf(1)
@@ -32,15 +34,17 @@ func (p Purge) Seconds() float64 {
 	return max(0, time.Until(p.Deadline).Seconds())
 }
 
-// fileHistory holds the times that earlier checks found for the oldest needed file.
+// fileHistory remembers between checks when the server last wrote to the oldest binlog file
+// that the connector needs.
 type fileHistory struct {
 	server, name string
-	active       time.Time // when the server was last seen writing to it, by the server's clock
-	lastWrite    time.Time // zero until the next binlog file exists
+	active       time.Time // server time when this was last seen as the current binlog file
+	lastWrite    time.Time // time of the final write; zero until the next file exists
 }
 
-// checkRetention computes when the server may purge the oldest file that pos needs. A server
-// purges a file once its last write is older than the retention, but never the current file.
+// checkRetention computes when the server may purge the oldest binlog file needed to resume
+// from pos. A server purges a file once its last write is older than the retention period, but
+// never purges the current file.
 func (c *checker) checkRetention(ctx context.Context, pos event.Position, history *fileHistory) error {
 	if err := source.InspectRDS(ctx, c.server, &c.info); err != nil {
 		return err
@@ -75,7 +79,8 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 		if err := c.readLastWrite(ctx, file, history, serverNow); err != nil {
 			return err
 		}
-		// The server's clock is read in whole seconds.
+		// Add a second so that the file's age is not underestimated: serverNow is truncated to
+		// whole seconds.
 		age := serverNow.Add(time.Second).Sub(history.lastWrite)
 		purge.Deadline = localNow.Add(purge.Retention - age)
 	}
@@ -83,9 +88,9 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	return nil
 }
 
-// oldestNeeded returns the oldest binlog file that pos needs. It avoids listing the files for a
-// connector that has caught up: the server opens each of them, and cannot rotate its binlog
-// meanwhile.
+// oldestNeeded returns the oldest binlog file needed to resume from pos. If pos is in the
+// current file, it avoids listing the binlog files, because the server would open each one and
+// could not rotate its binlog meanwhile.
 func (c *checker) oldestNeeded(ctx context.Context, pos event.Position) (binlog.NeededFile, error) {
 	if err := source.InspectBinlogEnd(ctx, c.server, &c.info); err != nil {
 		return binlog.NeededFile{}, err
@@ -105,7 +110,8 @@ func (c *checker) serverTime(ctx context.Context) (time.Time, error) {
 	return time.Unix(seconds, 0), err
 }
 
-// readLastWrite sets history.lastWrite. It opens a binlog dump only once for each file.
+// readLastWrite finds when the server last wrote to a binlog file. That requires a binlog dump
+// connection, so the result is cached in history.lastWrite.
 func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, history *fileHistory, serverNow time.Time) error {
 	if !history.lastWrite.IsZero() {
 		return nil
@@ -117,8 +123,9 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	if err != nil {
 		return err
 	}
-	// A replica dates a new file with the time of a transaction on its source, which may be
-	// earlier or later than its own clock. An observation by that clock takes precedence.
+	// On a replica, a new binlog file gets its timestamp from a transaction on the primary,
+	// which may be ahead of or behind the replica's clock. Prefer the time at which an earlier
+	// check last saw the file in use, because that came from the replica's own clock.
 	switch {
 	case rotated && !history.active.IsZero():
 		history.lastWrite = history.active
@@ -130,8 +137,9 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	return nil
 }
 
-// exceedsSizeLimit warns if the needed files fill half of a limit on the binlog's size. The time
-// at which they reach it cannot be predicted.
+// exceedsSizeLimit warns and returns true if the binlog files that the connector needs use more
+// than half of the server's limit on total binlog size. It warns this early because the time
+// until the limit is reached cannot be predicted.
 func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 	for _, variable := range []string{"max_binlog_total_size", "binlog_space_limit"} {
 		if limit, _ := strconv.ParseUint(c.variables[variable], 10, 64); limit > 0 && file.Bytes > limit/2 {
@@ -143,8 +151,9 @@ func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 	return false
 }
 
-// warnOfPurge warns once half of the retention has passed. It also runs if the server is
-// unreachable, with the deadline from the last successful check.
+// warnOfPurge warns if a binlog file that the connector needs has been purged, or has less than
+// half of its retention period left. If the server is unreachable, it uses the deadline from
+// the last successful check.
 func (c *checker) warnOfPurge(pos event.Position) {
 	p := c.status.Purge
 	if p == nil || p.Never {
@@ -154,7 +163,7 @@ func (c *checker) warnOfPurge(pos event.Position) {
 	switch left := time.Until(p.Deadline); {
 	case p.file == "":
 		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
-			withFix("point database.hostname to a server that has it, or take a new snapshot with cdcd offsets reset --to now or a new connector")
+			withFix("point database.hostname to a server that still has the binlog, or take a new snapshot with cdcd offsets reset --to now or a new connector")
 	case left > p.Retention/2:
 	case left > 0:
 		c.addProblem("purge soon", "the server may purge binlog file %s from %s on, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)

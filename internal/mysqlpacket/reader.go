@@ -18,14 +18,16 @@ const (
 func Length(head []byte) int { return int(head[0]) | int(head[1])<<8 | int(head[2])<<16 }
 
 // ErrTooLarge reports a message that exceeds [Options.MaxMessage].
-var ErrTooLarge = errors.New("the message is too large")
+var ErrTooLarge = errors.New("the MySQL protocol message is too large")
 
 // Options sets the limits of a [Reader].
 type Options struct {
-	MinBuffer, MaxBuffer int  // initial and largest size of the buffer, below 16 MiB
-	MaxMessage           int  // size after which a further packet is an error; 0 for no limit
-	IgnoreSequence       bool // accept any sequence number
-	ReuseLarge           bool // reuse the memory of messages that exceed MaxBuffer
+	MinBuffer, MaxBuffer int // initial and largest size of the buffer, below 16 MiB
+	// MaxMessage limits a multi-packet message: once it exceeds this many bytes, another packet
+	// causes ErrTooLarge. 0 means no limit.
+	MaxMessage     int
+	IgnoreSequence bool // accept any sequence number
+	ReuseLarge     bool // reuse the memory of messages that exceed MaxBuffer
 }
 
 // Reader splits a connection's stream into messages, reusing one buffer. A failed read loses no
@@ -39,19 +41,19 @@ type Reader struct {
 	start, end int // buf[start:end] is the unconsumed data
 
 	large   []byte // partial message that does not fit into buf
-	missing int    // unread bytes of large's current packet
-	last    bool   // the current packet is the last of large
+	missing int    // bytes left to read of the packet being added to p.large
+	last    bool   // the current packet completes the message in p.large
 	spare   []byte // memory for the next large message
 }
 
-// NewReader returns a reader for the response to a command. sequence is the number of packets
-// that the command used.
+// NewReader returns a reader for the response to a MySQL command. The sequence argument is the
+// first expected sequence number, which equals the number of packets in the command.
 func NewReader(in io.Reader, sequence byte, opts Options) *Reader {
 	return &Reader{in: in, opts: opts, sequence: sequence, buf: make([]byte, opts.MinBuffer)}
 }
 
-// Next returns a message, which is valid until the next read. One that exceeds MaxBuffer belongs
-// to the caller, unless ReuseLarge is set.
+// Next returns the next message, which is valid until the following read. The caller may keep a
+// message larger than Options.MaxBuffer, unless Options.ReuseLarge is set.
 func (p *Reader) Next() ([]byte, error) {
 	for {
 		for p.missing > 0 {
@@ -91,9 +93,10 @@ func (p *Reader) Next() ([]byte, error) {
 // Pending reports whether part of the next message has arrived.
 func (p *Reader) Pending() bool { return p.start < p.end || p.large != nil }
 
-// ReadBuffered fills bodies with the next messages that are completely buffered and start with
-// the byte marker, which it omits. It returns their number, and the part of the buffer that their
-// packets occupy. The caller may modify that part until the next read. ReadBuffered does not wait.
+// ReadBuffered returns messages that are already fully buffered, without blocking. It stops at
+// the first message that does not start with the given marker byte. It stores the messages,
+// without that byte, in bodies[:n]. The wire result is their raw packets, which the caller may
+// modify until the next read.
 func (p *Reader) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte) {
 	const prefix = HeaderSize + 1
 	buf, at := p.buf[p.start:p.end], 0

@@ -13,15 +13,15 @@ import (
 	"time"
 )
 
-// Error is a recovered panic. It contains no row values: it omits the arguments of calls,
-// and it shows the panic's value only if the runtime created it.
+// Error is a recovered panic. To keep row values out of logs, it omits function arguments from
+// the stack, and includes the panic's value only for a runtime.Error.
 type Error struct {
 	// Stack lists the calls that led to the panic, innermost first.
 	Stack string
 
 	reason   string
 	location string
-	aborted  error // the argument of Abort
+	aborted  error // the error passed to Abort; nil for other panics
 }
 
 type abort struct{ error }
@@ -45,7 +45,8 @@ func RecoverAbort(err *error) {
 // Unwrap returns the error that was passed to [Abort], or nil.
 func (e *Error) Unwrap() error { return e.aborted }
 
-// newError must be called from the deferred function, while the stack is that of the panic.
+// newError converts a recovered value to an Error. Call it from the deferred function, so that
+// it captures the stack of the panic.
 func newError(value any, location string) *Error {
 	e := &Error{Stack: captureStack(), reason: fmt.Sprintf("value of type %T", value), location: location}
 	switch v := value.(type) {
@@ -80,7 +81,7 @@ func captureStack() string {
 		var f runtime.Frame
 		f, more = frames.Next()
 		if f.Function == "runtime.gopanic" {
-			text.Reset() // the earlier frames belong to the recovery
+			text.Reset() // drop the frames of the recovery code itself
 			continue
 		}
 		fmt.Fprintf(&text, "%s\n\t%s:%d\n", f.Function, f.File, f.Line)
@@ -90,16 +91,18 @@ func captureStack() string {
 
 type handlerKey struct{}
 
-// Recover stops a panic, reports it to the supervisor of ctx and stores it in *err. It must be
-// deferred directly. A goroutine that returns no error passes nil; without a supervisor its
-// panic then continues, because nothing else would show it.
+// Recover recovers a panic, reports it to the [Supervise] call that created ctx, and stores it
+// in *err. It must be deferred directly. A goroutine that returns no error passes nil for err.
+// If err is nil and ctx does not come from Supervise, Recover panics again, so that the panic
+// is not lost.
 func Recover(ctx context.Context, err *error) {
 	if value := recover(); value != nil {
 		reportPanic(ctx, err, value, "")
 	}
 }
 
-// RecoverAt is like [Recover], and adds a description of the data that was in use.
+// RecoverAt is like [Recover], but also calls location to describe, in the error message, the
+// data that was being processed.
 func RecoverAt(ctx context.Context, err *error, location func() string) {
 	if value := recover(); value != nil {
 		reportPanic(ctx, err, value, location())
@@ -120,7 +123,8 @@ func reportPanic(ctx context.Context, err *error, value any, location string) {
 	}
 }
 
-// Catch calls f and returns its panic, or nil. It is for code that starts no goroutines.
+// Catch calls f and returns any panic as an Error, or nil. It does not catch panics in
+// goroutines that f starts.
 func Catch(f func()) (e *Error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -131,9 +135,10 @@ func Catch(f func()) (e *Error) {
 	return nil
 }
 
-// Supervise calls run and returns its error, or the first panic that is reported to run's
-// context. A panic is passed to onPanic at once, and cancels that context with itself as the
-// cause. It may leave a mutex locked, so Supervise then waits for run only until the timeout.
+// Supervise calls the run function and returns its error, or the first panic that [Recover]
+// reports from any of its goroutines. On a panic, it cancels the function's context and calls
+// onPanic immediately. It then waits at most the given timeout for the function to return,
+// because the panic may have left a mutex locked.
 func Supervise(ctx context.Context, timeout time.Duration, run func(context.Context) error, onPanic func(*Error)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -1,17 +1,17 @@
 package status
 
-// Prefixes of the keys in Reasons and Parts. The connector's name follows.
+// Key prefixes in Response.Reasons and Response.Parts. Each is followed by a connector's name.
 const (
 	ConnectorPrefix   = "connector "
 	ReplicationPrefix = "replication of " + ConnectorPrefix
 )
 
-// Response is the body of /status. A daemon fills it with a cluster.View, and with a
-// daemon.ConnectorStatus for each connector. The types are parameters because the released
-// api.Config accepts values of any type.
+// Response is the body of /status. In the daemon, Cluster is a cluster.View, and Parts includes
+// a daemon.ConnectorStatus for each connector. The type is generic because the public
+// api.Config lets callers supply values of any type.
 type Response[Cluster, Part any] struct {
 	Ready   bool              `json:"ready"`
-	Reasons map[string]string `json:"reasons,omitempty"` // the error of each part that is not ready
+	Reasons map[string]string `json:"reasons,omitempty"` // the error of each component that is not ready
 	Cluster Cluster           `json:"cluster,omitempty"`
 	Parts   map[string]Part   `json:"parts"`
 }
