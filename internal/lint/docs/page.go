@@ -64,7 +64,8 @@ func Parse(source []byte) Page {
 
 var punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 
-// addAnchor names a heading as GitHub does.
+// addAnchor adds a heading's link anchor to the page and returns it. It derives the anchor as
+// GitHub does.
 func (p Page) addAnchor(heading string) string {
 	base := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 	anchor := base
