@@ -20,7 +20,8 @@ const (
 	clerks   = 3 // concurrent workers that contend for rows
 )
 
-// Bank is the workload in one database. Its methods may be called concurrently.
+// Bank is a test workload of money transfers and other writes in one database. Its methods may
+// be called concurrently.
 type Bank struct {
 	// Big is the maximum row count of a large transaction. Huge is the average row count of a
 	// rare, very large transaction, or 0 for none. Pace is the interval between a clerk's
@@ -34,7 +35,7 @@ type Bank struct {
 	sql     *sql.DB
 	db      string
 	clerks  [clerks]*clerk
-	entries atomic.Int64 // rows in ledger
+	entries atomic.Int64 // rows in the ledger table, one per transaction
 	rows    atomic.Int64 // approximate number of committed row changes
 	altered atomic.Int64 // DDL statements executed
 }
@@ -78,8 +79,8 @@ func (b *Bank) Fill(ctx context.Context) error {
 	return err
 }
 
-// Run runs all workers until ctx ends, and returns the first worker error. If there is none,
-// the first clerk commits a final ledger entry, which follows all other changes.
+// Run runs all workers until ctx ends, and returns the first worker error. If there is none, it
+// inserts one more row into the ledger table, so that this row is the workload's last change.
 func (b *Bank) Run(ctx context.Context, seed uint64) error {
 	var g errgroup.Group
 	for i, c := range b.clerks {
@@ -105,7 +106,8 @@ func (b *Bank) Rows() int { return int(b.rows.Load()) }
 // Altered returns how many times a table has been created, altered or dropped.
 func (b *Bank) Altered() int { return int(b.altered.Load()) }
 
-// Upcoming returns the ID of a ledger entry whose transaction has not started but soon will.
+// Upcoming returns the ID of a row that will soon be inserted into the ledger table, by a
+// transaction that has not started yet.
 func (b *Bank) Upcoming() int {
 	c := b.clerks[0]
 	c.mu.Lock()
@@ -113,8 +115,9 @@ func (b *Bank) Upcoming() int {
 	return c.next + clerks
 }
 
-// Lag returns the age of the oldest committed entry that has not arrived, or 0 if all have.
-// Once arrived returns true for an entry, that entry is not checked again.
+// Lag returns the age of the oldest committed row of the ledger table that has not reached
+// Kafka, or 0 if all have. The callback reports whether a row has reached Kafka; once it
+// returns true, that row is not checked again.
 func (b *Bank) Lag(arrived func(id int) bool) time.Duration {
 	var oldest time.Time
 	for _, c := range b.clerks {
@@ -152,10 +155,11 @@ func (b *Bank) exec(ctx context.Context, stmts string) error {
 	return nil
 }
 
-// pending lists a clerk's committed entries that have not been seen to arrive, in ID order.
+// pending lists the rows that one worker has committed to the ledger table and that have not
+// been seen in Kafka yet, in ID order.
 type pending struct {
 	mu   sync.Mutex // guards the fields below
-	next int        // the number of the next entry
+	next int        // ID of the worker's next row in the ledger table
 	list []entry
 }
 
@@ -164,7 +168,8 @@ type entry struct {
 	committed time.Time
 }
 
-// recordCommit records that the current entry was committed.
+// recordCommit appends the row with ID p.next to the list, and advances to the worker's next
+// ID.
 func (p *pending) recordCommit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -172,7 +177,8 @@ func (p *pending) recordCommit() {
 	p.next += clerks
 }
 
-// oldestCommitTime returns the commit time of the first entry that has not arrived, or zero.
+// oldestCommitTime returns the commit time of the first row that has not reached Kafka, or the
+// zero time if all have.
 func (p *pending) oldestCommitTime(arrived func(id int) bool) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -91,9 +91,9 @@ func classifyOutcome(err error) (txnOutcome, error) {
 // outageTimeout is how long the server may be unavailable.
 const outageTimeout = 2 * time.Minute
 
-// wasCommitted reports whether the current entry was committed, given the error of COMMIT. If
-// the server became unavailable, it queries the server once it is back, when the transaction
-// has been either committed or rolled back.
+// wasCommitted reports whether the worker's current transaction was committed, given the error
+// of its COMMIT. If the server became unavailable, it waits for the server and looks for the
+// transaction's row in the ledger table.
 func (c *clerk) wasCommitted(ctx context.Context, err error) (bool, error) {
 	state, failed := classifyOutcome(err)
 	if state != outcomeUnknown {
@@ -117,8 +117,8 @@ func (c *clerk) wasCommitted(ctx context.Context, err error) (bool, error) {
 	}
 }
 
-// buildStatements returns the statements of an entry and the approximate number of rows that
-// they change.
+// buildStatements returns the SQL of one random transaction and the approximate number of rows
+// that it changes. The last statement inserts id into the ledger table.
 func (c *clerk) buildStatements(id int) (stmts string, rows int) {
 	var s strings.Builder
 	if c.rng.IntN(2) == 0 {

@@ -11,9 +11,9 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// ddlWorker continually creates, alters and drops tables, and writes to drift in between. It
-// queries the current schema before each step, so it does not need the outcome of the previous
-// step.
+// ddlWorker continually creates, alters and drops tables, and writes to the table "drift" in
+// between. It queries the current schema before each statement, so it need not know whether the
+// previous one succeeded.
 type ddlWorker struct {
 	*Bank
 	rng *rand.Rand
@@ -71,14 +71,14 @@ func (s *ddlWorker) queryNames(ctx context.Context, column, table, database, pat
 	return names, err
 }
 
-// addedColumns returns the columns that were added to drift. The prefix of a name indicates the
-// column's type.
+// addedColumns returns the columns that ALTER TABLE has added to the table "drift". Their names
+// start with i_ (integer) or s_ (string).
 func addedColumns(columns []string) []string {
 	return slices.DeleteFunc(slices.Clone(columns), func(name string) bool { return !strings.Contains(name, "_") })
 }
 
-// alterStatement returns a statement that adds a column to drift, or drops or renames an added
-// one.
+// alterStatement returns a statement that adds a column to the table "drift", or drops or
+// renames a column that was added earlier.
 func (s *ddlWorker) alterStatement(columns []string) string {
 	more, table := addedColumns(columns), "ALTER TABLE "+s.db+".drift "
 	name := func(kind string) string { return fmt.Sprintf("%s_%d", kind, s.rng.IntN(1e6)) }
@@ -96,7 +96,7 @@ func (s *ddlWorker) alterStatement(columns []string) string {
 	return table + "RENAME COLUMN " + one + " TO " + name(one[:1])
 }
 
-// writeStatement returns a statement that changes a row of drift.
+// writeStatement returns a statement that replaces or deletes a row of the table "drift".
 func (s *ddlWorker) writeStatement(columns []string) string {
 	id := s.rng.IntN(50)
 	if s.rng.IntN(5) == 0 {

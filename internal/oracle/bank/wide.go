@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// wideRows is how many keys the table wide has.
+// wideRows is the number of distinct primary key values used in the table "wide".
 const wideRows = 150
 
-// column holds the type of a column of the table wide, and a generator of SQL literals for it.
+// column holds the SQL type of a column of the table "wide", and a generator of literals of
+// that type.
 type column struct {
 	kind  string
 	value func(*rand.Rand) string
@@ -68,7 +69,8 @@ func wideColumns() string {
 	return s.String()
 }
 
-// writeWideChange replaces, updates or deletes a row of the table wide.
+// writeWideChange appends to s a statement that replaces, updates or deletes a row of the table
+// "wide".
 func (c *clerk) writeWideChange(s *strings.Builder) int {
 	id := c.rng.IntN(wideRows)
 	switch c.rng.IntN(6) {

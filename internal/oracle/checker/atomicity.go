@@ -2,10 +2,10 @@ package checker
 
 import "fmt"
 
-// checkAtomicity verifies I4: either all records of a source transaction are committed, in one
-// Kafka transaction, or none is. A split transaction spans several Kafka transactions, and all
-// parts except the first carry the cdcd.split header. Kafka transactions that cannot be
-// distinguished are skipped (see log.joinSegments).
+// checkAtomicity verifies invariant I4: either all records of a source transaction are
+// committed, in one Kafka transaction, or none is. If cdcd deliberately splits a source
+// transaction, the parts after the first carry the cdcd.split header and are exempt. Kafka
+// transactions whose boundaries are unknown are skipped (see log.joinSegments).
 func checkAtomicity(h *history) []Violation {
 	var out []Violation
 	for _, m := range h.incompleteChanges() {
@@ -14,7 +14,9 @@ func checkAtomicity(h *history) []Violation {
 				fmt.Sprintf("change %d of %d is missing, but other changes are present", m.seq, h.source.groups[m.group].count)))
 		}
 	}
-	firstTxn := make([]int32, len(h.source.groups)) // 1 + the Kafka transaction of each group's first part
+	// For each source transaction, firstTxn holds 1 + the index of the Kafka transaction in
+	// which it starts, or 0 if no record has been seen yet.
+	firstTxn := make([]int32, len(h.source.groups))
 	h.forEachRecord(func(p *partition, r *record) {
 		txn := h.log.txnOf(r.segment)
 		if r.group < 0 || r.split || txn < 0 {
@@ -30,7 +32,7 @@ func checkAtomicity(h *history) []Violation {
 	return out
 }
 
-// describeTxn identifies a Kafka transaction in a message.
+// describeTxn returns a description of a Kafka transaction for use in violation messages.
 func (l *log) describeTxn(txn int32) string {
 	t := l.txns[txn]
 	s := l.segments[t.segments[0]]
@@ -39,9 +41,9 @@ func (l *log) describeTxn(txn int32) string {
 		t.producer, t.epoch, p.topic, p.number, s.marker, s.leader)
 }
 
-// checkBank verifies that no source transaction changes the sum of the balance column. Every
-// prefix of the topics that ends between two transactions is then a state that the bank was in.
-// Insert-only transactions populate the bank and may change the sum.
+// checkBank verifies that no source transaction of the money transfer workload changes the sum
+// of the balance column, so a consumer that stops between two transactions sees the correct
+// total. Insert-only transactions create the accounts and may change the sum.
 func checkBank(h *history) []Violation {
 	type account struct {
 		delta   int64

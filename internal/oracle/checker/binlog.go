@@ -21,8 +21,8 @@ type parser struct {
 
 	file        string
 	event       string // type of the current event
-	at          int64  // start offset of the current event
-	end         int64  // end offset of the current event
+	at          int64  // binlog file offset where the current event starts
+	end         int64  // binlog file offset where the current event ends
 	atStatement bool   // the next line begins a statement
 	open        *branch
 	prepared    map[string]*branch // prepared XA branches, keyed by printed XID
@@ -52,8 +52,8 @@ func newParser(tables []Table, mysql bool, m *image) *parser {
 	return p
 }
 
-// read parses the output for one binlog file. A transaction that is still open at the end was
-// interrupted by a server crash and did not commit.
+// read parses the output of mysqlbinlog for one binlog file. A transaction that is still open
+// at the end was interrupted by a server crash and did not commit.
 func (p *parser) read(name string, r io.Reader) error {
 	p.file, p.open, p.event = name, nil, ""
 	lines := &lineReader{r: bufio.NewReaderSize(r, 1<<20)}
@@ -117,12 +117,14 @@ func (p *parser) parseLine(line []byte) error {
 	return nil
 }
 
-// isHeader recognises "#261125  2:11:25 server id 1  end_log_pos 334 …".
+// isHeader reports whether line is an event header in the output of mysqlbinlog, such as
+// "#261125 2:11:25 server id 1 end_log_pos 334 …".
 func isHeader(line []byte) bool {
 	return len(line) > 7 && line[0] == '#' && line[1] >= '0' && line[1] <= '9' && bytes.Contains(line, []byte(" server id "))
 }
 
-// parseHeader starts an event. The event type follows the first tab.
+// parseHeader parses the header line of a new binlog event. The event type follows the first
+// tab.
 func (p *parser) parseHeader(line []byte) error {
 	p.finishRow()
 	before, event, _ := strings.Cut(string(line), "\t")
@@ -193,7 +195,7 @@ func (p *parser) ensureGroup() error {
 	return p.beginGroup(p.eventPosition())
 }
 
-// parseXA handles the text after "XA ".
+// parseXA handles an XA statement, given its text without the "XA " prefix.
 func (p *parser) parseXA(rest string) error {
 	verb, xid, _ := strings.Cut(rest, " ")
 	if err := p.ensureGroup(); err != nil {
@@ -220,7 +222,7 @@ func (p *parser) finishXA(verb, xid string) error {
 	delete(p.prepared, xid)
 	p.open = nil
 	switch {
-	case b == nil: // the branch was prepared before the first file
+	case b == nil: // prepared before the first binlog file that was read
 	case verb == "COMMIT":
 		p.commit(b, end)
 	default:
@@ -248,8 +250,8 @@ func (b *branch) addSavepoint(name string) {
 	b.savepoints = append(b.savepoints, savepoint{name, len(b.changes)})
 }
 
-// rollbackTo discards the changes after a savepoint. In row format, these are all changes to
-// transactional tables.
+// rollbackTo discards the changes made after a savepoint. None needs to be kept, because a
+// row-format binlog logs changes to non-transactional tables outside the transaction.
 func (b *branch) rollbackTo(name string) error {
 	for i, m := range slices.Backward(b.savepoints) {
 		if strings.EqualFold(m.name, name) {
@@ -260,7 +262,7 @@ func (b *branch) rollbackTo(name string) error {
 	return fmt.Errorf("unknown savepoint %s", name)
 }
 
-// parseRowLine handles the text after "### ".
+// parseRowLine handles a line of a row that mysqlbinlog has decoded, without its "### " prefix.
 func (p *parser) parseRowLine(line []byte) error {
 	if table, op, ok := parseRowStart(line); ok {
 		p.finishRow()
@@ -284,7 +286,7 @@ func parseRowStart(line []byte) (table string, op operation, ok bool) {
 	return "", 0, false
 }
 
-// finishRow adds the row that was read to the open group.
+// finishRow adds the row change that was just parsed to the open transaction.
 func (p *parser) finishRow() {
 	c, l, ok := p.rows.finishRow()
 	if !ok || p.open == nil {

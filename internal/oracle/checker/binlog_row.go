@@ -20,7 +20,7 @@ type rowReader struct {
 
 	change   change
 	captured bool // a row of a captured table is being read
-	section  byte // 'b' for before, 'a' for after, 0 for neither
+	section  byte // current row image: 'b' before, 'a' after, 0 none
 	kinds    []byte
 }
 
@@ -50,7 +50,8 @@ func (r *rowReader) parseLine(line []byte) error {
 	return nil
 }
 
-// beginImage ends one image and begins the next.
+// beginImage stores the hash of the current row image and begins a before ('b') or after ('a')
+// image.
 func (r *rowReader) beginImage(section byte) {
 	r.storeImage()
 	r.section, r.kinds = section, r.kinds[:0]
@@ -94,7 +95,7 @@ func (r *rowReader) finishRow() (change, layout, bool) {
 	return r.change, layout(r.kinds), true
 }
 
-// layoutIndex is source.layoutOf with a cache.
+// layoutIndex returns the index of a list of column types in s.layouts, and caches the result.
 func (r *rowReader) layoutIndex(l layout, s *source) int16 {
 	n, ok := r.layouts[string(l)]
 	if !ok {

@@ -14,14 +14,18 @@ import (
 // Config specifies the topics and the server to compare. Neither may be written to during the
 // check.
 type Config struct {
-	Brokers    []string
-	StateTopic string // "" without exactly-once delivery; skips I6, I7 and Kafka transactions
+	Brokers []string
+	// StateTopic is the topic in which the connector commits its position, or "" without
+	// exactly-once delivery. If it is "", positions and Kafka transactions are not checked.
+	StateTopic string
 	Server     *mysqltest.Server
-	// Tables must list exactly the captured tables, because cdcd.seq counts their changes.
+	// Tables must list exactly the captured tables, because the cdcd.seq header numbers a
+	// transaction's changes across all captured tables.
 	Tables []Table
-	// From and To are optional positions (a GTID set, or file:pos). Source transactions that
-	// began before From or end after To need not be in the topics. If From is set, I5 holds
-	// only if the tables were empty at that position.
+	// From and To are optional binlog positions (a GTID set, or file:pos). Source transactions
+	// that began before From or end after To need not be in the topics. If From is set, the
+	// comparison of topics with final table contents (I5) passes only if the tables were empty
+	// at that position.
 	From, To string
 	// NoTombstones corresponds to tombstones.on.delete=false.
 	NoTombstones bool

@@ -11,15 +11,16 @@ import (
 // transactionLog is the topic in which transaction coordinators store their state.
 const transactionLog = "__transaction_state"
 
-// The states in the coordinator's log that decide a transaction. Their records are the last to
-// list the transaction's partitions.
+// The states in __transaction_state that record a decision to commit or abort. The checker
+// reads these because later states no longer list the transaction's partitions.
 const (
 	prepareCommit kmsg.TransactionState = 2
 	prepareAbort  kmsg.TransactionState = 3
 )
 
-// readDecisions reads the transaction log, which keeps each producer in one partition. It
-// returns nothing if the topic does not exist.
+// readDecisions returns the commit and abort decisions in __transaction_state, or nothing if
+// that topic does not exist. Each producer's decisions are in order, because they are all in
+// one partition.
 func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]decision, error) {
 	index := map[string]map[int32]int32{}
 	for i, p := range parts {
@@ -54,8 +55,8 @@ func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]d
 	return out, nil
 }
 
-// parseDecision reads a record of the transaction log. ok is false unless the record decides a
-// transaction that includes a partition in index.
+// parseDecision reads a record of __transaction_state. ok is true only if the record commits or
+// aborts a transaction that includes a checked partition, that is, one listed in the index map.
 func parseDecision(r *rawRecord, index map[string]map[int32]int32) (d decision, ok bool, err error) {
 	if r.value == nil || len(r.key) < 2 || r.key[0] != 0 || r.key[1] != 0 {
 		return d, false, nil

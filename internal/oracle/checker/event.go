@@ -15,7 +15,7 @@ type envelope struct{ before, after, op []byte }
 type identity struct {
 	gtid  string // "" if the header is missing
 	seq   int32
-	split bool // a later part of a split transaction
+	split bool // the record has the cdcd.split header
 }
 
 func readIdentity(headers []rawHeader) (identity, error) {
@@ -63,8 +63,8 @@ func parseEvent(value []byte) (envelope, operation, error) {
 	return e, operation(e.op[1]), nil
 }
 
-// sumRow hashes a JSON row in the same way as a binlog row with layout l. It returns 0 for
-// null.
+// sumRow hashes the before or after object of a JSON event, so that it equals the hash of the
+// same row from the binlog. l holds the column types. It returns 0 for null.
 func (m *image) sumRow(row []byte, l layout) (uint64, error) {
 	if len(row) == 0 || row[0] != '{' {
 		return 0, nil

@@ -23,7 +23,9 @@ type extent struct {
 	leader int32
 	start  int64
 	stable int64 // last stable offset; earlier transactions are decided
-	high   int64 // high watermark; read after stable, to cover their markers
+	// high is the high watermark. It is queried after the last stable offset, so that it covers
+	// the markers of all transactions below that offset.
+	high int64
 }
 
 // listExtents returns the extent of every partition of the topics. It skips missing topics,
@@ -86,9 +88,10 @@ type rawReader struct {
 	extent       extent
 }
 
-// read calls each for every batch, and aborted for every aborted transaction that the broker
-// lists below the last stable offset. It continues to the high watermark, because while a
-// transaction is open, the markers of earlier transactions may follow the last stable offset.
+// read passes every batch of the partition to the first callback, and every aborted transaction
+// that the broker lists to the second. It reads up to the high watermark, because while a
+// transaction is open, the markers of earlier transactions may lie beyond the last stable
+// offset.
 func (r *rawReader) read(ctx context.Context, each func(batch) error, aborted func(abortedTxn)) error {
 	failures := 0
 	for at := r.extent.start; at < r.extent.high; {

@@ -23,9 +23,10 @@ type latestRow struct {
 	rec  *record
 }
 
-// checkFinal verifies I5: applying a topic's records in partition order yields the rows of the
-// table. Records without a key are matched by row contents. A table whose columns changed
-// during the run is skipped, because its topic contains rows of both layouts.
+// checkFinal verifies invariant I5: applying a topic's records in partition order yields the
+// rows of the MySQL table. Records without a key are matched by row contents. A table whose
+// columns changed during the run is skipped, because its topic still contains rows with the old
+// columns.
 func checkFinal(h *history) ([]Violation, []string) {
 	var out []Violation
 	var unchecked []string

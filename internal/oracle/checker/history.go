@@ -10,7 +10,7 @@ import (
 type history struct {
 	source     *source
 	log        *log
-	tables     []finalTable // parallel to Config.Tables
+	tables     []finalTable // final rows of each table, in the order of Config.Tables
 	tombstones bool         // a tombstone follows each delete
 }
 
@@ -47,7 +47,7 @@ func (h *history) changeIndex(r *record) int {
 	return int(h.source.groups[r.group].first + r.seq)
 }
 
-// Bits for the kinds of record that were seen for a change.
+// Bits for the kinds of Kafka record that were found for one row change in the binlog.
 const (
 	sawCreate byte = 1 << iota
 	sawUpdate
@@ -81,8 +81,8 @@ func (h *history) seenOperations() []byte {
 	return out
 }
 
-// isComplete reports whether saw contains exactly the records that a change must produce. A key
-// update produces a delete and a create.
+// isComplete reports whether the bit set saw contains exactly the kinds of record that a row
+// change of type op must produce. A primary key update produces a delete and a create.
 func (h *history) isComplete(op operation, saw byte) bool {
 	deleted := sawDelete
 	if h.tombstones {
@@ -135,7 +135,9 @@ func formatOperations(saw byte) string {
 // describeMismatch returns how a record differs from the change that its headers name, or "".
 func (h *history) describeMismatch(p *partition, r *record) string {
 	switch {
-	case r.op == snapshot || r.group == unknownGroup: // has no GTID, or was already reported
+	// A snapshot record has no GTID to look up, and decodeRecord has already reported an
+	// unknown GTID.
+	case r.op == snapshot || r.group == unknownGroup:
 		return ""
 	case r.group == noGroup:
 		return "the record has no cdcd.gtid header"
@@ -158,7 +160,7 @@ func (h *history) describeMismatch(p *partition, r *record) string {
 	return ""
 }
 
-// incompleteChange is a change with missing records.
+// incompleteChange is a row change in the binlog for which Kafka records are missing.
 type incompleteChange struct {
 	group, seq int32
 	change     change
@@ -166,8 +168,8 @@ type incompleteChange struct {
 	partial    bool // some records of the transaction are present
 }
 
-// incompleteChanges lists the changes with missing records. If a whole transaction is missing,
-// it lists only the first change.
+// incompleteChanges lists the binlog's row changes for which Kafka records are missing. If a
+// whole transaction is missing, it lists only the first change.
 func (h *history) incompleteChanges() []incompleteChange {
 	var out []incompleteChange
 	seen := h.seenOperations()

@@ -5,14 +5,16 @@ import (
 	"slices"
 )
 
-// joinSegments groups the committed segments of all partitions into Kafka transactions.
+// joinSegments reconstructs the committed Kafka transactions from their per-partition parts
+// (segments).
 //
 // With transaction protocol 2, each transaction has its own epoch, so the producer ID and epoch
-// identify it. With protocol 1, an owner's transactions share an epoch. The coordinator's log
-// then lists the partitions of each transaction in order, and a producer's n-th marker in a
-// partition belongs to its n-th transaction that includes the partition. If that log is gone,
-// segments are still joined if each epoch has at most one segment per partition; otherwise they
-// are not checked.
+// identify it. With protocol 1, consecutive transactions share an epoch, so __transaction_state
+// is needed: it lists the partitions of each transaction in order. A producer's n-th marker in
+// a partition belongs to its n-th transaction that includes the partition.
+//
+// If __transaction_state no longer lists the transactions, segments are joined by epoch if each
+// epoch has at most one segment per partition. Otherwise they are reported as unchecked.
 func (l *log) joinSegments(decided []decision) (unchecked []string) {
 	for _, producer := range l.producerIDs() {
 		segments := l.segmentsOf(producer)
@@ -36,11 +38,11 @@ func (l *log) joinSegments(decided []decision) (unchecked []string) {
 	return unchecked
 }
 
-// decision is a commit or abort from the coordinator's log.
+// decision is the commit or abort of a Kafka transaction, as recorded in __transaction_state.
 type decision struct {
 	producer int64
 	commit   bool
-	parts    []int32 // indexes into log.parts
+	parts    []int32 // the transaction's partitions, as indexes into log.parts
 }
 
 func decisionsOf(all []decision, producer int64) []decision {
@@ -56,7 +58,8 @@ func (l *log) producerIDs() []int64 {
 	return slices.Compact(out)
 }
 
-// segmentsOf returns a producer's segments, in offset order within each partition.
+// segmentsOf returns the per-partition parts of a producer's transactions, as indexes into
+// l.segments. They are in offset order within each partition.
 func (l *log) segmentsOf(producer int64) []int32 {
 	var out []int32
 	for i, s := range l.segments {
@@ -77,8 +80,9 @@ func (l *log) usesProtocol2(segments []int32) bool {
 	return true
 }
 
-// joinEpochs groups committed segments by epoch. unique is false if an epoch has two segments
-// in one partition, and therefore covers several transactions.
+// joinEpochs groups the per-partition parts of committed transactions by producer epoch. unique
+// is false if an epoch has two parts in one partition, and therefore covers several
+// transactions.
 func (l *log) joinEpochs(segments []int32) (txns [][]int32, unique bool) {
 	type place struct {
 		epoch int16
@@ -103,8 +107,9 @@ func (l *log) joinEpochs(segments []int32) (txns [][]int32, unique bool) {
 	return txns, unique
 }
 
-// joinDecisions groups a producer's segments according to the coordinator's log. ok is false if
-// the log does not cover all of them.
+// joinDecisions groups the per-partition parts of a producer's transactions into whole
+// transactions, using the decisions from __transaction_state. ok is false if the decisions do
+// not cover every part.
 func (l *log) joinDecisions(segments []int32, decided []decision) (txns [][]int32, ok bool) {
 	queue := map[int32][]int32{}
 	for _, i := range segments {
@@ -143,7 +148,8 @@ func (l *log) addTransactions(txns [][]int32) {
 	}
 }
 
-// attachStates finds the state record of each transaction. A second one is a violation.
+// attachStates links each Kafka transaction to the record that it wrote to the state topic. It
+// reports a violation if a transaction wrote two.
 func (l *log) attachStates() {
 	for i, s := range l.states {
 		txn := l.txnOf(s.segment)
@@ -157,7 +163,8 @@ func (l *log) attachStates() {
 	}
 }
 
-// txnOf returns the Kafka transaction of a segment, or -1 if it is unknown.
+// txnOf returns the index of the Kafka transaction that l.segments[segment] is part of, or -1
+// if it is unknown.
 func (l *log) txnOf(segment int32) int32 {
 	if segment < 0 {
 		return -1
@@ -165,7 +172,8 @@ func (l *log) txnOf(segment int32) int32 {
 	return l.segments[segment].txn
 }
 
-// stateOf returns the index of the state record that was committed with a record, or -1.
+// stateOf returns the index in l.states of the state topic record that was committed in the
+// same Kafka transaction as r, or -1.
 func (l *log) stateOf(r *record) int32 {
 	if txn := l.txnOf(r.segment); txn >= 0 {
 		return l.txns[txn].state
@@ -173,7 +181,7 @@ func (l *log) stateOf(r *record) int32 {
 	return -1
 }
 
-// stateViolation returns a violation at a state record.
+// stateViolation returns a violation located at record s of the state topic.
 func (l *log) stateViolation(i Invariant, s state, detail string) Violation {
 	return violationAt(i, l.statePart(), s.offset, "", detail)
 }

@@ -24,13 +24,15 @@ type record struct {
 	content       uint64 // hash of key, value and headers
 	key           uint64 // hash of the key; see image.hash
 	before, after uint64 // hashes of the row images
-	delta         int64  // change to the bank's total balance
-	group         int32  // index into source.groups, noGroup or unknownGroup
-	seq           int32  // index of the change in its group
-	segment       int32  // index into log.segments; -1 outside a transaction
-	layout        int16  // layout used to hash the images
-	op            operation
-	split         bool
+	delta         int64  // change to the sum of all account balances
+	// group is the record's source transaction: an index into source.groups, or noGroup or
+	// unknownGroup.
+	group   int32
+	seq     int32 // index of the row change in its source transaction
+	segment int32 // index into log.segments; -1 outside a transaction
+	layout  int16 // column types, as an index into source.layouts
+	op      operation
+	split   bool
 }
 
 // segment is the part of a Kafka transaction in one partition: the batches between two markers
@@ -54,15 +56,16 @@ type partition struct {
 	number       int32
 	table        int16 // table index; -1 for the state topic
 	records      []record
-	completeFrom int64 // records were removed below this offset
+	completeFrom int64 // first offset after the last gap from compaction or retention
 	next         int64 // offset that is expected next
 	stable       int64 // last stable offset
-	control      int64 // offset of the last marker below stable, or -1
+	control      int64 // last transaction marker below the last stable offset, or -1
 	open         map[int64]*openSegment
 	aborted      map[abortedTxn]bool // aborted transactions that the broker listed
 }
 
-// openSegment is a segment whose marker has not been read yet.
+// openSegment holds what a Kafka transaction has written to one partition, until its commit or
+// abort marker is read.
 type openSegment struct {
 	epoch   int16
 	first   int64
@@ -82,10 +85,13 @@ type kafkaTxn struct {
 	producer int64
 	epoch    int16
 	segments []int32
-	state    int32 // index into log.states; -1 without a state record
+	// state is the index in log.states of the transaction's record in the state topic, or -1 if
+	// it has none.
+	state int32
 }
 
-// log holds the contents of the topics. Only the markers decide which records are committed.
+// log holds the contents of the Kafka topics. It determines which records are committed from
+// the transaction markers alone, without the brokers' lists of aborted transactions.
 type log struct {
 	source   *source
 	image    *image
@@ -120,7 +126,7 @@ func (l *log) addBatch(part int32, b batch) {
 	}
 }
 
-// addTransactional adds a batch to its producer's open segment.
+// addTransactional adds a batch to its producer's open transaction in the partition.
 func (l *log) addTransactional(part int32, b batch) {
 	p := l.parts[part]
 	o := p.open[b.producer]
@@ -140,7 +146,8 @@ func (l *log) addTransactional(part int32, b batch) {
 	l.decodeBatch(p, b, o)
 }
 
-// closeSegment commits or aborts the producer's open segment.
+// closeSegment applies a commit or abort marker to the producer's open transaction in the
+// partition.
 func (l *log) closeSegment(part int32, b batch, m marker) {
 	p := l.parts[part]
 	s := segment{part: part, producer: b.producer, epoch: b.epoch, commit: m.commit, first: -1, marker: b.base, leader: m.coordinator, txn: -1}
@@ -162,7 +169,7 @@ func (l *log) addNonTransactional(part int32, b batch) {
 	l.keepCommitted(l.parts[part], o, -1)
 }
 
-// keepCommitted adds a segment's records and states to the log.
+// keepCommitted stores the records that are buffered in o as committed records of partition p.
 func (l *log) keepCommitted(p *partition, o *openSegment, segment int32) {
 	for i := range o.records {
 		o.records[i].segment = segment
@@ -174,8 +181,9 @@ func (l *log) keepCommitted(p *partition, o *openSegment, segment int32) {
 	l.states = append(l.states, o.states...)
 }
 
-// finishReading sorts records and states by offset, which differs from marker order if several
-// producers wrote concurrently. It also reports missing markers.
+// finishReading sorts the committed records by offset. They were collected in the order of
+// their commit markers, which differs if several producers wrote concurrently. It also reports
+// transactions whose marker is missing.
 func (l *log) finishReading() {
 	for _, p := range l.parts {
 		slices.SortFunc(p.records, func(a, b record) int { return cmp.Compare(a.offset, b.offset) })

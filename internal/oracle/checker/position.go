@@ -148,7 +148,8 @@ func (p position) describeRegression(q position) string {
 	return ""
 }
 
-// spansWithin reports whether every span of a is inside one of b, both merged.
+// spansWithin reports whether every range in a lies inside a range in b. Both lists must be
+// results of mergeSpans.
 func spansWithin(a, b []span) bool {
 	for _, s := range a {
 		if !slices.ContainsFunc(b, func(t span) bool { return t.first <= s.first && s.last <= t.last }) {

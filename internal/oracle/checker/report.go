@@ -9,17 +9,19 @@ import (
 // Invariant names a property that the checker verifies.
 type Invariant string
 
-// The invariants. Each comment names the functions that verify it.
+// The invariants that Run verifies.
 const (
-	Views     Invariant = "views"      // checkViews, checkAborted: the readers agree
-	Loss      Invariant = "I1 loss"    // checkLoss
-	Duplicate Invariant = "I2 double"  // checkDuplicates
-	Order     Invariant = "I3 order"   // checkOrder
-	Atomicity Invariant = "I4 atomic"  // checkAtomicity
-	Final     Invariant = "I5 final"   // checkFinal
-	Chain     Invariant = "I6 chain"   // checkChain
-	Session   Invariant = "I7 session" // checkSessions, checkPositions
-	Balance   Invariant = "bank"       // checkBank
+	Views     Invariant = "views"     // consumers and brokers agree with the transaction markers
+	Loss      Invariant = "I1 loss"   // every committed row change is in Kafka
+	Duplicate Invariant = "I2 double" // no row change is in Kafka twice
+	Order     Invariant = "I3 order"  // each partition is in binlog order
+	Atomicity Invariant = "I4 atomic" // source transactions are committed to Kafka whole
+	Final     Invariant = "I5 final"  // replaying a topic yields the rows of its table
+	Chain     Invariant = "I6 chain"  // stored positions are numbered in order and never regress
+	// Session requires that records are committed together with their binlog position, and that
+	// no node commits after another has taken the connector over.
+	Session Invariant = "I7 session"
+	Balance Invariant = "bank" // no transfer changes the sum of all account balances
 )
 
 // maxViolations is the maximum number of violations that a report lists for each invariant.
@@ -56,7 +58,7 @@ type Report struct {
 	SourceChanges     int
 	RolledBack        int // rolled-back transactions that changed captured tables
 	KafkaTransactions int // committed Kafka transactions
-	Aborted           int // segments of Kafka transactions that were aborted
+	Aborted           int // aborted Kafka transactions, counted once per partition
 	Producers         int // pairs of producer id and epoch
 	Sessions          int
 	States            int // committed state records

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// checkChain verifies I6: N increases by one with each committed state record, from any initial
-// value, and the position never moves backwards. Each MySQL GTID set must contain the previous
-// one. MariaDB sequence numbers, and file:pos without GTIDs, must not decrease. The compacted
-// part of the state topic is not checked.
+// checkChain verifies invariant I6: the sequence number N increases by one with each committed
+// record of the state topic, and the stored binlog position never moves backwards. Each MySQL
+// GTID set must contain the previous one. MariaDB sequence numbers, and file:pos without GTIDs,
+// must not decrease. The compacted part of the state topic is not checked.
 func checkChain(h *history) []Violation {
 	var out []Violation
 	states := h.checkableStates()
@@ -31,7 +31,8 @@ func checkChain(h *history) []Violation {
 	return out
 }
 
-// checkableStates returns the state records after the last gap in the state topic.
+// checkableStates returns the records of the state topic that follow the last one removed by
+// compaction or retention.
 func (h *history) checkableStates() []state {
 	return h.log.states[h.firstCheckable():]
 }
@@ -42,10 +43,11 @@ func (h *history) firstCheckable() int {
 	return i
 }
 
-// checkSessions verifies the first part of I7: every data record was committed together with a
-// state record that names a session, and sessions never decrease along the state topic. So no
-// owner wrote after its successor. Data records older than the first state record that
-// compaction left are not checked.
+// checkSessions verifies the first part of invariant I7: no node wrote after another had taken
+// the connector over. Each takeover gets a higher session ID. Every data record must be
+// committed together with a record in the state topic, and the session IDs in that topic must
+// never decrease. Data records that precede the uncompacted part of the state topic are not
+// checked.
 func checkSessions(h *history) []Violation {
 	var out []Violation
 	states := h.checkableStates()
@@ -71,8 +73,8 @@ func checkSessions(h *history) []Violation {
 	return out
 }
 
-// firstCheckableGroup returns the first group that was committed with a checkable state record,
-// or 0 if compaction removed nothing.
+// firstCheckableGroup returns the index of the first source transaction whose position was
+// committed to the uncompacted part of the state topic, or 0 if compaction removed nothing.
 func (h *history) firstCheckableGroup() int32 {
 	first := int32(h.firstCheckable())
 	if first == 0 && h.log.statePart().completeFrom == 0 {
@@ -87,10 +89,10 @@ func (h *history) firstCheckableGroup() int32 {
 	return oldest
 }
 
-// checkPositions verifies the second part of I7: each source transaction is included in the
-// position that was committed with its last record, and not in the previous position. A state
-// ahead of the data would lose changes after a restart, and a state behind the data would
-// duplicate them.
+// checkPositions verifies the second part of invariant I7: each source transaction is included
+// in the binlog position that was committed with its last record, and not in the previous
+// position. A position ahead of the data would lose changes after a restart, and one behind the
+// data would duplicate them.
 func checkPositions(h *history) []Violation {
 	var out []Violation
 	first := int32(h.firstCheckable())
@@ -116,8 +118,8 @@ func checkPositions(h *history) []Violation {
 	return out
 }
 
-// lastStates returns, for each group, the index of the last state record that was committed
-// with any of its records, or -1.
+// lastStates returns, for each source transaction, the index of the last state topic record
+// that was committed together with any of its change events, or -1.
 func (h *history) lastStates() []int32 {
 	out := make([]int32, len(h.source.groups))
 	for i := range out {

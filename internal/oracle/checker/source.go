@@ -23,7 +23,7 @@ type change struct {
 // group is a source transaction with changes in captured tables.
 type group struct {
 	id       txnID
-	end      txnID        // equal to id, or the ID of the XA COMMIT
+	end      txnID        // ID of the XA COMMIT for an XA transaction; otherwise id
 	endPos   filePosition // position just after the commit
 	first    int32        // index of the first change in source.changes
 	count    int32
@@ -38,8 +38,8 @@ type source struct {
 	layouts    []layout
 	groups     []group
 	changes    []change
-	index      map[txnID]int32 // index into groups for each ID
-	rolledBack map[txnID]bool  // groups with rolled-back changes in captured tables
+	index      map[txnID]int32 // maps a transaction ID to its index in the groups slice
+	rolledBack map[txnID]bool  // transactions that rolled back changes to captured tables
 }
 
 func newSource(tables []Table) *source {
@@ -58,7 +58,7 @@ func (s *source) addGroup(id, end txnID, endPos filePosition, changes []change) 
 	s.changes = append(s.changes, changes...)
 }
 
-// findGroup returns the index of a group, or unknownGroup.
+// findGroup returns the index of the source transaction with the given ID, or unknownGroup.
 func (s *source) findGroup(id string) int32 {
 	parsed, err := s.ids.parseID(id)
 	if err != nil {
@@ -70,10 +70,10 @@ func (s *source) findGroup(id string) int32 {
 	return unknownGroup
 }
 
-// groupName returns a group's ID as a string.
+// groupName returns the GTID, or file:pos, of source transaction g.
 func (s *source) groupName(g int32) string { return s.ids.formatID(s.groups[g].id) }
 
-// changeAt returns change seq of group g, or nil.
+// changeAt returns the row change with index seq in source transaction g, or nil.
 func (s *source) changeAt(g, seq int32) *change {
 	if seq < 0 || seq >= s.groups[g].count {
 		return nil
@@ -81,13 +81,14 @@ func (s *source) changeAt(g, seq int32) *change {
 	return &s.changes[s.groups[g].first+seq]
 }
 
-// endsBy reports whether a group ends at or before a position.
+// endsBy reports whether source transaction g ends at or before binlog position p.
 func (s *source) endsBy(g int32, p position) bool {
 	end := s.groups[g].end
 	return p.contains(s.ids.list[end.source], end.number, s.groups[g].endPos)
 }
 
-// layoutOf returns the index of a layout, adding the layout if it is new.
+// layoutOf returns the index of a list of column types in s.layouts, and adds the list if it is
+// new.
 func (s *source) layoutOf(l layout) int16 {
 	for i, known := range s.layouts {
 		if known == l {
@@ -98,15 +99,16 @@ func (s *source) layoutOf(l layout) int16 {
 	return int16(len(s.layouts) - 1)
 }
 
-// beginsBefore reports whether a group begins before a position. An XA transaction may begin
-// before the position and end after it.
+// beginsBefore reports whether source transaction g begins before binlog position p. An XA
+// transaction may begin before p and end after it.
 func (s *source) beginsBefore(g int32, p position) bool {
 	id := s.groups[g].id
 	name := s.ids.list[id.source]
 	return p.contains(name, id.number, filePosition{strings.TrimSuffix(name, ":"), int64(id.number)})
 }
 
-// excludeOutside excludes the groups that begin before from or end after to.
+// excludeOutside marks the source transactions that do not lie entirely between the two
+// positions, so that they are not expected in Kafka. A nil position is no limit.
 func (s *source) excludeOutside(from, to *position) {
 	for i := range s.groups {
 		n := int32(i)

@@ -9,8 +9,8 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// state is a committed state record. It holds the source position at the end of its Kafka
-// transaction.
+// state is a committed record of the state topic. It holds the binlog position that the
+// connector had reached at the end of the record's Kafka transaction.
 type state struct {
 	offset   int64
 	segment  int32 // index into log.segments
@@ -20,7 +20,7 @@ type state struct {
 	parseErr string // parse error; "" if the record is valid
 }
 
-// storedState is the JSON form that the product writes.
+// storedState is the JSON that cdcd writes to the state topic.
 type storedState struct {
 	Session *uint64 `json:"session"`
 	State   struct {

@@ -59,8 +59,8 @@ func (t *Table) loadDefinition(ctx context.Context, db *sql.DB) error {
 	return err
 }
 
-// sqlKind is columnKind for the type names of information_schema. Unlike columnKind, it
-// distinguishes binary from text columns.
+// sqlKind returns how to compare the values of a column, given its DATA_TYPE in
+// information_schema. Unlike columnKind, it can distinguish binary from text columns.
 func sqlKind(dataType string) kind {
 	switch dataType {
 	case "tinyint":

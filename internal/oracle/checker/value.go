@@ -16,7 +16,8 @@ const (
 	text    kind = 's'
 )
 
-// layout holds the kinds of a table's columns, one byte each.
+// layout holds one byte for each column of a table, which specifies how the column is compared
+// (see the type kind).
 type layout string
 
 func (l layout) kindAt(column int) kind {

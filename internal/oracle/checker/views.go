@@ -39,8 +39,8 @@ func checkAborted(l *log) []Violation {
 	return out
 }
 
-// consumer compares the records that a read_committed consumer receives with those that the
-// markers committed, in each partition.
+// consumer compares the records that a read_committed consumer receives with those that are
+// committed according to the raw transaction markers.
 type consumer struct {
 	log  *log
 	at   map[string]map[int32]*progress
@@ -64,13 +64,13 @@ func (p *partition) visibleEnd() int64 {
 type progress struct {
 	part   *partition
 	end    int64
-	next   int // index into part.records
+	next   int // index in part.records of the next expected record
 	done   bool
-	failed bool // only the first mismatch is reported
+	failed bool // a mismatch was reported, so further ones are suppressed
 }
 
-// checkViews reads every topic again with an ordinary consumer, and verifies that it receives
-// the same records at the same offsets.
+// checkViews reads every topic with an ordinary read_committed consumer, and verifies that it
+// receives the same records, at the same offsets, as the checker found in the raw batches.
 func checkViews(ctx context.Context, l *log, brokers []string, ends []extent) ([]Violation, error) {
 	c := &consumer{log: l, at: map[string]map[int32]*progress{}}
 	starts := map[string]map[int32]kgo.Offset{}

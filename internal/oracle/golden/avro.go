@@ -16,7 +16,8 @@ import (
 	"strings"
 )
 
-// Schema is a schema that a case's converters have registered.
+// Schema is an Avro schema that was registered in the schema registry while a test case was
+// recorded with Debezium.
 type Schema struct {
 	Subject  string `json:"subject"`
 	ID       int64  `json:"id"`       // content ID, the same under every subject
@@ -92,8 +93,8 @@ func (c *Case) decodeKeyOrValue(r Record, side string, data *string) (*string, e
 	return c.decodeCloudEvent(text)
 }
 
-// A CloudEvent contains the URL of its schema, whose registry address differs between runs. Its
-// data may be Avro.
+// Patterns for two fields of a CloudEvent: the schema URL, whose registry address differs
+// between runs and must be removed, and the data, which may be base64-encoded Avro.
 var (
 	schemaURL = regexp.MustCompile(`("dataschema":")[^"]*(/schemas/ids/)`)
 	eventData = regexp.MustCompile(`"data":"([^"]*)"}$`)

@@ -16,22 +16,23 @@ type Mask struct {
 	// for MariaDB the position. A replay of the recorded binlog leaves it false.
 	Live    bool
 	MariaDB bool
-	// Positions also masks the positions of a live run. Set it if they depend on the account
-	// name or on timing, or for a blocking snapshot, which Debezium positions inside the
-	// signal's transaction.
+	// Positions, together with Live, also masks source.pos. Set it if binlog positions depend
+	// on the MySQL user name or on timing, or for a blocking snapshot, for which Debezium
+	// reports a position inside the signal's transaction.
 	Positions bool
 	// Unordered ignores the order of records within a partition, for snapshots that use several
-	// connections. It compares the number of snapshot markers in each topic, but not which
-	// records carry them.
+	// connections. The values of source.snapshot, such as "first" and "last", are then only
+	// counted, because any record may carry them.
 	Unordered bool
-	// Signalled masks the position and time of rows from a signalled snapshot, because Debezium
-	// reads them at a different moment.
+	// Signalled masks the binlog position and time in the rows of a snapshot that a signal
+	// started, because Debezium and cdcd read those rows at different moments.
 	Signalled bool
 }
 
 var (
 	envelopeTimes = regexp.MustCompile(`("op":"[a-z]","ts_ms":)\d+(,"ts_us":)\d+(,"ts_ns":)\d+`)
-	// The Flatten transform prefixes each field with the name of its struct.
+	// The patterns allow a source_ prefix, because the Flatten transform prefixes each field
+	// with the name of its struct.
 	sourceTimes       = regexp.MustCompile(`("(?:source_)?name":"[^"]*","(?:source_)?ts_ms":)\d+(,"(?:source_)?snapshot":.{1,120}?,"(?:source_)?ts_us":)\d+(,"(?:source_)?ts_ns":)\d+`)
 	sourceGTIDAndFile = regexp.MustCompile(`("(?:source_)?gtid":)(?:"[^"]*"|null)(,"(?:source_)?file":)"[^"]*"`)
 	sourcePos         = regexp.MustCompile(`("(?:\w*source_)?pos":)\d+`)
@@ -69,7 +70,8 @@ func (m Mask) maskValue(v *string) string {
 		return maskNotification(*v)
 	}
 	s := envelopeTimes.ReplaceAllString(*v, "${1}0${2}0${3}0")
-	// In a schema change, source.row is left over from the preceding row change.
+	// Mask source.row in schema change events, because Debezium leaves the value of the
+	// preceding row change there.
 	s = schemaChange.ReplaceAllString(s, "${1}0${2}0${3}")
 	if m.Live || strings.Contains(s, `server_id":0,`) { // the record is not from a binlog event
 		s = sourceTimes.ReplaceAllString(s, "${1}0${2}0${3}0")
@@ -86,7 +88,8 @@ func (m Mask) maskValue(v *string) string {
 	}
 	if m.MariaDB {
 		s = mariaVersion.ReplaceAllString(s, `${1}"-"`)
-		s = mariaBegin.ReplaceAllString(s, "${1}0") // on MariaDB, this is the previous event's time
+		// On MariaDB, Debezium gives a BEGIN record the time of the previous event, so mask it.
+		s = mariaBegin.ReplaceAllString(s, "${1}0")
 		s = textBegin.ReplaceAllString(s, "${1}0")
 	}
 	if m.Signalled && (snapshotMarker.MatchString(s) || strings.Contains(s, `"snapshot":"incremental"`)) {
@@ -113,8 +116,9 @@ func (m Mask) maskValue(v *string) string {
 	return s
 }
 
-// maskNotification masks a random ID, the timestamp and the order of additional_data. If two
-// keys collide, Debezium's order changes with each JVM start.
+// maskNotification masks the random ID and the timestamp of a notification, and sorts its
+// additional_data. If the hashes of two keys collide, Debezium's key order changes with each
+// JVM start.
 func maskNotification(s string) string {
 	s = notifiedAt.ReplaceAllString(randomID.ReplaceAllString(s, `${1}"-"`), "${1}0$2")
 	const name = `"additional_data":`
@@ -130,8 +134,8 @@ func maskNotification(s string) string {
 	return before + name + string(ordered) + rest[d.InputOffset():]
 }
 
-// hasRandomID reports whether a record is a notification with a random ID, and therefore a
-// random partition. A signal's ID is the same in every run.
+// hasRandomID reports whether a record is a notification whose key is a random ID, so that its
+// partition differs between runs. Notifications that use the ID of a signal have a fixed key.
 func hasRandomID(r Record) bool {
 	return r.Key != nil && r.Value != nil && notification.MatchString(*r.Value) && randomID.MatchString(*r.Key)
 }
@@ -193,9 +197,9 @@ func (m Mask) Diff(want, got []Record) string {
 	return ""
 }
 
-// countSnapshotMarkers counts the first and last rows of a table for each topic, and the first
-// and last rows of the snapshot across all topics. Which table has the latter depends on
-// timing.
+// countSnapshotMarkers counts records by topic and by source.snapshot. The values "first" and
+// "last" are distinguished only in totals across all topics, because timing decides which table
+// starts or ends the snapshot.
 func countSnapshotMarkers(rs []Record) map[string]int {
 	n := map[string]int{}
 	for _, r := range rs {

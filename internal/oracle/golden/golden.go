@@ -18,13 +18,14 @@ import (
 	"strings"
 )
 
-// Case is one recorded case.
+// Case is a test case recorded with Debezium: a connector configuration, SQL scripts, and the
+// records that Debezium wrote.
 type Case struct {
 	Name   string
 	Dir    string
 	Config map[string]string // the connector's properties
-	// BinlogFile and Start are the binlog position at which run.sql begins. The events of a
-	// no_data case start there.
+	// BinlogFile and Start are the binlog position at which the case's script run.sql begins.
+	// With snapshot.mode=no_data, the recorded events start there.
 	BinlogFile string
 	Start      uint64
 	Records    []Record // sorted by topic, partition and offset
@@ -102,11 +103,12 @@ const (
 // Names returns the names of the cases in testdata/golden.
 func Names() ([]string, error) { return listCases("golden", eventsFile) }
 
-// All returns the names of all golden and parity cases that include a binlog.
+// All returns the names of the cases in testdata/golden and testdata/parity that include a
+// recorded binlog.
 func All() ([]string, error) { return listCases("*", binlogDir) }
 
-// Copied returns the names of the parity cases that snapshot rows. They need a server, because
-// no binlog contains those rows.
+// Copied returns the names of the cases in testdata/parity that take a snapshot of table data.
+// They need a running database server, because no binlog contains the snapshot rows.
 func Copied() ([]string, error) {
 	kept, err := listCases("parity", eventsFile)
 	if err != nil {
@@ -126,7 +128,7 @@ func listCases(dir, file string) ([]string, error) {
 	return names, err
 }
 
-// Load reads a case.
+// Load reads the recorded test case with the given name from testdata.
 func Load(name string) (*Case, error) {
 	found, err := filepath.Glob(filepath.Join(testdataDir(), "*", name, eventsFile))
 	if err != nil {
@@ -161,11 +163,11 @@ func Load(name string) (*Case, error) {
 
 // notes holds the contents of a case's notes.json.
 type notes struct {
-	PosRun []string `json:"pos_run"` // file and offset where run.sql begins
+	PosRun []string `json:"pos_run"` // binlog file and offset at which run.sql starts to execute
 }
 
-// defaultProperties returns defaults for the connection properties, which make parity sets at
-// run time and a case may omit.
+// defaultProperties returns defaults for the connection properties. A case may omit them,
+// because "make parity" sets them at run time.
 func defaultProperties(name string) map[string]string {
 	return map[string]string{
 		"database.hostname": "127.0.0.1", "database.port": "3306", "database.user": "root", "database.password": "",
@@ -174,7 +176,8 @@ func defaultProperties(name string) map[string]string {
 	}
 }
 
-// HistoryTopic returns Debezium's schema history topic for a parity case.
+// HistoryTopic returns the name of Debezium's schema history topic for a case in
+// testdata/parity.
 func HistoryTopic(name string) string { return "history_" + name }
 
 func (c *Case) readJSON(file string, into any) error {
@@ -255,7 +258,7 @@ func Unordered(props map[string]string) bool {
 	return Signalled(props) || cmp.Or(props["snapshot.max.threads"], "1") != "1"
 }
 
-// SQL returns setup.sql or run.sql.
+// SQL returns the contents of one of the case's scripts, setup.sql or run.sql.
 func (c *Case) SQL(file string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(c.Dir, file))
 	return string(text), err
@@ -293,17 +296,17 @@ func (c *Case) Topic(name string) []Record {
 	return out
 }
 
-// Happened removes the records of rolled-back changes: Debezium publishes the rows of a branch
-// that ends in XA ROLLBACK.
+// Happened returns records without those of rolled-back changes. Recordings contain such
+// records because Debezium publishes the rows of a transaction that ends in XA ROLLBACK.
 func (c *Case) Happened(records []Record) []Record {
 	return slices.DeleteFunc(records, func(r Record) bool {
 		return strings.HasSuffix(c.Name, "txmeta") && r.Value != nil && strings.Contains(*r.Value, `"v":"xarb"`)
 	})
 }
 
-// Data returns the records of the data topics, <prefix>.<database>.<table>. A parity case may
-// name its topics differently, so for it Data returns all except the schema change, history,
-// transaction and notification records.
+// Data returns the records of the data topics, <prefix>.<database>.<table>. A case in
+// testdata/parity may rename its topics, so for such a case Data returns all except the schema
+// change, history, transaction and notification records.
 func (c *Case) Data() []Record {
 	prefix := c.Config["topic.prefix"]
 	others := []string{prefix, prefix + ".transaction", c.Config["schema.history.internal.kafka.topic"], c.Config["notification.sink.topic.name"]}

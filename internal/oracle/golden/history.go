@@ -49,7 +49,8 @@ func (c *Case) History() ([]HistoryRecord, error) {
 	return out, nil
 }
 
-// Schema returns the statements that were recorded before run.sql.
+// Schema returns the DDL statements that Debezium wrote to its schema history at startup,
+// before the case's script run.sql ran.
 func (c *Case) Schema() ([]Statement, error) {
 	history, err := c.History()
 	var out []Statement
@@ -61,7 +62,7 @@ func (c *Case) Schema() ([]Statement, error) {
 	return out, err
 }
 
-// recordedTable is a table in Debezium's internal form.
+// recordedTable is a table definition as Debezium stores it in the schema history topic.
 type recordedTable struct {
 	ID    string
 	Table *struct {

@@ -66,7 +66,9 @@ func StartRegistry(t *testing.T, c *Case) *Registry {
 // converter in as-confluent mode with Confluent's converter.
 func (r *Registry) Config(c *Case) map[string]string {
 	props := maps.Clone(c.Config)
-	for _, name := range []string{"key.converter", "value.converter", "value.converter.avro"} { // the last is nested in the CloudEvents converter
+	// The CloudEvents converter configures its nested Avro converter under
+	// value.converter.avro.
+	for _, name := range []string{"key.converter", "value.converter", "value.converter.avro"} {
 		apicurio := name + ".apicurio.registry."
 		switch {
 		case props[apicurio+"url"] == "":
@@ -82,13 +84,15 @@ func (r *Registry) Config(c *Case) map[string]string {
 	return props
 }
 
-// asApicurio lists the as-confluent cases that keep Apicurio's converter. The first has a bytes
-// value, which Confluent's converter writes raw.
+// asApicurio lists the cases that keep Apicurio's converter although they set
+// apicurio.registry.as-confluent. key_avro_of_all needs it for a value of type bytes, which
+// Confluent's converter would write without Avro encoding.
 var asApicurio = []string{"key_avro_of_all", "ce_avro_basic_named"}
 
-// Check compares the registered schemas with those of the case. It compares each topic
-// separately, because Debezium registers a schema only with the topic's first record. It skips
-// schemas with several subjects, which Apicurio's client registered only under the first.
+// Check compares the schemas that cdcd registered with those that Debezium registered for the
+// case. Their order is compared only within a topic, because Debezium does not register a
+// schema until a record needs it. Schemas with several subjects are skipped, because Apicurio's
+// client registered them only under the first.
 func (r *Registry) Check(t *testing.T, c *Case) {
 	t.Helper()
 	r.mu.Lock()

@@ -2,7 +2,8 @@ package golden
 
 import "testing"
 
-// Left maps the golden cases that this release does not reproduce to the reason.
+// Left lists the recorded Debezium cases that tests skip because cdcd does not reproduce them.
+// It maps the case name to the reason.
 var Left = map[string]string{
 	"zerofill_snapshot_crash": "Debezium's task crashed during the snapshot",
 }

@@ -47,11 +47,11 @@ func (s *state) isDead(q request) bool {
 	return false
 }
 
-// collapseStaleOwner clears the memory of an owner with an old epoch, because all its requests
-// will be rejected.
+// collapseStaleOwner clears the fields of a process whose producer epoch is outdated. All its
+// requests will be rejected, so those fields would only multiply equivalent states.
 func (m *Model) collapseStaleOwner(s *state, o *owner) {
 	if o.at == session && o.gen < s.session.gen {
-		o.id = 0 // the session is rejected regardless of its ID
+		o.id = 0 // raft rejects an old generation, whatever the session ID
 	}
 	if o.epoch == s.txn.epoch || m.mayLearn(s, o) {
 		return
@@ -89,9 +89,9 @@ func (s *state) renumberEpochs() {
 	s.txn.epoch = firstEpoch
 }
 
-// rankGenerations replaces each generation that is in use by its rank. The generations of the
-// newest session and of the last committed state are only thresholds, so it preserves only
-// which generations are below them.
+// rankGenerations renumbers the generations (versions of the connector's assignment) that are
+// in use as 1, 2, 3 and so on. s.session.gen and s.done.last.gen serve only as thresholds, so
+// they get no number of their own: it only matters which generations are below them.
 func (s *state) rankGenerations() {
 	holders := [...]*uint8{
 		&s.place.gen, &s.txn.state.gen, &s.owners[0].gen, &s.owners[1].gen,
@@ -135,7 +135,7 @@ func (s *state) renumberSessions() {
 	}
 }
 
-// sortOwners puts the two owners in a canonical order, because the processes are
+// sortOwners puts the two modelled processes in a canonical order, because they are
 // interchangeable.
 func (s *state) sortOwners() {
 	c := s.owners[0].compare(&s.owners[1])

@@ -10,53 +10,64 @@ type Level uint8
 
 // The transaction protocol versions.
 const (
-	TV1 Level = 1 // the epoch changes only with the owner
+	TV1 Level = 1 // the producer epoch stays the same across commits
 	TV2 Level = 2 // every EndTxn bumps the epoch
 )
 
 // String returns the name that Kafka's documents use.
 func (l Level) String() string { return fmt.Sprintf("TV%d", uint8(l)) }
 
-// Order is the order of the steps of a takeover.
+// Order is the order of the steps in which a process takes a connector over.
 type Order uint8
 
-// The possible orders of a takeover.
+// The possible orders of a takeover. Confirm asks raft whether the connector is still assigned
+// to the process. Session registers the process in raft as the new writer.
 const (
-	SessionLast Order = iota // Confirm, InitProducerID, read the state, Session
-	ReadLast                 // Confirm, InitProducerID, Session, read the state
-	ReadFirst                // Confirm, read the state, InitProducerID, Session: unsafe
+	SessionLast Order = iota // InitProducerID, read the position, register in raft
+	ReadLast                 // InitProducerID, register in raft, read the position
+	ReadFirst                // unsafe: read the position before InitProducerID
 )
 
-// Comparison selects when an owner compares raft with Kafka, to detect data loss in Kafka or a
-// writer unknown to raft. The connector halts if raft's mirror is ahead of the state record, or
-// the record's session is ahead of raft's.
+// Comparison selects when a process that takes a connector over compares raft with the state
+// topic. The connector halts if raft's copy of the position is newer than Kafka's (Kafka lost
+// data), or if Kafka has a higher session ID than raft (a writer is unknown to raft).
 type Comparison uint8
 
 // The ways to compare raft with Kafka.
 const (
-	NotCompared       Comparison = iota
-	ComparedLate                 // query raft some time after reading the state
-	ComparedConfirmed            // like ComparedLate, but an unconfirmed owner just stops
-	ComparedEarly                // use the mirror from Confirm, and the newest session
-	ComparedTooEarly             // use the mirror and the session from Confirm
+	NotCompared  Comparison = iota
+	ComparedLate            // query raft some time after reading the state topic
+	// ComparedConfirmed is like ComparedLate, but a process that no longer owns the connector
+	// stops without reporting the mismatch.
+	ComparedConfirmed
+	// ComparedEarly reads raft's copy of the position before InitProducerID, and raft's newest
+	// session ID after reading the state topic.
+	ComparedEarly
+	// ComparedTooEarly reads both the position and the newest session ID from raft before
+	// InitProducerID.
+	ComparedTooEarly
 )
 
-// Change is a set of departures from the protocol.
+// Change is a bit set of deliberate deviations from cdcd's takeover and commit protocol, used
+// to test which steps are necessary.
 type Change uint16
 
 // The modelled departures from the protocol.
 const (
-	NoConfirm    Change = 1 << iota // InitProducerID is sent without asking raft
-	NoSession                       // records are written without a Session in raft
-	KeepBatch                       // after a rejected write, the owner takes over and resends it without reading the state
-	RetryEnd                        // an unanswered EndTxn is resent, and its reply is trusted
-	CutAnywhere                     // Kafka transactions end within source transactions, too
-	Ahead                           // the state names the position one source transaction ahead
-	StateOutside                    // the state record is written outside the transaction
-	RaftLost                        // a fault: the raft cluster loses its disks and is rebuilt
+	NoConfirm Change = 1 << iota // InitProducerID is sent without confirming ownership in raft
+	NoSession                    // a process writes without registering in raft as the writer
+	// KeepBatch makes a process whose write was rejected reinitialise its producer and resend
+	// the batch, without reading the committed position first.
+	KeepBatch
+	RetryEnd     // an unanswered EndTxn is resent, and its reply is trusted
+	CutAnywhere  // Kafka transactions end within source transactions, too
+	Ahead        // the stored position is one source transaction too far
+	StateOutside // the position is written outside the Kafka transaction
+	RaftLost     // a fault: the raft cluster loses its disks and is rebuilt
 )
 
-// maxRecords bounds the source records, and maxOld the abandoned requests in flight.
+// maxRecords limits the number of source records. maxOld limits the number of requests that are
+// still in flight after their client has given up on them.
 const (
 	maxRecords = 8
 	maxOld     = 3
@@ -71,11 +82,14 @@ type Config struct {
 	Source  []int // record count of each source transaction
 	Old     int   // maximum number of abandoned requests in flight
 	Compare Comparison
-	Strict  bool // raft rejects a Session older than the current placement
-	Waive   Rule // a rule that may be broken
+	// Strict makes raft reject a process that registers as the writer as soon as the connector
+	// has been reassigned, even if the new owner has not registered yet.
+	Strict bool
+	Waive  Rule // an invariant whose violations are ignored
 }
 
-// Model is the protocol under one configuration.
+// Model is cdcd's takeover and commit protocol under one configuration, ready for model
+// checking.
 type Model struct {
 	Config
 	total uint8                // number of source records
@@ -101,7 +115,8 @@ func New(c Config) *Model {
 
 func (c Config) has(x Change) bool { return c.Changes&x != 0 }
 
-// takeoverSteps returns the steps between idle and the first record.
+// takeoverSteps returns, in order, the steps that an idle process must complete before it
+// writes its first record.
 func (c Config) takeoverSteps() []point {
 	steps := map[Order][]point{
 		SessionLast: {confirm, initialise, read, session},

@@ -110,15 +110,15 @@ func (m *Model) endTxn(s *state, q request) reply {
 	case t.awaitsMarkers():
 		return concurrent
 	case t.status == completeCommit && q.kind == commit && m.Level == TV1:
-		return ok // treated as a retry
+		return ok // the broker treats it as a retry of the last commit
 	case t.status != ongoing && (q.kind == commit || m.Level == TV1):
 		return refused
 	}
 	return m.decideTxn(t, q.kind == commit)
 }
 
-// endedBefore returns the TV2 reply to an EndTxn of the previous epoch, which is treated as a
-// retry if that epoch ended with a commit.
+// endedBefore returns the reply, under transaction protocol 2, to an EndTxn with the previous
+// epoch. The broker treats the request as a retry if that epoch ended with a commit.
 func (t *txn) endedBefore() reply {
 	switch t.status {
 	case prepareCommit:
@@ -172,7 +172,8 @@ func (m *Model) applyCommit(s *state) {
 	}
 }
 
-// publishState commits a state record, and the records before it.
+// publishState commits r to the state topic, together with the given number of data records,
+// and checks r against the previous commit.
 func (m *Model) publishState(s *state, count uint8, r record) {
 	last := s.done.last
 	s.done.count += count

@@ -1,8 +1,8 @@
 package model
 
-// startOwner models an idle owner that is assigned the connector and confirms the assignment.
-// These two raft calls are one step here: if the connector moved in between, Confirm would fail
-// and the owner would be idle again.
+// startOwner models an idle process that learns that the connector is assigned to it, and
+// confirms the assignment with raft. The two calls are one step here: if the connector moved in
+// between, the confirmation would fail and the process would be idle again.
 func (m *Model) startOwner(s *state, i uint8) {
 	o := &s.owners[i]
 	*o = owner{at: confirm, gen: s.place.gen}
@@ -24,9 +24,9 @@ func (m *Model) handleConfirmed(s *state, o *owner) {
 	m.completeStep(s, o)
 }
 
-// restartTakeover returns an owner to the first step, after an unknown outcome or another
-// owner's takeover. An owner that is about to call Confirm is represented as idle, unless it
-// keeps state in memory.
+// restartTakeover makes a process start taking the connector over again, after a request was
+// rejected or its outcome is unknown. Unless the process keeps a batch in memory or skips the
+// ownership check, this is the same as becoming idle.
 func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
 	keeps := m.has(KeepBatch) && (o.keepBatch == 1 || isRefused && o.at >= join && o.at < end)
 	switch {
@@ -41,8 +41,8 @@ func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
 	m.enterStep(s, o, 0)
 }
 
-// keptSession returns the session that an owner keeps with its batch, or 0 if it will open a
-// new one.
+// keptSession returns the session ID under which a process resends a rejected batch, or 0 if it
+// will register a new ID in raft.
 func (m *Model) keptSession(o *owner) uint8 {
 	if m.has(NoSession) {
 		return o.id
@@ -50,7 +50,8 @@ func (m *Model) keptSession(o *owner) uint8 {
 	return 0
 }
 
-// enterStep moves an owner to a takeover step, or finishes the takeover after the last step.
+// enterStep moves process o to m.steps[step], or finishes its takeover of the connector if no
+// step is left.
 func (m *Model) enterStep(s *state, o *owner, step int) {
 	if step < len(m.steps) && m.steps[step] == read && o.keepBatch == 1 {
 		step++
@@ -68,7 +69,7 @@ func (m *Model) enterStep(s *state, o *owner, step int) {
 // chooseSession chooses a session ID above every known one.
 func (o *owner) chooseSession(s *state) { o.id = max(s.session.id, o.id) + 1 }
 
-// completeStep advances an owner after a successful takeover step.
+// completeStep moves process o to the next step of taking the connector over.
 func (m *Model) completeStep(s *state, o *owner) {
 	for step, p := range m.steps {
 		if p == o.at {
@@ -88,8 +89,8 @@ func (m *Model) finishTakeover(s *state, o *owner) {
 	m.beginTxn(o)
 }
 
-// beginTxn begins a Kafka transaction. An owner that has written everything sends no more
-// requests, so it becomes idle.
+// beginTxn begins a Kafka transaction. A process that has written all source records sends no
+// more requests, so it becomes idle instead.
 func (m *Model) beginTxn(o *owner) {
 	switch {
 	case o.pos == m.total:
@@ -105,8 +106,8 @@ func (m *Model) beginTxn(o *owner) {
 	}
 }
 
-// readState reads the last committed state. An owner that already has a session ignores the
-// state's session.
+// readState models process o reading the last committed record of the state topic. If o has
+// already registered a session ID in raft, it ignores the ID in that record.
 func (m *Model) readState(s *state, o *owner) {
 	last := s.done.last
 	o.n, o.pos = last.n, last.pos
@@ -120,9 +121,10 @@ func (m *Model) readState(s *state, o *owner) {
 	m.completeStep(s, o)
 }
 
-// detectsMismatch reports whether the mirror from Confirm is ahead of the state that was read,
-// or the state's session is ahead of raft's newest. Querying raft later could only return a
-// higher session.
+// detectsMismatch reports whether process o finds that raft and Kafka disagree: either raft
+// knew of a later commit than the state topic contains, or the state topic has a higher session
+// ID than raft. A delayed query for raft's session ID need not be modelled, because that ID
+// only grows.
 func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	if m.Compare == NotCompared || m.has(RaftLost) {
 		return false
@@ -134,7 +136,8 @@ func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	return o.mirror > o.n || newest > 0 && s.done.last.id > newest
 }
 
-// checkMirror compares raft's mirror with the state that was read.
+// checkMirror models process i checking that raft knows of no later commit than the one that
+// the process read from the state topic.
 func (m *Model) checkMirror(s *state, i uint8) {
 	o := &s.owners[i]
 	switch {
@@ -147,7 +150,7 @@ func (m *Model) checkMirror(s *state, i uint8) {
 	}
 }
 
-// pendingRequest returns the request that an owner is waiting on, or the zero request.
+// pendingRequest returns the request whose reply process o is waiting for, or the zero request.
 func (m *Model) pendingRequest(o owner) request {
 	switch o.at {
 	case initialise:
@@ -179,7 +182,7 @@ func (m *Model) stateOf(o owner) record {
 func (m *Model) handleReply(s *state, o *owner, r reply) {
 	switch {
 	case r == refused, r == concurrent && o.at == initialise:
-		m.restartTakeover(s, o, true) // each InitProducerID needs its own Confirm
+		m.restartTakeover(s, o, true) // ownership must be reconfirmed before each InitProducerID
 	case r == concurrent: // retry the request
 	case o.at == initialise:
 		o.epoch, o.dataSeq, o.stateSeq = s.txn.epoch, 0, 0
@@ -191,7 +194,8 @@ func (m *Model) handleReply(s *state, o *owner, r reply) {
 	}
 }
 
-// advanceTxn advances an owner after a successful request within a transaction.
+// advanceTxn moves process o to its next step after a successful request within a Kafka
+// transaction.
 func (m *Model) advanceTxn(s *state, o *owner) {
 	switch o.at {
 	case join:
@@ -208,8 +212,8 @@ func (m *Model) advanceTxn(s *state, o *owner) {
 	}
 }
 
-// finishTxn advances an owner after a commit. Under TV2 the reply contains the epoch of the
-// next transaction.
+// finishTxn starts the next Kafka transaction of process o after a commit. Under transaction
+// protocol 2, the EndTxn reply contains the new epoch.
 func (m *Model) finishTxn(s *state, o *owner) {
 	o.n++
 	if m.Level == TV2 {
@@ -236,5 +240,6 @@ func (m *Model) mayRepeat(p point) bool {
 	return false
 }
 
-// mayGiveUp reports whether an owner may abandon an unanswered request and take over again.
+// mayGiveUp reports whether a process at step p may abandon an unanswered request and restart
+// its takeover of the connector.
 func (m *Model) mayGiveUp(p point) bool { return p != end || !m.has(RetryEnd) }

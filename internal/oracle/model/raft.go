@@ -1,19 +1,21 @@
 package model
 
-// moveConnector models the leader placing the connector on an owner.
+// moveConnector models the raft leader assigning the connector to the given process.
 func (s *state) moveConnector(owner uint8) {
 	s.place.owner = owner
 	s.place.gen++
 }
 
-// confirmOwner models Confirm, which is linearizable and therefore one step.
+// confirmOwner reports whether raft still assigns the connector to process i. The real query is
+// linearizable, so it is modelled as one step.
 func (s *state) confirmOwner(i uint8) bool {
 	return s.place == placement{owner: i, gen: s.owners[i].gen}
 }
 
-// applySession applies a Session command. As in package offsets, a generation is stale once a
-// later one has opened a session. A Strict raft also compares it with the placement; for the
-// sender, the additional rejections are equivalent to a crash.
+// applySession applies the raft command by which a process registers as the connector's writer.
+// As in package offsets, it is rejected once a process with a later assignment has registered.
+// With Config.Strict, it is rejected as soon as the connector is reassigned; for the sender,
+// that is equivalent to a crash.
 func (m *Model) applySession(s *state, q request) reply {
 	stale := q.state.gen < s.session.gen || m.Strict && q.state.gen < s.place.gen
 	if stale || q.state.id <= s.session.id {
@@ -31,8 +33,9 @@ func (s *state) loseRaft() {
 	s.mirror = 0
 }
 
-// nextMirror returns the N that raft's mirror may advance to: that of the last commit, which
-// the owner knows before the markers are written. Raft accepts it only from the newest session.
+// nextMirror returns the commit number that raft's copy of the connector state may advance to.
+// This is the last Kafka commit, even if its markers are not yet written. Raft accepts the
+// update only from the most recently registered writer.
 func (s *state) nextMirror() uint8 {
 	last := s.done.last
 	if s.txn.status == prepareCommit && s.txn.states > 0 {

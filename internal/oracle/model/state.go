@@ -5,9 +5,9 @@ import "cmp"
 // state holds everything that the rest of a run can depend on. It contains only small integers,
 // so it can be compared and hashed directly.
 type state struct {
-	place     placement   // raft: the connector's placement
-	session   raftSession // raft: the newest Session
-	mirror    uint8       // raft: the last mirrored N
+	place     placement   // raft: the process that the connector is assigned to
+	session   raftSession // raft: the most recently registered writer
+	mirror    uint8       // raft: number of the last Kafka commit copied to raft
 	txn       txn         // Kafka: the coordinator, and the open transaction
 	done      committed   // Kafka: the committed records
 	owners    [2]owner
@@ -15,14 +15,16 @@ type state struct {
 	broken    Rule
 }
 
-// placement is the owner and generation that the leader assigned.
+// placement is the raft leader's assignment of the connector: a process, and a generation that
+// grows with each reassignment.
 type placement struct{ owner, gen uint8 }
 
-// raftSession is a session that was opened in raft.
+// raftSession is a process's registration in raft as the connector's writer.
 type raftSession struct{ gen, id uint8 }
 
-// record is a state record. The real record has no gen; the model uses it to check that
-// sessions follow the order of raft's generations.
+// record is a record of the state topic: commit number, session ID, assignment generation and
+// source position. The real record has no generation; the model uses it to check that processes
+// commit in the order in which raft assigned them the connector.
 type record struct{ n, id, gen, pos uint8 }
 
 // txn is the coordinator's view of the transactional id, and the records that
@@ -30,12 +32,12 @@ type record struct{ n, id, gen, pos uint8 }
 type txn struct {
 	epoch     uint8
 	status    status
-	dataNext  uint8 // next sequence number in this epoch
+	dataNext  uint8 // next sequence number of the data partition in this epoch
 	stateNext uint8
 
-	count  uint8 // records that correctly extend the committed prefix
-	stray  uint8 // 1 + the first out-of-order record; 0 for none
-	states uint8 // number of state records; state is the last
+	count  uint8 // uncommitted data records that are in source order
+	stray  uint8 // 1 + index of the first out-of-order record; 0 for none
+	states uint8 // number of uncommitted records in the state topic
 	state  record
 }
 
@@ -51,15 +53,16 @@ const (
 	completeCommit
 )
 
-// committed summarizes the committed log. While no rule is broken, it contains the first count
-// source records and the states 1 to last.n.
+// committed summarizes what is committed in Kafka: the number of data records, and the last
+// record of the state topic. While all invariants hold, these two determine the contents of
+// both topics.
 type committed struct {
 	count uint8
 	last  record
 }
 
-// point is an owner's current protocol step. At initialise, at session, and from join onwards,
-// the owner is waiting for a reply.
+// point is the protocol step that a process is at. In every step except idle, confirm, read and
+// compare, the process is waiting for a reply.
 type point uint8
 
 const (
@@ -81,14 +84,14 @@ type owner struct {
 	gen         uint8
 	epoch       uint8
 	id          uint8 // session ID
-	n           uint8 // N of the last known committed state
-	base        uint8 // position of that state; kept with KeepBatch only
+	n           uint8 // number of the last commit that the process knows of
+	base        uint8 // source position of the last commit; only with KeepBatch
 	pos         uint8 // next record to be written
 	dataSeq     uint8
 	stateSeq    uint8
-	mirror      uint8 // raft's mirror at the time of Confirm
-	seenSession uint8 // the newest session at the time of Confirm
-	keepBatch   uint8 // 1 during a takeover that keeps the batch
+	mirror      uint8 // raft's last commit number when ownership was confirmed
+	seenSession uint8 // raft's newest session ID when ownership was confirmed
+	keepBatch   uint8 // 1 while the process holds a rejected batch to resend
 }
 
 // request is a message to Kafka or raft.
@@ -96,7 +99,7 @@ type request struct {
 	kind  kind
 	epoch uint8
 	seq   uint8
-	state record // produce uses pos; openSession uses gen and id
+	state record // payload: pos for produce, gen and id for openSession
 }
 
 type kind uint8
@@ -129,11 +132,11 @@ const (
 	None         Rule = iota
 	ExactlyOnce       // committed records are a prefix of the source, without duplicates
 	Whole             // a committed Kafka transaction holds whole source transactions
-	OneState          // a non-empty committed transaction holds one state record
-	Position          // the last state's position is the end of the committed records
-	Chain             // N grows by one
-	SessionOrder      // sessions never decrease along the committed states
-	RaftOrder         // generations never decrease along the committed states
+	OneState          // a non-empty Kafka transaction stores exactly one position
+	Position          // the stored position is the end of the committed records
+	Chain             // each commit's number is the previous one plus one
+	SessionOrder      // session IDs in the state topic never decrease
+	RaftOrder         // no process commits after one with a later assignment
 	NoAlarm           // no owner reports a raft/Kafka mismatch unless data was lost
 )
 

@@ -1,12 +1,12 @@
 package model
 
-// step describes one transition for a trace.
+// step describes one transition of the model, so that it can be printed in a counterexample.
 type step struct {
 	act     act
 	owner   uint8 // index into state.owners
 	q       request
 	reply   reply
-	retries bool // the owner sends the request again
+	retries bool // the process resends the unanswered request
 }
 
 type act uint8
@@ -18,7 +18,7 @@ const (
 	marks
 	expires
 	arrives // an abandoned request arrives
-	asks    // the owner calls Confirm
+	asks    // a process asks raft whether it owns the connector
 	reads
 	compares
 	mirrors
@@ -83,7 +83,7 @@ func (m *Model) visitBroker(s *state, yield visit) {
 	}
 }
 
-// visitOwner yields the transitions of owner i.
+// visitOwner yields every transition that process i can make from s.
 func (m *Model) visitOwner(s *state, i uint8, yield visit) {
 	t := *s
 	switch o := &t.owners[i]; o.at {
@@ -152,7 +152,8 @@ func (m *Model) visitUnanswered(s *state, i uint8, yield visit) {
 	}
 }
 
-// visitReactions yields an owner's possible reactions to an unanswered request.
+// visitReactions yields the ways in which a process can react to an unanswered request:
+// resending it, or restarting its takeover of the connector.
 func (m *Model) visitReactions(s *state, e step, yield visit) {
 	at := s.owners[e.owner].at
 	if m.mayRepeat(at) && e.act != drops { // resending a lost request leads to no new state
@@ -167,7 +168,7 @@ func (m *Model) visitReactions(s *state, e step, yield visit) {
 	}
 }
 
-// visitExits yields the ways in which an owner exits: a crash, with or without a request in
+// visitExits yields the ways in which process i can exit: a crash, with or without a request in
 // flight, or a graceful stop, which aborts the open transaction.
 func (m *Model) visitExits(s *state, i uint8, yield visit) {
 	o := s.owners[i]
@@ -187,7 +188,8 @@ func (m *Model) visitExit(s *state, e step, yield visit) {
 	}
 }
 
-// abandonRequest leaves a request in flight. It returns false if that would exceed Config.Old.
+// abandonRequest leaves a request in flight, so that it can arrive late. It returns false if
+// the limit on such requests, Config.Old, has been reached.
 func (m *Model) abandonRequest(s *state, q request) bool {
 	free := -1
 	room := m.Old

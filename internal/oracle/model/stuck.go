@@ -1,7 +1,7 @@
 package model
 
-// Stuck counts the states from which no run can commit the whole source. It keeps every
-// transition in memory.
+// Stuck counts the model states from which it is impossible to commit all source records. It
+// needs more memory than Explore, because it stores every transition.
 func (m *Model) Stuck() int {
 	g := graph{}
 	x := &exploration{m: m, seen: newStateSet(), edge: g.addEdge}
@@ -27,7 +27,8 @@ type graph struct {
 	ends []int
 }
 
-// addEdge adds a transition. Calls must be ordered by from.
+// addEdge adds a transition between two states. Transitions must be added in ascending order of
+// their source state.
 func (g *graph) addEdge(from, to int) {
 	for len(g.ends) <= from {
 		g.ends = append(g.ends, len(g.to))
@@ -36,8 +37,9 @@ func (g *graph) addEdge(from, to int) {
 	g.ends[from] = len(g.to)
 }
 
-// propagateBackwards marks every state that has a marked successor, and reports whether it
-// marked any. It visits later states first, because most transitions lead to them.
+// propagateBackwards sets canFinish for every state that has a successor with canFinish set,
+// and reports whether anything changed. It iterates in reverse to need fewer passes, because
+// most transitions lead to a higher index.
 func (g *graph) propagateBackwards(canFinish []bool) (changed bool) {
 	for i := len(g.ends) - 1; i >= 0; i-- {
 		if canFinish[i] {

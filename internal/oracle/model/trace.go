@@ -16,8 +16,9 @@ func (t Trace) String() string {
 	return b.String()
 }
 
-// buildTrace finds the steps between canonical states, and describes them without renaming or
-// renumbering.
+// buildTrace describes the steps along a path of states. The states in the path were renumbered
+// by canonicalize, so it replays the steps from the initial state to keep process names and
+// epochs consistent.
 func (m *Model) buildTrace(path []state) Trace {
 	var trace Trace
 	s := initialState()

@@ -1,34 +1,40 @@
 package mutant
 
-// Bug names a set of replaced functions. Its value is the name of its constant.
+// Bug names a defect that a test injects into cdcd by replacing functions at build time. Its
+// value is the name of its constant.
 type Bug string
 
 const (
 	// BehindMirror resumes from raft's copy of the position, which lags behind Kafka's.
 	BehindMirror Bug = "BehindMirror"
-	// EarlyState reads the state before it has fenced the previous owner.
+	// EarlyState reads the committed position before fencing the node that previously ran the
+	// connector.
 	EarlyState Bug = "EarlyState"
-	// NoSession resumes under a session that is not the newest.
+	// NoSession makes a connector resume writing under a session ID that is not the newest in
+	// raft.
 	NoSession Bug = "NoSession"
 	// BlindEndTxn repeats an EndTxn whose outcome is unknown.
 	BlindEndTxn Bug = "BlindEndTxn"
 	// MidCommit commits while a source transaction is half written.
 	MidCommit Bug = "MidCommit"
-	// AheadPosition commits the position of the next transaction.
+	// AheadPosition commits a binlog position that is one source transaction ahead of the
+	// records.
 	AheadPosition Bug = "AheadPosition"
 	// SharedState keeps the state of all connectors in one partition.
 	SharedState Bug = "SharedState"
 	// MidReconnect reconnects in the middle of a source transaction.
 	MidReconnect Bug = "MidReconnect"
-	// Zombie fences the current owner when a batch is rejected, and resends the batch.
+	// Zombie makes a node whose batch was rejected fence the node that now runs the connector,
+	// and resend the batch.
 	Zombie Bug = "Zombie"
-	// Stubborn keeps running a connector that has moved to another node. This gives the other
-	// bugs of a former owner time to take effect.
+	// Stubborn makes a node keep running a connector that has moved to another node. Tests
+	// combine it with bugs that only show while both nodes run the connector.
 	Stubborn Bug = "Stubborn"
-	// AnySession opens a session for a node that the connector is not placed on.
+	// AnySession lets a node register in raft as a connector's writer although the connector is
+	// assigned to another node.
 	AnySession Bug = "AnySession"
-	// Crashes panics at a row of a table named panics. At a row of a table named kills it ends
-	// the process, as a stack overflow or the OOM killer would.
+	// Crashes makes the connector panic at any row of the table "panics". At a row of the table
+	// "kills" it ends the process, as a stack overflow or the OOM killer would.
 	Crashes Bug = "Crashes"
 )
 

@@ -53,8 +53,8 @@ type overlay struct {
 	changed       map[string]*ast.File // modified files, keyed by path
 }
 
-// applyMutations turns the selected replacements of a mutations file into function declarations, and adds
-// the file to its package.
+// applyMutations reads one mutations_test.go. It turns each mutant.Replace call for a selected
+// bug into a function declaration, and adds the file to the package's non-test build.
 func (o *overlay) applyMutations(path string) error {
 	file, err := parser.ParseFile(o.fset, path, nil, parser.SkipObjectResolution)
 	if err != nil {
@@ -118,7 +118,8 @@ func funcName(f *ast.FuncDecl) string {
 	return "(" + types.ExprString(f.Recv.List[0].Type) + ")." + f.Name.Name
 }
 
-// substituteFunc renames original, and returns a declaration of literal under the original's name.
+// substituteFunc renames the original function, and returns a declaration that gives its former
+// name to the function literal.
 func substituteFunc(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl {
 	name := original.Name.Name
 	original.Name.Name += originalSuffix

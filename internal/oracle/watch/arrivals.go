@@ -89,14 +89,14 @@ func (p *ArrivalTracker) Records() (n int) {
 	return n
 }
 
-// Complete reports whether the rows 1 to last have arrived.
+// Complete reports whether the rows with IDs in [1, last] have arrived in all topics.
 func (p *ArrivalTracker) Complete(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.arrivedAt) >= last
 }
 
-// Beyond reports whether a row with an ID above last has arrived.
+// Beyond reports whether a row with an ID greater than the given one has arrived.
 func (p *ArrivalTracker) Beyond(last int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -123,7 +123,8 @@ func (p *ArrivalTracker) Twice() (ids []int) {
 	return ids
 }
 
-// Check fails the test unless exactly the rows 1 to last have arrived.
+// Check fails the test unless exactly the rows with IDs in [1, last] have arrived in all
+// topics.
 func (p *ArrivalTracker) Check(t testing.TB, last int) {
 	t.Helper()
 	p.mu.Lock()

@@ -11,13 +11,14 @@ import (
 	"cdcd/internal/testenv/daemontest"
 )
 
-// OwnershipWatcher verifies I10: at most one node ever reports running a given generation of a connector,
-// and every failed connector has a reason. Generations are never reused, so the timing of the
-// samples does not matter. Its methods may be called concurrently.
+// OwnershipWatcher verifies invariant I10: at most one node ever reports running a connector
+// under a given generation, and every failed connector has an error message. Each assignment of
+// a connector to a node has a new generation, so it does not matter when the nodes are polled.
+// Its methods may be called concurrently.
 type OwnershipWatcher struct {
 	mu         sync.Mutex // guards the fields below
 	owners     map[placement]string
-	reported   map[placement]bool // failures without a reason that were already reported
+	reported   map[placement]bool // a missing error message was already reported
 	samples    int
 	violations []string
 }
@@ -27,7 +28,8 @@ type placement struct {
 	generation uint64
 }
 
-// NewOwnershipWatcher returns an Honest that does not poll; the caller must call Observe.
+// NewOwnershipWatcher returns a watcher that does not poll the nodes; the caller must call
+// Observe.
 func NewOwnershipWatcher() *OwnershipWatcher {
 	return &OwnershipWatcher{owners: map[placement]string{}, reported: map[placement]bool{}}
 }
@@ -69,7 +71,8 @@ func (h *OwnershipWatcher) Observe(node string, s daemontest.Status) {
 	}
 }
 
-// checkFailureReason reports a failure without a reason, once for each placement.
+// checkFailureReason records a violation if a connector has failed without an error message. It
+// does so once for each assignment of the connector to a node.
 func (h *OwnershipWatcher) checkFailureReason(p placement, node, phase, reason string) {
 	if phase == "failed" && reason == "" && !h.reported[p] {
 		h.reported[p] = true
@@ -88,7 +91,8 @@ func (h *OwnershipWatcher) Violations() []string {
 	return slices.Clone(h.violations)
 }
 
-// Summary returns the number of samples and placements in one line.
+// Summary returns a line with the numbers of status responses checked and of connector
+// assignments seen running.
 func (h *OwnershipWatcher) Summary() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

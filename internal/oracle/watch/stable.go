@@ -16,8 +16,9 @@ import (
 // it, abort the transaction and write the markers.
 const abortGrace = 15 * time.Second
 
-// maxSampleGap is the longest gap between observations that does not restart the measurement of
-// a stall. A broker that is down cannot abort anything.
+// maxSampleGap is how long a partition may go unobserved before the timer for its stalled last
+// stable offset restarts. Such a gap suggests that the broker was down and could not abort the
+// transaction.
 const maxSampleGap = 3 * time.Second
 
 // StableOffsetWatcher verifies I9: an open transaction does not stall a partition's last stable offset for
@@ -42,7 +43,8 @@ type stall struct {
 	reported    bool
 }
 
-// NewStableOffsetWatcher returns a Stable that does not poll; the caller must call Observe.
+// NewStableOffsetWatcher returns a watcher for the given transaction timeout. It does not poll
+// the brokers; the caller must call Observe.
 func NewStableOffsetWatcher(timeout time.Duration) *StableOffsetWatcher {
 	return &StableOffsetWatcher{limit: timeout + abortGrace, stalls: map[partition]stall{}}
 }
@@ -130,7 +132,7 @@ func (s *StableOffsetWatcher) Violations() []string {
 	return slices.Clone(s.violations)
 }
 
-// Worst returns the longest stall that was observed.
+// Worst returns the longest time for which an open transaction held back a last stable offset.
 func (s *StableOffsetWatcher) Worst() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
