@@ -150,8 +150,8 @@ func (c *Cluster) Until(limit time.Duration, description string, cond func() boo
 	})
 }
 
-// View returns the leader's view of the cluster, from the first node that can reach the leader.
-// It returns the zero View if no node can.
+// View returns the cluster status as the raft leader reports it, from the first node that can
+// reach the leader. It returns the zero View if no node can.
 func (c *Cluster) View() daemontest.View {
 	views := make(chan daemontest.View, len(c.Nodes))
 	for _, n := range c.Nodes {
@@ -227,8 +227,8 @@ func (c *Cluster) Daemons() map[string]*daemontest.Daemon {
 	return out
 }
 
-// Hold holds back the next matching Kafka frame that any node sends or receives. It returns nil
-// if ctx ends first.
+// Hold holds back the next matching Kafka request or response of any node. The callback sets up
+// the match on each node's proxy. Hold returns nil if ctx ends first.
 func (c *Cluster) Hold(ctx context.Context, hold func(*proxy.Kafka) *proxy.Hold) *proxy.Hold {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -237,7 +237,7 @@ func (c *Cluster) Hold(ctx context.Context, hold func(*proxy.Kafka) *proxy.Hold)
 		h := hold(n.Kafka)
 		go func() {
 			if h.Wait(ctx) != nil {
-				h.Release() // a frame may have arrived in the meantime
+				h.Release() // the proxy may have held a message since Wait returned
 				h = nil
 			}
 			held <- h

@@ -70,7 +70,8 @@ func outboxColumns() []column {
 	}
 }
 
-// extraColumns returns columns of the remaining types. Each table contains a few of them.
+// extraColumns returns the optional columns, which cover the various MySQL types. Each
+// generated table contains a few of them.
 func extraColumns() []column {
 	return []column{
 		{"flag", "TINYINT(1) DEFAULT 1", numericValues(event.Int, 0, 1)},

@@ -9,19 +9,22 @@ import (
 	"strings"
 )
 
-// comparison compares the records of two sessions. The zero value allows no difference.
+// comparison compares the records of two connector runs. The zero value allows no difference.
 type comparison struct {
-	headers    *regexp.Regexp // names of the headers that may differ
-	fields     *regexp.Regexp // names of the value's fields that may differ
-	topics     *regexp.Regexp // topics on which the second session may have more records
-	skipValues bool           // a transform moves one of those fields, so values cannot be compared
-	decoder    *decoder       // required if fields is set
+	headers *regexp.Regexp // names of the headers that may differ
+	fields  *regexp.Regexp // names of the value's fields that may differ
+	topics  *regexp.Regexp // topics to which the second run may write extra records
+	// skipValues disables the comparison of values and headers. It is set if a transform may
+	// move or copy a field that is allowed to differ.
+	skipValues bool
+	decoder    *decoder // decodes the values; required if some fields may differ
 }
 
-// diff describes the first difference, or returns "". A session that stops with an error loses
-// its last chunk, so its records may end early.
+// diff describes the first difference between the records of two connector runs, or returns "".
+// A run that stops with an error loses its last batch, so its records may end early.
 func (c *comparison) diff(want, got result) string {
-	// A transform or converter may reject the added records.
+	// Both runs must fail or both succeed. The exception is a second run that writes extra
+	// records, because a transform or converter may reject those.
 	if (want.err == nil) != (got.err == nil) && (want.err != nil || c.topics == nil) {
 		return fmt.Sprintf("only one session stops\nwant error: %v\ngot error:  %v", want.err, got.err)
 	}
@@ -73,7 +76,7 @@ func (c *comparison) equalValues(a, b *record) bool {
 // structField matches a field in StringConverter's output whose value has no nested struct.
 var structField = regexp.MustCompile(`,?[\w.]+=(Struct\{[^{}]*\}|file=[^,]*,pos=\d+|[^,{}]*)`)
 
-// otherFields removes the fields that may differ from a decoded value.
+// otherFields returns a decoded record value without the fields that the comparison ignores.
 func (c *comparison) otherFields(v any) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -51,7 +51,7 @@ func (c schemaCache) decode(compile func(string) (decodeFunc, error), schema str
 }
 
 // decoder decodes records like a consumer that knows the connector's properties. It shares no
-// code with the printers.
+// code with cdcd's serializers.
 type decoder struct {
 	properties map[string]string
 	registry   *schemaRegistry
@@ -85,7 +85,7 @@ func (d *decoder) decode(r *record, side string, data []byte) (any, error) {
 	case "CloudEventsConverter":
 		return d.decodeCloudEvent(data)
 	case "BinaryDataConverter", "ByteArrayConverter":
-		if bytes.HasPrefix(data, []byte(`{"schema":`)) { // written by the delegate
+		if bytes.HasPrefix(data, []byte(`{"schema":`)) { // JSON from delegate.converter.type
 			return d.decodeConnectJSON(data)
 		}
 		return data, nil
@@ -168,7 +168,7 @@ func (d *decoder) decodeExtJSON(data []byte) (any, error) {
 	return d.decodeRegistered(compileConnectSchema, envelope.SchemaID, envelope.Payload)
 }
 
-// decodeCloudEvent decodes an event and the data in it.
+// decodeCloudEvent decodes a CloudEvent and its data attribute.
 func (d *decoder) decodeCloudEvent(data []byte) (v any, err error) {
 	if d.properties["value.converter.serializer.type"] == "avro" {
 		v, err = d.decodeFramed(compileAvro, 4, data)
@@ -196,7 +196,8 @@ func (d *decoder) decodeCloudEvent(data []byte) (v any, err error) {
 	return event, err
 }
 
-// decodeEventData decodes the Avro data of an event under the schema that dataschema names.
+// decodeEventData decodes the Avro data of a CloudEvent, and checks that the dataschema
+// attribute names the same schema ID as the data.
 func (d *decoder) decodeEventData(event map[string]any) (_ any, err error) {
 	data, _ := event["data"].([]byte)
 	if text, ok := event["data"].(string); ok {
@@ -219,14 +220,15 @@ func parseJSON(data []byte) (any, error) {
 	return jsonschema.UnmarshalJSON(bytes.NewReader(data))
 }
 
-// keepBytes is the decoder for a schema with an empty name. A real registry rejects such a
-// schema, and the connector stops there.
+// keepBytes returns data undecoded. It is used for a schema with an empty name, which cannot be
+// compiled. A real registry would reject that schema, so no consumer would see such data.
 func keepBytes(data []byte) (any, error) { return data, nil }
 
-// compileAvro accepts any name. The converter leaves it to the registry to reject an invalid one.
+// compileAvro returns a decoder for an Avro schema. It allows invalid Avro names, because the
+// converter also leaves their validation to the schema registry.
 func compileAvro(text string) (decodeFunc, error) {
 	schema, err := avro.Parse(text, avro.WithLaxNames(nil))
-	if err != nil && strings.Contains(err.Error(), "name must be non-empty") { // the one name that the library never accepts
+	if err != nil && strings.Contains(err.Error(), "name must be non-empty") { // even WithLaxNames rejects an empty name
 		return keepBytes, nil
 	}
 	return func(data []byte) (v any, err error) {

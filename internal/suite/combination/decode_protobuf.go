@@ -40,11 +40,13 @@ func compileProto(imports linker.Files, sources map[string]string) (linker.Files
 	return compiler.Compile(context.Background(), slices.Collect(maps.Keys(sources))...)
 }
 
-// fieldMeta matches Confluent's field option. Its schemas use the option without importing it,
-// which protoc does not allow. It does not affect the encoding.
+// fieldMeta matches the confluent.field_meta option, so that it can be removed before a schema
+// is compiled. Confluent's schemas use the option without importing it, which the compiler
+// rejects. It does not affect the encoding.
 var fieldMeta = regexp.MustCompile(`(?s) \[\(confluent\.field_meta\) = \{.*?\n *\}\];`)
 
-// emptyPackagePart matches a package name with an empty part, as an empty outbox route produces.
+// emptyPackagePart matches a Protobuf package name with an empty component, such as "a..b". The
+// outbox router produces one if the column that it routes by is empty.
 var emptyPackagePart = regexp.MustCompile(`(?m)^package [\w.]*\.[.;]`)
 
 func compileProtobuf(text string) (decodeFunc, error) {
@@ -57,8 +59,9 @@ func compileProtobuf(text string) (decodeFunc, error) {
 	}
 	files, err := compileProto(imports, map[string]string{"record.proto": fieldMeta.ReplaceAllString(text, ";")})
 	return func(data []byte) (any, error) {
-		// Like Confluent's converter, cdcd writes a lone decimal, date or time as its own message,
-		// with the id of wrappers.proto and the index of DoubleValue, whose field has the tag 9.
+		// Do not decode a top-level decimal, date or time, because it does not match its
+		// schema. Like Confluent's converter, cdcd labels it as DoubleValue of wrappers.proto
+		// (message index 0). A real DoubleValue starts with the tag byte 9.
 		if strings.Contains(text, "package google.protobuf;") && len(data) > 1 && data[0] == 0 && data[1] != 9 {
 			return data, nil
 		}
@@ -74,13 +77,14 @@ func compileProtobuf(text string) (decodeFunc, error) {
 	}, err
 }
 
-// selectMessage reads the message indexes that follow the schema id, and returns the rest.
+// selectMessage reads the message indexes that follow the schema ID in Confluent's wire format.
+// It returns the message type that they select, and the remaining data.
 func selectMessage(file protoreflect.FileDescriptor, data []byte) (protoreflect.MessageDescriptor, []byte, error) {
 	index := byte(0)
 	switch {
 	case len(data) > 0 && data[0] == 0:
 		data = data[1:]
-	case len(data) > 1 && data[0] == 2: // one index; both numbers are zigzag varints
+	case len(data) > 1 && data[0] == 2: // a count of 1, then the index, both as zigzag varints
 		index, data = data[1]/2, data[2:]
 	default:
 		return nil, nil, errors.New("invalid message indexes")

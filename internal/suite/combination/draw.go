@@ -9,17 +9,19 @@ import (
 	"strings"
 )
 
-// setting is an expanded template. A failing configuration is reduced by removing settings.
+// setting is a group of connector properties, generated from one template in options.go. A
+// failing configuration is minimized by removing whole settings.
 type setting struct {
 	template   string
 	properties map[string]string
 }
 
-// configuration is a list of settings. A later one overrides an earlier one.
+// configuration is a generated connector configuration. If two of its settings set the same
+// property, the later one wins.
 type configuration []setting
 
-// properties returns the properties of the connector. The independent options are off unless
-// a setting turns them on.
+// properties returns the connector's properties. Schema change events, tombstones and extended
+// headers are off by default, so that a test can toggle them by adding a setting.
 func (c configuration) properties() map[string]string {
 	all := map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "topic.prefix": "p",
@@ -58,7 +60,8 @@ func (c configuration) chainMatches(expression string) bool {
 	return false
 }
 
-// withoutTemplate returns a copy of the configuration without the settings of a template.
+// withoutTemplate returns a copy of the configuration without the properties that were
+// generated from the given template.
 func (c configuration) withoutTemplate(template string) configuration {
 	return slices.DeleteFunc(slices.Clone(c), func(s setting) bool { return s.template == template })
 }
@@ -69,16 +72,18 @@ type testCase struct {
 	workload      *workload
 	option        independentOption // the option that the test toggles
 	optionOn      setting
-	restartAt     int // index of the restart checkpoint, modulo their count
+	restartAt     int // index of the commit to restart from, modulo the commit count
 }
 
 // generator generates the random parts of a test case.
 type generator struct {
 	*rand.Rand
 
-	unwrapped bool     // the chain so far turns the envelope into a row
-	added     []string // the fields that the chain has added so far
-	named     []column // the extra columns that the configuration names; every table contains them
+	unwrapped bool     // an earlier transform extracts the row from the envelope
+	added     []string // the fields that earlier transforms have added
+	// named lists the optional columns that the configuration refers to, so that every
+	// generated table can include them.
+	named []column
 }
 
 func newGenerator(seed uint64) *generator { return &generator{Rand: rand.New(rand.NewPCG(seed, 0))} }
@@ -86,7 +91,8 @@ func newGenerator(seed uint64) *generator { return &generator{Rand: rand.New(ran
 func drawCase(seed uint64) testCase {
 	d := newGenerator(seed)
 	c, option := d.drawConfiguration(), pick(d, independentOptions())
-	if d.chance(25) { // transaction metadata interacts with the most features
+	// Prefer provide.transaction.metadata, because it interacts with the most features.
+	if d.chance(25) {
 		option = independentOptions()[0]
 	}
 	return testCase{
@@ -128,11 +134,11 @@ func (d *generator) drawTemplate(lines []weighted) string {
 	return lines[i].template
 }
 
-// addedField matches the names that the templates give to new fields.
+// addedField matches the names of the fields that the transforms in options.go add to a record.
 var addedField = regexp.MustCompile(`\b(renamed|region|wrapped|added\w*)\b`)
 
-// drawChain draws up to five transforms. Most have a predicate, without which many would stop at
-// the first heartbeat or schema change.
+// drawChain generates up to five random transforms. Most get a predicate, because many
+// transforms would otherwise fail at the first heartbeat or schema change event.
 func (d *generator) drawChain() (chain []setting) {
 	for i := range pick(d, []int{0, 1, 1, 2, 2, 2, 3, 3, 4, 5}) {
 		template := d.drawTemplate(transformTemplates())
@@ -171,7 +177,8 @@ func (d *generator) corruptSetting(s setting) {
 	s.properties[pick(d, slices.Sorted(maps.Keys(s.properties)))] = pick(d, []string{"", "x", "-1", ",", ":", ".", "(", "$9", "a:b:c:d"})
 }
 
-// drawSetting expands a template. Its class becomes the property classProperty.
+// drawSetting generates connector properties from a template of options.go. If the template
+// starts with a Java class name, that name is stored under the key classProperty.
 func (d *generator) drawSetting(template, classProperty, prefix string) setting {
 	s := setting{template: template, properties: map[string]string{}}
 	for item := range strings.SplitSeq(d.expandTemplate(template), "; ") {
@@ -191,7 +198,8 @@ func (d *generator) drawSetting(template, classProperty, prefix string) setting 
 	return s
 }
 
-// expandTemplate resolves the alternatives of a template, innermost first, and then its placeholders.
+// expandTemplate replaces each <a|b> in s with a random alternative, innermost first. It then
+// replaces @field and @column with random names.
 func (d *generator) expandTemplate(s string) string {
 	for end := strings.IndexByte(s, '>'); end >= 0; end = strings.IndexByte(s, '>') {
 		start := strings.LastIndexByte(s[:end], '<')

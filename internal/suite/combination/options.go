@@ -8,13 +8,15 @@ package combination
 //   - In a converter, transform or predicate, the first item is the class and the other names
 //     are relative to its prefix. A name that begins with "/" is a property of the connector.
 
-// option is a template with the percentage of configurations that contain it.
+// option is a template of connector properties, with the percentage of generated configurations
+// that include it.
 type option struct {
 	percent  int
 	template string
 }
 
-// optionTemplates are the properties that may change any record.
+// optionTemplates returns the templates of connector properties that may affect any part of any
+// record.
 func optionTemplates() []option {
 	return []option{
 		{15, "connector.class=io.debezium.connector.mariadb.MariaDbConnector"},
@@ -53,15 +55,18 @@ func optionTemplates() []option {
 	}
 }
 
-// independentOption is an option that changes only specific headers, fields and topics. The
-// strings after the template are regular expressions, and an empty one matches nothing.
+// independentOption is a connector option that must change only specific headers, fields and
+// topics. Each string except the template is a regular expression; an empty one matches
+// nothing.
 type independentOption struct {
 	percent  int
 	template string
-	headers  string // names of the headers that it adds or changes
-	fields   string // names of the value's fields that it changes
-	topics   string // topics to which it adds records
-	unless   string // transforms and predicates with which it is not independent
+	headers  string // names of the headers that the option adds or changes
+	fields   string // names of the value fields that the option changes
+	topics   string // topics to which the option adds records
+	// unless matches the transform and predicate properties that make the option affect other
+	// data too. The comparison is then skipped.
+	unless string
 }
 
 func independentOptions() []independentOption {
@@ -70,7 +75,9 @@ func independentOptions() []independentOption {
 		{percent: 30, template: "include.schema.changes=true", topics: "^p$"},
 		{percent: 70, template: "tombstones.on.delete=true", headers: `cdcd\.revision`, topics: `\.shop\.`},
 		{percent: 20, template: "heartbeat.interval.ms=1000", topics: "heartbeat"},
-		{percent: 0, template: "notification.enabled.channels=sink; notification.sink.topic.name=notes", topics: "^notes$"}, // its random ids differ after a restart
+		// The percentage is 0 because random notification IDs would fail the restart
+		// comparison.
+		{percent: 0, template: "notification.enabled.channels=sink; notification.sink.topic.name=notes", topics: "^notes$"},
 		{percent: 30, template: "cdcd.event.headers=true", headers: `cdcd\.(gtid|seq)`},
 		{percent: 30, template: "cdcd.revision.headers=true", headers: `cdcd\.(revision|stream)`},
 		{percent: 30, template: "cdcd.context.headers=user,traceparent", headers: "user|traceparent", unless: "EnforceRecordSize|(headers|name)=(h,)?user"},
@@ -81,7 +88,8 @@ func independentOptions() []independentOption {
 	}
 }
 
-// weighted is a template with its weight among the lines of its table.
+// weighted is a template of connector properties, with its relative probability of being
+// chosen.
 type weighted struct {
 	weight   int
 	template string
@@ -100,7 +108,7 @@ const (
 	groovy      = "; language=jsr223.groovy; null.handling.mode=<||drop>"
 )
 
-// converterTemplates are drawn once for keys and once for values.
+// converterTemplates returns the converter configurations that suit both keys and values.
 func converterTemplates() []weighted {
 	return []weighted{
 		{16, "org.apache.kafka.connect.json.JsonConverter; schemas.enable=<true|true|false>; " + jsonOptions},
@@ -115,7 +123,7 @@ func converterTemplates() []weighted {
 	}
 }
 
-// valueConverters are drawn for values only.
+// valueConverters returns the converter configurations that suit only record values.
 func valueConverters() []weighted {
 	const cloudEvents = "io.debezium.converters.CloudEventsConverter; extension.attributes.enable=<||false>; "
 	return []weighted{
@@ -125,7 +133,9 @@ func valueConverters() []weighted {
 	}
 }
 
-// keyConverters are drawn for keys only. They write a single value, so they need transforms.
+// keyConverters returns the converter configurations that suit only record keys. These
+// converters accept only a primitive, so each comes with transforms that extract one from the
+// key.
 func keyConverters() []weighted {
 	const keyOf = "; /transforms=cast,key; /transforms.key.type=" + kafka + "ExtractField$Key; /transforms.key.field=id; " +
 		"/transforms.cast.type=" + kafka + "Cast$Key; /transforms.cast.spec=id:"
@@ -136,7 +146,8 @@ func keyConverters() []weighted {
 	}
 }
 
-// unwrap is drawn more often than its weight, because many transforms need a flat row.
+// unwrap is the template for ExtractNewRecordState. drawChain favours it, because many other
+// transforms need a flat row.
 const unwrap = debezium + "<ExtractNewRecordState|ExtractNewRecordState|UnwrapFromEnvelope>; " +
 	"<delete.tombstone.handling.mode=<drop|drop|tombstone|rewrite|rewrite-with-tombstone|delete-to-tombstone>|drop.tombstones=false>; " +
 	"add.fields=<|op,table|source.ts_ms:added; add.fields.prefix=''|transaction.id:added_transaction,transaction.total_order:added_transaction_order; add.fields.prefix=''>; add.headers=<||op,lsn|db,transaction.id>; route.by.field=<|||||name>; " +

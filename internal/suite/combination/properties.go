@@ -10,7 +10,7 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 )
 
-// The properties that must hold for every configuration.
+// The invariants that must hold for every connector configuration.
 const (
 	noPanic      = "no panic"
 	decodable    = "records decode"
@@ -18,10 +18,10 @@ const (
 	restartable  = "restart"
 )
 
-// violation is a property that does not hold.
+// violation describes an invariant that a test case broke.
 type violation struct {
 	property      string
-	summary       string // one line
+	summary       string // first line of the failure message
 	detail        string
 	configuration configuration
 }
@@ -31,7 +31,7 @@ func newViolation(property string, c configuration, format string, args ...any) 
 	return &violation{property: property, summary: summary, detail: detail, configuration: c}
 }
 
-// checker checks the properties of one test case.
+// checker checks the invariants of one test case.
 type checker struct {
 	runner
 	testCase
@@ -39,10 +39,11 @@ type checker struct {
 	cache   schemaCache
 	decoded map[string]bool // the keys and values that were checked
 
-	toggled, restarted int // how many records each comparison covered
+	toggled, restarted int // records compared by checkIndependence and checkRestart
 }
 
-// check returns the outcome of the drawn configuration, and the first violation.
+// check runs the generated configuration. It returns the result and the first broken invariant,
+// or nil.
 func (c *checker) check() (result, *violation) {
 	base, v := c.runChecked(c.configuration)
 	if v == nil && !base.refused {
@@ -74,7 +75,8 @@ func (c *checker) newDecoder(cfg configuration) *decoder {
 	return &decoder{properties: cfg.properties(), registry: c.registry, cache: c.cache}
 }
 
-// checkError rejects a panic, and a message that is empty or has a formatting mistake.
+// checkError returns a violation if err reports a panic, has an empty message, or contains a
+// fmt error such as "%!d".
 func checkError(cfg configuration, err error) *violation {
 	if err == nil {
 		return nil
@@ -101,7 +103,8 @@ func (c *checker) checkRecord(d *decoder, r *record) error {
 		return nil
 	}
 	for _, h := range r.headers {
-		// Only transforms and Debezium's own headers use the header converter.
+		// Skip the cdcd.* and apicurio.* headers, because header.converter does not encode
+		// them.
 		if d.properties["header.converter"] != "" && !strings.HasPrefix(h.name, "cdcd.") && !strings.HasPrefix(h.name, "apicurio.") {
 			if err := decode("header", h.value); err != nil {
 				return err
@@ -123,9 +126,9 @@ func javaPartition(key []byte) int {
 	return kafkago.Murmur2Balancer{Consistent: true}.Balance(kafkago.Message{Key: key}, all[:]...)
 }
 
-// checkRestart restarts from a durable state. The new session must write exactly the records
-// that follow that state. A transactional sink has aborted its earlier copies of them. In
-// at-least-once mode they are the repeats, and must be identical too.
+// checkRestart restarts the connector from a position that the first run committed. The second
+// run must write exactly the records that the first wrote after that position. This also
+// applies in at-least-once mode, where a duplicate must be identical to the original.
 func (c *checker) checkRestart(base result) *violation {
 	checkpoints := base.Sink.checkpoints
 	if len(checkpoints) == 0 {
@@ -144,7 +147,8 @@ func (c *checker) checkRestart(base result) *violation {
 	return nil
 }
 
-// checkIndependence toggles the drawn option and compares the records.
+// checkIndependence compares a run with c.option on and a run with it off. The records may
+// differ only in the headers, fields and topics that the option is meant to change.
 func (c *checker) checkIndependence(base result) *violation {
 	offConfig := c.configuration.withoutTemplate(c.option.template)
 	onConfig, off, on := c.configuration, base, base
@@ -160,7 +164,7 @@ func (c *checker) checkIndependence(base result) *violation {
 	}
 	cmp := comparison{headers: compileOptional(c.option.headers), fields: compileOptional(c.option.fields), topics: compileOptional(c.option.topics), decoder: c.newDecoder(onConfig)}
 	if cmp.topics != nil && offConfig.chainMatches("(?i)route") {
-		cmp.topics = regexp.MustCompile("") // the added records may be on any topic
+		cmp.topics = regexp.MustCompile("") // a router may send the extra records to any topic
 	}
 	cmp.skipValues = offConfig.chainMatches(c.option.fields)
 	c.toggled = min(len(off.Sink.records), len(on.Sink.records))

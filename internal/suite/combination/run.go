@@ -23,7 +23,7 @@ type suite struct {
 
 	refused, stopped, completed int
 	productive                  int // completed cases that wrote records
-	toggled, restarted          int // cases in which the comparison covered records
+	toggled, restarted          int // cases whose option or restart check compared any records
 	records                     int
 	reported                    map[string]bool
 }
@@ -33,7 +33,9 @@ func Run(t *testing.T, run RunFunc) {
 	t.Helper()
 	s := &suite{t: t, run: run, cache: schemaCache{}, reported: map[string]bool{}}
 	first, count := selectSeeds(t)
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and collections would take a third of the time
+	// Collect garbage less often: the heap is small, and by default GC takes a third of the run
+	// time.
+	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	for i := uint64(0); i < count && len(s.reported) < maxReports; i++ {
 		s.runCase(first+i, count == 1)
 	}
@@ -114,7 +116,8 @@ func (s *suite) countOutcome(c *checker, res result) {
 	s.restarted += min(1, c.restarted)
 }
 
-// reduceConfiguration removes each setting without which the same property still fails.
+// reduceConfiguration minimizes a failing configuration. It removes every group of connector
+// properties that is not needed to break the same invariant.
 func (s *suite) reduceConfiguration(c testCase, v *violation) *violation {
 	for i := range slices.Backward(c.configuration) {
 		smaller := c

@@ -21,52 +21,55 @@ import (
 	"cdcd/sink/shape"
 )
 
-// panicPrefix begins the error into which a connector turns a panic.
+// panicPrefix is the start of the error message that a connector returns after it recovers from
+// a panic.
 const panicPrefix = "internal error: panic"
 
-// Session is the input of one connector session.
+// Session holds the inputs for one run of a connector, from its start until it stops.
 type Session struct {
 	Config  config.Config
 	Encoder *format.Encoder
 	Tracker *schema.Tracker
 	Sink    *Sink
 
-	State    event.State // the state to start from
-	Restart  bool        // State was stored by an earlier session
-	Streamed bool        // that session had started to read the binlog
+	State    event.State // the position and snapshot progress to start from
+	Restart  bool        // State was committed by an earlier run
+	Streamed bool        // an earlier run had started to read the binlog
 
 	workload *workload
 	history  []*schema.Table
 }
 
-// RunFunc runs a session until its sources end or it fails.
+// RunFunc runs a connector until it has processed the whole workload or fails.
 type RunFunc func(context.Context, *Session) error
 
 // Definitions returns the CREATE TABLE statements of the initial tables.
 func (s *Session) Definitions() map[schema.ID]string { return s.workload.tables }
 
-// PutTables stores table versions for a restart.
+// PutTables appends table definitions to the schema history, from which a restarted connector
+// restores them.
 func (s *Session) PutTables(_ context.Context, tables []*schema.Table) error {
 	s.history = append(s.history, tables...)
 	return nil
 }
 
-// result is the outcome of a session.
+// result is the outcome of one connector run.
 type result struct {
 	*Session
 
-	refused bool  // err is from the parser
-	err     error // nil if the session reached the end of the workload
+	refused bool  // config.Parse rejected the configuration with err
+	err     error // nil if the connector processed the whole workload
 }
 
-// runner runs the sessions of one test case.
+// runner starts and restarts the connector of one test case.
 type runner struct {
 	t        *testing.T
 	run      RunFunc
 	registry *schemaRegistry
 }
 
-// start parses a configuration and runs its first session.
+// start parses the connector properties and runs the connector from the beginning of the
+// workload.
 func (r *runner) start(w *workload, properties map[string]string) (res result) {
 	res.Session = &Session{Sink: &Sink{}, workload: w, history: slices.Clone(w.history)}
 	defer recoverPanic(&res.err)
@@ -82,8 +85,8 @@ func (r *runner) start(w *workload, properties map[string]string) (res result) {
 	return res
 }
 
-// restart runs a session from a checkpoint of an earlier one. The state passes through its
-// stored form.
+// restart runs the connector again from a position that an earlier run committed. The committed
+// state is encoded to JSON and decoded, as in a real restart.
 func (r *runner) restart(earlier *Session, from checkpoint) (res result) {
 	res.Session = &Session{Config: earlier.Config, Sink: &Sink{}, Restart: true, Streamed: from.streaming, workload: earlier.workload}
 	defer recoverPanic(&res.err)

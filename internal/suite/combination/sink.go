@@ -58,20 +58,22 @@ func abbreviate(b []byte) string {
 	return fmt.Sprintf("%#q", b)
 }
 
-// checkpoint is a durable state.
+// checkpoint is a committed connector state, from which a test can restart the connector.
 type checkpoint struct {
 	state     event.State
-	records   int  // how many records precede it
-	streaming bool // the session had started to read the binlog
+	records   int  // number of records written before the commit
+	streaming bool // the connector had started to read the binlog
 }
 
-// splitPoint is the position after a number of rows events of a transaction.
+// splitPoint identifies a point inside a source transaction at which the sink may commit, by
+// the number of rows events before it.
 type splitPoint struct {
 	transaction string
 	events      int
 }
 
-// Sink is a [target.Writer] in memory that also accepts split transactions.
+// Sink is an in-memory [target.Writer]. It can also commit in the middle of a source
+// transaction.
 type Sink struct {
 	records     []record
 	checkpoints []checkpoint
@@ -79,7 +81,8 @@ type Sink struct {
 	streaming   bool
 }
 
-// Append copies the records of a batch. A record that would crash a real sink counts as a panic.
+// Append copies the records of a batch. For a malformed record that would crash a real sink, it
+// returns an error that the test treats as a panic.
 func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 	for i, r := range b.Records {
 		if r.Topic == nil {
@@ -98,13 +101,14 @@ func (s *Sink) Append(_ context.Context, b *format.Batch) error {
 	return nil
 }
 
-// Commit makes a state durable.
+// Commit saves the connector state as a point that the test can restart from.
 func (s *Sink) Commit(_ context.Context, state event.State) error {
 	s.checkpoints = append(s.checkpoints, checkpoint{state: state, records: len(s.records), streaming: s.streaming})
 	return nil
 }
 
-// Offer splits a transaction where the workload marks it.
+// Offer is called in the middle of a source transaction. It commits, and returns true, if the
+// generated workload asks for a split at this point.
 func (s *Sink) Offer(state event.State) bool {
 	split := s.splits[splitPoint{state.Split.Group, state.Split.Events}]
 	if split {

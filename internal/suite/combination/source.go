@@ -14,7 +14,7 @@ import (
 
 const (
 	binlogFile      = "binlog.000001"
-	transactionSize = 1000 // the distance between two transactions in the binlog
+	transactionSize = 1000 // bytes that each transaction occupies in the fake binlog
 	startMicros     = 1_700_000_000_000_000
 )
 
@@ -25,11 +25,12 @@ func (s *Session) positionAt(i int) event.Position {
 	return event.Position{Flavor: s.Config.Flavor, Server: "1", File: binlogFile, Offset: offsetOf(i)}
 }
 
-// Source yields the items of a workload. Before each item it waits until the pipeline is idle.
-// Chunks and commits therefore depend on the seed, and not on the scheduler.
+// Source feeds generated snapshot rows or binlog events to the pipeline. Before each item it
+// waits until the pipeline is idle, so that batching and commits depend only on the random seed
+// and not on the Go scheduler.
 type Source struct {
 	next, end int
-	load      func(i int) []event.Item // a nil item is a pause of the server
+	load      func(i int) []event.Item // returns the items of step i; a nil item simulates idle time
 	ready     []event.Item
 }
 
@@ -61,8 +62,8 @@ func (s *Source) Poll(ctx context.Context, _ time.Time) (item event.Item, more b
 // Close implements connector.Source.
 func (*Source) Close() error { return nil }
 
-// Snapshot returns the snapshot rows that follow the session's state, of the selected tables.
-// Its progress counts events instead of rows.
+// Snapshot returns a source for the snapshot rows of the selected tables, resuming from
+// s.State. In this fake, Progress.Rows counts batches of rows instead of single rows.
 func (s *Session) Snapshot(selected func(schema.ID) bool) *Source {
 	events := s.workload.snapshot
 	return &Source{next: int(s.State.Snapshot.Rows), end: len(events) + 1, load: func(i int) []event.Item {
@@ -88,7 +89,7 @@ func unfinishedSnapshot(done int) *event.Progress {
 	return &event.Progress{Rows: int64(done), Tables: []*event.TableProgress{{}}}
 }
 
-// Binlog returns the transactions that follow the session's state.
+// Binlog returns a source for the generated transactions after the binlog position in s.State.
 func (s *Session) Binlog() *Source {
 	s.Sink.streaming = true
 	return &Source{next: int(s.State.Position.Offset/transactionSize) - 1, end: len(s.workload.binlog), load: func(i int) []event.Item {
@@ -163,7 +164,8 @@ func (s *Session) newRows(e *rowsEvent, meta event.Meta) *event.Rows {
 	return &event.Rows{Table: s.Tracker.Table(e.table), Op: e.op, Meta: meta, Size: len(e.rows), Partial: e.partial, Reader: &rowReader{rows: e.rows}}
 }
 
-// rowReader implements [event.RowReader]. Like the real ones, it reuses its buffer for each row.
+// rowReader implements [event.RowReader]. Like the production readers, it reuses its buffer for
+// each row, which exposes callers that keep a reference.
 type rowReader struct {
 	rows   []change
 	buffer [1500]byte

@@ -11,10 +11,11 @@ import (
 
 const database = "shop"
 
-// workload is the content of a server: its tables, their rows, and the binlog after them.
+// workload is the content of a simulated MySQL server: its tables, their initial rows, and a
+// binlog of later changes.
 type workload struct {
 	tables   map[schema.ID]string // CREATE TABLE statements
-	history  []*schema.Table      // the table versions that those statements create
+	history  []*schema.Table      // the parsed definitions of the initial tables
 	snapshot []rowsEvent
 	binlog   []transaction
 	gtids    bool
@@ -24,21 +25,21 @@ type workload struct {
 type transaction struct {
 	ddl    string
 	events []rowsEvent
-	pause  bool // the server is idle after it, so its state becomes durable
+	pause  bool // the server then goes idle, so the connector commits
 }
 
 type rowsEvent struct {
 	table   schema.ID
 	op      event.Op
 	rows    []change
-	partial bool // the row images lack columns
-	tagged  bool // the statement has a comment with tags
-	split   bool // a sink that splits transactions does so after this event
+	partial bool // columns are missing, as with binlog_row_image=MINIMAL
+	tagged  bool // the SQL has a comment with values for cdcd.context.headers
+	split   bool // commit after this event, if transactions may be split
 }
 
 type change struct{ before, after []event.Value }
 
-// table is a table at the current end of the workload.
+// table is the definition of a MySQL table after the DDL that has been generated so far.
 type table struct {
 	id      schema.ID
 	key     []string
@@ -91,7 +92,7 @@ func (d *generator) drawWorkload(outbox bool) *workload {
 	return w
 }
 
-// drawTables draws two or three tables. The first has a primary key.
+// drawTables generates two or three random tables. The first always has a primary key.
 func (d *generator) drawTables(outbox bool) (tables []*table) {
 	add := func(name string, key []string, columns ...column) {
 		t := &table{id: schema.ID{Database: database, Name: name}, key: key, columns: slices.Concat(commonColumns(), d.named, columns)}
@@ -119,7 +120,7 @@ func (d *generator) addColumn(t *table) column {
 	return t.columns[len(t.columns)-1]
 }
 
-// drawDDL draws a statement and applies it to the table.
+// drawDDL generates a random DDL statement for t, and updates t to match.
 func (d *generator) drawDDL(t *table) string {
 	name, last := t.id.Name, len(t.columns)-1
 	switch n := d.IntN(10); {
@@ -146,7 +147,7 @@ func (d *generator) drawRowsEvent(t *table, op event.Op, minimal bool) rowsEvent
 		switch op {
 		case event.Create, event.Read:
 			c.after = d.drawRow(t, false)
-		case event.Update: // may change the key, or nothing
+		case event.Update: // may change any columns, including the key, or none
 			c.after = slices.Clone(c.before)
 			for i, column := range t.columns {
 				if d.chance(25) {
@@ -160,7 +161,7 @@ func (d *generator) drawRowsEvent(t *table, op event.Op, minimal bool) rowsEvent
 	return e
 }
 
-// drawRow draws a row image. A minimal one lacks the nullable columns.
+// drawRow generates a random row image. If minimal is true, it omits the nullable columns.
 func (d *generator) drawRow(t *table, minimal bool) []event.Value {
 	row := make([]event.Value, len(t.columns))
 	for i, c := range t.columns {

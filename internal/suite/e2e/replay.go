@@ -22,16 +22,16 @@ type row struct {
 	Note    *string `json:"note"`
 }
 
-// replay applies the records of a table's topic as a consumer would, and tracks duplicates and
-// gaps.
+// replay applies the records of a table's topic as a consumer would, and detects duplicate and
+// missing changes.
 type replay struct {
 	rows        map[int]row
-	seen        map[int]int  // newest version of each key
+	seen        map[int]int  // highest value of the version column for each key
 	reads       map[int]bool // keys that had a snapshot row
 	changes     int
 	duplicates  int // changes that were seen before
 	gaps        []string
-	hasSnapshot bool // a key's first record may have any version
+	hasSnapshot bool // with a snapshot, a key's versions need not start at 1
 }
 
 func newReplay() *replay {
@@ -76,8 +76,8 @@ func parseChange(value []byte) (c change, err error) {
 	return c, err
 }
 
-// applySnapshotRow processes a snapshot row. Each key may have only one, and its version must
-// match the changes streamed so far.
+// applySnapshotRow processes a snapshot record. Each key may have only one, and the row's
+// version column must equal that of the last change streamed for the key.
 func (r *replay) applySnapshotRow(after row) {
 	seen, known := r.seen[after.ID]
 	switch {
@@ -91,9 +91,9 @@ func (r *replay) applySnapshotRow(after row) {
 	r.rows[after.ID] = after
 }
 
-// checkVersion compares a version with the expected one. A lower version is a duplicate. A
-// higher version means that a change is missing, except for a key's first record in a run with
-// a snapshot.
+// checkVersion compares a row's version column, which counts its changes, with the expected
+// value. A lower version is a duplicate. A higher version means that a change is missing,
+// except for a key's first record in a run with a snapshot.
 func (r *replay) checkVersion(key, version, want int) {
 	_, known := r.seen[key]
 	switch {

@@ -55,8 +55,8 @@ func mustExec(t *testing.T, db *sql.DB, stmt string) {
 	}
 }
 
-// An endless workload pauses after each transaction, because tests need continuous activity
-// rather than volume.
+// Arguments of workload.run for a workload that runs until it is cancelled. It pauses after
+// each transaction, because tests need continuous activity rather than volume.
 const (
 	endless = math.MaxInt
 	pace    = 10 * time.Millisecond
@@ -89,8 +89,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// runTransaction commits n changes. It ignores cancellation, because an unknown outcome would
-// invalidate the history.
+// runTransaction commits n changes. It ignores cancellation, because after an interrupted
+// COMMIT the row versions in h might not match the table.
 func (h *history) runTransaction(ctx context.Context, db *sql.DB, n int) error {
 	var stmts strings.Builder
 	stmts.WriteString("BEGIN;")
@@ -110,7 +110,7 @@ func (h *history) writeChange(stmts *strings.Builder) {
 	case !h.present[key]:
 		fmt.Fprintf(stmts, "INSERT INTO load_db.%s VALUES (%d,%d,'%s');", h.name, key, v, note)
 	case h.rng.IntN(5) == 0:
-		// A delete does not use up a version: its event contains the previous one.
+		// Undo the increment: a delete event contains the row's existing version.
 		h.version[key]--
 		fmt.Fprintf(stmts, "DELETE FROM load_db.%s WHERE id=%d;", h.name, key)
 	default:

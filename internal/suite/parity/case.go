@@ -9,14 +9,14 @@ import (
 	"cdcd/internal/oracle/golden"
 )
 
-// scenario is one case of testdata/parity.
+// scenario is one test case in testdata/parity, which is run with both Debezium and cdcd.
 type scenario struct {
 	name       string
 	setup, run string            // contents of setup.sql and run.sql
-	again      string            // SQL for a second start, "" for none
+	again      string            // SQL to run before a connector restart; "" for no restart
 	props      map[string]string // connector properties
-	differs    string            // why the records differ; "" if they must be equal
-	live       string            // why no recording is kept; "" if one is
+	differs    string            // why cdcd's records differ from Debezium's; "" if equal
+	live       string            // why Debezium's output cannot be recorded; "" if it can
 	worker     worker
 }
 

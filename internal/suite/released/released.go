@@ -58,8 +58,9 @@ func (r Release) PackageAPI(ctx context.Context, path string) (string, error) {
 	return r.cachedFile(ctx, "-api-"+strings.ReplaceAll(path, "/", "-"), "names", append(Apidiff(), "-w", "{}", path)...)
 }
 
-// cachedFile returns the path of the file that command writes when it runs in the release's
-// source tree. In command, {} stands for that path. The suffix names the cache entry.
+// cachedFile runs a command in the release's source tree, unless its output file is already
+// cached, and returns the path of that file. In the command, {} stands for that path. The
+// suffix is appended to the name of the cache directory.
 func (r Release) cachedFile(ctx context.Context, suffix, file string, command ...string) (string, error) {
 	got, err := fetch.Item{
 		Name: "cdcd-" + string(r) + suffix, Recipe: strings.Join(append(command, r.commitHash(), runtime.Version()), " "),
@@ -85,7 +86,8 @@ func (r Release) build(ctx context.Context, dir, path string, command []string) 
 	return errors.Join(os.RemoveAll(source), os.Remove(archive))
 }
 
-// extractSource writes the release's source tree to the directory source.
+// extractSource extracts the release's files from git into a directory, by way of a tar
+// archive.
 func (r Release) extractSource(ctx context.Context, archive, source string) error {
 	top, err := exec.CommandContext(ctx, "git", "rev-parse", "--show-toplevel").Output()
 	if err != nil {

@@ -26,14 +26,15 @@ func main() {
 	if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
 		fmt.Fprintln(os.Stderr, "plain:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
 func run(ctx context.Context) error {
 	c := &publisher{writer: &kafka.Writer{
 		Balancer: &kafka.Hash{}, RequiredAcks: kafka.RequireAll,
-		// The defaults are 100 records per batch and a one-second timeout.
+		// Override kafka-go's slow defaults of 100 records per batch and a one-second batch
+		// timeout.
 		BatchSize: maxBatch, BatchTimeout: time.Millisecond,
 	}}
 	flag.StringVar(&c.host, "host", "127.0.0.1", "MySQL host")
