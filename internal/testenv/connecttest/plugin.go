@@ -24,7 +24,7 @@ type plugin struct{ database, version string }
 
 // Debezium versions that tests can run.
 const (
-	Written = "3.6.1.Final" // the version whose record format is cdcd's default
+	Written = "3.6.1.Final" // the Debezium version whose records cdcd matches by default
 	Newest  = "3.7.1.Final"
 )
 

@@ -34,8 +34,7 @@ func (w *Worker) Submit(name string, props map[string]string) error {
 	return w.sendRequest(http.MethodPost, "/connectors", map[string]any{"name": name, "config": props}, nil)
 }
 
-// CreateAt is like Create, but the connector resumes after offset, which is in Debezium's
-// format.
+// CreateAt is like Create, but the connector resumes from the given Debezium source offset.
 func (w *Worker) CreateAt(name string, props map[string]string, offset map[string]any) {
 	w.t.Helper()
 	entry := map[string]any{"partition": map[string]string{"server": props["topic.prefix"]}, "offset": offset}

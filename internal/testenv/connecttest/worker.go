@@ -21,7 +21,7 @@ import (
 	"cdcd/internal/testenv/registrytest"
 )
 
-// Config configures a worker.
+// Config configures a Kafka Connect worker.
 type Config struct {
 	// Version is the Debezium version. The default is [Written].
 	Version string
@@ -47,7 +47,7 @@ type Worker struct {
 }
 
 // Start starts a worker in its own Connect group, with the converters and settings that were
-// used to capture the golden records. It skips the test if Java or Maven is missing.
+// used to record testdata/golden. It skips the test if Java or Maven is missing.
 func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	t.Helper()
 	config.Version = cmp.Or(config.Version, Written)
@@ -152,7 +152,8 @@ func (w *Worker) linkPlugins(ctx context.Context, kafka string) error {
 			return err
 		}
 	}
-	// Java looks for Groovy in the connector's plugin directory, and then on the class path.
+	// Put Groovy on the class path, because Java looks for a script engine only there and in
+	// the connector's own plugin directory.
 	engine, err := filepath.Glob(filepath.Join(w.pluginDir(), scriptingPlugin, "groovy-*.jar"))
 	w.classPath = strings.Join(append([]string{w.classPath}, engine...), ":")
 	return err

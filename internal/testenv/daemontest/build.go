@@ -29,7 +29,8 @@ var buildOnce = sync.OnceValues(func() (b binary, err error) {
 	return b, buildCached(context.Background(), b.path)
 })
 
-// binary keeps its directory locked, because other processes remove unlocked ones.
+// binary is a built cdcd executable. It keeps its temporary directory locked, because other
+// test processes remove unlocked ones.
 type binary struct {
 	dir  *machine.Dir
 	path string
@@ -58,7 +59,7 @@ func buildCached(ctx context.Context, path string) error {
 	if os.Link(from, path) == nil {
 		return nil
 	}
-	text, err := os.ReadFile(from) // path is on another file system
+	text, err := os.ReadFile(from) // copy instead: a hard link cannot cross file systems
 	if err != nil {
 		return err
 	}

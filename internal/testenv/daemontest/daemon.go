@@ -28,11 +28,12 @@ type Config struct {
 	Node        string            // node.id; defaults to n1
 	Listen      string            // cluster.listen; defaults to a free address
 	Peers       map[string]string // addresses, keyed by node ID; nil for a single node
-	Cluster     map[string]string // additional settings for the cluster section
+	Cluster     map[string]string // additional settings for the cluster section of cdcd.yaml
 	Environment []string          // NAME=value pairs to add to the test's environment
 
-	// CountKills lets the daemon's crash-loop guard count the calls of Kill. By default Kill
-	// erases the count, so that a test can kill a starting process any number of times.
+	// CountKills makes each call of Kill count towards cdcd's crash loop detection. By default
+	// Kill deletes cdcd's record of failed starts, so that a test can kill a starting process
+	// any number of times.
 	CountKills bool
 }
 
@@ -91,13 +92,14 @@ type Daemon struct {
 }
 
 // New writes a daemon's configuration without starting it. The daemon is killed when the test
-// ends. If the test failed, the reasons for not being ready and the end of the log are logged.
+// ends. If the test failed, the cleanup prints the end of the daemon's log and its failing
+// readiness checks.
 func New(t testing.TB, c Config) *Daemon {
 	t.Helper()
 	c = c.withDefaults(t)
 	d := &Daemon{t: t, Dir: t.TempDir(), binary: c.Binary, environ: c.Environment, countKills: c.CountKills, http: Address(t)}
 	d.Write("cdcd.yaml", c.formatYAML(d.http))
-	if err := os.MkdirAll(filepath.Join(d.Dir, "connectors.d"), 0o755); err != nil { // required even if empty
+	if err := os.MkdirAll(filepath.Join(d.Dir, "connectors.d"), 0o755); err != nil { // cdcd requires this directory even if it is empty
 		t.Fatal(err)
 	}
 	for name, props := range c.Connectors {
@@ -129,7 +131,8 @@ func Address(t testing.TB) string {
 	return p.Addr()
 }
 
-// Connector writes a connector's configuration, which the next start reads.
+// Connector writes a connector's configuration to connectors.d, where cdcd reads it at its next
+// start.
 func (d *Daemon) Connector(name string, props map[string]string) {
 	d.t.Helper()
 	text, err := json.Marshal(map[string]any{"name": name, "config": props})

@@ -104,9 +104,10 @@ func (d *Daemon) Until(limit time.Duration, description string, cond func() bool
 // timeoutFactor extends timeouts to allow for a busy machine.
 const timeoutFactor = 4
 
-// Until polls cond until it is true. It fails the test if ended is closed first or the wait
-// times out. limit is the timeout for an idle machine, and is multiplied by timeoutFactor.
-// internal/tools/rerun matches the timeout message, including the description.
+// Until polls cond until it is true. It fails the test if the channel is closed first or the
+// wait times out. limit is the timeout for an idle machine, and is multiplied by timeoutFactor.
+// Take care when changing the timeout message or a description: internal/tools/rerun matches
+// them to recognize flaky tests.
 func Until(t testing.TB, limit time.Duration, description string, ended <-chan struct{}, cond func() bool) {
 	t.Helper()
 	limit *= timeoutFactor

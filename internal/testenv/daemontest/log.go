@@ -36,8 +36,9 @@ func (l *Log) Tail(n int) string {
 // crashMarker matches a panic, recovered or not, a fatal runtime error or a data race.
 var crashMarker = regexp.MustCompile(`(?i)panic|fatal error: |DATA RACE`)
 
-// ReportCrash logs the first panic or data race in the output if the test has failed. The
-// tail of a log may not reach back to it, and internal/tools/rerun must see it.
+// ReportCrash logs the first panic or data race in the output if the test has failed. Otherwise
+// only the end of the output is printed, and internal/tools/rerun could miss the crash and
+// treat the test as flaky.
 func (l *Log) ReportCrash(t testing.TB) {
 	t.Helper()
 	if !t.Failed() {

@@ -21,11 +21,11 @@ type Part struct {
 	N, Generation                uint64
 }
 
-// View is a node's view of its cluster.
+// View is the cluster section of a node's /status response.
 type View struct {
 	Name, Node, Leader string
 	Term               uint64
-	Stale              bool // the leader was unreachable
+	Stale              bool // the leader was unreachable, so the data may be outdated
 	Members            []Member
 	Release            string // the release that every node can roll back to
 	Connectors         map[string]Placement
@@ -38,7 +38,7 @@ type Member struct {
 	Release              string
 }
 
-// Placement is a connector's node and state.
+// Placement reports which node a connector is assigned to, and the connector's status.
 type Placement struct {
 	Target, Node, Phase, Error, Position string
 	Generation, Session, N               uint64
@@ -48,7 +48,9 @@ type Placement struct {
 // Status requests /status. ok is false if the daemon does not respond within a second.
 func (d *Daemon) Status() (s Status, ok bool) {
 	code, body := d.sendGet("/status", time.Second)
-	_ = json.Unmarshal([]byte(body), &s) // other components may not match the type Part
+	// Ignore the error: the status of components that tests do not read may not fit the type
+	// Part.
+	_ = json.Unmarshal([]byte(body), &s)
 	return s, code == http.StatusOK
 }
 

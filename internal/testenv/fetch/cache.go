@@ -18,7 +18,8 @@ var ErrUnavailable = errors.New("not available on this machine")
 // Logf logs one line of progress.
 type Logf func(format string, args ...any)
 
-// marker is the file that records an item's recipe. It is written last.
+// marker names the file in each cached directory that stores Item.Recipe, the inputs that the
+// directory was built from. It is written last, so it also marks the directory as complete.
 const marker = "MADE-OF"
 
 // Item describes one directory in the cache.
@@ -77,7 +78,8 @@ func (i Item) Get(ctx context.Context) (Entry, error) {
 	return e, nil
 }
 
-// findCached returns the item's entry, and whether it exists with the same recipe.
+// findCached returns the item's cache entry, and reports whether it exists and was built from
+// the same inputs (Item.Recipe).
 func (i Item) findCached(cache string) (Entry, bool) {
 	dir := filepath.Join(cache, i.Name)
 	text, err := os.ReadFile(filepath.Join(dir, marker))

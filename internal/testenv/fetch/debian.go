@@ -75,7 +75,8 @@ func (s aptState) runApt(ctx context.Context, args ...string) error {
 		"-o", "Acquire::Languages=none",
 		"-o", "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false",
 		"-o", "Acquire::Retries=3",
-		// As root, apt would download as a user that cannot access a private directory.
+		// When run as root, apt would otherwise switch to an unprivileged user, which may not
+		// have access to the download directory.
 		"-o", "APT::Sandbox::User=root",
 	}, args...)...)
 }

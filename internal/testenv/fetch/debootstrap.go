@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Debootstrap installs a minimal Debian system of a suite into dir, with at least one more
-// package. It needs root.
+// Debootstrap installs a minimal system of a Debian release into dir, plus the given packages.
+// It needs root and at least one package.
 func Debootstrap(ctx context.Context, dir, suite string, packages ...string) error {
 	if err := requireCommands("debootstrap and util-linux", "debootstrap", "unshare"); err != nil {
 		return err
@@ -20,7 +20,8 @@ func Debootstrap(ctx context.Context, dir, suite string, packages ...string) err
 	if err != nil {
 		return err
 	}
-	// With its own namespaces, an interrupted run leaves no mount and no process.
+	// Use separate mount and PID namespaces, so that an interrupted run leaves no mounts or
+	// processes behind.
 	return runCommand(ctx, dir, "unshare", "--mount", "--pid", "--kill-child", "debootstrap", "--variant=minbase",
 		"--include="+strings.Join(packages, ","), suite, dir, mirror)
 }

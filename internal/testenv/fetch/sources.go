@@ -23,7 +23,8 @@ func debianMirror(etc fs.FS) (string, error) {
 	return "", fmt.Errorf("%w: neither sources.list nor debian.sources in /etc/apt names a mirror of Debian", ErrUnavailable)
 }
 
-// mirrorInStanzas reads the deb822 format: stanzas of "Field: values".
+// mirrorInStanzas returns the URL of the Debian mirror in an apt sources file of the deb822
+// format, or "".
 func mirrorInStanzas(text string) string {
 	for stanza := range strings.SplitSeq(text, "\n\n") {
 		f := parseStanza(stanza)
@@ -53,7 +54,8 @@ func parseStanza(stanza string) map[string][]string {
 	return f
 }
 
-// mirrorInLines reads the old format: "deb [options] uri suite component ...".
+// mirrorInLines returns the URL of the Debian mirror in a sources.list with lines of the form
+// "deb [options] uri suite component ...", or "".
 func mirrorInLines(text string) string {
 	for line := range strings.Lines(text) {
 		rest, ok := strings.CutPrefix(strings.TrimSpace(line), "deb ")
@@ -70,8 +72,8 @@ func mirrorInLines(text string) string {
 	return ""
 }
 
-// isArchive reports whether an entry is for the main Debian archive. The security archive has
-// another URL and lacks the other suites.
+// isArchive reports whether an apt source is the main Debian archive. It rejects the security
+// archive, from which other Debian releases cannot be downloaded.
 func isArchive(suites, components []string) bool {
 	return slices.Contains(components, "main") && slices.ContainsFunc(suites, func(s string) bool {
 		return !strings.ContainsAny(s, "-/")

@@ -19,8 +19,8 @@ var pom string
 //go:embed Oracle.java
 var source string
 
-// Fetch downloads the jars and compiles the program, unless they are in the cache. It returns
-// the class path.
+// Fetch downloads the Kafka Connect, Debezium and Groovy jars and compiles Oracle.java, unless
+// they are already cached. It returns the class path.
 func Fetch(ctx context.Context) (string, error) {
 	if _, err := exec.LookPath("javac"); err != nil {
 		return "", fmt.Errorf("javac, from default-jdk-headless: %w", fetch.ErrUnavailable)

@@ -44,7 +44,9 @@ func Start(t testing.TB, jars ...string) *JVM {
 	log, err := os.Create(j.log)
 	j.failOnError(err)
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "java", "-Xmx1g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-		"-XX:ReservedCodeCacheSize=256m", "-XX:SoftRefLRUPolicyMSPerMB=10", // Groovy compiles every expression to a class
+		// Groovy compiles every expression to a class, so enlarge the code cache and let unused
+		// classes be collected sooner.
+		"-XX:ReservedCodeCacheSize=256m", "-XX:SoftRefLRUPolicyMSPerMB=10",
 		"-Duser.timezone=UTC", "-Duser.language=en", "-Duser.country=US", "-Dfile.encoding=UTF-8",
 		"-cp", strings.Join(append([]string{classPath}, jars...), string(os.PathListSeparator)), "Oracle")
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, log
@@ -116,14 +118,14 @@ type Header struct {
 // keys, values and headers, with schemas and with replace.null.with.default=false.
 type Event struct {
 	Records       []Record
-	OffsetEntries int // the size of Debezium's source offset
+	OffsetEntries int // number of entries in Debezium's source offset map
 }
 
 // Result holds the output of Kafka Connect for an [Event].
 type Result struct {
 	Records    []Record // the records produced before any error
 	Error      string   // the exception that would fail the task
-	InputError string   // Kafka Connect cannot represent the event
+	InputError string   // why Kafka Connect cannot represent the input, or ""
 }
 
 // Transform passes events through the transforms and converters of a connector configuration.

@@ -25,7 +25,7 @@ const startTimeout = 2 * time.Minute
 // broker.
 type Cluster struct {
 	brokers   []broker
-	fake      *kfake.Cluster // nil unless the brokers are embedded
+	fake      *kfake.Cluster // the in-process fake cluster; nil with real brokers
 	zooKeeper *process       // nil in KRaft mode
 
 	mu     sync.Mutex  // guards client
@@ -61,8 +61,8 @@ func (c *Cluster) Brokers() []string {
 // Bootstrap returns the comma-separated broker addresses, for bootstrap.servers.
 func (c *Cluster) Bootstrap() string { return strings.Join(c.Brokers(), ",") }
 
-// Fake returns the embedded cluster, whose requests a test may intercept, or nil if the brokers
-// are real.
+// Fake returns the in-process kfake cluster, whose requests a test may intercept, or nil if the
+// brokers are real.
 func (c *Cluster) Fake() *kfake.Cluster { return c.fake }
 
 // PID is the process id of broker i when it runs on this machine, otherwise 0.

@@ -17,9 +17,9 @@ import (
 	dc "github.com/ory/dockertest/v3/docker"
 )
 
-// startInDocker is the provider for one broker in a container. It uses the image's
-// transaction.version and JVM options. Other providers handle multiple brokers and other
-// transaction versions.
+// startInDocker starts one broker in a container, with the image's transaction.version and JVM
+// options. It returns fetch.ErrUnavailable for several brokers or another transaction version,
+// so that Open falls back to local processes.
 func startInDocker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if config.Brokers > 1 || config.TransactionVersion != 2 {
 		return nil, fmt.Errorf("%w: the Docker provider supports only one broker with transaction.version 2", fetch.ErrUnavailable)

@@ -13,7 +13,7 @@ import (
 // externalEnv is the environment variable that lists external brokers.
 const externalEnv = "CDCD_TEST_KAFKA"
 
-// useExternal is the provider of brokers whose addresses are in the environment.
+// useExternal returns a Cluster for the already running brokers that CDCD_TEST_KAFKA lists.
 func useExternal(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	addrs := os.Getenv(externalEnv)
 	switch {

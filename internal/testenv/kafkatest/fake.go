@@ -22,7 +22,8 @@ func Fake(t testing.TB, opts ...kfake.Opt) *Cluster {
 	return c
 }
 
-// startEmbedded is the provider of last resort.
+// startEmbedded starts an in-process kfake cluster. Open uses it only if no real broker is
+// available.
 func startEmbedded(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if config.Own {
 		return nil, fmt.Errorf("%w: the test needs real brokers and cannot use kfake", fetch.ErrUnavailable)
@@ -46,7 +47,8 @@ func newFake(opts []kfake.Opt) (*Cluster, error) {
 	return c, nil
 }
 
-// fakeBroker is an embedded broker. Removing it closes the whole cluster.
+// fakeBroker is one broker of an in-process kfake cluster. Shutting it down with stopAndRemove
+// closes the whole cluster.
 type fakeBroker struct {
 	external
 	cluster *kfake.Cluster

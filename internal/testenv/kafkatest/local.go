@@ -42,7 +42,7 @@ func (r Release) jarsItem() fetch.Item {
 	}
 }
 
-// startLocal is the provider for brokers that run as local Java processes.
+// startLocal starts the brokers as Java processes on this machine.
 func startLocal(ctx context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
 	if err := needJava(); err != nil {
 		return nil, err
@@ -74,8 +74,9 @@ func needJava() error {
 	return nil
 }
 
-// startBrokers creates the data directories and starts the brokers. startupCache is "" while
-// that cache is being built. The caller must close the cluster, even after an error.
+// startBrokers creates the data directories and starts the brokers. startupCache is the
+// directory of cached files that speed up the start, or "" to start without them. The caller
+// must close the cluster, even after an error.
 func startBrokers(ctx context.Context, config Config, jars, startupCache string) (*Cluster, error) {
 	c, nodes := &Cluster{}, make([]*process, config.Brokers)
 	if config.ZooKeeper {
@@ -109,7 +110,7 @@ func startBrokers(ctx context.Context, config Config, jars, startupCache string)
 type process struct {
 	config       Config
 	jars         string
-	startupCache string // directory of [Release.startupCacheItem], or ""
+	startupCache string // directory of cached files that speed up the start, or ""
 	node         int    // node.id
 	dir          *machine.Dir
 	client       *machine.Port // where clients and brokers connect

@@ -13,14 +13,15 @@ import (
 type Config struct {
 	// Brokers is the number of brokers. The default is 1.
 	Brokers int
-	// Own requests dedicated brokers that the test may kill or measure. It excludes
-	// CDCD_TEST_KAFKA and embedded brokers. Setting any field below implies Own.
+	// Own requests real, dedicated brokers that the test may kill or measure, so neither the
+	// brokers in CDCD_TEST_KAFKA nor kfake are used. Setting any field below implies Own.
 	Own bool
 	// TransactionVersion is the cluster's transaction.version, 1 or 2. The default is 2.
 	TransactionVersion int
 	// Release is the Kafka version. The default is Newest.
 	Release Release
-	// ZooKeeper uses ZooKeeper instead of KRaft. It implies the release Oldest.
+	// ZooKeeper uses ZooKeeper instead of KRaft. It sets Release to [Oldest], because Kafka 4
+	// has no ZooKeeper mode.
 	ZooKeeper bool
 	// Properties are added to each broker's server.properties.
 	Properties map[string]string
@@ -45,7 +46,7 @@ func (c Config) withDefaults() Config {
 	}
 	c.Release = cmp.Or(c.Release, Newest)
 	if c.Release == Oldest {
-		c.TransactionVersion = 1 // the only version that Oldest supports
+		c.TransactionVersion = 1 // Kafka 3.6 does not support transaction.version 2
 	}
 	c.TransactionVersion = cmp.Or(c.TransactionVersion, 2)
 	if c.Heap == "" {

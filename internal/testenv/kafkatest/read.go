@@ -82,8 +82,8 @@ func (t *Tail) Next(ctx context.Context) ([]Record, error) {
 	if len(ends) == 0 {
 		return nil, nil
 	}
-	// Control records show where an aborted transaction ends, which may be the
-	// end of the partition.
+	// Keep control records: if a partition ends with a transaction marker, only that marker
+	// shows that the consumer has reached the end.
 	cl, err := kgo.NewClient(kgo.SeedBrokers(t.cluster.Brokers()...), kgo.ConsumePartitions(starts),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxWait(50*time.Millisecond))
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// startupCacheItem returns the cache item that halves the cost of starting a broker. It
-// contains class data sharing archives and the output of the storage format command. It is
-// built once per Java installation by running local brokers.
+// startupCacheItem describes a cached directory that halves the cost of starting a broker. It
+// contains the JVM's class data sharing archives and the output of "kafka-storage format". It
+// is built once per Java installation by running local brokers.
 func (r Release) startupCacheItem(jars fetch.Entry) fetch.Item {
 	kinds := []Config{{TransactionVersion: 1}, {}}
 	if r == Oldest {
@@ -34,9 +34,11 @@ func (r Release) startupCacheItem(jars fetch.Entry) fetch.Item {
 	}
 }
 
-// fillStartupCache formats and runs a broker, and saves the reusable files in dir.
+// fillStartupCache runs a broker once, and saves its JVM class archive and its
+// bootstrap.checkpoint in dir, to speed up later starts.
 func fillStartupCache(ctx context.Context, jars, dir string, config Config) (err error) {
-	if config.Release == Oldest || config.TransactionVersion == 2 { // both transaction versions use the same archive
+	// Write the JVM class archive only once, because both transaction versions share it.
+	if config.Release == Oldest || config.TransactionVersion == 2 {
 		config.JVM = append(config.JVM, "-XX:ArchiveClassesAtExit="+config.classArchivePath(dir))
 	}
 	c, err := startBrokers(ctx, config, jars, "")
@@ -71,7 +73,8 @@ func checkpointPath(dir string, level int) string {
 // checkpoint is the file in a data directory that holds the cluster's initial feature levels.
 const checkpoint = "bootstrap.checkpoint"
 
-// formatFromCache writes the files that the storage format command would create.
+// formatFromCache writes the files that "kafka-storage format" would create, without the cost
+// of starting a JVM.
 func (p *process) formatFromCache(cluster string) error {
 	if err := os.Mkdir(p.dataDir(), 0o755); err != nil {
 		return err

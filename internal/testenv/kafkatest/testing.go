@@ -54,8 +54,8 @@ func (c *Cluster) Consume(t testing.TB, topics ...string) []Record {
 	return records
 }
 
-// Settle waits until every transaction has completed on all its partitions. A consumer may see
-// a transaction's records before that.
+// Settle waits until no Kafka transaction is open or still writing its markers. Seeing a
+// transaction's records in one partition does not mean that it has completed in the others.
 func (c *Cluster) Settle(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -16,7 +16,8 @@ func Tools(t testing.TB) string {
 		t.Skip(err)
 	}
 	dir, archiveFlag := t.TempDir(), ""
-	if classes := (Config{}).classArchivePath(jars + "-quick"); fileExists(classes) { // exists once a local broker has run
+	// Start faster with the JVM class archive, which exists only after a local broker has run.
+	if classes := (Config{}).classArchivePath(jars + "-quick"); fileExists(classes) {
 		archiveFlag = "-XX:SharedArchiveFile=" + classes
 	}
 	for name, class := range map[string]string{

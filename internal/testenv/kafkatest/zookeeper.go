@@ -11,7 +11,7 @@ import (
 const zooKeeperSessionTimeout = 4 * time.Second
 
 // startZooKeeper starts ZooKeeper without waiting for it; the brokers retry until it responds.
-// The caller must remove the process, even after an error.
+// The caller must call killAndRemove on the result, even after an error.
 func startZooKeeper(jars string) (*process, error) {
 	k := &process{config: Config{Release: Oldest, Heap: "256m"}.withDefaults(), jars: jars}
 	if err := k.reserveResources(); err != nil {

@@ -10,7 +10,8 @@ import (
 	"syscall"
 )
 
-// Dir is a temporary directory that stays locked while its process runs.
+// Dir is a temporary directory. The process that created it holds a file lock on it, so that
+// other test processes do not remove it as abandoned.
 type Dir struct {
 	Path string
 	lock *os.File
@@ -44,7 +45,7 @@ func tempDir(parent string) (*Dir, error) {
 		if _, err := os.Stat(path); err == nil {
 			return &Dir{Path: path, lock: lock}, nil
 		}
-		_ = lock.Close() // removed while we waited for the lock
+		_ = lock.Close() // another process removed the directory meanwhile; retry
 	}
 }
 
@@ -53,7 +54,8 @@ func (d *Dir) Remove() error {
 	return errors.Join(os.RemoveAll(d.Path), d.lock.Close())
 }
 
-// removeAbandoned removes the temporary directories that are not locked.
+// removeAbandoned removes the temporary directories of test processes that have exited, which
+// are the ones that are no longer locked.
 func removeAbandoned(parent string) {
 	paths, _ := filepath.Glob(filepath.Join(parent, "cdcd-[0-9]*-*"))
 	for _, path := range paths {
@@ -62,7 +64,7 @@ func removeAbandoned(parent string) {
 			continue
 		}
 		if syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-			_ = os.RemoveAll(path) // fails for another user's directory
+			_ = os.RemoveAll(path) // best effort: the directory may belong to another user
 		}
 		_ = f.Close()
 	}

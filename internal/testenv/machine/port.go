@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// The ports are below the ephemeral range, so that an outgoing connection cannot take a port
-// while its server is down.
+// The range of ports for test servers. It is below the ephemeral range, so that an outgoing
+// connection cannot take the port of a server that a test has stopped.
 const (
 	firstPort = 20000
 	lastPort  = 29999

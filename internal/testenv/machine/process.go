@@ -39,7 +39,7 @@ func (p *Process) run(started chan<- error) {
 	err := p.cmd.Start()
 	started <- err
 	if err == nil {
-		_ = p.cmd.Wait() // the server's log shows why it exited
+		_ = p.cmd.Wait() // ignore the error: the child's log shows why it exited
 	}
 }
 

@@ -16,23 +16,24 @@ import (
 // dist describes how to download and initialise a server distribution.
 type dist struct {
 	item fetch.Item
-	// Paths within the item's directory: the server binary, the directory of messages,
-	// character sets and SQL scripts, and the plugin directory.
+	// Paths within the downloaded distribution. mysqld is the server binary, share is the
+	// directory of error messages, character sets and SQL scripts, and plugins is the plugin
+	// directory.
 	mysqld, share, plugins string
 	// initArgs are the server arguments that initialise an empty data directory.
 	initArgs []string
-	// scripts are the files in share that create the system tables, if the server does not
-	// create them itself.
+	// scripts names the SQL files in the share directory that create the system tables. It is
+	// empty if the server creates them itself.
 	scripts []string
 	// users is the SQL that makes root, from any host, the only account that can log in.
 	users string
-	// tools returns the item that contains mysqlbinlog, if item lacks it. printer is the path
-	// of mysqlbinlog in that item.
+	// tools describes a separate download that contains mysqlbinlog, or is nil if the server's
+	// download includes it. printer is the path of mysqlbinlog within the download.
 	tools   func() fetch.Item
 	printer string
 }
 
-// fetchPrograms downloads the programs unless they are in the cache.
+// fetchPrograms downloads the server distribution unless it is already cached.
 func (d dist) fetchPrograms(ctx context.Context, logf fetch.Logf) (programs, error) {
 	e, err := d.item.Get(ctx)
 	if err != nil {
@@ -52,14 +53,15 @@ func (d dist) fetchTools(ctx context.Context) (programs, error) {
 	return d.fetchPrograms(ctx, fetch.Announce)
 }
 
-// programs is a dist that is in the cache.
+// programs is a MySQL or MariaDB distribution that has been downloaded.
 type programs struct {
 	dist
 	fetch.Entry
 }
 
-// newCommand returns a command for one of the programs. It uses the distribution's own dynamic
-// loader and libraries, because the machine's may be incompatible.
+// newCommand returns a command that runs a binary of the downloaded distribution, such as
+// mysqld. It uses the distribution's own dynamic loader and libraries, because the machine's
+// may be incompatible.
 func (p programs) newCommand(ctx context.Context, program string, args ...string) *exec.Cmd {
 	loader := []string{"--library-path", strings.Join(p.libraryDirs(), ":"), filepath.Join(p.Dir, program)}
 	return exec.CommandContext(ctx, p.findLibrary("*ld-linux*.so.*"), append(loader, args...)...)
@@ -95,7 +97,8 @@ func (p programs) libraryDirs() []string {
 	return append(usr, lib...)
 }
 
-// findLibrary returns the first file among the libraries that matches, or "".
+// findLibrary returns the path of the distribution's first shared library that matches a glob
+// pattern, or "".
 func (p programs) findLibrary(pattern string) string {
 	for _, dir := range p.libraryDirs() {
 		if found, _ := filepath.Glob(filepath.Join(dir, pattern)); len(found) > 0 {
@@ -113,7 +116,7 @@ func (p programs) dataTemplate(ctx context.Context) (string, error) {
 	return filepath.Join(e.Dir, "data"), err
 }
 
-// createTemplate creates the directory that dataTemplate returns.
+// createTemplate initialises the data directory that is copied for each test server.
 func (p programs) createTemplate(_ context.Context, dir string) (string, error) {
 	data := filepath.Join(dir, "data")
 	if err := os.Mkdir(data, 0o755); err != nil {
@@ -133,7 +136,8 @@ func (p programs) createTemplate(_ context.Context, dir string) (string, error) 
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("initialise a data directory: %w\n%s", err, out[max(0, len(out)-3000):])
 	}
-	// Otherwise all copies would have the same server UUID. MariaDB has no such file.
+	// Remove auto.cnf, so that each server started from a copy of this directory generates its
+	// own UUID. MariaDB has no such file.
 	if err := os.Remove(filepath.Join(data, "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", err
 	}

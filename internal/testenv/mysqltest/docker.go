@@ -15,7 +15,7 @@ import (
 	dc "github.com/ory/dockertest/v3/docker"
 )
 
-// startInDocker is the provider of servers in containers.
+// startInDocker starts a database server in a Docker container.
 func startInDocker(_ context.Context, spec serverSpec, c config) (*Server, error) {
 	pool, err := dockertest.NewPool("")
 	if err == nil {
@@ -50,7 +50,7 @@ func startInDocker(_ context.Context, spec serverSpec, c config) (*Server, error
 
 // container is a server in Docker.
 type container struct {
-	external // provides empty process status methods
+	external // embedded for its no-op pid, done and logTail methods
 	pool     *dockertest.Pool
 	resource *dockertest.Resource
 	port     *machine.Port

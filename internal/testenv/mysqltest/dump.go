@@ -8,8 +8,9 @@ import (
 
 // Dumps returns the IDs of the server's binlog dump threads, one per replica.
 func Dumps(ctx context.Context, db *sql.DB) (ids []string, err error) {
-	// MySQL's information_schema.PROCESSLIST is empty while any statement cannot be shown in
-	// utf8mb3, and performance_schema is disabled on these servers.
+	// Use SHOW PROCESSLIST, because performance_schema is disabled on test servers, and
+	// information_schema.PROCESSLIST is empty while any running statement contains a character
+	// outside utf8mb3.
 	rows, err := Query(ctx, db, "SHOW PROCESSLIST")
 	for _, row := range rows {
 		const id, command = 0, 4

@@ -13,7 +13,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 )
 
-// useExternal is the provider for a server whose DSN is in an environment variable.
+// useExternal returns an already running server, whose DSN is in an environment variable such
+// as CDCD_TEST_MYSQL_DSN.
 func useExternal(_ context.Context, spec serverSpec, c config) (*Server, error) {
 	dsn := os.Getenv(spec.dsnEnv)
 	switch {

@@ -23,7 +23,7 @@ var idle idlePool
 // idlePool holds reusable servers, oldest first.
 type idlePool struct {
 	mu      sync.Mutex // guards the fields below
-	enabled bool       // true if Main will close the pool
+	enabled bool       // reuse is on; set by Main, which stops the servers at the end
 	servers []pooledServer
 }
 
@@ -31,10 +31,11 @@ type idlePool struct {
 type pooledServer struct {
 	key      string
 	server   Server
-	settings string // the initial result of readSettings
+	settings string // configuration at startup, to detect changes by a test
 }
 
-// enableReuse makes the pool keep servers. The caller must call close later.
+// enableReuse makes the pool keep servers running after their tests end. The caller must call
+// close to stop them.
 func (w *idlePool) enableReuse() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -202,8 +203,9 @@ func (s *Server) removeTestData(ctx context.Context, db *sql.DB) error {
 	return execAll(ctx, db, append(statements, "FLUSH PRIVILEGES", reset)...)
 }
 
-// readSettings returns the state that reset cannot restore: variables, plugins, built-in
-// accounts and replication sources.
+// readSettings returns the server's global variables, plugins, accounts and replication sources
+// as one string. A server is reused only if this string is unchanged after the cleanup that
+// follows a test.
 func readSettings(ctx context.Context, db *sql.DB) (string, error) {
 	rows, err := Ask(ctx, db, "SHOW GLOBAL VARIABLES", "SHOW PLUGINS", "SELECT * FROM mysql.user ORDER BY User, Host")
 	if err != nil {

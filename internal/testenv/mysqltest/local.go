@@ -14,7 +14,7 @@ import (
 	"cdcd/internal/testenv/machine"
 )
 
-// startLocal is the provider of servers that run on this machine.
+// startLocal starts a database server as a process on this machine.
 func startLocal(ctx context.Context, spec serverSpec, c config) (*Server, error) {
 	programs, err := spec.dist.fetchPrograms(ctx, c.logf)
 	if err != nil {

@@ -12,9 +12,10 @@ import (
 // unknownVariable is the MySQL error ER_UNKNOWN_SYSTEM_VARIABLE.
 const unknownVariable = 1193
 
-// MakeOdd assigns unusual but valid values to the global variables that sessions inherit and
-// that affect statements. The values last until the server restarts. Variables that the server
-// lacks are skipped. Connections that the methods of s open keep the original values.
+// MakeOdd sets the server's global variables to unusual but valid values, to test that a client
+// does not rely on session defaults. The values last until the server restarts. Variables that
+// the server lacks are skipped. The test's own connections, opened through s, keep the original
+// values.
 func (s *Server) MakeOdd(t testing.TB) {
 	t.Helper()
 	original := map[string]string{}
@@ -28,7 +29,7 @@ func (s *Server) MakeOdd(t testing.TB) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(name, "character_set") { // clients set these when they log in
+		if !strings.HasPrefix(name, "character_set") { // no need to restore: clients set character sets at login
 			original[name] = sqlLiteral(rows[0][0])
 		}
 		odd = append(odd, "GLOBAL "+name+" = "+value)
@@ -49,14 +50,14 @@ func sqlLiteral(value sql.NullString) string {
 // oddVariables returns the settings for MakeOdd, as name=value.
 func oddVariables(f Flavor) []string {
 	all := []string{
-		// Variables that change results.
+		// Variables that change query results.
 		"sql_select_limit=0", "sql_auto_is_null=1", "sql_quote_show_create=0", "time_zone='+05:45'",
 		"div_precision_increment=0", "group_concat_max_len=4", "max_sort_length=64", "default_week_format=7",
 		"character_set_client='latin2'", "character_set_results='latin2'", "max_error_count=0", "sql_notes=0",
-		// Variables that reject statements.
+		// Variables that make the server reject some statements.
 		"sql_big_selects=0", "max_join_size=1", "sql_safe_updates=1", "updatable_views_with_limit=0",
-		// Transaction variables. A server supports the transaction_ names, the tx_ names, or
-		// both.
+		// Transaction variables. Both the transaction_* and the tx_* names are listed, because
+		// some server versions know only one of them.
 		"transaction_isolation='SERIALIZABLE'", "tx_isolation='SERIALIZABLE'", "transaction_read_only=1", "tx_read_only=1",
 		"autocommit=0", "completion_type=1", "foreign_key_checks=0", "unique_checks=0",
 		// Timeouts and resource usage.

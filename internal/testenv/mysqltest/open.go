@@ -26,8 +26,8 @@ func Flags(flags ...string) Option {
 // MySQL56 and MySQL57 do not support it.
 func FullMetadata() Option { return Flags("--binlog-row-metadata=FULL") }
 
-// Own requests a server that the test may kill and restart, which excludes an external server
-// from the environment.
+// Own requests a dedicated server that the test may kill and restart. A server from an
+// environment variable such as CDCD_TEST_MYSQL_DSN is then not used.
 func Own() Option { return func(c *config) { c.own = true } }
 
 // instance controls a server's process or container.
@@ -39,7 +39,7 @@ type instance interface {
 	status
 }
 
-// status provides information about an instance's process.
+// status provides information about a database server's process.
 type status interface {
 	pid() int
 	done() <-chan struct{} // closed when the process has ended; nil if unknown

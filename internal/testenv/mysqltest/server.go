@@ -29,8 +29,8 @@ type Server struct {
 	session  map[string]string // session variables for this package's connections; may be nil
 }
 
-// DSN is the server's address for github.com/go-sql-driver/mysql: no database
-// selected, several statements in one call allowed.
+// DSN returns a data source name for github.com/go-sql-driver/mysql. It selects no database and
+// enables multiStatements.
 func (s *Server) DSN() string { return s.driverConfig().FormatDSN() }
 
 // Addr returns the server's host:port.

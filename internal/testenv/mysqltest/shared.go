@@ -13,7 +13,7 @@ import (
 	"cdcd/internal/testenv/fetch"
 )
 
-// serial numbers the databases that Database makes.
+// serial is the counter that makes the names from [Server.Database] unique.
 var serial counter
 
 type counter struct{ n atomic.Int64 }
@@ -61,7 +61,8 @@ func (p *pool) findOrStart(v Version, opts []Option) (*Server, error) {
 	return e.server, e.err
 }
 
-// poolKey returns the same key for options that request the same server.
+// poolKey returns a map key that identifies a server version and its options, so that tests
+// with the same requirements can use the same server.
 func poolKey(v Version, opts []Option) string {
 	var c config
 	for _, o := range opts {

@@ -13,8 +13,8 @@ var mixedColumns = []string{
 	"json DEFAULT NULL", "double DEFAULT NULL", "char(36) CHARACTER SET ascii DEFAULT NULL", "varbinary(16) DEFAULT NULL",
 }
 
-// MixedTable is the definition of the i-th of many tables, as SHOW CREATE TABLE
-// prints it: 5 to 40 columns of many types.
+// MixedTable returns the CREATE TABLE statement of generated table number i, for tests that
+// need many tables. It has 5 to 40 columns of various types, formatted as by SHOW CREATE TABLE.
 func MixedTable(i int) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE `%s` (\n  `id` bigint unsigned NOT NULL AUTO_INCREMENT,\n", MixedName(i))
@@ -26,5 +26,5 @@ func MixedTable(i int) string {
 	return b.String()
 }
 
-// MixedName is the name of the i-th of many tables.
+// MixedName returns the name of the table that MixedTable(i) defines.
 func MixedName(i int) string { return fmt.Sprintf("table_%05d", i) }

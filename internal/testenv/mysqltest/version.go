@@ -12,7 +12,7 @@ const (
 	MariaDB1011 Version = "MariaDB 10.11"
 	MariaDB118  Version = "MariaDB 11.8"
 
-	// MySQL56 and those after it are started only with CDCD_TEST_ALL.
+	// MySQL56 and the constants that follow it are tested only if CDCD_TEST_ALL is set.
 	MySQL56    Version = "MySQL 5.6"
 	MySQL57    Version = "MySQL 5.7"
 	MariaDB105 Version = "MariaDB 10.5"
@@ -37,11 +37,11 @@ const (
 type serverSpec struct {
 	version Version
 	flavor  Flavor
-	rare    bool   // needs CDCD_TEST_ALL
+	rare    bool   // tested only if CDCD_TEST_ALL is set
 	dsnEnv  string // name of the environment variable with an external server's DSN
 	image   string // official Docker image
 	tag     string
-	dist    dist     // the programs to run on this machine
+	dist    dist     // how to download the server to run it without Docker
 	flags   []string // mysqld flags
 }
 
@@ -56,7 +56,7 @@ func commonFlags() []string {
 }
 
 func lookupSpec(v Version) (serverSpec, error) {
-	// --skip-ssl: without a certificate, MariaDB 11.4 and later generate an RSA key at each
+	// MariaDB 11.4 and later get --skip-ssl below. Otherwise they generate an RSA key at each
 	// start, which takes up to 30 seconds.
 	mysql := append(commonFlags(), "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
 		"--binlog-rows-query-log-events=ON", "--performance-schema=OFF")

@@ -12,17 +12,18 @@ import (
 	"cdcd/sink/format"
 )
 
-// ErrEncode is the error of a failing Numbered.
+// ErrEncode is the error that the [Numbered] encoder returns to simulate a failure.
 var ErrEncode = errors.New("cannot encode")
 
-// Numbered is an encoder whose records contain the number of their rows event. Encoding takes a
-// random time, and fails for event number Fail.
+// Numbered is a fake encoder that writes one record per rows event, with the event's binlog
+// position as its value. Encoding takes a random time, and fails if the position equals the
+// Fail field.
 type Numbered struct{ Fail uint64 }
 
-// Plan implements a pipeline's encoder.
+// Plan returns n itself as the encoder for every table.
 func (n Numbered) Plan(*schema.Table) (format.Plan, error) { return n, nil }
 
-// Append implements a pipeline's encoder.
+// Append adds a record whose value is the binlog position of r.
 func (n Numbered) Append(b *format.Batch, r *event.Rows) (int, error) {
 	for range rand.IntN(50) {
 		runtime.Gosched()
@@ -36,14 +37,15 @@ func (n Numbered) Append(b *format.Batch, r *event.Rows) (int, error) {
 	return 1, nil
 }
 
-// Blocks is an encoder of values with an empty transaction block. Every third event produces
-// two records, like a key change, and every fifth also produces a tombstone.
+// Blocks is a fake encoder whose JSON values contain "transaction":null, for tests of
+// transaction metadata. Every third event produces two records, like a primary key change, and
+// every fifth also produces a tombstone.
 type Blocks struct{}
 
-// Plan implements a pipeline's encoder.
+// Plan returns the same encoder for every table.
 func (Blocks) Plan(*schema.Table) (format.Plan, error) { return Blocks{}, nil }
 
-// Append implements a pipeline's encoder.
+// Append adds the fake records for one rows event to b.
 func (Blocks) Append(b *format.Batch, r *event.Rows) (int, error) {
 	topic := &format.Topic{Name: r.Table.ID.Name}
 	for n := range 1 + max(0, 1-int(r.Meta.Pos%3)) {

@@ -16,16 +16,18 @@ import (
 	"cdcd/sink/target"
 )
 
-// ErrSink is the error of a failing Recorder.
+// ErrSink is the error that a [Recorder] returns to simulate a sink failure.
 var ErrSink = errors.New("sink is broken")
 
-// Recorder is a sink that stores event numbers and states. It fails after FailAt records.
+// Recorder is a fake sink that stores the committed connector states, and the number that the
+// [Numbered] encoder wrote into each record. If FailAt is positive, it fails after that many
+// records.
 type Recorder struct {
 	Seen         []uint64
 	Commits      []event.State
 	seenAtCommit []int // len(Seen) at each commit
 	FailAt       int
-	Full         chan struct{} // when set, Append waits for it
+	Full         chan struct{} // if not nil, Append blocks until it can receive from Full
 }
 
 // Takeover implements [target.Transactional].
@@ -62,7 +64,8 @@ func (r *Recorder) Flush(context.Context) error { return nil }
 // Close implements [target.Transactional].
 func (r *Recorder) Close() error { return nil }
 
-// CheckOrder fails the test unless the events and their boundaries arrived in order.
+// CheckOrder fails the test unless the records arrived in order, and each commit arrived
+// directly after the last record that it covers.
 func (r *Recorder) CheckOrder(t *testing.T) {
 	t.Helper()
 	for i, n := range r.Seen {
@@ -86,7 +89,8 @@ func (*Recorder) Wait(ctx context.Context) error {
 // Examine returns an empty report.
 func (*Recorder) Examine(context.Context, target.Needs) target.Report { return target.Report{} }
 
-// NoHistory has the methods of [target.Transactional] that a pipeline does not call.
+// NoHistory provides no-op schema history and Abort methods. Fake sinks embed it to satisfy
+// [target.Transactional].
 type NoHistory struct{}
 
 // PutTables implements [target.Transactional].
@@ -120,8 +124,8 @@ func (g *Grouping) CommitWithNext(ctx context.Context, s event.State) error {
 // Offer implements [target.Transactional].
 func (*Grouping) Offer(event.State) bool { return false }
 
-// Transcript is a sink that stores records and states. Had holds the number of records at the
-// time of each state.
+// Transcript is a fake sink that stores the records as text, and the committed connector
+// states. Had[i] is the number of records that were written before States[i].
 type Transcript struct {
 	Recorder
 	NoHistory
@@ -148,7 +152,8 @@ func (s *Transcript) Commit(_ context.Context, state event.State) error { return
 // Offer implements [target.Transactional].
 func (s *Transcript) Offer(state event.State) bool { return s.storeState(state) == nil }
 
-// storeState stores a state after a JSON round trip, as the Kafka sink does.
+// storeState appends a connector state to s.States. It encodes and decodes the state as JSON
+// first, to keep only what the real Kafka sink would store.
 func (s *Transcript) storeState(state event.State) error {
 	text, err := json.Marshal(state)
 	if err != nil {
@@ -164,7 +169,7 @@ func (s *Transcript) CommitWithNext(ctx context.Context, state event.State) erro
 	return s.Commit(ctx, state)
 }
 
-// ReadHeaders decodes the headers of a v2 record.
+// ReadHeaders decodes record headers in Kafka's message format v2.
 func ReadHeaders(b []byte) []golden.Header {
 	r := bytes.NewReader(b)
 	out := make([]golden.Header, readVarint(r))

@@ -11,20 +11,21 @@ import (
 	"cdcd/schema"
 )
 
-// ChunkBytes is the maximum number of binlog bytes that a worker encodes at once. A pipeline
-// test checks that it matches the real limit.
+// ChunkBytes is the maximum number of binlog bytes that a pipeline worker encodes at once. It
+// duplicates the pipeline's own limit, and a test checks that the two are equal.
 const ChunkBytes = 64 << 10
 
-// ErrBlock makes a Scripted wait for its context.
+// ErrBlock is a value for Scripted.Err that makes Next block after the last item, until its
+// context is done.
 var ErrBlock = errors.New("wait for the context")
 
-// Scripted is a source that yields items and then err.
+// Scripted is a fake source that returns each element of Items, and then Err.
 type Scripted struct {
 	Items []event.Item
-	Err   error // io.EOF when nil; ErrBlock waits for ctx
+	Err   error // returned after the last item; nil means io.EOF
 }
 
-// Next implements a pipeline's source.
+// Next returns the next item. After the last one, it fails or blocks according to s.Err.
 func (s *Scripted) Next(ctx context.Context) (event.Item, error) {
 	if len(s.Items) > 0 {
 		item := s.Items[0]
@@ -41,11 +42,12 @@ func (s *Scripted) Next(ctx context.Context) (event.Item, error) {
 	return nil, io.EOF
 }
 
-// Close implements a pipeline's source.
+// Close does nothing.
 func (s *Scripted) Close() error { return nil }
 
-// Backlog is a Scripted source whose items are all available without waiting. If Stalls is set,
-// it then reports another pending item, which never arrives.
+// Backlog is a fake source whose items are all available immediately, as for a connector that
+// is catching up. If Stalls is set, Poll claims after the last item that more data is pending,
+// but never delivers it.
 type Backlog struct {
 	Scripted
 	Stalls bool
@@ -89,8 +91,8 @@ func (b *Backlog) takeTransaction() *event.Transaction {
 	return nil
 }
 
-// TwoTables returns transactions with the given numbers of rows events. The events alternate in
-// pairs between two tables, and each fills half a chunk.
+// TwoTables returns one transaction per argument, with that many rows events. Pairs of events
+// alternate between two tables, and the size of each event is half of [ChunkBytes].
 func TwoTables(sizes ...int) (items []event.Item) {
 	tables := []*schema.Table{{ID: schema.ID{Database: "d", Name: "one"}}, {ID: schema.ID{Database: "d", Name: "two"}}}
 	pos := uint64(0)
@@ -106,7 +108,8 @@ func TwoTables(sizes ...int) (items []event.Item) {
 	return items
 }
 
-// SameRow is a row reader that returns Row, Left times.
+// SameRow is an [event.RowReader] that returns the same row repeatedly. Left is the number of
+// repetitions that remain.
 type SameRow struct {
 	Row  []event.Value
 	Left int

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// addressAPIs are the APIs whose responses contain broker addresses. Produce and Fetch
-// responses contain them if a partition has moved. The share group APIs do too, but are not
-// handled.
+// addressAPIs are the Kafka APIs whose responses contain broker addresses, which the proxy must
+// replace with its own. Produce and Fetch responses contain them if a partition has moved. The
+// share group APIs do too, but are not handled.
 var addressAPIs = []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.Produce, kmsg.Fetch}
 
 // rewriteResponse replaces the broker addresses in a response frame with those of the proxies.
@@ -36,7 +36,7 @@ func (c call) decodeResponse(frame []byte) (resp kmsg.Response, header int, err 
 	resp.SetVersion(c.version)
 	header = lengthSize + responseHeaderSize
 	if resp.IsFlexible() {
-		header++ // the number of tagged fields: none are defined
+		header++ // skip the count of tagged fields, which is always 0
 	}
 	if len(frame) < header {
 		return nil, 0, fmt.Errorf("%w: a %s response of version %d, %d bytes", errMalformed,
@@ -54,7 +54,7 @@ func (k *Kafka) replaceAddresses(resp kmsg.Response) bool {
 	replaced := false
 	for _, a := range brokerAddresses(resp) {
 		if *a.host == "" || *a.port <= 0 {
-			continue // no broker is known
+			continue // the entry names no broker, so there is nothing to replace
 		}
 		k.redirectToProxy(a)
 		replaced = true

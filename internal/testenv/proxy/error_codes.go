@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// writeAPIs are the APIs whose error codes are counted.
+// writeAPIs are the Kafka APIs for which the proxy counts the error codes in responses.
 var writeAPIs = []kmsg.Key{kmsg.Produce, kmsg.EndTxn}
 
 // errorCounts counts the error codes in responses. The zero value is ready to use.

@@ -13,8 +13,9 @@ import (
 // maxFrame is Kafka's request size limit, socket.request.max.bytes.
 const maxFrame = 100 << 20
 
-// A frame begins with its length. In a request the API key, the version and the
-// correlation id follow, in a response only the correlation id.
+// Sizes in bytes of the start of a Kafka message. Each begins with its length. A request
+// continues with the API key, API version and correlation ID, and a response with only the
+// correlation ID.
 const (
 	lengthSize         = 4
 	requestHeaderSize  = 8
@@ -27,18 +28,21 @@ type call struct {
 	version int16
 }
 
-// framer splits the two directions of one connection into frames.
+// framer splits the traffic of one connection into Kafka requests and responses (frames).
 type framer struct {
 	kafka *Kafka
-	mu    sync.Mutex     // guards calls
-	calls map[int32]call // keyed by correlation ID; Produce requests with acks=0 are never removed
+	mu    sync.Mutex // guards calls
+	// calls holds the unanswered requests by correlation ID. A Produce request with acks=0 gets
+	// no response, so its entry is never removed.
+	calls map[int32]call
 }
 
 func newFramer(k *Kafka) *framer { return &framer{kafka: k, calls: map[int32]call{}} }
 
 var _ splitter = (*framer)(nil).next
 
-// next reads a frame and counts it.
+// next reads one Kafka request or response, and adds it to the counts that [Kafka.Frames]
+// reports.
 func (f *framer) next(d Direction, from *bufio.Reader) (message, error) {
 	frame, err := readFrame(from)
 	if err != nil {
@@ -66,8 +70,8 @@ func readFrame(from io.Reader) ([]byte, error) {
 	return frame, err
 }
 
-// processFrame identifies a frame. For a response, it also counts error codes and rewrites
-// broker addresses.
+// processFrame determines the API key of a Kafka request or response. For a response, it also
+// counts error codes and rewrites broker addresses.
 func (f *framer) processFrame(d Direction, frame []byte) (message, error) {
 	if d == Request {
 		return f.recordRequest(frame)

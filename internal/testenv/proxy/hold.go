@@ -11,20 +11,20 @@ import (
 
 // kind identifies a Kafka frame by API key and direction.
 type kind struct {
-	key       kmsg.Key // -1 if unknown
+	key       kmsg.Key // the Kafka API key; -1 if unknown
 	direction Direction
 }
 
-// holds counts the frames of a cluster and matches them against pending holds. The zero value
-// is ready to use.
+// holds tracks which Kafka requests and responses a test wants to intercept, and counts all
+// that reach the proxies. The zero value is ready to use.
 type holds struct {
 	mu    sync.Mutex   // guards the fields below
-	armed []*Hold      // holds that are waiting for a frame, oldest first
+	armed []*Hold      // interceptions that have not matched yet, oldest first
 	seen  map[kind]int // number of frames received
 }
 
-// Hold intercepts the next frame with an API key and direction. Its methods may be called
-// concurrently.
+// Hold intercepts the next Kafka request or response with a given API key, and keeps it until
+// the test calls Release or Drop. Its methods may be called concurrently.
 type Hold struct {
 	kind
 	holds   *holds
@@ -45,8 +45,8 @@ func (hs *holds) addHold(k kind) *Hold {
 	return h
 }
 
-// takeHold removes and returns the first Hold that matches a frame, and wakes its waiters. It
-// returns nil if none matches.
+// takeHold removes and returns the oldest pending Hold for an API key and direction, and
+// unblocks its Wait method. It returns nil if there is none.
 func (hs *holds) takeHold(k kind) *Hold {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
@@ -122,8 +122,8 @@ func (h *Hold) setVerdict(forward bool) {
 	})
 }
 
-// waitForVerdict reports whether to forward the frame. It returns false if the connection is
-// closed first.
+// waitForVerdict blocks until the test calls Release or Drop, and reports whether to forward
+// the intercepted message. It returns false if the connection is closed first.
 func (h *Hold) waitForVerdict(ctx context.Context) bool {
 	select {
 	case forward := <-h.verdict:

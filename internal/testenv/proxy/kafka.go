@@ -43,21 +43,21 @@ func (k *Kafka) Brokers() []string {
 // Broker returns the proxy for broker i.
 func (k *Kafka) Broker(i int) *Proxy { return k.proxies[i] }
 
-// Hold intercepts the next frame with the given API key and direction, on any broker. Each Hold
-// intercepts one frame. Holds of the same kind match in the order of their creation.
+// Hold intercepts the next request or response with the given API key, on any broker. Each call
+// intercepts one message. If several calls match a message, the earliest gets it.
 func (k *Kafka) Hold(key kmsg.Key, d Direction) *Hold { return k.holds.addHold(kind{key, d}) }
 
 // Frames returns the number of frames with the given API key and direction that the proxies
 // have received, including held and discarded frames.
 func (k *Kafka) Frames(key kmsg.Key, d Direction) int { return k.holds.frameCount(key, d) }
 
-// Cut is Proxy.Cut for all brokers.
+// Cut closes the connections to all brokers, and refuses new ones until Heal is called.
 func (k *Kafka) Cut() { k.forEachProxy((*Proxy).Cut) }
 
-// HalfOpen is Proxy.HalfOpen for all brokers.
+// HalfOpen silently discards the traffic of all brokers in direction d.
 func (k *Kafka) HalfOpen(d Direction) { k.forEachProxy(func(p *Proxy) { p.HalfOpen(d) }) }
 
-// Heal is Proxy.Heal for all brokers.
+// Heal restores normal traffic to all brokers; see [Proxy.Heal].
 func (k *Kafka) Heal() { k.forEachProxy((*Proxy).Heal) }
 
 func (k *Kafka) forEachProxy(f func(*Proxy)) {

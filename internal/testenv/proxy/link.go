@@ -20,7 +20,8 @@ var (
 	errDropped   = errors.New("the frame was dropped")
 )
 
-// message is the unit of data that is delayed, held or discarded.
+// message is the unit that the proxy forwards, delays or discards: one Kafka request or
+// response, or the bytes of one read for other protocols.
 type message struct {
 	kind
 	bytes []byte
@@ -31,7 +32,7 @@ type message struct {
 // concurrently.
 type splitter func(d Direction, from *bufio.Reader) (message, error)
 
-// readOpaque is a splitter that returns all available bytes.
+// readOpaque returns all available bytes as one message, without parsing them.
 func readOpaque(d Direction, from *bufio.Reader) (message, error) {
 	if _, err := from.Peek(1); err != nil {
 		return message{}, err
@@ -47,9 +48,9 @@ type link struct {
 	split  splitter
 	client net.Conn
 	cancel context.CancelFunc
-	lossy  bool // guarded by proxy.mu
+	lossy  bool // some traffic was discarded; guarded by proxy.mu
 
-	mu     sync.Mutex // guards server between dial and close
+	mu     sync.Mutex // guards the server field: dial and close may run concurrently
 	server net.Conn   // nil until dialled
 }
 
@@ -93,8 +94,8 @@ func (l *link) close() {
 	}
 }
 
-// forwardMessages forwards one direction. It reads and writes in separate goroutines, so that
-// the delays of messages overlap.
+// forwardMessages forwards one direction of a connection. It reads and writes in separate
+// goroutines, so that the injected delays of consecutive messages do not add up.
 func (l *link) forwardMessages(ctx context.Context, d Direction, from, to net.Conn) {
 	queue := make(chan message, queueSize)
 	var reading sync.WaitGroup
@@ -103,7 +104,7 @@ func (l *link) forwardMessages(ctx context.Context, d Direction, from, to net.Co
 		l.readMessages(d, from, queue)
 	})
 	l.writeMessages(ctx, d, to, queue)
-	// If the receiver disconnected, the reader is still running.
+	// Stop the reading goroutine, which is still running if the destination disconnected first.
 	closeRead(from)
 	for range queue {
 	}
@@ -141,7 +142,8 @@ func (l *link) writeMessages(ctx context.Context, d Direction, to net.Conn, queu
 	closeWrite(to)
 }
 
-// deliverMessage writes a message after any delay or hold, unless it must be discarded.
+// deliverMessage writes a message to its destination, after applying the faults that the test
+// has injected: it may be delayed, intercepted or discarded.
 func (l *link) deliverMessage(ctx context.Context, m message, to net.Conn) error {
 	if err := sleepUntil(ctx, m.due); err != nil {
 		return err

@@ -40,7 +40,7 @@ type Proxy struct {
 	t       testing.TB
 	target  string
 	port    *machine.Port
-	split   func() splitter // creates the splitter for a connection
+	split   func() splitter // returns a function that splits a connection into messages
 	holds   *holds
 	running sync.WaitGroup
 
@@ -88,8 +88,8 @@ func (p *Proxy) Cut() {
 	}
 }
 
-// HalfOpen silently discards the traffic in direction d. It replaces the direction of earlier
-// calls.
+// HalfOpen silently discards the traffic in direction d, and leaves the connections open. Each
+// call overrides the previous one.
 func (p *Proxy) HalfOpen(d Direction) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,7 +103,8 @@ func (p *Proxy) Delay(d time.Duration) {
 	p.delay = d
 }
 
-// Heal ends Cut, HalfOpen and Delay, and closes the connections that lost bytes.
+// Heal undoes Cut, HalfOpen and Delay. It closes the connections from which data was discarded,
+// because their byte streams are incomplete.
 func (p *Proxy) Heal() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,7 +122,7 @@ func (p *Proxy) Heal() {
 func (p *Proxy) listenLocked() {
 	var c net.ListenConfig
 	ln, err := c.Listen(context.Background(), "tcp", p.Addr())
-	for range 50 { // another process may be probing whether the port is free
+	for range 50 { // retry: another test may briefly bind the port to probe it
 		if !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}
@@ -181,8 +182,9 @@ func (p *Proxy) deliveryTime() time.Time {
 	return time.Now().Add(p.delay)
 }
 
-// shouldDiscard reports whether traffic in direction d is discarded, and if so marks l as
-// lossy. It does both under one lock, so that Heal cannot run in between.
+// shouldDiscard reports whether traffic in direction d is being discarded. If so, it marks the
+// connection so that Heal will close it. It does both under one lock, so that Heal cannot run
+// in between.
 func (p *Proxy) shouldDiscard(l *link, d Direction) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -32,7 +32,8 @@ func Interpreter(t testing.TB) string {
 
 // Fetch is like Interpreter, but returns [fetch.ErrUnavailable] instead of skipping a test.
 func Fetch(ctx context.Context, logf fetch.Logf) (string, error) {
-	// A virtual environment works only with the Python installation that created it.
+	// Include the Python installation in the cache key, because a virtual environment works
+	// only with the installation that created it.
 	id, err := exec.CommandContext(ctx, "python3", "-c", "import sys; print(sys.version, sys.base_prefix)").Output()
 	if err != nil {
 		return "", fmt.Errorf("%w: python3 does not run (install python3 and python3-venv): %w", fetch.ErrUnavailable, err)
@@ -48,8 +49,9 @@ func Fetch(ctx context.Context, logf fetch.Logf) (string, error) {
 	return interpreterPath(env.Dir), err
 }
 
-// createVenv creates a virtual environment in dir. The cache then moves dir, which breaks the
-// scripts in bin, so use "python -m ruff" instead of "ruff".
+// createVenv creates a virtual environment in dir. Package fetch renames dir afterwards, which
+// breaks the absolute paths in its bin scripts, so callers must run "python -m ruff" instead of
+// "ruff".
 func createVenv(ctx context.Context, dir string) error {
 	if out, err := exec.CommandContext(ctx, "python3", "-m", "venv", dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: cannot create a virtual environment (install python3-venv): %w\n%s", fetch.ErrUnavailable, err, out)
