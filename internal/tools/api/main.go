@@ -22,7 +22,7 @@ func main() {
 	if err := run(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "api:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
@@ -50,7 +50,8 @@ func compareWithRelease(ctx context.Context, release released.Release) error {
 	if changes, err = followMoves(ctx, release, changes); err != nil {
 		return err
 	}
-	// offsets.Newest means the newest level, so its value grows with each release.
+	// Ignore offsets.Newest: it always names the latest compatibility level, so its value is
+	// expected to change between releases.
 	changes = slices.DeleteFunc(changes, func(line string) bool { return strings.HasPrefix(line, "- ./offsets.Newest: value changed ") })
 	if len(changes) > 0 {
 		return fmt.Errorf("incompatible changes since release %s; keep the old names in deprecated.go\n%s", release, strings.Join(changes, ""))

@@ -16,13 +16,15 @@ var (
 	aliased   = regexp.MustCompile(`^- \./([\w/]+)\.(\w+): changed from (\w+) to (cdcd/[\w/]+)\.(\w+)\n`)
 	changed   = regexp.MustCompile(`: changed from (.*) to (.*)`)
 	qualified = regexp.MustCompile(`cdcd/[\w/]+\.\w+`)
-	// subject matches the name that a line reports; for a field or method, it matches the type.
+	// subject captures the identifier that a line of apidiff output is about. For a field or
+	// method, it captures the name of the type.
 	subject = regexp.MustCompile(`^- (?:\S+, method set of )?[(*]*(\w+)`)
 )
 
-// followMoves corrects the output of apidiff, which does not follow an alias into another
-// package. It removes the false reports for every use of such a type, and adds a comparison of
-// the type's members and constants.
+// followMoves corrects apidiff's output for types that moved to another package and left an
+// alias behind. apidiff wrongly reports every use of such a type as changed. followMoves
+// removes those lines, and compares the type's members and constants in the new package
+// instead.
 func followMoves(ctx context.Context, release released.Release, changes []string) ([]string, error) {
 	type move struct{ from, to string }
 	moves, bare := map[move][]string{}, map[string]string{}

@@ -13,9 +13,9 @@ var (
 	typeName    = regexp.MustCompile(`(?:cdcd/([\w/]+)\.)?([\w./]+)`)
 )
 
-// resolveRenames replaces each type in a line of apidiff that its package's deprecated.go
-// declares as an alias within that package. apidiff compares the members of such a type, but
-// reports its uses in other packages as changed.
+// resolveRenames replaces old type names in a line of apidiff output with the new names,
+// according to the aliases in deprecated.go. This is needed because apidiff wrongly reports
+// uses of a renamed type in other packages as changed.
 func resolveRenames(line string) string {
 	pkg := linePackage.FindStringSubmatch(line)
 	if pkg == nil {
@@ -23,7 +23,7 @@ func resolveRenames(line string) string {
 	}
 	return typeName.ReplaceAllStringFunc(line, func(name string) string {
 		m := typeName.FindStringSubmatch(name)
-		source, _ := os.ReadFile(filepath.Join(cmp.Or(m[1], pkg[1]), "deprecated.go")) // most packages have none
+		source, _ := os.ReadFile(filepath.Join(cmp.Or(m[1], pkg[1]), "deprecated.go")) // ignore the error: most packages have no such file
 		alias := regexp.MustCompile(`(?m)^type ` + regexp.QuoteMeta(m[2]) + ` = (\w+)$`).FindSubmatch(source)
 		if alias == nil {
 			return name

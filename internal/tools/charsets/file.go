@@ -35,7 +35,8 @@ func (f *file) addCharset(set string, chars map[string]rune) {
 		f.addTable(f.buildBlockIndex(chars, "")), f.addTable(f.buildBlockIndex(chars, "\x8f")), f.addTable(fourByteRuns(chars)))
 }
 
-// addTable appends a table and returns its offset after the blocks, or -1 if words is nil.
+// addTable appends a character lookup table and returns its offset in f.tables, in 16-bit
+// words. It returns -1 for a nil table.
 func (f *file) addTable(words []uint16) int {
 	if words == nil {
 		return -1
@@ -44,8 +45,9 @@ func (f *file) addTable(words []uint16) int {
 	return len(f.tables) - len(words)
 }
 
-// buildBlockIndex returns the block indexes of the two-byte codes that follow prefix, or nil if
-// there are no such codes.
+// buildBlockIndex builds the lookup table for character codes that consist of prefix and two
+// more bytes. For every 32 codes, the table holds the index in f.blocks of their Unicode code
+// points. It returns nil if the character set has no such codes.
 func (f *file) buildBlockIndex(chars map[string]rune, prefix string) (index []uint16) {
 	found := false
 	for first := 0x8000; first <= 0xffff; first += blockSize {
@@ -67,7 +69,8 @@ func (f *file) buildBlockIndex(chars map[string]rune, prefix string) (index []ui
 	return index
 }
 
-// fourByteRuns returns the quad table, which covers the Basic Multilingual Plane.
+// fourByteRuns returns the lookup table for GB18030's four-byte codes in the Basic Multilingual
+// Plane, encoded as runs of consecutive code points.
 func fourByteRuns(chars map[string]rune) (list []uint16) {
 	next := rune(0)
 	for n := range 4 * 10 * 126 * 10 {

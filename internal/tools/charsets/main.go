@@ -1,9 +1,11 @@
-// Command charsets writes binlog/internal/column/charsets.bin: the characters of the server's character
-// sets, as a real MySQL converts them to Unicode. Run it from the top of the repository:
+// Command charsets generates binlog/internal/column/charsets.bin, the tables that convert
+// MySQL's character sets to Unicode. It reads the mappings from a real MySQL server. Run it in
+// the root of the repository:
 //
 //	go run ./internal/tools/charsets
 //
-// MySQL has every set that MariaDB has, with the same characters.
+// The tables also serve for MariaDB, because MySQL has all of its character sets, with the same
+// mappings.
 package main
 
 import (
@@ -29,7 +31,7 @@ func main() {
 	if err := run(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "charsets:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
@@ -96,8 +98,9 @@ func candidateCodes(maxLen string) (all []string) {
 	return all
 }
 
-// convertCodes has the server convert codes to Unicode, and returns those that are exactly one
-// character. The server returns a question mark for a code without a Unicode mapping.
+// convertCodes asks the server to convert byte sequences from a character set to Unicode, and
+// returns those that are exactly one character. It omits sequences without a Unicode mapping,
+// which the server converts to a question mark.
 func convertCodes(ctx context.Context, conn *sql.Conn, set string, codes []string) (map[string]rune, error) {
 	chars := map[string]rune{}
 	for len(codes) > 0 {

@@ -25,7 +25,7 @@ import (
 	"cdcd/internal/testenv/mysqltest"
 )
 
-// exitAfterEvents is how many events DEMO_EXIT=1 waits for.
+// exitAfterEvents is the number of events after which the demo exits if DEMO_EXIT=1 is set.
 const exitAfterEvents = 20
 
 func main() {
@@ -34,7 +34,7 @@ func main() {
 	if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
 		fmt.Fprintln(os.Stderr, "demo:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 

@@ -27,12 +27,12 @@ func main() {
 	if err := run(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "fetch:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 
-// run fetches every item. An item that is unavailable on this machine is reported but is not an
-// error, because its tests are skipped.
+// run downloads every test dependency. One that is unavailable on this machine is reported but
+// is not an error, because the tests that need it are skipped.
 func run(ctx context.Context) error {
 	if err := installJava(ctx); err != nil {
 		return err
@@ -68,8 +68,8 @@ func run(ctx context.Context) error {
 	return failed
 }
 
-// installJava installs Java and Maven if they are missing and the process runs as root on
-// Debian. Otherwise the Kafka download reports the missing program.
+// installJava installs Java and Maven with apt-get if they are missing. Without root or apt-get
+// it does nothing, and the later Kafka download reports what is missing.
 func installJava(ctx context.Context) error {
 	if hasCommand("java") && hasCommand("mvn") || !hasCommand("apt-get") || os.Getuid() != 0 {
 		return nil

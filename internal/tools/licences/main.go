@@ -25,7 +25,7 @@ func main() {
 	if err := run(ctx, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "licences:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 

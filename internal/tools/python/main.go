@@ -24,7 +24,7 @@ func main() {
 	if err := run(ctx, os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, "python:", err)
 		stop()
-		os.Exit(1) //nolint:gocritic // the only deferred call was just made
+		os.Exit(1) //nolint:gocritic // stop, the only deferred call, has already run
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 	"strings"
 )
 
-// maxReruns is the maximum number of top-level tests to rerun. More failures indicate a real
-// fault.
+// maxReruns is the maximum number of top-level tests to rerun. If more fail, the cause is
+// probably a bug rather than flakiness.
 const maxReruns = 3
 
 func main() {
@@ -85,8 +85,8 @@ func selectReruns(dir string) ([]*failure, error) {
 	return failures, err
 }
 
-// rerunTest runs one test through make test, so that it has the same flags, and with the same
-// seed. A skipped test or subtest does not count as passed.
+// rerunTest reruns one failed test with its original random seed. It uses "make test", so that
+// the flags are the same too. A skipped test or subtest does not count as passed.
 func rerunTest(ctx context.Context, f *failure, parent string, out io.Writer) error {
 	dir, err := os.MkdirTemp(parent, "rerun")
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 	"slices"
 )
 
-// Tests report a wrong record in too many ways to list. The policy therefore lists what may be
-// rerun, and refuses everything else.
+// A test that found a lost or wrong Kafka record must never be rerun as flaky. Such failures
+// have too many different messages to list, so this file lists the failures that may be rerun
+// instead.
 
-// recordFreePackages returns the packages whose tests compare no records and run no checker.
-// Any failed assertion in them may be rerun. In other packages only a timeout may.
+// recordFreePackages returns the packages whose tests do not check Kafka records, so a rerun
+// cannot hide data loss. Their tests may be rerun after any failed assertion; other tests only
+// after a timeout.
 func recordFreePackages() []string {
 	return []string{
 		"cdcd/api", "cdcd/api/access", "cdcd/api/connect", "cdcd/keystore", "cdcd/retry", "cdcd/sink/login",
@@ -20,9 +22,10 @@ func recordFreePackages() []string {
 
 var (
 	dataRace = regexp.MustCompile(`WARNING: DATA RACE|race detected`)
-	// processCrash matches the runtime's report when a process dies.
+	// processCrash matches what the Go runtime prints when a process crashes.
 	processCrash = regexp.MustCompile(`(?m)^\s*(panic: |fatal error: |SIG[A-Z]+: )`)
-	// anyPanic also matches a recovered panic in a log; see daemontest.Log.ReportCrash.
+	// anyPanic matches any mention of a panic in test output, including one that cdcd recovered
+	// from and logged.
 	anyPanic = regexp.MustCompile(`(?i)panic|goroutine \d+ \[running\]`)
 
 	// harnessLog matches the messages that zaptest and the test harnesses pass to t.Log.
@@ -30,14 +33,16 @@ var (
 	// timeout matches the first line of a message about an expired wait or a port collision.
 	timeout = regexp.MustCompile(`^not .*after \d|(^|: )not (within \d|in time)|^waited in vain` +
 		`|context deadline exceeded|i/o timeout|address already in use`)
-	// violation matches a violation of internal/oracle/checker or internal/oracle/watch, or a diff.
+	// violation matches a test message that reports a want/got diff, or a broken invariant from
+	// internal/oracle/checker or internal/oracle/watch.
 	violation = regexp.MustCompile(`^(I\d+( \w+)?|views|bank): |violation|-want|\+want`)
-	// daemonWait matches an expired daemontest.Until, and startupWait those of them that wait for
-	// a server or a connector to start. Any other may be waiting for a record that was lost.
+	// daemonWait matches any timeout message of daemontest.Until. startupWait matches only
+	// timeouts while a server or connector starts. Only those may be rerun, because any other
+	// timeout could mean that a record was lost.
 	daemonWait  = regexp.MustCompile(`^not .*after \d`)
 	startupWait = regexp.MustCompile(`^not ((.* )?(ready|leads|runs|streams?|answers|placed|reads? the binlog)|a node runs \S+) after \d`)
-	// recordCheck matches a comparison, or a wait for records. That wait also expires if a
-	// record is lost.
+	// recordCheck matches a failure message about comparing records or waiting for them. Such a
+	// test is not rerun even after a timeout, because a lost record also causes one.
 	recordCheck = regexp.MustCompile(`\b(want|differs?|arrived?s?|records?|rows?|changes?|transactions?|written|complete)\b`)
 )
 

@@ -21,7 +21,9 @@ type failure struct {
 	testID
 
 	failed []string // names of the test and of its failed subtests
-	output string   // excludes passing subtests, which may log injected panics
+	// output is the output of the test and its failed subtests. Passing subtests are omitted,
+	// because they may log panics that they caused on purpose.
+	output string
 }
 
 // results is the outcome of one run of go test -json.
@@ -81,7 +83,7 @@ func (r *results) addTest(id testID, output string) {
 	switch {
 	case r.outcomes[id] == "run":
 		r.addFatal(id, "did not finish")
-	case dataRace.MatchString(output): // the report may land in the output of any test
+	case dataRace.MatchString(output): // check passing tests too: a race may be reported in any test
 		r.addFatal(id, "data race")
 	}
 	if r.outcomes[id] != "fail" {
@@ -106,7 +108,7 @@ func (r *results) checkPackage(id testID, output string) {
 	case outcome != "fail":
 	case !slices.ContainsFunc(r.failures, func(f *failure) bool { return f.pkg == id.pkg }):
 		r.addFatal(id, "failed outside of its tests")
-	case !slices.Contains(strings.Split(output, "\n"), "FAIL"): // package testing prints it after the last test
+	case !slices.Contains(strings.Split(output, "\n"), "FAIL"): // a failing test binary prints FAIL only after its last test
 		r.addFatal(id, "the test binary exited early")
 	case dataRace.MatchString(output) || processCrash.MatchString(output):
 		r.addFatal(id, "panic or data race outside of its tests")
@@ -119,8 +121,8 @@ var (
 	seedPattern    = regexp.MustCompile(`CDCD_SEED=\d+`)
 )
 
-// messages returns the test's messages, except for the known log messages. go test -json does
-// not distinguish t.Log from t.Error, so every other message counts as an error.
+// messages returns the test's failure messages. go test -json does not distinguish t.Log from
+// t.Error, so these are all messages that do not match harnessLog.
 func (f *failure) messages() (all []string) {
 	for _, m := range messagePattern.FindAllStringSubmatch(f.output, -1) {
 		if !harnessLog.MatchString(m[1]) {
