@@ -176,7 +176,7 @@ func testRefused(t *testing.T, cfg config.Config) {
 	f("check database.user and database.password", source.ErrAccess, func(c *config.Config) { c.User = "nobody" })
 	closed := netip.MustParseAddrPort(daemontest.Address(t))
 	f("connection refused", nil, func(c *config.Config) { c.Host, c.Port = closed.Addr().String(), closed.Port() })
-	f("timed out waiting for the server within 1ns", nil, func(c *config.Config) { c.ConnectTimeout = time.Nanosecond })
+	f("timed out waiting for the server after 1ns", nil, func(c *config.Config) { c.ConnectTimeout = time.Nanosecond })
 	f("database.ssl.truststore: open", source.ErrTLS, func(c *config.Config) { c.TLS = source.TLS{Mode: source.TLSVerifyCA, Trust: "/none"} })
 }
 

@@ -79,7 +79,7 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 func dial(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
 	if cfg.ConnectTimeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, cfg.ConnectTimeout, fmt.Errorf("%w within %v", ErrTimeout, cfg.ConnectTimeout))
+		ctx, cancel = context.WithTimeoutCause(ctx, cfg.ConnectTimeout, fmt.Errorf("%w after %v", ErrTimeout, cfg.ConnectTimeout))
 		defer cancel()
 	}
 	secure, err := cfg.TLS.clientConfig(cfg.Host)
