@@ -11,7 +11,8 @@ import (
 // describeExtra returns the property definitions that a UI needs besides the standard ones: the
 // options of the configured plugins, and every other property in config. UIs such as AKHQ drop
 // any property without a definition when they save a connector.
-func describeExtra(config property.Map, standard []property.Described) (all []property.Described) {
+// masked is config with its secrets masked.
+func describeExtra(config, masked property.Map, standard []property.Described) (all []property.Described) {
 	defined, groupSize := map[string]bool{}, map[string]int{}
 	add := func(d property.Described) {
 		if !defined[d.Name] {
@@ -37,7 +38,6 @@ func describeExtra(config property.Map, standard []property.Described) (all []pr
 			add(d)
 		}
 	}
-	masked := property.Mask(config)
 	for _, name := range names {
 		kind := property.Text
 		if value, found := masked[name]; found && value != config[name] {

@@ -211,7 +211,7 @@ func newValidation(config property.Map, errs []configError) validation {
 		}
 		add(d, shownValue(masked, d))
 	}
-	for _, d := range describeExtra(config, standard) {
+	for _, d := range describeExtra(config, masked, standard) {
 		add(d, nil) // omit the value, which may be a secret
 	}
 	for _, name := range slices.Sorted(maps.Keys(messages)) { // errors of properties that are not listed above

@@ -27,13 +27,13 @@ func connectorsCommand() *cobra.Command {
 	target := func(t offsets.Target) func(context.Context, daemon.Admin, string) error {
 		return func(ctx context.Context, g daemon.Admin, name string) error { return g.SetTarget(ctx, name, t) }
 	}
-	remove := connectorCommand(&config, &cobra.Command{
-		Use:     "delete NAME",
-		Short:   "Delete a connector",
-		Long:    deleteHelp,
-		Example: "  cdcd connectors delete shop",
-	}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Delete(ctx, name) })
-	cmd.AddCommand(connectorsListCommand(&config), remove,
+	cmd.AddCommand(connectorsListCommand(&config),
+		connectorCommand(&config, &cobra.Command{
+			Use:     "delete NAME",
+			Short:   "Delete a connector",
+			Long:    deleteHelp,
+			Example: "  cdcd connectors delete shop",
+		}, func(ctx context.Context, g daemon.Admin, name string) error { return g.Delete(ctx, name) }),
 		connectorCommand(&config, &cobra.Command{
 			Use:   "pause NAME",
 			Short: "Pause a connector",

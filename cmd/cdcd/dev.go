@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"os"
 	"strconv"
@@ -58,16 +57,7 @@ func (f devFlags) properties() (map[string]string, error) {
 	if strings.TrimSpace(f.format.text) == pretty {
 		return nil, errors.New("--format pretty is only for cdcd tail; use a record format such as json")
 	}
-	props, err := f.source.properties(cmp.Or(f.prefix, f.source.firstDatabase()))
-	if err != nil {
-		return nil, err
-	}
-	if f.snapshot {
-		props["snapshot.mode"] = "initial"
-	}
-	converters, err := f.format.properties()
-	maps.Copy(props, converters)
-	return props, err
+	return f.source.propertiesWith(cmp.Or(f.prefix, f.source.firstDatabase()), f.snapshot, f.format)
 }
 
 func runDev(cmd *cobra.Command, f devFlags) (err error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/url"
 	"regexp"
@@ -110,6 +111,20 @@ func (s *sourceFlags) properties(prefix string) (map[string]string, error) {
 		props["database.ssl.mode"] = mode
 	}
 	return props, nil
+}
+
+// propertiesWith is like properties, but also applies --snapshot and --format.
+func (s *sourceFlags) propertiesWith(prefix string, snapshot bool, f formatFlag) (map[string]string, error) {
+	props, err := s.properties(prefix)
+	if err != nil {
+		return nil, err
+	}
+	if snapshot {
+		props["snapshot.mode"] = "initial"
+	}
+	converters, err := f.properties()
+	maps.Copy(props, converters)
+	return props, err
 }
 
 // optionStart matches the "name=" that starts an option of --transform or --format. Options are

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -73,19 +72,14 @@ func (f tailFlags) validate() error {
 }
 
 func (f tailFlags) properties() (map[string]string, error) {
-	props, err := f.source.properties(f.source.firstDatabase())
+	props, err := f.source.propertiesWith(f.source.firstDatabase(), f.snapshot, f.format)
 	if err != nil {
 		return nil, err
-	}
-	if f.snapshot {
-		props["snapshot.mode"] = "initial"
 	}
 	if f.format.text == pretty {
 		props["decimal.handling.mode"] = "string" // the default, base64, is not human-readable
 	}
-	written, err := f.format.properties()
-	maps.Copy(props, written)
-	return props, err
+	return props, nil
 }
 
 // runTail runs one connector that prints its records.
