@@ -14,7 +14,7 @@ import (
 type rowsPlan struct {
 	columns []column.Decoder
 	hidden  int              // number of MariaDB's hidden columns at the end of each image
-	raw     []column.Decoder // decoders for partial updates, which leave JSON in binary
+	raw     []column.Decoder // decoders that keep JSON binary, for applying partial updates
 	json    []int            // indexes of the binary JSON columns
 	scratch sync.Pool        // reusable decoding buffers (*column.Workspace)
 

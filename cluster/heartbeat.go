@@ -104,8 +104,8 @@ func (g *grant) timeLeft() time.Duration {
 	return time.Until(g.until)
 }
 
-// reportBeats is the number of heartbeats from one that carries the status of the node's
-// connectors to the next.
+// reportBeats is the interval, in heartbeats, at which a node reports the status of its
+// connectors.
 const reportBeats = 10
 
 // heartbeater sends this node's heartbeats to the leader.

@@ -10,7 +10,7 @@ import (
 
 // stateBackend provides access to the replicated state. Node and Client implement it.
 type stateBackend interface {
-	// loadStored returns what the cluster stores about a connector's offset and node, including
+	// loadStored returns a connector's stored offset and assigned node, including
 	// all writes committed before the call.
 	loadStored(ctx context.Context, connector string) (Stored, error)
 	// loadTables returns the next page of a connector's schema history, including all writes
@@ -25,7 +25,7 @@ var (
 	_ stateBackend = (*Client)(nil)
 )
 
-// Stored is what the cluster stores about a connector: its offset, its node and its sessions. A
+// Stored is a connector's replicated state: its offset, its node and its sessions. A
 // session is the exclusive right to write the offset; each takeover opens a new one.
 type Stored struct {
 	Offset  offsets.Offset  // where the connector resumes; zero if none is stored

@@ -128,7 +128,7 @@ type ConnectorView struct {
 	// newer.
 	N        uint64 `json:"n"`
 	Position string `json:"position,omitempty"`
-	// Phase is what the connector is doing, as reported by its node. It is "ending" while an
+	// Phase is the connector's lifecycle phase, as reported by its node. It is "ending" while an
 	// instance from before a move or a configuration change is still running, and "" if no node
 	// reports the connector.
 	Phase string `json:"phase"`

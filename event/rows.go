@@ -94,7 +94,7 @@ type Escaper interface {
 	EscapeJSON()
 }
 
-// Escaped, as the [Value.Num] of a JSON value, means that its Bytes can be embedded directly in
+// Escaped is the [Value.Num] of a JSON value whose Bytes can be embedded directly in
 // a JSON string. Quotes and backslashes are escaped, and the text is valid UTF-8 without
 // four-byte characters.
 const Escaped = 1

@@ -38,7 +38,7 @@ func (e *SelectError) Unwrap() error { return e.Err }
 type Config struct {
 	Sessions []Session // one connection per worker, with equivalent read views
 	Tables   []Table   // the unfinished tables, in read order
-	// Progress records what was read before the snapshot was interrupted, if it was. The last
+	// Progress records the key ranges that an interrupted snapshot has already read. The last
 	// entry of Progress.Views describes the read view of the connections in Sessions.
 	Progress *event.Progress
 	Position event.Position // the position at which streaming starts

@@ -86,7 +86,8 @@ type Config struct {
 	Counted bool
 	// Transforms change the records before they are written (transforms).
 	Transforms transform.Chain
-	// Convert returns the custom conversion for a column (converters). It may be nil.
+	// Convert returns the conversion that the "converters" property selects for a column.
+	// The function is optional.
 	Convert func(id schema.ID, c *schema.Column) (Conversion, error)
 	// Clock returns the envelope timestamp in nanoseconds since the epoch. If it is nil, the
 	// system clock is used.

@@ -26,7 +26,7 @@ func (enc *Encoder) contextHeaders() []transform.Header {
 	return list
 }
 
-// header holds what is needed to encode one Kafka record header.
+// header is the compiled encoder of one Kafka record header.
 type header struct {
 	name     string
 	constant []byte         // name and value, encoded, if they are the same in every record

@@ -14,13 +14,13 @@ import (
 // if an INSERT did not set the column, and a placeholder if the value is unknown.
 type substitutes struct{ serverDefault, placeholder *shape.Value }
 
-// keySubstitutes returns what to publish if the row image omits a key column. Only the server's
+// keySubstitutes returns the values to use if the row image omits a key column. Only the server's
 // default is allowed, because a row with an unknown key cannot be published.
 func (col *column) keySubstitutes(c *schema.Column) substitutes {
 	return substitutes{serverDefault: col.serverDefault(c)}
 }
 
-// afterSubstitutes returns what to publish if the after image omits the column. If a nullable
+// afterSubstitutes returns the values to use if the after image omits the column. If a nullable
 // column's type cannot hold unavailable.value.placeholder, an unknown value becomes NULL; see
 // also [writer.markUnavailable].
 func (col *column) afterSubstitutes(c *schema.Column) substitutes {
@@ -31,7 +31,7 @@ func (col *column) afterSubstitutes(c *schema.Column) substitutes {
 	return o
 }
 
-// beforeSubstitutes returns what to publish if the before image omits the column. If a NOT NULL
+// beforeSubstitutes returns the values to use if the before image omits the column. If a NOT NULL
 // column's type cannot hold unavailable.value.placeholder, an unknown value becomes the type's
 // zero value. This is not an error, because only the key of the old row is essential.
 // Source: JdbcValueConverters.convertValue.

@@ -30,7 +30,7 @@ type txnBatcher struct {
 	n      uint64 // sequence number of the last fully assembled Kafka transaction
 
 	committed    time.Time     // time of the last commit
-	durable      uint64        // number of Commit calls that are committed in Kafka
+	durable      uint64        // number of Commit calls whose records are durable in Kafka
 	flushWaiters int           // number of blocked Flush calls
 	progress     chan struct{} // closed at the next Kafka commit; nil if no Flush call waits
 }

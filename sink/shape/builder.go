@@ -93,7 +93,7 @@ func (b *Builder) addEventField(f eventField) {
 	b.pending, b.late = append(b.pending, f), nil
 }
 
-// Program returns the assembled program.
+// Program returns the encoding steps that were added to b.
 func (b *Builder) Program() *Program {
 	b.flush()
 	return &Program{steps: slices.Clip(b.steps), eventFields: slices.Clip(b.shared), ends: slices.Clip(b.ends)}

@@ -6,7 +6,7 @@ import (
 	"cdcd/event"
 )
 
-// Cell holds what is needed to encode one column in one output format. It is kept small,
+// Cell is the compiled encoder of one column in one output format. It is kept small,
 // because it is accessed for every value of every row.
 type Cell struct {
 	text     []byte // literal text before the value

@@ -9,7 +9,7 @@ import (
 	"cdcd/sink/target"
 )
 
-// numbering tracks what has been delivered to the sink: the state after the last complete
+// numbering tracks the progress of delivery to the sink: the state after the last complete
 // source transaction, and the rows of the current one. If a transaction was partly published
 // before a restart, counting resumes from the stored state.
 type numbering struct {

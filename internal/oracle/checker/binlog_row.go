@@ -29,7 +29,7 @@ func (r *rowReader) beginRow(table int16, op operation, captured bool) {
 	r.image.reset()
 }
 
-// parseLine handles a WHERE, SET or column line.
+// parseLine parses a WHERE, SET or column line of mysqlbinlog -v output.
 func (r *rowReader) parseLine(line []byte) error {
 	switch {
 	case !r.captured:

@@ -64,7 +64,7 @@ type partition struct {
 	aborted      map[abortedTxn]bool // aborted transactions that the broker listed
 }
 
-// openSegment holds what a Kafka transaction has written to one partition, until its commit or
+// openSegment describes the writes of a Kafka transaction to one partition, until its commit or
 // abort marker is read.
 type openSegment struct {
 	epoch   int16

@@ -53,7 +53,7 @@ const (
 	completeCommit
 )
 
-// committed summarizes what is committed in Kafka: the number of data records, and the last
+// committed summarizes the committed Kafka records: the number of data records, and the last
 // record of the state topic. While all invariants hold, these two determine the contents of
 // both topics.
 type committed struct {

@@ -69,7 +69,7 @@ func run(ctx context.Context) error {
 }
 
 // installJava installs Java and Maven with apt-get if they are missing. Without root or apt-get
-// it does nothing, and the later Kafka download reports what is missing.
+// it does nothing, and the later Kafka download reports the missing prerequisite.
 func installJava(ctx context.Context) error {
 	if hasCommand("java") && hasCommand("mvn") || !hasCommand("apt-get") || os.Getuid() != 0 {
 		return nil
