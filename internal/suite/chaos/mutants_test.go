@@ -12,6 +12,7 @@ import (
 
 	"cdcd/internal/oracle/checker"
 	"cdcd/internal/oracle/mutant"
+	"cdcd/internal/oracle/watch"
 	"cdcd/internal/testenv/daemontest"
 	"cdcd/internal/testenv/proxy"
 )
@@ -197,13 +198,19 @@ func neighbours(r *rig) {
 	r.d.Kill()
 	r.d.Start()
 	r.soon(20*time.Second, func() bool { return r.d.Part(db).Phase == "running" && r.d.Part(r.db).Phase == "running" })
-	h := r.reach(kmsg.EndTxn, proxy.Request, running)
-	n := r.d.Part(db).N
-	for i := range 3 {
-		r.exec(fmt.Sprintf("INSERT INTO %s.a VALUES (%d)", db, i))
-		r.soon(5*time.Second, func() bool { return r.d.Part(db).N > n })
-		n = r.d.Part(db).N
+	arrivals := watch.StartArrivalTracker(r.t, r.kafka, db+"."+db+".a")
+	commitOther := func(id int) {
+		r.exec(fmt.Sprintf("INSERT INTO %s.a VALUES (%d)", db, id))
+		r.d.Until(20*time.Second, "the other connector's row arrived", func() bool { return arrivals.Complete(id) })
 	}
+	// Alternating commits break the sequence of a shared partition, whichever connector started
+	// first. They also finish the startup commits, so the held EndTxn is this connector's.
+	commitOther(1)
+	r.write(1)
+	r.delivered()
+	commitOther(2)
+	h := r.reach(kmsg.EndTxn, proxy.Request, running)
+	commitOther(3)
 	r.d.Kill()
 	h.Drop()
 	r.d.Start()
