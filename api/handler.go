@@ -19,8 +19,8 @@ import (
 	"cdcd/internal/status"
 )
 
-// Handler returns the HTTP handler of a [Server]. Pass true for local if the server listens on
-// a loopback address. /readyz succeeds only if all components in cfg.Parts are ready.
+// Handler returns the HTTP handler of a [Server]. Pass local=true if the server listens on a
+// loopback address. /readyz succeeds only if all components in cfg.Parts are ready.
 func Handler(cfg Config, local bool) http.Handler {
 	rules := cfg.Access
 	rules.Token = cmp.Or(rules.Token, cfg.Token)

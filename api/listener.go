@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 )
 
-// maxConnections limits concurrent clients. Each connection uses memory, and a slow client
-// holds it until a timeout set in newHTTP expires.
+// maxConnections limits concurrent HTTP connections, to bound memory use. A slow client can
+// keep a connection open until a timeout expires (see newHTTP).
 const maxConnections = 1000
 
 // limitListener closes connections above the limit immediately, because queueing them would

@@ -9,9 +9,9 @@ import (
 	"cdcd/internal/panics"
 )
 
-// recoverPanics answers a request whose handler panics with status 500, and logs the stack.
-// Without it net/http would close the connection and log the panic's value, which may
-// be a secret from the request.
+// recoverPanics responds with status 500 and logs the stack if a handler panics. By default,
+// net/http would close the connection and log the panic value, which may be a secret from the
+// request.
 func recoverPanics(next http.Handler, log *zap.Logger) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := panics.Catch(func() { next.ServeHTTP(w, r) }); err != nil {

@@ -34,8 +34,8 @@ type Notifier interface {
 	Notifications() any
 }
 
-// Connectors controls the connectors on any node. The daemon's implementation is also a
-// [connect.Worker].
+// Connectors controls all connectors of the cluster, whichever node runs them. The daemon's
+// implementation is also a [connect.Worker].
 type Connectors interface {
 	All(ctx context.Context) (map[string]Connector, error)
 	SetTarget(ctx context.Context, name string, t offsets.Target) error

@@ -30,8 +30,9 @@ type signalHandler struct {
 	log        *zap.Logger
 }
 
-// serveSignal sends a signal, {"id": …, "type": …, "data": {…}}, to a connector, and
-// responds with its id once its effect is durable. The signal's data is not logged.
+// serveSignal sends the signal in the request body, {"id": …, "type": …, "data": {…}}, to
+// a connector. It waits until the signal's effect is durable, then responds with the signal's
+// id. The signal's data is not logged.
 func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 	m, action, err := readSignal(http.MaxBytesReader(w, r.Body, maxSignal))
 	if err != nil {
@@ -57,7 +58,7 @@ func (s signalHandler) deliverSignal(w http.ResponseWriter, r *http.Request, m s
 		connect.Refuse(w, connect.Missing(err, name))
 		return
 	}
-	s.log.Info("a connector was sent a signal over HTTP", zap.String("connector", name), zap.String("type", m.Type), zap.String("id", m.ID), zap.String("user", s.access.Name(r)), zap.String("remote", r.RemoteAddr))
+	s.log.Info("delivered a signal from the HTTP API to a connector", zap.String("connector", name), zap.String("type", m.Type), zap.String("id", m.ID), zap.String("user", s.access.Name(r)), zap.String("remote", r.RemoteAddr))
 	connect.Answer(w, http.StatusAccepted, struct {
 		ID string `json:"id"`
 	}{m.ID})

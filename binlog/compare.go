@@ -13,10 +13,10 @@ func Reached(file string, offset uint64, end event.Position) bool {
 	return ComparePlaces(file, offset, end.File, end.Offset) >= 0
 }
 
-// MissingMariaDB returns the GTIDs of the first MariaDB set that the second set has not
-// reached: the second set lacks their domain, or has a lower sequence number in it. Sequence
-// numbers are compared only if the same server wrote both, because without gtid_strict_mode
-// those of different servers are not ordered.
+// MissingMariaDB compares two MariaDB GTID sets and returns the GTIDs of the first that are
+// missing from the second. A GTID is missing if the second set lacks its domain, or has a lower
+// sequence number for the same domain and server. Sequence numbers from different servers are
+// not compared, because only gtid_strict_mode orders them.
 func MissingMariaDB(read, end string) (string, error) {
 	wanted, err1 := gtid.ParseMariaDBSet(read)
 	available, err2 := gtid.ParseMariaDBSet(end)

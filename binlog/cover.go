@@ -81,8 +81,8 @@ func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
 }
 
 // ComparePlaces compares two positions in one server's binlog by file and offset. The result is
-// negative if the first is earlier. A longer file name sorts later, because its six-digit
-// number grows after 999999.
+// negative if the first is earlier. A longer file name sorts later: binlog.1000000 follows
+// binlog.999999.
 func ComparePlaces(file string, offset uint64, otherFile string, otherOffset uint64) int {
 	if file == otherFile {
 		return cmp.Compare(offset, otherOffset)

@@ -14,7 +14,7 @@ const eventPrefixSize = mysqlpacket.HeaderSize + 1
 // pass, because for a small event, starting and finishing a CRC costs three times as much as
 // processing the bytes.
 type eventBatch struct {
-	buf    []byte      // from the first event's prefix to the end of the last event
+	buf    []byte      // the events, each preceded by its packet header and OK byte
 	events [128][]byte // slices of buf
 	count  int
 }

@@ -81,8 +81,8 @@ func (c *dumpConn) readSocket(b []byte) (int, error) {
 		if n, err := c.Conn.Read(b); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return n, err
 		}
-		// Retry until the deadline, because the timeout may have been caused by the
-		// cancellation of a context from an earlier watchContext call.
+		// The timeout may be spurious: a context from an earlier watchContext call can still
+		// interrupt a read. Retry until the real deadline.
 	}
 	return 0, os.ErrDeadlineExceeded
 }

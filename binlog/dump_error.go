@@ -33,7 +33,9 @@ var (
 
 type refusedError struct{}
 
-func (refusedError) Error() string { return "the server currently rejects requests from the account" }
+func (refusedError) Error() string {
+	return "the server currently rejects requests from the database account"
+}
 
 func (refusedError) Is(target error) bool { return target == ErrDump }
 
@@ -139,9 +141,10 @@ func classifyClientError(err error) error {
 	return Dismissed(err)
 }
 
-// Dismissed returns a [Retryable] error if a go-mysql error means that the server closed the
-// connection, and err otherwise. MySQL sends the reason in an unsolicited packet, which
-// go-mysql reports only as an untyped error about the sequence number.
+// Dismissed converts go-mysql's "invalid sequence" error to a [Retryable] lost-connection
+// error. It returns other errors unchanged. Before MySQL closes a connection, it sends the
+// reason in an unsolicited packet, and go-mysql reports only that packet's unexpected sequence
+// number.
 func Dismissed(err error) error {
 	if _, fromServer := errors.AsType[*mysql.MyError](err); fromServer || !strings.Contains(err.Error(), "invalid sequence") {
 		return err

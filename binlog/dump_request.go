@@ -18,8 +18,8 @@ import (
 	"cdcd/internal/mysqlpacket"
 )
 
-// netWriteTimeout is how long the server may wait for us to drain the dump
-// connection. Its default of 60 s is shorter than a Kafka broker's restart.
+// netWriteTimeout is the dump connection's net_write_timeout: how long the server waits for
+// cdcd to read. The server's default of 60 s is too short to outlast a Kafka broker restart.
 const netWriteTimeout = 10 * time.Minute
 
 // requestDump sets up c as a replica connection and requests a binlog dump that starts at
@@ -48,10 +48,11 @@ func requestDump(ctx context.Context, c *client.Conn, cfg Config, plan resumePla
 }
 
 // replicaSettings returns the statement that sets a replica's session variables, under both
-// their old (master, slave) and new (source, replica) names. Setting the binlog checksum
-// variable to NONE declares that this client supports checksums: the server sends the first
-// rotate event without one, and all other events as stored. mariadb_slave_capability=4 makes
-// MariaDB send its GTID events.
+// their old (master, slave) and new (source, replica) names.
+//
+// Setting source_binlog_checksum declares that this client supports checksums. The value NONE
+// affects only the first rotate event; all other events are sent as stored.
+// mariadb_slave_capability=4 makes MariaDB send its GTID events.
 func replicaSettings(cfg Config) string {
 	return fmt.Sprintf("SET SESSION net_write_timeout=%d, @master_binlog_checksum='NONE', @source_binlog_checksum='NONE', "+
 		"@master_heartbeat_period=%[2]d, @source_heartbeat_period=%[2]d, @slave_uuid='%[3]s', @replica_uuid='%[3]s', @mariadb_slave_capability=4",
@@ -107,8 +108,8 @@ func registerReplica(c *client.Conn, cfg Config) error {
 	return err
 }
 
-// dumpFile requests the binlog from a file and offset. MariaDB sends the original SQL of rows
-// events only if a flag requests it.
+// dumpFile requests the binlog from a file and offset. On MariaDB it also requests
+// ANNOTATE_ROWS events, which contain the original SQL and are not sent by default.
 func dumpFile(c *client.Conn, cfg Config, file string, offset uint32) error {
 	flags := replication.BINLOG_DUMP_NEVER_STOP
 	if cfg.Flavor == event.MariaDB {

@@ -14,8 +14,8 @@ import (
 // events that follow.
 type formatDescription struct {
 	serverVersion string
-	// created is the server's start time. It is 0 unless this is the first binlog file after a
-	// server start and the dump begins at the start of the file.
+	// created is the server's start time, or 0. The server sets it only in the first binlog
+	// file after startup, and only if the dump reads that file from the beginning.
 	created    uint32
 	checksum   int // bytes of checksum after every event, 0 or 4
 	postHeader []byte
@@ -59,8 +59,10 @@ func (d *formatDescription) postHeaderLen(t eventType) int {
 const checksumSize = 4
 
 // verifyChecksum verifies a raw event and returns the offset at which its body ends. The body
-// excludes the checksum, except in a format description. d is nil before the first format
-// description; only the initial rotate event, which has no checksum, is valid then.
+// excludes the checksum, except in a FORMAT_DESCRIPTION event.
+//
+// The receiver is nil until the first FORMAT_DESCRIPTION event. Only the initial ROTATE event,
+// which has no checksum, may precede it.
 func (d *formatDescription) verifyChecksum(h *header, raw []byte) (end int, err error) {
 	switch {
 	case h.Type == typeFormatDescription, d == nil && h.Type == typeRotate:

@@ -61,8 +61,8 @@ func parseQuery(t eventType, body []byte) (queryEvent, error) {
 // parseBegin recognises the BEGIN query that starts a MySQL transaction, without decoding the
 // whole event.
 func parseBegin(t eventType, body []byte) (thread uint32, ok bool) {
-	// These are the byte offsets of the database name length and of the status variables
-	// length, and the size of the post-header.
+	// A QUERY event's post-header is 13 bytes long. The length of the database name is at byte
+	// 8, and the length of the status variables is at byte 11.
 	const database, variables, head = 8, 11, 13
 	if t != typeQuery || len(body) < head {
 		return 0, false

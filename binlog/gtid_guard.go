@@ -13,14 +13,14 @@ import (
 var ErrRepeated = errors.New("the server sent a transaction that was already read")
 
 // gtidGuard prevents duplicates by rejecting MariaDB transactions that precede the start
-// position. It maps each replication domain to the last GTID read in it. The entry is removed
-// when a later GTID from the same server arrives, because everything that follows in that
-// domain is new.
+// position. It maps each replication domain to the last GTID that was read in that domain. A
+// domain's entry is removed when a later GTID from the same server arrives, because all further
+// transactions in the domain are new.
 //
-// Sequence numbers are ordered only per server: without gtid_strict_mode, another server may
-// write lower ones to the same domain. A client that sets gtid_seq_no, as mariadb-binlog does,
-// may also repeat them. The guard is therefore not used if the stream starts at a verified file
-// and offset, where the next transaction is new regardless of its number.
+// Sequence numbers do not always increase. Without gtid_strict_mode, another server may write
+// lower numbers to the same domain. A client such as mariadb-binlog may also repeat a number by
+// setting gtid_seq_no. The guard is therefore not used if the stream starts at a verified file
+// and offset: the next transaction is then always new.
 type gtidGuard map[uint32]gtid.MariaDB
 
 // newGTIDGuard returns nil unless set is a non-empty MariaDB set.
@@ -54,15 +54,17 @@ func (w gtidGuard) checkNew(id gtid.ID) error {
 		delete(w, g.Domain)
 		return nil
 	}
-	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. If the number was set with gtid_seq_no, "+
+	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. If it is a new transaction that was numbered manually with gtid_seq_no, "+
 		"resume at the transaction's file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
 }
 
-// wasRead reports whether id is in the GTID set of the start position, for a MySQL dump that
-// was requested by file and offset. This can happen after a failover, because the new server
-// may have logged transactions in a different order. The caller skips such transactions. If the
-// connected server generated the GTID itself, its binlog must have been reset, so wasRead
-// returns an error.
+// wasRead reports whether the start position's GTID set already contains id, so that the caller
+// must skip the transaction. It applies to a MySQL dump that was requested by file and offset.
+// After a failover, such a dump can repeat transactions, because the new server may have logged
+// them in a different order.
+//
+// wasRead returns an error if the repeated GTID originated on the connected server. That
+// server's binlog must have been reset.
 func (r *reader) wasRead(id gtid.ID) (bool, error) {
 	g, ok := id.(*gtid.MySQL)
 	switch {

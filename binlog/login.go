@@ -30,8 +30,9 @@ type multiAuthConn struct {
 	done     bool // authentication has ended
 }
 
-// tlsRequiredPacket is a synthetic access-denied packet. It is passed to go-mysql if an
-// authentication plugin asks for more than a password hash, which requires TLS.
+// tlsRequiredPacket is a synthetic access-denied packet for go-mysql. It ends the login if an
+// authentication plugin asks for more than a password hash. Answering such a request would
+// require TLS.
 const tlsRequiredPacket = "\xff\x15\x04#28000one of the account's authentication plugins needs TLS"
 
 // Read returns data from the server. During authentication it omits the packets that readPacket

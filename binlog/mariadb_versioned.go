@@ -19,7 +19,7 @@ type txnVersionedError struct{}
 
 func (txnVersionedError) Error() string {
 	return "the table is system-versioned by transaction id, so MariaDB logs its changes as statements regardless of binlog_format; " +
-		"exclude it with table.exclude.list, or version it by time (ALTER TABLE ... DROP SYSTEM VERSIONING with its two columns, then ADD SYSTEM VERSIONING) and take a new snapshot"
+		"exclude it with table.exclude.list, or version it by time (ALTER TABLE ... DROP SYSTEM VERSIONING together with the ROW START and ROW END columns, then ADD SYSTEM VERSIONING) and take a new snapshot"
 }
 
 func (txnVersionedError) Is(target error) bool { return target == ErrStatementDML }

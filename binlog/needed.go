@@ -22,14 +22,14 @@ type NeededFile struct {
 	// Bytes is the total size of this file and all later ones.
 	Bytes uint64
 
-	offset uint64 // byte offset at which reading resumes, if in this file
+	offset uint64 // byte offset to resume at in this file, or 0
 }
 
 // OldestNeeded returns the oldest binlog file that a server must keep so that reading can
-// resume at p. The server argument is its server_uuid (MySQL) or server_id (MariaDB).
+// resume at p. The server is identified by its server_uuid (MySQL) or server_id (MariaDB).
 //
-// With GTIDs, a file is not needed once all of its transactions were read. Without them, p.File
-// is needed even if it was read to its end.
+// With GTIDs, a file is needed until all of its transactions have been read. Without GTIDs,
+// p.File is needed even if it was read to its end.
 func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]sql.NullString, error), server string, p event.Position) (NeededFile, error) {
 	files, err := listBinlogFiles(ctx, query)
 	if err != nil {
@@ -63,17 +63,18 @@ func OldestNeeded(ctx context.Context, query func(context.Context, string) ([][]
 	return needed, nil
 }
 
-// resumePoints returns the start of a dump that resumes at p, both as a file and offset and as
-// a GTID set. A result is zero if the dump cannot be requested that way. If p lists prepared XA
-// branches, the dump starts before them, because their rows must be read again.
+// resumePoints returns where a dump must start in order to resume at p. It returns that
+// position in two forms: by file and offset, and by GTID set. A form that cannot be used is
+// zero. If p lists prepared XA branches, the dump starts before them, because their rows must
+// be read again.
 func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Position, err error) {
 	branch := slices.IndexFunc(p.Prepared, hasRows)
 	switch {
 	case p.Server != server:
 	case branch < 0:
 		byFile = event.Position{File: p.File, Offset: p.Offset}
-	// Use the XA branch's file and offset only if p has no GTIDs. With GTIDs, they may have
-	// been recorded on another server before a failover.
+	// Use the XA branch's file and offset only if p has no GTIDs. GTIDs allow a failover, after
+	// which the branch's file and offset would belong to another server.
 	case p.GTIDs == nil:
 		byFile = branchPosition(p.Prepared[branch])
 	}
@@ -88,8 +89,8 @@ func resumePoints(server string, p event.Position) (byFile, byGTIDs event.Positi
 	return byFile, event.Position{Flavor: p.Flavor, GTIDs: plan.request.GTIDs}, err
 }
 
-// countRead returns the number of binlog files whose start a reader at p has reached, meaning
-// that p contains every transaction logged before the file.
+// countRead returns how many of the binlog files position p has reached. A file is reached if p
+// contains every transaction logged before that file.
 func countRead(ctx context.Context, query queryFunc, files []listedFile, p event.Position) (int, error) {
 	var failed error
 	unread := func(i int) bool {
@@ -133,14 +134,15 @@ func readBefore(ctx context.Context, query queryFunc, file string, p event.Posit
 	return cover.PassedBy(p)
 }
 
-// LastWrite estimates when the server last wrote to the file, and may err on the early side.
-// The server expires binlog files by that time, but does not expose it through SQL. f.Next must
-// not be empty.
+// LastWrite estimates the file's modification time. The server uses that time to expire binlog
+// files, but does not expose it through SQL. The estimate may be too early. f.Next must not be
+// empty.
 //
-// If the file ended with a normal rotation, the result is the creation time of the next file,
-// and rotated is true. If it ended with a server restart, the result is the time of its first
-// unread event, or else its creation time. LastWrite does not interrupt other dumps, and
-// ignores cfg.ServerID.
+// If the file ended with a normal rotation, the result is the next file's creation time, and
+// rotated is true. If the file ended with a server restart, the result is the time of its first
+// unread event. Without such an event, it is the file's own creation time.
+//
+// LastWrite does not interrupt other dumps, and ignores cfg.ServerID.
 func (f NeededFile) LastWrite(ctx context.Context, cfg Config) (at time.Time, rotated bool, err error) {
 	next, err := readFileTimes(ctx, cfg, f.Next, 0)
 	if err != nil || !next.atStartup {
@@ -164,7 +166,9 @@ func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) 
 		offset = 0
 	}
 	cfg = cfg.withDefaults()
-	cfg.ServerID = 0 // as with mysqlbinlog, id 0 does not disconnect any replica
+	// A dump disconnects any replica with the same server id. Use id 0 to avoid that, as
+	// mysqlbinlog does.
+	cfg.ServerID = 0
 	s, err := openDump(ctx, cfg, resumePlan{request: event.Position{File: file, Offset: offset}})
 	if err != nil {
 		return times, fmt.Errorf("read the start of binlog file %s: %w", file, err)
@@ -192,7 +196,9 @@ func readFileTimes(ctx context.Context, cfg Config, file string, offset uint64) 
 				return times, nil
 			}
 		case described && h.Type != typeMariaStartEncryption:
-			times.firstEvent = h.Timestamp // 0 at the end of the file (artificial rotate event)
+			// At the end of the file, the server sends an artificial rotate event with
+			// timestamp 0.
+			times.firstEvent = h.Timestamp
 			return times, nil
 		}
 	}

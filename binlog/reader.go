@@ -32,9 +32,9 @@ var (
 // Tables is the part of the schema tracker that the reader uses. *schema.Tracker implements it.
 type Tables interface {
 	Follow(schema.DDL) ([]schema.Change, error)
-	// Adopt activates a table definition that was supplied from outside the binlog to take
-	// effect at txn, if any, and returns the resulting changes. It is called before each
-	// statement's rows for that table.
+	// Adopt switches a table to the definition that [schema.Tracker.Give] registered for txn,
+	// if there is one. Such a definition comes from outside the binlog. Adopt returns the
+	// resulting changes. The reader calls it once per statement, before the table's rows.
 	Adopt(txn schema.Transaction, id schema.ID) []schema.Change
 	Resolve(*schema.TableMap) (*schema.Table, error)
 	Table(schema.ID) *schema.Table
@@ -97,8 +97,9 @@ type reader struct {
 	// It is nil once only new ones remain.
 	catchUp *catchUp
 	action  groupAction // whether to emit, skip or reread the current transaction
-	// minPosition is the start position if the dump may begin earlier. Heartbeats report it
-	// until a new transaction ends, so that the position never moves backwards.
+	// minPosition keeps the reported position from moving backwards if the binlog dump begins
+	// before the start position. It holds the start position, which heartbeats report until the
+	// first new transaction ends.
 	minPosition *event.Position
 	guard       gtidGuard // rejects MariaDB GTIDs that were already read; may be nil
 	// startGTIDs is the GTID set of the start position, used to skip transactions that were

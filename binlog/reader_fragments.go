@@ -68,7 +68,8 @@ func (r *reader) onReassembled(p *fragmentedEvent) error {
 	return r.handleEvent(h, p.start, p.raw[headerSize:])
 }
 
-// interruptsFragments reports whether events of type t are invalid between two fragments.
+// interruptsFragments reports whether an event of type t is an error if it arrives between two
+// fragments of a rows event.
 func (t eventType) interruptsFragments() bool {
 	return !slices.Contains([]eventType{typeMariaPartialRows, typeFormatDescription, typeRotate, typeHeartbeat, typeHeartbeatV2}, t)
 }

@@ -37,9 +37,9 @@ const (
 	compressionNone = 255
 )
 
-// maxInnerEvent is the largest event that a server writes, the upper limit of
-// max_allowed_packet. maxWindow is the window size of zstd level 22, the largest. The decoder
-// allocates only the window size that the data declares.
+// maxInnerEvent is the size of the largest possible event, which is the upper limit of
+// max_allowed_packet. maxWindow is the window size at zstd's highest compression level, 22. The
+// decoder allocates only the window size that the data declares.
 const (
 	maxInnerEvent = 1 << 30
 	maxWindow     = 128 << 20

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	// ErrUndone means that a transaction that Config.Undone lists as rolled back ended in
-	// COMMIT when it was read again.
+	// ErrUndone means that a transaction ended in ROLLBACK when it was first read, but in
+	// COMMIT when it was read again. Config.Undone lists the rolled-back transactions.
 	ErrUndone = errors.New("a transaction that was rolled back when first read is now committed; start the connector under a new name with snapshot.mode=initial to take a new snapshot")
 	// ErrEngine means that a rolled-back transaction changed a table whose storage engine may
 	// or may not be transactional.
@@ -80,7 +80,7 @@ func (r *reader) mayRollBack(t *schema.Table) bool {
 	return !r.engine.nonTransactional
 }
 
-// engine is a storage engine; the zero value is the server's default.
+// engine caches whether a storage engine is transactional. The zero value is InnoDB.
 type engine struct {
 	name             string
 	nonTransactional bool // changes persist after a rollback

@@ -16,20 +16,22 @@ var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoin
 	"make such transactions smaller, or do not mix storage engines or temporary tables in them")
 
 // savepoints buffers the items that follow a transaction's first savepoint, so that ROLLBACK TO
-// can discard them. The server usually omits rolled-back rows from the binlog. But if the
-// transaction also changed a non-transactional or temporary table (both observed on MariaDB),
-// it logs the rows followed by ROLLBACK TO. In row format, those rows belong to transactional
-// tables only, so all of them can be discarded. XA branches do not use this buffer, because all
-// their rows are buffered anyway.
+// can discard them. XA branches do not use this buffer, because all their rows are buffered
+// anyway.
+//
+// The server usually omits rolled-back rows from the binlog. The exception, observed on
+// MariaDB, is a transaction that also changed a non-transactional or temporary table. The
+// server then logs the rows, followed by ROLLBACK TO. In row format, those rows all belong to
+// transactional tables, so discarding them is safe.
 type savepoints struct {
-	marks savepointList // len(held) at the time of each savepoint
+	marks savepointList // the number of buffered items at each savepoint
 	held  []event.Item
 	bytes int // total size of the buffered rows
 }
 
-// savepointList records how much row data was buffered at each savepoint of a transaction. A
-// transaction may set a savepoint for every row, so the list is linked and indexed by name to
-// avoid scans.
+// savepointList records how much row data was buffered at each savepoint of a transaction. It
+// is a linked list with an index by name. This avoids scans, which would be slow in a
+// transaction that sets a savepoint for every row.
 type savepointList struct {
 	byName map[string]*savepoint
 	last   *savepoint // nil if the list is empty
@@ -41,8 +43,9 @@ type savepointList struct {
 // savepoint is an element of a savepointList, which is in statement order.
 type savepoint struct {
 	key string // key in savepointList.byName
-	// name is the case-folded name. It is "" if an earlier savepoint's name differed only in
-	// accents, which makes a rollback to either name fail as ambiguous.
+	// name is the savepoint's case-folded name, or "" if the name is ambiguous. Names are
+	// ambiguous if they differ only in accents, such as "e" and "é". A rollback to either then
+	// fails.
 	name       string
 	at         int64
 	epoch      int
@@ -87,9 +90,9 @@ func (m *savepointList) remove(k *savepoint) {
 // foldName returns the same string for names that differ only in case.
 func foldName(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// foldAccents removes case and accents from a savepoint name, so that names that the server may
-// treat as equal give the same string. The server's collation ignores most accents but not all,
-// so rollbackTo rejects a name that matches only without its accents.
+// foldAccents converts a savepoint name to lower case and removes its accents. This
+// approximates the server's collation, which ignores most accents but not all. Because it is
+// not exact, rollbackTo rejects a name whose accents differ from the savepoint's.
 func foldAccents(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -115,7 +118,7 @@ func (m *savepointList) rollbackTo(name string) (at int64, err error) {
 	return k.at, nil
 }
 
-// set marks a savepoint.
+// set adds a savepoint after the items buffered so far.
 func (s *savepoints) set(name string) { s.marks.set(name, int64(len(s.held))) }
 
 // rollbackTo drops the items that follow the named savepoint.

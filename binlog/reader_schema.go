@@ -10,7 +10,8 @@ import (
 )
 
 // SchemaError means that schema tracking failed in a transaction: a DDL statement could not be
-// applied, or rows have no matching table definition. It is wrapped with the position.
+// applied, or rows have no matching table definition. It is returned inside another error that
+// adds the binlog position.
 type SchemaError struct {
 	Group  string           // the transaction's Txn.ID
 	Before event.Position   // the position at which the transaction begins
@@ -53,8 +54,9 @@ func (r *rowsReader) classifyError(err error) error {
 	return &e
 }
 
-// adoptDefinition activates a table definition that was supplied from outside the binlog to
-// take effect at the current transaction, if there is one. It emits the change as an event.DDL.
+// adoptDefinition applies any replacement table definition that takes effect at the current
+// transaction, and emits the change as an event.DDL. Replacements come from outside the binlog,
+// for example from "cdcd schema set".
 func (r *reader) adoptDefinition(id schema.ID) {
 	if r.txn == nil {
 		return

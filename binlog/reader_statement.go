@@ -12,8 +12,8 @@ import (
 
 // ErrStatementUnsure means that DML in statement format may have changed captured tables. It is
 // wrapped with the reason.
-var ErrStatementUnsure = errors.New("a change in statement format may have changed captured tables; set binlog_format=ROW in all sessions. " +
-	"If it did not change them, skip this transaction with cdcd offsets reset; otherwise take a new snapshot")
+var ErrStatementUnsure = errors.New("statement-format DML may have changed captured tables; set binlog_format=ROW in all sessions. " +
+	"If no captured table was changed, skip this transaction with cdcd offsets reset; otherwise take a new snapshot")
 
 // TableLookup is the result of looking up a table that statement-format DML refers to.
 type TableLookup struct {
@@ -101,9 +101,8 @@ func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) 
 	return nil
 }
 
-// changesCaptured reports whether any of the databases that a statement changes contains a
-// captured table. If the event does not list the databases, as on MariaDB, it assumes that one
-// does.
+// changesCaptured reports whether a statement changes a database that contains a captured
+// table. It returns true if the event does not list the changed databases, as on MariaDB.
 func (r *reader) changesCaptured(c catalog, databases []byte) bool {
 	if databases == nil {
 		return true
@@ -132,7 +131,7 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 	case !cached && r.cfg.lookupTable != nil:
 		return &lookupNeededError{id}
 	case !cached:
-		named.Doubt = "its effect on other tables is unknown"
+		named.Doubt = "the statement may also change other tables"
 	case !named.There && s.threadSpecific:
 		return nil // assume a temporary table, which is never captured
 	case !named.There:
@@ -154,9 +153,9 @@ func (q *lookupNeededError) Error() string {
 	return "table " + q.table.String() + " has not been looked up on the server"
 }
 
-// deferredEvent is a statement-format DML event that must be retried, because querying the
-// server about its table failed or was canceled. Its body and reader.header stay valid, because
-// no other event is read until the query succeeds.
+// deferredEvent is a statement-format DML event that must be retried, because the lookup of its
+// table on the server failed or was canceled. No other event is read until the lookup succeeds,
+// so the body field and reader.header stay valid.
 type deferredEvent struct {
 	lookup *lookupNeededError
 	start  uint64

@@ -44,8 +44,8 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	switch {
 	case g.preparesXA:
 		r.xa.beginBranch(r.txn)
-	// XA COMMIT and XA ROLLBACK are excluded because yieldBranchRows emits their event.Begin,
-	// just before the buffered rows.
+	// On MariaDB the GTID event also acts as BEGIN. XA COMMIT and XA ROLLBACK are exceptions:
+	// yieldBranchRows emits their event.Begin, just before the buffered rows.
 	case h.Type == typeMariaGTID && !g.standalone && !g.resolvesXA:
 		return r.beginTxn(start)
 	}
@@ -168,9 +168,9 @@ func (r *reader) resetGroup() {
 	r.trimBindings()
 }
 
-// recordGTID adds the current transaction's GTID to the executed set. If the reader started
-// without a set, because gtid_mode was not ON, none is created. Such a set would lack all
-// earlier transactions, so resuming from it would make a server resend them.
+// recordGTID adds the current transaction's GTID to the executed set. It does nothing if the
+// reader has no set, because gtid_mode was not ON at the start. A set created now would lack
+// all earlier transactions, and the server would resend them on resume.
 func (r *reader) recordGTID() {
 	if r.pendingGTID != nil && r.gtids != nil {
 		r.gtids = r.gtids.Add(r.pendingGTID)

@@ -62,10 +62,10 @@ const (
 	smallBytes = 16 << 10
 )
 
-// nextSmall is like [reader.next], but combines the Begin, rows and Commit of a small
-// transaction into one event.Transaction. If it meets any other item, such as DDL, it stops
-// reading ahead and returns the items one by one, because reading DDL changes the table
-// definitions.
+// nextSmall returns the next item. It reads ahead to combine the Begin, rows and Commit of a
+// small transaction into one event.Transaction. If the transaction contains any other item,
+// such as DDL, the items are returned one by one. Reading ahead is unsafe then, because DDL
+// changes the table definitions.
 func (r *reader) nextSmall(ctx context.Context) (event.Item, error) {
 	t, bytes := &r.smallTxn, 0
 	t.Rows = t.Rows[:0]

@@ -16,19 +16,21 @@ var ErrBranchLost = errors.New("the server did not resend the rows of a prepared
 // resumePlan describes how to resume at a position: where the binlog dump must start, and which
 // of the transactions in it were already read.
 type resumePlan struct {
-	request   event.Position   // start of the dump: file and offset, or GTIDs if File is ""
-	catchUp   *catchUp         // recognises already-read transactions; nil if there are none
-	mayRewind bool             // the dump may start before the resume position
-	verify    event.Position   // position to check against the server's binlog; may be zero
-	abandoned *abandonedOffset // file and offset given up in favour of GTIDs, or nil
+	request   event.Position // start of the dump: file and offset, or GTIDs if File is ""
+	catchUp   *catchUp       // recognises already-read transactions; nil if there are none
+	mayRewind bool           // the dump may start before the resume position
+	verify    event.Position // position to check against the server's binlog; may be zero
+	// abandoned is set if the server lacks the requested file and offset, so that the dump
+	// falls back to GTIDs.
+	abandoned *abandonedOffset
 }
 
-// planResume chooses the binlog dump that resumes at the given position. Prepared XA branches
-// whose rows are no longer buffered must be read again.
+// planResume chooses where the binlog dump must start in order to resume at the given position.
+// A prepared XA branch must be read again if its rows are no longer buffered.
 //
-// MySQL with GTIDs is sent the executed set minus those branches, so they are the only old
-// transactions that it resends. Other servers resend everything from the first such branch, and
-// the reader skips the transactions that it has already read.
+// On MySQL with GTIDs, the request omits those branches from its GTID set, so the server
+// resends no other old transactions. Other servers resend everything from the first such
+// branch, and the reader skips the transactions that it has already read.
 func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 	missing := h.missingBranches(start.Prepared)
 	switch {
@@ -39,8 +41,8 @@ func planResume(start event.Position, h *xaBuffer) (resumePlan, error) {
 	case start.GTIDs != nil && !slices.ContainsFunc(missing, func(b event.Branch) bool { return b.GTID == "" }):
 		return planMySQL(start, missing)
 	case missing[0].Offset < 1<<32:
-		// Omit the GTIDs from the position to verify, because this dump can be requested only
-		// by file and offset.
+		// This dump can be requested only by file and offset, so verify only those and not the
+		// GTIDs.
 		end := event.Position{Flavor: start.Flavor, File: start.File, Offset: start.Offset}
 		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(end)}, nil
 	}
@@ -87,9 +89,9 @@ func planMySQL(start event.Position, missing []event.Branch) (resumePlan, error)
 }
 
 // planMaria chooses where a MariaDB dump starts so that the missing XA branches are read again.
-// On the server that they were read from, it uses the file and offset of the earliest branch.
-// After a failover it uses the GTID position just before that branch, which also precedes the
-// other branches in every replication domain.
+// If the server is unchanged, the dump starts at the file and offset of the earliest branch.
+// After a failover, it starts at the GTID position just before that branch. That position
+// precedes all the other branches too, in every replication domain.
 func planMaria(start event.Position, missing []event.Branch) (resumePlan, error) {
 	if start.File != "" && missing[0].Offset < 1<<32 {
 		return resumePlan{request: branchPosition(missing[0]), catchUp: newCatchUp(start, missing), mayRewind: true, verify: positionToVerify(start)}, nil
@@ -162,8 +164,8 @@ const (
 type catchUp struct {
 	missing []event.Branch // XA branches that have not been reread yet
 	until   event.Position // file and offset at which new transactions begin, if known
-	// reached is true once the stream is at or past catchUp.until. It is always true in a dump
-	// requested by GTIDs.
+	// reached is true once the stream is at or past the file and offset of the resume position.
+	// It is always true in a dump requested by GTIDs.
 	reached bool
 	// behind maps a MariaDB replication domain to the last GTID read before the resume. The
 	// entry is removed when the stream reaches that GTID.
@@ -214,13 +216,14 @@ func (c *catchUp) wasRead(g gtid.MariaDB) (bool, error) {
 	return true, nil
 }
 
-// advanceTo sets c.reached if the given binlog file and offset are at or past c.until.
+// advanceTo marks the resume position (c.until) as reached if the given binlog file and offset
+// are at or past it.
 func (c *catchUp) advanceTo(file string, pos uint64) {
 	c.reached = c.reached || file == c.until.File && pos >= c.until.Offset
 }
 
-// finishFile is called at the end of a binlog file. It sets c.reached if c.until lies in that
-// file.
+// finishFile handles the end of a binlog file. If the resume position (c.until) is in that
+// file, finishFile marks the position as reached.
 func (c *catchUp) finishFile(file string) { c.reached = c.reached || file == c.until.File }
 
 // indexMissing returns the index in c.missing of the XA branch that the given transaction

@@ -19,11 +19,12 @@ type missingFileError struct{ error }
 // Unwrap returns the ErrPurged.
 func (e *missingFileError) Unwrap() error { return e.error }
 
-// errAnonymous means that a dump by GTIDs reached a transaction without a GTID.
+// errAnonymous means that a binlog dump that was requested by GTID set reached a transaction
+// that has no GTID.
 var errAnonymous = fmt.Errorf("%w from a GTID set", ErrDump)
 
-// abandonedOffset is a file and offset that the server does not have, so the Tailer fell back
-// to GTIDs.
+// abandonedOffset is a binlog position whose file the server does not have. The Tailer keeps it
+// after falling back to GTIDs.
 type abandonedOffset struct {
 	at  event.Position
 	err error // MySQL's error for the missing file; nil on MariaDB
@@ -58,10 +59,10 @@ func (t *Tailer) fallBackToGTIDs(err error) {
 	t.last.File, t.last.Offset = "", 0
 }
 
-// verifyPurged verifies that a MySQL binlog file is missing because it was purged, and not
-// because the binlog was reset. After a purge, gtid_purged contains every transaction read so
-// far. Purged transactions that were not read need no check here, because the server then
-// rejects the dump.
+// verifyPurged returns an error unless the missing MySQL binlog file was purged, rather than
+// lost in a binlog reset. After a purge, gtid_purged contains every transaction read so far. If
+// unread transactions were purged too, the server itself rejects the dump, so that case is not
+// checked here.
 func (l *abandonedOffset) verifyPurged(c *client.Conn) error {
 	if l.err == nil {
 		return nil

@@ -9,9 +9,10 @@ import (
 	"cdcd/event"
 )
 
-// A MariaDB server is identified only by its server_id, which is the same on all nodes of a
-// Galera cluster and on all servers that use the default. A file and offset are therefore
-// verified by querying the GTIDs that precede them.
+// A binlog file and offset are valid only on the server that wrote them, but MariaDB servers
+// have no unique ID. All nodes of a Galera cluster share one server_id, as do all servers that
+// use the default. cdcd therefore verifies a file and offset by querying the GTIDs that precede
+// them.
 
 // PlaceQuery returns a MariaDB query for the GTIDs that precede the file and offset of p. The
 // result is NULL if the file does not exist or no event starts at the offset.
@@ -24,9 +25,8 @@ func quoteFile(name string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(name) + "'"
 }
 
-// IsPlace reports whether the file and offset of a MariaDB position match its GTIDs on the
-// server. The caller passes the value that the [PlaceQuery] statement returned, with
-// valid=false for NULL.
+// IsPlace reports whether p's file and offset denote the same point in a MariaDB binlog as p's
+// GTIDs. Pass the result of the [PlaceQuery] statement, with valid=false if the result is NULL.
 func IsPlace(p event.Position, result string, valid bool) (bool, error) {
 	if !valid {
 		return false, nil

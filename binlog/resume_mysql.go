@@ -63,9 +63,8 @@ func VerifyOffset(ctx context.Context, query func(context.Context, string) ([][]
 	case result == offsetValid, !v.byGTID && result != offsetInvalid:
 		return true, nil
 	case !v.byGTID, result != offsetUnknown && v.hasOwn(v.read.Without(v.purged)):
-		// After a binlog reset, the server reuses GTID numbers that are not in gtid_purged for
-		// new transactions. Falling back to GTIDs would skip those as already read, so fail
-		// instead.
+		// Fail instead of resuming by GTIDs. After a binlog reset, new transactions reuse the
+		// GTID numbers that are not in gtid_purged, and would be skipped as already read.
 		return false, binlogResetError(p)
 	}
 	return false, nil
@@ -98,8 +97,8 @@ type offsetVerifier struct {
 
 	read     *gtid.MySQLSet // GTIDs of the transactions that were already read
 	executed *gtid.MySQLSet
-	// committing is gtid_owned. It is needed because the server may send a transaction to
-	// replicas before adding it to gtid_executed.
+	// committing holds the GTIDs in gtid_owned. The server may send these transactions to
+	// replicas before it adds them to gtid_executed.
 	committing *gtid.MySQLSet
 	purged     *gtid.MySQLSet
 }
@@ -196,10 +195,13 @@ func (v *offsetVerifier) compareGTIDs(ctx context.Context, files []listedFile, o
 	case v.read.Includes(v.purged), !v.purged.Includes(v.read):
 		return offsetValid, nil
 	}
-	// gtid_purged contains all transactions that were read, and some that were not. Either the
-	// server was restored from a backup, or GTIDs were only added to gtid_purged. Accept the
-	// offset only in the second case, in which the file's Previous_gtids set is non-empty and
-	// was read completely.
+	// gtid_purged is a strict superset of the GTIDs that the connector has read. There are two
+	// possible causes:
+	//   - The server was restored from a backup. The offset cannot be trusted.
+	//   - GTIDs were merely added to gtid_purged. The offset is still valid.
+	//
+	// In the second case, the file's Previous_gtids set is not empty and contains only GTIDs
+	// that the connector has read.
 	previous, err := previousGTIDs(ctx, v.query, v.at.File)
 	if err != nil || previous == nil || previous.Empty() || !v.read.Includes(previous) {
 		return offsetUnknown, err
@@ -217,10 +219,10 @@ const (
 	smallPage       = 16 // events per query if the rest of the file exceeds maxListedBytes
 )
 
-// findUnread verifies that the unread transactions of the position's binlog file all lie after
-// the given offset, by listing the events there. It stops early once it has seen, for every
-// server UUID, the lowest unread GTIDs without a gap. The remaining argument is the number of
-// bytes between the offset and the end of the file.
+// findUnread verifies that all unread transactions in the binlog file lie after the offset. It
+// lists the events from the offset on and looks for the unread GTIDs. It may stop early if, for
+// every server UUID, the GTIDs still missing are higher than those found. "remaining" is the
+// number of bytes from the offset to the end of the file.
 func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint64, unread *gtid.MySQLSet) (offsetResult, error) {
 	page, start, seen := windowEvents, offset, &gtid.MySQLSet{}
 	if remaining > maxListedBytes {
@@ -253,8 +255,8 @@ func (v *offsetVerifier) findUnread(ctx context.Context, offset, remaining uint6
 	}
 }
 
-// collectUnread adds the GTIDs of the listed events to the given set. It returns offsetValid if
-// the connector has not read any of these transactions yet.
+// collectUnread checks that the connector has not read any of the transactions in a SHOW BINLOG
+// EVENTS result, and returns offsetValid if so. It adds their GTIDs to the given set.
 func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet) (offsetResult, error) {
 	for _, e := range events {
 		_, id, ok := strings.Cut(e.info, "'")
@@ -277,10 +279,10 @@ func (v *offsetVerifier) collectUnread(events []listedEvent, seen *gtid.MySQLSet
 	return offsetValid, nil
 }
 
-// skipsOwn reports whether resuming at the offset being verified would skip a transaction that
-// this server generated. The arguments are the unread GTIDs that were not found after the
-// offset, and those that were. A server logs its own GTIDs in order, so a missing GTID that is
-// lower than a found one must lie before the offset.
+// skipsOwn reports whether resuming at the offset would skip a transaction that originated on
+// this server. Both arguments hold unread GTIDs: "seen" were found after the offset, and "rest"
+// were not. A server logs its own GTIDs in order. For example, if the listing found number 8
+// but not number 7, then 7 lies before the offset.
 func (v *offsetVerifier) skipsOwn(rest, seen *gtid.MySQLSet) bool {
 	return rest.StartsBefore(seen, v.uuid)
 }

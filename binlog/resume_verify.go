@@ -80,16 +80,17 @@ func queryOn(c *client.Conn) queryFunc {
 	}
 }
 
-// resetError returns the error for a dump whose binlog was reset, or may have been. If the
-// caller can still resume by GTIDs, the error is an [ErrMoved], because file offsets from
-// before the reset cannot be compared with new ones.
+// resetError returns the error to report if the binlog may have been reset during a dump. File
+// offsets from before a reset are no longer valid. If resuming by GTID set is still possible,
+// the error is an [ErrMoved], so that the caller opens a new Tailer.
 func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	if t.last.GTIDs == nil {
 		return cause
 	}
-	// Check now whether the server will reuse GTIDs that were already read. The verification
-	// before the next dump would miss this if the new transactions happen to end at the old
-	// offset. If the query fails, rely on that verification anyway.
+	// After a reset, the server may reuse GTIDs that were already read. Check for that now.
+	// verifyPosition also checks before the next dump, but misses the reuse if the new
+	// transactions happen to end at the old offset. If this query fails, verifyPosition is the
+	// only check.
 	v := &offsetVerifier{at: t.last}
 	if t.cfg.Flavor == event.MySQL && onNewConnection(ctx, t.cfg, func(q queryFunc) error { v.query = q; return v.loadGTIDs(ctx) }) == nil &&
 		v.hasOwn(v.read.Without(v.purged)) {
@@ -137,16 +138,16 @@ func onNewConnection(ctx context.Context, cfg Config, f func(queryFunc) error) e
 	return err
 }
 
-// fileIdentity is the name and creation time of the file that was read last. Without GTIDs it
-// is the only evidence that a reconnect continues the same binlog.
+// fileIdentity identifies a binlog file by name and creation time. Without GTIDs, comparing
+// these is the only way to detect a binlog reset across a reconnect.
 type fileIdentity struct {
 	name    string
 	created uint32
 }
 
 // checkFileIdentity detects a binlog reset on a server without GTIDs. It returns an error if
-// the current file has the same name as the file read last but a different creation time, which
-// it takes from the format description event.
+// the file that was read last now has a different creation time. The creation time is the
+// timestamp of the format description event.
 func (r *reader) checkFileIdentity() error {
 	last, now := r.cfg.lastFile, fileIdentity{r.file, r.header.Timestamp}
 	if last == nil || r.gtids != nil {

@@ -48,8 +48,10 @@ type rowsAllocator struct {
 type rowsBlock struct {
 	items  [blockItems]rowsItem
 	bodies []byte
-	refs   atomic.Int32 // items still in use or unallocated; at 0 the block is reused
-	pool   *sync.Pool
+	// refs starts at blockItems and decreases as items are released. At 0, the block returns to
+	// the pool.
+	refs atomic.Int32
+	pool *sync.Pool
 }
 
 const (
@@ -57,8 +59,8 @@ const (
 	blockBytes = 16 << 10 // minimum capacity of rowsBlock.bodies
 )
 
-// allocItem returns an empty rowsItem and the event body, which it copies if the next read from
-// the stream could overwrite it.
+// allocItem returns an empty rowsItem and an event body that is safe to keep. The body is
+// copied if the next read from the stream could overwrite it.
 func (m *rowsAllocator) allocItem(body []byte) (*rowsItem, []byte) {
 	if len(body) > maxBorrowedEvent {
 		return new(rowsItem), body

@@ -26,10 +26,13 @@ func (p *rowsPlan) compileRawDecoders() {
 	}
 }
 
-// decodePartialUpdate decodes the images of a partial update. Between them are the value
-// options and one bit per JSON column, set if the after image contains diffs. The diffs are
-// applied to the document in the before image. If the before image lacks the column, so does
-// the after image. Source: MySQL sql/log_event.cc, Rows_log_event::print_verbose_one_row.
+// decodePartialUpdate decodes a row of a partial JSON update. The row consists of the before
+// image, the value options, a bitmap and the after image. The bitmap marks the JSON columns
+// whose after value is a list of diffs.
+//
+// The diffs are applied to the document in the before image. If the before image lacks that
+// document, the column is also absent from the decoded after image.
+// Source: MySQL sql/log_event.cc, Rows_log_event::print_verbose_one_row.
 func (r *rowsReader) decodePartialUpdate(before, after []event.Value) error {
 	if err := r.decodeImage(r.plan.raw, &r.header.before, before); err != nil {
 		return err
@@ -50,8 +53,8 @@ func (r *rowsReader) decodePartialUpdate(before, after []event.Value) error {
 	return nil
 }
 
-// readDiffBitmap reads the bitmap of JSON columns that contain diffs. It returns nil if there
-// is none.
+// readDiffBitmap reads the bitmap that marks which JSON columns contain diffs instead of whole
+// documents. It returns nil if the row has no such bitmap.
 func (r *rowsReader) readDiffBitmap() ([]byte, error) {
 	f := fields.Reader{Data: r.cursor.Data}
 	options := f.Packed()

@@ -18,7 +18,7 @@ type rowsPlan struct {
 	json    []int            // indexes of the binary JSON columns
 	scratch sync.Pool        // reusable decoding buffers (*column.Workspace)
 
-	// mismatch is the error template for an ENUM or SET value that the table definition lacks.
+	// mismatch is the template of the error for an unknown ENUM or SET value.
 	mismatch SchemaError
 }
 

@@ -16,7 +16,9 @@ type rowsReader struct {
 	cursor  column.Cursor
 	read    int // number of rows decoded
 	err     error
-	block   *rowsBlock // pooled memory that holds this reader; nil prevents reuse
+	// block is the pooled memory that holds this reader. It is nil if the memory must not
+	// return to the pool.
+	block *rowsBlock
 }
 
 // Next decodes one row change. See [event.RowReader].

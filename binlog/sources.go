@@ -7,13 +7,15 @@ import (
 	"cdcd/event"
 )
 
-// Elsewhere returns the GTID set to resume from after a failover, for a connector that filters
-// transactions by source (the server that generated the GTID). The three sets are the GTIDs
-// read from the old server, and the new server's gtid_executed and gtid_purged.
+// Elsewhere returns the GTID set to resume from after a failover, if the connector filters
+// transactions by GTID source (the originating server). The arguments are the GTIDs read from
+// the old server, and the new server's gtid_executed and gtid_purged.
 //
-// GTIDs of included sources are kept. GTIDs of excluded sources are kept only if the new server
-// has executed them, so that their DDL is not applied twice. Purged GTIDs of excluded sources
-// are treated as read; pass an empty purged set to prevent that.
+// For MySQL, the result contains:
+//   - From included sources: all GTIDs that were read.
+//   - From excluded sources: the GTIDs that were read and are in gtid_executed, so that their
+//     DDL is not applied twice.
+//   - From excluded sources: all GTIDs in gtid_purged. Pass an empty set to omit these.
 //
 // A MariaDB set holds only the last GTID of each domain. A domain is dropped if that GTID's
 // source is excluded and the new server does not have the domain.

@@ -10,20 +10,22 @@ import (
 // Stream is a source of raw binlog events, such as a dump connection or binlog files. It is
 // not safe for concurrent use.
 type Stream interface {
-	// Next returns the next events, each with its header, body and checksum, if any. It waits
-	// only for the first one, and returns no events and no error if the deadline passes first.
-	// Neither the deadline nor the end of ctx loses an event. A complete stream ends with
-	// io.EOF, an interrupted one with a [Retryable] error. An error comes without events.
+	// Next returns the next events. Each has its header, its body and any checksum. Next waits
+	// only for the first event. If the deadline passes first, it returns no events and no
+	// error. No event is lost if the deadline passes or ctx is canceled.
 	//
-	// The next call may overwrite the slice and the events, except those larger than 256 KiB.
+	// Next returns io.EOF at the end of the stream, and a [Retryable] error if the stream is
+	// interrupted. It never returns both events and an error.
+	//
+	// The next call may overwrite the slice and any event of up to 256 KiB.
 	Next(ctx context.Context) ([][]byte, error)
 	// Verified reports whether the stream has verified the CRC-32 of all events that the last
 	// call to Next returned. If not, the caller must verify each event.
 	Verified() bool
 	// SetDeadline limits how long Next waits. The zero time removes the limit.
 	SetDeadline(time.Time)
-	// Pending reports whether Next is known to have more to return, either events or io.EOF,
-	// without waiting for the server to log anything new.
+	// Pending reports whether more events or io.EOF are known to be available. If so, Next does
+	// not have to wait for new writes to the binlog.
 	Pending() bool
 	// Close releases the stream. It may be called more than once.
 	Close() error
@@ -33,7 +35,8 @@ type Stream interface {
 // next read. Larger events have their own allocation and need not be copied.
 const maxBorrowedEvent = maxReadBuffer
 
-// retainBytes returns b, a part of an event, copying it if the stream may overwrite it.
+// retainBytes returns the event bytes b in a slice that stays valid after the next call to
+// [Stream.Next]. It copies b only if the stream may reuse the memory.
 func retainBytes(b []byte) []byte {
 	if len(b) > maxBorrowedEvent {
 		return b

@@ -14,9 +14,9 @@ func (m *metadata) mergeCollations(collations []uint64) {
 	}
 }
 
-// defaultCollations reads the collations of the columns whose type the match function accepts.
-// They are stored as a default collation, followed by an (index, collation) pair for each
-// exception. The index counts only the accepted columns.
+// defaultCollations reads column collations that are encoded as one default, followed by an
+// (index, collation) pair for each exception. The match function selects the columns by type.
+// An index counts only the selected columns.
 func (m *metadata) defaultCollations(v *fields.Reader, match func(uint8) bool) []uint64 {
 	idx, out := m.matchingColumns(match), make([]uint64, len(m.columns))
 	common := v.Packed()

@@ -187,8 +187,8 @@ func (m *metadata) readMembers(v *fields.Reader, t uint8) {
 		m.Members = make([][]string, len(m.columns))
 	}
 	for _, i := range m.matchingColumns(func(c uint8) bool { return c == t }) {
-		// PackedLen rejects a number above the remaining bytes. That limit also holds for the
-		// label count, because each label takes at least one byte.
+		// Read the label count with PackedLen, which rejects a number larger than the remaining
+		// bytes. A valid count always passes, because each label takes at least one byte.
 		n := v.PackedLen()
 		if n < 0 {
 			v.Err = errMetadata

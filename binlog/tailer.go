@@ -42,24 +42,24 @@ type Config struct {
 	Sources func(source string) bool
 	Queries bool     // attach the original SQL to rows (event.Meta.Query)
 	Tags    []string // sqlcommenter tags to extract into event.Meta.Tags
-	// Parts enables event.DDL.Parts, from which schema change records are built. DDL is then
-	// emitted even if it changes no table.
+	// Parts makes the Tailer fill in event.DDL.Parts, which is needed for schema change
+	// records. The Tailer then also emits DDL statements that change no table.
 	Parts bool
 
 	// Undone contains the [event.Txn.ID] of each transaction that an earlier [event.Rollback]
-	// reported. When such a transaction is read again, its rows of transactional tables are
-	// skipped and it ends with event.Commit. If it ends in COMMIT in the binlog, the stream
-	// fails with [ErrUndone].
+	// reported. When the Tailer reads such a transaction again, it skips the rows of
+	// transactional tables and emits event.Commit at the end. If the binlog now shows the
+	// transaction as committed, the stream fails with [ErrUndone].
 	Undone map[string]bool
 
-	// LeaveOut is called for a rows event of a captured table that cannot be decoded. It
-	// returns true to skip the event, or false to end the stream with err. In its argument,
-	// Reader is nil and Table has only a name. If LeaveOut is nil, nothing is skipped.
+	// LeaveOut is called if a captured table's rows event cannot be decoded. It returns true to
+	// skip the event, or false to end the stream with err. In the call, rows.Reader is nil and
+	// rows.Table has only a name. If LeaveOut is nil, nothing is skipped.
 	LeaveOut func(rows *event.Rows, err error) bool
 
-	// Unknown is called from Next with the [event.Txn.ID] of an XA COMMIT whose branch was
-	// prepared before the Start position, so that its rows were never read. If Unknown is nil,
-	// a warning is logged.
+	// Unknown is called from Next for an XA COMMIT whose rows were never read, because the
+	// branch was prepared before Config.Start. The argument is the commit's [event.Txn.ID]. If
+	// Unknown is nil, a warning is logged.
 	Unknown func(group string)
 
 	// Named is called from Next when statement-format DML changes an uncaptured table. It
@@ -105,24 +105,30 @@ var ErrInterrupted = errors.New("the connection to the server was lost in the mi
 
 // Tailer follows a server's binlog. One goroutine at a time calls Next and Poll.
 type Tailer struct {
-	cfg         Config
-	reader      *reader     // nil when not connected
-	xa          *xaBuffer   // rows of the XA branches in last.Prepared; missing ones are read again
-	tempTables  *tempTables // the sessions' temporary tables as of Tailer.last
-	tagger      *tagger
-	last        event.Position   // position after the last complete transaction
-	abandoned   *abandonedOffset // file and offset given up in favour of GTIDs, or nil
+	cfg    Config
+	reader *reader // nil when not connected
+	// xa buffers the rows of the prepared XA branches in Tailer.last. A branch that is not
+	// buffered is read from the binlog again.
+	xa         *xaBuffer
+	tempTables *tempTables // temporary tables of MySQL sessions, as of Tailer.last
+	tagger     *tagger
+	last       event.Position // position after the last complete transaction
+	// abandoned is set if the server lacked the requested file and offset, so the Tailer fell
+	// back to GTIDs.
+	abandoned   *abandonedOffset
 	connectedAt time.Time
 	closed      bool
 	fromFiles   bool // opened by OpenFiles
 
 	lastFile  fileIdentity
-	checkedAt time.Time // when the binlog was last checked for a reset
+	checkedAt time.Time // time of the last check for RESET MASTER
 }
 
 // Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
-// login or a purged position, are returned unchanged; see [Retryable]. If the file and offset
-// of cfg.Start do not match its GTIDs on the server, the dump is requested by GTIDs.
+// login or a purged position, are returned unchanged; see [Retryable].
+//
+// cfg.Start may have both a file offset and GTIDs. If the two disagree on this server, Open
+// uses the GTIDs.
 func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	t := newTailer(cfg)
@@ -172,9 +178,9 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	plan.abandoned = t.abandoned
 	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && !t.connectedAt.IsZero() {
-		// On a reconnect, verify that the server still has the GTIDs that were read. A replica
-		// that is being restored from a backup accepts a dump by GTIDs before its gtid_purged
-		// is set, and would then never report the transactions missing from its binlog.
+		// On a reconnect, verify that the server still has the GTIDs that were read. The server
+		// may be a replica that is being restored from a backup. Until its gtid_purged is set,
+		// such a replica accepts the dump without reporting that its binlog lacks transactions.
 		plan.verify = event.Position{GTIDs: t.last.GTIDs}
 	}
 	s, err := openDump(ctx, t.cfg, plan)
@@ -214,13 +220,15 @@ func (t *Tailer) Next(ctx context.Context) (event.Item, error) {
 	}
 }
 
-// Poll is like Next, but does not wait for an idle server. If the server has sent its whole
-// binlog, Poll immediately returns a nil item. If data is pending but does not arrive by the
-// deadline, it returns a nil item and more=true. A small transaction is returned as one
-// event.Transaction, except by a Tailer from [OpenFiles].
+// Poll is like Next, but does not wait for an idle server. It returns a nil item:
+//   - immediately, if the server has sent its whole binlog;
+//   - with more=true, if pending data does not arrive by the deadline.
 //
-// Data counts as pending if the stream pauses inside an event or a transaction, because the
-// server flushes only when its buffer is full or it reaches the end of its binlog.
+// Data is pending if the stream pauses inside an event or a transaction. The server must have
+// more to send then, because it flushes only when its buffer is full or its binlog ends.
+//
+// Poll returns a small transaction as one event.Transaction, unless the Tailer is from
+// [OpenFiles].
 func (t *Tailer) Poll(ctx context.Context, deadline time.Time) (item event.Item, more bool, err error) {
 	if t.reader == nil {
 		return nil, false, nil

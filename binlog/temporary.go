@@ -28,9 +28,9 @@ const maxTempTables = 1 << 14
 
 func newTempTables() *tempTables { return &tempTables{tables: map[tempTableKey]struct{}{}} }
 
-// onServerRestart forgets all temporary tables, because a server restart ends every session.
-// The argument is true if every statement after the restart will be read, so that no new
-// temporary table can be missed.
+// onServerRestart forgets all temporary tables, because a server restart ends every MySQL
+// session. Pass true if every statement after the restart will be read: t then knows all
+// temporary tables.
 func (t *tempTables) onServerRestart(complete bool) {
 	clear(t.tables)
 	t.complete = complete
@@ -71,8 +71,7 @@ const (
 )
 
 // trackStatement records which temporary tables a statement creates, drops or renames. It
-// returns whether the statement operates on a base table or a temporary table, or that this is
-// uncertain.
+// returns the kind of table that the statement operates on: base, temporary or uncertain.
 func (t *tempTables) trackStatement(s dbSession, e schema.Effects) targetKind {
 	switch {
 	case e.Makes || e.Drops:

@@ -13,10 +13,10 @@ import (
 // ErrSpill means that the rows of an unresolved XA branch could not be buffered on disk.
 var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the data directory (node.data)")
 
-// spillFile stores the branches that do not fit in memory. The file is created on first use and
-// is readable only by its owner. It is unlinked immediately if the operating system allows
-// that, so it does not outlive the process. It need not be durable: after a crash, the branches
-// are reread from the binlog.
+// spillFile is a temporary file for the rows of XA branches that do not fit in memory. It is
+// created on first use and is readable only by its owner. If the operating system allows, the
+// file is unlinked immediately, so that it does not outlive the process. It need not be
+// durable: after a crash, the branches are reread from the binlog.
 type spillFile struct {
 	dir           string
 	file          *os.File
@@ -73,7 +73,7 @@ func (s *spillFile) append(e *extent, parts ...[]byte) error {
 	return nil
 }
 
-// truncateExtent shortens e, which must be the last extent.
+// truncateExtent shortens the byte range e, which must be the last one in the spill file.
 func (s *spillFile) truncateExtent(e *extent, length int64) { e.length = length }
 
 const spillReadAhead = 256 << 10

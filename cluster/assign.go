@@ -66,8 +66,7 @@ func (a *assigner) run(ctx context.Context) {
 		left := n.heartbeater.grant.timeLeft()
 		a.updateRunner(left > 0)
 		if left <= 0 {
-			// The permission to run connectors is not held, so there is no expiry to wake up
-			// for.
+			// This node has no permission to run connectors, so there is no expiry to wait for.
 			left = time.Hour
 		}
 		select {

@@ -66,9 +66,9 @@ func (c *Client) LeaderView(ctx context.Context) (View, error) {
 	return callAnyNode(ctx, c, c.fetchView)
 }
 
-// View returns the cluster status as the leader sees it, if a leader responds within ten
-// election timeouts. Otherwise it returns one node's local status, with View.Stale set. That
-// node is Config.NodeID if it responded, or else the last node that did.
+// View returns the cluster status from the leader. If no leader responds within ten election
+// timeouts, View returns a node's local status and sets View.Stale. It prefers the client's own
+// node (Config.NodeID), and falls back to the last node that responded.
 func (c *Client) View(ctx context.Context) (View, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*c.cfg.Timing.Election)
 	defer cancel()
@@ -99,9 +99,9 @@ func (c *Client) fetchView(ctx context.Context, node string) (View, error) {
 	return v, err
 }
 
-// Apply sends a command to the leader, which commits and applies it or returns the reason for
-// rejecting it. After [ErrOutcomeUnknown], which is also returned when ctx is done, it is safe
-// to resend the command.
+// Apply asks the raft leader to commit and apply a command. If the leader rejects the command,
+// Apply returns the reason. If ctx ends first, Apply returns [ErrOutcomeUnknown]. It is safe to
+// resend a command after any ErrOutcomeUnknown.
 func (c *Client) Apply(ctx context.Context, command offsets.Command) error {
 	frame, err := offsets.Encode(command)
 	if err != nil {

@@ -31,8 +31,9 @@ func newCompressor() (*compressor, error) {
 	return &compressor{enc: enc, dec: dec}, nil
 }
 
-// compressTable hashes and compresses a table definition for the raft log. It omits the
-// definition if the stored callback reports that the cluster already has one with that hash.
+// compressTable hashes and compresses a table definition for the raft log. If stored(hash) is
+// true, the cluster already has the definition, so the result holds only the version and the
+// hash.
 func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (offsets.Table, error) {
 	if len(t.Definition) > maxDefinition {
 		return offsets.Table{}, fmt.Errorf("%w: the definition of table version %d has %d bytes, more than %d",

@@ -65,8 +65,8 @@ type Timing struct {
 	// Timing of the heartbeats that each node sends to the leader, which uses them to detect
 	// failed nodes.
 	Beat time.Duration // the heartbeat interval
-	// Call is the timeout of a request to another node. It makes dropped packets count as a
-	// missed heartbeat.
+	// Call is the timeout of a request to another node. A heartbeat that times out, for example
+	// after packet loss, counts as missed.
 	Call time.Duration
 	// Grant is how long a node may run connectors after it sends a heartbeat that the leader
 	// acknowledges.
@@ -94,7 +94,7 @@ func WAN() Timing {
 	}
 }
 
-// withDefaults replaces zero fields with the values of LAN.
+// withDefaults fills the zero fields of t from the default timing, [LAN].
 func (t Timing) withDefaults() Timing {
 	lan := LAN()
 	for to, from := range map[*time.Duration]time.Duration{
@@ -155,7 +155,7 @@ func (c Config) raftConfig(notify chan<- bool) *raft.Config {
 	r.HeartbeatTimeout = c.Timing.Heartbeat
 	r.ElectionTimeout = c.Timing.Election
 	r.LeaderLeaseTimeout = c.Timing.Lease
-	r.CommitTimeout = 10 * time.Millisecond // how long a follower may be unaware of a commit
+	r.CommitTimeout = 10 * time.Millisecond // maximum delay before followers learn of a raft commit
 	r.TrailingLogs = 1024
 	r.SnapshotThreshold = 4096
 	r.NotifyCh = notify

@@ -38,10 +38,12 @@ func (n *Node) applyConfigure(ctx context.Context, c offsets.Configure, frame []
 	return err
 }
 
-// serveConfigure runs on the leader. It checks that a connector's configuration still has the
-// expected revision and commits the new configuration, under one lock. The raft state machine
-// cannot make that check alone: it treats an identical configuration as a retry and accepts it,
-// and below feature level 2 it has no compare-and-set command.
+// serveConfigure commits a connector's new configuration to raft if the stored configuration
+// still has the expected revision. It runs on the leader, and holds one lock for both steps.
+//
+// The revision check cannot be left to the raft state machine, for two reasons:
+//   - The state machine accepts an identical configuration, treating it as a retry.
+//   - Below storage format level 2, there is no compare-and-set command.
 func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
 	n.configMu.Lock()
 	defer n.configMu.Unlock()
@@ -61,9 +63,9 @@ func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
 	return n.commitCommand(ctx, put)
 }
 
-// configureThroughOldLeader checks a connector's configuration revision locally and then stores
-// the new configuration. It is the fallback if the leader runs an older release and the cluster
-// is at feature level 1, which has no compare-and-set command. It can miss a concurrent change
+// configureThroughOldLeader stores a connector's configuration if the leader runs an older
+// release and the cluster is at storage format level 1. That level has no compare-and-set command, so
+// this node checks the configuration's revision itself. The check can miss a concurrent change
 // made through another node.
 func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configure) error {
 	n.oldLeaderMu.Lock()
@@ -92,8 +94,8 @@ func (n *Node) checkRevision(c offsets.Configure) (err error) {
 	return err
 }
 
-// unconditionalCommand converts c to a command that stores the configuration without checking
-// its revision, which every release supports.
+// unconditionalCommand converts c to a PutConnector command, which every release supports. That
+// command stores the configuration without checking the revision.
 func unconditionalCommand(c offsets.Configure) (offsets.PutConnector, error) {
 	if c.Target != offsets.Running {
 		return offsets.PutConnector{}, fmt.Errorf("initial_state: %w", levelError(offsets.Level2))

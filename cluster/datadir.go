@@ -58,8 +58,8 @@ func openDataDir(cfg Config) (*raftboltdb.BoltStore, error) {
 	return bolt, nil
 }
 
-// verify returns an error if node.json in dir names another node or cluster than i, or has a
-// newer format. It returns false if the file does not exist.
+// verify checks that node.json in dir matches i's node and cluster, and that its format is
+// supported. It returns false and no error if the file does not exist.
 func (i identity) verify(dir string) (bool, error) {
 	stored, known, err := readIdentity(dir)
 	switch {

@@ -40,7 +40,8 @@ var (
 	ErrPeers = errors.New("cluster.peers must list the same nodes on every node")
 	// ErrQuorum means that the change would leave the cluster without a majority or a leader.
 	ErrQuorum = errors.New("unsafe cluster change")
-	// ErrOldRelease means that not every node runs the required release.
+	// ErrOldRelease means that "cdcd cluster finalize" failed because a node still runs an
+	// older release.
 	ErrOldRelease = errors.New("the cluster cannot be finalized yet")
 	// ErrUnknownNode means that the node is not a member of the cluster.
 	ErrUnknownNode = errors.New("there is no such node in the cluster")

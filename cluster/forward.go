@@ -88,10 +88,12 @@ func (n *Node) noLeaderError() error {
 	return fmt.Errorf("%w, and no leader is known", ErrNotLeader)
 }
 
-// Apply sends a command to the leader, which commits and applies it or returns the reason for
-// rejecting it. Apply retries during elections. After [ErrOutcomeUnknown], which is also
-// returned when ctx is done, it is safe to resend the command. The local state may not reflect
-// the command yet when Apply returns.
+// Apply sends a command to the leader, and waits until the leader has applied or rejected it.
+// It retries during elections. When Apply returns, this node may not have applied the command
+// yet.
+//
+// If ctx is done first, the error is [ErrOutcomeUnknown]. It is safe to resend the
+// command after that error.
 func (n *Node) Apply(ctx context.Context, c offsets.Command) error {
 	frame, err := offsets.Encode(c)
 	if err != nil {
@@ -116,9 +118,9 @@ type confirmRequest struct {
 	Node       string             `json:"node"`
 }
 
-// Confirm returns nil if, at some point during the call, the leader has the connector assigned
-// to this node with generation g (a counter of the connector's assignments). It does not rely
-// on clocks.
+// Confirm asks the leader whether the connector is still assigned to this node. The generation
+// g identifies the assignment. A nil result means that the assignment was current at some point
+// during the call. The check does not rely on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
 	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
 		return fmt.Errorf("confirm generation %d of connector %s: %w", g, connector, err)

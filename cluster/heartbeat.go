@@ -142,10 +142,11 @@ func (h *heartbeater) run(ctx context.Context) {
 	}
 }
 
-// sendHeartbeat sends one heartbeat and, if the leader acknowledges it, extends this node's
-// permission to run connectors. The extension counts from just before the send. The leader's
-// failure timeout counts from the arrival, so the permission expires before the leader moves
-// the connectors.
+// sendHeartbeat sends one heartbeat to the leader. An acknowledgement extends this node's
+// permission to run connectors.
+//
+// The permission expires before the leader moves the connectors to other nodes: this node
+// counts from when the heartbeat was sent, but the leader counts from when it arrived.
 func (h *heartbeater) sendHeartbeat(ctx context.Context, report bool) error {
 	n := h.node
 	msg := heartbeat{
@@ -188,7 +189,8 @@ func (h *heartbeater) checkDuplicateID(err error) {
 // tolerated. The zero value has not started.
 type gracePeriod struct{ since time.Time }
 
-// isWithin reports whether less than limit has elapsed since its first call.
+// isWithin reports whether the grace period has lasted less than limit. The first call starts
+// the period.
 func (e *gracePeriod) isWithin(limit time.Duration) bool {
 	if e.since.IsZero() {
 		e.since = time.Now()

@@ -55,8 +55,9 @@ func (l *leadership) isEstablished() bool {
 	return l.established
 }
 
-// restartTerm marks a ready leader as not ready, so that it must verify its leadership again,
-// and returns the incremented l.term. It returns false if this node was not a ready leader.
+// restartTerm marks this leader as not ready until it has verified its leadership again. It
+// increments and returns l.term, a local counter. If this node is not a ready leader,
+// restartTerm does nothing and returns false.
 func (l *leadership) restartTerm() (term int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -13,10 +13,9 @@ import (
 	"cdcd/retry"
 )
 
-// serveFinalize completes an upgrade: it raises the cluster's feature level, which determines
-// the raft commands that nodes may use, to the highest that this release supports. It runs on
-// the leader. Every member must have reported support for that level, because no node can be
-// downgraded afterwards.
+// serveFinalize handles "cdcd cluster finalize" on the leader. It raises the cluster's storage
+// format to the newest version, which enables this release's raft commands. Every member must
+// have reported support for that version, because no node can be downgraded afterwards.
 func (n *Node) serveFinalize(ctx context.Context, _ member) (nothing, error) {
 	if !n.lead.isEstablished() {
 		return nothing{}, ErrNotLeader
@@ -72,8 +71,8 @@ func (n *Node) raiseLevel(ctx context.Context, l offsets.Level) error {
 	return n.commitCommand(ctx, offsets.SetLevel{Level: l})
 }
 
-// clusterLevel returns the cluster's feature level, which cdcd cluster finalize raises, from
-// this node's copy of the cluster state.
+// clusterLevel returns the version of the cluster's storage format, according to this node's
+// copy of the raft state.
 func (n *Node) clusterLevel() (l offsets.Level) {
 	n.Read(func(s *offsets.State) { l = s.Level() })
 	return l
@@ -92,9 +91,9 @@ func levelError(need offsets.Level) error {
 	return fmt.Errorf("%w: upgrade all nodes to release %s, then run: cdcd cluster finalize", offsets.ErrLevel, need.Release())
 }
 
-// setInitialLevel enables, in a new cluster, the newest features that all its nodes support. It
-// need not wait for cdcd cluster finalize, because a new cluster has no earlier release to roll
-// back to.
+// setInitialLevel sets a new cluster's storage format to the newest version that all its nodes
+// support. A new cluster has no earlier release to roll back to, so "cdcd cluster finalize" is
+// not needed.
 func (n *Node) setInitialLevel(ctx context.Context) error {
 	isNew := false
 	n.Read(func(s *offsets.State) { isNew = s.Index() == 0 })
@@ -109,8 +108,8 @@ func (n *Node) setInitialLevel(ctx context.Context) error {
 type Release struct {
 	// Version is the cdcd version. It is "" for release 0.1, which does not report one.
 	Version string `json:"version,omitempty"`
-	// Level is the highest feature level (version of the cluster's storage format) that the
-	// node supports. It is 0 for release 0.1, which does not report one.
+	// Level is the newest version of the cluster's storage format that the node supports. It is
+	// 0 for release 0.1, which does not report a level.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
@@ -136,8 +135,8 @@ func (l *liveness) liveReleases(now time.Time) map[string]Release {
 }
 
 // versionSkew tracks how long the nodes have been running different releases, so that the
-// leader can warn about an unfinished upgrade. New features stay disabled meanwhile, and mixed
-// releases are tested only for upgrades.
+// leader can warn about an unfinished upgrade. Such a cluster cannot use new features, and is
+// not tested for long-term operation.
 type versionSkew struct {
 	mixed       gracePeriod
 	lastWarning time.Time

@@ -72,9 +72,11 @@ func (l *liveness) recordHeartbeat(h heartbeat, now time.Time) error {
 }
 
 // viewOf reports whether a node is live, is leaving, and has been live long enough to receive
-// connectors. The stored argument is the node's entry in the replicated state, and is valid if
-// known is true. A node that is stored as live can receive connectors without a new waiting
-// period after a leader change.
+// connectors.
+//
+// The "stored" argument is the node's entry in raft, and "known" reports whether that entry
+// exists. If raft already lists the node as live, a leader change does not restart the node's
+// waiting period.
 func (l *liveness) viewOf(id string, stored offsets.Node, known bool, now time.Time) nodeView {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +119,7 @@ func (l *liveness) liveBootID(id string, now time.Time) (boot string, err error)
 }
 
 // connectorReports returns the status of each connector, as reported by live nodes. If two
-// nodes report the same connector, the node that was assigned it last wins.
+// nodes report the same connector, it uses the report for the newer assignment.
 func (l *liveness) connectorReports(now time.Time) map[string]Report {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -147,8 +149,8 @@ func (l *liveness) sourceReport(id, connector string, now time.Time) *SourceRepo
 	return nil
 }
 
-// oldestReportAge returns the longest time since any live node last reported the status of its
-// connectors. A connector that no node reports may have been running for that long.
+// oldestReportAge returns the age of the stalest connector status report among live nodes. A
+// connector that started within that time may not appear in any report yet.
 func (l *liveness) oldestReportAge(now time.Time) (age time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -163,13 +165,14 @@ func (l *liveness) oldestReportAge(now time.Time) (age time.Duration) {
 // serveBeat handles a member's heartbeat on the leader.
 //
 // The response renews the node's grant: its permission to run connectors for Timing.Grant. The
-// grant must expire before another leader moves those connectors. A new leader waits
-// Timing.Grant after its election, so it is enough that the old leader renews no grant after
-// that election.
+// grant must expire before another leader moves those connectors. Two rules ensure this:
 //
-// Raft ensures this: followers vote only after the heartbeat timeout, and by then the old
-// leader's lease has expired and it has stepped down. The exception is a leader whose process
-// was paused, so such a leader renews no grant until it has verified its leadership.
+//   - A new leader waits Timing.Grant after its election.
+//   - The old leader renews no grant after that election. Raft followers vote only after the
+//     heartbeat timeout. By then the old leader has lost its lease and stepped down.
+//
+// A leader whose process was paused may not have stepped down in time. It must verify its
+// leadership before it renews another grant.
 func (n *Node) serveBeat(_ context.Context, h heartbeat) (heartbeatReply, error) {
 	if !n.isActiveLeader() {
 		return heartbeatReply{}, ErrNotLeader

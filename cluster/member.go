@@ -145,9 +145,11 @@ func (n *Node) isLive(id string) (bool, error) {
 	return boot != "", err
 }
 
-// serveTransfer transfers leadership. It does nothing if the target is already the leader or,
-// without a target, if the leader has changed since the request was made. A caller that lost
-// the response retries on the new leader, which must not transfer leadership again.
+// serveTransfer transfers leadership to m.Node or, if m.Node is empty, to any other voter.
+//
+// A caller that lost the response retries on the new leader, which must not transfer leadership
+// again. So serveTransfer does nothing if m.Node is already the leader, or if m.Node is empty
+// and m.From is no longer the leader.
 func (n *Node) serveTransfer(ctx context.Context, m member) (nothing, error) {
 	if err := n.awaitFuture(ctx, func() raft.Future { return n.raft.VerifyLeader() }); err != nil {
 		return nothing{}, err
@@ -179,9 +181,9 @@ func (n *Node) serveDrain(ctx context.Context, m member) (nothing, error) {
 // the node was a voter, the leader demotes it before responding.
 type rejoinReply struct {
 	Member bool `json:"member"`
-	// From is the raft log index that the node must apply before it may vote. That entry was
-	// committed while the node was not a voter, so the log up to it includes everything that
-	// the node acknowledged before it lost its data.
+	// From is the raft log index that the rejoining node must apply before it may vote. The
+	// entry at From was committed while the node was a non-voter. The log up to From therefore
+	// includes every entry that the node acknowledged before losing its data.
 	From uint64 `json:"from"`
 }
 
@@ -218,9 +220,9 @@ func (n *Node) serveReturn(ctx context.Context, m member) (rejoinReply, error) {
 	return rejoinReply{Member: true, From: n.raft.CommitIndex()}, err
 }
 
-// committedMember looks up a member and waits until the membership that it read is committed.
-// Raft reports its latest membership, which may come from a log entry that never commits.
-// Committing a barrier entry in the same term rules that out.
+// committedMember looks up a member in the committed raft membership. Raft reports only its
+// latest membership, which may never commit. So committedMember commits a barrier entry after
+// the lookup, and fails if the term has changed.
 func (n *Node) committedMember(ctx context.Context, id string) (raft.Server, error) {
 	term := n.raft.CurrentTerm()
 	s, findErr := n.findMember(id)
@@ -228,7 +230,7 @@ func (n *Node) committedMember(ctx context.Context, id string) (raft.Server, err
 		return s, err
 	}
 	if n.raft.CurrentTerm() != term {
-		return s, fmt.Errorf("%w: an election took place during the request", ErrNotLeader)
+		return s, fmt.Errorf("%w: a leader election took place during the request", ErrNotLeader)
 	}
 	return s, findErr
 }

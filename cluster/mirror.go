@@ -194,7 +194,7 @@ func (m *offsetMirror) recordRejections(c offsets.Mirror, refused *offsets.Parti
 	for _, e := range c.Entries {
 		if err, ok := refused.Refused[e.Connector]; ok {
 			m.rejected[sessionKey{e.Connector, e.Session}] = err
-			m.logger.Error("the cluster rejected an offset", zap.String("connector", e.Connector), zap.Error(err))
+			m.logger.Error("the cluster rejected an offset of a connector", zap.String("connector", e.Connector), zap.Error(err))
 		}
 	}
 }

@@ -51,7 +51,7 @@ type Node struct {
 
 	leaderChanged broadcast
 	waitReason    atomic.Pointer[string] // why this node has not joined its cluster yet, or nil
-	// initialLevel is the highest feature level (an offsets.Level) that all nodes of a new
+	// initialLevel is the highest storage format level (an offsets.Level) that all nodes of a new
 	// cluster support.
 	initialLevel atomic.Uint64
 	removed      atomic.Bool // other nodes report that this node is no longer a member
@@ -103,8 +103,8 @@ func (n *Node) awaitFuture(ctx context.Context, start func() raft.Future) error 
 		if err == nil || n.fatalError() == nil {
 			return translateRaftError(err)
 		}
-		// Raft keeps only the text of a disk error, so return the node's own copy, which
-		// errors.Is can match.
+		// Raft keeps only the text of a disk error. Return the original error instead, so that
+		// errors.Is can match it.
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
 	case <-n.failing:
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, n.fatalError())
@@ -130,8 +130,8 @@ func (n *Node) fatalError() error {
 	return nil
 }
 
-// watchFailure calls Config.OnFatal after a fatal error. Node.fail cannot call it directly,
-// because it may run in a raft goroutine, which must not wait for raft to shut down.
+// watchFailure calls Config.OnFatal after a fatal error. OnFatal may wait for raft to shut
+// down, so it cannot be called from Node.fail, which may run in a raft goroutine.
 func (n *Node) watchFailure(ctx context.Context) {
 	select {
 	case <-n.failing:

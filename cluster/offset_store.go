@@ -16,7 +16,7 @@ type stateBackend interface {
 	// loadTables returns the next page of a connector's schema history, including all writes
 	// committed before the call.
 	loadTables(ctx context.Context, q tablesRequest) (tablesPage, error)
-	// Apply commits and applies a command.
+	// Apply commits a command to the raft log and applies it to the replicated state.
 	Apply(ctx context.Context, c offsets.Command) error
 }
 
@@ -25,20 +25,21 @@ var (
 	_ stateBackend = (*Client)(nil)
 )
 
-// Stored is a connector's replicated state: its offset, its node and its sessions. A
-// session is the exclusive right to write the offset; each takeover opens a new one.
+// Stored is what raft stores about a connector: its offset, its node and its sessions. A
+// session is one numbered run of the connector. Each takeover opens a new session, and only the
+// newest may write the offset.
 type Stored struct {
 	Offset  offsets.Offset  // where the connector resumes; zero if none is stored
 	Writer  offsets.Session // identifies the node and producer that stored Offset
 	Session offsets.Session // the newest session, the only one that may write
 	Tables  offsets.TableVersion
 
-	// Generation increases each time the connector is assigned to a node. It comes from the
-	// current assignment or from the newest session.
+	// Generation increases each time the connector is assigned to a node. The value comes from
+	// the current assignment or from Stored.Session.
 	Generation offsets.Generation
 	Node       string // the node that the connector is assigned to, or ""
 
-	// Level is the cluster's feature level, which cdcd cluster finalize raises. It is 0 if the
+	// Level is the cluster's storage format level, which cdcd cluster finalize raises. It is 0 if the
 	// leader runs release 0.1 or 0.2.
 	Level offsets.Level `json:",omitempty"`
 }
@@ -54,7 +55,8 @@ type offsetStore struct {
 	session offsets.SessionID
 }
 
-// Load returns the connector's stored state, including all writes committed before the call.
+// Load returns the connector's offset, node and sessions. The result includes all writes
+// committed to raft before the call.
 func (a *offsetStore) Load(ctx context.Context) (Stored, error) {
 	o, err := a.backend.loadStored(ctx, a.connector)
 	if err != nil {
@@ -63,9 +65,9 @@ func (a *offsetStore) Load(ctx context.Context) (Stored, error) {
 	return o, nil
 }
 
-// openSession makes this store the only writer of the connector's offset, and returns the id of
-// the new session. The id exceeds both all earlier ids and the argument named above. The
-// newSession callback supplies the other fields of the session.
+// openSession makes this store the only writer of the connector's offset. It returns the new
+// session's id, which is max(previous id, above) + 1. The newSession callback supplies the
+// other fields of the session.
 func (a *offsetStore) openSession(ctx context.Context, above offsets.SessionID, newSession func(known Stored) offsets.Session) (offsets.SessionID, error) {
 	known, err := a.Load(ctx)
 	if err != nil {
@@ -171,9 +173,9 @@ func (c *Client) Store(connector string) *RemoteStore {
 	return &RemoteStore{offsetStore: offsetStore{backend: c, compressor: c.compressor, connector: connector}, operator: c.cfg.NodeID + " (an operator)"}
 }
 
-// Session gives this client exclusive write access to the offset of a connector that is not
-// assigned to any node, until the connector is resumed. It returns [offsets.ErrNotPlaced] if
-// the connector is running. See [Store.Session].
+// Session gives this client exclusive write access to the connector's offset, until the
+// connector is resumed. The connector must not be assigned to a node. If it is running, Session
+// returns [offsets.ErrNotPlaced]. See [Store.Session].
 func (s *RemoteStore) Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error) {
 	return s.openSession(ctx, above, func(known Stored) offsets.Session {
 		return offsets.Session{Generation: known.Generation, Node: s.operator, Producer: p}
@@ -214,8 +216,8 @@ type tablesPage struct {
 	More   bool            `json:"more,omitempty"`
 }
 
-// maxPage is the size in bytes after which a page of schema history ends. A page may exceed it
-// to include all entries of its last version.
+// maxPage is the target size in bytes of a page of schema history. A page can be larger,
+// because entries with the same version always stay together.
 const maxPage = 1 << 20
 
 func (n *Node) loadTables(ctx context.Context, q tablesRequest) (tablesPage, error) {

@@ -15,8 +15,9 @@ func isUnknownCommand(err error) bool {
 	return errors.Is(err, offsets.ErrUnknownVersion) || errors.Is(err, offsets.ErrUnknownCommand)
 }
 
-// explainOldLeader replaces the error of a leader that is too old to decode c with one that
-// asks the user to upgrade all nodes and finalize the cluster.
+// explainOldLeader returns err, unless err means that the leader is too old to decode the
+// command c. In that case, the returned error asks the user to upgrade all nodes and finalize
+// the cluster.
 func explainOldLeader(c offsets.Command, err error) error {
 	if isUnknownCommand(err) {
 		return levelError(offsets.Needs(c))

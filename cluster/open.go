@@ -122,9 +122,9 @@ func (n *Node) newHandler() http.Handler {
 	return mux
 }
 
-// startRaft restores the state and starts raft. Raft panics if the log has a gap or cannot be
-// written; startRaft returns an error instead. An unreadable snapshot is also an error, even if
-// raft finds an older one.
+// startRaft starts raft from the stored log and snapshots. The raft library panics if the log
+// has a gap or cannot be written; startRaft converts the panic to an error. An unreadable raft
+// snapshot is also an error, even if an older snapshot is readable.
 func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -159,8 +159,8 @@ func (n *Node) startRaft(cfg *raft.Config, g *diskGuard) (err error) {
 	return nil
 }
 
-// prepareLog prepares the log for raft to start, and reports whether it is empty. A single
-// node's log is bootstrapped here, so it is never empty.
+// prepareLog prepares the raft log before raft starts, and reports whether the log is empty.
+// For a single-node cluster, it bootstraps an empty log and returns false.
 func (n *Node) prepareLog(cfg *raft.Config, g *diskGuard, snapshots raft.SnapshotStore) (fresh bool, err error) {
 	if fresh, err = isFresh(g, snapshots); err != nil {
 		return false, err
@@ -201,9 +201,9 @@ func (n *Node) start(ctx context.Context, notify <-chan bool) {
 	}
 }
 
-// electSingleVoter starts an election immediately if this node is the only voter. Raft would
-// first wait one or two heartbeat timeouts for a leader that cannot exist. If this fails,
-// raft's normal election still takes place.
+// electSingleVoter starts an election immediately if this node is the only voter. This saves
+// the one or two heartbeat timeouts that raft would spend waiting for a leader. A failure is
+// harmless, because raft's normal election still takes place.
 func (n *Node) electSingleVoter() {
 	configuration := n.raft.GetConfiguration()
 	if configuration.Error() != nil {

@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// restoreOwner changes the owner of the files that cdcd cluster recover created as root. The
-// new owner is that of raft.db, the user that runs the node. Links are not followed, because
-// that user could point them at any file.
+// restoreOwner fixes file ownership after "cdcd cluster recover" has run as root. It gives the
+// new files to the owner of raft.db, who is the user that runs the node. Links are not
+// followed, because that user could point them at any file.
 func restoreOwner(dir string) error {
 	if os.Geteuid() != 0 {
 		return nil

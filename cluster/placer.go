@@ -73,8 +73,8 @@ func (p *placer) reconcile(ctx context.Context) {
 	p.node.promoteCaughtUp(ctx, members, now)
 }
 
-// buildView collects the node and connector status from which connector moves are chosen. It
-// also returns a raft command with the nodes whose liveness has changed.
+// buildView collects the status of all nodes and connectors, as input for planMoves. It also
+// returns a raft command that records changes in node liveness.
 func (p *placer) buildView(members []raft.Server, now time.Time) (view, offsets.SetLive) {
 	v := view{nodes: map[string]nodeView{}, connectors: map[string]connectorView{}, settled: now.Sub(p.moved) >= p.node.cfg.Timing.Stable}
 	changes := offsets.SetLive{Nodes: map[string]bool{}}
@@ -140,6 +140,6 @@ func (p *placer) commit(ctx context.Context, c offsets.Command) {
 	ctx, cancel := context.WithTimeout(ctx, establishTimeout)
 	defer cancel()
 	if err := p.node.commitCommand(ctx, c); err != nil && !errors.Is(err, ErrNotLeader) {
-		p.node.logger.Warn("the leader could not commit a placement or liveness change", zap.Error(err))
+		p.node.logger.Warn("the leader could not commit a placement or liveness change to the raft log", zap.Error(err))
 	}
 }

@@ -17,13 +17,13 @@ const (
 	// not depend on the others. If all connectors read far less than idleLoad, only the number
 	// of connectors per node matters.
 	idleLoad = 1 << 20
-	// loadError is the relative error that a measured load may have without causing a connector
-	// to move back and forth.
+	// loadError is the tolerance for measured loads, as a fraction. Measurement errors within
+	// this tolerance cannot make a connector move back and forth.
 	loadError = 0.2
-	// minGain is the threshold for moving a connector to balance load: even without that
-	// connector, its node must be more loaded than the target node by this much. The unit is
-	// the cost of one idle connector. It must be less than 1, or one node could keep two more
-	// idle connectors than another.
+	// minGain is the smallest load difference between two nodes that justifies moving a
+	// connector. The connector's own load is not counted. The unit is the cost of one idle
+	// connector. minGain must be less than 1, or nodes with 3 and 1 idle connectors would never
+	// be balanced.
 	minGain = 0.5
 )
 
@@ -32,7 +32,7 @@ const (
 type view struct {
 	nodes      map[string]nodeView      // keyed by node id
 	connectors map[string]connectorView // keyed by connector name
-	// settled means that enough time has passed since the last move to allow rebalancing.
+	// settled is true if no connector has moved recently. Rebalancing is allowed only then.
 	settled bool
 }
 
@@ -192,9 +192,9 @@ func (p *planner) stableHosts() []*host {
 	return stable
 }
 
-// balanceLoad returns at most one move, from the most loaded node that can spare a connector to
-// the least loaded node. The most loaded node overall may not qualify, for example if it has a
-// single connector.
+// balanceLoad moves at most one connector to the least loaded node. It tries the source nodes
+// in order of decreasing load. It skips a node that cannot spare a connector, such as a node
+// that runs only one.
 func (p *planner) balanceLoad() []relocation {
 	stable := p.stableHosts()
 	if len(stable) == 0 {

@@ -64,8 +64,8 @@ func OpenRecovery(cfg Config, keep ...string) (*Recovery, error) {
 	return r, nil
 }
 
-// Close unlocks the data directory. If the process runs as root, Close first makes the user
-// that runs the node the owner of the new files, even if Commit failed.
+// Close unlocks the data directory. If the process runs as root, Close first chowns the new
+// files to the node's user, even if Commit failed.
 func (r *Recovery) Close() error {
 	err := restoreOwner(r.cfg.DataDir)
 	if err != nil {
@@ -159,8 +159,8 @@ func (r *Recovery) Commit() error {
 	return nil
 }
 
-// recordExcluded lists the nodes that the recovery removes in node.json. This is safe before
-// the membership changes, because a listed node is not rejected while it is still a member.
+// recordExcluded writes the IDs of the removed nodes to node.json. It is safe to call before
+// the membership changes: a listed node is still accepted as long as it is a member.
 func (r *Recovery) recordExcluded() error {
 	own, _, err := readIdentity(r.cfg.DataDir)
 	if err != nil {
@@ -184,7 +184,7 @@ func (n *Node) isExcluded(id string) (bool, error) {
 		return false, nil
 	}
 	if !n.raftStarted.Load() {
-		return false, errors.New("this node has not read its log yet, so it does not know the raft membership")
+		return false, errors.New("this node has not read its raft log yet, so it does not know the cluster's members")
 	}
 	_, err := n.findMember(id)
 	if errors.Is(err, ErrUnknownNode) {

@@ -11,8 +11,9 @@ import (
 // errRemoved is returned by Ready after this node was removed from the cluster.
 var errRemoved = errors.New("this node was removed from the cluster: stop it and delete its data directory")
 
-// watchRemoval asks the peers whether this node is still a member whenever it has no leader,
-// because raft alone cannot distinguish a removal from a network partition.
+// watchRemoval detects that this node was removed from the cluster. To raft, a removal looks
+// like a network partition. So while no leader is known, watchRemoval asks the peers whether
+// this node is still a member.
 func (n *Node) watchRemoval(ctx context.Context) {
 	for retry.Sleep(ctx, n.cfg.Timing.Silence) == nil {
 		n.removed.Store(n.leaderID() == "" && n.isRemoved(ctx))

@@ -15,10 +15,10 @@ type stall struct {
 	tried   map[string]bool // the nodes on which the connector has stalled
 }
 
-// observe records a connector's health on its node and returns the nodes that it should not be
-// assigned to. A node is added to that set once the connector has been unhealthy on it for the
-// given timeout, so each node is tried once. The set is cleared after the connector has been
-// healthy for the same duration.
+// observe records a connector's health on its node, and returns the set of nodes to avoid for
+// that connector. A node joins the set once the connector has been unhealthy there for the
+// given timeout. Each node is therefore tried once. The set is cleared once the connector has
+// been healthy for the same timeout.
 func (o stalls) observe(connector, node string, healthy bool, now time.Time, timeout time.Duration) map[string]bool {
 	s, known := o[connector]
 	switch {
@@ -50,8 +50,8 @@ func (o stalls) nodesToAvoid(connector string) map[string]bool {
 	return nil
 }
 
-// isHealthy reports whether the connector's status gives no reason to move it to another node.
-// That is also true of a permanently failed connector, which would fail on any node.
+// isHealthy reports whether the connector may stay on its node. A permanently failed connector
+// counts as healthy here, because it would fail on any other node too.
 func (r Report) isHealthy() bool { return r.Error == "" || r.Phase == phaseFailed }
 
 // phaseFailed is the phase of a connector that stopped with a permanent error.

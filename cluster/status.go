@@ -77,17 +77,18 @@ type View struct {
 	// state. Reason holds the error.
 	Stale  bool   `json:"stale"`
 	Reason string `json:"reason,omitempty"`
-	// Level is the cluster's feature level, which cdcd cluster finalize raises after an
-	// upgrade. Release is the first cdcd release that supports that level, and so the oldest
-	// that a node can be downgraded to.
+	// Level is the version of the cluster's storage format. "cdcd cluster finalize" raises it
+	// after an upgrade. Release is the oldest cdcd release that supports this format; nodes
+	// cannot be downgraded further.
 	Level      offsets.Level            `json:"level"`
 	Release    string                   `json:"release"`
 	Members    []Member                 `json:"members"`
 	Connectors map[string]ConnectorView `json:"connectors"`
 }
 
-// Next returns the feature level that cdcd cluster finalize would result in: the newest level
-// if every member supports it, and otherwise the current one.
+// Next returns the storage format level that the cluster would have after "cdcd cluster
+// finalize". This is the newest level if every member supports it, and otherwise the current
+// level.
 func (v View) Next() offsets.Level {
 	for _, m := range v.Members {
 		if m.Level < offsets.Newest {
@@ -106,8 +107,7 @@ type Member struct {
 	Drained bool   `json:"drained"`
 	// Release is the node's cdcd version, or "" if the leader has no recent heartbeat from it.
 	Release string `json:"release,omitempty"`
-	// Level is the highest feature level (version of the cluster's storage format) that the
-	// node supports.
+	// Level is the newest version of the cluster's storage format that the node supports.
 	Level offsets.Level `json:"level,omitempty"`
 }
 
@@ -128,14 +128,13 @@ type ConnectorView struct {
 	// newer.
 	N        uint64 `json:"n"`
 	Position string `json:"position,omitempty"`
-	// Phase is the connector's lifecycle phase, as reported by its node. It is "ending" while an
-	// instance from before a move or a configuration change is still running, and "" if no node
-	// reports the connector.
+	// Phase is the connector's lifecycle phase, or "" if no node reports the connector. After a
+	// move or a configuration change, Phase is "ending" until the old instance has stopped.
 	Phase string `json:"phase"`
 	Error string `json:"error,omitempty"`
 	// ReportAge is the number of seconds since the leader last received the connector's status.
-	// If no node reports the connector, it is the longest time since any live node sent a
-	// status report.
+	// If no node reports on the connector, ReportAge measures the live node that has been
+	// silent the longest.
 	ReportAge float64 `json:"reportAge,omitempty"`
 	// LagSeconds is the lag behind the source database, or -1 if unknown. CommitLagSeconds is
 	// the age of the oldest change that has been read but not committed to Kafka. Load is the

@@ -37,10 +37,12 @@ func (s *Store) Confirm(ctx context.Context) error {
 	return s.node.Confirm(ctx, s.connector, s.generation)
 }
 
-// Session makes this store the only writer of the connector's offset and schema history: writes
-// from earlier sessions are rejected from then on. It returns the new session id, which exceeds
-// both all earlier ids and the argument named above. It is called again each time a node takes
-// over the connector, on the same store or another one.
+// Session makes this store the only writer of the connector's offset and schema history. From
+// then on, the cluster rejects writes from earlier sessions. Call Session each time a node
+// takes over the connector; the Store may be reused.
+//
+// It returns the new session ID, which is greater than all earlier IDs and than the "above"
+// argument.
 func (s *Store) Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error) {
 	return s.openSession(ctx, above, func(Stored) offsets.Session {
 		return offsets.Session{Generation: s.generation, Node: s.node.cfg.NodeID, Producer: p}
@@ -50,16 +52,16 @@ func (s *Store) Session(ctx context.Context, p offsets.Producer, above offsets.S
 // Cluster returns the name of the cluster.
 func (s *Store) Cluster() string { return s.node.cfg.Name }
 
-// Level returns the cluster's feature level, which cdcd cluster finalize raises, from this
-// node's copy of the cluster state.
+// Level returns the version of the cluster's storage format, as this node last saw it. The
+// command cdcd cluster finalize raises the version.
 func (s *Store) Level() offsets.Level { return s.node.clusterLevel() }
 
-// Mirror queues the connector's offset for writing to the raft log and returns immediately. A
-// later offset may replace it before it is written. [Store.Flush] reports whether it was
-// rejected.
+// Mirror queues the connector's offset for writing to the raft log, and returns immediately. A
+// newer offset may replace one that is still queued. Call [Store.Flush] to find out whether the
+// cluster rejected a write.
 func (s *Store) Mirror(o offsets.Offset) {
-	// Clear the fields that this cluster has not enabled yet. They can be set if the offset was
-	// read from the Kafka state topic and a newer cluster wrote it.
+	// Clear the fields that this cluster's storage format does not support yet. A newer cluster
+	// may have written them to the Kafka state topic, from which this offset was read.
 	level := s.Level()
 	if level < offsets.Level2 {
 		o.Revision = 0
@@ -83,8 +85,9 @@ func (s *Store) Flush(ctx context.Context) error {
 func (s *Store) PutTables(ctx context.Context, tables []Table) error {
 	tables = slices.SortedStableFunc(slices.Values(tables), func(a, b Table) int { return cmp.Compare(a.Version, b.Version) })
 	err := s.storeTables(ctx, tables, s.hasDefinition)
-	// A table definition that was sent only as a hash may just have been deleted with another
-	// connector's schema history. If so, resend all definitions in full.
+	// Definitions that the cluster already stores were sent only as hashes. One of them may
+	// have been deleted in the meantime, along with another connector's schema history. If so,
+	// resend all definitions in full.
 	if errors.Is(err, offsets.ErrUnknownDefinition) {
 		err = s.storeTables(ctx, tables, notStored)
 	}

@@ -68,15 +68,19 @@ func (t transport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress
 	return p, nil
 }
 
-// maxUnreadResponses is the size of the buffer for pipelined AppendEntries responses. Raft may
-// send more requests after it has stopped reading responses. Each further request is half as
-// likely as the one before, so in practice the buffer never fills.
+// maxUnreadResponses is the size of the buffer for pipelined AppendEntries responses. After
+// raft stops reading responses, its send loop chooses randomly between exiting and sending one
+// more request. Filling the buffer would take 64 such sends in a row, which in practice never
+// happens.
 const maxUnreadResponses = 64
 
-// pipeline keeps reading responses after raft 1.7.3 has stopped doing so. Without it, once a
-// follower rejects a request, the sender blocks forever on an unread response. The follower
-// then receives heartbeats but no entries, and raft cannot shut down (hashicorp/raft issue
-// 612). Disabling pipelining instead causes a data race on the node's address in raft.
+// pipeline works around a deadlock in hashicorp/raft 1.7.3 (issue 612). When a follower rejects
+// a request, raft stops reading responses, and its sender blocks forever. The follower then
+// receives heartbeats but no entries, and raft cannot shut down. This wrapper keeps reading the
+// responses.
+//
+// Disabling pipelining is not an alternative: it causes a data race on the node's address in
+// raft.
 type pipeline struct {
 	raft.AppendPipeline
 	responses chan raft.AppendFuture

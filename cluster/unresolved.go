@@ -6,21 +6,22 @@ import (
 	"cdcd/offsets"
 )
 
-// unresolvedNodes maps each connector to the nodes that lack a file or variable that its
-// configuration refers to. A node stays listed even while the connector runs well elsewhere,
-// because load balancing would otherwise move the connector back, and it would fail again.
+// unresolvedNodes lists, for each connector, the nodes that cannot resolve its ${...}
+// references because a file or variable is missing. A node stays listed after the connector has
+// moved away. Otherwise load balancing would move the connector back to that node.
 type unresolvedNodes map[string]map[string]failedAttempt
 
-// failedAttempt records the node process and configuration with which a connector failed to
-// start. The node is tried again once it or the connector has been restarted.
+// failedAttempt describes a connector's failed start on a node. The connector may be assigned
+// to that node again once either field changes.
 type failedAttempt struct {
 	boot     string // identifies the process of the node
 	revision uint64 // changes when the connector is reconfigured or restarted
 }
 
-// observe records whether a connector failed because its node lacks a file or variable that the
-// configuration refers to. It returns all such nodes, together with those in the avoid
-// argument. The boots argument maps each node to the id of its current process.
+// observe updates u from a connector's status report, and returns the nodes on which the
+// connector should not run. These are the nodes that cannot resolve its ${...} references, plus
+// the nodes in the "avoid" argument. The "boots" argument maps each node to the ID of its
+// current process.
 func (u unresolvedNodes) observe(s *offsets.State, connector string, r Report, boots map[string]string, avoid map[string]bool) map[string]bool {
 	at, revision := s.Placement(connector), s.Revision(connector)
 	if r.Unresolved && r.Generation == at.Generation && r.Revision == revision {

@@ -43,8 +43,9 @@ const keyVotesFrom = "cdcdVotesFrom"
 
 var errNoVote = errors.New("this node lost its data directory and cannot vote until it has caught up with the raft log")
 
-// newVoteGuard wraps s. It blocks voting if the node had not caught up before it restarted, or
-// if the store is empty (fresh is true), because the node may then have lost its data.
+// newVoteGuard wraps s. Voting is initially blocked in two cases:
+//   - The store is empty (fresh is true), so the node may have lost its data.
+//   - The node was still catching up with the raft log when it last stopped.
 func newVoteGuard(s raft.StableStore, fresh bool) (*voteGuard, error) {
 	b := &voteGuard{StableStore: s}
 	from, err := readUint64(s, keyVotesFrom)

@@ -17,10 +17,11 @@ import (
 	"cdcd/source"
 )
 
-// AddedTables returns the server's tables that cfg captures and a previous filter did not,
-// and the shell commands that snapshot them. It omits the tables that a connector with this
-// stored state snapshots at its next start, or that its snapshots exclude. A nil previous
-// filter is unknown, which is an error if the result depends on it.
+// AddedTables returns the tables that cfg captures but the previous filter did not, and the
+// shell commands that snapshot them. It omits tables that cfg excludes from snapshots. It
+// returns nothing if the connector will take a new snapshot at its next start anyway.
+//
+// Pass nil if the previous filter is unknown. AddedTables then fails if it needs that filter.
 func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter, stored event.State) (tables, commands []string, err error) {
 	// An unfinished snapshot resumes with its original table list, so it omits added tables.
 	unfinished := stored.Snapshot != nil && !stored.Snapshot.Copied()
@@ -56,10 +57,9 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 	return tables, snapshotCommands(cfg, info, tracker.Tables()), nil
 }
 
-// snapshotCommands returns the shell commands that snapshot tables: incrementally if that is
-// possible, otherwise with a blocking snapshot. It skips tables listed in
-// snapshot.select.statement.overrides, because a snapshot requested by a signal ignores the
-// override and would publish the rows that it excludes.
+// snapshotCommands returns the shell commands that snapshot the tables. It prefers incremental
+// snapshots to blocking ones. It skips tables listed in snapshot.select.statement.overrides: a
+// snapshot requested by a signal ignores the override, and would publish the filtered-out rows.
 func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schema.Table) (commands []string) {
 	const perCommand = 250 // Linux limits an argument to 128 KiB
 	hasWatermarks := cfg.Signals.Table != schema.ID{}
@@ -88,9 +88,9 @@ func snapshotCommands(cfg config.Config, info source.ServerInfo, tables []*schem
 // addedDatabasesTimeout limits how long loadAddedDatabases delays a start.
 const addedDatabasesTimeout = 30 * time.Second
 
-// loadAddedDatabases stores the table definitions of newly captured databases. They are missing
-// from the schema history if schema.history.internal.store.only.captured.* is set. Without its
-// definition, a signal could not snapshot a table before the table's first change.
+// loadAddedDatabases stores the table definitions of newly captured databases, so that a signal
+// can snapshot those tables before their first change. The schema history lacks these
+// definitions if schema.history.internal.store.only.captured.* is set.
 func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 	if b.initial || b.snapshot != nil || s.trackerOptions() == nil || s.addedDatabasesChecked {
 		return nil
@@ -99,7 +99,7 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 	defer cancel()
 	tables, err := s.readAddedDatabases(limited, b)
 	if err != nil && ctx.Err() == nil {
-		s.deps.Logger.Warn("cannot read the tables of newly captured databases; a signal cannot snapshot them before their first change", zap.Error(err))
+		s.deps.Logger.Warn("cannot read the tables of newly captured databases; snapshot signals will not find such a table until one of its rows changes", zap.Error(err))
 	}
 	if len(tables) > 0 {
 		for _, t := range tables {
@@ -110,15 +110,15 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		}
 		b.state.Schema = b.tracker.Version()
 	}
-	// If tables were added, the next session checks again, because this one may end before it
-	// commits them.
+	// This run of the connector may end before the added definitions are committed, so the next
+	// run must check again.
 	s.addedDatabasesChecked = len(tables) == 0
 	return nil
 }
 
-// readAddedDatabases returns the table definitions of newly captured databases, which have a
-// captured table but no table in b.tracker. It omits tables that DDL after the start position
-// may have changed.
+// readAddedDatabases returns the table definitions of newly captured databases. A database is
+// new if it has a captured table, but b.tracker knows none of its tables. A table is omitted if
+// DDL may have changed it since the start position.
 func (s *session) readAddedDatabases(ctx context.Context, b *startPoint) ([]*schema.Table, error) {
 	// Use a separate connection, so that a timeout does not break the session's connection.
 	srv, err := source.Dial(ctx, s.cfg.Source())

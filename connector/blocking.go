@@ -16,12 +16,16 @@ import (
 	"cdcd/source"
 )
 
-// A blocking snapshot reads rows while streaming is paused. The stream stops after the signal.
-// The session opens a consistent read view and then streams past every transaction that the
-// view may contain. Rows that changed in between have then been streamed, and all other rows
-// are the same at the new stream position as in the view. The snapshot publishes each unchanged
-// row once at that position, and streaming resumes from there. After a crash the remaining rows
-// are read in a new view, so the positions of earlier views need not be stored.
+// A blocking snapshot reads rows while streaming is paused:
+//   - The stream stops after the signal, and the connector opens a consistent read view.
+//   - The connector streams past every transaction that the view may contain. This publishes
+//     the rows that changed meanwhile.
+//   - All other rows are the same in the view as at the new binlog position. The snapshot
+//     publishes each of them once, at that position.
+//   - Streaming resumes from that position.
+//
+// After a crash the remaining rows are read in a new view, so the positions of earlier views
+// need not be stored.
 
 // runBlockingSnapshots takes the requested blocking snapshots in order and leaves the resulting
 // state in s.at. The snapshot delay applies to each, as it does to the initial snapshot.
@@ -75,8 +79,8 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) error {
 	return s.publishBlockingSnapshot(ctx)
 }
 
-// abortBlockingSnapshot removes the requested snapshot from the state and commits at the
-// current position.
+// abortBlockingSnapshot removes the snapshot request from the connector's state, and commits
+// that state to the sink. The binlog position does not change.
 func (s *session) abortBlockingSnapshot(ctx context.Context, cause error) error {
 	request := s.at.state.Signals.Asked()
 	s.logAbortedSnapshot(request, cause)
@@ -174,9 +178,9 @@ func blockingQueries(request *event.Blocking) func(schema.ID) string {
 	}
 }
 
-// validateStatements has the server validate the signal's SELECT statements for the tables that
-// are still to be read. It uses a separate connection that rejects multi-statement queries,
-// because the snapshot's own connections would run them.
+// validateStatements checks the signal's SELECT statements on the server, skipping tables that
+// are already finished. It uses a separate connection that rejects multi-statement queries. The
+// snapshot's own connections would execute such a query.
 func (s *session) validateStatements(ctx context.Context, request *event.Blocking, progress *event.Progress) error {
 	query := blockingQueries(request)
 	if !slices.ContainsFunc(progress.Tables, func(p *event.TableProgress) bool { return query(p.ID) != "" }) {
@@ -251,8 +255,8 @@ func (v *view) blockingMeta(at event.Position, request *event.Blocking) event.Me
 	return m
 }
 
-// handleBlockingError reports whether err aborts only the blocking snapshot rather than the
-// session, and logs it if so.
+// handleBlockingError logs err and returns true if only the blocking snapshot must be aborted.
+// It returns false if err must end this run of the connector.
 func (s *session) handleBlockingError(ctx context.Context, request *event.Blocking, err error) bool {
 	err = s.limitSnapshotRetries(err, request.Progress.Rows)
 	if !shouldAbortSnapshot(ctx, err) {

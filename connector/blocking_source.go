@@ -34,8 +34,8 @@ func (s *session) streamTo(ctx context.Context, info source.ServerInfo, end even
 // are still delivered.
 var errEndReached = fmt.Errorf("the stream reached its end position: %w", io.EOF)
 
-// boundedSource is a stream that stops at a position. It tracks how the streamed DDL affects
-// the pending blocking snapshot.
+// boundedSource streams the binlog up to an end position, before a blocking snapshot reads
+// rows. It tracks how the streamed DDL affects that snapshot.
 type boundedSource struct {
 	Source
 	end        event.Position
@@ -124,9 +124,9 @@ func (f *snapshotChanges) recordDDL(changes []schema.Change) {
 	}
 }
 
-// updateSignals returns the signal state to commit with a transaction, with the blocking
-// snapshot's progress adjusted for DDL. Its argument is the signal state that the commit
-// already carries, or nil.
+// updateSignals returns the Signals value for a streamed event.Commit. It adjusts the blocking
+// snapshot's progress for the DDL streamed so far. The argument is the Commit's original
+// Signals value, which may be nil.
 func (f *snapshotChanges) updateSignals(set *event.Signals) *event.Signals {
 	if set != nil {
 		f.signals = set
@@ -177,8 +177,9 @@ func (s *blockingRows) Poll(ctx context.Context, deadline time.Time) (event.Item
 	return item, more && !s.ended, err
 }
 
-// translateItem moves the snapshot progress from Commit.Snapshot to Commit.Signals. It replaces
-// an error that aborts only the snapshot with an ABORTED notification.
+// translateItem adapts an item from the snapshot reader for a blocking snapshot. In a Commit,
+// it moves the progress from the Snapshot field to the Signals field. If err should abort the
+// snapshot but not the connector, it returns an ABORTED notification instead.
 func (s *blockingRows) translateItem(item event.Item, err error) (event.Item, error) {
 	if err != nil && !errors.Is(err, io.EOF) && s.shouldAbort(err) {
 		s.ended, s.remaining = true, []event.Item{s.newCommit(nil)}

@@ -23,7 +23,7 @@ var (
 	ErrUndecided = pipeline.ErrUndecided
 	// ErrUndoneSplit means that the server rolled back a source transaction that was being
 	// published in several Kafka transactions, after the first of them was committed.
-	ErrUndoneSplit = errors.New("a transaction was rolled back after part of it was published; it was split because it exceeded the Kafka transaction timeout; " +
+	ErrUndoneSplit = errors.New("a source transaction was rolled back after part of it was published (cdcd had split it to avoid the Kafka transaction timeout); " +
 		"raise producer.override.transaction.timeout.ms, and choose where to resume with cdcd offsets reset")
 )
 
@@ -33,8 +33,8 @@ func isOwnershipLost(err error) bool {
 	return errors.Is(err, offsets.ErrStaleGeneration) || errors.Is(err, offsets.ErrNotPlaced)
 }
 
-// classifyError returns the class label of err for logs and metrics, and whether restarting the
-// connector's session may fix the error.
+// classifyError returns the class of err, a label for logs and metrics. It also reports whether
+// restarting the connector may fix the error.
 func classifyError(err error) (class string, retryable bool) {
 	var network net.Error
 	var classified target.Error

@@ -9,30 +9,32 @@ import (
 )
 
 // commitLag tracks the age of the oldest change that has been read from the binlog but not
-// committed to the sink. It numbers the ends of source transactions (boundaries) and stores the
-// time of the first change before each uncommitted one. It is kept across sessions, because a
-// change stays pending until some session commits it.
+// committed to the sink.
+//
+// For each MySQL transaction that the sink has not committed, it stores a sequence number and
+// the time of the first change. The entries survive a connector restart, because the changes
+// are still pending. A "boundary" below is the end of a MySQL transaction.
 type commitLag struct {
 	open atomic.Bool // a change was read since the last transaction end
 
 	mu           sync.Mutex       // guards the fields below
 	boundary     uint64           // sequence number of the last transaction end
-	sessionStart uint64           // the value of boundary when this session began
+	sessionStart uint64           // commitLag.boundary when the connector last started
 	entries      []pendingChanges // in binlog order; entries before head are committed
 	head         int
 }
 
 // pendingChanges is a group of uncommitted changes.
 type pendingChanges struct {
-	boundary uint64 // number of the transaction end after the changes
+	boundary uint64 // sequence number of the group's last source transaction
 	micros   int64  // the time of the first change
 }
 
-// lagStep is the time span within which changes are merged into one entry, so that a long
-// outage uses little memory.
+// lagStep is the resolution of commitLag. Changes within one step share an entry, so that a
+// long outage uses little memory.
 const lagStep = 100 * time.Millisecond
 
-// beginSession records that a new session starts from the last committed state.
+// beginSession records that the connector starts or restarts from its last committed position.
 func (l *commitLag) beginSession() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,8 +73,8 @@ func (l *commitLag) nextBoundary() uint64 {
 	return l.boundary
 }
 
-// recordCommit marks all changes before s as committed. That includes the changes read by
-// earlier sessions, which were either read again or already committed.
+// recordCommit marks all changes up to s.Boundary as committed. That includes changes read
+// before the connector restarted: they were either committed then or have been read again.
 func (l *commitLag) recordCommit(s event.State) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -84,9 +86,9 @@ func (l *commitLag) recordCommit(s event.State) {
 	}
 }
 
-// recordIdle is called when the server has no more binlog events. If this session has read
-// nothing, it started at the end of the binlog, so the entries left by earlier sessions were
-// committed and are discarded.
+// recordIdle is called when the server has no more binlog events. If the connector has read
+// nothing since it restarted, it resumed at the end of the binlog. All earlier changes must
+// then be committed, so their entries are discarded.
 func (l *commitLag) recordIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

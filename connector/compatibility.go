@@ -30,8 +30,8 @@ type compatChecker struct {
 	transforms  transform.Chain
 	transformed *format.Encoder             // the encoder with transforms, which can add columns to a key
 	tables      map[schema.ID]*schema.Table // the last known definitions, including dropped tables
-	// encoder applies no transforms. The record structures that it compiles are captured by the
-	// key and value fields below.
+	// encoder applies no transforms. It uses the two probes below as its converters, so that
+	// they receive the structure of a table's record key and value.
 	encoder    *format.Encoder
 	key, value converterProbe
 }
@@ -136,8 +136,8 @@ type recordLayout struct {
 }
 
 // describeRecords returns the topic, key and schemas of a table's records. It returns false if
-// they depend on row values or the table cannot be encoded. An encoding error is dropped here,
-// because the table's next row reports it.
+// this layout depends on row values, or if the table cannot be encoded. An encoding error is
+// ignored here, because it occurs again when the table's next row is encoded.
 func (f *compatChecker) describeRecords(t *schema.Table) (out recordLayout, ok bool) {
 	f.key.nodes, f.value.nodes = nil, nil
 	if _, err := f.encoder.Plan(t); err != nil || len(f.value.nodes) == 0 {

@@ -29,8 +29,8 @@ type warningTracker struct {
 	info source.ServerInfo
 }
 
-// withDDLWarnings adds a warningTracker to a stream's configuration, unless the stream reads
-// table definitions on demand.
+// withDDLWarnings wraps the schema tracker in cfg with a warningTracker. It returns cfg
+// unchanged if table definitions are read on demand instead of being tracked.
 func (s *session) withDDLWarnings(cfg binlog.Config, info source.ServerInfo) binlog.Config {
 	if tracker, ok := cfg.Tables.(*schema.Tracker); ok {
 		cfg.Tables = &warningTracker{tracker, s.Connector, info}
@@ -70,8 +70,8 @@ func (w *warningTracker) queueCascadeChecks(changes []schema.Change) {
 	}
 }
 
-// vacatedNames returns the old names of renamed tables, unless the statement has given such a
-// name to another table, as online schema change tools do.
+// vacatedNames returns the old names of renamed tables. It omits a name that the same statement
+// reuses, such as t in an online schema change: RENAME TABLE t TO t_old, t_new TO t.
 func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
 	for _, ch := range changes {
 		if ch.Kind == schema.Renamed && !slices.ContainsFunc(changes, func(o schema.Change) bool { return o.Kind == schema.Renamed && o.ID == ch.Previous }) {
@@ -81,8 +81,9 @@ func vacatedNames(changes []schema.Change) (vacated []schema.UnloggedChange) {
 	return vacated
 }
 
-// warnUnloggedChanges reports the captured tables whose rows a DDL statement changed without
-// row events. It counts all of them in a metric and logs at most maxLoggedNames.
+// warnUnloggedChanges warns that a DDL statement changed rows of captured tables without
+// writing row events. A metric counts every such table, but the log names at most
+// maxLoggedNames tables.
 func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, position string) {
 	cfg, log := &w.c.cfg, w.c.deps.Logger
 	changes = slices.DeleteFunc(changes, func(ch schema.UnloggedChange) bool {
@@ -98,7 +99,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 		}
 	}
 	if more := len(changes) - maxLoggedNames; more > 0 {
-		log.Warn("a statement changed the rows of more tables without row events; these tables are not logged individually", zap.Int("count", more),
+		log.Warn("a statement also changed rows in other tables without writing row events; these tables are not logged individually", zap.Int("count", more),
 			zap.String("operation", changes[0].Operation), zap.String("position", position))
 	}
 }
@@ -118,9 +119,9 @@ func explainUnlogged(ch schema.UnloggedChange) (consequence, fix string) {
 	return stale, "delete the stale rows in the consumers; next time, DELETE the rows first"
 }
 
-// warnRenamed warns of tables that a statement renames from an uncaptured to a captured name.
-// It ignores a name that the same statement has freed: online schema change tools swap in a
-// copy of the table that way.
+// warnRenamed warns if a rename turns an uncaptured table into a captured one. It does not warn
+// if the table replaces another table of that name in the same statement. Online schema change
+// tools swap in their copy that way.
 func (w *warningTracker) warnRenamed(changes []schema.Change, position string) {
 	cfg := &w.c.cfg
 	for _, ch := range changes {

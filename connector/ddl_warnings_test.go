@@ -215,7 +215,7 @@ func TestCascadeFindings_Bounded(t *testing.T) {
 	for i := range maxLoggedNames + 7 {
 		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []string{"k"}
 	}
-	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != maxLoggedNames+1 || !strings.Contains(got[maxLoggedNames].Text, "more cascading foreign keys in captured tables: 7") {
+	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != maxLoggedNames+1 || !strings.Contains(got[maxLoggedNames].Text, "7 more cascading foreign keys in captured tables") {
 		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])
 	}
 }

@@ -10,10 +10,13 @@ import (
 	"cdcd/schema"
 )
 
-// earliestStartPoint starts at the server's oldest binlog file, or resumes from state after an
-// interruption. The table definitions at that position are unknown, so each is read from the
-// server at the table's first row event and accepted if it matches the table map. That is
-// reliable enough only for inspection, so only connectors without a durable store use it.
+// earliestStartPoint returns a start point at the server's oldest binlog file. After an
+// interruption it uses state.Position instead.
+//
+// The table definitions at that position are unknown. At a table's first row event, its current
+// definition is read from the server and accepted if it matches the table map. This guess is
+// good enough only for inspecting a binlog, so only connectors without a durable store start
+// this way.
 func (s *session) earliestStartPoint(ctx context.Context, state event.State) (*startPoint, error) {
 	rows, err := s.srv.Query(ctx, "SHOW BINARY LOGS")
 	if err != nil {
@@ -33,10 +36,11 @@ func (s *session) earliestStartPoint(ctx context.Context, state event.State) (*s
 	}, nil
 }
 
-// lazyTables loads table definitions from the server on first use. It embeds the
-// [binlog.Tables] interface to hide the tracker's other methods, so that an old
-// statement-format change, whose affected tables cannot be determined, does not stop the
-// reading of the binlog.
+// lazyTables loads table definitions from the server on first use.
+//
+// It embeds the [binlog.Tables] interface to hide the tracker's other methods from the binlog
+// reader. With those methods, the reader would stop at old statement-format DML whose affected
+// tables it cannot determine.
 type lazyTables struct {
 	binlog.Tables
 	tracker *schema.Tracker

@@ -57,7 +57,8 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	r.Found = append(r.Found, found...)
 	r.Facts = append([]string{fmt.Sprintf("%s %s is reachable at %s", info.Flavor, info.Version, cfg.Source().Address())}, passed...)
 	r.Facts = append(r.Facts, fmt.Sprintf("time_zone is %s: TIMESTAMPs are published in UTC, and DATETIMEs as they are stored", info.TimeZone))
-	// The missing privilege is only a warning, because the snapshot may already be complete.
+	// A missing RELOAD privilege is only a warning. Only a snapshot needs it, and the snapshot
+	// may already be complete.
 	if cfg.Snapshot.EverCopies() && cfg.Snapshot.LockingFor(info) != config.LockingNone && !info.Grants.Has(source.PrivilegeReload) {
 		r.Found = append(r.Found, event.Finding{
 			Text: fmt.Sprintf("%s lacks the %s privilege, which is needed to block writes briefly at the start of a snapshot", info.Account, source.PrivilegeReload),
@@ -123,8 +124,8 @@ func findUnmatchedEntries(ctx context.Context, s source.Querier, info source.Ser
 	return found
 }
 
-// destinationTopic returns the topic of a table's records, or "" if it depends on row values,
-// and whether the records have a key.
+// destinationTopic returns the topic of a table's records, and reports whether the records have
+// a key. The topic is "" if it depends on row values.
 func (f *compatChecker) destinationTopic(t *schema.Table) (topic string, keyed bool) {
 	if len(f.transforms) > 0 {
 		r, _ := f.describeRecords(t)

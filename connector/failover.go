@@ -12,20 +12,21 @@ import (
 	"cdcd/source"
 )
 
-// isSameServer reports whether info describes the server on which the session started.
+// isSameServer reports whether info describes the database server on which this run of the
+// connector started.
 func (b *startPoint) isSameServer(info source.ServerInfo) bool {
 	return info.ServerID == b.server && (b.instance == "" || info.Instance == b.instance)
 }
 
-// mayLag reports whether the connected server may be a lagging replica of the one on which pos
-// was read, so that transactions it lacks may still arrive. Equal server IDs do not rule that
-// out: Galera nodes share a server_id, and a replacement server may reuse one.
+// mayLag reports whether the connected server may be a lagging replica that has not reached pos
+// yet. This is possible even if pos has the same server ID: Galera nodes share a server_id, and
+// a replacement server may reuse one.
 func (s *session) mayLag(info source.ServerInfo, pos event.Position) bool {
 	return pos.Server != info.ServerID || info.Galera || s.instanceChanged(info)
 }
 
-// instanceChanged reports whether the MariaDB instance differs from that of the previous
-// session.
+// instanceChanged reports whether the connector's previous run used a different MariaDB server
+// instance.
 func (c *Connector) instanceChanged(info source.ServerInfo) bool {
 	return c.instance != "" && info.Instance != c.instance
 }
@@ -58,8 +59,8 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 	if err != nil {
 		return pos, err
 	}
-	// Refresh info if pos may be ahead of it: the node that previously ran the connector may
-	// have kept reading the binlog after info was queried.
+	// Query the server's binlog position again if pos may be ahead of info.Position. The
+	// connector's previous node may have kept reading the binlog since the first query.
 	if !hasOffset || pos.File == "" || binlog.ComparePlaces(pos.File, pos.Offset, info.Position.File, info.Position.Offset) > 0 {
 		if err := errors.Join(source.InspectBinlogEnd(ctx, srv, &info), source.InspectGTIDSets(ctx, srv, &info)); err != nil {
 			return pos, fmt.Errorf("inspect the server: %w", err)
@@ -83,9 +84,9 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 }
 
 // adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
-// GTID sources. Transactions of excluded sources that the new server has purged are marked as
-// read, but only if their rows would not be published. Otherwise the purged transactions stop
-// the connector.
+// GTID sources. The new server may have purged transactions from those sources. With
+// gtid.source.filter.dml.events, their rows would not be published anyway, so they are marked
+// as read. Without that option, the purged transactions stop the connector.
 func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, nil
@@ -99,7 +100,7 @@ func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (even
 		return pos, err
 	}
 	if set.String() != pos.GTIDs.String() {
-		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
+		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.*, because the new server lacks them or has purged them; any DDL in the purged transactions is missed",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set

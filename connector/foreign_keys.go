@@ -169,8 +169,8 @@ func capturedIDs(filter *config.Filter, tables []*schema.Table) (ids []schema.ID
 	return ids
 }
 
-// cascadeFindings returns a warning for each cascading foreign key that is in the first map but
-// not in the second. Keys beyond maxLoggedNames are only counted.
+// cascadeFindings returns a warning for each newly found cascading foreign key, skipping the
+// known ones. After maxLoggedNames warnings, a final warning reports how many were omitted.
 func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findings []event.Finding) {
 	const fix = "delete and update the child rows in the application, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
 	var added []string
@@ -190,7 +190,7 @@ func cascadeFindings(info source.ServerInfo, found, known cascadingKeys) (findin
 		findings = append(findings, event.Finding{Text: key + consequence, Fix: fix})
 	}
 	if more := len(added) - maxLoggedNames; more > 0 {
-		findings = append(findings, event.Finding{Text: fmt.Sprintf("more cascading foreign keys in captured tables: %d", more), Fix: fix})
+		findings = append(findings, event.Finding{Text: fmt.Sprintf("%d more cascading foreign keys in captured tables are not listed", more), Fix: fix})
 	}
 	return findings
 }
@@ -205,9 +205,9 @@ func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerI
 			return nil, err
 		}
 	}
-	// Narrow a long list with information_schema.REFERENTIAL_CONSTRAINTS, but only on MySQL 8.0
-	// and later. Older releases open every table for that query, and MariaDB returns no rows to
-	// an account that has only SELECT.
+	// If there are many tables, ask information_schema which ones have cascading foreign keys.
+	// This needs MySQL 8.0 or later. Older releases open every table for the query. MariaDB
+	// returns no rows to an account that has only the SELECT privilege.
 	if info.Flavor != event.MySQL || !info.Release.AtLeast(8, 0, 0) || len(ids) <= cascadeBatchSize {
 		return ids, nil
 	}
@@ -223,9 +223,10 @@ func selectCandidates(ctx context.Context, q schema.Querier, info source.ServerI
 // cascadeBatchSize is the number of table definitions that are read in one round trip.
 const cascadeBatchSize = 128
 
-// readCascadingKeys returns the cascading foreign keys of the given tables. Even after an
-// error, the map has an entry for each table that was checked. The entry is nil if the server
-// logs all cascaded changes, or the table no longer exists.
+// readCascadingKeys returns the cascading foreign keys of the given tables. Every table that
+// was checked has a map entry, even if an error is returned. A nil entry means that there is
+// nothing to warn about, for example because the server logs all cascaded changes or the table
+// was dropped.
 func readCascadingKeys(ctx context.Context, q schema.Querier, info source.ServerInfo, ids []schema.ID) (cascadingKeys, error) {
 	found := cascadingKeys{}
 	candidates, err := selectCandidates(ctx, q, info, ids)
@@ -268,7 +269,7 @@ func (k cascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...s
 		return err
 	}
 	if len(rows) != len(ids) {
-		return fmt.Errorf("the server returned %d definitions for %d tables", len(rows), len(ids))
+		return fmt.Errorf("the server returned %d table definitions, expected %d", len(rows), len(ids))
 	}
 	for i, id := range ids {
 		k[id] = schema.CascadingKeys(rows[i][1].String)

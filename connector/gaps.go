@@ -14,8 +14,8 @@ import (
 // loggingGap is a server setting that keeps changes to captured tables out of the binlog.
 type loggingGap struct {
 	event.Finding
-	// disproved reports whether a binlog change in the given database proves that the warning
-	// about this setting is a false alarm.
+	// disproved is called with the database of a change that was read from the binlog. It
+	// returns true if that change shows that the warning is a false alarm.
 	disproved func(database string) bool
 	// intended is set if the databases are presumably kept out of the binlog on purpose: the
 	// connector has no include list, and the server logs some other captured database.
@@ -53,8 +53,8 @@ func findLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*sc
 	})
 }
 
-// unloggedDatabases returns the databases of captured tables that the server does not log, and
-// whether it logs any others.
+// unloggedDatabases returns the captured databases that the server excludes from its binlog.
+// The second result reports whether at least one captured database is logged.
 func unloggedDatabases(info source.ServerInfo, filter *config.Filter, tables []*schema.Table) (ignored []string, logged bool) {
 	if len(info.BinlogDoDB)+len(info.BinlogIgnoreDB) == 0 {
 		return nil, true

@@ -12,10 +12,10 @@ import (
 	"cdcd/source"
 )
 
-// handover removes duplicates from the stream after a snapshot that was resumed and therefore
-// read its rows in several consistent read views. The stream starts at the binlog position of
-// the first view. A change is skipped if the snapshot read its row in a view that already
-// contained the change.
+// handover filters the binlog stream after a resumed snapshot. Such a snapshot reads its rows
+// in several consistent read views, but the stream starts at the position of the first view.
+// Rows from later views may therefore already contain some of the streamed changes. handover
+// skips those changes.
 type handover struct {
 	Source
 	dial func(context.Context) (*source.Server, error) // connects to the server to compare row keys
@@ -32,7 +32,8 @@ type handover struct {
 	ready  []event.Item
 }
 
-// newHandover wraps the stream that follows the snapshot with progress p.
+// newHandover wraps a binlog stream so that it skips changes that the finished snapshot already
+// contains. p describes that snapshot.
 func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*source.Server, error)) (*handover, error) {
 	h := &handover{Source: stream, dial: dial, progress: p, tables: map[schema.ID][]event.Part{}}
 	for _, v := range p.Views {
@@ -98,7 +99,8 @@ func (h *handover) handleItem(ctx context.Context, item event.Item) error {
 	return nil
 }
 
-// beginTransaction records in which of the snapshot's read views a transaction was visible.
+// beginTransaction sets h.inView to indicate which of the snapshot's read views already contain
+// the transaction with the given ID.
 func (h *handover) beginTransaction(group string) error {
 	h.inView = make([]bool, len(h.covers))
 	for i, c := range h.covers {

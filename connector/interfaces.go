@@ -13,14 +13,14 @@ import (
 // yields the same *event.Rows items in the same order, regardless of the start position. If the
 // source is an [event.Poller], its items are processed in batches.
 type Source interface {
-	// Next waits for the next item. After an error other than ctx's the source
-	// can only be closed.
+	// Next waits for the next item. After an error, the only valid call is Close, unless the
+	// error came from ctx.
 	Next(ctx context.Context) (event.Item, error)
 	Close() error
 }
 
-// Sink is the destination of a connector's records. Implementations should satisfy
-// [target.Sink]; an older one that has fewer methods is wrapped in an adapter.
+// Sink is the destination of a connector's records. Implementations should provide all methods
+// of [target.Sink]. An implementation that lacks some of them is wrapped in an adapter.
 type Sink interface{ target.Writer }
 
 // Store persists a connector's position, ownership and table definitions. The cluster node
@@ -45,17 +45,17 @@ type Ownership interface {
 	// Confirm returns nil if this process owns the connector. It always queries the store and
 	// never relies on a clock.
 	Confirm(ctx context.Context) error
-	// Session makes this process the connector's only writer, so that the store rejects writes
-	// of earlier processes. It returns a session number greater than all earlier ones and
-	// greater than its last argument. It must be called before anything is stored.
+	// Session makes this process the connector's only writer. From then on, the store rejects
+	// writes from earlier processes. Call Session before storing anything. The returned session
+	// number is greater than all earlier ones and than the "above" argument.
 	Session(ctx context.Context, p Producer, above uint64) (uint64, error)
 }
 
 // Positions stores a connector's progress.
 type Positions interface {
 	Load(ctx context.Context) (Stored, error)
-	// Mirror asynchronously stores a copy of a state that the sink has committed. A later state
-	// may replace it before it is written.
+	// Mirror asynchronously stores a copy of the connector state s, which the sink has already
+	// committed. If Mirror is called again before the write, s may be skipped.
 	Mirror(s event.State)
 	// Flush waits until the last state passed to Mirror is durable.
 	Flush(ctx context.Context) error
@@ -65,7 +65,8 @@ type Positions interface {
 type History interface {
 	// PutTables stores table versions; it returns when they are durable.
 	PutTables(ctx context.Context, tables []*schema.Table) error
-	// Tables returns the stored versions up to v in version order and deletes later ones.
+	// Tables returns the stored table definitions up to version v, oldest first. It deletes the
+	// definitions that are newer than v.
 	Tables(ctx context.Context, v schema.Version) ([]*schema.Table, error)
 }
 
@@ -82,8 +83,8 @@ var NoProducer = Producer{ID: -1, Epoch: -1}
 type Stored struct {
 	State  event.State // the last stored state, or the zero State
 	Writer uint64      // the number of the session that stored State
-	// Fenced is set if the session that stored State used Kafka transactions, so the state
-	// topic may hold a later state.
+	// Fenced is set if the connector was using Kafka transactions when it stored State. In that
+	// case, the Kafka state topic may be ahead of State.
 	Fenced  bool
 	Session uint64         // the latest session number
 	Tables  schema.Version // the latest version in the schema history

@@ -13,9 +13,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// chooseKeys decides whether record keys are encoded as in Debezium or as in cdcd 0.2, stores
-// the choice in t.state and rebuilds the encoder if needed. It reports whether
-// cdcd.key.compatibility selects a different encoding than earlier sessions used.
+// chooseKeys decides whether record keys are encoded as in Debezium or as in cdcd 0.2. It
+// stores the choice in t.state and rebuilds the encoder if needed. It returns true if
+// cdcd.key.compatibility has changed the encoding since the connector's previous run.
 func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, err error) {
 	// Keep the stored key encoding until the cluster upgrade is finalized, because the
 	// connector may still move to a node that runs cdcd 0.2.
@@ -36,8 +36,8 @@ func (s *session) chooseKeys(ctx context.Context, t *takeover) (changed bool, er
 	return changed, err
 }
 
-// switchFormat sets the session's record format to the configured one or, if legacy is true, to
-// the variant that encodes keys as cdcd 0.2 did.
+// switchFormat selects the record format for this run of the connector. With legacy=true,
+// record keys are encoded as in cdcd 0.2. Otherwise the configured format is used unchanged.
 func (s *session) switchFormat(legacy bool) error {
 	s.cfg.Format = s.configured
 	if !legacy {
@@ -45,7 +45,7 @@ func (s *session) switchFormat(legacy bool) error {
 	}
 	f, warnings, err := s.cfg.LegacyFormat()
 	if err != nil {
-		return fmt.Errorf("cannot keep the keys of release 0.2 with this configuration; change it, or set cdcd.key.compatibility=debezium: %w", err)
+		return fmt.Errorf("cannot keep the record key encoding of cdcd 0.2 with this configuration; change the configuration, or set cdcd.key.compatibility=debezium: %w", err)
 	}
 	s.cfg.Format = f
 	for _, w := range warnings {
@@ -66,10 +66,12 @@ func recordedKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	return cmp.Or(last.State.Keys, known.State.Keys)
 }
 
-// inferKeys returns the record key encoding of a connector that has not stored one: that of
-// cdcd 0.2 if the connector has ever committed, and Debezium's otherwise. After an offset
-// reset, only a stored state and a schema history together prove a commit. An operator may have
-// imported the state, and the history is written before the first commit.
+// inferKeys chooses the record key encoding if none is stored. A connector that has committed
+// before gets cdcd 0.2's encoding. A new connector gets Debezium's.
+//
+// After an offset reset, a connector counts as having committed if it has both a stored state
+// and a schema history. The state alone may have been imported by an operator. The history
+// alone may have been written before the first commit.
 func inferKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	if last != nil || known.State.Schema != 0 || known.Writer > 0 && known.Tables > 0 {
 		return event.LegacyKeys
@@ -77,13 +79,13 @@ func inferKeys(known Stored, last *target.StateRecord) event.KeyVersion {
 	return event.DebeziumKeys
 }
 
-// keysAfterReset returns the record key encoding to store with an offset reset. For a connector
-// that has never run, it explicitly selects Debezium's encoding. Otherwise, after a crash
-// during the first start, inferKeys would mistake the connector for one created by cdcd 0.2.
+// keysAfterReset returns the record key encoding to store with an offset reset. A connector
+// that has never run gets Debezium's encoding. Leaving the encoding unset would be unsafe:
+// after a crash during the first start, inferKeys would choose cdcd 0.2's encoding.
 func (s Offsets) keysAfterReset() event.KeyVersion {
 	if s.Unread != nil && s.Delivery != config.Disabled {
-		// The state topic is unreadable now, so leave the decision to the connector's next
-		// start.
+		// The key encoding cannot be determined without the state topic. The connector
+		// determines it at its next start.
 		return s.Raft.State.Keys
 	}
 	return cmp.Or(recordedKeys(s.Raft, s.Kafka.Last), inferKeys(s.Raft, s.Kafka.Last))

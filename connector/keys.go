@@ -22,7 +22,8 @@ const maxListedColumns = 10
 func examineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table) []event.Finding {
 	checker, err := newCompatChecker(ctx, cfg, nil, zap.NewNop())
 	if err != nil {
-		return nil // reported when the connector or the Kafka check runs
+		// The same error is reported later, when the connector starts or Kafka is checked.
+		return nil
 	}
 	return checker.keyFindings(tables...)
 }
@@ -86,8 +87,8 @@ func appendColumnNames(names []string, t *schema.Table, columns []int) []string 
 	return names
 }
 
-// columnsOf returns the indexes of the table columns whose values appear unchanged in the
-// record part n.
+// columnsOf returns the indexes of the table columns that are copied unchanged into n, which is
+// a record key or one of its fields.
 func columnsOf(n *shape.Node) (columns []int) {
 	if c, ok := n.Source.(*shape.Column); ok {
 		return []int{c.Index}

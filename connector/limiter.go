@@ -65,7 +65,8 @@ type yieldingQuerier struct {
 	after  time.Duration
 }
 
-// Ask implements [schema.Querier].
+// Ask runs the statements. If they take longer than p.after, Ask frees the Limiter slot and
+// acquires one again when they finish.
 func (p yieldingQuerier) Ask(ctx context.Context, statements ...string) ([][]sql.NullString, error) {
 	released := make(chan struct{})
 	late := time.AfterFunc(p.after, func() {

@@ -18,8 +18,8 @@ import (
 )
 
 // beginConsistent starts the snapshot's consistent read view, under a lock if
-// snapshot.locking.mode requires one. It records the binlog positions before and after, which
-// bound the position of the view.
+// snapshot.locking.mode requires one. It sets v.low and v.high, the lower and upper bounds of
+// the view's binlog position.
 func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v *view, progress *event.Progress) error {
 	var err error
 	if v.low, err = srv.Inspect(ctx); err != nil {
@@ -41,9 +41,9 @@ func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v 
 	return v.readEndPosition(ctx, srv)
 }
 
-// readEndPosition queries the end of the binlog after the read view has started. It checks for
-// prepared XA transactions first, so one that was prepared before the view is either detected
-// or has committed before the queried position.
+// readEndPosition queries the end position of the binlog after the read view has started. It
+// first checks that no XA transaction is prepared. If the check passes, every XA transaction
+// that was prepared before the view has finished before the end position.
 func (v *view) readEndPosition(ctx context.Context, srv *source.Server) (err error) {
 	if err := source.CheckNonePrepared(ctx, srv); err != nil {
 		return err
@@ -78,7 +78,7 @@ func (v *view) beginMariaDB(ctx context.Context, srv *source.Server) (err error)
 	if err := errors.Join(source.InspectGTIDSets(ctx, srv, &v.low), v.readEndPosition(ctx, srv)); err != nil {
 		return err
 	}
-	v.high = high // readEndPosition overwrote the exact position
+	v.high = high // restore the position that readEndPosition overwrote
 	return nil
 }
 

@@ -14,7 +14,7 @@ import (
 
 // ErrRevoked is the cancellation cause for all connectors of a node that the cluster no longer
 // permits to run connectors. They stop without flushing.
-var ErrRevoked = errors.New("this node's permission to run connectors has expired")
+var ErrRevoked = errors.New("this node's permission to run connectors has expired, because the cluster leader did not renew it")
 
 // errReplaced is the cancellation cause for a connector whose assignment to this node was
 // removed or changed. Its buffered records are still delivered.
@@ -26,9 +26,10 @@ type Job struct {
 	Generation uint64 // the version of the connector's assignment to a node
 	Revision   uint64 // the configuration revision
 	Config     []byte // opaque data for the Manager's build function
-	// HandingOver means that another node is about to take the connector over. The job is not
-	// started, but continues if it is running. A connector without Kafka transactions stops
-	// immediately, because it cannot be fenced.
+	// HandingOver means that another node is about to take over the connector. This node does
+	// not start the connector. If the connector is already running, it continues only if it
+	// uses Kafka transactions. Otherwise it stops immediately, because the other node could not
+	// fence it.
 	HandingOver bool
 }
 

@@ -19,8 +19,8 @@ func (*DeferredBuildError) Error() string { return "reading the configuration's 
 // minBuildBackoff and maxBuildBackoff bound the delay between calls of Build.
 const minBuildBackoff, maxBuildBackoff = time.Second, 15 * time.Second
 
-// retryBuild builds a slot's connector, retrying until it succeeds or fails permanently. It
-// reports whether it succeeded.
+// retryBuild creates the connector for s, and reports whether that succeeded. It retries while
+// a remote service, such as a secret store, is unavailable.
 func (m *Manager) retryBuild(ctx context.Context, s *slot, later *DeferredBuildError) bool {
 	if ctx.Err() != nil {
 		return false

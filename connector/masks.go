@@ -7,9 +7,9 @@ import (
 	"cdcd/sink/format"
 )
 
-// checkMasks builds the record encoder of each captured table if column masking is configured,
-// so that a mask that cannot be applied fails at startup rather than at the table's first row.
-// It registers no schemas, because a table may never produce a record.
+// checkMasks verifies that the column masks can be applied to each captured table. A bad mask
+// thus fails at startup rather than at the table's first row. The check registers nothing in
+// the schema registry, because a table may never produce a record.
 func (s *session) checkMasks(tables []*schema.Table) error {
 	if !s.cfg.Format.Masks() {
 		return nil

@@ -24,7 +24,8 @@ func NewMemory(state event.State) *Memory { return &Memory{state: state} }
 // Confirm always succeeds, because no other process shares this store.
 func (m *Memory) Confirm(context.Context) error { return nil }
 
-// Session returns above+1. No other process shares this store, so there is nothing to fence.
+// Session returns the next session number, above+1. No other process shares this store, so
+// there is nothing to fence.
 func (m *Memory) Session(_ context.Context, _ Producer, above uint64) (uint64, error) {
 	return above + 1, nil
 }

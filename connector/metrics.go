@@ -54,7 +54,7 @@ func NewMetrics(connector string, tags map[string]string) *Metrics {
 	m.rows = counter("row_events_total", "Row events of captured tables read from the binlog.")
 	m.records = counter("records_total", "Records passed to the Kafka producer, tombstones included.")
 	m.recordBytes = counter("record_bytes_total", "Bytes of keys and values passed to the Kafka producer.")
-	m.transactions = counter("transactions_total", "Source transactions read, captured or not.")
+	m.transactions = counter("transactions_total", "Transactions read from the binlog, including those that change no captured table.")
 	m.errors = vector("class", "errors_total", "Errors that stopped or restarted the connector, by class.")
 	m.skipped = vector("reason", "row_events_left_out_total",
 		"Unreadable row events of captured tables that were skipped as configured, by reason.")
@@ -93,7 +93,7 @@ func (m *Metrics) Collect(to chan<- prometheus.Metric) {
 
 func (m *Metrics) lagSeconds() float64 { return float64(m.lagMicros.Load()) / 1e6 }
 
-// recordCommit updates the metrics for a state that has become durable.
+// recordCommit updates the metrics after the source position in s has been stored durably.
 func (m *Metrics) recordCommit(s event.State) {
 	m.offset.Store(s.Position.Offset)
 	m.commits.recordCommit(s)

@@ -13,10 +13,12 @@ import (
 	"cdcd/snapshot"
 )
 
-// snapshotMetrics reports snapshot progress under the names that the JMX exporter gives to
-// Debezium's MBean debezium.mysql:type=connector-metrics,context=snapshot. Nothing is reported
-// before a session has started. ChunkId, ChunkFrom, ChunkTo, TableFrom and TableTo are omitted:
-// they contain row keys, and the exporter also omits strings.
+// snapshotMetrics reports snapshot progress once the connector has started. It uses the names
+// that the JMX exporter gives to Debezium's MBean
+// debezium.mysql:type=connector-metrics,context=snapshot.
+//
+// ChunkId, ChunkFrom, ChunkTo, TableFrom and TableTo are omitted, because they contain row
+// keys. The JMX exporter omits such string attributes too.
 // Source: io.debezium.pipeline.metrics.traits.SnapshotMetricsMXBean.
 type snapshotMetrics struct {
 	status func() snapshot.Status

@@ -20,8 +20,8 @@ import (
 	"cdcd/snapshot"
 )
 
-// Notification is a Debezium snapshot notification. Those in a connector's status contain no
-// row values.
+// Notification is a Debezium snapshot notification. Row values are removed from Data before a
+// notification is shown in a connector's status.
 type Notification struct {
 	ID        string            `json:"id"`
 	Aggregate string            `json:"aggregateType"`
@@ -67,9 +67,9 @@ func (s *session) newNotifier() *notifier {
 	return n
 }
 
-// send delivers a notification to the channels other than Kafka and returns the encoder of its
-// Kafka record, if any. A record lost in a crash is created again, with a new ID unless the ID
-// came from a signal.
+// send delivers a notification to all enabled channels except Kafka. For Kafka, it returns a
+// function that encodes the record. If a crash loses that record, the notification is sent
+// again. It then has a new ID, unless the ID came from a signal.
 func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
 	if item.ID == "" {
 		item.ID = uuid.NewString()
@@ -97,7 +97,8 @@ func (n *notifier) send(ctx context.Context, item event.Notification) []pipeline
 // After STARTED it also sends DATA_COLLECTIONS_RESOLVED, if enabled.
 func (n *notifier) sendFromSource(ctx context.Context, item event.Notification) []pipeline.EncodeFunc {
 	records := n.send(ctx, item)
-	// Only incremental snapshots send STARTED here, and its data already lists the tables.
+	// Reuse the data of STARTED. Here that notification always comes from an incremental
+	// snapshot, so it already lists the tables.
 	if item.Type == event.Started && n.resolves {
 		item.Type = collectionsResolved
 		records = append(records, n.send(ctx, item)...)
@@ -113,8 +114,8 @@ func withoutKeys(data map[string]string) map[string]string {
 	return left
 }
 
-// notify sends initial snapshot notifications directly to the sink, outside a pipeline. The
-// caller must commit a state afterwards.
+// notify sends notifications about the initial snapshot directly to the sink, bypassing the
+// pipeline. The caller must then commit the connector state to the sink.
 func (s *session) notify(ctx context.Context, types ...string) error {
 	return s.notifyWithData(ctx, nil, types...)
 }
@@ -155,10 +156,9 @@ func (s *session) notifyWithData(ctx context.Context, data map[string]string, ty
 	return s.out.Append(ctx, &b)
 }
 
-// publishInitialRecords appends the notifications and schema change records of a connector's
-// first start to the sink. It omits the COMPLETED notification if snapshot rows follow, because
-// that is sent after the last row.
-// Source: AbstractSnapshotChangeEventSource.execute.
+// publishInitialRecords publishes the notifications and schema change records of a connector's
+// first start. If a snapshot of the rows follows, the COMPLETED notification is not sent here
+// but after the last row. Source: AbstractSnapshotChangeEventSource.execute.
 func (s *session) publishInitialRecords(ctx context.Context, b *startPoint) error {
 	begins, ends := []string{event.Started}, []string{event.Completed}
 	if b.abortsSnapshot {
@@ -188,7 +188,8 @@ func (s *session) notifySkipped(ctx context.Context, b *startPoint) error {
 }
 
 // initialNotices returns the notification settings for the initial snapshot, or nil if
-// notifications are disabled. For a resumed snapshot they also list the finished tables.
+// notifications are disabled. The notifications of a resumed snapshot also list the tables that
+// are already finished.
 func (s *session) initialNotices() *snapshot.NotificationConfig {
 	if !s.cfg.Notifications.Enabled() {
 		return nil
@@ -209,9 +210,10 @@ func (s *session) initialNotices() *snapshot.NotificationConfig {
 }
 
 // newNotices returns the notification settings for a snapshot of the given tables, or nil if
-// notifications are disabled. The table lists match Debezium's: they follow the iteration order
-// of its Java collections, and the signal table appears only in the list sent when a table
-// completes.
+// notifications are disabled.
+//
+// Notifications list the tables in the iteration order of Debezium's Java collections. As in
+// Debezium, the signal table is listed only in the notification that a table is complete.
 // Source: RelationalSnapshotChangeEventSource.createLegacyDataEvents and
 // createChunkedDataEvents.
 func (s *session) newNotices(tables []schema.ID, gone []*event.TableProgress) *snapshot.NotificationConfig {

@@ -18,8 +18,8 @@ type Offsets struct {
 	Unread    error // the error from reading Kafka; if set, the Kafka field is empty
 }
 
-// Next returns the state from which the next start would resume, or the error that would stop
-// it.
+// Next returns the state from which the connector would resume if it started now. It returns an
+// error if the connector could not resume.
 func (s Offsets) Next() (event.State, error) {
 	claim := s.Kafka.Claim()
 	claim.AtLeastOnce = s.Delivery == config.Disabled
@@ -31,26 +31,30 @@ type Target string
 
 // The predefined destinations of an offset reset.
 const (
-	ToLast  Target = "last"  // the last position stored in raft
-	ToKafka Target = "kafka" // the state topic's position, from any deployment
-	ToNow   Target = "now"   // the current end of the binlog, as at a first start
+	ToLast Target = "last" // the last position stored in raft
+	// ToKafka is the position in the Kafka state topic, even if another cdcd deployment wrote
+	// it.
+	ToKafka Target = "kafka"
+	ToNow   Target = "now" // the current end of the binlog, as at a first start
 )
 
 // ErrNoReset means that an offset reset, snapshot.mode=recovery or cdcd schema set cannot be
 // applied to the connector's stored state.
 var ErrNoReset = errors.New("cannot set the connector's state")
 
-// Reset returns the connector state for an offset reset. The position argument is used only if
-// the target is not ToLast, ToKafka or ToNow. The caller must store the state in raft under a
-// new session number greater than [Offsets.Above]. Commit numbers and record revisions keep
-// increasing after any reset.
+// Reset computes the connector state that results from an offset reset. The position argument
+// is ignored for ToLast, ToKafka and ToNow. A reset never lowers the commit number (State.N) or
+// the cdcd.revision header.
+//
+// The caller must store the result in raft, with a new session number greater than
+// [Offsets.Above].
 func (s Offsets) Reset(to Target, position event.Position) (event.State, error) {
 	n := max(s.Raft.State.N, s.kafkaState().N, 1)
 	switch to {
 	case ToLast:
 		last := s.Raft.State
 		if last.Position.IsZero() {
-			return last, fmt.Errorf("%w: raft has no position for connector %s, which has not committed in this cluster or was already reset; choose kafka, now or a position", ErrNoReset, s.Connector)
+			return last, fmt.Errorf("%w: raft has no position for connector %s, which has not committed in this cluster or was already reset; reset to \"kafka\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 		}
 		last.N, last.Keys = n, s.keysAfterReset()
 		return last, nil
@@ -70,22 +74,25 @@ func (s Offsets) kafkaState() event.State {
 	return s.Kafka.Last.State
 }
 
-// checkKafkaPosition returns an error if the position in Kafka cannot be used.
+// checkKafkaPosition returns an error unless the Kafka state topic provides a binlog position
+// to reset to.
 func (s Offsets) checkKafkaPosition() error {
 	switch {
 	case s.Delivery == config.Disabled:
-		return fmt.Errorf("%w: connector %s has exactly.once.support=disabled and keeps no position in Kafka; choose last, now or a position", ErrNoReset, s.Connector)
+		return fmt.Errorf("%w: connector %s has exactly.once.support=disabled and keeps no position in Kafka; reset to \"last\", \"now\" or a binlog position", ErrNoReset, s.Connector)
 	case s.Unread != nil:
 		return fmt.Errorf("%w: cannot read the stored position from Kafka: %w", ErrNoReset, s.Unread)
 	case s.Kafka.Last == nil:
-		return fmt.Errorf("%w: %s contains no position; choose last, now or a position", ErrNoReset, target.StateTopic(s.Connector))
+		return fmt.Errorf("%w: topic %s contains no position; reset to \"last\", \"now\" or a binlog position", ErrNoReset, target.StateTopic(s.Connector))
 	}
 	return nil
 }
 
-// Define returns the connector state for cdcd schema set: the position is unchanged, and Schema
-// is the version number for the new table definition. The caller must store the state in raft
-// under a new session number greater than [Offsets.Above].
+// Define computes the connector state that results from the command "cdcd schema set". The
+// position is unchanged. State.Schema is the version number for the new table definition.
+//
+// The caller must store the result in raft, with a new session number greater than
+// [Offsets.Above].
 func (s Offsets) Define() (event.State, error) {
 	if s.Unread != nil && s.Delivery != config.Disabled {
 		return event.State{}, fmt.Errorf("%w: cannot read the position of connector %s from Kafka: %w", ErrNoReset, s.Connector, s.Unread)
@@ -104,13 +111,13 @@ func (s Offsets) Define() (event.State, error) {
 	return state, nil
 }
 
-// Above returns the number of the session that last wrote to the state topic. A command such as
-// cdcd offsets reset must use a session number greater than both this one and the latest in
-// raft, so that its state takes precedence.
+// Above returns the last session number in the Kafka state topic. A session is one run of a
+// connector, and the state with the higher number wins. A command such as cdcd offsets reset
+// must therefore use a number greater than both Above() and s.Raft.Session.
 func (s Offsets) Above() uint64 { return lastKafkaSession(s.Kafka.Claim()) }
 
-// After returns the offsets as they will be once a command such as cdcd offsets reset has
-// stored the given state in raft.
+// After previews the effect of a command such as cdcd offsets reset. It returns a copy of s in
+// which raft holds the given connector state.
 func (s Offsets) After(stored event.State) Offsets {
 	session := max(s.Raft.Session, s.Above()) + 1
 	s.Raft = Stored{State: stored, Writer: session, Session: session, Tables: s.Raft.Tables}

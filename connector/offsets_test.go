@@ -111,11 +111,11 @@ func TestOffsets_ResetRefused(t *testing.T) {
 			}
 		}
 	}
-	f("raft is new", standing(inTopic(5, 9), Stored{}), ToLast, "raft has no position", "choose kafka, now")
-	f("no record", standing(emptyTopic, mirrored(8)), ToKafka, "__cdcd-state-shop contains no position", "choose last, now")
+	f("raft is new", standing(inTopic(5, 9), Stored{}), ToLast, "raft has no position", `reset to "kafka", "now"`)
+	f("no record", standing(emptyTopic, mirrored(8)), ToKafka, "__cdcd-state-shop contains no position", `reset to "last", "now"`)
 	off := standing(inTopic(5, 9), mirrored(8))
 	off.Delivery = config.Disabled
-	f("without transactions", off, ToKafka, "exactly.once.support=disabled", "choose last, now")
+	f("without transactions", off, ToKafka, "exactly.once.support=disabled", `reset to "last", "now"`)
 	down := standing(emptyTopic, mirrored(8))
 	down.Unread = errors.New("connection refused")
 	f("Kafka is down", down, ToKafka, "cannot read the stored position from Kafka", "connection refused")

@@ -13,23 +13,28 @@ import (
 	"cdcd/source"
 )
 
-// errDefinitionRead restarts the connector's session after the server was queried for a missing
-// table definition. The next session uses the definition, or skips the table if so configured.
-var errDefinitionRead = errors.New("a missing table definition was requested from the server")
+// errDefinitionRead restarts the connector after it has queried the server for a missing table
+// definition. The next run uses that definition. If the definition was unusable, the next run
+// skips the table, as configured.
+var errDefinitionRead = errors.New("restarting after a missing table definition was requested from the server")
 
 // recoverDefinition handles an error caused by binlog rows whose table definition is unknown.
-// If the server's current definition provably applies to those rows, the next session uses it
-// from their transaction onward. Until then the definition is only in memory, so it is read
-// again after a crash. If it does not apply, the returned error explains how an operator can
-// supply one.
+// It reads the table's current definition from the server.
+//
+// If that definition provably fits the rows, the connector restarts and uses it from the rows'
+// transaction onward. Otherwise the returned error explains how an operator can supply a
+// definition.
+//
+// A recovered definition is kept only in memory until it is used, so it is read again after a
+// crash.
 func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 	u, ok := errors.AsType[*binlog.SchemaError](err)
 	switch {
 	case !ok, c.deps.Earliest, errors.Is(err, schema.ErrRows):
 		return err
 	case u.Map == nil:
-		return fmt.Errorf("%w. Cannot determine which tables the statement changes. Set the resulting definition of each with %s; "+
-			"if it changes no table, set the unchanged definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
+		return fmt.Errorf("%w. Cannot determine which tables the statement changes. For each changed table, set the new definition with %s; "+
+			"if the statement changes no table, run that command with the current definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
 	case c.alreadyRecovered(u):
 		return fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
@@ -70,10 +75,12 @@ func (c *Connector) alreadyRecovered(u *binlog.SchemaError) bool {
 	return false
 }
 
-// verifyDefinition reads the current definition of u.Table from the server. The definition must
-// match the row event that caused u. In addition, either the event was logged with
-// binlog_row_metadata=FULL, or no later DDL may have changed the table. The rejection result
-// explains why the definition is unusable; err is a failure to query the server.
+// verifyDefinition reads the current definition of u.Table from the server, and checks that it
+// matches the row event that could not be decoded. Unless the event was logged with
+// binlog_row_metadata=FULL, it also checks that no later DDL changed the table.
+//
+// The second result explains why the definition is unusable. The third reports a failure to
+// query the server.
 func (c *Connector) verifyDefinition(ctx context.Context, u *binlog.SchemaError) (t *schema.Table, rejection, err error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
@@ -123,8 +130,9 @@ func isDefinitionUnavailable(err error) bool {
 	return !retryable || source.IsNoSuchTable(err)
 }
 
-// checkUnchanged scans the binlog from the row event that caused u to end.Position. It returns
-// a rejection error if DDL in that range may have changed u.Table.
+// checkUnchanged verifies that no DDL changed u.Table between the binlog positions u.Before and
+// end.Position. If a statement may have changed the table, the first result describes that
+// statement.
 func (c *Connector) checkUnchanged(ctx context.Context, srv *source.Server, u *binlog.SchemaError, end source.ServerInfo) (rejection, err error) {
 	flavor := c.cfg.Flavor.Dialect()
 	b := &startPoint{server: u.Before.Server, instance: end.Instance, tls: srv.TLS(), state: event.State{Position: u.Before}}

@@ -19,19 +19,19 @@ import (
 // the schema IDs in use.
 const registryCheckInterval = time.Minute
 
-// registryWatch detects a schema registry that has lost its schemas. Clients cache ids, so
-// the connector would otherwise write unreadable records silently.
+// registryWatch warns if a schema registry has lost its schemas. The connector would not notice
+// otherwise: it caches schema IDs, and keeps writing records that consumers cannot decode.
 //
-// It only warns. Registering the schemas again would assign other ids, which moves keys
-// to other partitions and prevents a restore of the registry.
+// The schemas are not registered again, because they would get new IDs. New IDs would move
+// record keys to other partitions and prevent a restore of the registry.
 type registryWatch struct {
 	mu      sync.Mutex
 	current []*registry.Client // the latest session's clients; guarded by mu
 	earlier []*registry.Client // earlier sessions' clients, kept for one last check; guarded by mu
 }
 
-// open connects a new session's key and value converters to their schema registries. The last
-// argument is the error that ended the previous session.
+// open connects the key and value converters to their schema registries for a new run of the
+// connector. The caller passes the error that ended the previous run.
 func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error) error {
 	clients, err := config.OpenRegistryClients(ctx, cfg, last)
 	if err != nil {

@@ -16,9 +16,10 @@ import (
 // is too old to store the revision counter.
 var errNoRevisions = errors.New("cdcd.revision.headers requires release 0.2 on all nodes; upgrade them and run cdcd cluster finalize")
 
-// openRevisions returns the settings for revisions, the increasing numbers that
-// cdcd.revision.headers adds to records. The counter advances whenever the store supports it,
-// even without the headers, so that they can be turned off and on again.
+// openRevisions returns the pipeline's revision settings. A revision is the increasing number
+// that cdcd.revision.headers adds to each record. If the store supports the revision counter,
+// the counter advances even while the property is off. The property can therefore be turned off
+// and on again.
 func (s *session) openRevisions(state event.State) (pipeline.Revisions, error) {
 	r := pipeline.Revisions{Counted: s.cfg.Revisions}
 	cluster := ""

@@ -37,15 +37,17 @@ type Deps struct {
 	// configuration passed to New is used.
 	Reread func() (config.Config, error)
 
-	Turns   Limiter // limits concurrent table loading in this process; nil for no limit
-	Workers int     // the number of encoder goroutines; defaults to GOMAXPROCS
+	// Turns limits how many connectors in this process load table definitions at once. Nil
+	// means no limit.
+	Turns   Limiter
+	Workers int // the number of encoder goroutines; defaults to GOMAXPROCS
 	// SpillDir is the directory for rows of prepared XA transactions that do not fit in memory.
 	// It defaults to the temporary directory.
 	SpillDir string
-	Earliest bool // start at the oldest binlog file if there is no state
+	Earliest bool // start at the oldest binlog file if no position is stored
 }
 
-// SinkOpener opens the sink of one session.
+// SinkOpener opens the sink for one run of a connector.
 type SinkOpener func(ctx context.Context, cfg config.Config, h target.Hooks) (Sink, error)
 
 // Connector runs one connector. Run is called once; the other methods may be
@@ -55,7 +57,9 @@ type Connector struct {
 	deps       Deps
 	rolledBack map[string]bool // IDs of rolled-back source transactions
 
-	configured format.Config // cfg.Format before chooseKeys modified it
+	// configured is the record format as the user configured it. cfg.Format may differ, to keep
+	// record keys compatible with cdcd 0.2.
+	configured format.Config
 
 	inbox         *incremental.Inbox // signals from channels other than the binlog
 	notifications notificationBuffer
@@ -75,8 +79,11 @@ type Connector struct {
 	// delayed is set once snapshot.delay.ms has elapsed for the next blocking snapshot.
 	delayed bool
 
-	rowsAtFailure    int64 // snapshot rows read at the last snapshot.ErrChanged
-	snapshotFailures int   // snapshot.ErrChanged failures without progress
+	// rowsAtFailure is the number of rows that the snapshot had read when it last failed with
+	// snapshot.ErrChanged.
+	rowsAtFailure int64
+	// snapshotFailures counts the snapshot.ErrChanged errors since rowsAtFailure last changed.
+	snapshotFailures int
 
 	// discardPosition is set if the server no longer has the stored binlog position, so the
 	// next session takes a new snapshot.
@@ -85,10 +92,13 @@ type Connector struct {
 	recovered     []*schema.Table    // missing definitions that recoverDefinition read from the server
 	unrecoverable map[schema.ID]bool // tables for which recoverDefinition found no definition
 
-	addedDatabasesChecked bool // loadAddedDatabases need not run again in this process
+	// addedDatabasesChecked is set once a check for newly captured databases has returned no
+	// tables. Later runs of the connector then skip the check.
+	addedDatabasesChecked bool
 
-	// keylessAtLeastOnce is set if a snapshot may repeat rows of tables without a key. It is
-	// copied from cfg, because sessions modify cfg.
+	// keylessAtLeastOnce is set if a snapshot may publish duplicate rows for a table that has
+	// no key. It is a copy of the setting in cfg, because cfg is modified while the connector
+	// runs.
 	keylessAtLeastOnce bool
 
 	stability     stability
@@ -113,8 +123,8 @@ func New(cfg config.Config, deps Deps) *Connector {
 	return c
 }
 
-// isTransactional reports whether the connector writes in Kafka transactions, so that Kafka
-// fences it once another node takes it over.
+// isTransactional reports whether the connector writes in Kafka transactions. If so, Kafka
+// fences this node's producer when another node takes over the connector.
 func (c *Connector) isTransactional() bool { return c.transactional.Load() }
 
 // Name returns the connector's name.
@@ -123,17 +133,17 @@ func (c *Connector) Name() string { return c.cfg.Name }
 // Signal sends a signal to the connector; see [incremental.Inbox.Send].
 func (c *Connector) Signal(ctx context.Context, s signal.Signal) error { return c.inbox.Send(ctx, s) }
 
-// The delay between failing sessions grows from minBackoff to maxBackoff. It is reset by a
-// session that makes progress or runs longer than backoffResetAfter.
+// The delay before a failed connector restarts grows from minBackoff to maxBackoff. The delay
+// is reset if the connector makes progress or runs longer than backoffResetAfter.
 const (
 	minBackoff        = 200 * time.Millisecond
 	maxBackoff        = 15 * time.Second
 	backoffResetAfter = time.Minute
 )
 
-// Run runs sessions until ctx ends, the sink reaches its limit (target.ErrMax), or a session
-// fails with a non-retryable error. It returns nil if ctx ends. A panic in any of the
-// connector's goroutines is a non-retryable error.
+// Run runs the connector and restarts it after retryable errors. It returns nil when ctx ends.
+// It also returns if the sink reaches its record limit (target.ErrMax) or a non-retryable error
+// occurs. A panic in any of the connector's goroutines is a non-retryable error.
 func (c *Connector) Run(ctx context.Context) error {
 	err := panics.Supervise(ctx, unwindTimeout, c.runSessions, c.onPanic)
 	if _, ok := errors.AsType[*panics.Error](err); ok {
@@ -220,7 +230,7 @@ func madeProgress(before, after event.State) bool {
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
 }
 
-// onCommit is called by the sink when a state is durable.
+// onCommit is called by the sink once the records up to connector state s are durable.
 func (c *Connector) onCommit(s event.State) {
 	c.deps.Store.Mirror(s)
 	c.deps.Metrics.recordCommit(s)
@@ -232,15 +242,16 @@ func (c *Connector) onCommit(s event.State) {
 	c.updateStatus(func(st *Status) { st.State = s })
 }
 
-// recordRollback remembers the rolled-back transaction that ended a session, if any.
+// recordRollback adds a source transaction to c.rolledBack if err reports that it was rolled
+// back.
 func (c *Connector) recordRollback(err error) {
 	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
 		c.rolledBack[undone.Group] = true
 	}
 }
 
-// checkSplitRollback returns ErrUndoneSplit if s resumes in the middle of a partly published
-// source transaction that the server rolled back.
+// checkSplitRollback returns ErrUndoneSplit if part of a source transaction was already
+// published, according to s, and the server then rolled that transaction back.
 func (c *Connector) checkSplitRollback(s event.State) error {
 	if s.Split != nil && c.rolledBack[s.Split.Group] {
 		return fmt.Errorf("transaction %s at %s: %w", s.Split.Group, s.Position, ErrUndoneSplit)
@@ -253,8 +264,8 @@ func (c *Connector) checkSplitRollback(s event.State) error {
 var errUnresolved = errors.New("cannot reload the configuration")
 
 // reloadCredentials resolves the configuration's ${...} references again, because a password
-// may have been rotated. It updates only the server's address and the security settings for the
-// server and Kafka. The Kafka brokers stay the same.
+// may have been rotated. For the database, it updates the address, login and TLS settings. For
+// Kafka, it updates only the security settings.
 func (c *Connector) reloadCredentials() error {
 	if !c.restarted || c.deps.Reread == nil {
 		return nil

@@ -19,10 +19,12 @@ type scanTables interface {
 	Unknown(group string)
 }
 
-// scanBinlog reads the binlog from b to the end position and calls f for each item until f
-// returns true. DDL goes to the given scanTables, and rows are returned only for tables that
-// the capture function accepts. The connector must have no other binlog dump open, because the
-// server would terminate it.
+// scanBinlog reads the binlog from b to the end position, and calls f for each item until f
+// returns true. It passes DDL statements to the given scanTables. The capture function selects
+// the tables whose rows f receives.
+//
+// The connector must have no other binlog dump open, because the server would terminate that
+// dump.
 func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Position, tables scanTables, capture func(schema.ID) bool,
 	f func(event.Item) (enough bool, err error),
 ) error {
@@ -49,11 +51,10 @@ func (c *Connector) scanBinlog(ctx context.Context, b *startPoint, end event.Pos
 // the binlog.
 const scanHeartbeat = 10 * time.Millisecond
 
-// firstDDL returns the first DDL statement between b and end that satisfies match, or nil. See
-// scanBinlog.
+// firstDDL scans the binlog from b to the end position, and returns the first matching DDL
+// statement, or nil. The connector must have no other binlog dump open.
 func (c *Connector) firstDDL(ctx context.Context, b *startPoint, end event.Position, match func(schema.DDL) bool) (*schema.DDL, error) {
 	watch := &ddlWatch{match: match}
-	// Check watch.found after the scan too, because the match may be the scan's last item.
 	found := func(event.Item) (bool, error) { return watch.found != nil, nil }
 	err := c.scanBinlog(ctx, b, end, watch, func(schema.ID) bool { return false }, found)
 	if err != nil {
@@ -83,7 +84,7 @@ type ddlWatch struct {
 
 var _ scanTables = (*ddlWatch)(nil)
 
-// Unknown does nothing.
+// Unknown ignores XA transactions with unknown rows, because a DDL search needs no rows.
 func (w *ddlWatch) Unknown(string) {}
 
 // Follow records the first matching statement.
@@ -100,5 +101,5 @@ func (w *ddlWatch) Adopt(schema.Transaction, schema.ID) []schema.Change { return
 // Resolve is never called, because a DDL search decodes no row events.
 func (w *ddlWatch) Resolve(*schema.TableMap) (*schema.Table, error) { return nil, io.ErrUnexpectedEOF }
 
-// Table always returns nil.
+// Table returns nil, because a DDL search tracks no table definitions.
 func (w *ddlWatch) Table(schema.ID) *schema.Table { return nil }

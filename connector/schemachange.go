@@ -94,7 +94,7 @@ func (s *schemaChanges) filterCaptured(all []format.SchemaChange) []format.Schem
 type ddlPart struct {
 	format.SchemaChange
 	table schema.ID // the affected table; Name is "" for a database
-	index bool      // an index change; isCaptured ignores these
+	index bool      // true for an index change, which never counts as captured
 }
 
 // isCaptured reports whether the schema change p affects a captured table or database.
@@ -133,8 +133,8 @@ func (s *schemaChanges) changedParts(d *event.DDL) (out []ddlPart) {
 func newPart(text, kind string, id schema.ID, t *schema.Table) ddlPart {
 	p := ddlPart{table: id, SchemaChange: format.SchemaChange{Database: id.Database, DDL: text, Type: kind, ID: id, Table: t}}
 	if t == nil && kind == "ALTER" {
-		// The name has no definition, because the same statement renamed the table again.
-		// Report no table change.
+		// id is an intermediate name, like b in "RENAME TABLE a TO b, b TO c". It has no
+		// definition, so report no table change.
 		p.Type = ""
 	}
 	return p
@@ -158,8 +158,8 @@ func resultingTables(changes []schema.Change) map[schema.ID]*schema.Table {
 	return tables
 }
 
-// findChange returns the table change made by p, one part of a DDL statement, or nil if there
-// is none to publish. An index change is published only if the index serves as the table's key.
+// findChange returns the table change to publish for one part of a DDL statement, or nil. An
+// index change is published only if the index serves as the table's key.
 func findChange(changes []schema.Change, p schema.Part) *schema.Change {
 	for i := range changes {
 		c := &changes[i]
@@ -189,8 +189,8 @@ func isKey(t *schema.Table, index string) bool {
 }
 
 // setSourceTables sets source.db and source.table in the schema change records of one database.
-// Each record lists all affected tables. To match Debezium, the names are in the iteration
-// order of a copied java.util.HashSet.
+// In each record, source.table lists all affected tables. The order matches Debezium's, which
+// comes from iterating over a copy of a java.util.HashSet.
 func setSourceTables(parts []ddlPart) {
 	var names []string
 	for _, p := range parts {

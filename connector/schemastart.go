@@ -42,11 +42,12 @@ func (t *definitionRecorder) createStatement(id schema.ID) string {
 const schemaBatchBytes = 64 << 10
 
 // publishInitialSchema publishes DROP and CREATE statements for the tables that exist at a
-// connector's first start, as Debezium does in its snapshot. The records are committed
-// with the first state, so a connector that fails earlier reads the tables again.
+// connector's first start, as Debezium does in its snapshot. The records are committed together
+// with the connector's first stored position. If the connector fails before that commit, it
+// reads the table definitions again.
 //
-// It publishes nothing if an operator set the position. No snapshot rows follow then,
-// and a consumer that applied the statements would be left with empty tables.
+// Nothing is published if an operator set the start position. No snapshot rows follow in that
+// case, so a consumer that applied the statements would be left with empty tables.
 func (s *session) publishInitialSchema(ctx context.Context, b *startPoint) error {
 	changes := newSchemaChanges(s.cfg, s.encoder, b.tracker)
 	if changes == nil || b.setByOperator {
@@ -117,7 +118,8 @@ func (s *schemaChanges) initialRecords(versions []*schema.Table, text func(schem
 	return out
 }
 
-// sortTables sorts tables by name, or in snapshot order if only captured tables are published.
+// sortTables sorts tables for the schema change topic. If that topic covers only captured
+// tables, they are sorted in snapshot order. Otherwise they are sorted by name.
 func (s *schemaChanges) sortTables(tables []*schema.Table) {
 	if !s.cfg.OnlyTables {
 		slices.SortFunc(tables, func(a, b *schema.Table) int { return strings.Compare(a.ID.String(), b.ID.String()) })
@@ -133,7 +135,7 @@ func (s *schemaChanges) sortTables(tables []*schema.Table) {
 	}
 }
 
-// toRecord returns the schema change record for a DDL statement whose only change is p.
+// toRecord returns the schema change record for p, treating p as a complete DDL statement.
 func (p ddlPart) toRecord(meta *event.Meta) format.SchemaChange {
 	group := []ddlPart{p}
 	setSourceTables(group)
@@ -180,9 +182,10 @@ func (s *session) publishBlockingSchema(ctx context.Context) error {
 	return s.out.Append(ctx, &batch)
 }
 
-// isLast reports whether id sorts last among the tables whose definitions are published.
-// Debezium sets source.snapshot=last in that table's schema change record, even if a blocking
-// snapshot covers only some tables. Debezium's older MariaDB connector never sets it.
+// isLast reports whether id is the last table, by name, whose definition is published. Debezium
+// sets source.snapshot=last only for that table's schema change record, even if a blocking
+// snapshot covers just some tables. Debezium's older MariaDB connector never sets
+// source.snapshot=last here.
 func (s *schemaChanges) isLast(id schema.ID, all []*schema.Table) bool {
 	return !slices.ContainsFunc(all, func(t *schema.Table) bool { return s.inInitialSchema(t.ID) && t.ID.String() > id.String() })
 }

@@ -27,8 +27,8 @@ type session struct {
 	out       target.Sink
 	encoder   *format.Encoder
 	revisions pipeline.Revisions
-	// at holds the position and table definitions from which reading continues. It is nil until
-	// start has returned.
+	// The binlog position and table definitions from which reading continues. It is nil until
+	// session.start has returned.
 	at        *startPoint
 	rowCounts map[schema.ID]int64 // estimated rows in each snapshot table
 }
@@ -71,7 +71,8 @@ func (s *session) inspectServer(ctx context.Context) (err error) {
 	if s.info, err = s.srv.Inspect(ctx); err != nil {
 		return err
 	}
-	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil { // source.Check suggests other fixes on RDS
+	// Detect RDS first, so that source.Check can suggest RDS-specific fixes.
+	if err := source.InspectRDS(ctx, s.srv, &s.info); err != nil {
 		return err
 	}
 	if err := source.Check(s.info, s.cfg.Source()); err != nil {
@@ -108,14 +109,15 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 		return err
 	}
 	s.updateStatus(func(st *Status) { st.Phase, st.Err, st.State = Running, nil, s.at.state })
-	s.stability.recordRead(s.info.Position.File, s.info.Position.Offset, 0) // without streaming, this counts as caught up
+	// This connector never reads the binlog, so mark it as caught up now.
+	s.stability.recordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.deps.Logger.Info("snapshot complete; this snapshot.mode does not stream")
 	return s.out.Wait(ctx)
 }
 
-// newEncoder creates the session's record encoder. An encoder cannot be reused across sessions:
-// it contains Debezium's run ID, which changes at each start, and it uses ctx for schema
-// registry requests.
+// newEncoder creates the record encoder for this run of the connector. Each run needs a new
+// encoder, because the encoder holds Debezium's run ID and uses ctx for schema registry
+// requests.
 func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 	cfg := s.cfg.Format
 	id, err := uuid.NewV7()
@@ -132,12 +134,12 @@ func (s *session) newEncoder(ctx context.Context) (*format.Encoder, error) {
 // drainTimeout limits how long a stopping connector waits for Kafka to acknowledge its records.
 const drainTimeout = 3 * time.Second
 
-// drainSink flushes and closes the sink. This minimizes repeated work after a restart and keeps
-// this session's batches from arriving after those of the next. A failed sink returns
-// immediately.
+// drainSink flushes and closes the sink. Flushing minimizes repeated work after a restart. It
+// also keeps old batches from arriving after those of the restarted connector. If the sink has
+// already failed, the flush returns immediately.
 func (s *session) drainSink(ctx context.Context) {
 	if _, panicked := errors.AsType[*panics.Error](context.Cause(ctx)); panicked || errors.Is(context.Cause(ctx), ErrRevoked) {
-		s.deps.Logger.Warn("stopped without flushing", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
+		s.deps.Logger.Warn("connector stopped without flushing its buffered records", zap.Error(context.Cause(ctx)), zap.NamedError("close", s.out.Close()))
 		return
 	}
 	flushCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
@@ -150,7 +152,8 @@ func (s *session) drainSink(ctx context.Context) {
 	}
 }
 
-// storeState commits a state and waits until it and all earlier records are durable.
+// storeState commits the connector's state to the sink. It waits until that state and all
+// earlier records are durable.
 func (s *session) storeState(ctx context.Context, state event.State) error {
 	return errors.Join(s.out.Commit(ctx, state), s.out.Flush(ctx), s.deps.Store.Flush(ctx))
 }

@@ -18,12 +18,13 @@ import (
 // signal that is read again is not applied twice.
 const maxRememberedMoves = 32
 
-// errPositionSet ends a session so that the next one starts at the position set by a signal.
+// errPositionSet ends the connector's current run after a set-binlog-position signal. The next
+// run starts at the newly stored position.
 var errPositionSet = errors.New("a signal changed the connector's binlog position")
 
-// setPosition applies a set-binlog-position signal: it stores the requested position if the
-// binlog can be read from there, and otherwise keeps the current one. As with cdcd offsets
-// reset, the sender guarantees that the current table definitions are valid at that position.
+// setPosition applies a set-binlog-position signal. If the binlog cannot be read from the
+// requested position, the connector keeps its current position. As with "cdcd offsets reset",
+// the operator must ensure that the current table definitions are valid at the new position.
 // Source: SetBinlogPositionSignal.
 func (s *session) setPosition(ctx context.Context, last event.State, m *incremental.MoveError) error {
 	signals := event.Signals{}

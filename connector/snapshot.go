@@ -56,7 +56,8 @@ func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracke
 	return s.newProgress(s.info, ids)
 }
 
-// newProgress returns the empty progress of a snapshot of ids, in Debezium's table order.
+// newProgress returns the initial progress for a snapshot of the given tables. It sorts the
+// tables in the order in which Debezium reads them.
 func (s *session) newProgress(info source.ServerInfo, ids []schema.ID) (*event.Progress, error) {
 	s.cfg.Snapshot.Arrange(s.cfg.Filter, ids, s.rowCounts)
 	p, rows := &event.Progress{}, int64(0)
@@ -90,7 +91,7 @@ func checkRetention(info source.ServerInfo, rows int64) error {
 	if info.Retention == 0 || takes < info.Retention {
 		return nil
 	}
-	return fmt.Errorf("%w: a snapshot of about %d rows may take %v, but the server purges the binlog that streaming needs after %v; "+
+	return fmt.Errorf("%w: a snapshot of about %d rows may take %v, but the server keeps binlog files for only %v, so the start position for streaming could be purged; "+
 		"raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora), or select fewer tables with snapshot.include.collection.list", source.ErrNoView, rows, takes, info.Retention)
 }
 
@@ -176,9 +177,11 @@ type snapshotRun struct {
 	signal *string // the signal's ID; nil for the initial snapshot
 }
 
-// markDurable notifies the snapshot reader of the progress that the sink has committed. If two
-// signals share an ID, the second snapshot receives the final progress of the first. That is
-// harmless: the reader only reads further ahead of the sink.
+// markDurable notifies the snapshot reader of the progress that the sink has committed. The
+// reader uses this only to limit its read-ahead.
+//
+// A blocking snapshot is identified by its signal ID. If an ID is reused, the new snapshot
+// receives the old snapshot's final progress, and merely reads further ahead.
 func (r *snapshotRun) markDurable(s event.State) {
 	p := s.Snapshot
 	if r.signal != nil {
@@ -220,16 +223,16 @@ func (s *session) previousSnapshotStatus(p *event.Progress) snapshot.Status {
 	return snapshot.Status{}
 }
 
-// probeTables tests, before the first row is read, the queries that the server might reject
-// during the snapshot: those on tables for which the account may lack privileges, and
-// user-defined statements.
+// probeTables tests the snapshot queries that the server might reject, before any row is read.
+// It tests user-defined SELECT statements, and tables for which the account may lack the SELECT
+// privilege.
 func probeTables(ctx context.Context, srv *source.Server, info source.ServerInfo, plan *snapshotPlan) error {
 	readable := func(t snapshot.Table) bool { return t.Query == "" && info.Grants.Has(source.PrivilegeSelect) }
 	return snapshot.Probe(ctx, source.SnapshotSession{Server: srv}, slices.DeleteFunc(slices.Clone(plan.tables), readable))
 }
 
-// addSnapshotFix appends advice to a snapshot error: to correct the table's SELECT override if
-// that failed, or otherwise to grant SELECT if access was denied.
+// addSnapshotFix appends a suggested fix to a snapshot error that was caused by an invalid
+// SELECT override or a missing SELECT privilege.
 func addSnapshotFix(err error, info source.ServerInfo) error {
 	table, ok := errors.AsType[*snapshot.TableError](err)
 	if isSelectError(err) {
@@ -323,7 +326,8 @@ func (s *session) resumeSnapshot(ctx context.Context, b *startPoint, history []*
 	return err
 }
 
-// cloneWithTracker returns a copy of b with its own tracker.
+// cloneWithTracker returns a copy of b with a new schema tracker, restored from the schema
+// history.
 func (b *startPoint) cloneWithTracker(info source.ServerInfo, opts []schema.Option, history []*schema.Table) (*startPoint, error) {
 	from := *b
 	from.tracker = newTracker(info, opts...)

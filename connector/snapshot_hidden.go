@@ -29,7 +29,7 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
-			return fmt.Errorf("snapshot table %s, listed in table.include.list: %w; fix: %s If the table does not exist, let the account verify that, so that the snapshot skips it: GRANT %s ON %s.* TO %s;",
+			return fmt.Errorf("snapshot table %s, listed in table.include.list: %w; fix: %s If the table does not exist, the snapshot needs access to the whole database to detect that and skip the table: GRANT %s ON %s.* TO %s;",
 				id, err, grantSelect(id, s.info), source.PrivilegeSelect, schema.QuoteName(id.Database), s.info.Account)
 		case err != nil && !source.IsNoSuchTable(err):
 			return err
@@ -38,10 +38,11 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 	return nil
 }
 
-// warnNotSnapshotted warns that the initial snapshot missed a table that was unknown until now.
+// warnNotSnapshotted warns that the initial snapshot missed u.Table. It does so only if the
+// table was never in the schema history.
 func (c *Connector) warnNotSnapshotted(u *binlog.SchemaError) {
-	// ErrUnknownTable without further detail means that the table was never in the schema
-	// history, so the snapshot missed it.
+	// A bare ErrUnknownTable, with no reason appended, means that the table was never in the
+	// schema history.
 	if c.cfg.Snapshot.EverCopies() && c.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
 		c.deps.Logger.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
 			zap.Stringer("table", u.Table), zap.String("command", signal.SnapshotCommand(c.cfg.Name, collectionPattern(u.Table))))

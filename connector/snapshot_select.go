@@ -76,8 +76,9 @@ func tokenLength(s string, escapes bool) (n int, blank bool) {
 	return max(n, 1), false
 }
 
-// quotedLength returns the length up to the closing quote, or 0. A doubled quote counts as the
-// end of one string and the start of the next.
+// quotedLength returns the length of the quoted token at the start of s, including the quotes.
+// It returns 0 if the token is unterminated. A doubled quote splits the token: "a""b" is read
+// as "a" and "b".
 func quotedLength(s string, escapes bool) int {
 	for i := 1; i < len(s); i++ {
 		switch {

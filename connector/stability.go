@@ -13,26 +13,29 @@ const (
 	// to count as stable. The delay allows for a crash caused by other input, such as signals
 	// from Kafka.
 	stableAfterCatchUp = time.Second
-	// stableAfterCommits is how long a connector that is still behind in the binlog must keep
-	// committing to count as stable.
+	// stableAfterCommits applies to a connector that has not reached the end of the binlog. The
+	// connector counts as stable once its sink has kept committing for this long.
 	stableAfterCommits = 10 * time.Second
 )
 
-// stability decides whether a connector is stable, meaning that starting it does not crash the
-// process.
+// stability decides whether a connector is stable, meaning that it does not crash the process
+// after starting.
 //
-// Any row that crashed an earlier process was already in the binlog when this session
-// connected. A connector is therefore stable once it has committed every change logged before
-// it connected. During a long backlog or a snapshot, it is stable once it has kept committing
-// for stableAfterCommits.
+// If a row crashed the previous process, that row was already in the binlog when the connector
+// started again. The connector is therefore stable once it has published all changes logged
+// before its start. During a long backlog or a snapshot, it is enough to keep committing for
+// the duration stableAfterCommits.
 type stability struct {
-	mu          sync.Mutex
-	end         event.Position // the binlog's end when the session began
-	reachedEnd  time.Time      // when the reader reached the end position, or zero
-	boundary    uint64         // State.Boundary at the time reachedEnd
+	mu         sync.Mutex
+	end        event.Position // the binlog's end when the session began
+	reachedEnd time.Time      // when the reader reached the end position, or zero
+	// boundary is the sequence number of the last transaction read when the reader reached the
+	// end position. It is comparable with event.State.Boundary.
+	boundary    uint64
 	firstCommit time.Time
-	keptRows    int64 // rows in finished snapshot tables, as last committed
-	stable      bool
+	// keptRows is the number of rows in the finished snapshot tables at the last commit.
+	keptRows int64
+	stable   bool
 }
 
 func (s *stability) beginSession(end event.Position) {
@@ -41,8 +44,9 @@ func (s *stability) beginSession(end event.Position) {
 	s.end, s.reachedEnd = end, time.Time{}
 }
 
-// recordRead is called with the binlog reader's position and the sequence number of the last
-// transaction end. It records when the reader first reaches s.end.
+// recordRead notes the time at which the binlog reader first reaches s.end. The file and offset
+// are the reader's position. The boundary argument is the sequence number of the last
+// transaction read.
 func (s *stability) recordRead(file string, offset, boundary uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,9 +55,11 @@ func (s *stability) recordRead(file string, offset, boundary uint64) {
 	}
 }
 
-// recordCommit marks the connector as stable once it has kept committing for
-// stableAfterCommits. If restartsTables is true, a crash would restart the current snapshot
-// table from its first row, so a snapshot commit counts only if it finishes a table.
+// recordCommit is called after each commit of the sink. It marks the connector as stable once
+// commits have continued for the duration stableAfterCommits.
+//
+// restartsTables means that a snapshot rereads an unfinished table after a crash. In that case,
+// a commit during a snapshot counts only if it finishes a table.
 func (s *stability) recordCommit(now time.Time, state event.State, restartsTables bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,8 +96,8 @@ func finishedRows(s event.State) (rows int64, running bool) {
 }
 
 // isStable reports whether the connector has run far enough to show that it does not crash the
-// process. The caller passes the last committed state, and whether changes have been read after
-// that state.
+// process. The "durable" argument is the connector state that the sink last committed.
+// "uncommitted" is true if later changes have been read.
 func (s *stability) isStable(now time.Time, durable event.State, uncommitted bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 // position.
 type startPoint struct {
 	tracker        *schema.Tracker
-	tables         binlog.Tables // the tracker field, or a lazyTables around it
+	tables         binlog.Tables // table definitions for the binlog reader; backed by tracker
 	state          event.State
 	initial        bool       // the session loaded the tables from the server instead of resuming
 	abortsSnapshot bool       // this start discards an interrupted snapshot
@@ -65,9 +65,9 @@ func (s *session) start(ctx context.Context) (*startPoint, error) {
 	if err == nil {
 		err = s.loadAddedDatabases(ctx, b)
 	}
-	// Store a changed record key encoding now, because an idle connector commits nothing and
-	// cdcd.key.compatibility may be removed again. A connector that resumes inside a source
-	// transaction commits soon anyway.
+	// If cdcd.key.compatibility changed the key encoding, store the new encoding now. An idle
+	// connector commits nothing, so the change would be lost if the property were removed. This
+	// is unnecessary when resuming inside a source transaction, because a commit follows soon.
 	if err == nil && keysChanged && !b.initial && b.state.Split == nil {
 		err = s.storeState(ctx, b.state)
 	}
@@ -126,8 +126,9 @@ func newTracker(info source.ServerInfo, more ...schema.Option) *schema.Tracker {
 	return schema.New(opts...)
 }
 
-// trackerOptions returns the options that skip databases without captured tables, if
-// schema.history.internal.store.only.captured.* is set. A server may have thousands of them.
+// trackerOptions returns options that make the schema tracker skip uncaptured databases, of
+// which a server may have thousands. It returns nil unless
+// schema.history.internal.store.only.captured.* is set.
 func (s *session) trackerOptions() []schema.Option {
 	filter := s.cfg.Filter
 	database := filter.Database
@@ -140,8 +141,9 @@ func (s *session) trackerOptions() []schema.Option {
 	return []schema.Option{schema.WithFilter(func(id schema.ID) bool { return database(id.Database) || filter.Signals(id) })}
 }
 
-// resume returns the start point for a stored state. On a different server the file and offset
-// are meaningless, so only the GTID set is used.
+// resume returns the start point for the connector's stored state. If the stored position comes
+// from another MySQL server, only its GTID set is used, because binlog files and offsets differ
+// between servers.
 func (s *session) resume(ctx context.Context, t *takeover) (*startPoint, error) {
 	state := t.state
 	if t.known.Tables < state.Schema {
@@ -188,7 +190,8 @@ func (s *session) restoreTracker(ctx context.Context, tracker *schema.Tracker, v
 	return tables, nil
 }
 
-// loadHistory returns the table versions up to v and deletes later ones from the store.
+// loadHistory returns the schema history up to version v. As a side effect, the store deletes
+// all later versions.
 func (s *session) loadHistory(ctx context.Context, v schema.Version) ([]*schema.Table, error) {
 	tables, err := s.deps.Store.Tables(ctx, v)
 	if err != nil {
@@ -245,9 +248,10 @@ func (s *session) requestedPosition(ctx context.Context, t *takeover) (event.Pos
 	return s.translatePosition(ctx, s.srv, s.info, t.state.Position)
 }
 
-// loadPreviousHistory returns the schema history from before an offset reset, so that new table
-// definitions get higher version numbers than any in raft or the state topic. If the connector
-// has never committed, it deletes the history left by an interrupted first start.
+// loadPreviousHistory returns the schema history from before an offset reset. The caller needs
+// it to number new table definitions above all versions in raft and the state topic. If the
+// connector has never committed a position, any history is left over from an interrupted first
+// start and is deleted.
 func (s *session) loadPreviousHistory(ctx context.Context, t *takeover) ([]*schema.Table, error) {
 	newest := t.known.Tables
 	switch {
@@ -290,8 +294,8 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 // loading fewer tables.
 const slowLoadThreshold = 5 * time.Second
 
-// loadTables reads the table definitions and returns the new versions. The caller must check
-// for concurrent DDL.
+// loadTables reads the table definitions from the server. It returns a start point and the
+// definitions to add to the schema history. The caller must check for concurrent DDL.
 func (s *session) loadTables(ctx context.Context, history []*schema.Table) (*startPoint, []*schema.Table, error) {
 	before, err := s.srv.Inspect(ctx)
 	if err != nil {
@@ -332,15 +336,15 @@ func (s *session) loadTables(ctx context.Context, history []*schema.Table) (*sta
 }
 
 // mayHaveAdvanced reports whether the binlog may contain events between b and the given
-// position. It always returns true if b has only a MySQL GTID set: gtid_executed lags behind
-// the binlog, so it may lack a DDL statement that was already logged.
+// position. It always returns true if b has only a MySQL GTID set, because a DDL statement can
+// be in the binlog before it appears in gtid_executed.
 func (b *startPoint) mayHaveAdvanced(after event.Position) bool {
 	return b.state.Position.File != b.loadedAt.File || b.loadedAt.String() != after.String()
 }
 
-// currentPosition returns the start position for a connector that has none. For MySQL with
-// GTIDs it omits the file and offset: gtid_executed lags behind the end of the binlog, and a
-// transaction between the two would leave a permanent gap in the GTID set.
+// currentPosition returns the server's current position, at which a new connector starts. For
+// MySQL with GTIDs it omits the file and offset, because they may be ahead of gtid_executed.
+// Starting from them could skip a transaction and leave a permanent gap in the GTID set.
 func currentPosition(info source.ServerInfo) event.Position {
 	p := info.Position
 	if info.Flavor == event.MySQL && p.GTIDs != nil {
@@ -359,9 +363,9 @@ func (s *session) checkNoDDL(ctx context.Context, b *startPoint, end event.Posit
 	return err
 }
 
-// storeInitialState makes the initial state durable, so that a restart before the first record
-// uses the same position. It then reloads the tables from the store, which shares identical
-// definitions between the connectors of a process.
+// storeInitialState stores the start position and the table definitions, so that a restart
+// before the first record uses the same position. It then reloads the definitions to save
+// memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint, tables []*schema.Table) error {
 	loadPermit := &permit{limiter: s.deps.Turns}
 	if err := loadPermit.do(ctx, func() error { return s.storeTables(ctx, tables) }); err != nil {

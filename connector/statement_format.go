@@ -10,9 +10,9 @@ import (
 	"cdcd/source"
 )
 
-// inspectStatementTable queries the server about a table that a statement-format event changed,
-// to learn whether the change can have affected other tables. The result describes the table
-// now, which is normally soon after the statement.
+// inspectStatementTable checks whether a write to a table may also change other tables, for
+// example through triggers. It is used for writes logged with binlog_format=STATEMENT. It
+// queries the table's current definition, normally soon after the write.
 func (c *Connector) inspectStatementTable(ctx context.Context, id schema.ID) (binlog.TableLookup, error) {
 	srv, err := source.Dial(ctx, c.cfg.Source())
 	if err != nil {
@@ -36,7 +36,7 @@ func queryStatementTable(ctx context.Context, s source.Querier, info source.Serv
 	case len(tables) == 0 && info.Grants.HasOn(source.PrivilegeSelect, id):
 		return binlog.TableLookup{}, nil
 	case len(tables) == 0:
-		return binlog.TableLookup{There: true, Doubt: "the account lacks the privileges to see it"}, nil
+		return binlog.TableLookup{There: true, Doubt: "the account lacks the privileges to see the table"}, nil
 	case strings.Contains(tables[0][0].String, "VIEW"):
 		return binlog.TableLookup{There: true, Doubt: "it is a view"}, nil
 	case strings.EqualFold(tables[0][1].String, "MRG_MyISAM"):

@@ -26,11 +26,11 @@ type Status struct {
 	Err    error // the reason why the connector failed or is not running
 	Source error // the error that stalls the running source, or nil
 	Sink   error // the error that stalls the sink, or nil
-	// Unlogged describes the server settings that keep changes to captured tables out of the
-	// binlog, or is nil. The connector keeps running, and moving it to another node would not
+	// Unlogged is non-nil if server settings prevent the binlog from recording changes to
+	// captured tables. The connector keeps running, and moving it to another node would not
 	// help.
 	Unlogged error
-	State    event.State // the last durable state
+	State    event.State // the last durably stored position and progress
 	// Notifications holds the latest notifications, oldest first, if the "jmx" notification
 	// channel is enabled.
 	Notifications []Notification

@@ -74,7 +74,8 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 	return p
 }
 
-// streamPipeline is snapshotPipeline with the settings that only binlog events need.
+// streamPipeline configures the pipeline for binlog streaming. It adds settings such as
+// heartbeats and schema change records to those of snapshotPipeline.
 func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Config, error) {
 	p := s.snapshotPipeline(src)
 	compat, err := newCompatChecker(ctx, s.cfg, s.at.tracker.Tables(), s.deps.Logger)

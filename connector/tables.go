@@ -40,9 +40,9 @@ func TablesAt(cfg config.Config, history []*schema.Table, v schema.Version) (*sc
 	return t, t.Restore(history, v)
 }
 
-// storeTables adds table definitions to the schema history in the store. It must be called
-// before rows are encoded with them. A transactional sink also writes them to the state topic
-// with its next commit.
+// storeTables saves table definitions in the schema history. Call it before encoding any row
+// with these definitions. A transactional sink also writes the definitions to the state topic
+// at its next commit.
 func (s *session) storeTables(ctx context.Context, tables []*schema.Table) error {
 	if err := s.deps.Store.PutTables(ctx, tables); err != nil {
 		return fmt.Errorf("store table definitions in the schema history: %w", err)
@@ -69,8 +69,8 @@ func putSinkTables(out target.Sink, tables []*schema.Table) error {
 	return nil
 }
 
-// rebuildHistory copies the table definitions that the store has lost from the sink's state
-// topic back into the store.
+// rebuildHistory restores table definitions that are missing from the stored schema history. It
+// reads them from the sink's state topic.
 func rebuildHistory(ctx context.Context, store History, out target.Sink, newest schema.Version) error {
 	h, ok := out.(target.Transactional)
 	if !ok {

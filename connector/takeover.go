@@ -13,14 +13,13 @@ import (
 // raft and Kafka. [Decide] appends the cdcd command that resolves each one.
 var (
 	// ErrStateLost means that raft has a position but Kafka has none.
-	ErrStateLost = errors.New("the state topic holds no position although the connector has written before: it was deleted, or this is another Kafka cluster")
+	ErrStateLost = errors.New("the state topic holds no position although the connector has written before: the topic was deleted, or this is another Kafka cluster")
 	// ErrStateBehind means that Kafka's position is older than the one in raft.
 	ErrStateBehind = errors.New("the position in the state topic is older than the one in raft: Kafka has lost committed records, or was restored from a backup")
-	// ErrOtherDeployment means that a session of another raft cluster has written to the state
-	// topic.
+	// ErrOtherDeployment means that another cdcd cluster has written to the state topic.
 	ErrOtherDeployment = errors.New("an unknown session has written to this connector's topics: another deployment has the same cluster.name and connector name, or this raft cluster was restored from a backup")
-	// ErrNoKafkaState means that the offsets were reset to Kafka's position, but the connector
-	// stores none there.
+	// ErrNoKafkaState means that "cdcd offsets reset --to kafka" was run for a connector that
+	// does not store its binlog position in Kafka.
 	ErrNoKafkaState = errors.New("the offsets were reset to the position in Kafka, but this connector writes without Kafka transactions")
 )
 
@@ -33,14 +32,14 @@ type takeover struct {
 	last  *target.StateRecord // the latest record in the state topic, or nil
 	state event.State         // the state to resume from; a zero Position means a first start
 
-	abortsSnapshot bool // the stored state had an incomplete snapshot, which is discarded
+	abortsSnapshot bool // the connector discards an unfinished earlier snapshot
 }
 
 var _ target.Owner = (*takeover)(nil)
 
-// Confirm verifies that the connector is assigned to this process and loads its state from
-// raft. It runs before InitProducerID fences the previous producer, so the loaded state cannot
-// be newer than the one read from Kafka afterwards.
+// Confirm verifies that the connector is assigned to this process, and loads the connector's
+// state from raft. Confirm runs before the previous producer is fenced and the state topic is
+// read. The state from raft therefore cannot be newer than the state from Kafka.
 func (t *takeover) Confirm(ctx context.Context) (err error) {
 	if err := t.store.Confirm(ctx); err != nil {
 		return err
@@ -49,13 +48,17 @@ func (t *takeover) Confirm(ctx context.Context) (err error) {
 	return err
 }
 
-// Begin chooses the state to resume from and registers a new session in raft.
+// Begin chooses the connector state to resume from, and registers a new session (one run of the
+// connector) in raft.
 //
-// It compares the state topic with the raft state that Confirm loaded, not with the current
-// one. If this process paused after reading Kafka, another process may have stored a later
-// state in raft, which would look as if Kafka had lost data. The session number is reloaded,
-// however: every session registers in raft before it writes to Kafka, so a higher number in
-// Kafka must come from another deployment. Package internal/oracle/model checks both cases.
+// It compares the state topic with two values from raft:
+//   - The connector state that Confirm loaded earlier. Reloading it would be wrong: another
+//     process may have stored a newer state since Kafka was read, and Kafka would then seem to
+//     have lost data.
+//   - The session number, which Begin reloads. Every session registers in raft before writing
+//     to Kafka, so a higher number in Kafka must come from another deployment.
+//
+// Package internal/oracle/model checks both cases.
 func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, error) {
 	now, err := t.store.Load(ctx)
 	if err != nil {
@@ -65,8 +68,8 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 	if t.state, err = Decide(t.name, c, t.known); err != nil {
 		return target.Grant{}, err
 	}
-	// Never lower the counter for the revision header: an offset reset may have stored an older
-	// value in raft.
+	// The cdcd.revision header must never decrease, even if an offset reset stored an older
+	// revision in raft.
 	if c.Last != nil {
 		t.state.Revision = max(t.state.Revision, c.Last.State.Revision)
 	}
@@ -74,14 +77,15 @@ func (t *takeover) Begin(ctx context.Context, c target.Claim) (target.Grant, err
 	return target.Grant{Session: session, N: t.state.N}, err
 }
 
-// differsFromKafka reports whether the chosen state differs from the one in Kafka.
+// differsFromKafka reports whether the connector state to resume from differs from the last
+// record in the state topic.
 func (t *takeover) differsFromKafka() bool {
 	return t.last == nil || t.last.State.N != t.state.N || t.last.State.Schema != t.state.Schema ||
 		t.last.State.Position.String() != t.state.Position.String()
 }
 
-// lastKafkaSession returns the number of the session that last wrote to the state topic, or 0
-// if there is none.
+// lastKafkaSession returns the number of the connector run (session) that last wrote to the
+// state topic, or 0 if there is none.
 func lastKafkaSession(c target.Claim) uint64 {
 	if c.Last == nil {
 		return 0
@@ -89,14 +93,16 @@ func lastKafkaSession(c target.Claim) uint64 {
 	return c.Last.Session
 }
 
-// Decide returns the state to resume from. That is normally the one in the state topic, which
-// is committed with the records and must not be older than its copy in raft. The raft state is
-// used instead if it was stored later without Kafka transactions, for example by cdcd offsets
-// reset. After a reset to Kafka's position, the state topic is used even if another deployment
-// wrote it.
+// Decide returns the connector state to resume from, which includes the binlog position:
+//   - Normally it uses the state topic, which is committed together with the data records. That
+//     state must not be older than the copy in raft.
+//   - It uses raft if raft's state was stored later and without Kafka transactions, for example
+//     by "cdcd offsets reset".
+//   - After "cdcd offsets reset --to kafka", it uses the state topic even if another deployment
+//     wrote to that topic.
 //
 // The error is ErrStateLost, ErrStateBehind, ErrOtherDeployment, ErrNoKafkaState or
-// Claim.Foreign, and includes the command that resolves it.
+// Claim.Foreign. Its message includes the command that fixes the problem.
 func Decide(connector string, c target.Claim, known Stored) (event.State, error) {
 	unfenced := known.Writer > 0 && !known.Fenced
 	resetToKafka := unfenced && known.State.N == 0
@@ -109,7 +115,7 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case c.Last == nil && resetToKafka:
 		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start from scratch with %s, or pass a binlog position to --to", ErrStateLost, to("now"))
 	case c.Last == nil && known.Fenced && known.State.N > 0:
-		return event.State{}, fmt.Errorf("%w. Raft has commit %d at %s. Resume from it with %s, which can repeat records unless cdcd was stopped gracefully, or skip all unread changes with %s",
+		return event.State{}, fmt.Errorf("%w. The raft log has a position (Kafka commit %d, at %s). Resume there with %s (records may repeat unless cdcd was stopped gracefully), or skip all unread changes with %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("now"))
 	case c.Last == nil, unfenced && !resetToKafka && known.Writer > c.Last.Session:
 		return known.State, nil

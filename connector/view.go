@@ -23,8 +23,10 @@ import (
 
 // view is a consistent read view (START TRANSACTION WITH CONSISTENT SNAPSHOT) on several
 // connections. It contains every transaction before the binlog position low.Position and none
-// after high.Position. The exception is an XA transaction logged before low.Position: it may be
-// missing, and then is either still prepared or committed before the position in the end field.
+// after high.Position.
+//
+// There is one exception: an XA transaction logged before low.Position may be missing. Such a
+// transaction is either still prepared, or its XA COMMIT precedes view.end.
 type view struct {
 	sessions  []*source.Server
 	low, high source.ServerInfo
@@ -99,12 +101,12 @@ func (v *view) beginTransactions(ctx context.Context) error {
 type snapshotPlan struct {
 	*view
 	tables    []snapshot.Table
-	progress  *event.Progress        // per-table progress, including this read view
+	progress  *event.Progress        // the snapshot's progress for each table
 	skipped   []*event.TableProgress // unfinished tables that no longer need a snapshot
 	sameTable func(*schema.Table, string) (bool, error)
 	meta      event.Meta // the source metadata of the rows
-	// end is the binlog position after the transactions that committed while the read view was
-	// being opened, or zero. A blocking snapshot streams up to it first.
+	// end is the binlog position after the last transaction that scanToView read, or zero if
+	// there was none. A blocking snapshot streams up to this position before it reads any rows.
 	end     event.Position
 	wrap    func(Source) Source          // wraps the row source; may be nil
 	signal  *string                      // the requesting signal's ID; nil for the initial snapshot
@@ -112,8 +114,8 @@ type snapshotPlan struct {
 	ordered []schema.ID                  // tables whose user-defined SELECT has ORDER BY
 }
 
-// isEmpty reports whether all of the snapshot's tables are empty. It returns false if that is
-// unknown, because a table has a user-defined SELECT or the query fails.
+// isEmpty reports whether all of the snapshot's tables are known to be empty. It returns false
+// if a table has a user-defined SELECT or a query fails.
 func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
 	for _, t := range plan.tables {
 		if t.Query != "" {
@@ -130,12 +132,12 @@ func (plan *snapshotPlan) isEmpty(ctx context.Context) bool {
 // viewRequest holds the inputs for opening a snapshot's read view: a binlog position, the table
 // definitions at that position, and the snapshot's progress.
 type viewRequest struct {
-	// from holds the binlog position and the table definitions there. Opening the read view may
-	// apply later DDL to its tracker.
+	// from holds the binlog position at which the scan starts, and the table definitions at
+	// that position. Opening the read view may apply later DDL to these definitions.
 	from     *startPoint
 	progress *event.Progress
-	// loaded means that the table definitions were queried from the server after the start
-	// position, so any DDL after that position requires loading them again.
+	// loaded is true if the table definitions were just queried from the server. If the binlog
+	// has any DDL after the start position, the definitions must be queried again.
 	loaded bool
 	// blocking is set for a blocking snapshot. Its read view must contain every transaction
 	// that was already streamed, because the stream does not repeat them.
@@ -220,10 +222,13 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 	return plan, nil
 }
 
-// beginView starts the consistent read view, and returns [snapshot.ErrWindow] if the caller
-// must retry. For a blocking snapshot, the view must contain every transaction that was already
-// streamed. A commit reaches the binlog before it is visible to reads, so beginView checks the
-// view's position, and that no XA transaction is still prepared.
+// beginView starts the consistent read view. It returns [snapshot.ErrWindow] if the caller must
+// retry.
+//
+// A blocking snapshot's view must contain every transaction that was already streamed. That is
+// not guaranteed, because a transaction reaches the binlog before reads can see it. beginView
+// therefore checks that the view has reached the streamed position, and that no XA transaction
+// is still prepared.
 func (o *viewOpener) beginView(ctx context.Context, srv *source.Server, v *view, u *viewRequest) error {
 	if !u.blocking {
 		return o.beginConsistent(ctx, srv, v, u.progress)
@@ -277,8 +282,8 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 	}
 	start := *u.from
 	end := v.end
-	// A blocking snapshot need not scan further for XA commits, because the paused stream
-	// already tracks the prepared XA transactions.
+	// Scanning on to v.end only serves to find XA commits. A blocking snapshot does not need
+	// that, because its paused binlog stream already tracks the prepared XA transactions.
 	if u.blocking {
 		end = v.high.Position
 	}
@@ -297,11 +302,11 @@ type viewWatch struct {
 	loaded     bool
 	blocking   bool
 	unfinished map[schema.ID]bool // tables that the snapshot has yet to read
-	streamed   map[schema.ID]bool // tables dropped, created or truncated in the scan
+	streamed   map[schema.ID]bool // tables that need no snapshot; see markStreamed
 	window     snapshot.Window
-	high       event.Position // the read view contains nothing after this
-	// certain is set if it is known whether the current transaction is visible in the read
-	// view. If not, its row keys are recorded.
+	high       event.Position // the read view contains no later transaction
+	// certain is true if the current transaction is definitely inside or definitely outside the
+	// read view. Otherwise the keys of its rows are recorded.
 	certain bool
 	end     event.Position // the position after the last scanned transaction
 	err     error
@@ -309,9 +314,9 @@ type viewWatch struct {
 
 var _ scanTables = (*viewWatch)(nil)
 
-// Unknown handles the commit of an XA transaction that was prepared before the stream's start
-// position, and whose rows are therefore never streamed. It rejects the read view unless the
-// view is known to contain the commit, because the rows would be lost.
+// Unknown handles an XA COMMIT whose XA PREPARE precedes the stream's start position. The rows
+// of that transaction are never streamed, so only the snapshot can publish them. Unknown
+// therefore rejects the read view unless the view is known to contain the transaction.
 func (w *viewWatch) Unknown(group string) {
 	switch has, err := w.cover.Has(group); {
 	case err != nil:
@@ -321,9 +326,11 @@ func (w *viewWatch) Unknown(group string) {
 	}
 }
 
-// Follow applies a DDL statement that precedes the snapshot's read view. For a later statement
-// it returns [snapshot.ErrWindow], so that a new view is opened. If the table definitions were
-// just loaded from the server, it returns errConcurrentDDL for any statement.
+// Follow applies a DDL statement that precedes the snapshot's read view. It rejects a statement
+// in two cases:
+//   - The table definitions were just loaded from the server. The error is errConcurrentDDL.
+//   - The statement may have run after the view was opened. The error is [snapshot.ErrWindow],
+//     which causes a retry with a new view.
 func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	has, err := w.cover.Has(d.Group)
 	switch {
@@ -341,9 +348,9 @@ func (w *viewWatch) Follow(d schema.DDL) ([]schema.Change, error) {
 	return changes, err
 }
 
-// markStreamed marks a dropped, created or truncated table as needing no snapshot, because the
-// binlog stream contains all of its current rows. For a renamed table it marks the old name and
-// unmarks the new one.
+// markStreamed updates the set of tables that need no snapshot. A dropped, created or truncated
+// table is added, because the binlog stream contains all of its current rows. A rename adds the
+// old name and removes the new name.
 func markStreamed(streamed map[schema.ID]bool, ch schema.Change) {
 	switch ch.Kind {
 	case schema.Truncated, schema.Dropped, schema.Created:
@@ -361,9 +368,9 @@ func (w *viewWatch) isAfterView(b event.Begin) bool {
 	return !w.blocking && b.Decided == "" && binlog.Reached(b.Txn.File, b.Txn.Pos, w.high)
 }
 
-// handleItem records the row keys of transactions that may or may not be visible in the read
-// view. In a blocking snapshot that includes every XA commit, because it reaches the binlog
-// before it is visible to reads.
+// handleItem records the keys of the rows that a transaction changed, if the read view may or
+// may not contain the transaction. For a blocking snapshot, this also applies to XA commits
+// logged before the view: they reach the binlog before reads can see them.
 func (w *viewWatch) handleItem(item event.Item) (enough bool, err error) {
 	if w.err != nil {
 		return true, w.err

@@ -25,8 +25,10 @@ type advisor struct {
 	log    *zap.Logger
 	update func(func(*Status))
 
-	advised       map[event.Finding]bool // logged warnings; true marks a false alarm
-	gaps          []loggingGap           // server settings that keep changes out of the binlog
+	// advised holds the warnings already logged. The value is true if the warning later proved
+	// to be a false alarm.
+	advised       map[event.Finding]bool
+	gaps          []loggingGap // server settings that keep changes out of the binlog
 	targetAdvised bool
 }
 
@@ -53,8 +55,8 @@ func (a *advisor) adviseServer(ctx context.Context, info source.ServerInfo, trac
 	}
 }
 
-// warnOnce logs f unless it was logged before. It returns false if a streamed change has since
-// shown f to be a false alarm.
+// warnOnce logs the warning f unless it was logged before. It returns false if f is a false
+// alarm: changes that were thought to be missing from the binlog have arrived.
 func (a *advisor) warnOnce(f event.Finding) bool {
 	disproved, known := a.advised[f]
 	if !known {
@@ -72,16 +74,16 @@ func (a *advisor) updateGapStatus() {
 	a.update(func(s *Status) { s.Unlogged = errors.Join(errs...) })
 }
 
-// gapWatcher wraps the stream of a server whose settings appear to keep captured changes out of
-// the binlog. It clears the warning if such changes do arrive, for example from direct writes
-// to a replica without log_replica_updates.
+// gapWatcher watches the binlog stream after a warning that the server does not log some
+// captured changes. If such changes do arrive, it clears the warning. For example, a replica
+// without log_replica_updates still logs the writes made directly to it.
 type gapWatcher struct {
 	Source
 	advisor *advisor
 }
 
-// watchGaps wraps the stream in a gapWatcher if server settings appear to keep captured changes
-// out of the binlog.
+// watchGaps wraps the binlog stream in a gapWatcher if there is a warning about unlogged
+// changes. Otherwise it returns the stream unchanged.
 func (a *advisor) watchGaps(stream Source) Source {
 	if len(a.gaps) == 0 {
 		return stream
@@ -127,8 +129,8 @@ func (a *advisor) disproveGaps(database string) {
 	a.updateGapStatus()
 }
 
-// warnUnknownTables logs the captured tables with unknown definitions, whose next rows may stop
-// the connector.
+// warnUnknownTables warns about each captured table whose definition is unknown. The next row
+// event for such a table may stop the connector.
 func (a *advisor) warnUnknownTables(tracker *schema.Tracker) {
 	for id, reason := range tracker.Unread() {
 		if a.cfg.Filter.Table(id) {
@@ -137,8 +139,9 @@ func (a *advisor) warnUnknownTables(tracker *schema.Tracker) {
 	}
 }
 
-// warnIneffectiveFilters logs include list entries that match no table, usually because of a
-// typo, and tables that are captured because a legacy list property is ignored.
+// warnIneffectiveFilters warns about include list entries that match no table, usually because
+// of a typo. It also warns if an ignored Debezium 1.x property, such as table.whitelist, would
+// have excluded captured tables.
 func (a *advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 	var known []schema.ID
 	for _, t := range tracker.Tables() {

@@ -92,7 +92,8 @@ func (c connectWorker) DebeziumVersion(name string) string {
 	const key = "debezium.version"
 	var stored []byte
 	c.node.Read(func(s *offsets.State) { stored = s.Config(name) })
-	props, _ := openConfig(c.key, name, stored) // the connector itself reports this error
+	// Ignore the error, because the connector itself reports an unreadable configuration.
+	props, _ := openConfig(c.key, name, stored)
 	worker := c.settings.Config.ConnectorWorker()
 	release := cmp.Or(strings.TrimSpace(props[key]), worker.Properties[key])
 	if !property.Asks(property.Map{key: release}) {

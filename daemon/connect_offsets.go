@@ -109,8 +109,8 @@ func (c connectWorker) Move(ctx context.Context, name string, to connector.Targe
 	return wrapUnavailable(h.Reset(ctx, state))
 }
 
-// offsetStore returns access to the connector's offsets in raft. The store is bound to the
-// connector's current generation, which identifies its assignment to a node.
+// offsetStore returns a store for the connector's offsets in raft. The store is bound to the
+// connector's current assignment to a node (its generation).
 func (c connectWorker) offsetStore(name string) offsetStore {
 	var generation offsets.Generation
 	c.node.Read(func(s *offsets.State) { generation = s.Generation(name) })

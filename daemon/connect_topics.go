@@ -25,8 +25,8 @@ const topicReportInterval = time.Second
 const maxTopicsPerCommand = 1000
 
 // topicTracker collects the topics that this node's connectors write to, for the Kafka Connect
-// REST API. It starts a new round of collection every topicReportInterval, so after a client
-// resets a connector's topic list, each topic reappears when it is next written to.
+// REST API. Each collection round starts empty and lasts topicReportInterval. If a client
+// resets a connector's topic list, a topic therefore reappears with its next record.
 type topicTracker struct {
 	round atomic.Uint32
 
@@ -39,7 +39,7 @@ func (n *topicTracker) wrapOpener(open connector.SinkOpener) connector.SinkOpene
 	return func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 		s, err := open(ctx, cfg, h)
 		w := &topicWatch{tracker: n, connector: cfg.Name, seen: map[*format.Topic]uint32{}}
-		switch s := s.(type) { // a transactional sink must stay transactional
+		switch s := s.(type) { // the wrapper must implement the same interface as s
 		case target.Transactional:
 			return watchedTransactional{s, w}, err
 		case target.Sink:
@@ -75,7 +75,8 @@ func (w watchedSink) Append(ctx context.Context, b *format.Batch) error {
 type topicWatch struct {
 	tracker   *topicTracker
 	connector string
-	// seen holds the last topicTracker round, counted from 1, in which each topic was recorded.
+	// seen maps each topic to the last collection round of the tracker that recorded the topic.
+	// Rounds are counted from 1.
 	seen map[*format.Topic]uint32
 }
 
@@ -129,14 +130,14 @@ func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Log
 		}
 		storeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), topicReportInterval)
 		if err := n.storeNewTopics(storeCtx, node); err != nil {
-			log.Info("cannot store the connectors' active topics; retrying with their next records", zap.Error(err))
+			log.Info("cannot store the connectors' active topics; will retry when each topic is next written to", zap.Error(err))
 		}
 		cancel()
 	}
 }
 
 // storeNewTopics adds the recently used topics to each connector's topic list in raft. It
-// stores nothing if the cluster's feature level is below Level2, because older nodes could not
+// stores nothing if the cluster's storage format level is below Level2, because older nodes could not
 // read the raft command.
 func (n *topicTracker) storeNewTopics(ctx context.Context, node *cluster.Node) error {
 	for connector, topics := range n.nextRound() {

@@ -6,9 +6,9 @@ import (
 	"cdcd/connector/configfile"
 )
 
-// loadConnectors reads the connector files in the configured directory, if there is one. path
-// is the path of cdcd.yaml. It also returns the invalid files, and the names of the files that
-// were skipped because they define no connector.
+// loadConnectors reads the connector directory, if one is configured. It returns the valid
+// files, the invalid files, and the names of the files that define no connector. path is the
+// location of cdcd.yaml.
 func loadConnectors(c connectorFiles, path string) (files []configfile.Connector, rejected rejectedFiles, skipped []string, err error) {
 	if c.Directory == "" {
 		return nil, nil, nil, nil

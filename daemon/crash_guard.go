@@ -12,14 +12,17 @@ import (
 )
 
 const (
-	// maxStartAttempts is how many times a node starts a connector that may have crashed it.
+	// maxStartAttempts limits how many times a node starts a connector that is suspected of
+	// crashing the process.
 	maxStartAttempts = 3
-	// suspectTimeout limits how long a connector that is suspected of crashing the process can
-	// delay the start of the next suspected connector. See [crashGuard].
+	// suspectTimeout is the longest time that one suspect can delay the start of the next. A
+	// suspect is a connector that may have crashed the process; see [crashGuard].
 	suspectTimeout = 5 * time.Minute
-	// A connector that reports an error is waiting for a server, so it is unlikely to crash the
-	// process. Once the error has lasted for blamelessAfter, a crash is not counted against the
-	// connector. Once it has lasted for yieldAfter, the next suspected connector may start.
+	// These delays apply to a starting connector that reports an error. Such a connector is
+	// waiting for a server, so it is unlikely to crash the process.
+	//   - After blamelessAfter, a crash is no longer blamed on the connector.
+	//   - After yieldAfter, the next connector suspected of a crash may start.
+	//
 	// yieldAfter is longer because a crash may be blamed on both connectors if they run
 	// together.
 	blamelessAfter = time.Second
@@ -27,13 +30,13 @@ const (
 )
 
 var (
-	errCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this connector was starting, so it may be the cause; "+
+	errCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this connector was starting, so the connector may be the cause; "+
 		"check the log for a fatal error and the system for an out-of-memory kill, then run cdcd connectors resume", maxStartAttempts)
-	errSuspectQueued = errors.New("waiting for another connector to catch up: after an unclean exit, the connectors that were starting are started one at a time")
+	errSuspectQueued = errors.New("waiting for another connector to catch up: the process exited uncleanly during connector startup, so the affected connectors now start one at a time")
 )
 
-// startNote counts how often the process exited uncleanly while one revision of a connector's
-// configuration was starting. It is saved to disk to detect crash loops.
+// startNote counts the unclean process exits during a connector's startup. The count applies to
+// one revision of the connector's configuration. It is saved to disk to detect crash loops.
 type startNote struct {
 	Revision uint64 `json:"revision"`
 	Attempts int    `json:"attempts"`
@@ -76,8 +79,8 @@ func (g *crashGuard) assign(jobs []connector.Job) {
 	g.jobs = map[string]connector.Job{}
 	for _, j := range jobs {
 		g.jobs[j.Name] = j
-		// If the generation changed but the node did not, the connector was paused and resumed
-		// between two calls. A resume resets its count of crashes.
+		// A new assignment to the same node means that the connector was paused and resumed
+		// since the last call. Resuming resets the connector's crash count.
 		if was, ok := previous[j.Name]; ok && was.Generation != j.Generation {
 			delete(g.suspects, j.Name)
 		}
@@ -120,8 +123,8 @@ func (g *crashGuard) observeRuns(runs []connector.Run, now time.Time) {
 	}
 }
 
-// isSettled reports whether every started connector is past its startup and still assigned to
-// this node, in which case observeRuns has nothing to do.
+// isSettled reports whether all started connectors have finished their startup and are still
+// assigned to this node. If so, the caller can skip observeRuns.
 func (g *crashGuard) isSettled() bool {
 	for name, a := range g.attempts {
 		if !a.cleared || !sameJob(g.jobs[name], a.job) {

@@ -84,7 +84,7 @@ func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	return d, nil
 }
 
-// startRaft opens this node's member of the raft cluster and registers its metrics.
+// startRaft starts the local raft node and registers its metrics.
 func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus.Registry) (err error) {
 	c := cfg.ClusterConfig()
 	c.Logger, c.Registerer = d.log.Named("cluster"), registry
@@ -133,7 +133,6 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	return nil
 }
 
-// startHTTP starts the HTTP server.
 func (d *Daemon) startHTTP(ctx context.Context, s Settings, rules access.Rules, registry *prometheus.Registry) (err error) {
 	d.server, err = api.Open(ctx, api.Config{
 		Listen: s.Config.HTTP.Listen, Gatherer: registry, Parts: d.Components,

@@ -17,8 +17,9 @@ func wrapUnavailable(err error) error {
 	return err
 }
 
-// translateSignalError makes a signal delivery error match the equivalent sentinels of both
-// package cluster and package incremental.
+// translateSignalError wraps a signal delivery error so that errors.Is matches the sentinel
+// errors of two packages. For example, cluster.ErrBusy then also matches incremental.ErrBusy,
+// and vice versa.
 func translateSignalError(err error) error {
 	for _, both := range [][2]error{
 		{cluster.ErrNotStreaming, incremental.ErrNotStreaming},

@@ -94,8 +94,8 @@ type ConnectorStatus struct {
 	Position string          `json:"position"`
 	// LagSeconds is the age of the last event read, or -1 if none has been read.
 	LagSeconds float64 `json:"lagSeconds"`
-	// CommitLagSeconds is the age of the oldest change that was read and is not committed
-	// in Kafka, 0 while there is none.
+	// CommitLagSeconds is the age of the oldest change that has been read but not yet committed
+	// to Kafka. It is 0 if there is no such change.
 	CommitLagSeconds float64           `json:"commitLagSeconds"`
 	Snapshot         *SnapshotProgress `json:"snapshot,omitempty"`
 	// Incremental is the progress of the unfinished incremental snapshots.

@@ -19,7 +19,7 @@ import (
 // warning.
 
 // checkLevel returns an error that lists the properties that cannot be used until "cdcd cluster
-// finalize" raises the cluster's feature level.
+// finalize" raises the cluster's storage format level.
 func checkLevel(r registry, worker config.Worker, props property.Map) error {
 	return worker.CheckLevel(props, int(levelOf(r)))
 }
@@ -36,8 +36,8 @@ func (c connectWorker) CheckLevel(ctx context.Context, name string, props proper
 	if refusal == nil {
 		return nil
 	}
-	// Settings also syncs with the leader, so the second check below sees an upgrade that was
-	// just finalized.
+	// c.Settings also syncs this node with the raft leader. If an upgrade was just finalized,
+	// the second checkLevel call below therefore sees it.
 	all, err := c.Settings(ctx, name)
 	if err != nil {
 		return refusal
@@ -55,8 +55,8 @@ func withoutName(props property.Map) property.Map {
 }
 
 // checkFileLevel returns offsets.ErrLevel if a connector file uses properties that require
-// "cdcd cluster finalize" first. The stored argument is the connector's current configuration,
-// or nil.
+// "cdcd cluster finalize" first. It always accepts a file that matches the stored
+// configuration, which is nil for a new connector.
 func (s submission) checkFileLevel(f configfile.Connector, stored []byte) error {
 	if stored != nil && equalExceptSealed(s.key, f, stored) {
 		return nil

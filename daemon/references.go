@@ -16,9 +16,9 @@ import (
 var errUnresolved = errors.New("a reference in the configuration cannot be resolved on this node, so the node runs no connectors; " +
 	"provide the missing file or variable and restart the node")
 
-// checkReferences stops this node from accepting connectors until it restarts, if a connector
-// refers to a file or environment variable that is missing here. It does nothing in a
-// single-node cluster.
+// checkReferences checks whether a connector refers to a file or environment variable that is
+// missing on this node. If so, the node accepts no connectors until it restarts. A single-node
+// cluster is exempt.
 func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
 	names := s.unresolvedConnectors()
 	if len(names) == 0 {
@@ -35,8 +35,8 @@ func (d *Daemon) checkReferences(ctx context.Context, s submission) error {
 }
 
 // unresolvedConnectors returns the connectors that should run but have ${...} references that
-// this node cannot resolve. Such a reference also makes the node reject the connector's file,
-// so only connectors with rejected files are checked.
+// this node cannot resolve. It checks only the connectors whose files this node rejected,
+// because an unresolved reference causes such a rejection.
 func (s submission) unresolvedConnectors() (names []string) {
 	for _, r := range s.rejected {
 		var config []byte

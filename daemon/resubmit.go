@@ -23,17 +23,18 @@ const resubmitInterval = 5 * time.Second
 // connector files are waiting for it.
 const levelPollInterval = 200 * time.Millisecond
 
-// decryptsOnOtherNodes reports whether other nodes can presumably decrypt a configuration that
-// this node cannot: the cluster has other nodes, and none reports a decryption error for the
-// connector. If cluster.secret had changed on all nodes, one of them would report that error.
+// decryptsOnOtherNodes guesses whether other nodes can decrypt a connector's configuration
+// after this node has failed to. It returns true if other nodes exist and none reports a
+// decryption error for the connector. If cluster.secret had changed on all nodes, one of them
+// would report that error.
 func decryptsOnOtherNodes(v cluster.View, connector string) bool {
 	c := v.Connectors[connector]
 	return len(v.Members) > 1 && (c.Node == v.Node || !property.SaysUnopened(c.Error))
 }
 
-// resubmitFiles retries storing the connector files in the cluster until all are stored. While
-// this node cannot decrypt a stored configuration, it accepts no connectors, because it would
-// fail to run them.
+// resubmitFiles retries until all connector files are stored in the cluster. As long as this
+// node cannot decrypt a stored configuration, the node accepts no connector assignments,
+// because the connectors would fail here.
 func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []configfile.Connector, waiting rejectedFiles) {
 	if names := waiting.causedBy(errOtherSecret).connectorNames(); len(names) > 0 {
 		s.log.Error("not submitting connector files to the cluster", zap.Strings("connectors", names), zap.Error(errOtherSecret))
@@ -43,8 +44,9 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 	}
 	s.fullLog = s.log
 	s.log = s.log.WithOptions(zap.IncreaseLevel(zap.ErrorLevel)) // do not repeat the first attempt's warnings
-	// submitted is the cluster's feature level at the last attempt. It starts at 0 to force one
-	// retry, because the level may have risen since the caller's attempt.
+	// submitted is the cluster's storage format level at the last attempt to submit the files.
+	// It starts at 0 to force one retry, because "cdcd cluster finalize" may have run since the
+	// caller's attempt.
 	var submitted offsets.Level
 	for {
 		undecryptable, deferred := waiting.causedBy(errOtherSecret).connectorNames(), waiting.causedBy(offsets.ErrLevel)
@@ -75,8 +77,10 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 	}
 }
 
-// updateCordon keeps connectors off this node while it cannot decrypt the configuration of a
-// connector that should run, or cannot resolve a reference.
+// updateCordon decides whether this node accepts connectors. The node accepts none in either of
+// these cases:
+//   - It cannot decrypt the configuration of a connector that should run.
+//   - It cannot resolve a ${...} reference.
 func (d *Daemon) updateCordon(undecryptable []string) {
 	var running []string
 	d.node.Read(func(s *offsets.State) {

@@ -15,8 +15,8 @@ import (
 	"cdcd/connector/property"
 )
 
-// secretFile is the file in the data directory that holds the encryption key that a single node
-// generates if cluster.secret is not set.
+// secretFile is the name of the encryption key file in the data directory. A single node
+// generates the key if cluster.secret is not set.
 const secretFile = "secret"
 
 // secretKey returns the key that encrypts passwords in the raft log. It is derived from
@@ -54,8 +54,9 @@ func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
 	return errors.Join(errs...)
 }
 
-// loadOrCreateKey reads the key file, or creates it. An empty file is safe to replace: earlier
-// releases left one if the disk was full at the first start, and encrypted nothing with it.
+// loadOrCreateKey reads the encryption key file, or creates it if it is missing or empty.
+// Earlier releases left an empty file if the disk was full at the first start. Replacing that
+// file is safe, because nothing was encrypted with it.
 func loadOrCreateKey(path string) (property.Key, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
@@ -97,8 +98,9 @@ func sealConfig(key property.Key, name string, props property.Map) ([]byte, erro
 	return json.Marshal(sealed)
 }
 
-// equalExceptSealed reports whether a stored configuration cannot be decrypted, but equals the
-// connector file apart from its secrets. This happens after cluster.secret changes.
+// equalExceptSealed detects an unchanged connector file after a change of cluster.secret. It
+// returns true if the stored configuration cannot be decrypted and its non-secret values match
+// the file.
 func equalExceptSealed(key property.Key, f configfile.Connector, stored []byte) bool {
 	var sealed property.Map
 	if _, err := openConfig(key, f.Name, stored); err == nil || json.Unmarshal(stored, &sealed) != nil {

@@ -23,7 +23,8 @@ const (
 	// starting connector, to detect crash loops. It is outside raft, so writing it needs no
 	// quorum. Earlier releases ignore it.
 	startsFile = "starts.json"
-	// startsInterval is how often the starter checks whether connectors have become stable.
+	// startsInterval is how often the starter checks whether connectors have started
+	// successfully (see [connector.Run].Stable).
 	startsInterval = 100 * time.Millisecond
 )
 
@@ -34,7 +35,8 @@ type starter struct {
 	manager *connector.Manager
 	dir     string
 	log     *zap.Logger
-	// revision returns a connector's revision if it should run on any node, and otherwise 0.
+	// revision returns a connector's configuration revision. It returns 0 if the connector
+	// should not run anywhere in the cluster.
 	revision func(name string) uint64
 
 	assigned chan struct{}
@@ -103,8 +105,8 @@ func (s *starter) assign(jobs []connector.Job, granted bool) {
 }
 
 // clearSuspectsLocked resets the crash counts of connectors that an operator has paused,
-// resumed, changed or deleted. It does nothing unless the leader currently allows this node to
-// run connectors, because the local raft state may otherwise be stale.
+// resumed, changed or deleted. It acts only while the leader allows this node to run
+// connectors. At other times the local raft state may be stale.
 func (s *starter) clearSuspectsLocked() {
 	if !s.granted {
 		return
@@ -194,8 +196,9 @@ func (s *starter) crashLoopsWithoutGrant() (runs []connector.Run) {
 	return runs
 }
 
-// close stops all connectors gracefully. It removes those that ran from starts.json, so that
-// the next process does not suspect them of a crash.
+// close stops all connectors gracefully. It then clears their start attempts in starts.json, so
+// that the next process does not blame them for a crash. Connectors that never ran keep their
+// counts.
 func (s *starter) close() {
 	s.stop()
 	s.running.Wait()

@@ -42,8 +42,8 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-// connectorState returns the value of the metric's "state" label. If stale is true, the leader
-// was unreachable, so the state of a connector that should run is unknown.
+// connectorState returns the value of the metric's "state" label. The stale argument is true if
+// the raft leader was unreachable. A connector that should run is then reported as "unknown".
 func connectorState(c cluster.ConnectorView, stale bool) string {
 	switch {
 	case c.Target != offsets.Running.String():

@@ -21,10 +21,10 @@ type raftStore struct {
 
 var _ connector.Store = raftStore{}
 
-// Cluster implements [connector.Clustered].
+// Cluster returns the name of the cdcd cluster.
 func (r raftStore) Cluster() string { return r.store.Cluster() }
 
-// Level implements [connector.Clustered].
+// Level returns the version of the cluster's storage format.
 func (r raftStore) Level() offsets.Level { return r.store.Level() }
 
 // Confirm checks with the cluster that this node still owns the connector.

@@ -36,11 +36,11 @@ type StoredConnector struct {
 	config   config.Config
 	settings Settings
 	offsets  connector.Offsets // positions in raft and Kafka; set by loadOffsets
-	level    offsets.Level     // the cluster's feature level; set by loadOffsets
+	level    offsets.Level     // the cluster's storage format level; set by loadOffsets
 	client   *cluster.Client   // nil unless connected to a running cluster
 }
 
-// offsetStore reads and resets a connector's state in the cluster on behalf of an operator.
+// offsetStore lets an operator's command read and reset a connector's offsets in raft.
 type offsetStore interface {
 	Load(ctx context.Context) (cluster.Stored, error)
 	Session(ctx context.Context, p offsets.Producer, above offsets.SessionID) (offsets.SessionID, error)
@@ -232,9 +232,9 @@ func (sc *StoredConnector) PlanReset(ctx context.Context, to connector.Target) (
 	return sc.offsets.Reset(to, position)
 }
 
-// Reset stores s in raft as the state from which the connector resumes. It writes in a new
-// session without a Kafka producer, which makes s take precedence over the position in the
-// Kafka state topic.
+// Reset stores s in raft as the state from which the connector resumes. It first registers a
+// new connector session that has no Kafka producer. State from such a session overrides the
+// position in the Kafka state topic.
 func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 	if err := sc.openSession(ctx); err != nil {
 		return err
@@ -243,7 +243,7 @@ func (sc *StoredConnector) Reset(ctx context.Context, s event.State) error {
 }
 
 // storeState writes the connector state to raft; call openSession first. If the cluster's
-// feature level is below Level3, it omits s.Keys, which older nodes do not support.
+// storage format level is below Level3, it omits s.Keys, which older nodes do not support.
 func (sc *StoredConnector) storeState(ctx context.Context, s event.State) error {
 	if sc.level < offsets.Level3 {
 		s.Keys = ""

@@ -19,8 +19,8 @@ func (sc *StoredConnector) History(ctx context.Context) ([]*schema.Table, error)
 	return d.decodeTables(stored)
 }
 
-// TablesAt returns a tracker with the table definitions that a connector uses when it resumes
-// at version v.
+// TablesAt returns a tracker with the connector's table definitions as of version v of its
+// schema history.
 func (sc *StoredConnector) TablesAt(ctx context.Context, v schema.Version) (*schema.Tracker, error) {
 	history, err := sc.History(ctx)
 	if err != nil {

@@ -37,14 +37,14 @@ type submission struct {
 	dataDir  string
 	worker   config.Worker
 	log      *zap.Logger
-	// fullLog is the unfiltered logger during retries, when s.log logs only errors. Otherwise
-	// it is nil.
+	// fullLog holds the original logger during retries, because s.log then logs only errors.
+	// fullLog is nil in the first attempt.
 	fullLog *zap.Logger
 	// checks tracks the goroutines that look for newly captured tables. They run concurrently,
 	// because each may wait for a database server. It is set by submitFiles.
 	checks *sync.WaitGroup
-	// rejected lists the invalid connector files. Their entries in submitted.json are kept, so
-	// that they are not treated as new if they are valid again at a later start.
+	// rejected lists the invalid connector files. Their entries stay in submitted.json, so that
+	// a repaired file is not mistaken for a new one at a later start.
 	rejected rejectedFiles
 	// decryptsElsewhere reports whether other nodes can decrypt a stored configuration that
 	// this node cannot. It is nil if there are no other nodes.
@@ -58,8 +58,9 @@ type registry interface {
 }
 
 // submitFiles stores the new and changed connector files in the cluster. The local raft state
-// must be up to date. It returns the files to retry later: those whose stored configuration
-// only other nodes can decrypt, and those that require "cdcd cluster finalize" first.
+// must be up to date. The result lists the files to retry later, for one of these reasons:
+//   - Only other nodes can decrypt the connector's stored configuration.
+//   - The file requires "cdcd cluster finalize" first.
 func (s submission) submitFiles(ctx context.Context, files []configfile.Connector) (waiting rejectedFiles, err error) {
 	before, err := readSubmitted(s.dataDir)
 	if err != nil {
@@ -115,13 +116,13 @@ func (s submission) storedConfig(f configfile.Connector) (config []byte) {
 func (s submission) logUnchangedFile(f configfile.Connector) {
 	log := s.log.With(zap.String("connector", f.Name))
 	if names := property.HasLiteralSecrets(f.Config); s.key.IsZero() && len(names) > 0 {
-		log.Warn("an earlier release stored credentials unencrypted; replace them with a reference, or set cluster.secret, and rotate them", zap.Strings("properties", names))
+		log.Warn("an earlier release stored credentials unencrypted; rotate the credentials, and either use a ${...} reference for them or set cluster.secret", zap.Strings("properties", names))
 	}
 	switch stored := s.storedConfig(f); {
 	case stored == nil:
-		log.Warn("ignoring the file of a deleted connector; to recreate the connector, change the file or start the node once without it")
+		log.Warn("ignoring the file of a deleted connector; to recreate the connector, change the file or start the node once without the file")
 	case !s.matchesFile(stored, f):
-		log.Info("keeping the stored configuration: the connector file differs from it, but has not changed since this node submitted it",
+		log.Info("keeping the stored configuration: the connector file is different, but has not been edited since this node submitted the file",
 			zap.Strings("properties", s.changedProperties(stored, f)))
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"cdcd/offsets"
 )
 
-// isOutdated reports whether applying a file would undo a newer change. If this node submitted
-// the current configuration and the file was edited afterwards, the file is not outdated, even
-// if it restores an old configuration.
+// isOutdated reports whether a connector file holds a configuration that the cluster has since
+// replaced. A deliberate revert is an exception: if this node submitted the current
+// configuration, a later edit of its file is never outdated.
 func (s submission) isOutdated(f configfile.Connector, stored, before []byte) (outdated bool) {
 	s.registry.Read(func(st *offsets.State) { outdated = st.Outdated(f.Name, s.key.Digest(f.Name, f.Config)) })
 	if !outdated || before == nil {
@@ -21,10 +21,10 @@ func (s submission) isOutdated(f configfile.Connector, stored, before []byte) (o
 	return err != nil || !s.matchesFile(before, configfile.Connector{Name: f.Name, Config: current})
 }
 
-// fileOrigin returns the name and digest of a connector file and the digest of the
-// configuration that it replaces, which let the cluster recognize outdated files later. It
-// returns nil if the configuration is not from a file, or if the cluster may have older nodes
-// that cannot read this data.
+// fileOrigin returns the data that the cluster needs to recognize outdated connector files
+// later: the file's name, its digest, and the digest of the replaced configuration. It returns
+// nil if the configuration is not from a file, or if older nodes might be unable to read this
+// data.
 func (s submission) fileOrigin(f configfile.Connector, stored []byte) *offsets.File {
 	var level offsets.Level
 	s.registry.Read(func(st *offsets.State) { level = st.Level() })

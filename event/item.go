@@ -15,9 +15,9 @@ type Item interface{ isItem() }
 // Begin was emitted.
 type Txn struct {
 	GTID string // "" when the server has GTIDs off
-	// CommitMicros is the original commit time in microseconds since the
-	// epoch, 0 when the server does not log one (MariaDB, MySQL before 8.0.1,
-	// GTIDs off); then events carry their own header time, in whole seconds.
+	// CommitMicros is the original commit time in microseconds since the epoch. It is 0 if the
+	// server does not log that time (MariaDB, MySQL before 8.0.1, or GTIDs off). Each event
+	// then uses the timestamp in its binlog header, which is in whole seconds.
 	CommitMicros int64
 	Thread       uint32 // connection id; valid when HasThread
 	HasThread    bool
@@ -34,8 +34,8 @@ func (t *Txn) ID() string {
 	return t.File + ":" + strconv.FormatUint(t.Pos, 10)
 }
 
-// Begin opens a source transaction. An XA branch is delivered when its XA COMMIT is read, but
-// its Txn describes the earlier transaction that ended in XA PREPARE.
+// Begin opens a source transaction. For an XA branch, Begin is emitted only when the XA COMMIT
+// is read. Txn then describes the earlier binlog transaction, from XA START to XA PREPARE.
 type Begin struct {
 	Txn    *Txn
 	Pos    uint64 // binlog offset of the BEGIN event; may be after Txn.Pos
@@ -46,15 +46,15 @@ type Begin struct {
 	Decided string
 }
 
-// Group returns the [Txn.ID] under which the rows were committed: that of the XA COMMIT for an
-// XA branch, and otherwise that of the transaction itself.
+// Group returns the [Txn.ID] of the source transaction that committed the rows. For an XA
+// branch, this is the ID of the XA COMMIT statement.
 func (b Begin) Group() string { return cmp.Or(b.Decided, b.Txn.ID()) }
 
-// DDL is a statement that changed table definitions, or that changed none but is published as a
-// schema change record. It occurs outside transactions, except for CREATE TABLE ... SELECT.
+// DDL is a statement that changed table definitions or is published as a schema change record.
+// Only CREATE TABLE ... SELECT occurs inside a transaction.
 type DDL struct {
 	Meta     Meta
-	Database string // default database of the session
+	Database string // default database of the MySQL session
 	Text     string // the SQL; must not be logged, as it may contain literals
 	Changes  []schema.Change
 	Parts    []schema.Part // one entry per schema change record; nil unless enabled
@@ -88,22 +88,23 @@ func (t *Transaction) Items() []Item {
 	return append(items, t.Commit)
 }
 
-// Rollback retracts the rows of the open transaction, although changes to non-transactional
-// tables may persist. It occurs only after at least one row of a transactional table was
-// emitted.
+// Rollback retracts the rows emitted so far for the open source transaction. Changes to
+// non-transactional tables may still persist on the server. A Rollback is emitted only if the
+// rows include at least one from a transactional table.
 type Rollback struct {
-	// Group is the ID of the transaction, which must be read again without the rolled-back
-	// rows. It is "" if the server crashed while logging the transaction; the server has then
-	// discarded it and may reuse its GTID.
+	// Group is the transaction's [Txn.ID]. The transaction must be read again without the
+	// rolled-back rows. Group is "" if the server crashed while logging the transaction,
+	// because the server then discards the transaction and may reuse its GTID.
 	Group    string
 	Position Position
 }
 
-// Heartbeat reports that the server is alive. Position is the reader's position between
-// transactions, and may be committed. File and Offset are the server's own position, which is
-// not safe to resume from. A heartbeat does not prove that the server is idle: it also sends
-// one after it skips transactions by GTID (MySQL sql/rpl_binlog_sender.cc,
-// Binlog_sender::send_events).
+// Heartbeat reports that the database server is alive. Position is the reader's position
+// between transactions, and is safe to resume from. File and Offset are the server's own
+// position, and are not safe to resume from.
+//
+// A heartbeat does not prove that the server is idle. The server also sends a heartbeat after
+// it skips transactions by GTID (MySQL sql/rpl_binlog_sender.cc, Binlog_sender::send_events).
 type Heartbeat struct {
 	Position Position
 	File     string
@@ -125,26 +126,26 @@ type TableVersion = schema.Version
 // State is the progress from which a connector resumes. It is committed together with the
 // records produced up to that point.
 type State struct {
-	N        uint64       `json:"n"`      // sequence number of the commit, from 1
+	N        uint64       `json:"n"`      // sequence number of the sink commit, from 1
 	Position Position     `json:"pos"`    // the position to resume from
 	Schema   TableVersion `json:"schema"` // newest version of the table definitions in use
-	// Split records how much of the transaction after Position is already committed, if that
-	// transaction was too large for one commit. It is nil otherwise.
+	// Split is set while a large source transaction is being committed to Kafka in parts. It
+	// records how much is already committed. The transaction is the first one after Position.
 	Split *Split `json:"split,omitempty"`
 	// Snapshot is the snapshot progress. It is nil once it is no longer needed to resume the
 	// snapshot or to skip binlog changes that the snapshot rows already reflect.
 	Snapshot *Progress `json:"snapshot,omitempty"`
 	// Signals holds the pending signal requests. It is nil if no signal was ever received.
 	Signals *Signals `json:"signals,omitempty"`
-	// Revision is the counter from which the optional revision header of each record is
-	// assigned. It is 0 if revisions are not counted, as in release 0.1.
+	// Revision is the current value of the counter for the optional cdcd.revision record
+	// header. It is 0 if the counter is not in use, as in cdcd 0.1.
 	Revision int64 `json:"revision,omitempty"`
-	// Keys records whether the connector writes record keys as release 0.2 did or as Debezium
-	// does. It is empty if release 0.1 or 0.2 wrote the state, and until the upgrade from them
-	// is finalized. Code that stores a State must preserve it.
+	// Keys records whether the connector encodes record keys like cdcd 0.2 or like Debezium. It
+	// is empty in a State from cdcd 0.1 or 0.2, and stays empty until the upgrade is finalized.
+	// Code that stores a State must preserve this field.
 	Keys KeyVersion `json:"keys,omitempty"`
-	// Boundary numbers the positions that this process has read, in order, and holds the number
-	// of Position. It exists only in memory.
+	// Boundary is the sequence number of Position among the positions that this process has
+	// read. It is not persisted.
 	Boundary uint64 `json:"-"`
 }
 

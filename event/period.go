@@ -2,9 +2,9 @@ package event
 
 import "errors"
 
-// Period holds the indexes of the row start and row end columns of a MariaDB system-versioned
-// table. They may be in either order, because a row is current if either column holds the
-// maximum TIMESTAMP, which only the row end can.
+// Period holds the indexes of the ROW START and ROW END columns of a MariaDB system-versioned
+// table, in either order. The order does not matter: only ROW END can hold the maximum
+// TIMESTAMP, which marks a row as current.
 type Period [2]int
 
 // The maximum TIMESTAMP(6) values, in microseconds since the epoch. Tables created before an
@@ -46,8 +46,8 @@ func (r *Rows) Shown(before, after []Value) (Op, error) {
 }
 
 // isCurrent reports whether a row of a system-versioned table is current rather than
-// historical. One of the two period columns is enough: a partial row image that has only one
-// has the row end, because that is part of every unique key.
+// historical. A partial row image may omit ROW START. If the image has only one period column,
+// that column is ROW END, because every unique key includes ROW END.
 func (p *Period) isCurrent(row []Value) (bool, error) {
 	known := false
 	for _, column := range p {

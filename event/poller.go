@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Poller is a source that can report whether more items are pending. This lets the caller batch
-// items without delaying any while the server is idle.
+// Poller is a source that can report whether more items are pending. The caller can then batch
+// items during a backlog, and deliver them immediately when the server is idle.
 type Poller interface {
-	// Poll waits until the deadline for a pending item, and returns immediately if none is
-	// pending. If it returns no item, the boolean result reports whether one is still pending.
-	// Several items may be combined into one [Transaction].
+	// Poll returns the next item. If the source is idle, Poll returns a nil item immediately.
+	// If data is on its way, Poll waits for it until the deadline, and on a timeout returns a
+	// nil item and more=true. Several items may be combined into one [Transaction].
 	Poll(ctx context.Context, deadline time.Time) (item Item, more bool, err error)
 }
 

@@ -12,8 +12,8 @@ type Progress struct {
 	// Views lists the consistent read views in which the snapshot read rows, oldest first. A
 	// resumed snapshot adds one. Binlog streaming starts at the position of the first.
 	Views []View `json:"views"`
-	// Tables lists, in snapshot order, the tables that are unfinished or were at least partly
-	// read after the snapshot resumed. Tables that were read entirely in Views[0] are omitted.
+	// Tables holds the progress of each table, in snapshot order. It omits the tables that were
+	// read completely in Views[0].
 	Tables []*TableProgress `json:"tables,omitempty"`
 	Rows   int64            `json:"rows"` // number of rows read so far
 }
@@ -100,9 +100,9 @@ func (p *Progress) updateTables(tables map[schema.ID]bool, change func(*TablePro
 	return &next
 }
 
-// markStreamed returns a copy of t with its unread key ranges marked as read at the start of
-// the snapshot (view 0). The snapshot then skips them, and all their later changes are
-// published from the binlog.
+// markStreamed returns a copy of t in which the unread key ranges count as read in the
+// snapshot's first read view. The snapshot then skips those ranges. All changes to them since
+// that view are published from the binlog.
 func (t *TableProgress) markStreamed() *TableProgress {
 	if len(t.Parts) == 0 {
 		return &TableProgress{ID: t.ID, Parts: []Part{{}}}
@@ -116,8 +116,8 @@ func (t *TableProgress) markStreamed() *TableProgress {
 	return &TableProgress{ID: t.ID, Parts: parts}
 }
 
-// viewsInUse returns the length of p.Views without trailing read views in which no rows were
-// read. The first view always counts.
+// viewsInUse returns how many entries of p.Views must be kept: all up to the last view in which
+// rows were read. The first view is always kept.
 func (p *Progress) viewsInUse() int {
 	n := min(1, len(p.Views))
 	for _, t := range p.Tables {
@@ -129,9 +129,9 @@ func (p *Progress) viewsInUse() int {
 }
 
 // WithoutKeys returns a copy of p without key values, for storage that must not contain row
-// data. An unfinished table is reset to unread. A table that was read in several read views is
-// recorded as read in the first, so binlog streaming repeats, in order, some changes that its
-// snapshot rows already reflect.
+// data. An unfinished table is reset to unread. A table that was read in several views counts
+// as read in the first. Streaming then replays, in order, some changes that the table's
+// snapshot rows already include.
 func (p *Progress) WithoutKeys() *Progress {
 	if p == nil {
 		return nil

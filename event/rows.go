@@ -12,7 +12,7 @@ var ErrDamaged = errors.New("the rows cannot be decoded")
 // Op is the kind of a change, as Debezium's op field prints it.
 type Op byte
 
-// The operations.
+// Values of the op field of a change event. Read is a snapshot row.
 const (
 	Create   Op = 'c'
 	Update   Op = 'u'
@@ -51,13 +51,13 @@ type Meta struct {
 // names. A missing tag is "".
 type Tags []string
 
-// RowReader decodes the row changes of one event. The before and after slices have one entry
-// per column. The reader fills only the images that the operation has. A column omitted from an
-// update's after image is unchanged, and gets its value from the before image if that contains
-// it.
+// RowReader decodes the row changes of one event. The "before" and "after" slices have one
+// entry per column. The reader fills only the images that apply to the operation. If an
+// update's after image omits a column, the column is unchanged, so the reader copies its value
+// from the before image if present.
 type RowReader interface {
-	// Next decodes one row change, and returns false at the end. An error is permanent and
-	// means that the image does not match the table. It wraps ErrDamaged and contains no row
+	// Next decodes one row change, and returns false at the end. It fails permanently if a row
+	// image does not match the table definition. The error wraps ErrDamaged and contains no row
 	// values.
 	Next(before, after []Value) (bool, error)
 	// Again returns an independent reader of the same rows. It must be called before Next.

@@ -11,8 +11,8 @@ import (
 type Signals struct {
 	// Offset is the next offset to read from the Kafka signal topic; 0 means the beginning.
 	Offset int64 `json:"offset,omitempty"`
-	// Taken counts the processed signals from channels that, unlike the Kafka signal topic,
-	// have no read offset. The effects of these signals are committed together with the count.
+	// Taken counts the processed signals that arrived by file or HTTP. These signals have no
+	// Kafka offset, so the committed count shows which of them are durable.
 	Taken uint64 `json:"taken,omitempty"`
 	// Moved lists the IDs of recent signals that changed the connector's position, so that they
 	// are not applied twice if read again.
@@ -47,9 +47,9 @@ type Incremental struct {
 type Blocking struct {
 	Signal string          `json:"signal"` // ID of the signal that requested the snapshot
 	Tables []BlockingTable `json:"tables"`
-	// Progress records which rows were read, and is nil until the first ones are committed. Its
-	// Views has one entry, because all rows are attributed to the binlog position at which
-	// streaming stopped.
+	// Progress records which rows were read. It is nil until the first rows are committed to
+	// the sink. Progress.Views has only one entry: the binlog position at which streaming
+	// stopped.
 	Progress *Progress `json:"progress,omitempty"`
 	// GTID and Thread identify the last transaction before the snapshot, and appear in the
 	// metadata of its rows. They are zero if unknown.

@@ -22,7 +22,7 @@ const (
 	BigDecimal // Bytes is MySQL's packed decimal of the column's precision and scale
 	Bit        // Num holds the bits as an unsigned integer
 	Enum       // Num is the 1-based index, 0 for the invalid empty label
-	Set        // Num is the bitmap, bit 0 the first member
+	Set        // Num is a bitmap in which bit 0 is the first member
 	Year       // Num is the year, 0 for 0000
 	Date       // Num is Civil.Pack of the date; month or day may be 0
 	Time       // Num is a signed int64 of microseconds
@@ -30,8 +30,8 @@ const (
 	Timestamp  // Num is an int64 of microseconds since the epoch; 0 is the zero timestamp
 	String     // Bytes is UTF-8 text, not validated
 	Binary     // Bytes is the data; BINARY(n) lacks its trailing zero bytes
-	// JSON means that Bytes is JSON text, formatted as by Debezium in binlog rows and as by the
-	// server in snapshot rows. Num is [Escaped] if the text is pre-escaped.
+	// JSON means that Bytes is JSON text. Binlog rows use Debezium's formatting, and snapshot
+	// rows use the server's. Num is [Escaped] if the text is pre-escaped.
 	JSON
 	Geometry // Bytes is 4 bytes of SRID, little-endian, then WKB
 	Vector   // Bytes is little-endian float32 values

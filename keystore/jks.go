@@ -11,7 +11,6 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
 
-// jks is a Java key store.
 type jks struct {
 	store       keystore.KeyStore
 	keyPassword string

@@ -70,7 +70,7 @@ func (s Store) Renewed() func(*tls.CertificateRequestInfo) (*tls.Certificate, er
 	}
 }
 
-// reader reads one key store format. Its error messages have no subject, as in "has no private
+// reader reads one key store format. Its errors are sentence fragments, such as "has no private
 // key", because the caller prepends the file name.
 type reader interface {
 	trustedCerts() ([]*x509.Certificate, error)

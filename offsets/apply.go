@@ -73,10 +73,13 @@ func (s *State) deleteConnector(c DeleteConnector) error {
 	return nil
 }
 
-// Owns returns nil if the node may take ownership of the named connector by opening a
-// [Session]. The generation g must be that of the connector's current assignment, which must
-// name this node or no node. If the connector was never assigned, as in old raft logs, g only
-// has to be at least the newest session's generation.
+// Owns returns nil if the node may open a [Session] to run the named connector. Two conditions
+// must hold:
+//   - g is the generation of the connector's current assignment.
+//   - That assignment names this node, or no node.
+//
+// In old raft logs, a connector may have no assignment. Then g must be at least the generation
+// of its newest session.
 func (s *State) Owns(node, name string, g Generation) error {
 	conn := s.lookupConnector(name)
 	switch p := conn.placement; {
@@ -101,21 +104,21 @@ func (s *State) openSession(c Session) error {
 		return nil
 	}
 	if c.ID <= known.ID {
-		return fmt.Errorf("%w: session %d of connector %s, current session is %d", ErrStaleSession, c.ID, c.Connector, known.ID)
+		return fmt.Errorf("%w: request is from session %d of connector %s, current session is %d", ErrStaleSession, c.ID, c.Connector, known.ID)
 	}
 	s.ensureConnector(c.Connector).session = c
 	return nil
 }
 
-// ownedConnector returns the named connector's state. It fails unless the given session is the
-// connector's newest, which fences commands from a node that ran the connector earlier.
+// ownedConnector returns the named connector's state, or an error if the given [Session] is not
+// the connector's newest. This check fences nodes that ran the connector earlier.
 func (s *State) ownedConnector(name string, session SessionID) (*connector, error) {
 	conn := s.lookupConnector(name)
 	switch known := conn.session.ID; {
 	case session == 0 || session > known:
-		return nil, fmt.Errorf("%w: session %d of connector %s, current session is %d", ErrNoSession, session, name, known)
+		return nil, fmt.Errorf("%w: request is from session %d of connector %s, current session is %d", ErrNoSession, session, name, known)
 	case session < known:
-		return nil, fmt.Errorf("%w: session %d of connector %s, current session is %d on node %s", ErrStaleSession, session, name, known, conn.session.Node)
+		return nil, fmt.Errorf("%w: request is from session %d of connector %s, current session is %d on node %s", ErrStaleSession, session, name, known, conn.session.Node)
 	}
 	return conn, nil
 }
@@ -136,7 +139,7 @@ func (s *State) mirrorOne(e Entry) error {
 		return err
 	}
 	if e.Offset.N < conn.offset.N {
-		return fmt.Errorf("%w: commit %d of connector %s, stored commit is %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
+		return fmt.Errorf("%w: request is for commit number %d of connector %s, stored number is %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
 	}
 	conn.offset, conn.writer = normalizeOffset(e.Offset), conn.session
 	return nil
@@ -173,8 +176,8 @@ func (s *State) putTables(c PutTables) error {
 	return nil
 }
 
-// checkDefinitions verifies that each table's definition is already stored, or is included with
-// that table or an earlier one in the command.
+// checkDefinitions verifies that each table's hash refers to a known definition. The definition
+// must be stored already, or appear in the same or an earlier entry of c.Tables.
 func (s *State) checkDefinitions(c PutTables) error {
 	included := map[Hash]bool{}
 	for _, t := range c.Tables {

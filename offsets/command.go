@@ -57,10 +57,9 @@ const tableSize = 160
 // maxName is the maximum length in bytes of a connector, node, topic or file name.
 const maxName = 1024
 
-// Command is one change of the state. The set of implementations is closed:
-// PutConnector, DeleteConnector, SetTarget, Place, SetLive, Drain, RemoveNode,
-// Session, Mirror, Reset, PutTables, Truncate, SetLevel, Configure, Restart,
-// NoteTopics.
+// Command is a raft log entry that changes the replicated [State]. Its only implementations are
+// PutConnector, DeleteConnector, SetTarget, Place, SetLive, Drain, RemoveNode, Session, Mirror,
+// Reset, PutTables, Truncate, SetLevel, Configure, Restart and NoteTopics.
 type Command interface {
 	frameKind() kind
 	// validate returns an error if the command must not be written to the log.
@@ -136,7 +135,7 @@ type Drain struct {
 	Drained bool   `json:"drained"`
 }
 
-// RemoveNode deletes a node from the state.
+// RemoveNode is the command that deletes a node from the replicated [State].
 type RemoveNode struct {
 	Node string `json:"node"`
 }
@@ -155,10 +154,12 @@ var NoProducer = Producer{ID: -1, Epoch: -1}
 // IsZero reports whether p is [NoProducer].
 func (p Producer) IsZero() bool { return p == NoProducer }
 
-// Session is the command with which a node takes ownership of a connector: from then on, only
-// commands with this session ID may write the connector's offset and table definitions. Node
-// and Generation must match the connector's current assignment. While it is unassigned, any
-// node may open a session, for example for cdcd offsets reset. See [State.Owns].
+// Session is the command with which a node takes ownership of a connector. Afterwards, only
+// commands with this session ID may write the connector's offset and table definitions.
+//
+// Node and Generation must match the connector's current assignment. If the connector is
+// unassigned, any node may open a session, for example for "cdcd offsets reset". See
+// [State.Owns].
 type Session struct {
 	Connector  string     `json:"connector"`
 	ID         SessionID  `json:"id"`
@@ -167,8 +168,8 @@ type Session struct {
 	Producer   Producer   `json:"producer"`
 }
 
-// Mirror stores the offsets of several connectors. Each entry succeeds or fails independently;
-// see [PartialError].
+// Mirror is the command that copies the committed offsets of several connectors to raft. Each
+// entry succeeds or fails independently; see [PartialError].
 type Mirror struct {
 	Entries []Entry `json:"entries"` // at most one per connector
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Configure is a compare-and-swap [PutConnector]: it applies only if the stored configuration
-// has the expected revision. Like [Restart] and [NoteTopics], it requires storage format
-// [Level2].
+// Configure is the raft command that stores a connector's configuration. Unlike [PutConnector],
+// it is a compare-and-swap on the configuration's revision. Configure, [Restart] and
+// [NoteTopics] require storage format [Level2].
 type Configure struct {
 	Connector string `json:"connector"`
 	Config    []byte `json:"config"`
@@ -17,13 +17,13 @@ type Configure struct {
 	Over uint64 `json:"over,omitempty"`
 	// Target is the initial desired state of a new connector.
 	Target Target `json:"target,omitempty"`
-	// Replaces is the digest of the configuration being replaced. It is recorded so that a
-	// connector file that still contains that configuration is recognised as outdated.
+	// Replaces is the digest of the previous configuration. If a connector file still matches
+	// this digest, the file is known to be outdated.
 	Replaces Hash `json:"replaces,omitzero"`
 }
 
-// Restart restarts a running connector on its node. It has no effect if Revision is no longer
-// the configuration's current revision, because any change of revision already restarts the
+// Restart is the raft command that restarts a running connector on its node. It has no effect
+// if Revision is outdated, because the newer configuration revision already restarts the
 // connector.
 type Restart struct {
 	Connector string `json:"connector"`
@@ -34,7 +34,7 @@ type Restart struct {
 type NoteTopics struct {
 	Connector string   `json:"connector"`
 	Topics    []string `json:"topics,omitempty"`
-	// Anew clears the previously recorded topics first.
+	// Anew makes Topics replace the stored list instead of adding to it.
 	Anew bool `json:"anew,omitempty"`
 }
 
@@ -110,14 +110,14 @@ func (s *State) recordTopics(c NoteTopics) error {
 // Topics returns the sorted topics that a connector has written to.
 func (s *State) Topics(name string) []string { return s.lookupConnector(name).topics }
 
-// Rested reports whether a connector was stopped, or was created paused or stopped, and has not
-// been resumed since. It is always false if the cluster's storage format is below [Level2].
+// Rested reports whether a connector was stopped and has not been resumed since. A connector
+// that was created paused or stopped counts too. The result is always false if the cluster's
+// storage format is below [Level2].
 func (s *State) Rested(name string) bool { return s.lookupConnector(name).rested }
 
-// LastConfig returns a connector's configuration or, if the connector was deleted, its last
-// one. Raft snapshots omit deleted configurations, so the result may be nil on a node that has
-// restored a snapshot. Because nodes can disagree, use it only for messages, never to apply a
-// command.
+// LastConfig returns a connector's most recent configuration, even if the connector was
+// deleted. Use it only for messages, never to apply a raft command, because nodes can disagree:
+// a node that restored a raft snapshot may return nil for a deleted connector.
 func (s *State) LastConfig(name string) []byte {
 	conn := s.lookupConnector(name)
 	if conn.config != nil {

@@ -21,17 +21,17 @@ var (
 	// ErrPlacedBefore means that a [Move] is not based on the connector's current assignment:
 	// its generation is not the current one plus one.
 	ErrPlacedBefore = errors.New("the connector's node placement was changed concurrently")
-	// ErrUnknownConnector means that the connector has no configuration. A [Move] that
-	// unassigns a connector needs no configuration, and gets this error only if nothing at all
-	// is stored under that name.
+	// ErrUnknownConnector means that the connector has no configuration. Unassigning a
+	// connector with [Move] is an exception: it fails with this error only if nothing at all is
+	// stored for the connector.
 	ErrUnknownConnector = errors.New("there is no such connector")
 	// ErrChanged means that the connector's configuration changed after the caller read it.
 	ErrChanged = errors.New("the connector was modified concurrently")
 	// ErrNoSession means that a command carries a session ID that no [Session] command has
 	// registered.
 	ErrNoSession = errors.New("the node does not own the connector: the session was not opened")
-	// ErrStaleOffset means that the connector's stored offset is from a later commit than the
-	// one in the command.
+	// ErrStaleOffset means that the command's offset is older than the connector's stored
+	// offset. Offsets are compared by their sequence number, Offset.N.
 	ErrStaleOffset = errors.New("an offset from a later commit is already stored")
 	// ErrTableOrder means that a table definition to be added has a lower version than the
 	// newest stored one. The caller must first remove the newer versions with [Truncate].

@@ -2,9 +2,9 @@ package offsets
 
 import "slices"
 
-// File identifies the file that a connector's configuration was loaded from. Its digests are
-// hashes of the configuration computed with a secret key, so they cannot be used to guess
-// passwords in it.
+// File identifies the file that a connector's configuration was loaded from. The digests are
+// keyed hashes of a configuration. Without the secret key, they cannot be used to guess
+// passwords.
 type File struct {
 	Name   string `json:"name"`
 	Digest Hash   `json:"digest"`

@@ -2,9 +2,10 @@ package offsets
 
 import "fmt"
 
-// Level is the version of the cluster's storage format. Each release that adds a command or a
-// field increments it. All nodes support the cluster's level. Data that needs a higher level is
-// not written, so any node can be downgraded until the level is raised.
+// Level is the version of the cluster's storage format. Each release that adds a raft command
+// or a field defines a new level. Nodes write only data that the cluster's current level
+// allows, and every node supports that level. An upgraded node can therefore be downgraded
+// until the level is raised.
 type Level uint64
 
 // The storage format levels.

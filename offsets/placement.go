@@ -52,7 +52,7 @@ func (s *State) applyMove(m Move) error {
 		return nil
 	}
 	if known := conn.currentGeneration(); m.Generation != known+1 {
-		return fmt.Errorf("%w: got generation %d, expected %d", ErrPlacedBefore, m.Generation, known+1)
+		return fmt.Errorf("%w: got assignment generation %d, expected %d", ErrPlacedBefore, m.Generation, known+1)
 	}
 	next := Placement{Generation: m.Generation, Node: m.Node}
 	if m.HandOver {
@@ -62,8 +62,9 @@ func (s *State) applyMove(m Move) error {
 	return nil
 }
 
-// matchesMove reports whether p is the result of m, in which case m is a retry. If p.From is
-// empty, m.HandOver is ignored, because the connector may have had no previous node.
+// matchesMove reports whether move m has already been applied and resulted in placement p. A
+// handover matches even if p.From is empty, because the connector may have had no previous
+// node.
 func (p Placement) matchesMove(m Move) bool {
 	return p.Generation == m.Generation && p.Node == m.Node && (m.HandOver || p.From == "")
 }

@@ -27,12 +27,17 @@ type storedConnector struct {
 	Placement Placement `json:"placement,omitzero"`
 	Session   Session   `json:"session"`
 	Offset    Offset    `json:"offset"`
-	// Writer is the session that stored Offset. Raft snapshots of format version 1 lack it, so
-	// the newest session is used instead. That is safe because Writer shows whether Kafka
-	// transactions were used, and no session used them in that version.
-	Writer *Session   `json:"writer,omitempty"`
-	Topics []string   `json:"topics,omitempty"` // topics written to; added in Level2
-	Rested bool       `json:"rested,omitempty"` // not resumed since it was stopped; added in Level2
+	// Writer is the connector session that stored Offset. It shows whether Offset was written
+	// with Kafka transactions. Raft snapshots of format version 1 have no Writer, so the newest
+	// session is used instead. That is safe, because no session used Kafka transactions in
+	// version 1.
+	Writer *Session `json:"writer,omitempty"`
+	// Topics lists the topics that the connector has written to. It was added in storage format
+	// Level2.
+	Topics []string `json:"topics,omitempty"`
+	// Rested is true if the connector has not been resumed since it was stopped; see
+	// [State.Rested]. It was added in storage format Level2.
+	Rested bool       `json:"rested,omitempty"`
 	Tables []tableRef `json:"tables,omitempty"`
 }
 

@@ -19,7 +19,7 @@ type State struct {
 	definitions map[Hash]*definition
 }
 
-// connector is the state of one connector.
+// connector holds everything that the raft state stores about one connector.
 type connector struct {
 	config    []byte // nil if deleted or never set
 	revision  uint64 // raft index of the last configuration change or restart
@@ -32,12 +32,14 @@ type connector struct {
 	writer    Session    // the session that wrote the offset field
 	tables    []tableRef // history of table definitions, sorted and unique
 	topics    []string   // topics written to, sorted; never modified in place
-	rested    bool       // not resumed since it was stopped or created paused
-	deleted   []byte     // last config of a deleted connector; not in raft snapshots
+	// rested is true if the connector was stopped, or was created in the paused state, and has
+	// not been resumed since.
+	rested  bool
+	deleted []byte // last config of a deleted connector; not in raft snapshots
 }
 
 // currentGeneration returns the sequence number of the connector's current node assignment. If
-// it was never assigned, it returns the generation of its newest session.
+// the connector was never assigned, the number comes from its newest [Session].
 func (c *connector) currentGeneration() Generation {
 	if c.placement.Generation > 0 {
 		return c.placement.Generation
@@ -140,9 +142,9 @@ func (s *State) Node(name string) (n Node, known bool) {
 	return n, known
 }
 
-// Generation returns the sequence number of a connector's current node assignment or, if it was
-// never assigned, the generation of its newest session. The next [Move] must use this value
-// plus one.
+// Generation returns the sequence number of a connector's current node assignment. The next
+// [Move] must use this number plus one. If the connector was never assigned, the number comes
+// from its newest [Session].
 func (s *State) Generation(name string) Generation {
 	return s.lookupConnector(name).currentGeneration()
 }
@@ -154,8 +156,8 @@ func (s *State) Wanted(name string) bool {
 	return conn.config != nil && conn.target == Running
 }
 
-// HandsOver reports whether the given node may keep running a connector that was reassigned
-// from it, because the new node has not taken over yet.
+// HandsOver reports whether the given node is handing a connector over to a new node. The old
+// node may keep running the connector until the new node takes over.
 func (s *State) HandsOver(node, name string) bool {
 	conn := s.lookupConnector(name)
 	return conn.placement.From == node && conn.session.Generation < conn.placement.Generation
@@ -164,9 +166,9 @@ func (s *State) HandsOver(node, name string) bool {
 // Offset returns a connector's stored offset, or the zero Offset if it has none.
 func (s *State) Offset(name string) Offset { return s.lookupConnector(name).offset }
 
-// Writer returns the [Session] in which a connector's offset was stored, or the zero Session.
-// If that session did not use Kafka transactions, the state topic in Kafka cannot hold a newer
-// offset than this state does.
+// Writer returns the [Session] that stored a connector's offset, or the zero Session. If that
+// session did not use Kafka transactions, the offset in raft is at least as new as any offset
+// in the state topic.
 func (s *State) Writer(name string) Session { return s.lookupConnector(name).writer }
 
 // Session returns the [Session] of the node that last took ownership of a connector, or the
@@ -210,8 +212,8 @@ func (s *State) lookupConnector(name string) *connector {
 	return &connector{}
 }
 
-// normalizeOffset converts the GTID set of o to text, the form that it has after decoding from
-// the log.
+// normalizeOffset converts the GTID set of o to text, so that o has the same form as an offset
+// decoded from the raft log.
 func normalizeOffset(o Offset) Offset {
 	if set := o.Position.GTIDs; set != nil {
 		o.Position.GTIDs = event.GTIDText(set.String())

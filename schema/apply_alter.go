@@ -72,8 +72,8 @@ func (f *applier) alterTable(s *ast.AlterTableStmt) error {
 	return nil
 }
 
-// convertPartition applies CONVERT PARTITION, which creates a table with the definition of the
-// partitioned table, and CONVERT TABLE, which removes the converted table.
+// convertPartition applies two ALTER TABLE clauses. CONVERT PARTITION p TO TABLE t creates t
+// with the definition of the altered table. CONVERT TABLE t TO PARTITION p drops t.
 func (f *applier) convertPartition(id ID) {
 	if !f.src.toTable.IsDatabase() {
 		f.createLike(f.qualifyID(f.src.toTable), f.lookupEntry(id))
@@ -97,8 +97,8 @@ func (a *alteration) applyEncodings() error {
 		}
 	}
 	a.table, a.after.Charset, a.after.Collation = e, e.charset, e.collation
-	// If a statement has both, MariaDB takes the table's default from the CHARACTER SET option,
-	// not from CONVERT TO.
+	// A statement may have both a CHARACTER SET option and CONVERT TO CHARACTER SET. MariaDB
+	// then uses the option as the table's default.
 	if a.f.tracker.flavor == FlavorMariaDB && a.f.src.charset != (charsetClause{}) {
 		a.after.Charset, a.after.Collation = options.charset, options.collation
 	}

@@ -30,9 +30,9 @@ func (f *applier) databaseEncoding(name string) encoding {
 	return f.serverEncoding()
 }
 
-// explicitDefault returns the character set and collation that the clause CHARACTER SET DEFAULT
-// selects, given the inherited ones in e. MariaDB uses the character set's default collation
-// instead of the inherited one.
+// explicitDefault resolves the clause CHARACTER SET DEFAULT. MySQL uses e, the inherited
+// character set and collation. MariaDB inherits only the character set, and uses that character
+// set's default collation.
 func (f *applier) explicitDefault(e encoding) encoding {
 	if f.tracker.flavor == FlavorMariaDB {
 		return encoding{charset: e.charset}
@@ -96,8 +96,8 @@ func (f *applier) removeDatabase(id ID) {
 	f.changes = append(f.changes, Change{Kind: DatabaseChanged, ID: id, Table: &Table{ID: id, Dropped: true}})
 }
 
-// putDatabase records a database's default character set and collation. If the statement omits
-// them, they come from the base argument.
+// putDatabase records a database's default character set and collation. It falls back to the
+// base encoding if the statement omits them.
 func (f *applier) putDatabase(id ID, base encoding) error {
 	e, err := f.src.charset.resolve(base, f.explicitDefault(f.serverEncoding()))
 	if err == nil {

@@ -50,7 +50,7 @@ func (c Change) Stored() []*Table {
 
 // DDL is a statement from the binlog, with its session context.
 type DDL struct {
-	Database  string // default database of the session
+	Database  string // default database of the MySQL session
 	Statement string
 	SQLMode   uint64 // the query event's sql_mode bits (ANSI_QUOTES is 4)
 	// ServerCharset is the name of the server's default collation or character set, as recorded
@@ -70,8 +70,8 @@ type DDL struct {
 	// Doubt explains why the statement might refer to a temporary table instead of the
 	// permanent table of the same name. It is "" if there is no such ambiguity.
 	Doubt string
-	// RowsLeftOut means that the caller does not need the rows that CREATE TABLE ... SELECT
-	// inserts, so it is not an error that they have no row events.
+	// RowsLeftOut allows a CREATE TABLE ... SELECT that has no row events. The caller sets it
+	// if the inserted rows are not needed.
 	RowsLeftOut bool
 	// Group identifies the statement's transaction, and is the same each time the binlog is
 	// read. It is "" if the statement is not from a binlog.

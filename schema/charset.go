@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// read reads a CHARACTER SET or COLLATE clause at the start of tokens and
-// returns the number of its tokens, 0 when there is none.
+// read parses a leading CHARACTER SET or COLLATE clause into c. It returns the number of tokens
+// consumed, or 0 if there is no such clause.
 func (c *charsetClause) read(tokens []token) int {
 	n := 0
 	if startsWith(tokens, "DEFAULT") {
@@ -63,13 +63,12 @@ func charsetOf(collation, fallback string) (string, error) {
 	return charsetName(charset)
 }
 
-// encoding is a character set with its collation, which is empty when it is
-// the server's default for the character set.
+// encoding is a character set and a collation. An empty collation means the server's default
+// for the character set.
 type encoding struct{ charset, collation string }
 
-// resolve returns the character set and collation that the clause selects. The base argument
-// applies if the clause names no character set, and the parent argument if it is CHARACTER SET
-// DEFAULT.
+// resolve returns the character set and collation that the clause selects. A clause without a
+// character set uses the base encoding. CHARACTER SET DEFAULT uses the parent encoding.
 func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 	e := base
 	var err error

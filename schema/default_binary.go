@@ -14,9 +14,9 @@ type Encoder interface {
 	Encode(literal string, asSent bool) ([]byte, bool)
 }
 
-// defaultOf returns the default of a column. For a binary column, a string literal denotes its
-// bytes in the session's character set. If those differ from the UTF-8 text, they are stored as
-// a hexadecimal literal.
+// defaultOf returns the default of a column. For a binary column, the server encodes a string
+// default in the MySQL session's character set. If that encoding differs from the UTF-8 one,
+// defaultOf returns the bytes as a hexadecimal literal.
 func (f *applier) defaultOf(c *Column, n *columnNote) Default {
 	d := n.column.Default
 	if !c.Type.isBinary() || d.Kind != DefaultLiteral || !d.Quoted {

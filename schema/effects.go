@@ -8,9 +8,11 @@ type Effects struct {
 	// Rows is true if the statement is DML, such as INSERT. Fills is true if it is a CREATE
 	// TABLE ... SELECT, which inserts rows into the new table.
 	Rows, Fills bool
-	// Tables lists the tables that the statement alters or whose rows it changes. A DML
-	// statement may also change tables that are not listed. A dropped table is listed only if
-	// it is temporary, and a created table only if it is temporary or filled by a SELECT.
+	// Tables lists the tables whose definition or rows the statement changes, with these
+	// limits:
+	//   - For DML, the list may be incomplete.
+	//   - For DROP, only temporary tables are listed.
+	//   - For CREATE, the table is listed only if it is temporary or filled by a SELECT.
 	Tables []ID
 	// To holds the new name of each entry in Tables, if the statement renames them.
 	To []ID
@@ -72,8 +74,8 @@ func ddlEffects(k statementKind, tokens []token, database string) Effects {
 		return Effects{Tables: []ID{subjectOf(tokens, database)}, Truncates: k == truncateTable}
 	case unknownKind, noTableChange, changesRows, dropTable, createDatabase, alterDatabase, dropDatabase, createSequence, dropSequence:
 	}
-	// A plain DROP TABLE cannot refer to a temporary table, because servers always log that as
-	// DROP TEMPORARY TABLE.
+	// A plain DROP TABLE needs no tracking. If the table is temporary, the server always logs
+	// the statement as DROP TEMPORARY TABLE.
 	return Effects{}
 }
 

@@ -106,8 +106,8 @@ func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 	return nil
 }
 
-// deletedFrom returns the tokens of a DELETE statement from its table list on. The list follows
-// USING in DELETE FROM t USING ..., and FROM otherwise.
+// deletedFrom returns the rest of a DELETE statement, starting at its table list. The list
+// normally follows FROM. In "DELETE FROM t USING ...", it follows USING.
 func deletedFrom(tokens []token) []token {
 	i := slices.IndexFunc(tokens, func(t token) bool { return t.is("FROM") })
 	from := tokens[i+1:]

@@ -7,15 +7,14 @@ import (
 	"slices"
 )
 
-// Follow applies a statement from the binlog. Unlike [Tracker.Apply], it tolerates an
-// unsupported statement if it can, because the same error would stop the connector after every
-// restart.
-//
-// For such a statement, it uses the table definitions that [Tracker.Give] registered for the
-// transaction. If there are none, it marks the definitions of the tables that the statement
-// names as unknown ([Lost]); the caller must obtain them before it decodes more of their rows.
-// If the statement could also change other tables or rows, Follow returns Apply's error and
-// changes nothing.
+// Follow applies a statement from the binlog. Unlike [Tracker.Apply], it tries to continue
+// after unsupported DDL, which would otherwise stop the connector after every restart.
+// [ErrRows] is never tolerated. For other errors, the first matching rule applies:
+//   - If [Tracker.Give] registered definitions for the transaction, Follow uses them.
+//   - If the statement could change rows, or tables that it does not name, Follow returns
+//     Apply's error and changes nothing.
+//   - Otherwise Follow marks the named tables as [Lost]. The caller must obtain their
+//     definitions before it decodes more of their rows.
 func (t *Tracker) Follow(d DDL) ([]Change, error) {
 	k, tokens := scanStatement(d, t.flavor)
 	changes, err := []Change(nil), t.checkTemporary(d, k, tokens)
@@ -54,9 +53,10 @@ func (t *Tracker) Follow(d DDL) ([]Change, error) {
 	}), nil
 }
 
-// checkTemporary returns an error if the statement may refer to a temporary table. That is the
-// case if the caller suspects it (d.Doubt), or if the statement renames a table to a name that
-// is in use, which succeeds only for a temporary table.
+// checkTemporary returns an error if the statement may refer to a temporary table. There are
+// two signs of this:
+//   - The caller has set d.Doubt.
+//   - The statement renames a table to an existing name, which only a temporary table allows.
 func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 	if d.Doubt != "" {
 		return fmt.Errorf("%s %s: %s", k, subjectName(tokens, d.Database), d.Doubt)
@@ -95,8 +95,8 @@ func (t *Tracker) markUnknown(d DDL, cause error, ids iter.Seq[ID]) []Change {
 	return f.commit()
 }
 
-// changesNamedTables reports whether statements of this kind change only the definitions of the
-// tables that they name, and no rows.
+// changesNamedTables reports whether this kind of statement changes table definitions only, and
+// only for the tables that it names.
 func (k statementKind) changesNamedTables() bool {
 	switch k {
 	case createTable, alterTable, dropTable, renameTable, createIndex, dropIndex, createSequence, dropSequence:

@@ -11,10 +11,10 @@ import (
 // primary is the name of the primary key.
 const primary = "PRIMARY"
 
-// addDeclaredIndexes adds the indexes and MariaDB PERIOD FOR clauses that a statement declares,
-// including the implicit indexes of foreign keys. It skips an IF NOT EXISTS index that is
-// declared earlier in the statement or that the table already had. The before argument is the
-// table's previous definition, or nil for a new table.
+// addDeclaredIndexes adds the indexes and MariaDB PERIOD FOR clauses that a statement declares.
+// This includes the implicit indexes of foreign keys. An IF NOT EXISTS index is skipped if it
+// appears earlier in the statement or in the table's previous definition. The last argument is
+// that definition, or nil for a new table.
 func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	for _, p := range src.periods {
 		if t.findIndex(p.Name) < 0 {

@@ -106,8 +106,8 @@ func Reload(ctx context.Context, q Querier, t *Tracker, history []*Table) ([]*Ta
 	if err := t.Restore(history, newest); err != nil {
 		return nil, err
 	}
-	// Discard the definitions registered with Give, because they are for transactions before
-	// this reload.
+	// Discard the replacement definitions that were passed to [Tracker.Give]. They apply only
+	// to transactions before this reload.
 	t.supplied = nil
 	clear(t.unknown)
 	if err := Load(ctx, q, t); err != nil {

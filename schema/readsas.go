@@ -48,8 +48,8 @@ func (c *Column) storageType() storageType {
 	}
 }
 
-// floatStorageType normalizes FLOAT and DOUBLE for comparison. It keeps the sizes of
-// FLOAT(M,D), but drops that of FLOAT(p), which only selects the type.
+// floatStorageType normalizes FLOAT and DOUBLE for comparison. It keeps M and D in FLOAT(M,D).
+// It drops p in FLOAT(p), because p only chooses between FLOAT and DOUBLE.
 func (c *Column) floatStorageType(t Type) storageType {
 	if c.Scale < 0 {
 		return storageType{Type: t}

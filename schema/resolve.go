@@ -94,8 +94,8 @@ func (c *Column) checkMeta(m *Metadata, i int) error {
 	return nil
 }
 
-// elementAt returns s[i], or the zero value if s is too short, as it is if the server omitted
-// that TABLE_MAP metadata.
+// elementAt returns s[i], or the zero value if s is too short. A slice of optional TABLE_MAP
+// metadata is too short if the server omitted that metadata.
 func elementAt[T any](s []T, i int) T {
 	var zero T
 	if i < len(s) {

@@ -29,9 +29,9 @@ import (
 //
 // Everything else is passed to the parser, and is an error if the parser rejects it.
 
-// notePrefix starts the string literal that stands in for a column's type and attributes during
-// parsing; see columnNote. It is stripped from the statement's own strings, so that they cannot
-// be mistaken for such a literal.
+// notePrefix marks a string literal as a placeholder for a column's type and attributes; see
+// columnNote. The prefix is stripped from the strings of the original statement, so that they
+// cannot be mistaken for placeholders.
 const notePrefix = "\x01cdcd:"
 
 // rewritten is a DDL statement converted to syntax that the TiDB parser accepts, together with
@@ -72,8 +72,8 @@ func (r *rewritten) isOptional(name string) bool {
 	return slices.ContainsFunc(r.optional, func(s string) bool { return equalFold(s, name) })
 }
 
-// charsetClause is a CHARACTER SET and a COLLATE clause, as written; both may
-// be empty, and charset may be "default".
+// charsetClause holds the names in a CHARACTER SET and a COLLATE clause, as written. Either
+// name may be empty. The character set may be "default".
 type charsetClause struct{ charset, collation string }
 
 // rewriter converts one DDL statement to syntax that the TiDB parser accepts.
@@ -143,8 +143,8 @@ func (r *rewriter) addNote(n columnNote) string {
 	return QuoteText(notePrefix + strconv.Itoa(len(r.notes)-1))
 }
 
-// lookupNote returns the column type and attributes that addNote saved, given the value s of
-// the string literal that it returned.
+// lookupNote returns the column type and attributes for s, the value of a placeholder literal
+// from addNote.
 func (r *rewritten) lookupNote(s string) (*columnNote, bool) {
 	digits, ok := strings.CutPrefix(s, notePrefix)
 	if !ok {

@@ -41,8 +41,8 @@ func isPartitionClause(tokens []token) bool {
 		"EXCHANGE", "ANALYZE", "CHECK", "OPTIMIZE", "REBUILD", "REPAIR", "DISCARD", "IMPORT")
 }
 
-// convertPartition records the table t in MariaDB's CONVERT PARTITION p TO TABLE t or CONVERT
-// TABLE t TO PARTITION. It returns false for any other clause.
+// convertPartition saves the table name from MariaDB's "CONVERT PARTITION p TO TABLE t" or
+// "CONVERT TABLE t TO PARTITION". It returns false for any other clause.
 func (r *rewriter) convertPartition(tokens []token) (bool, error) {
 	switch {
 	case startsWith(tokens, "CONVERT", "PARTITION") && len(tokens) > 5 && startsWith(tokens[3:], "TO", "TABLE"):
@@ -176,8 +176,8 @@ func (r *rewriter) rewriteDrop(tokens []token) error {
 		return errSyntax
 	}
 	r.writeRaw("DROP " + kind)
-	// Keep IF EXISTS, except in DROP CONSTRAINT, which is applied without an error even if the
-	// constraint is missing.
+	// Keep IF EXISTS. DROP CONSTRAINT does not need it, because cdcd ignores a missing
+	// constraint anyway.
 	if len(name) < len(rest) && kind != "CONSTRAINT" {
 		r.writeRaw("IF EXISTS")
 	}
@@ -210,8 +210,7 @@ func (r *rewriter) rewriteRename(tokens []token) error {
 	return nil
 }
 
-// recordOptional records that the named column or index need not exist, if tokens start with IF
-// EXISTS.
+// recordOptional adds a column or index name to r.optional if the tokens start with IF EXISTS.
 func (r *rewriter) recordOptional(tokens []token, name token) {
 	if startsWith(tokens, "IF", "EXISTS") {
 		r.optional = append(r.optional, name.text)

@@ -24,8 +24,9 @@ type columnNote struct {
 	visibility  bool // the clause is ALTER COLUMN SET VISIBLE or INVISIBLE
 }
 
-// rewriteColumn rewrites one column definition for the TiDB parser. It saves the real type and
-// attributes in r.notes, and writes an int column whose COMMENT refers to them.
+// rewriteColumn replaces a column definition with a placeholder of type int that the TiDB
+// parser accepts. The real type and attributes are saved in r.notes. The placeholder's COMMENT
+// identifies that entry.
 func (r *rewriter) rewriteColumn(tokens []token) error {
 	size := columnLen(tokens)
 	if size == 0 {

@@ -49,9 +49,9 @@ var verbs = map[string]statementKind{
 	"RESTART": noTableChange, "SHUTDOWN": noTableChange, "DELIMITER": noTableChange, "BINLOG": noTableChange, "HANDLER": noTableChange,
 }
 
-// objects maps a keyword such as TABLE to the kinds of its CREATE, ALTER and DROP statements,
-// in that order. The first such keyword in a statement applies; modifiers such as DEFINER may
-// precede it.
+// objects maps an object type, such as TABLE, to the statement kinds for {CREATE, ALTER, DROP}.
+// A statement is classified by the first object type in it, after any modifiers such as
+// DEFINER.
 var objects = map[string][3]statementKind{
 	"TABLE": {createTable, alterTable, dropTable}, "TABLES": {unknownKind, unknownKind, dropTable},
 	"INDEX": {createIndex, unknownKind, dropIndex}, "KEY": {createIndex, unknownKind, dropIndex},
@@ -131,8 +131,8 @@ func scanStatement(d DDL, flavor Flavor) (statementKind, []token) {
 	return k, head.allTokens()
 }
 
-// leadingTokens returns a lexer positioned at the start of a statement, and enough of the first
-// tokens to determine its kind. It skips MariaDB's SET STATEMENT ... FOR prefix.
+// leadingTokens returns enough tokens to classify a statement, and a lexer positioned at the
+// statement's start. Both skip MariaDB's SET STATEMENT ... FOR prefix.
 func leadingTokens(d DDL, flavor Flavor) (lexer, []token) {
 	head := afterSetStatement(lexer{rest: d.Statement, mode: d.SQLMode, flavor: flavor})
 	l := head

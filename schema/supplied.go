@@ -7,17 +7,17 @@ import (
 	"slices"
 )
 
-// Give registers a table definition that replaces the tracked one, starting at the binlog
-// transaction whose ID is tb.From. The replacement happens once, when that transaction contains
-// rows of the table or a statement that [Tracker.Follow] cannot apply.
+// Give registers tb as a replacement for a table's tracked definition. The replacement happens
+// once, in the binlog transaction whose ID is tb.From. It is triggered by rows of the table, or
+// by a statement that [Tracker.Follow] cannot apply.
 func (t *Tracker) Give(tb *Table) {
 	t.supplied = slices.DeleteFunc(t.supplied, func(g *Table) bool { return g.From == tb.From && g.ID == tb.ID })
 	t.supplied = append(t.supplied, tb)
 }
 
-// Transaction is a binlog transaction whose ID is the same each time the binlog is read. It is
-// an interface so that the ID is computed only if needed: [Tracker.Adopt] runs for every
-// statement but rarely uses it.
+// Transaction provides the ID of a binlog transaction. The ID is the same each time the binlog
+// is read. An interface lets the ID be computed lazily: [Tracker.Adopt] runs for every
+// statement but rarely needs the ID.
 type Transaction interface{ ID() string }
 
 // Adopt switches a table to the definition that [Tracker.Give] registered for transaction txn,
@@ -49,9 +49,10 @@ func (t *Tracker) applySupplied(match func(*Table) bool) []Change {
 }
 
 // Given returns the schema history entry for a table definition that takes effect at a later
-// binlog transaction, whose ID is the group argument. The entry has Dropped set, so that older
-// cdcd releases, which ignore From, treat the table as dropped instead of using the definition
-// too early.
+// binlog transaction. The group argument is that transaction's ID, and is stored in From.
+//
+// Older cdcd releases ignore From and would use the definition too early. To prevent that, the
+// entry also has Dropped set.
 func Given(tb *Table, group string, v Version) *Table {
 	g := tb.clone()
 	g.From, g.Dropped, g.Version = group, true, v

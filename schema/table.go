@@ -22,9 +22,9 @@ func (id ID) compare(o ID) int {
 // ID holds the database's default charset and collation, or the server's if Database is empty.
 func (id ID) IsDatabase() bool { return id.Name == "" }
 
-// Version numbers the entries of one connector's schema history, across all its tables. When
-// the connector resumes, entries newer than the version saved with its binlog position in the
-// Kafka state topic are discarded.
+// Version is the sequence number of an entry in a connector's schema history. All tables share
+// one sequence. The Kafka state topic stores the current Version with the binlog position. When
+// the connector resumes, it discards any newer entries.
 type Version uint64
 
 // Table is the definition of a table at one point in the schema history. It is immutable once
@@ -51,9 +51,10 @@ type Table struct {
 	// Sequence means that ID names a MariaDB sequence, not a table. Its row events in the
 	// binlog are not data changes, and Columns is empty.
 	Sequence bool `json:"sequence,omitempty"`
-	// Dropped marks a schema history entry for a table that no longer exists; such an entry
-	// holds only ID. It is also set if the definition is unknown (see Unread) or not in effect
-	// yet (see From).
+	// Dropped is true in three cases:
+	//   - The table no longer exists. Its schema history entry then holds only ID.
+	//   - The definition is unknown (see Unread).
+	//   - The definition is not in effect yet (see From).
 	Dropped bool `json:"dropped,omitempty"`
 	// Unread is the text of the DDL error that made the table's definition unknown, or "" if it
 	// is known. The wording depends on the cdcd release that stored it, so do not match on it.

@@ -50,9 +50,9 @@ const (
 	modeNoBackslashEscapes = 1 << 20
 )
 
-// lexer splits a statement into tokens and skips comments. It treats the content of executable
-// comments (/*!80023 … */, /*M!100616 … */) as SQL regardless of the version number,
-// because any that appear in the binlog or in SHOW CREATE TABLE apply to that server.
+// lexer splits a statement into tokens and skips comments. It reads executable comments
+// (/*!80023 … */, /*M!100616 … */) as SQL. Their version numbers need no check: the binlog
+// and SHOW CREATE TABLE contain only executable comments that apply to the server.
 type lexer struct {
 	rest   string
 	mode   uint64

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser"
-	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // the values in what the parser returns
+	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // provides the parser's types for literal values
 )
 
 // Flavor is the kind of server that the DDL comes from.
@@ -35,8 +35,7 @@ type Tracker struct {
 	// tables holds the current table definitions. It also has entries for MariaDB sequences and
 	// for each database's default charset; see [Table.IsTable].
 	tables map[ID]*Table
-	// unknown maps each table that exists, but whose definition is unknown, to the error that
-	// caused this.
+	// unknown holds the existing tables whose definitions are unknown, each with the reason.
 	unknown map[ID]string
 	// supplied holds the definitions registered with [Tracker.Give], which take effect at a
 	// later binlog transaction.
@@ -156,9 +155,9 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 	return nil
 }
 
-// Untrack removes the tables that came from a restored schema history but that the current
-// filter excludes. DDL on them is ignored, so their definitions would become outdated. For
-// each, it returns a history entry with Dropped set.
+// Untrack removes the tables that the current filter excludes. A restored schema history can
+// contain such tables. Their definitions would become outdated, because their DDL is ignored.
+// Untrack returns one history entry, marked Dropped, for each removed table.
 func (t *Tracker) Untrack() (dropped []*Table) {
 	for _, tb := range t.Versions() {
 		if tb.ID.IsDatabase() || t.isTracked(tb.ID) {
@@ -172,8 +171,8 @@ func (t *Tracker) Untrack() (dropped []*Table) {
 	return dropped
 }
 
-// removeDropped removes the entries with Dropped set from t.tables. If an entry stands for an
-// unknown definition, it records the reason in t.unknown.
+// removeDropped removes the entries that are marked Dropped from t.tables. It also rebuilds
+// t.unknown from the entries of tables whose definitions are unknown.
 func (t *Tracker) removeDropped() {
 	clear(t.unknown)
 	maps.DeleteFunc(t.tables, func(id ID, tb *Table) bool {
@@ -184,10 +183,10 @@ func (t *Tracker) removeDropped() {
 	})
 }
 
-// restoreSupplied registers the stored definitions that take effect at a given transaction
-// again; see [Tracker.Give]. It skips those from before the last [Load], which replaced all
-// definitions. Each Load rewrites the entry for the server's default charset, so that entry's
-// version shows when it ran.
+// restoreSupplied repeats the [Tracker.Give] calls for the given definitions from the schema
+// history. It skips definitions that are older than the last [Load], because Load replaced
+// them. Every Load rewrites the server's default charset entry, t.tables[ID{}], so that entry's
+// version marks the last Load.
 func (t *Tracker) restoreSupplied(supplied []*Table) {
 	t.supplied = nil
 	slices.SortStableFunc(supplied, func(a, b *Table) int { return cmp.Compare(a.Version, b.Version) })

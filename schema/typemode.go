@@ -2,18 +2,17 @@ package schema
 
 import "strings"
 
-// The sql_mode bits that change the meaning of type names. MySQL 5.7 has the same bits, and
-// later versions have neither. Source: MariaDB sql/sql_class.h.
+// The sql_mode bits that change the meaning of type names. They are the same in MariaDB and
+// MySQL 5.7. Later MySQL versions have neither mode. Source: MariaDB sql/sql_class.h.
 const (
 	modeOracle = 1 << 9
 	modeMaxDB  = 1 << 12
 )
 
-// standardType returns the leading column type's upper-case name, translated from
-// sql_mode=ORACLE or MAXDB if necessary. It also returns the number of tokens before the name,
-// because MariaDB accepts and may print a qualifier that selects the dialect, as in
-// oracle_schema.DATE. Source: MariaDB sql/sql_schema.cc, and sql/sql_yacc.yy, rule
-// "field_type_all".
+// standardType returns the upper-case name of the column type that the tokens start with. It
+// translates the type names of sql_mode=ORACLE and MAXDB. MariaDB may qualify a type with its
+// dialect, as in oracle_schema.DATE, so the second result is the number of tokens before the
+// name. Source: MariaDB sql/sql_schema.cc, and sql/sql_yacc.yy, rule "field_type_all".
 func (r *rewriter) standardType(tokens []token) (name string, before int) {
 	oracle, maxDB := r.oracle, r.mode&modeMaxDB != 0
 	if nameLen(tokens) == 3 {

@@ -18,9 +18,9 @@ type UnloggedChange struct {
 	Removes, Adds bool
 }
 
-// UnloggedChanges returns the tables whose rows a statement removes or adds without row events,
-// including tables that t's filter excludes. Call it before [Tracker.Follow] applies the
-// statement, because a dropped table is reported only while t still knows it.
+// UnloggedChanges returns the tables in which a statement adds or removes rows without row
+// events, as TRUNCATE does. The result includes tables that t's filter excludes. Call it before
+// [Tracker.Follow] applies the statement, because Follow forgets dropped tables.
 func (t *Tracker) UnloggedChanges(d DDL) []UnloggedChange {
 	k, tokens := scanStatement(d, t.flavor)
 	o := outline{ddl: d, tokens: tokens}

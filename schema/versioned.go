@@ -5,10 +5,9 @@ import (
 	"slices"
 )
 
-// RowTimes returns the positions of the ROW START and ROW END columns of a system-versioned
-// table, in table order. It returns false if the table is not system-versioned, or is versioned
-// by transaction id. Use it only for MariaDB: it looks for generated NOT NULL columns, which on
-// MySQL can be ordinary columns.
+// RowTimes returns the positions of the ROW START and ROW END columns, in table order. It
+// returns false unless the table is system-versioned by timestamp. Use it only for MariaDB: on
+// MySQL it could mistake ordinary generated NOT NULL columns for these two.
 func (t *Table) RowTimes() (columns [2]int, ok bool) { return t.periodColumns(TypeTimestamp) }
 
 // NumbersTransactions reports whether t is a MariaDB table that is system-versioned by
@@ -44,8 +43,8 @@ func rowTimes() []Column {
 	return []Column{start, end}
 }
 
-// rowTimes returns the row_start and row_end columns that MariaDB adds implicitly to a
-// system-versioned table. They are the last columns after ALTER TABLE.
+// rowTimes returns MariaDB's implicit row_start and row_end columns for the altered table, if
+// it has them. ALTER TABLE places them after all other columns.
 func (a *alteration) rowTimes() []Column {
 	if a.f.src.dropVersioning {
 		return nil
@@ -86,8 +85,8 @@ func (f *applier) appendRowEndToKeys(t *Table) {
 	}
 	end := cmp.Or(f.src.rowEnd, t.rowEnd(times))
 	if end == "" {
-		// It is not known which column is ROW END. Leave the unique keys unchanged; they
-		// identify current rows without it.
+		// The ROW END column cannot be identified, so leave the unique keys unchanged. Current
+		// rows are unique even without ROW END.
 		return
 	}
 	for i := range t.Indexes {
@@ -97,9 +96,9 @@ func (f *applier) appendRowEndToKeys(t *Table) {
 	}
 }
 
-// rowEnd returns the name of the ROW END column, given the positions of both system-versioning
-// columns. It is the one that is in a unique key, because MariaDB adds it to those keys. The
-// result is "" if neither is.
+// rowEnd determines which of the two system-versioning columns is ROW END, and returns its
+// name. It relies on MariaDB adding ROW END to unique keys. It returns "" if neither column is
+// in a unique key.
 func (t *Table) rowEnd(times [2]int) string {
 	for _, i := range times {
 		name := t.Columns[i].Name

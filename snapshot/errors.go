@@ -49,8 +49,8 @@ const firstVendorCode = 1900
 var formatVerbs = regexp.MustCompile(`%[-.*0-9]*l*[a-z]`)
 
 // Probe runs each table's snapshot query with LIMIT 0, to detect errors early. It returns the
-// first error as a [TableError]. The session must have no open transaction, which would block
-// DDL on the tables.
+// first error as a [TableError]. Do not call Probe inside a MySQL transaction, because that
+// would block DDL on the tables.
 func Probe(ctx context.Context, s Session, tables []Table) error {
 	for i := range tables {
 		if err := tables[i].probe(ctx, s); err != nil {
@@ -108,9 +108,9 @@ func (t *Table) fromClause() string {
 	return "(" + t.Query + ") AS " + schema.QuoteName(t.Table.ID.Name)
 }
 
-// wrapSelectError wraps a server error in a SelectError if the table has a snapshot select
-// override. The result includes err's message, so redactError must have removed row values from
-// it.
+// wrapSelectError wraps a server error in a SelectError if the table is read with a
+// user-defined SELECT. Call redactError on err first, because the result includes the server's
+// message.
 func (t *Table) wrapSelectError(err error) error {
 	if my, ok := errors.AsType[*mysql.MyError](err); ok && t.Query != "" {
 		return fmt.Errorf("%w: %s", &SelectError{err}, my.Message)

@@ -7,9 +7,9 @@ import (
 	"cdcd/event"
 )
 
-// ChangeFilter removes from a binlog transaction the changes that a table's snapshot already
-// contains. The result can differ by key range, because a resumed snapshot reads the remaining
-// ranges at a later point in time.
+// ChangeFilter filters one binlog transaction for one table. It removes the changes that are
+// already in the table's snapshot. It decides per key range, because a resumed snapshot reads
+// the remaining ranges at a later time.
 type ChangeFilter struct {
 	Parts []event.Part
 	// Views[i] is true if the binlog transaction is visible in the snapshot's i-th consistent
@@ -17,8 +17,9 @@ type ChangeFilter struct {
 	Views []bool
 }
 
-// uniformResult returns same=true if the binlog transaction was visible in all of the table's
-// key ranges when they were read, or in none. It returns held=true in the first case.
+// uniformResult reports which of the snapshot's key ranges already contain the binlog
+// transaction. It returns (true, true) for all ranges, (false, true) for none, and (false,
+// false) for only some.
 func (h ChangeFilter) uniformResult() (held, same bool) {
 	for i, p := range h.Parts {
 		v := h.partContains(p)
@@ -32,10 +33,13 @@ func (h ChangeFilter) uniformResult() (held, same bool) {
 
 func (h ChangeFilter) partContains(p event.Part) bool { return p.View >= 0 && h.Views[p.View] }
 
-// Rest returns the changes in r that the snapshot does not already contain. If an update moves
-// a row between two key ranges, and only one of them was read after the update, it becomes a
-// delete or an insert in the other. The session function is called only if the server must
-// compare keys.
+// Rest returns the changes in r that are not already in the snapshot.
+//
+// An update may move a row to another key range. If only the new range was read after the
+// update, Rest returns a delete of the old row. If only the old range was, Rest returns an
+// insert of the new row.
+//
+// Rest requests a MySQL session only if the server must compare keys.
 func (h ChangeFilter) Rest(ctx context.Context, session func(context.Context) (Session, error), r *event.Rows) ([]*event.Rows, error) {
 	held, same := h.uniformResult()
 	switch {
@@ -59,7 +63,8 @@ func (h ChangeFilter) Rest(ctx context.Context, session func(context.Context) (S
 	return s.remainingRows(), nil
 }
 
-// rowFilter removes the changes that the snapshot contains from one row event.
+// rowFilter applies a [ChangeFilter] to one row event. It removes the changes that are already
+// in the snapshot.
 type rowFilter struct {
 	held ChangeFilter
 	rows *event.Rows

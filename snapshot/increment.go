@@ -174,9 +174,9 @@ func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error
 	return nil
 }
 
-// trimLastKey removes the trailing rows that share the chunk's last non-unique key, so that the
-// next chunk reads all rows with that key. Otherwise it would start after the key and skip
-// some.
+// trimLastKey removes all rows that have the chunk's last key value, and leaves them for the
+// next chunk. The key is not unique, so more rows with that value may follow. The next chunk
+// starts after the last key, and would otherwise skip those rows.
 func (c *Chunk) trimLastKey() error {
 	n := len(c.keys)
 	for n > 0 && c.keys[n-1] == c.last.mapKey() {

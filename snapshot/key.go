@@ -41,7 +41,8 @@ type keyCodec struct {
 // supports range reads.
 func newKeyCodec(t *schema.Table) (keyCodec, bool) { return newKeyCodecFor(t, t.Key) }
 
-// newKeyCodecFor is like newKeyCodec for the given columns, which must be NOT NULL.
+// newKeyCodecFor returns the codec for a key made of the given NOT NULL columns. It returns
+// false if the columns do not support range reads.
 func newKeyCodecFor(t *schema.Table, columns []int) (keyCodec, bool) {
 	k := keyCodec{table: t, columns: columns}
 	for _, i := range columns {
@@ -103,9 +104,9 @@ func (k keyCodec) columnList(suffix string) string {
 	return strings.Join(names, ", ")
 }
 
-// rangeCondition returns the SQL condition for the key range (after, to], without the WHERE
-// keyword. A nil bound is unbounded, and the result is "" if both are nil. A bound may have
-// only the leading key columns, and then stands for all keys that start with those values.
+// rangeCondition returns the SQL condition for after < key <= to, without the WHERE keyword. A
+// nil bound is omitted; if both are nil, the result is "". If a bound has fewer columns than
+// the key, only those leading columns are compared.
 func (k keyCodec) rangeCondition(after, to Key) string {
 	if after == nil || to == nil {
 		return boundCondition(k.parts, after, ">", ">") + boundCondition(k.parts, to, "<", "<=")
@@ -119,9 +120,12 @@ func (k keyCodec) rangeCondition(after, to Key) string {
 	return strings.Join(append(equal, boundCondition(parts, after, ">", ">"), boundCondition(parts, to, "<", "<=")), " AND ")
 }
 
-// boundCondition returns an SQL condition that compares a multi-column key with a bound. The
-// argument named last is the operator for the last column, and strict (< or >) is the one for
-// the others. (a, b) > (1, 2) would be shorter, but the server does not use an index for it.
+// boundCondition returns an SQL condition that compares the key columns with a bound. For
+// example, with strict="<" and last="<=", the bound (1, 2) yields:
+//
+//	a <= 1 AND (a < 1 OR a = 1 AND b <= 2)
+//
+// (a, b) <= (1, 2) would be shorter, but the server does not use an index for that form.
 func boundCondition(parts []keyPart, key Key, strict, last string) string {
 	switch {
 	case key == nil:

@@ -61,8 +61,9 @@ func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 	case schema.TypeDate, schema.TypeDatetime, schema.TypeTimestamp, schema.TypeTime:
 		p.initTemporal(def)
 	case schema.TypeTinyText, schema.TypeText, schema.TypeMediumText, schema.TypeLongText:
-		// The index holds only a prefix. If the collation ignores some characters, equal
-		// strings can have different prefixes, so a range scan would miss rows.
+		// An index on a TEXT column holds only a prefix of each value. If the collation ignores
+		// some characters, equal strings can have different prefixes, so a range scan would
+		// miss rows.
 		return p, false
 	case schema.TypeChar, schema.TypeVarchar:
 		p.initString(def)
@@ -99,8 +100,8 @@ func (p *keyPart) initInteger(selectExpr string) {
 // the server sorts by number but compares labels as strings. It returns false for a SET of more
 // than 53 members, because the server compares a SET as a double, which would lose bits.
 func (p *keyPart) initEnumOrSet(def *schema.Column) bool {
-	// A double holds 53 bits exactly. A range is written as an IN list if the column has at
-	// most 2^8 possible values.
+	// Both limits are in bits. A double represents integers of up to 53 bits exactly. A key
+	// range becomes an IN list if the column has at most 2^8 possible values.
 	const exact, listed = 53, 8
 	values := len(def.Members) + 1
 	if def.Type == schema.TypeSet {

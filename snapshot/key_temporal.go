@@ -62,8 +62,8 @@ func formatFraction(micros, digits int) string {
 	return fmt.Sprintf(".%06d", micros)[:1+digits]
 }
 
-// compareTimes orders TIME literals as numbers, which works because their digits and colons
-// align from the right.
+// compareTimes compares two TIME literals, such as '99:00:00' and '100:00:00'. They can be
+// compared like numbers, because only the hours vary in width.
 func compareTimes(a, b string) int {
 	return compareNumbers(strings.Trim(a, "'"), strings.Trim(b, "'"))
 }

@@ -85,9 +85,9 @@ func (k keyCodec) locateOnServer(ctx context.Context, q Session, bounds, keys []
 	return nil
 }
 
-// unionHeader returns the first SELECT of the UNION that sends key values to the server for
-// comparison. It returns no rows, but gives the UNION's columns the types and collations of the
-// table's key columns.
+// unionHeader returns the first SELECT of the UNION in which keys are sent to the server for
+// comparison. This SELECT matches no rows. Its purpose is to make the UNION use the types and
+// collations of the table's key columns.
 func (k keyCodec) unionHeader() string {
 	columns := []string{"0 AS i"}
 	for j := range k.parts {
@@ -102,12 +102,14 @@ func (k keyCodec) unionHeader() string {
 
 func keyColumn(j int) string { return "k" + strconv.Itoa(j) }
 
-// keyRanks prepares keys for a comparison on the server. In the key columns that cdcd can sort
-// itself, it replaces each value by its position in sorted order, so that the server compares
-// plain integers there.
+// keyRanks prepares keys for a comparison on the server. If cdcd can sort a key column itself,
+// each value is replaced by its rank in sorted order. The server then only compares integers
+// for that column.
 type keyRanks struct {
 	keyCodec
-	values [][]string // sorted values per key column; nil if only the server can sort them
+	// values[j] holds the sorted values of key column j. It is nil if only the server can sort
+	// that column.
+	values [][]string
 }
 
 func (k keyCodec) buildRanks(bounds, keys []Key, indexes []int) keyRanks {
@@ -140,9 +142,8 @@ func (r keyRanks) rankKey(key Key) Key {
 	return out
 }
 
-// searchExpr returns an SQL expression that finds the index of a key's range by binary search.
-// Ranges are numbered from the argument named first, starting with the one that ends at
-// bounds[0].
+// searchExpr returns an SQL expression that finds a key's range by binary search. For the range
+// that ends at bounds[i], the expression evaluates to first+i.
 func (r keyRanks) searchExpr(bounds []Key, first int) string {
 	if len(bounds) == 0 {
 		return strconv.Itoa(first)

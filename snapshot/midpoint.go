@@ -14,8 +14,8 @@ import (
 // are read in parallel. split.go then queries the server for the actual keys around the
 // midpoint.
 
-// splitQuarters returns where the given attempt splits a key range, in quarters: first at 2/4,
-// then at 1/4, then at 3/4.
+// splitQuarters returns the point at which to split a key range, in quarters of the range.
+// Attempt 0 splits at 2/4, attempt 1 at 1/4, and attempt 2 at 3/4.
 func splitQuarters(try int) int64 { return [splitTries]int64{2, 1, 3}[try] }
 
 // betweenNumbers returns a value between two decimal numbers of the same scale.
@@ -128,9 +128,9 @@ func betweenTimes(low, high string, try int) string {
 	return form.toLiteral(interpolate(form.toNumber(low), form.toNumber(high), try).Int64())
 }
 
-// betweenStrings estimates a value between two strings from the characters after their common
+// betweenStrings estimates the midpoint of two strings, using the characters after their common
 // prefix. It assumes only that the collation sorts digits before letters, and letters
-// alphabetically. maxSize is the number of distinct characters that the result may draw on.
+// alphabetically. maxSize limits the size of the alphabet used for the result.
 func betweenStrings(low, high string, try int, maxSize int64) string {
 	a, b := []rune(string(decodeHexLiteral(low))), []rune(string(decodeHexLiteral(high)))
 	same := 0

@@ -14,16 +14,19 @@ import (
 //
 // Source: RelationalSnapshotChangeEventSource.
 type NotificationConfig struct {
-	Begins string // the notification's data_collections when a table starts
-	Ends   string // data_collections when a table or key range completes
-	Parts  bool   // also send notifications for each key range of a table
+	// Begins is the data_collections value in the notification that a table has started.
+	Begins string
+	// Ends is the data_collections value in the notification that a table or key range is
+	// complete.
+	Ends  string
+	Parts bool // also send notifications for each key range of a table
 	// Gone lists the tables that no longer need a snapshot, because all their rows will be
 	// streamed from the binlog. They are reported as completed.
 	Gone []*event.TableProgress
 }
 
-// notify queues a snapshot progress notification for Next to return. An event.Commit must be
-// queued after it.
+// notify queues a snapshot progress notification, which [Reader.Next] returns later. The caller
+// must queue an event.Commit after the notification.
 func (r *Reader) notify(kind string, data map[string]string) {
 	r.ready = append(r.ready, event.Notification{Aggregate: event.InitialSnapshot, Type: kind, Data: data})
 }
@@ -61,8 +64,8 @@ func (r *Reader) notifyPartStarted(p *part) {
 	}
 }
 
-// notifyPartCompleted queues the completion notification for the key range p, and those for its
-// table and for the snapshot if they are now complete too.
+// notifyPartCompleted queues a notification that the key range p is complete. If p completes
+// its table or the whole snapshot, it queues those notifications too.
 func (r *Reader) notifyPartCompleted(p *part) {
 	n, t := r.cfg.Notices, p.table
 	t.completedRows += p.rows
@@ -105,8 +108,8 @@ func (r *Reader) notifyCompleted() {
 	}
 }
 
-// addChunkIndex adds the index of the key range p, and its table's number of key ranges, to a
-// notification's data.
+// addChunkIndex adds the chunk index and the table's chunk count to a notification's data. Each
+// key range counts as one chunk.
 func (p *part) addChunkIndex(data map[string]string) map[string]string {
 	data[event.ChunkIndex] = strconv.Itoa(slices.Index(p.table.parts, p))
 	data[event.TotalChunks] = strconv.Itoa(len(p.table.parts))

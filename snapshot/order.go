@@ -7,10 +7,12 @@ import (
 	"cdcd/event"
 )
 
-// handleBatch processes a batch of rows from a worker. The last row of each table and of the
-// snapshot needs a special source.snapshot value, so each table's newest batch is held back
-// until another arrives. A table's final batch is held until more rows arrive or the workers
-// finish. Empty tables wait behind it, so that tables complete in order.
+// handleBatch processes a batch of rows from a worker.
+//
+// The source.snapshot field marks the last row of each table and of the whole snapshot. A batch
+// is therefore held back until it is clear what follows: more rows of the same table, rows of
+// another table, or the end of the snapshot. Empty tables queue behind a held-back final batch,
+// so that tables complete in order.
 func (r *Reader) handleBatch(b *batch) {
 	r.recordArrival(b)
 	t := b.part.table
@@ -41,9 +43,9 @@ func (r *Reader) handleBatch(b *batch) {
 	}
 }
 
-// flushFinal emits a table's final batch, which was held back in case it ended the snapshot,
-// with the given source.snapshot value on its last row. It then processes the empty batches
-// that arrived in the meantime.
+// flushFinal emits r.final, the held-back last batch of a table. Its last row gets the given
+// source.snapshot value. flushFinal then processes the empty batches that were queued behind
+// it.
 func (r *Reader) flushFinal(last event.Snapshot) {
 	final, deferred := r.final, r.deferred
 	r.final, r.deferred = nil, nil
@@ -54,7 +56,7 @@ func (r *Reader) flushFinal(last event.Snapshot) {
 }
 
 // completeTable is called when all rows of a table have arrived. It normally holds back the
-// table's last batch until it is known whether that also contains the last row of the snapshot.
+// table's last batch, because that batch may turn out to end the snapshot.
 func (r *Reader) completeTable(t *table) {
 	held := t.held
 	t.held = nil
@@ -70,7 +72,7 @@ func (r *Reader) completeTable(t *table) {
 	}
 }
 
-// finishSnapshot emits the last row of the snapshot and the final commit.
+// finishSnapshot emits the last row of the snapshot and the final [event.Commit].
 func (r *Reader) finishSnapshot() {
 	r.finished = true
 	if r.final != nil {
@@ -183,9 +185,11 @@ func (r *Reader) completePart(p *part) {
 // use. Each resumption of the snapshot opens a new one.
 func (r *Reader) currentView() int { return len(r.cfg.Progress.Views) - 1 }
 
-// updateProgress records in r.progress which key ranges of t have been read. A table that was
-// read entirely in the snapshot's first read view is removed from r.progress, because none of
-// its binlog changes need filtering.
+// updateProgress records in r.progress which key ranges of t have been read.
+//
+// If t was read completely before any interruption of the snapshot, its entry is removed
+// instead. Streaming starts at the position at which t was read, so t's binlog changes need no
+// filtering.
 func (r *Reader) updateProgress(t *table) {
 	next, id := *r.progress, t.Table.Table.ID
 	i := slices.IndexFunc(next.Tables, func(p *event.TableProgress) bool { return p.ID == id })
@@ -206,8 +210,8 @@ func (r *Reader) updateProgress(t *table) {
 	r.progress = &next
 }
 
-// emitCommit emits a commit with the current snapshot progress. It does nothing in the middle
-// of a table without a key, because the snapshot could not resume there.
+// emitCommit emits an [event.Commit] with the current snapshot progress. It does nothing while
+// a keyless table is partly emitted, because the snapshot could not resume there.
 func (r *Reader) emitCommit() {
 	if r.partial == 0 {
 		r.ready = append(r.ready, event.Commit{Position: r.cfg.Position, Snapshot: r.progress})

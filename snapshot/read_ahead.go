@@ -23,10 +23,9 @@ func newReadAhead(limit, durable int64) *readAhead {
 	return a
 }
 
-// reserveRows returns how many of the requested rows the next query may read, and counts them
-// against the limit on uncommitted rows. It waits until all of them fit, or at least
-// minQueryRows do. Waiting for more would make MySQL and Kafka alternate instead of working
-// concurrently.
+// reserveRows reserves part of the read-ahead limit for the next query, and returns how many
+// rows the query may read. It waits until there is room for min(rows, minQueryRows) rows.
+// Waiting for more room would make MySQL and Kafka take turns instead of working concurrently.
 func (a *readAhead) reserveRows(ctx context.Context, rows int) (int, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -44,9 +43,9 @@ func (a *readAhead) reserveRows(ctx context.Context, rows int) (int, error) {
 	return rows, nil
 }
 
-// adjustReserved corrects the count of uncommitted rows after a query, from the number that
-// reserveRows allowed to the number actually delivered. For a table without a key, the reserved
-// number is 0.
+// adjustReserved corrects the count of uncommitted rows after a query. It replaces the
+// reservation from reserveRows with the number of rows actually delivered. For a table without
+// a key, the reservation is 0.
 func (a *readAhead) adjustReserved(reserved, rows int) {
 	a.update(func() { a.rows += int64(rows - reserved) })
 }

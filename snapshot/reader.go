@@ -53,8 +53,8 @@ type Config struct {
 	// table's rows are published again.
 	Repeats bool
 	Notices *NotificationConfig // nil disables notifications
-	// Before is the Status of this process's previous Reader for the same snapshot, so that the
-	// counters continue after an interruption. It is zero if there was none.
+	// Before lets the status counters continue after an interruption. It is the Status of the
+	// interrupted Reader, or zero if this process had no earlier Reader for the snapshot.
 	Before Status
 }
 
@@ -85,11 +85,11 @@ type Reader struct {
 	// Only the goroutine that calls Next accesses the following fields.
 	ready    []event.Item
 	progress *event.Progress
-	// final is a table's last batch, held back until it is known whether its last row must be
-	// marked as the last of the snapshot.
+	// final is a table's last batch. The very last row of a snapshot needs a special marker, so
+	// this batch is held back until the Reader knows whether more rows follow.
 	final    *batch
-	deferred []*batch // empty batches that wait until Reader.final is emitted
-	partial  int      // the number of partly emitted tables without a key
+	deferred []*batch // empty batches to process after Reader.final is emitted
+	partial  int      // the number of keyless tables that are partly emitted
 	finished bool
 	notified bool // the COMPLETED notification has been queued
 }
@@ -97,9 +97,9 @@ type Reader struct {
 // Open starts reading in the background. Reading stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Reader, error) {
 	r := &Reader{cfg: cfg, progress: cfg.Progress, batches: make(chan *batch, len(cfg.Sessions)), stats: newStatusTracker(cfg)}
-	// The limit on uncommitted rows allows two queries per connection, so that one can run
-	// while the other's rows are committed. The rows that Next holds back (one batch per
-	// connection, plus one) cannot use up the limit, so the workers cannot deadlock.
+	// Allow enough uncommitted rows for two queries per connection: one query can run while the
+	// sink commits the previous one's rows. Next holds back at most one batch per connection,
+	// plus one. That is below the limit, so the workers cannot deadlock.
 	r.readAhead = newReadAhead(int64(len(cfg.Sessions)*max(maxReadAhead, 2*cfg.Rows)), cfg.Progress.Rows)
 	if err := r.scheduler.prepareTables(cfg); err != nil {
 		return nil, err

@@ -25,12 +25,14 @@ type table struct {
 	micros   int64  // the server time at which reading started
 
 	// Only the goroutine that calls Reader.Next accesses the following fields.
-	openParts     int    // the number of key ranges not yet read completely
-	started       bool   // some rows have been emitted
-	held          *batch // the newest batch, held back in case it is the last
-	notified      bool   // the table's in-progress notification has been queued
-	rows          int64  // the rows emitted, including before a restart
-	completedRows int64  // the rows emitted from completed key ranges
+	openParts int  // the number of key ranges not yet read completely
+	started   bool // some rows have been emitted
+	// held is the newest batch. It is not emitted yet, because it may contain the table's last
+	// row, which must be marked as such.
+	held          *batch
+	notified      bool  // the table's in-progress notification has been queued
+	rows          int64 // the rows emitted, including before a restart
+	completedRows int64 // the rows emitted from completed key ranges
 }
 
 // part is the key range (after, to] of a table.
@@ -39,8 +41,8 @@ type part struct {
 	after, to Key // nil means unbounded
 	taken     bool
 	cursor    Key // the last key emitted
-	// view is the index in Progress.Views of the read view in which the key range was finished,
-	// or event.Unread if it is unfinished.
+	// view identifies the consistent read view that was open when this key range was finished.
+	// It is an index into Progress.Views, or event.Unread for an unfinished range.
 	view int
 
 	notified bool  // the range's in-progress notification has been queued
@@ -57,8 +59,9 @@ type batch struct {
 	end   bool // this is the last batch of its key range
 }
 
-// progressParts returns the table's key ranges for the stored snapshot progress. A partly read
-// range is split at its last emitted key into a read and an unread range.
+// progressParts converts the table's key ranges to the form in which snapshot progress is
+// stored. A partly read range is split after its last emitted key into a finished range and an
+// unread range.
 func (t *table) progressParts(view int) (parts []event.Part) {
 	add := func(to Key, view int) {
 		if n := len(parts); n > 0 && parts[n-1].View == view {
@@ -126,9 +129,9 @@ func (t *table) restoreParts(p *event.TableProgress) {
 	t.notified, t.rows, t.completedRows = t.started, p.Rows, p.Rows
 }
 
-// claimPart returns the next key range for a worker to read, or nil if none is left. Other
-// workers wait until the first worker delivers a batch, so that the row marked as the
-// snapshot's first is emitted first.
+// claimPart returns the next key range for a worker to read, or nil if none is left. Only one
+// worker runs until the first batch arrives. Otherwise another row could overtake the row that
+// is marked as the start of the snapshot.
 func (w *scheduler) claimPart(ctx context.Context, plan func(*table) error) (*part, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

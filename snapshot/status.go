@@ -19,8 +19,9 @@ type Count struct {
 	Expected int64
 }
 
-// Status is the progress of a snapshot since this process started or resumed it, in total and
-// for each table in read order. The zero Status means that there is no snapshot.
+// Status is the progress of a snapshot since this process started or resumed it. It holds the
+// totals and one entry per table, in the order of reading. The zero Status means that there is
+// no snapshot.
 type Status struct {
 	Count
 	Tables    int // the total number of tables
@@ -73,8 +74,8 @@ func (c Count) Left() time.Duration {
 	return time.Duration(float64(rows) / c.Speed() * float64(time.Second)).Round(time.Second)
 }
 
-// correctedEstimate returns the server's row estimate, or the actual count once that is final
-// or exceeds the estimate. The correction is needed because the estimate can be off by half.
+// correctedEstimate returns the expected total number of rows. The server's estimate can be off
+// by half, so c.Rows replaces it once reading is complete or c.Rows is higher.
 func (c Count) correctedEstimate() int64 {
 	if c.Complete || c.Expected > 0 && c.Rows > c.Expected {
 		return c.Rows
@@ -89,9 +90,9 @@ type statusTracker struct {
 	index  map[schema.ID]int // each table's index in status.Of; read-only after construction
 }
 
-// newStatusTracker returns a tracker that continues the counters of an interrupted snapshot
-// from cfg.Before. A table that is not in cfg.Tables counts as complete: it has been read, or
-// all its rows will be streamed from the binlog.
+// newStatusTracker returns a tracker whose counters start from cfg.Before, the status of an
+// interrupted snapshot. A table that is no longer in cfg.Tables counts as complete: either the
+// table has been read, or all its rows will be streamed from the binlog.
 func newStatusTracker(cfg Config) *statusTracker {
 	now := time.Now()
 	g := &statusTracker{status: Status{Count: Count{Began: cfg.Before.Began}, Remaining: len(cfg.Tables), Of: slices.Clone(cfg.Before.Of)}, index: map[schema.ID]int{}}
@@ -113,8 +114,8 @@ func newStatusTracker(cfg Config) *statusTracker {
 	return g
 }
 
-// subtractRows subtracts rows that were read but not committed, because they will be read
-// again.
+// subtractRows lowers the row counts of the unfinished tables. Rows that were read but not
+// committed to Kafka will be read again, and must not count twice.
 func (g *statusTracker) subtractRows(rows int64) {
 	for i := range g.status.Of {
 		ts := &g.status.Of[i]
@@ -125,8 +126,8 @@ func (g *statusTracker) subtractRows(rows int64) {
 	}
 }
 
-// addTables adds the unfinished tables. A table without committed progress starts again at
-// zero.
+// addTables adds a status entry for each unfinished table. A table's counters restart at zero
+// if none of its snapshot progress was stored.
 func (g *statusTracker) addTables(cfg Config) {
 	read := map[schema.ID]bool{}
 	for _, p := range cfg.Progress.Tables {

@@ -16,17 +16,17 @@ var (
 	errPacketLong  = errors.New("the row packet from the server has extra data after its last column")
 )
 
-// decoder converts text protocol row packets to the values that the same rows have in the
-// binlog. It is compiled once per table version and is safe for concurrent use. The packets
-// must come from a query that uses its selectList.
+// decoder decodes rows in MySQL's text protocol. It produces the same values as the binlog
+// decoder. The query must select the expressions from [decoder.selectList]. A decoder is built
+// once per table version and is safe for concurrent use.
 type decoder struct {
 	columns []textColumn
 	scratch sync.Pool // a pool of *[]byte for the row readers
 }
 
 // newDecoder returns a decoder for the rows of t, or an error if a column cannot be decoded.
-// The second argument lists the columns, such as key columns, that must be read without
-// rounding or lossy character conversion.
+// The columns listed in "exact", such as key columns, are read without rounding or lossy
+// character conversion.
 func newDecoder(t *schema.Table, exact []int) (*decoder, error) {
 	d := &decoder{columns: make([]textColumn, len(t.Columns))}
 	for i := range t.Columns {
@@ -53,8 +53,8 @@ func (d *decoder) selectList() string {
 	return list.String()
 }
 
-// decodeRow decodes one row packet into the last argument, which has one element per column.
-// The values point into the packet or into *scratch, which each call overwrites. Decoding
+// decodeRow decodes one row packet. It stores the value of column i in after[i]. The values
+// share memory with the packet or with *scratch, and each call overwrites *scratch. Decoding
 // errors wrap ErrDamaged and contain no row values.
 func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value) error {
 	if len(after) != len(d.columns) {

@@ -66,9 +66,9 @@ func trimZeros(b []byte) []byte {
 	return b[:n:n]
 }
 
-// decodeUUID decodes MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into 16 bytes. Unlike the
-// binlog, it keeps trailing zero bytes. Debezium pads a shortened binlog value at the front,
-// which changes the UUID, but its snapshots publish the correct UUID, and cdcd must match both.
+// decodeUUID decodes MariaDB's "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx" into 16 bytes. It keeps
+// trailing zero bytes, although the binlog drops them. A shortened UUID would be padded at the
+// front, which changes it. Debezium does that to binlog rows, but not to snapshot rows.
 func decodeUUID(_ *textColumn, text []byte, scratch *[]byte, v *event.Value) error {
 	const length = 36
 	if len(text) != length {

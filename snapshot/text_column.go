@@ -14,8 +14,8 @@ var (
 	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss")
 )
 
-// textColumn holds a column's SELECT expression, its decode function and that function's
-// parameters. Unused parameters are zero.
+// textColumn describes how to select one column and decode its text values. Fields that do not
+// apply to the column's type are zero.
 type textColumn struct {
 	name       string
 	expression string
@@ -71,10 +71,10 @@ func (c *textColumn) makeExact(def *schema.Column) {
 	}
 }
 
-// makeExactString makes the query return NULL, which is reported as an error, for a key string
-// that changes when converted to UTF-8 and back. This happens in character sets with duplicate
-// characters or unassigned bytes. Starting the next query from such a key would skip rows or
-// read them endlessly.
+// makeExactString guards against key strings that change when converted to UTF-8 and back. Such
+// strings occur in character sets with duplicate characters or unassigned bytes. Starting the
+// next query from a changed key would skip rows or read them endlessly. The SELECT expression
+// therefore returns NULL for such a key, and decoding fails with errKeyText.
 func (c *textColumn) makeExactString(charset string) {
 	switch charset {
 	case "utf8mb4", "utf8mb3", "latin1", "ucs2", "utf16", "utf16le", "utf32": // these convert to UTF-8 and back without loss

@@ -154,11 +154,13 @@ func decodeBit(c *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	return nil
 }
 
-// compileMembers makes the query read an ENUM or SET as a number. A label is ambiguous, because
-// an empty member looks like an invalid value, and character set conversion may alter it.
-// Labels are read only if a member in the table definition contains "?", which SHOW CREATE
-// TABLE prints for characters outside the Basic Multilingual Plane, so the number could map to
-// a wrong label.
+// compileMembers chooses the decoder for an ENUM or SET column. It normally selects the numeric
+// value, because labels are ambiguous: an empty label looks like an invalid value, and
+// character set conversion may alter a label.
+//
+// If a label in the table definition contains "?", it selects the label instead. The definition
+// may then be wrong, because SHOW CREATE TABLE prints "?" for characters outside the Basic
+// Multilingual Plane.
 func (c *textColumn) compileMembers(def *schema.Column) {
 	if slices.ContainsFunc(def.Members, func(label string) bool { return strings.Contains(label, "?") }) {
 		c.decode, c.kind = decodeBytes, event.String

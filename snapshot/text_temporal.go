@@ -43,9 +43,9 @@ func (c *textColumn) compileTemporal(def *schema.Column) error {
 	return nil
 }
 
-// compileYear prepares a YEAR column. The text of a YEAR(2) cannot distinguish 0000 from 2000,
-// so it is selected through YEAR(), which returns 1900 for 0000.
-// Source: MariaDB sql/field.cc, Field_year::get_date.
+// compileYear chooses the decoder for a YEAR column. A YEAR(2) column prints 0000 and 2000
+// alike, so the query selects YEAR(column) instead, which returns 1900 for 0000. Source:
+// MariaDB sql/field.cc, Field_year::get_date.
 func (c *textColumn) compileYear(def *schema.Column) {
 	c.decode = decodeYear
 	if def.Length == 2 {

@@ -109,9 +109,9 @@ func (t *ChangedKeys) addChange(r *event.Rows, keys keyCodec, before, after []ev
 	return nil
 }
 
-// isFullImage reports whether a binlog row image has a value for every non-generated column, so
-// that it can replace the snapshot row. Generated columns are ignored: MariaDB 11.8 and later
-// log them only for inserts, so an update lacks them in any case.
+// isFullImage reports whether a binlog row image is complete enough to replace the snapshot
+// row. Only generated columns may be missing, because MariaDB 11.8 and later log them only for
+// inserts.
 func isFullImage(t *schema.Table, row []event.Value) bool {
 	for i := range row {
 		if k := row[i].Kind; (k == event.Absent || k == event.Default) && !t.Columns[i].Generated {
@@ -121,8 +121,9 @@ func isFullImage(t *schema.Table, row []event.Value) bool {
 	return true
 }
 
-// rowImages returns the before and after images that the operation has. It returns nil if op is
-// 0, which [event.Rows.Shown] returns for rows that SELECT does not show.
+// rowImages returns the row images that apply to op: before, after or both. It returns nil if
+// op is 0. [event.Rows.Shown] returns 0 for a change to a history row of a system-versioned
+// table.
 func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 	switch op {
 	case 0:

@@ -22,9 +22,11 @@ const (
 	// maxQueryRows is the default limit on rows per query. A query holds the table's metadata
 	// lock, so this limits how long ALTER TABLE waits.
 	maxQueryRows   = 25_000
-	firstQueryRows = 2_000    // LIMIT of a key range's first query, while the row size is unknown
-	minQueryRows   = 5_000    // a query waits until this many more uncommitted rows are allowed
-	queryBytes     = 32 << 20 // the target size in bytes of a query result
+	firstQueryRows = 2_000 // LIMIT of a key range's first query, while the row size is unknown
+	// minQueryRows is the smallest LIMIT to which a query is reduced to stay within
+	// maxReadAhead. If fewer rows fit, the query waits.
+	minQueryRows = 5_000
+	queryBytes   = 32 << 20 // the target size in bytes of a query result
 )
 
 // worker reads key ranges of tables on one MySQL connection.
@@ -185,8 +187,8 @@ type partScanner struct {
 // atEnd reports whether the last query reached the end of the key range.
 func (c *partScanner) atEnd() bool { return !c.part.table.keyed || c.rows < c.limit }
 
-// reserveQuery chooses the LIMIT of the next query. It waits while too many rows are read but
-// not yet committed.
+// reserveQuery chooses the LIMIT of the next query. It blocks while too many rows are waiting
+// for the sink to commit them.
 func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.rows > 0 {
 		c.limit = min(c.maxRows, max(1, queryBytes/(c.bytes/c.rows+1)))

@@ -12,10 +12,12 @@ import (
 // Config holds the connection settings and a connector's requirements for the server. It is
 // safe to print, because secrets are masked.
 type Config struct {
-	Host           string
-	Port           uint16
-	User           string
-	UserReference  string // a ${…} reference that login errors show instead of User
+	Host string
+	Port uint16
+	User string
+	// UserReference is the reference, such as ${env:NAME}, that User was read from, if any.
+	// Login errors show it instead of the user name.
+	UserReference  string
 	Password       redact.Secret
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS

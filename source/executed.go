@@ -26,9 +26,9 @@ var (
 	errReloading = errors.New("the replica's binlog was reset and it has no GTIDs yet; waiting for a restore from a dump to set gtid_purged")
 )
 
-// CheckExecuted verifies that the server has executed all GTIDs of pos. The file name and
-// offset cannot prove this, because they are reused after a binlog reset. If lags is true, the
-// server may still catch up, and missing GTIDs are reported as [ErrLagging].
+// CheckExecuted verifies that the server has executed all GTIDs of pos. Comparing binlog file
+// names and offsets is not enough, because they are reused after a binlog reset. Pass lags=true
+// if the server may still catch up; missing GTIDs then cause [ErrLagging].
 func CheckExecuted(ctx context.Context, s Querier, info ServerInfo, pos event.Position, lags bool) error {
 	if pos.GTIDs == nil || pos.GTIDs.String() == "" {
 		return nil

@@ -47,7 +47,7 @@ func locate(ctx context.Context, s Querier, info ServerInfo, pos event.Position)
 	}
 	if info.GTIDMode == "ON" {
 		return pos, fmt.Errorf("%w: the server uses GTIDs, so specify a GTID set, which is valid on every replica. "+
-			"SHOW BINLOG EVENTS IN '%s' lists the Previous_gtids of the file and each GTID in it; use the set up to %s", ErrNoPlace, pos.File, pos)
+			"To build the set, run SHOW BINLOG EVENTS IN '%s' and combine Previous_gtids with each GTID before %s", ErrNoPlace, pos.File, pos)
 	}
 	return locateFile(ctx, s, info, pos)
 }
@@ -74,7 +74,7 @@ func locateSet(ctx context.Context, s Querier, info ServerInfo, set string) erro
 	}
 	purged, err := QueryGTIDs(ctx, s, fmt.Sprintf("SELECT GTID_SUBTRACT(@@GLOBAL.gtid_purged, '%s')", set))
 	if err == nil && purged != "" {
-		err = fmt.Errorf("%w: the server has purged %s, which is not in the set of GTIDs given and so would have to be read", ErrNoPlace, purged)
+		err = fmt.Errorf("%w: the server has purged %s; these transactions are still needed, because they are not in the set of GTIDs that you specified", ErrNoPlace, purged)
 	}
 	return err
 }
@@ -99,7 +99,7 @@ func locateFile(ctx context.Context, s Querier, info ServerInfo, pos event.Posit
 	case size == 0:
 		return pos, fmt.Errorf("%w: there is no binlog file %s", ErrNoPlace, pos.File)
 	case pos.Offset < firstEvent || pos.Offset > size:
-		return pos, fmt.Errorf("%w: offset %d is outside of %s, which has %d bytes and begins at %d", ErrNoPlace, pos.Offset, pos.File, size, firstEvent)
+		return pos, fmt.Errorf("%w: offset %d is outside of %s; the file has %d bytes, and its first event begins at %d", ErrNoPlace, pos.Offset, pos.File, size, firstEvent)
 	}
 	if _, err := s.Query(ctx, fmt.Sprintf("SHOW BINLOG EVENTS IN '%s' FROM %d LIMIT 1", pos.File, pos.Offset)); err != nil {
 		return pos, fmt.Errorf("%w: no event begins at %s (%w)", ErrNoPlace, pos, err)

@@ -33,7 +33,7 @@ func isLoopback(raw net.Conn) bool {
 // SSL request.
 func (g *loginGuard) sentClientHello() bool { return g.packets == 2 }
 
-// Write refuses a login packet that is not known to be safe.
+// Write returns [ErrInClear] instead of sending a login packet that might expose the password.
 func (g *loginGuard) Write(b []byte) (int, error) {
 	if !g.trusted && !g.loggedIn && g.packets > 0 && !g.isScramble(b) {
 		g.refused = true
@@ -49,9 +49,9 @@ func (g *loginGuard) Write(b []byte) (int, error) {
 func isKeyRequest(packet []byte) bool { return len(packet) == 5 && (packet[4] == 1 || packet[4] == 2) }
 
 // isScramble reports whether a login packet holds a scramble (a hashed challenge response),
-// which is safe to send without TLS. It accepts the lengths of an empty, native, caching_sha2
-// or ed25519 response, which rules out an RSA key request and an RSA-encrypted password. It
-// always rejects the cleartext password.
+// which is safe to send without TLS. A scramble is recognized by its length: 0 (empty), 20
+// (native), 32 (caching_sha2) or 64 bytes (ed25519). An RSA key request and an RSA-encrypted
+// password have other lengths. The cleartext password is rejected at any length.
 func (g *loginGuard) isScramble(packet []byte) bool {
 	const header = 4
 	if len(packet) < header {

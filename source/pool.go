@@ -20,9 +20,9 @@ type Servers []*Server
 
 var _ schema.Querier = Servers(nil)
 
-// DialPool opens additional connections to srv's server, to run many slow statements in
-// parallel. If a connection fails or reaches a different server, the pool stays smaller. Only a
-// failure of srv itself is an error.
+// DialPool returns a pool for running many slow statements in parallel. The pool contains srv
+// and additional connections to the same server. If an additional connection fails or reaches a
+// different server, DialPool returns a smaller pool. It returns an error only if srv fails.
 func DialPool(ctx context.Context, cfg Config, srv *Server) (Servers, error) {
 	const maxConnections = 3 // limit the load on the server
 	identity, err := srv.queryIdentity(ctx)

@@ -21,9 +21,10 @@ type RDS struct {
 	Silent bool // the account lacks the privilege to read the binlog retention
 }
 
-// InspectRDS reads how long binlog files are kept on Amazon RDS and Aurora. It detects these
-// services by the procedure mysql.rds_show_configuration. Because not every account can see
-// that procedure, it also accepts the detection by [InspectVariables].
+// InspectRDS reads the binlog retention on Amazon RDS and Aurora. A server counts as RDS or
+// Aurora if it has the procedure mysql.rds_show_configuration, or if [InspectVariables] has
+// already set i.RDS.Is. The second test is needed because some accounts cannot see the
+// procedure.
 func InspectRDS(ctx context.Context, s Querier, i *ServerInfo) error {
 	if !i.RDS.Is {
 		rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'mysql' AND ROUTINE_NAME = 'rds_show_configuration'")

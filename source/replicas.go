@@ -16,8 +16,10 @@ type Replica struct {
 }
 
 // InspectReplicas sets i.Replicas to the registered replicas. If the server rejects the query,
-// the list stays empty. A starting connector does not call it, because its own previous
-// connection may still be listed and would look like a server ID conflict.
+// the list stays empty.
+//
+// Connector startup skips this check. The server may still list the connector's previous
+// connection, which would look like a server ID conflict.
 func InspectReplicas(ctx context.Context, s Querier, i *ServerInfo) error {
 	query := "SHOW SLAVE HOSTS"
 	if i.Flavor == event.MySQL && i.Release.AtLeast(8, 0, 22) {

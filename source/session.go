@@ -35,9 +35,10 @@ func SessionSettings() []string {
 
 // initSession applies [SessionSettings] and then runs database.initial.statements.
 //
-// It sends one statement at a time to avoid a MariaDB hang. The first statement still runs
-// under the global max_statement_time. If that expires just as one statement of a batch ends,
-// MariaDB announces the next result and never sends it.
+// It sends one statement at a time, because a multi-statement query can hang on MariaDB. If
+// max_statement_time expires just as a statement ends, MariaDB announces the next result but
+// never sends it. SessionSettings disables that timeout, but the global value still applies to
+// the first statement.
 func (s *Server) initSession(ctx context.Context, cfg Config) error {
 	for _, statement := range SessionSettings() {
 		switch _, err := s.Query(ctx, statement); {

@@ -53,8 +53,8 @@ func CheckNonePrepared(ctx context.Context, srv *Server) error {
 	return fmt.Errorf("%w: prepared XA transactions await commit or rollback (XA RECOVER lists %d)", snapshot.ErrWindow, len(rows))
 }
 
-// ErrNoView reports that the server cannot start a consistent snapshot transaction at a known
-// binlog position with the chosen method.
+// ErrNoView means that an attempt to start a consistent snapshot transaction at a known binlog
+// position has failed. It applies only to the method that was tried.
 var ErrNoView = errors.New("no consistent view can be opened")
 
 // SnapshotPosition returns the binlog position of the current transaction's read view.

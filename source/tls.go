@@ -44,9 +44,9 @@ func ParseTLSMode(f event.Flavor, name string) (TLSMode, error) {
 	case ok:
 		return mode, nil
 	case f == event.MariaDB:
-		return 0, fmt.Errorf("%q is a mode of the MySQL connector: want one of disable, trust, verify-ca, verify-full", name)
+		return 0, fmt.Errorf("%q is a mode of the MySQL connector; for MariaDB, use disable, trust, verify-ca or verify-full", name)
 	}
-	return 0, fmt.Errorf("%q is a mode of the MariaDB connector: want one of disabled, preferred, required, verify_ca, verify_identity", name)
+	return 0, fmt.Errorf("%q is a mode of the MariaDB connector; for MySQL, use disabled, preferred, required, verify_ca or verify_identity", name)
 }
 
 // TLS holds the TLS settings for connections to the server.

@@ -86,9 +86,10 @@ type yamlCollection struct {
 	// The mapping field is true for a flow mapping ({...}). The keyed field is true once the
 	// colon of its current entry has been read.
 	mapping, keyed bool
-	indent         int // indentation rank of a block collection; 0 for [...] or {...}
-	entries        int
-	path           int // length of the current entry's path, such as $.a.b[0]
+	// indent increases with the indentation of a block collection. It is 0 for [...] and {...}.
+	indent  int
+	entries int
+	path    int // length of the current entry's path, such as $.a.b[0]
 }
 
 // yamlStack holds the mappings and sequences that enclose the current token, outermost first.
@@ -128,12 +129,13 @@ func (s yamlStack) leaveFlow() yamlStack {
 
 // yamlStructure estimates the structure of a document from its tokens.
 type yamlStructure struct {
-	stack     yamlStack
-	node      *token.Token // the first token of the current scalar or key, such as its anchor
+	stack yamlStack
+	// node is the first token of the current key or value. For "&a x", it is the anchor.
+	node      *token.Token
 	keyLength int
 	keyPairs  int // sum of n*(n-1)/2 over block mappings of n keys: the parsing cost
-	// These fields count all mapping and sequence entries, and those that have a value. The
-	// difference is the number of empty values.
+	// The total number of mapping and sequence entries, and the number of entries with a value.
+	// The difference is the number of empty values.
 	entries, values int
 }
 
@@ -173,8 +175,8 @@ func (s *yamlStructure) addToken(t *token.Token) {
 	}
 }
 
-// addKey handles a colon: the preceding scalar, which was counted as a value, is counted as a
-// mapping key instead.
+// addKey handles the colon after a mapping key. The key was counted as a value when it was
+// read, so addKey corrects the counts.
 func (s *yamlStructure) addKey(colon *token.Token) {
 	if s.entries++; s.node != nil {
 		s.values--

@@ -100,7 +100,7 @@ func (g *Guard) Check(r *http.Request, want Role) *Refusal {
 	case want == Read:
 		return &Refusal{http.StatusUnauthorized, "authentication required: send a user's token in the header Authorization: Bearer"}
 	case len(g.Users) > 0:
-		return &Refusal{http.StatusUnauthorized, "changes require authentication: send http.token or a user's token in the header Authorization: Bearer"}
+		return &Refusal{http.StatusUnauthorized, "write requests require authentication: send http.token or a user's token in the header Authorization: Bearer"}
 	}
 	return g.checkLocalCaller(r)
 }
@@ -111,11 +111,11 @@ func (g *Guard) checkLocalCaller(r *http.Request) *Refusal {
 	forbid := func(why string) *Refusal { return &Refusal{http.StatusForbidden, why} }
 	switch {
 	case !g.local:
-		return forbid("changes require http.token because http.listen is not a loopback address; set it, or run cdcd connectors on a node")
+		return forbid("write requests require http.token because http.listen is not a loopback address; set it, or run cdcd connectors on a node")
 	case isProxied(r):
-		return forbid("changes through a proxy require authentication; set http.token")
+		return forbid("write requests through a proxy require authentication; set http.token")
 	case !isLoopbackHost(r.Host):
-		return forbid("without http.token, changes must be addressed to localhost; use that host name or set http.token")
+		return forbid("without http.token, write requests must be addressed to localhost; use that host name or set http.token")
 	}
 	return nil
 }

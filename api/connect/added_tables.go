@@ -15,9 +15,9 @@ type addedTablesFinder interface {
 	AddedTables(ctx context.Context, name string, config property.Map) (tables, commands []string, err error)
 }
 
-// addedTables responds with the tables that the submitted configuration would start to capture
-// without publishing their existing rows, and the commands that snapshot those tables. It
-// changes nothing.
+// addedTables previews a configuration change without applying it. The response lists the newly
+// captured tables whose existing rows would not be published. It also lists the commands that
+// snapshot those tables.
 func (c rest) addedTables(r *http.Request) (reply, error) {
 	finder, supported := c.Worker.(addedTablesFinder)
 	if !supported {

@@ -48,9 +48,9 @@ func describeExtra(config, masked property.Map, standard []property.Described) (
 	return all
 }
 
-// The validation response defines every option of each configured plugin, and each option's
-// name repeats the plugin's prefix. These limits keep a small request from causing a huge
-// response. If one is exceeded, only the options that the request sets are defined.
+// These limits keep a small validation request from causing a huge response. The response
+// normally describes every option of each configured plugin, and repeats the plugin's prefix in
+// each option name. Above a limit, it describes only the options that the request sets.
 const (
 	maxSlotName         = 256
 	maxExtraDefinitions = 1000

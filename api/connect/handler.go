@@ -10,12 +10,12 @@ import (
 	"cdcd/api/access"
 )
 
-// clusterTimeout limits one call to the cluster, including a leader election, or to a
-// connector's database server.
+// clusterTimeout limits one call to the cluster or to a connector's database server. It
+// includes any wait for a leader election.
 const clusterTimeout = 10 * time.Second
 
-// serverTimeout limits a request that also logs in to a connector's server, or waits for a
-// connector to stop. Its calls to the cluster have their own, shorter timeout.
+// serverTimeout limits an HTTP request that logs in to a database server or waits for a
+// connector to stop. Each cluster call within the request still has its own, shorter timeout.
 const serverTimeout = 2 * clusterTimeout
 
 // Config holds the dependencies of the routes.
@@ -47,8 +47,8 @@ func Register(t *Router, cfg Config) {
 	read("/connector-plugins", c.listPlugins)
 	read("/connector-plugins/{plugin}/config", c.pluginConfig)
 	t.add(http.MethodPut, "/connector-plugins/{plugin}/config/validate", true, http.HandlerFunc(c.serveValidation))
-	// This route, which Kafka Connect lacks, requires Administer because it logs in to any server
-	// that the configuration names.
+	// This route is a cdcd extension. It requires the administer role, because it logs in to
+	// whichever database server the configuration names.
 	t.add(http.MethodPost, "/connectors/{name}/added-tables", true, c.Access.Require(access.Administer, c.newHandler(serverTimeout, c.addedTables)))
 
 	read("/connectors", c.listConnectors)

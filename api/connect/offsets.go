@@ -11,8 +11,8 @@ import (
 	"cdcd/offsets"
 )
 
-// Place is a connector's position in Debezium's offset format. GTIDs take precedence: if they
-// are set, File and Pos may be older.
+// Place is a connector's position in Debezium's offset format. If GTIDs is set, it defines the
+// position, and File and Pos may lag behind it.
 type Place struct {
 	File     string `json:"file,omitempty"`
 	Pos      uint64 `json:"pos"`
@@ -100,9 +100,9 @@ func parseOffsets(sent json.RawMessage, prefix string) (connector.Target, error)
 	return parseOffset(all[0].Offset)
 }
 
-// parseOffset converts a Debezium offset to the position from which to resume. If Debezium
-// stopped inside a transaction, or before it saw the event that follows the transaction, the
-// whole transaction is read again.
+// parseOffset converts a Debezium offset to the position from which to resume. Debezium's last
+// transaction is read again in full, unless Debezium had already seen the binlog event after
+// that transaction.
 func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	text := map[string]string{}
 	for _, name := range []string{"file", "pos", "gtids", "snapshot", "incremental_snapshot_collections"} {
@@ -127,7 +127,7 @@ func parseOffset(offset map[string]json.RawMessage) (connector.Target, error) {
 	case text["gtids"] != "":
 		return connector.Target(text["gtids"]), nil
 	case text["file"] == "":
-		return badRequest("either gtids, or file and pos, are required")
+		return badRequest("must contain either gtids, or both file and pos")
 	}
 	if _, err := strconv.ParseUint(text["pos"], 10, 64); err != nil {
 		return badRequest("pos is not a number")

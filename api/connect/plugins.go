@@ -185,7 +185,7 @@ func describeWithoutValidation(config property.Map) (reply, error) {
 	}
 	if len(config) > maxProperties || nameBytes > maxNameBytes {
 		return reply{}, newProblem(http.StatusRequestEntityTooLarge,
-			"a configuration with more than %d properties or %d bytes of names requires the administer role", maxProperties, maxNameBytes)
+			"a configuration with more than %d properties or %d bytes of property names requires the administer role", maxProperties, maxNameBytes)
 	}
 	return ok(newValidation(config, []configError{{"connector.class", "The configuration was not validated: validation requires http.token or a user with the administer role."}})), nil
 }
@@ -221,8 +221,8 @@ func newValidation(config property.Map, errs []configError) validation {
 }
 
 // shownValue returns a property's value or default for the validation response. As in Kafka
-// Connect, it returns nil unless the property belongs to the Connect framework rather than to
-// Debezium.
+// Connect, only the Connect framework's own properties are shown. The result is nil for
+// Debezium's properties.
 func shownValue(config property.Map, d property.Described) *string {
 	value, set := config[d.Name]
 	if !set {

@@ -18,8 +18,9 @@ type Connector struct {
 	// Leader is the ID of the raft leader. The REST API reports it as the worker_id of an
 	// unassigned connector.
 	Leader string
-	// Rested is true if the connector has not run since it was stopped, or since it was created
-	// as paused or stopped. A paused connector then has no task in the REST API.
+	// Rested is true if the connector has not run since it was stopped. It is also true if the
+	// connector was created paused or stopped and has never run. If Rested is true, the REST
+	// API lists no task for a paused connector.
 	Rested bool
 }
 
@@ -40,9 +41,9 @@ type Worker interface { //nolint:interfacebloat // one interface serves the whol
 	// Settings returns the settings of the named connectors that exist, or of all connectors if
 	// names is empty.
 	Settings(ctx context.Context, names ...string) (map[string]Settings, error)
-	// Configure replaces a connector's configuration. The "over" argument is the expected
-	// current revision; if it is 0, Configure creates the connector with target state t. It
-	// returns offsets.ErrChanged if the current revision differs.
+	// Configure creates a connector or replaces its configuration. To create a connector with
+	// target state t, pass over=0. To replace a configuration, pass its current revision.
+	// Configure returns offsets.ErrChanged if the revision does not match.
 	Configure(ctx context.Context, name string, config property.Map, over uint64, t offsets.Target) error
 	// Parse parses a configuration in the same way as a starting connector.
 	Parse(name string, config property.Map) (config.Config, error)

@@ -87,9 +87,9 @@ func isExecutable(comment string) bool {
 	return strings.HasPrefix(comment, "!") || strings.HasPrefix(comment, "M!") || strings.HasPrefix(comment, "+")
 }
 
-// hasUnambiguousEnd reports whether the first "*/" certainly ends an executable comment (/*!
-// ... */). If the comment contains quotes or comment markers, its end depends on whether the
-// server version executes it, so the caller stops scanning.
+// hasUnambiguousEnd reports whether an executable comment ("/*!") is certain to end at the
+// first "*/". That is uncertain if the comment contains quotes or comment markers: the end then
+// depends on whether the server executes the comment or skips it.
 func hasUnambiguousEnd(code string) bool {
 	return !strings.ContainsAny(code, "'\"`#") && !strings.Contains(code, "--") && !strings.Contains(code, "/*")
 }

@@ -9,12 +9,12 @@ import (
 	"slices"
 )
 
-// entry is a change together with the decision whether to apply it or to skip it as a duplicate
-// or outdated.
+// entry holds a change and the decision whether to apply it. Duplicate and outdated changes are
+// skipped.
 type entry struct {
 	Change
-	// invalid is the reason why the change cannot be written to the target table, such as a
-	// missing column. It is ignored if the change is skipped as a duplicate or outdated.
+	// invalid reports why the change cannot be written to the target table, for example because
+	// a column is missing. The error is ignored for duplicate or outdated changes.
 	invalid error
 
 	keyHash string // hash of the row's key; empty for a TRUNCATE
@@ -50,9 +50,8 @@ type admission struct {
 	truncate   *entry   // the newest TRUNCATE in the batch to apply, or nil
 }
 
-// admitAll reports, for each change in order, whether it is new and should be applied, and
-// records the revisions of those that are. It validates all changes before its first write, so
-// nothing is recorded if one is invalid.
+// admitAll reports for each change whether it is new and should be applied. It stores the
+// revisions of the new changes. If any change is invalid, it stores nothing.
 func (l *Ledger) admitAll(ctx context.Context, tx *sql.Tx, entries []entry) ([]bool, error) {
 	if len(entries) == 0 {
 		return nil, nil
@@ -79,9 +78,9 @@ func (l *Ledger) admitAll(ctx context.Context, tx *sql.Tx, entries []entry) ([]b
 	return admitted, nil
 }
 
-// lockFor locks this ledger's row in cdcd_ledgers and checks that every change has the
-// cdcd.stream header that is stored there. It also finds the source tables that the ledger has
-// not seen before.
+// lockFor locks this ledger's row in cdcd_ledgers. It checks that the cdcd.stream header of
+// every change matches the stream stored in that row. It also finds the source tables that are
+// new to the ledger.
 func (l *Ledger) lockFor(ctx context.Context, tx *sql.Tx, entries []entry) (_ *admission, err error) {
 	exclusive, stream, sources := !l.hasStream.Load(), entries[0].Stream, map[string]bool{}
 	for _, e := range entries {
@@ -141,8 +140,8 @@ func (l *Ledger) selectCandidates(ctx context.Context, tx *sql.Tx, a *admission,
 	return nil
 }
 
-// checkSource returns an error if one source table's TRUNCATE would delete or skip the rows of
-// another source table that uses the same [Ledger].
+// checkSource protects source tables that share a [Ledger]. It returns an error if a TRUNCATE
+// of one table would delete another table's rows, or cause that table's changes to be skipped.
 func (l *Ledger) checkSource(e *entry, truncated int64, truncates map[string]int64) error {
 	const fix = "use one ledger for each source table"
 	if e.Revision <= truncated {

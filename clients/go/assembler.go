@@ -53,10 +53,11 @@ type identity struct {
 	version     int64 // Change.Revision, or the END record's Kafka offset
 }
 
-// NewAssembler returns an Assembler. The limit argument is both the maximum number of buffered
-// records and the number of recent records that are checked for duplicates; NewAssembler panics
-// unless it is positive. The remaining arguments are the "database.table" names that you
-// consume. If there are none, changes from all tables are expected.
+// NewAssembler returns an Assembler that buffers at most limit records. The Assembler also
+// detects duplicates among the same number of recent records. NewAssembler panics if limit < 1.
+//
+// List the tables that you consume as "database.table". If you list none, the Assembler expects
+// changes from all tables.
 func NewAssembler(limit int, tables ...string) *Assembler {
 	if limit < 1 {
 		panic("cdcd: the assembler's limit must be positive")
@@ -91,8 +92,8 @@ func (a *Assembler) AddChange(c Change) ([]Transaction, error) {
 }
 
 // AddBoundary processes a BEGIN or END record from the transaction topic. An END record
-// specifies how many changes to wait for. Like [Assembler.AddChange], it returns a transaction
-// that is now complete or no longer fits in the buffer.
+// specifies how many changes to wait for. Like [Assembler.AddChange], AddBoundary returns any
+// transaction that is now complete or no longer fits in the buffer.
 func (a *Assembler) AddBoundary(b Boundary) []Transaction {
 	var expected int64
 	for table, n := range b.Counts {

@@ -98,9 +98,9 @@ func (l *Ledger) SwitchStream(ctx context.Context, tx *sql.Tx, stream string) (b
 	return err == nil, err
 }
 
-// sourceRevisions gives access to the rows of cdcd_revisions that map each source table to the
-// revision of its last TRUNCATE, or to 0. They are kept in that existing table so that a
-// database set up by release 0.2 needs no migration.
+// sourceRevisions returns the store for the revision of each source table's last TRUNCATE,
+// which is 0 if there was none. The store reuses the cdcd_revisions table, so that a database
+// set up by release 0.2 needs no migration.
 func (l *Ledger) sourceRevisions(stream string) revisions {
 	return revisions{l.dialect, "cdcd.sources:" + hashPair(l.name, stream)}
 }

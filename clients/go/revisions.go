@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// revisions accesses the rows of the cdcd_revisions table that belong to one [Ledger]. Each
-// holds the revision of the last change applied to a source row.
+// revisions accesses one [Ledger]'s rows in the cdcd_revisions table. For each source row, the
+// table stores the revision of the last applied change.
 type revisions struct {
 	dialect Dialect
 	name    string

@@ -108,8 +108,8 @@ func (t *Table) Purge(ctx context.Context, tx *sql.Tx, retention time.Duration) 
 
 // DeleteStale deletes the rows that a complete snapshot did not rewrite, and returns their
 // number. Call it after applying the snapshot, and pass the largest cdcd_revision that the
-// table had before the snapshot. Rows up to and including that revision are deleted, and such
-// changes are skipped from then on; see [Ledger.DeleteStale].
+// table had before the snapshot. Rows at or below that revision are deleted. From then on,
+// changes at or below that revision are skipped; see [Ledger.DeleteStale].
 func (t *Table) DeleteStale(ctx context.Context, tx *sql.Tx, revision int64) (int64, error) {
 	if err := t.ledger.DeleteStale(ctx, tx, revision); err != nil {
 		return 0, err
@@ -149,8 +149,8 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 	if c.Op == Delete {
 		return values[:len(key)], nil
 	}
-	// Search the joined list, because the cdcd.unavailable header does not escape commas, so a
-	// column name that contains one was split.
+	// The cdcd.unavailable header does not escape commas, so a column named "a,b" appears as
+	// two items in c.Unavailable. Join the items again before searching.
 	unavailable := "," + strings.Join(c.Unavailable, ",") + ","
 	for i, column := range t.columns[len(key):] {
 		if _, ok := c.After[column.source]; !ok {
@@ -166,8 +166,9 @@ func (t *Table) readValues(c Change) (_ []any, err error) {
 	return append(values, c.Revision), nil
 }
 
-// write applies a batch to the target table. Of the changes that the Ledger accepted, it writes
-// only the last one for each row key, and the last TRUNCATE.
+// write applies a batch to the target table, skipping the changes that the Ledger rejected. If
+// a row changed several times, only its last change is written. Likewise, only the last
+// TRUNCATE is applied.
 func (t *Table) write(ctx context.Context, tx *sql.Tx, entries []entry, rows [][]any) error {
 	latest := map[string]int{}
 	for i, e := range entries {

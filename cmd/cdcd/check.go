@@ -137,8 +137,8 @@ func checkFiles(yamlPath string, paths []string) (all []checkResult, err error) 
 }
 
 // unusableFiles returns the files in the connectors directory that the daemon would skip or
-// reject, each with the reason. Such a file could otherwise pass, because by default the daemon
-// accepts fewer formats than cdcd check.
+// reject, each with the reason. This separate check is needed because, by default, the daemon
+// accepts fewer file formats than cdcd check does.
 func unusableFiles(c daemon.Config, yamlPath string) map[string]error {
 	reader := configfile.Reader{All: strings.EqualFold(c.Connectors.Formats, "all")}
 	// Ignore the error: the directory may exist only on the machine that runs the daemon.

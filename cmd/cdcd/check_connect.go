@@ -46,8 +46,8 @@ func settingsFor(config string) (daemon.Settings, error) {
 	return daemon.NewSettings(c, nil, zap.NewNop())
 }
 
-// maxConcurrentChecks limits how many connectors are checked concurrently. The checks overlap
-// because each may wait for an unreachable server.
+// maxConcurrentChecks limits how many connectors are checked at once. Sequential checks would
+// be slow if servers are unreachable.
 const maxConcurrentChecks = 8
 
 // checkAllServers runs the --connect checks of every connector.

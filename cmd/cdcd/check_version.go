@@ -9,8 +9,8 @@ import (
 	"cdcd/sink/format"
 )
 
-// versionWarning returns a warning if debezium.version selects a record format that differs
-// from that of the Debezium version now running in Kafka Connect. Otherwise it returns "".
+// versionWarning compares debezium.version with the Debezium version that runs in Kafka
+// Connect. It returns a warning if their record formats differ, and otherwise "".
 func versionWarning(worker config.Worker, props map[string]string, running string) string {
 	const name = "debezium.version"
 	var major, minor int

@@ -131,8 +131,8 @@ func printCertificate(t io.Writer, until time.Time) {
 	}
 }
 
-// viewCommand makes cmd fetch the cluster status and print it. The part function selects the
-// JSON output, and the tables function writes the text output.
+// viewCommand makes cmd fetch the cluster status and print it. For JSON output, it prints the
+// result of part(). For text output, it calls tables().
 func viewCommand(config *string, cmd *cobra.Command, part func(cluster.View) any, tables func(t io.Writer, c *cluster.Client, v cluster.View)) *cobra.Command {
 	var asJSON bool
 	cmd.Args = cobra.NoArgs
@@ -233,7 +233,8 @@ func formatLag(seconds float64) string {
 	return (time.Duration(seconds*1e3) * time.Millisecond).String()
 }
 
-// formatCommitLag returns "" for a connector that has not read any event.
+// formatCommitLag formats the age of a connector's oldest uncommitted change. It returns "" if
+// the connector has not read any event.
 func formatCommitLag(c cluster.ConnectorView) string {
 	if c.LagSeconds < 0 && c.CommitLagSeconds == 0 {
 		return ""

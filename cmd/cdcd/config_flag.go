@@ -19,9 +19,9 @@ func addConfigFlag(flags *pflag.FlagSet, path *string) {
 	*path = chooseConfig(localConfig, systemConfig)
 }
 
-// chooseConfig returns the default for --config. It prefers the local file, and otherwise
-// returns the system-wide path unless that is known not to exist. An inaccessible system-wide
-// file is still chosen, so that the user sees the permission error.
+// chooseConfig returns the default for --config: the local file if it exists, or else the
+// system-wide file. If neither exists, it returns the local path. An inaccessible system-wide
+// file counts as existing, so that the user sees the permission error.
 func chooseConfig(local, system string) string {
 	if _, err := os.Lstat(local); err == nil {
 		return local

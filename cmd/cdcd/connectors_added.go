@@ -11,9 +11,9 @@ import (
 	"cdcd/internal/message"
 )
 
-// addedTablesWarning returns the warning that "cdcd connectors apply" prints if a file captures
-// new tables whose existing rows would not be published. Call it before the file is applied. If
-// config is not empty, the suggested snapshot commands include it as --config.
+// addedTablesWarning returns a warning if a connector file adds tables whose existing rows
+// would not be published. Call it before the file is applied. The last argument, if not empty,
+// is the --config value for the snapshot commands that the warning suggests.
 func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connector, config string) []string {
 	const maxNamed = 20
 	var added struct{ Tables, Commands []string }
@@ -26,13 +26,13 @@ func (n nodeClient) addedTablesWarning(ctx context.Context, f configfile.Connect
 	case refused && problem.Code == http.StatusNotFound: // older releases lack this endpoint
 		return nil
 	case err != nil:
-		return []string{"warning: cannot check whether the file adds tables, whose existing rows would need a snapshot: " + err.Error()}
+		return []string{"warning: cannot check whether the file adds tables that need a snapshot: " + err.Error()}
 	case len(added.Tables) == 0:
 		return nil
 	}
 	lines := []string{"warning: the existing rows of these added tables are not published: " + message.List(added.Tables, maxNamed)}
 	if len(added.Commands) > 0 {
-		lines = append(lines, "To snapshot them, run this once the connector streams:")
+		lines = append(lines, "To snapshot these tables, wait until the connector is streaming, then run:")
 	}
 	for _, command := range added.Commands {
 		if config != "" {

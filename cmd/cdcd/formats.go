@@ -28,11 +28,12 @@ type formatFlag struct {
 	registry string // schema registry URL; "" starts an in-memory registry
 }
 
-// pretty is the human-readable value of --format. The other formats show what a Kafka consumer
-// receives.
+// pretty is the --format value that selects human-readable output. The other formats show what
+// a Kafka consumer receives.
 const pretty = "pretty"
 
-// scalarFormats cannot encode a row: a transform must first extract a single value.
+// scalarFormats lists the formats that encode a single value, not a whole row. They require a
+// transform that extracts the value.
 var scalarFormats = []string{"bytearray", "binarydata", "short", "integer", "long", "float", "double", "boolean"}
 
 // converterClasses maps short names to converter classes, such as avro to AvroConverter. If two

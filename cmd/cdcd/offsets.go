@@ -85,7 +85,7 @@ func describeKafkaState(s connector.Offsets) string {
 	}
 	text := fmt.Sprintf("%s, written by session %d of cluster.name %s to %s", describePosition(s.Kafka.Last.State), s.Kafka.Last.Session, s.Kafka.Last.Cluster, topic)
 	if s.Kafka.Open {
-		text += "; an open Kafka transaction follows, which the connector ends at its next start"
+		text += "; a later Kafka transaction is still open, and the connector will end it at its next start"
 	}
 	return text
 }

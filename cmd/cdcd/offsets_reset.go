@@ -136,5 +136,5 @@ func confirm(cmd *cobra.Command, yes bool, name string) error {
 	case answer == "" && errors.Is(err, io.EOF):
 		return errors.New("nothing was changed: no confirmation on standard input; pass --yes")
 	}
-	return errors.New("nothing was changed: the input is not the connector's name")
+	return errors.New("nothing was changed: the confirmation does not match the connector's name")
 }

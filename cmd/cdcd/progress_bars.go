@@ -83,8 +83,8 @@ func newProgressRow(name string, p daemon.Progress) progressRow {
 // each higher number omits more to fit a narrower terminal.
 const leastDetail = 4
 
-// cells returns the columns that follow the table name and the bar. A higher value of detail
-// omits more of them.
+// cells returns the strings to display after the table name and the bar. The detail argument
+// selects the layout, from 0 (everything) to leastDetail (most compact).
 func (r progressRow) cells(detail int) []string {
 	cells := []string{r.percent, r.rows + " rows", r.left}
 	if detail < 1 {
@@ -137,7 +137,8 @@ func layOutIn(rows []progressRow, columns, detail int) (lines []string, fits boo
 }
 
 func (r progressRow) renderBar(columns int) string {
-	full := columns * min(max(r.share, 0), 100) / 100 // clamped: the percentage may come from another release
+	// Clamp the percentage, because the daemon that reported it may run another release.
+	full := columns * min(max(r.share, 0), 100) / 100
 	return "  [" + strings.Repeat("#", full) + strings.Repeat(".", columns-full) + "]"
 }
 

@@ -29,7 +29,7 @@ func (p *parser) apicurioAvro(name, prefix string, hasHeaders bool) registryPrin
 		p.fail(options+"id-handler", "is not supported: want one of Apicurio's own handlers")
 	}
 	if old := p.legacyFraming(side, options, hasHeaders); release == 2 && old != framing &&
-		p.legacyKeys(name, "Apicurio's converter writes the schema id with a different location or size") {
+		p.legacyKeys(name, "Apicurio's converter writes the schema id with a different location or size than cdcd 0.2") {
 		framing = old
 	}
 	if dereference := options + "dereference-schema"; release == 3 && !p.v.Set(dereference) {
@@ -73,7 +73,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 	}
 	switch {
 	case p.v.Choice(name) == "3" || !p.v.Set(name) && handler.release == 3:
-		if !p.legacyKeys(name, "release 3 of Apicurio's converter writes other schema ids") {
+		if !p.legacyKeys(name, "release 3 of Apicurio's converter writes schema ids differently") {
 			return 3
 		}
 	case matters && !p.v.Set(name) && handler.release == 0:
@@ -86,7 +86,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 // apicurioFraming describes how a record carries its schema id.
 type apicurioFraming struct {
 	id     string // the kind of schema id: globalId or contentId
-	size   int    // bytes of the schema id before the payload; 0 with a header
+	size   int    // bytes in the schema id prefix; 0 if the id is in a header
 	header string // the name of the header that carries the id, if any
 }
 
@@ -172,7 +172,7 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 	side, option := strings.TrimSuffix(name, ".converter"), prefix+apicurioOptions+"artifact-resolver-strategy"
 	strategy := strings.TrimPrefix(strings.TrimSpace(p.v.Text(option)), "io.apicurio.registry.serde.")
 	if strategy = cmp.Or(strategy, "strategy.TopicIdStrategy"); strategy != "strategy.TopicIdStrategy" &&
-		p.legacyKeySchema(name, option, "the key schema is registered as a different artifact") {
+		p.legacyKeySchema(name, option, "cdcd 0.2 and Debezium register the key schema as different Apicurio artifacts") {
 		strategy = "strategy.TopicIdStrategy"
 	}
 	namespace := func(s avro.Schema) string { return s.Name[:max(0, strings.LastIndexByte(s.Name, '.'))] }
@@ -199,7 +199,7 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 		p.fail(option, "want Apicurio's TopicIdStrategy or SimpleTopicIdStrategy, or with Avro RecordIdStrategy, TopicRecordIdStrategy or QualifiedRecordIdStrategy")
 	}
 	option = prefix + apicurioOptions + "artifact.artifact-id"
-	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "the key schema is registered as a different artifact") {
+	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "cdcd 0.2 and Debezium register the key schema as different Apicurio artifacts") {
 		r.subject = func(avro.Schema) (string, error) { return id, nil }
 	}
 	return r

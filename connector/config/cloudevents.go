@@ -95,7 +95,7 @@ func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 		}
 	}
 	if trace && from["traceparent"] != header {
-		p.fail(name, "want traceparent:header, because traceparent is available only in a header")
+		p.fail(name, "must include traceparent:header, because the traceparent attribute can only be read from a record header")
 	}
 	return cloudevents.Headers{
 		Change: all == header, ID: from["id"] == header, Type: from["type"] == header,

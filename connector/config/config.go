@@ -59,13 +59,16 @@ type Config struct {
 	UnknownTables FailureMode // inconsistent.schema.handling.mode
 	DamagedRows   FailureMode // event.processing.failure.handling.mode
 
-	// Keys selects whether record keys are encoded as in cdcd 0.2 or as in Debezium
-	// (cdcd.key.compatibility). It is empty for "auto". In that case Format describes
-	// Debezium's encoding, and the connector chooses at startup, based on its stored state.
+	// Keys selects the encoding of record keys: that of cdcd 0.2 or of Debezium. It is empty if
+	// cdcd.key.compatibility=auto. The connector then chooses at startup, based on its stored
+	// state, and Config.Format initially holds Debezium's encoding.
 	Keys event.KeyVersion
 
-	legacy        *legacyVariant // the record format of cdcd 0.2; nil if not needed
-	userReference string         // ${…} references in database.user, shown in errors
+	// legacy is the record format that cdcd 0.2 would use. It is nil if Format is the same.
+	legacy *legacyVariant
+	// userReference is the unresolved ${…} reference in database.user. Login errors show it
+	// instead of the user name.
+	userReference string
 }
 
 // Delivery selects whether records and the position are written in Kafka transactions.
@@ -95,8 +98,8 @@ func Parse(name string, props map[string]string) (Config, []property.Warning, er
 	return Worker{}.ParseConfig(name, props)
 }
 
-// parse builds a Config and returns the parser that holds it. The read argument is
-// [property.Parse] or [property.Inspect]. The Config is invalid if the parser has errors.
+// parse builds a Config and returns the parser that holds it. The Config is invalid if the
+// parser has errors. Pass [property.Parse] or [property.Inspect] to read the properties.
 func parse(name string, g mergedProps, read func(map[string]string) (property.Values, []property.Warning, error)) *parser {
 	v, warnings, err := read(g.props)
 	p := &parser{merged: g, v: v, warnings: warnings, errs: []error{err}}

@@ -65,7 +65,8 @@ func (p *parser) parseSelector(name string) *java.Matcher {
 	return m
 }
 
-// isFalse reports whether a property is set to anything but "true", which Java parses as false.
+// isFalse reports whether a property is explicitly false. As in Java, any value other than
+// "true" counts as false.
 func (p *parser) isFalse(name string) bool {
 	return p.v.Text(name) != "" && !strings.EqualFold(p.v.Text(name), "true")
 }

@@ -64,8 +64,9 @@ func newFilter(v property.Values) *Filter {
 	return f
 }
 
-// Unasked returns the sorted names of the tables that are captured only because a Debezium 1.x
-// property such as table.whitelist is ignored.
+// Unasked returns the sorted names of the tables that may be captured by mistake. A Debezium
+// 1.x property such as table.whitelist would exclude these tables, but cdcd ignores such
+// properties.
 func (f *Filter) Unasked(tables []schema.ID) (names []string) {
 	for _, id := range tables {
 		if f.oldLists != nil && f.Table(id) && !f.oldLists.Table(id) {
@@ -121,9 +122,9 @@ func (f *Filter) Signals(id schema.ID) bool {
 // HasIncludeList reports whether database.include.list or table.include.list is set.
 func (f *Filter) HasIncludeList() bool { return f.databases.include != nil || f.tables.include != nil }
 
-// Idle returns the entries of table.include.list that match none of the given tables, plus the
-// signal table if it is not among them. If the list uses a ${provider:…} reference, its
-// entries may be secret, so they are identified by number.
+// Idle returns the entries of table.include.list and signal.data.collection that match none of
+// the given tables. If table.include.list contains a ${provider:…} reference, Idle returns
+// entry numbers instead of the text, which may be secret.
 func (f *Filter) Idle(tables []schema.ID) []string {
 	entries, signals := f.unmatchedEntries(tables)
 	if f.tablesReference != "" {
@@ -132,7 +133,7 @@ func (f *Filter) Idle(tables []schema.ID) []string {
 			positions[entry] = i + 1
 		}
 		for i, entry := range entries {
-			entries[i] = fmt.Sprintf("number %d in the list with %s", positions[entry], f.tablesReference)
+			entries[i] = fmt.Sprintf("entry %d (of the list that uses %s)", positions[entry], f.tablesReference)
 		}
 	}
 	if signals {
@@ -153,8 +154,8 @@ func (f *Filter) unmatchedEntries(tables []schema.ID) (entries []string, signals
 	return f.tables.include.Idle(names), f.signals != (schema.ID{}) && !slices.ContainsFunc(tables, f.Signals)
 }
 
-// Missing returns the configured tables that are absent from the given slice. It considers the
-// signal table and the entries of table.include.list that are plain names rather than patterns.
+// Missing returns the tables that the configuration names but that are not in the given list.
+// It checks signal.data.collection and table.include.list, and skips entries that are patterns.
 func (f *Filter) Missing(tables []schema.ID) (ids []schema.ID) {
 	entries, signals := f.unmatchedEntries(tables)
 	if signals {

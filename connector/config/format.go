@@ -64,9 +64,8 @@ func (p *parser) parseFormat(c *Config) format.Config {
 // reproduces.
 const releaseProperty = "debezium.version"
 
-// int16Columns parses cdcd.tinyint.int16.columns. The returned function reports whether a
-// TINYINT column keeps the schema type int16 of Debezium 3.6. It is nil if the property is
-// unset.
+// int16Columns parses cdcd.tinyint.int16.columns, and returns nil if the property is unset. The
+// returned function reports whether a TINYINT column is published as int16, as in Debezium 3.6.
 func (p *parser) int16Columns(release format.Release) func(schema.ID, string) bool {
 	const name = "cdcd.tinyint.int16.columns"
 	columns := p.v.Matcher(name)

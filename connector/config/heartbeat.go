@@ -9,8 +9,8 @@ type HeartbeatConfig struct {
 	Query    string // SQL to run with each heartbeat; may be sensitive, so it is never logged
 }
 
-// ServerPeriod returns the replication heartbeat period to request from the server so that
-// heartbeat records stay on time while it is idle. It returns 0 if the default is sufficient.
+// ServerPeriod returns how often MySQL should send replication heartbeats, or 0 for the default
+// period. They keep the connector's heartbeat records on time while the binlog is idle.
 func (cfg HeartbeatConfig) ServerPeriod() time.Duration {
 	const defaultPeriod, minPeriod = 5 * time.Second, 100 * time.Millisecond
 	if cfg.Interval == 0 || cfg.Interval >= 2*defaultPeriod {

@@ -19,7 +19,7 @@ func (p *parser) jsonSchema(name, prefix string) registryPrinter {
 		Numeric: numeric,
 		Closed:  !p.v.Bool(prefix + "object.additional.properties"),
 
-		LegacyNumbers: numeric && p.legacyKeySchema(name, prefix+"decimal.format", "the schema of a key with a DECIMAL default may get another id"),
+		LegacyNumbers: numeric && p.legacyKeySchema(name, prefix+"decimal.format", "if a key column has a DECIMAL default, the key's schema id may differ from the one in cdcd 0.2"),
 	}
 	r := p.parseConfluentOptions(name, prefix).withSchemaType("JSON", jsonschema.Same)
 	r.newPrinter = func(register func(avro.Schema) ([]byte, error)) shape.Printer {

@@ -22,12 +22,13 @@ func keyVersion(v property.Values) event.KeyVersion {
 	return ""
 }
 
-// legacyKeys reports whether the caller must reproduce the behavior of cdcd 0.2. Call it only
-// if the named property may produce different key bytes, partitions or schema id encoding than
-// in that release. The difference argument is a short clause for the warning.
+// legacyKeys reports whether record keys must be encoded as in cdcd 0.2. Call it only for a
+// property whose effect on key bytes, partitions or schema ID encoding may have changed since
+// 0.2. The second argument briefly describes the change, for a warning.
 //
-// The result may affect only serializers and transforms. A call causes them to be built for
-// both behaviors, because the connector chooses one only at startup, from its stored state.
+// Use the result only to configure serializers and transforms. If legacyKeys is called, these
+// are built twice: with the 0.2 behavior and with the current one. The connector chooses
+// between them at startup, based on its stored state.
 func (p *parser) legacyKeys(name, difference string) bool {
 	d := property.Warning{Name: property.PublicName(name), Text: p.v.Redact(name, difference)}
 	if !slices.Contains(p.keyDifferences, d) {

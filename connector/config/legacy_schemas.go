@@ -5,26 +5,26 @@ import (
 	"strings"
 )
 
-// legacyKeySchema reports whether a converter must register the same schema as cdcd 0.2; see
-// [parser.legacyKeys]. It can be true only for key.converter, because a new schema id changes
-// the bytes of the record key.
+// legacyKeySchema reports whether the key converter must register the same schema as cdcd 0.2
+// did. A different schema would get a new ID, which changes the bytes of the record key. The
+// result is false for other converters. See [parser.legacyKeys] for the arguments.
 func (p *parser) legacyKeySchema(converter, name, difference string) bool {
 	return converter == "key.converter" && p.legacyKeys(name, difference)
 }
 
-// legacyStructNames reports whether different Connect structs with the same name must share one
-// type definition in the registered schema, as in cdcd 0.2. A record key can contain such
-// structs only if at least two transforms create or rename structs.
+// legacyStructNames reports whether the key schema must keep a quirk of cdcd 0.2: different
+// structs with the same name share one type definition. Such a name clash is possible only if
+// at least two transforms create or rename structs.
 func (p *parser) legacyStructNames(converter string) bool {
 	ofKey := p.countTransforms("HoistField$Key", "ValueToKey")
 	ofValue := p.countTransforms("HoistField$Value", "HeaderToValue", "EventRouter", "SetSchemaMetadata$Key", "SetSchemaMetadata$Value")
 	return ofKey > 0 && ofKey+ofValue > 1 &&
-		p.legacyKeySchema(converter, converter, "the schema of a key with nested structs may get another id")
+		p.legacyKeySchema(converter, converter, "the key schema may get a different registry id if the key has nested structs")
 }
 
-// legacyUnions reports whether Apicurio's converter must write an optional Connect struct as an
-// Avro union with null, as cdcd 0.2 did. This applies to record values as well as keys, because
-// the registry would reject a schema without the union as incompatible with earlier versions.
+// legacyUnions reports whether Apicurio's converter must write an optional struct as the Avro
+// union of null and the struct, as cdcd 0.2 did. This applies to both keys and values. Without
+// the union, the registry would reject the schema as incompatible with its earlier versions.
 func (p *parser) legacyUnions(converter string) bool {
 	count := p.countTransforms("ExtractField$Key")
 	if converter != "key.converter" {
@@ -35,7 +35,7 @@ func (p *parser) legacyUnions(converter string) bool {
 			}
 		}
 	}
-	return count > 0 && p.legacyKeys(converter, "an optional struct, such as an expanded outbox payload, is written without a union with null in Avro")
+	return count > 0 && p.legacyKeys(converter, "the Avro type of an optional struct, such as an expanded outbox payload, is not a nullable union")
 }
 
 // countTransforms returns the number of configured transforms whose class name, without its

@@ -17,7 +17,7 @@ func (p *parser) parseProtobuf(name, prefix string) registryPrinter {
 		Scrub:     p.v.Bool(prefix + "scrub.invalid.names"),
 	}
 	singleValue := p.countTransforms("ExtractField$Key", "EventRouter") > 0 &&
-		p.legacyKeySchema(name, name, "the Protobuf schema of a record key that is not a struct gets another id")
+		p.legacyKeySchema(name, name, "if a record key is not a struct, its Protobuf schema id differs from the one in cdcd 0.2")
 	c.LegacySchemas = p.legacyStructNames(name) || singleValue
 	r := p.parseConfluentOptions(name, prefix).withSchemaType("PROTOBUF", protobuf.Same)
 	r.newPrinter = func(register func(avro.Schema) ([]byte, error)) shape.Printer {

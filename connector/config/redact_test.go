@@ -45,7 +45,7 @@ func TestFilter_IdleHidesReferencedEntries(t *testing.T) {
 	t.Setenv("CDCD_TABLES", "shop.orders,shop.hidden")
 	f := parsed(t, "table.include.list", "${env:CDCD_TABLES}").Filter
 	known := []schema.ID{{Database: "shop", Name: "orders"}}
-	if got, want := f.Idle(known), []string{"number 2 in the list with ${env:CDCD_TABLES}"}; !slices.Equal(got, want) {
+	if got, want := f.Idle(known), []string{"entry 2 (of the list that uses ${env:CDCD_TABLES})"}; !slices.Equal(got, want) {
 		t.Errorf("idle entries %q, want %q", got, want)
 	}
 	if got, want := f.Missing(known), []schema.ID{{Database: "shop", Name: "hidden"}}; !slices.Equal(got, want) {

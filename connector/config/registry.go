@@ -13,8 +13,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// The Avro converter classes. If the connector itself, rather than the worker, sets one of
-// them, Debezium adjusts field names for Avro.
+// The Avro converter classes. Debezium adjusts field names for Avro if the connector's
+// configuration sets one of these classes. A setting in the worker's configuration does not
+// count.
+//
 // Source: CommonConnectorConfig.isUsingAvroConverter.
 const (
 	confluentAvro = "io.confluent.connect.avro.AvroConverter"
@@ -35,14 +37,16 @@ func (p *parser) usesAvro() bool {
 type registryPrinter struct {
 	avro.Converter
 
-	// newPrinter builds the Protobuf or JSON Schema serializer from a function that registers
-	// schemas. It is nil for Avro, which uses the embedded Converter.
+	// newPrinter builds the Protobuf or JSON Schema serializer. Its argument registers a
+	// schema. For Avro, newPrinter is nil and the embedded Converter is used.
 	newPrinter func(register func(avro.Schema) ([]byte, error)) shape.Printer
 
-	registry func() registry.Config // a function, so that fmt cannot print the credentials
+	// registry returns the client configuration. It is a function so that printing this struct
+	// cannot reveal the credentials.
+	registry func() registry.Config
 	subject  func(avro.Schema) (string, error)
-	// group returns a schema's Apicurio artifact group. If it is nil, artifact.group-id
-	// applies.
+	// group returns a schema's Apicurio artifact group. If the function is nil, the
+	// artifact.group-id option is used.
 	group    func(avro.Schema) string
 	idPrefix func(id int64) []byte        // encodes the schema id before the payload; may be nil
 	labels   func(id int64) []shape.Label // encodes the schema id as record headers; may be nil
@@ -66,8 +70,8 @@ func (p *parser) parseRegistryConverter(class, name, prefix string) shape.Printe
 	return nil
 }
 
-// withSchemaType returns r configured for a schema type other than Avro. The function argument
-// reports whether two schemas encode values identically.
+// withSchemaType returns a copy of r for a schema type other than Avro. The callback reports
+// whether two schemas encode values identically.
 func (r registryPrinter) withSchemaType(kind string, same func(local, registered string) bool) registryPrinter {
 	c := r.registry()
 	c.Type, c.Same, c.OtherSpelling = kind, same, nil
@@ -82,7 +86,7 @@ func (p *parser) confluentAvro(name, prefix string) registryPrinter {
 		NoMeta:      !p.v.Bool(prefix + "connect.meta.data"),
 		KeepNulls:   p.v.Bool(prefix + "ignore.default.for.nullables"),
 		Scrub:       p.v.Bool(prefix + "scrub.invalid.names"),
-		FieldDocs:   p.v.Bool(docs) && !p.legacyKeySchema(name, docs, "the schema of a key with a column comment gets another id"),
+		FieldDocs:   p.v.Bool(docs) && !p.legacyKeySchema(name, docs, "the key schema gets a different registry id if a key column has a comment"),
 		BareBytes:   true,
 		LegacyNames: p.legacyStructNames(name),
 	}

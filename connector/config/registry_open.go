@@ -49,8 +49,8 @@ type SchemaIDs interface {
 	ID(ctx context.Context, s registry.Schema) (int64, error)
 }
 
-// OpenRegistry returns a copy of a serializer that is connected to its schema registry. A
-// serializer that needs no registry is returned unchanged.
+// OpenRegistry copies a serializer and connects the copy to its schema registry. A serializer
+// that needs no registry is returned unchanged.
 func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry.Config) (SchemaIDs, error)) (shape.Printer, error) {
 	switch p := printer.(type) {
 	case registryPrinter:

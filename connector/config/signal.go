@@ -37,8 +37,8 @@ type SignalTopic struct {
 	Secure func() kafka.Config
 }
 
-// Apply returns the Kafka settings for the signal consumer: the producer's settings c, with the
-// brokers and security settings of t if it has any.
+// Apply returns the Kafka settings for the signal consumer. It starts from the producer's
+// settings c, and overrides the brokers and security settings if t specifies them.
 func (t SignalTopic) Apply(c kafka.Config) kafka.Config {
 	if t.Brokers != nil {
 		c.Brokers, c.Seen = t.Brokers, nil
@@ -62,8 +62,7 @@ func (t SignalTopic) withProducerDefaults(o *KafkaOverride) SignalTopic {
 	return t
 }
 
-// Watermarks selects how an incremental snapshot records in the signal table that it has
-// finished reading a chunk.
+// Watermarks selects how an incremental snapshot marks the end of a chunk in the signal table.
 type Watermarks string
 
 // The values of incremental.snapshot.watermarking.strategy.

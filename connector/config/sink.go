@@ -61,9 +61,9 @@ func (o SinkOverrides) Apply(c kafka.Config) kafka.Config {
 	return c
 }
 
-// KafkaTarget returns the settings with which the connector writes to Kafka. It combines c with
-// the node's Kafka settings (base) and the name of the cdcd cluster. The last argument may be
-// nil.
+// KafkaTarget returns the connector's settings for writing to Kafka. The arguments are the
+// node's Kafka settings, the name of the cdcd cluster, and a cache of known brokers, which may
+// be nil.
 func (c Config) KafkaTarget(base kafka.Config, cluster string, known *kafka.Clusters) kafka.Target {
 	base.Topics = c.Topics
 	return kafka.Target{

@@ -299,12 +299,12 @@ func (p *parser) parseMultipliers() map[schema.ID]int {
 	return m
 }
 
-// WholeFloats reports whether snapshots read all FLOAT columns at full precision; columns of
-// the table's key always are. It is true in two cases:
-//   - snapshot.fetch.size is positive on MySQL. Debezium's driver then uses a cursor, and thus
-//     the exact binary protocol.
-//   - cdcd.snapshot.keys.as.streamed is set, and the record key may contain other columns than
-//     the table's key.
+// WholeFloats reports whether snapshots read every FLOAT column at full precision, and not only
+// those in the table's key. It is true in two cases:
+//   - snapshot.fetch.size is positive on MySQL. Debezium's driver then uses a cursor and the
+//     binary protocol, which does not round.
+//   - cdcd.snapshot.keys.as.streamed is set, and the record key may contain columns outside the
+//     table's key.
 //
 // Source: BinlogConnectorConfig.useCursorFetch.
 func (c Config) WholeFloats() bool {

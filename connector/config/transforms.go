@@ -69,18 +69,18 @@ func (p *parser) parseTransforms() (chain transform.Chain) {
 		chain = append(chain, step)
 	}
 	chain.KeepLegacyKeys(func(step string) bool {
-		return p.legacyKeys("transforms."+step+".type", "this transform may produce different keys, partitions, topics or fields")
+		return p.legacyKeys("transforms."+step+".type", "this transform may produce different keys, partitions, topics or fields than in cdcd 0.2")
 	})
 	return chain
 }
 
-// trimmedUnder returns a predicate's options without surrounding whitespace, as Kafka Connect
-// reads them. Connectors that must keep the record keys of cdcd 0.2 keep the whitespace,
-// because a predicate can decide whether the key is transformed.
+// trimmedUnder returns a predicate's options with surrounding whitespace trimmed, as in Kafka
+// Connect. Nothing is trimmed if the connector must produce the same record keys as cdcd 0.2.
+// Trimming could change which records match, and thus which keys are transformed.
 func (p *parser) trimmedUnder(prefix string) map[string]string {
 	options := p.v.Under(prefix)
 	for _, name := range []string{"name", "pattern"} {
-		if trimmed := java.Trim(options[name]); trimmed != options[name] && !p.legacyKeys(prefix+name, "whitespace around this option is now ignored") {
+		if trimmed := java.Trim(options[name]); trimmed != options[name] && !p.legacyKeys(prefix+name, "Kafka Connect trims whitespace around this option's value, but cdcd 0.2 did not") {
 			options[name] = trimmed
 		}
 	}

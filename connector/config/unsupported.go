@@ -8,12 +8,12 @@ import (
 	"cdcd/connector/property"
 )
 
-// This file rejects unsupported options that would change records only in combination with a
-// certain converter or property. In other configurations they are harmless, so property.Parse
-// only warns about them.
+// Some unsupported options affect records only together with a certain converter or property.
+// This file rejects those combinations. On their own the options are harmless, so
+// property.Parse only warns about them.
 
-// refuseUnless records an error if the named property is set to anything other than the
-// supported values in the final arguments.
+// refuseUnless records an error if the named property is set to an unsupported value. The
+// variadic arguments are the supported values.
 func (p *parser) refuseUnless(name, reason string, reproduced ...string) {
 	value := strings.TrimSpace(p.v.Text(name))
 	if !p.v.Set(name) || slices.ContainsFunc(reproduced, func(r string) bool { return strings.EqualFold(r, value) }) {

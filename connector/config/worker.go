@@ -19,8 +19,8 @@ type Worker struct {
 	References property.References
 }
 
-// defaultConverters holds the class of each converter if the worker section of cdcd.yaml sets
-// options for it but no class.
+// defaultConverters holds the default class of each converter. The default applies if the
+// worker section of cdcd.yaml sets a converter's options but not its class.
 var defaultConverters = map[string]string{
 	"key.converter":    "org.apache.kafka.connect.json.JsonConverter",
 	"value.converter":  "org.apache.kafka.connect.json.JsonConverter",
@@ -49,12 +49,12 @@ func (w Worker) ParseConfig(name string, props map[string]string) (Config, []pro
 }
 
 // Inspect validates a connector like ParseConfig, but without resolving ${provider:…}
-// references. It cannot know whether the connector once ran on cdcd 0.2, so it also warns if
-// the record keys would differ in that case.
+// references. It also warns about settings for which cdcd 0.2 produced different record keys,
+// because the connector may have first run on that release.
 func (w Worker) Inspect(name string, props map[string]string) ([]property.Warning, error) {
 	c, warnings, err := w.parse(name, props, property.Inspect)
 	if c.Keys == "" && c.legacy != nil {
-		warnings = append(warnings, legacyWarnings("if it first ran before the cluster was finalized to release 0.3, ", c.legacy.differences)...)
+		warnings = append(warnings, legacyWarnings("if the connector first ran before the upgrade to release 0.3 was finalized, ", c.legacy.differences)...)
 	}
 	return warnings, err
 }
@@ -63,8 +63,9 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 	g := w.mergeDefaults(props)
 	p := parse(name, g, read)
 	warnings := slices.DeleteFunc(p.warnings, func(warning property.Warning) bool { return g.isInherited(warning.Name) })
-	// The connector itself set cdcd.key.compatibility=0.2, so report the differences from
-	// Debezium even for converters inherited from the worker.
+	// With cdcd.key.compatibility=0.2, warn about every way in which the record keys differ
+	// from Debezium's. Include the inherited converters, because the connector chose this mode
+	// itself.
 	if p.legacy {
 		warnings = append(warnings, legacyWarnings("", p.keyDifferences)...)
 	}
@@ -81,7 +82,7 @@ func (w Worker) parse(name string, props map[string]string, read func(map[string
 type mergedProps struct {
 	props     map[string]string
 	inherited []string // the converters inherited from the worker
-	ignored   []string // options dropped because the worker's converter applies
+	ignored   []string // the connector's own options for inherited converters
 }
 
 // mergeDefaults adds the worker's debezium.version and converters unless the connector sets

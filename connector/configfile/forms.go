@@ -14,7 +14,7 @@ import (
 // readConnectJSON parses Kafka Connect's {"name": …, "config": {…}} layout, which every
 // Reader accepts.
 func (f *file) readConnectJSON(text []byte) error {
-	const form = `not a connector in Kafka Connect's form, {"name": …, "config": {…}} with string values: %w`
+	const form = `not a connector definition: want Kafka Connect's JSON format, {"name": …, "config": {…}} with string values: %w`
 	value, err := parseJSON(text)
 	if err != nil {
 		return fmt.Errorf(form, err)

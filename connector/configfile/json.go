@@ -12,8 +12,8 @@ import (
 	"cdcd/connector/property"
 )
 
-// parseJSON decodes text and keeps numbers exactly as written. An error quotes at most one
-// character of the input, which may contain passwords.
+// parseJSON decodes text and keeps numbers exactly as written. The input may contain passwords,
+// so an error quotes at most one character.
 func parseJSON(text []byte) (value any, err error) {
 	// Check the syntax with Unmarshal first, because its errors include the byte offset.
 	if err := json.Unmarshal(text, &value); err != nil {

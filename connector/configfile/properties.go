@@ -38,8 +38,8 @@ func (f *file) addProperties(props property.Map, repeated []string) {
 	f.found[len(f.found)-1].Repeated = repeated
 }
 
-// parseProperties parses text like java.util.Properties, except that valid UTF-8 is not decoded
-// as Latin-1, because most editors save UTF-8.
+// parseProperties parses a Java properties file. Unlike java.util.Properties, it reads UTF-8,
+// which most editors write. It falls back to Latin-1 if the text is not valid UTF-8.
 func parseProperties(text []byte) (props property.Map, repeated []string, err error) {
 	if !utf8.Valid(text) {
 		if text, err = decodeLatin1(text); err != nil {

@@ -20,7 +20,8 @@ func (f *file) addResource(object map[string]any) {
 	spec, _ := object["spec"].(map[string]any)
 	name, _ := metadata["name"].(string)
 	if kind, _ := object["kind"].(string); !strings.EqualFold(kind, "KafkaConnector") {
-		// Among Strimzi's resources only KafkaConnector has spec.class, so the kind is misspelt.
+		// Detect a misspelled kind: KafkaConnector is the only Strimzi resource with
+		// spec.class.
 		if version, _ := object["apiVersion"].(string); strings.HasPrefix(version, "kafka.strimzi.io/") && spec["class"] != nil {
 			f.addError(name, fmt.Errorf("unexpected kind %q for a connector; want kind: KafkaConnector", kind))
 		}

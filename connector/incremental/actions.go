@@ -19,8 +19,9 @@ import (
 // rowSignal is an unparsed signal from a row of the signal table.
 type rowSignal struct{ id, kind, data string }
 
-// handleRows extracts the signals from a row event of the signal table. It also records the
-// changed row keys, so that those rows can be dropped from snapshot chunks in progress.
+// handleRows inspects a row event. It extracts signals if the event belongs to the signal
+// table. It also records the keys of changed rows, so that those rows can be dropped from
+// snapshot chunks in progress.
 func (e *Stream) handleRows(r *event.Rows) error {
 	e.meta = r.Meta
 	if e.cfg.Signals(r.Table.ID) {
@@ -108,8 +109,8 @@ func (e *Stream) applySignal(s signal.Signal) error {
 	case signal.Resume:
 		e.setPaused(s.ID, false)
 	case signal.Log:
-		// Truncate before replacing "{}" too, so that many placeholders cannot produce a huge
-		// string.
+		// Truncate both before and after the replacement. Otherwise a message with many "{}"
+		// placeholders could expand to a huge string.
 		message := strings.ReplaceAll(truncateForLog(a.Message), "{}", e.lastCommit.Position.String())
 		e.log.Info(truncateForLog(message), zap.String("signal", truncateForLog(s.ID)))
 	case signal.SetPosition:
@@ -118,14 +119,14 @@ func (e *Stream) applySignal(s signal.Signal) error {
 			return nil
 		}
 		e.log.Warn("ignoring a set-binlog-position signal that has no id or was already applied", zap.String("id", s.ID))
-	case signal.Window: // a watermark; see handleWatermark
+	case signal.Window: // nothing to do: handleWatermark processes these signals
 	}
 	return nil
 }
 
-// checkPatterns returns an error if matching a signal's table patterns exceeds the limits for
-// regular expressions. The caller then ignores the signal. Failing the connector instead would
-// repeat after each restart, because the signal would be read again.
+// checkPatterns returns an error if a signal's table patterns are too expensive to match. The
+// caller must then ignore the signal, not fail: a failed connector would read the same signal
+// after every restart.
 func (e *Stream) checkPatterns(action signal.Action) error {
 	var patterns []signal.Collection
 	switch a := action.(type) {
@@ -290,7 +291,8 @@ func (e *Stream) queuedTablesData() map[string]string {
 	return map[string]string{event.DataCollections: strings.Join(names, ",")}
 }
 
-// notify queues an incremental snapshot notification. It becomes durable with the next Commit.
+// notify queues an incremental snapshot notification. The notification becomes durable with the
+// stream's next [event.Commit].
 func (e *Stream) notify(id, kind string, data map[string]string) {
 	e.dirty = true
 	e.ready = append(e.ready, event.Notification{ID: id, Aggregate: event.IncrementalSnapshot, Type: kind, Data: data})
@@ -301,7 +303,8 @@ func (e *Stream) completeTable(t *event.Incremental, rows int64, status string) 
 	e.completeTableWithData(e.queuedTablesData(), t, rows, status)
 }
 
-// completeTableWithData is like completeTable, but takes the notification's initial data.
+// completeTableWithData removes a table from the queue and sends its completion notification.
+// The notification contains the given data, plus the table's name, row count and status.
 func (e *Stream) completeTableWithData(data map[string]string, t *event.Incremental, rows int64, status string) {
 	data[event.ScannedCollection], data[event.RowsScanned], data[event.ScanStatus] = t.ID.String(), strconv.FormatInt(rows, 10), status
 	e.notify(t.Signal, event.ScanCompleted, data)

@@ -11,13 +11,14 @@ import (
 	"cdcd/sink/kafka"
 )
 
-// consumeTopic sends the signals of a topic, starting at offset from. The next offset is
-// committed together with each signal's effect, so each signal is applied exactly once. Without
-// a stored offset the topic is read from the beginning, as in Debezium, whose consumer uses
-// auto.offset.reset=earliest but commits its offset before applying a signal.
+// consumeTopic reads signals from a Kafka topic into c.Inbox, starting at the given offset.
+// Without a stored offset it starts at the beginning of the topic, as Debezium does.
 //
-// Only the first partition is read. Records whose key is not the topic prefix belong to other
-// connectors.
+// Each signal is applied exactly once, because the next offset is committed together with the
+// signal's effect. Debezium instead commits the offset before applying the signal.
+//
+// Only the first partition is read. A record is addressed to this connector if its key equals
+// topic.prefix.
 // Source: KafkaSignalChannel.
 func (c *Channels) consumeTopic(ctx context.Context, t config.SignalTopic, from int64) {
 	f := &topicChannel{topic: t, next: from, send: c.Inbox.Put, healthLogger: healthLogger{log: c.Logger.With(zap.String("topic", t.Name))}}
@@ -75,8 +76,8 @@ func (c *topicChannel) handleRecord(ctx context.Context, offset int64, key, valu
 	return nil
 }
 
-// KafkaTopics returns a TopicOpener for the Kafka cluster in base. A connector's properties can
-// override the cluster.
+// KafkaTopics returns a function that opens signal topics with the given Kafka settings. A
+// connector's properties can select a different Kafka cluster.
 func KafkaTopics(base kafka.Config) TopicOpener {
 	return func(t config.SignalTopic, log *zap.Logger) (*kafka.Reader, error) {
 		c := t.Apply(base)

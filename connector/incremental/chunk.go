@@ -32,8 +32,10 @@ type pendingChunk struct {
 
 // txnKeys holds the keys of the rows that one binlog transaction changed.
 type txnKeys struct {
-	group   string         // the transaction's ID
-	branch  bool           // an XA commit, which is logged before it is visible
+	group string // the transaction's ID
+	// branch is true for an XA COMMIT. The server writes it to the binlog before queries can
+	// see its changes.
+	branch  bool
 	end     event.Position // the binlog position after the transaction
 	touched *snapshot.ChangedKeys
 }
@@ -47,7 +49,7 @@ type chunkResult struct {
 	// visible reports whether the chunk query is known to have seen a transaction's changes. It
 	// is nil if visibility cannot be determined, as with watermarks.
 	visible func(txnKeys) (bool, error)
-	high    event.Position // the query saw nothing after this binlog position
+	high    event.Position // upper bound on the binlog position that the query saw
 	err     error
 }
 
@@ -169,8 +171,8 @@ func (e *Stream) trackRows(r *event.Rows) error {
 	return e.window.Add(r.Again())
 }
 
-// commitTracking adds the row keys that a committed transaction changed to the snapshot chunks
-// in progress, so that those rows can be dropped from them.
+// commitTracking is called when a source transaction commits. It passes the keys of the changed
+// rows to each snapshot chunk in progress, so that the chunk can drop those rows.
 func (e *Stream) commitTracking(end event.Position) error {
 	if e.window == nil {
 		return nil
@@ -197,8 +199,8 @@ func (e *Stream) commitTracking(end event.Position) error {
 	return nil
 }
 
-// sawTransaction reports whether a transaction is already known to have been visible to the
-// chunk's query.
+// sawTransaction reports whether the chunk's query saw the changes of transaction n. It returns
+// false if the answer is unknown, for example while the query is still running.
 func (c *pendingChunk) sawTransaction(n txnKeys) (bool, error) {
 	if c.result == nil || c.result.visible == nil || n.branch {
 		return false, nil
@@ -206,8 +208,8 @@ func (c *pendingChunk) sawTransaction(n txnKeys) (bool, error) {
 	return c.result.visible(n)
 }
 
-// finishChunks emits or discards each chunk whose query has returned, once the stream has
-// passed every transaction that the query may have seen.
+// finishChunks emits or discards the chunks that are ready. A chunk is ready once its query has
+// returned and the binlog stream has passed every transaction that the query may have seen.
 func (e *Stream) finishChunks() error {
 	for _, c := range slices.Clone(e.chunks) {
 		if c.result == nil || !e.windowClosed(c) {
@@ -255,9 +257,9 @@ func (e *Stream) finishChunk(c *pendingChunk) error {
 	return nil
 }
 
-// dropStreamedRows removes from the chunk the rows for which a change was streamed since the
-// chunk started, because their values may be stale. A row is kept if the chunk query is known
-// to have seen the change.
+// dropStreamedRows removes possibly stale rows from the chunk. A row may be stale if the binlog
+// stream has emitted a change to it since the chunk started. The row is kept if the chunk query
+// is known to have seen that change.
 func (c *pendingChunk) dropStreamedRows() error {
 	var all *snapshot.ChangedKeys
 	for _, n := range c.txns {

@@ -14,8 +14,9 @@ import (
 // Request is a signal from a channel other than the binlog.
 type Request struct {
 	signal.Signal
-	// Next is the offset after the signal's record in the Kafka signal topic. It is 0 for a
-	// signal from a file or HTTP; Done is then called once the signal's effect is committed.
+	// Next is the offset after the signal's record in the Kafka signal topic, or 0 for a signal
+	// from a file or HTTP. If Next is 0, the Done callback runs once the signal's effect is
+	// durable.
 	Next int64
 	Done func()
 	// onError, if not nil, is called before Done if the signal was not fully applied.
@@ -51,16 +52,16 @@ func (b *Inbox) Put(ctx context.Context, r Request) error {
 	}
 }
 
-// onDurable registers a callback that runs once the effect of the signal with the given
-// sequence number is committed.
+// onDurable registers a callback for the signal with the given sequence number. The callback
+// runs once the signal's effect is durable.
 func (b *Inbox) onDurable(number uint64, done func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.pending[number] = done
 }
 
-// Durable is called after s is committed. It runs the Done callbacks of all signals that were
-// applied up to s.
+// Durable notifies the inbox that the connector has durably stored the signal state s. It calls
+// Request.Done for each signal whose effect is included in s.
 func (b *Inbox) Durable(s *event.Signals) {
 	if s == nil {
 		return

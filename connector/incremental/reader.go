@@ -195,8 +195,8 @@ func (r *pooledReader) readWithGTIDs(ctx context.Context, s *source.Server, j ch
 }
 
 // readAtSnapshotPosition reads a chunk from MariaDB, which reports the exact binlog position of
-// a consistent snapshot. It restarts the transaction until that position has reached the
-// stream's position.
+// a consistent snapshot. If that snapshot is behind the binlog stream, the function retries
+// with a new transaction.
 func (r *pooledReader) readAtSnapshotPosition(ctx context.Context, s *source.Server, j chunkJob) (result chunkResult, err error) {
 	const retryDelay = 10 * time.Millisecond
 	for {

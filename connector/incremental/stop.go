@@ -9,7 +9,7 @@ import (
 
 // ErrBlocking stops the stream because a signal has requested a blocking snapshot. It wraps
 // io.EOF, so the items already read are still delivered.
-var ErrBlocking = fmt.Errorf("the stream stops for a blocking snapshot: %w", io.EOF)
+var ErrBlocking = fmt.Errorf("binlog streaming stopped for a blocking snapshot: %w", io.EOF)
 
 // MoveError stops the stream for a signal that sets the binlog position. It wraps io.EOF, so
 // the items already read are still delivered.

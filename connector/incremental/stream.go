@@ -25,17 +25,19 @@ type Source interface {
 	Close() error
 }
 
-// Stream is a binlog stream that interleaves the chunks of the incremental snapshots that
-// signals request.
+// Stream is a binlog stream that also emits the rows of incremental snapshots, one chunk at a
+// time:
 //
-// A separate connection reads each chunk while streaming continues. Starting before that read,
-// the stream records the keys that change. Once the stream has passed every transaction that
-// the read may have seen, the chunk's unchanged rows are current. They are emitted at that
-// point, in one transaction with the table's progress. As a result, no row is emitted twice or
-// after a newer version of itself.
+//  1. The stream starts to record the keys of changed rows.
+//  2. A separate connection reads the chunk while streaming continues.
+//  3. The stream passes every transaction that the read may have seen.
+//  4. The stream emits the chunk's unchanged rows, in one transaction with the table's
+//     progress.
 //
-// Signals arrive as rows of the signal table or through the inbox. They are applied between
-// source transactions.
+// As a result, no row is emitted twice or after a newer version of itself.
+//
+// Snapshots are requested by signals, which arrive as rows of the signal table or through the
+// [Inbox]. Signals are applied between source transactions.
 // Source: "DBLog: A Watermark Based Change-Data-Capture Framework" (Andreakis, Papapanagiotou);
 // AbstractIncrementalSnapshotChangeEventSource.
 type Stream struct {
@@ -49,9 +51,9 @@ type Stream struct {
 	tasks chan func() // callbacks from other goroutines, run between transactions
 
 	signals         *event.Signals
-	emitted         *event.Signals // the value of signals last sent with a Commit
-	initialBlocking int            // the number of blocking snapshots pending at the start
-	dirty           bool           // signals has changed since the last Commit
+	emitted         *event.Signals // Stream.signals as of the last emitted event.Commit
+	initialBlocking int            // blocking snapshots pending when the Stream started
+	dirty           bool           // Stream.signals has changed since the last event.Commit
 	lastCommit      event.Commit   // the last transaction boundary
 	filePos         event.Position // the file and offset up to which the binlog has been read
 	meta            event.Meta     // the metadata of the last row event
@@ -91,7 +93,7 @@ type options struct {
 	Same func(*schema.Table, string) (bool, error)
 }
 
-// Session holds the parts of the connector's session that a [Stream] uses.
+// Session holds the dependencies that a [Stream] gets from the running connector.
 type Session struct {
 	Server  source.ServerInfo
 	State   event.State     // the connector state at which streaming starts
@@ -115,7 +117,8 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 	return newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
 }
 
-// newStream wraps a stream that starts at state s.
+// newStream adds signals and incremental snapshots to a binlog stream that starts at
+// s.Position.
 func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chunkReader, s event.State, log *zap.Logger) *Stream {
 	e := &Stream{
 		Source: stream, cfg: cfg, inbox: in, reader: r, log: log, tasks: make(chan func(), 1),
@@ -218,7 +221,7 @@ func (e *Stream) nextFromSource(ctx context.Context, read func(context.Context) 
 	}
 	readCtx := e.waker.readContext(ctx)
 	if !e.inTxn && !e.split && len(e.tasks) > 0 {
-		return nil, nil //nolint:nilnil // run pending tasks first; they would not interrupt the read
+		return nil, nil //nolint:nilnil // run the queued tasks before a read that may block
 	}
 	item, err := read(readCtx)
 	if err != nil && readCtx.Err() != nil && ctx.Err() == nil && (errors.Is(err, context.Canceled) || binlog.Retryable(err)) {
@@ -339,7 +342,8 @@ func (e *Stream) recordCommit(c *event.Commit) {
 
 // recordHeartbeat records the binlog position in a server heartbeat.
 func (e *Stream) recordHeartbeat(h event.Heartbeat) {
-	if e.lastCommit.Position.File != "" { // keep a GTID-only position, as binlog.Tailer does
+	// As in binlog.Tailer, a heartbeat must not add a file and offset to a GTID-only position.
+	if e.lastCommit.Position.File != "" {
 		e.lastCommit.Position = h.Position
 	}
 	e.advanceFilePos(h.File, h.Offset)

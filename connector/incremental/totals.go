@@ -16,8 +16,9 @@ const totalRows = "total_rows"
 // because counting delays the table's first chunk.
 const maxCountedRows = 1_000_000
 
-// expectedRows returns the server's row estimate. If notifications need totals, it counts the
-// rows when there is no estimate or the signal has a filter.
+// expectedRows returns the expected row count of a table's incremental snapshot, normally the
+// server's estimate. If there is no estimate or the snapshot has a filter, it counts the rows
+// instead. It counts only if notifications need the total.
 // Source: AbstractIncrementalSnapshotChangeEventSource.resolveTotalRowCount.
 func expectedRows(ctx context.Context, s *source.Server, view snapshot.Session, j chunkJob, last snapshot.Key) (int64, error) {
 	estimate, err := source.EstimateRows(ctx, s, j.table.ID)

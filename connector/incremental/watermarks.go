@@ -14,17 +14,19 @@ import (
 	"cdcd/source"
 )
 
-// watermarks writes rows to the signal table before and after a chunk query, to mark the
-// query's position in the binlog if the server cannot report it.
+// watermarks writes a marker row to the signal table before and after each chunk query of an
+// incremental snapshot. The markers show where in the binlog the query ran. They are needed if
+// the server cannot report that position.
 type watermarks struct {
-	enabled     bool
-	table       schema.ID // the signal table, or the zero ID
-	deletes     bool      // close by deleting the opening watermark row
-	unsupported bool      // watermarks are needed, but the connector is read-only
+	enabled bool
+	table   schema.ID // the signal table, or the zero ID
+	// If deletes is true, the closing watermark is a DELETE of the opening watermark's row.
+	deletes     bool
+	unsupported bool // watermarks are needed, but the connector is read-only
 }
 
 // errNoSignalTable means that watermarks are needed but no signal table is configured.
-var errNoSignalTable = errors.New("without GTIDs, or with read.only=false, an incremental snapshot writes watermarks to the signal table; set signal.data.collection, or gtid_mode=ON")
+var errNoSignalTable = errors.New("without GTIDs, or with read.only=false, an incremental snapshot writes watermarks to the signal table; set signal.data.collection, or set gtid_mode=ON and read.only=true")
 
 // errReadOnlyNoGTIDs means that watermarks are needed but the connector must not write.
 var errReadOnlyNoGTIDs = errors.New("a read-only incremental snapshot requires GTIDs; set gtid_mode=ON, or read.only=false and signal.data.collection")
@@ -94,8 +96,9 @@ func (e *Stream) handleWatermark(id string, deleted bool) bool {
 		case id == c.watermark+closeSuffix, deleted && id == c.watermark+openSuffix:
 			c.closed = true
 		case id == c.watermark+openSuffix:
-			// The chunk query sees all non-XA transactions before the opening watermark, so
-			// forget the keys that they changed.
+			// Transactions before the opening watermark are visible to the chunk query, so
+			// forget the row keys that they changed. Keep the XA transactions, which may not be
+			// visible.
 			c.txns, c.keyCount = slices.DeleteFunc(c.txns, func(n txnKeys) bool { return !n.branch }), 0
 		}
 		return true

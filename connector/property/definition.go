@@ -62,7 +62,8 @@ type Definition struct {
 	debeziumIgnores bool // the property has no effect in Debezium either
 
 	// level is the release that added the property (3 for cdcd 0.3), or 0 if every release has
-	// it. valueLevels maps each lower-case value that was added later to its release.
+	// it. If later releases added values, valueLevels holds the release of each such value,
+	// keyed in lower case.
 	level       int
 	valueLevels map[string]int
 }

@@ -2,7 +2,8 @@ package property
 
 import "cdcd/internal/java"
 
-// These names moved to an internal package. The aliases keep released programs compiling.
+// These names moved to an internal package. They remain here so that code written for earlier
+// releases still compiles.
 
 // Matcher is a compiled list of Java regular expressions.
 type Matcher = java.Matcher

@@ -19,7 +19,8 @@ func (p *parser) inspectReferences(name, value string) bool {
 		if isReference(m[1], m[2]) || known && !d.hasEffect() {
 			continue
 		}
-		if _, _, err := resolve(m[0], readText); err != nil { // a malformed reference fails on any machine
+		// This reference is malformed and would fail on any machine, so report the error now.
+		if _, _, err := resolve(m[0], readText); err != nil {
 			p.fail(name, "%v", err)
 			return true
 		}

@@ -23,9 +23,11 @@ func (r References) CheckLevel(props Map, inherited func(name string) bool, leve
 	return errors.Join(errs...)
 }
 
-// neededLevel returns the oldest release that supports a property as configured (2 for cdcd
-// 0.2), and a description of the feature that requires that release. It resolves
-// ${provider:…} references only if the result could exceed the level argument.
+// neededLevel returns the oldest release that supports the property's setting (2 means cdcd
+// 0.2), and the feature that requires that release.
+//
+// The level argument is the release that all nodes support. A ${provider:…} reference is
+// resolved only if its value could require a newer release.
 func (r References) neededLevel(props Map, name string, inherited bool, level int) (need int, feature string) {
 	d, known := tableIndex().find(name)
 	value := strings.TrimSpace(props[name])
@@ -54,7 +56,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		}
 	}
 	if differsBetweenConverters(props, name) {
-		raise(2, "a value that differs between key.converter and value.converter")
+		raise(2, "using different values for key.converter and value.converter")
 	}
 	if strings.EqualFold(value, d.Default) {
 		return need, feature
@@ -64,13 +66,13 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		raise(d.valueLevels[strings.ToLower(item)], "this value")
 	}
 	if inherited {
-		raise(2, "setting it in the worker section")
+		raise(2, "setting this property in the worker section of cdcd.yaml")
 	}
 	return need, feature
 }
 
-// newestLevel returns the latest release that added the property or one of its values: 3 for
-// cdcd 0.3.
+// newestLevel returns the first cdcd release that supports the property with all of its values.
+// For example, 3 means cdcd 0.3.
 func (d Definition) newestLevel() int {
 	newest := d.level
 	for _, l := range d.valueLevels {

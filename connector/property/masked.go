@@ -17,12 +17,13 @@ func Scalar(value json.RawMessage) (string, error) {
 	return text, err
 }
 
-// Unmask returns a copy of a configuration that a client sent, in which the secrets that [Mask]
-// replaced with asterisks are restored from the stored configuration.
+// Unmask reverses [Mask] for a configuration that a client sent back. It returns a copy in
+// which each masked secret has its value from the stored configuration.
 func Unmask(sent, stored Map) Map {
 	x := tableIndex()
 	shown, names := Map{}, map[string]string{}
-	// Use the same order as Mask, because it determines the masked names.
+	// Rebuild the property names that Mask returned. Iterate in Mask's order, because names
+	// that collide after masking get extra asterisks in that order.
 	for _, name := range slices.Sorted(maps.Keys(stored)) {
 		public := maskName(shown, name)
 		shown[public], names[public] = "", name

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// translateOldNames converts a Debezium 1.x configuration to the current property names. Such a
-// configuration lacks topic.prefix, which all later releases require. If topic.prefix is
-// present, Debezium has been ignoring the old names, so they are not translated.
+// translateOldNames converts a Debezium 1.x configuration to the current property names. It
+// does nothing if topic.prefix is set. Such a configuration is for Debezium 2.0 or later, which
+// requires topic.prefix and ignores the old names.
 func (p *parser) translateOldNames() {
 	if _, hasPrefix := p.props["topic.prefix"]; hasPrefix {
 		return
@@ -44,8 +44,8 @@ func TopicPrefix(props map[string]string) string {
 	return props["database.server.name"]
 }
 
-// isRedundant reports whether a Debezium 1.x property can be ignored, because the property that
-// replaced it is also set or has no effect in cdcd.
+// isRedundant reports whether a Debezium 1.x property can be ignored. That is the case if its
+// modern equivalent is also set, or if cdcd ignores that equivalent.
 func (p *parser) isRedundant(d Definition) bool {
 	current, _ := p.v.index.find(d.Note)
 	_, both := p.props[d.Note]

@@ -9,8 +9,9 @@ import (
 type Plugin struct {
 	Class string
 	Kind  string // source, transformation, predicate, converter, header_converter
-	// Options lists the plugin's options, without a prefix such as transforms.<name>. Each Note
-	// describes the option. Source connectors use [Describe] instead.
+	// Options lists the plugin's options, without a prefix such as transforms.<name>. An
+	// option's description is in its Note field. For the properties of a source connector, call
+	// [Describe] instead.
 	Options []Definition
 }
 
@@ -134,7 +135,7 @@ func connectTransforms() []Plugin {
 
 func debeziumTransforms() []Plugin {
 	const pkg = "io.debezium.transforms."
-	names := option("schema.name.adjustment.mode", Choice, "none", "how to replace characters in schema names that Avro does not allow").withChoices("none", "avro", "avro_unicode")
+	names := option("schema.name.adjustment.mode", Choice, "none", "how to replace characters that Avro does not allow in schema names").withChoices("none", "avro", "avro_unicode")
 	router := []Definition{
 		option("topic.regex", Text, "", "regular expression that must match the entire topic name").required(), option("topic.replacement", Text, "", "new name for topics that match topic.regex").required(),
 		option("key.enforce.uniqueness", Bool, "true", "whether to add a key field that identifies the original topic"), option("key.field.name", Text, "", "name of the key field that identifies the original topic"),

@@ -11,10 +11,9 @@ import (
 // it has none. Messages show them instead of the resolved value, which may be secret.
 func (v Values) Reference(name string) string { return v.references[name] }
 
-// Redact hides values that came from ${provider:…} references in a message about the named
-// property. If that property uses a reference, every quoted string in the message is replaced
-// by the reference. Otherwise, a quoted string is replaced only if it equals the resolved value
-// of another property.
+// Redact removes resolved ${provider:…} values from a message about the named property. If
+// that property uses a reference, Redact replaces every quoted string with the reference.
+// Otherwise it replaces only quoted strings that equal the resolved value of another property.
 func (v Values) Redact(name, text string) string {
 	if own := v.references[name]; own != "" {
 		return message.QuotedString.ReplaceAllLiteralString(text, "(from "+own+")")

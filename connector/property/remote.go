@@ -43,7 +43,8 @@ func (r secretStore) get(path string) ([]byte, error) {
 		return nil, fmt.Errorf("the address of %s is not a valid URL", r.name)
 	}
 	req.Header = r.header
-	response, err := transport.RoundTrip(req) // RoundTrip follows no redirects, which could leak the token
+	// Use RoundTrip because it does not follow redirects. A redirect could leak the token.
+	response, err := transport.RoundTrip(req)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s at %s: %w", errUnavailable, r.name, req.URL.Host, err)
 	}
@@ -64,9 +65,11 @@ func (r secretStore) get(path string) ([]byte, error) {
 // or a service that is restarting.
 var errUnavailable = errors.New("the secret provider is unavailable")
 
-// SaysAway reports whether err, or an error joined into it, was caused by an unavailable secret
-// store or a failed program. It matches the message because [Error] does not wrap its cause.
-// Use it only for errors of this process: other releases have a different message.
+// SaysAway reports whether err means that a secret provider is unavailable: a secret store or
+// an ${exec:…} program failed. It also detects joined errors.
+//
+// SaysAway searches the error text, because [Error] does not wrap its cause. Other cdcd
+// releases use a different text, so pass only errors from this process.
 func SaysAway(err error) bool {
 	return err != nil && strings.Contains(err.Error(), errUnavailable.Error())
 }

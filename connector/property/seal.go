@@ -91,15 +91,16 @@ func (Key) MarshalText() ([]byte, error) { return []byte(redact.Placeholder), ni
 // MarshalJSON returns a fixed JSON string, so that the key cannot be serialized.
 func (Key) MarshalJSON() ([]byte, error) { return []byte(`"` + redact.Placeholder + `"`), nil }
 
-// Seal returns a copy of m in which possible secrets, including salts in property names, are
-// encrypted as ${sealed:…}. Each can be decrypted only for the same connector and property. A
-// value is unchanged if it is already encrypted or consists only of references such as
-// ${env:NAME}. Encryption is randomized, so decrypt configurations before comparing them. It
-// does not hide the length of a secret.
+// Seal returns a copy of m with all possible secrets encrypted as ${sealed:…}. That includes
+// salts in property names. A value is unchanged if it is already encrypted or consists only of
+// references such as ${env:NAME}.
 //
-// Seal fails if an already encrypted value cannot be decrypted. The zero Key encrypts nothing,
-// and also fails for the properties that [HasLiteralSecrets] returns. The error joins one
-// [Error] per property, sorted by name, and contains no values.
+// A secret can be decrypted only for the same connector and property. Its length is not hidden.
+// Encryption is randomized, so decrypt configurations before comparing them.
+//
+// Seal fails if an already encrypted value cannot be decrypted. The zero Key cannot encrypt, so
+// it also fails on plaintext secrets (see [HasLiteralSecrets]). The error joins one [Error] per
+// property, sorted by name, and contains no values.
 func (k Key) Seal(connector string, m Map) (Map, error) {
 	x := tableIndex()
 	return mapProperties(connector, m, func(name, value string) (string, string, error) {

@@ -19,12 +19,12 @@ var (
 	urlPassword = regexp.MustCompile(`://[^/\s]*:[^/\s]+@`)
 )
 
-// classifyURLs returns the sensitivity of a value, based on literal credentials in its URLs.
+// classifyURLs returns the sensitivity of a property value, based on literal credentials in its
+// URLs. Any value with "://user:password@" is secret. Any other @ after :// makes the value
+// possibly secret, because a password with an unescaped / looks like a host and a path.
 //
-// A password is a secret. So is a user name without a password in a URL property, because it
-// may be a token. Any other @ after :// may indicate a secret: an unescaped / in a password
-// makes the credentials look like a host and a path. The query of a URL property may also
-// contain a secret.
+// The rules are stricter if the property name ends in url, urls or uri. Then "://user@" is
+// secret, because the user name may be a token. A query string is possibly secret.
 func classifyURLs(name, value string) sensitivity {
 	value = referencedLogin.ReplaceAllString(replaceReferences(value, referenceMarker), "://")
 	name = strings.ToLower(name)

@@ -84,7 +84,7 @@ func connectionRows() []Definition {
 		ignored("connect.keep.alive.max.reconnect.attempts", Int, "0", ownReconnect),
 		ignored("use.nongraceful.disconnect", Bool, "false", javaOnly),
 		ignored("binlog.net.write.timeout", Int, "0", "cdcd sets `net_write_timeout` to ten minutes on the binlog connection"),
-		ignored("binlog.net.read.timeout", Int, "0", "the server never waits for data from cdcd"),
+		ignored("binlog.net.read.timeout", Int, "0", "this timeout cannot expire, because the server never waits for data from cdcd"),
 		ignored("connection.validation.timeout.ms", Millis, "60000", "`connect.timeout.ms` applies instead"),
 		warned("driver.*", Text, "", noJDBC),
 	}

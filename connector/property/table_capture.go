@@ -36,7 +36,7 @@ func valueRows() []Definition {
 		supported("enable.time.adjuster", Bool, "true"),
 		supported("unavailable.value.placeholder", Text, "__debezium_unavailable_value"),
 		ignored("event.converting.failure.handling.mode", Choice, "warn", "a conversion failure always stops the connector").withChoices("fail", "warn", "skip"),
-		supported("converters", List, "").note("only these classes of `io.debezium.connector.binlog.converters`, with all options: `TinyIntOneToBooleanConverter` and `JdbcSinkDataTypesConverter` (also in `…connector.mysql.converters`), `ZeroDateFallbackConverter`"),
+		supported("converters", List, "").note("supports only `TinyIntOneToBooleanConverter`, `JdbcSinkDataTypesConverter` and `ZeroDateFallbackConverter` in `io.debezium.connector.binlog.converters`, with all options. The first two are also accepted in `…connector.mysql.converters`"),
 		refused("post.processors", List, "", "cdcd has no post processors"),
 	}
 }
@@ -44,11 +44,11 @@ func valueRows() []Definition {
 func columnRows() []Definition {
 	return []Definition{
 		supported("column.truncate.to.<N>.chars", Patterns, "").note("truncates string and binary columns to length N, except in the record key"),
-		refused("column.truncate.*", Patterns, "", "ignoring it, as Debezium does, would publish values untruncated"),
+		refused("column.truncate.*", Patterns, "", "ignoring this property, as Debezium does, would publish values untruncated"),
 		supported("column.mask.with.<N>.chars", Patterns, "").note("replaces CHAR, VARCHAR, TEXT, ENUM and SET values with N asterisks, except in the record key"),
 		supported("column.mask.hash.v2.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes CHAR, VARCHAR, TEXT, ENUM and SET values. The salt is stored encrypted and may be a reference like `${env:NAME}`"),
 		supported("column.mask.hash.<algorithm>.with.salt.<salt>", Patterns, "").note("hashes CHAR, VARCHAR, TEXT, ENUM and SET values. The salt is stored encrypted and may be a reference like `${env:NAME}`"),
-		refused("column.mask.*", Patterns, "", "ignoring it, as Debezium does, would publish values unmasked"),
+		refused("column.mask.*", Patterns, "", "ignoring this property, as Debezium does, would publish values unmasked"),
 		supported("column.propagate.source.type", Patterns, ""),
 		supported("datatype.propagate.source.type", Patterns, ""),
 	}

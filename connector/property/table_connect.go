@@ -10,7 +10,7 @@ const (
 	jsonConverter    = "org.apache.kafka.connect.json.JsonConverter"
 	noOption         = "unknown converter option"
 	daemonKafka      = "cdcd.yaml or `producer.override.bootstrap.servers` selects the Kafka cluster"
-	noSecurityOption = "cdcd's producer lacks this security option; remove it"
+	noSecurityOption = "cdcd's producer does not support this security option; remove it"
 	byteSerializer   = "org.apache.kafka.common.serialization.ByteArraySerializer"
 	noHeaderOption   = "unknown header converter option"
 )
@@ -160,7 +160,7 @@ func deliveryRows() []Definition {
 		ignored("transaction.boundary", Choice, "poll", "each Kafka transaction contains one or more whole source transactions").withChoices("poll", "interval", "connector"),
 		ignored("transaction.boundary.interval.ms", Millis, "", "cdcd ends each Kafka transaction once the previous one has committed, not on a timer"),
 		supported("cdcd.transaction.oversize", Choice, "fail").withChoices("fail", "split").note("cdcd only: applies if publishing a database transaction takes over 80% of `producer.override.transaction.timeout.ms`. `split` uses several Kafka transactions; later parts have a `cdcd.split` header"),
-		supported("cdcd.transaction.protocol", Choice, "auto").since(2).withChoices("auto", "classic").note("cdcd only: `classic` uses Kafka's original transaction protocol, even if brokers such as [Redpanda](../internals/exactly-once.md#requirements) do not advertise that they reject writes arriving after a transaction ends"),
+		supported("cdcd.transaction.protocol", Choice, "auto").since(2).withChoices("auto", "classic").note("cdcd only: `classic` uses Kafka's original transaction protocol. It also skips the check that the brokers reject writes after a transaction ends. [Redpanda](../internals/exactly-once.md#requirements) and similar brokers need it"),
 		supported("cdcd.event.headers", Bool, "false").note("cdcd only: adds the headers `cdcd.gtid` (or file:pos) and `cdcd.seq` (row index in the transaction), which are stable across replays"),
 		supported("cdcd.revision.headers", Bool, "false").since(2).note("cdcd only: adds the headers `cdcd.revision` and `cdcd.stream`. Later changes of a row have larger [revisions](revisions.md)"),
 		supported("cdcd.context.headers", List, "").since(2).checked(checkContextNames).note("cdcd only: keys in [SQL comments](../guides/context.md) to publish as headers, such as `traceparent,tracestate,requestId`. Requires the same server setting as `include.query`"),

@@ -6,7 +6,7 @@ const (
 	deserializationOnly = "applies only to deserialization"
 	irrelevantToRecords = "does not affect MySQL or MariaDB records"
 
-	selectsSchema = "cdcd cannot select a schema this way; refused if `auto.register.schemas=false` and `use.schema.id` is unset"
+	selectsSchema = "cdcd cannot select a schema with this option; setting it is an error if `auto.register.schemas=false` and `use.schema.id` is unset"
 	noRules       = "refused with Confluent's converters, because cdcd cannot run Schema Registry rules"
 )
 
@@ -32,7 +32,7 @@ func registryOptions(name, side string) []Definition {
 		ignored(name+".schemas.cache.config", Int, "1000", "cdcd builds schemas once per table definition"),
 		ignored(name+".max.schemas.per.subject", Int, "1000", "cdcd caches every schema ID until the connector restarts"),
 
-		supported(name+".schema.registry.url", List, "").note("URLs of one schema registry's instances, for Confluent's converters"),
+		supported(name+".schema.registry.url", List, "").note("schema registry URLs for Confluent's converters; all must belong to the same registry"),
 		supported(name+".auto.register.schemas", Bool, "true").note("if `false`, schemas must already be registered"),
 		supported(name+".use.latest.version", Bool, "false").note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
 		supported(name+".use.schema.id", Int, "-1").checked(between(-1, 1<<31-1)).note("selects a registered schema if `auto.register.schemas=false`; its fields and types must match the record's"),
@@ -65,7 +65,7 @@ func registryOptions(name, side string) []Definition {
 		supported(tls+"truststore.certificates", Text, "").note("trusted PEM certificates"),
 		supported(tls+"keystore.certificate.chain", Text, "").note("PEM client certificate"),
 		supported(tls+"keystore.key", Password, "").note("PEM client key"),
-		supported(tls+"endpoint.identification.algorithm", Text, "https").note("the host name is always verified, unlike Confluent's default"))
+		supported(tls+"endpoint.identification.algorithm", Text, "https").note("cdcd always verifies the host name; Confluent's converters do not by default"))
 	return append(rows, apicurioOptions(name, side)...)
 }
 

@@ -57,7 +57,7 @@ func incrementalRows() []Definition {
 		supported("incremental.snapshot.chunk.size", Int, "1024").checked(atLeast(1)).note("number of rows per chunk"),
 		ignored("incremental.snapshot.allow.schema.changes", Bool, "false", "incremental snapshots always continue after a schema change"),
 		supported("incremental.snapshot.watermarking.strategy", Choice, "insert_insert").withChoices("insert_insert", "insert_delete"),
-		supported("read.only", Bool, "").note("incremental snapshots write watermarks to the signal table if `false`, or if unset and the server lacks GTIDs"),
+		supported("read.only", Bool, "").note("`false` makes incremental snapshots write watermarks to the signal table. If unset, they write watermarks only if the server lacks GTIDs"),
 	}
 }
 
@@ -70,14 +70,14 @@ func historyRows() []Definition {
 		ignored("schema.history.internal.kafka.bootstrap.servers", List, "", ownHistory),
 		ignored("schema.history.internal.kafka.topic", Text, "", ownHistory),
 		ignored("schema.history.internal.*", Text, "", ownHistory),
-		warned("internal.schema.history.internal.ddl.filter", Text, "", "cdcd cannot filter DDL statements; refused unless `include.schema.changes=false`"),
+		warned("internal.schema.history.internal.ddl.filter", Text, "", "cdcd cannot filter DDL statements; setting this property is an error unless `include.schema.changes=false`"),
 	}
 }
 
 func signalRows() []Definition {
 	return append([]Definition{
 		supported("signal.data.collection", Text, "").checked(checkSignalTable).note("`<database>.<table>`; always captured, regardless of filters"),
-		supported("signal.enabled.channels", List, "source").checked(checkSignalChannels).note("`source`, `kafka`, `file`. `jmx` and `in-process` cause a warning; `POST /connectors/<name>/signals` is always available"),
+		supported("signal.enabled.channels", List, "source").checked(checkSignalChannels).note("supports `source`, `kafka` and `file`. The values `jmx` and `in-process` cause a warning. `POST /connectors/<name>/signals` is always available"),
 		supported("signal.poll.interval.ms", Millis, "5000").checked(between(1, 24*3600_000)),
 		supported("signal.kafka.topic", Text, "").note("defaults to `<topic.prefix>-signal`"),
 		supported("signal.kafka.bootstrap.servers", List, "").note("defaults to the producer's brokers"),

@@ -4,7 +4,7 @@ func streamingRows() []Definition {
 	return []Definition{
 		supported("gtid.source.includes", Patterns, "").conflictsWith("gtid.source.excludes").note("matches server UUIDs (MariaDB: `<domain>-<server>`). After a failover, the new server need not have the transactions of excluded servers. DDL from excluded servers is still tracked"),
 		supported("gtid.source.excludes", Patterns, "").note("the inverse of `gtid.source.includes`"),
-		supported("gtid.source.filter.dml.events", Bool, "true").note("`true` skips rows from excluded GTID sources. `false` publishes them, so the connector stops after a failover if the new server has purged any that are unread"),
+		supported("gtid.source.filter.dml.events", Bool, "true").note("`true` skips rows from excluded GTID sources. `false` publishes them. With `false`, the connector stops after a failover if the new server has purged unread transactions from those sources"),
 		ignored("gtid.ignore.on.recovery", Bool, "false", "unless the database server has changed, cdcd resumes by binlog file and offset"),
 		ignored("binlog.buffer.size", Int, "0", "cdcd needs no binlog look-ahead buffer"),
 		supported("max.queue.size.in.bytes", Long, "0").checked(atLeast(0)).note("limits how far binlog reading runs ahead of Kafka writes; 0 uses cdcd's default"),
@@ -64,11 +64,11 @@ func internalRows() []Definition {
 		ignored("internal.log.position.check.enable", Bool, "true", "cdcd always checks that the stored binlog position is available"),
 		ignored("internal.advanced.metrics.enable", Bool, "false", javaOnly),
 		ignored("internal.snapshot.scan.all.columns.force", Bool, "false", "cdcd reads all table definitions"),
-		ignored("internal.offset.activity.monitor.interval.ms", Millis, "600000", "cdcd reports replication lag as a metric instead"),
+		ignored("internal.offset.activity.monitor.interval.ms", Millis, "600000", "cdcd reports replication lag as a metric"),
 		ignored("internal.signal.processor.semaphore.wait.ms", Millis, "10000", javaOnly),
 		ignored("internal.signal.synchronous.batch.size", Int, "10", javaOnly),
 		ignored("test.disable.global.locking", Text, "", "applies only to Debezium's tests"),
-		ignored("skip.messages.with.unknown.ddl", Text, "", "never existed in Debezium"),
+		ignored("skip.messages.with.unknown.ddl", Text, "", "Debezium has never had this property"),
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // Values is a configuration that [Parse] has accepted. Its getters return the default for an
-// unset property. They do not verify that the name is in [Table] with the matching type; the
-// caller's tests must do that.
+// unset property. Getters do not detect a misspelled property name or a wrong type; the
+// caller's tests must check both against [Table].
 type Values struct {
 	set             map[string]string // the configured values, with ${…} references resolved
 	invalid         map[string]bool   // the properties for which Parse reported an error
@@ -33,8 +33,8 @@ func (v Values) Set(name string) bool { return strings.TrimSpace(v.set[name]) !=
 // follow-up errors.
 func (v Values) Wrong(name string) bool { return v.invalid[name] }
 
-// Lost returns the property's Debezium 1.x name if the configuration sets that name and cdcd
-// ignores it. Otherwise it returns "".
+// Lost detects a setting that cdcd ignores because it uses the property's old Debezium 1.x
+// name. It returns that old name, or "" if there is no such setting.
 func (v Values) Lost(name string) string { return v.ignoredOldNames[name] }
 
 // Text returns the property's value without trimming it.

@@ -13,7 +13,8 @@ func SnapshotCommand(connector string, collections ...string) string {
 	return snapshotCommand(connector, map[string]any{"data-collections": collections})
 }
 
-// BlockingSnapshotCommand is [SnapshotCommand] for a blocking snapshot.
+// BlockingSnapshotCommand returns the shell command that requests a blocking snapshot from a
+// running connector. The collections are regular expressions.
 func BlockingSnapshotCommand(connector string, collections ...string) string {
 	return snapshotCommand(connector, map[string]any{"data-collections": collections, "type": "blocking"})
 }

@@ -83,8 +83,8 @@ func decimalFlip(b []byte) byte {
 	return 0
 }
 
-// Unscaled returns the number without its decimal point. The result is valid up to a precision
-// of 18, but the digits are validated at any precision.
+// Unscaled returns the number without its decimal point, for example 1234 for 12.34. The result
+// may overflow if the precision exceeds 18. Invalid digits are an error at any precision.
 func (s *Layout) Unscaled(b []byte) (int64, error) {
 	if s.Size <= 8 {
 		return s.unscaledWord(b[:s.Size])

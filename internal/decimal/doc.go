@@ -1,7 +1,6 @@
 // Package decimal reads and writes MySQL's packed DECIMAL format.
 //
-// A packed decimal is its digits in groups of nine, four bytes big-endian
-// each; the group at either end may be shorter. The highest bit is set in
-// positive numbers; all bits of negative ones are inverted.
-// Source: MySQL strings/decimal.cc, decimal2bin.
+// The format stores each group of nine digits as a four-byte big-endian integer. The first and
+// last groups may be shorter. In a positive number, the highest bit is set. In a negative
+// number, all bits are inverted. Source: MySQL strings/decimal.cc, decimal2bin.
 package decimal

@@ -145,8 +145,8 @@ func (c *calendar) resolveDate(year int) time.Time {
 }
 
 // weekDate returns the date for the calendar's week number and day of the week in the given
-// week-based year. As in Java, a day outside 1 to 7 overflows into another week and is then
-// interpreted with ISO numbering, in which 1 is Monday.
+// week-based year. As in Java, a day outside 1 to 7 moves the date to another week, and counts
+// from Monday: day 8 is the Monday of the next week.
 // Source: CalendarBuilder.establish, GregorianCalendar.setWeekDate.
 func (c *calendar) weekDate(year int) time.Time {
 	week, day := c.valueOr(fieldWeekOfYear, 1), c.valueOr(fieldDayOfWeek, 1)

@@ -23,8 +23,8 @@ type dateParser struct {
 	calendar
 	zone    zone
 	hasZone bool // a time zone has already been parsed from this input
-	// ambiguousYear is set if a two-digit year could be at either end of the 100-year range, so
-	// the rest of the date decides the century.
+	// ambiguousYear is set if a two-digit year matches both ends of the 100-year window, such
+	// as 46 for 1946 to 2046. The rest of the date then decides the century.
 	ambiguousYear bool
 }
 
@@ -100,9 +100,9 @@ func cutInteger(text []byte) (value int, rest []byte, err error) {
 // could overflow in Java's Calendar, whose result would then differ from ours.
 const maxDateField = 100_000_000
 
-// parseNumberField reads a numeric date or time field. If the pattern has another numeric field
-// directly after it, as in yyyyMM, it reads at most one character per pattern letter, counting
-// leading blanks.
+// parseNumberField reads a numeric date or time field. The abuts argument means that another
+// numeric field follows directly, as in yyyyMM. The field is then limited to one character per
+// pattern letter, including leading blanks.
 // Source: SimpleDateFormat.subParse.
 func (p *dateParser) parseNumberField(part DatePart, abuts bool, centuryStart int) error {
 	text := p.rest
@@ -161,8 +161,8 @@ func (p *dateParser) parseTextField(part DatePart) (err error) {
 	return err
 }
 
-// parseEither reads one of several names, such as AM or PM, and sets the calendar field to the
-// index of the list that contains the name.
+// parseEither reads one of several names, such as AM or PM. If the name is in lists[i], it sets
+// the calendar field to i.
 func (p *dateParser) parseEither(field calendarField, lists ...[]string) error {
 	for value, names := range lists {
 		if slices.ContainsFunc(names, p.acceptFold) {

@@ -74,9 +74,9 @@ func (p *dateParser) parseZone() error {
 	if p.rest = skipBlanks(p.rest); p.atSign() {
 		return p.parseOffset(2, "", true)
 	}
-	// If the input has two time zones, Java sometimes keeps the first offset when the second
-	// zone is a name. A name is therefore rejected after another zone, except for UTC after a
-	// zero offset.
+	// Reject a zone name that follows another time zone in the input, because Java then
+	// sometimes keeps the first zone's offset. UTC after a zero offset is accepted, because
+	// both offsets are equal.
 	if p.zone == (zone{}) && (p.acceptFold("UTC") || p.acceptFold(utcLongName)) {
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// LongHash returns Java's Long.hashCode. It also gives the hashCode of a Double if n is its
-// bits, and of a Date if n is its milliseconds.
+// LongHash returns Java's Long.hashCode. For Double.hashCode, pass the bits of the double. For
+// Date.hashCode, pass the milliseconds since the epoch.
 func LongHash(n int64) int32 { return int32(n ^ n>>32) }
 
 // StringHash returns String.hashCode.

@@ -17,10 +17,9 @@ import (
 // [*MatchError] to panics.Abort. This fails the connector or the configuration check.
 type Matcher struct{ items []*Regexp }
 
-// ParseMatcher compiles a list as Debezium's include and exclude lists are
-// written: Java regular expressions separated by commas, "\," for a comma
-// within one. A blank list gives nil. The error lists the first ten
-// expressions that cannot be used.
+// ParseMatcher compiles a Debezium include or exclude list: comma-separated Java regular
+// expressions, with "\," for a literal comma. It returns nil for a blank list. The error lists
+// up to ten invalid or unsupported expressions.
 func ParseMatcher(list string) (*Matcher, error) { return new(PatternBudget).ParseMatcher(list) }
 
 // ParseMatcher is like the function [ParseMatcher], but counts the expressions toward the total

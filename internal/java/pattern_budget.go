@@ -7,8 +7,8 @@ import "fmt"
 const (
 	maxPatterns     = 50_000
 	maxPatternBytes = 1 << 20
-	// maxPatternGrowth limits the number of compiled instructions, not counting two free
-	// instructions for each byte of pattern text.
+	// maxPatternGrowth limits the total number of compiled instructions. For a pattern of n
+	// bytes, the first 2n instructions are not counted.
 	maxPatternGrowth = 100_000
 )
 

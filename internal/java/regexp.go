@@ -92,7 +92,7 @@ func newEngines(t *translation, prefix, suffix string) engines {
 }
 
 // isLinear reports whether Go's linear-time regexp package gives the same result as Java for
-// this input. Pass true for a match of the whole input, and false for a search.
+// this input. Pass whole=true to match the entire input, and whole=false to search within it.
 func (re *Regexp) isLinear(text string, whole bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(text)
 	switch {

@@ -40,8 +40,8 @@ func compileBacktracker(pattern string) (*backtracker, error) {
 	return &backtracker{re}, nil
 }
 
-// withoutPattern removes the pattern from a regexp syntax error, because it is the translation
-// to Go syntax and not what the user wrote.
+// withoutPattern removes the pattern from a regexp syntax error. The pattern was translated to
+// Go syntax, so the user would not recognize it.
 func withoutPattern(err error) error {
 	if e, ok := errors.AsType[*syntax.Error](err); ok {
 		return errors.New(e.Code.String())

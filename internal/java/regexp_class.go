@@ -99,7 +99,8 @@ func (p *regexpParser) parseClassItem() (runeSet, error) {
 	return set, p.countRanges(set)
 }
 
-// foldCase returns the characters in r and, if matching is case-insensitive, their other cases.
+// foldCase returns the characters in r. If matching is case-insensitive, it adds their
+// upper-case and lower-case variants.
 func (p *regexpParser) foldCase(r runeRange) runeSet {
 	switch {
 	case !p.flags.ignoreCase:

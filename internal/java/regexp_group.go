@@ -8,7 +8,6 @@ import (
 	"strings"
 )
 
-// captureGroup describes a capturing group.
 type captureGroup struct {
 	name  string
 	state groupState

@@ -29,8 +29,8 @@ type translation struct {
 	traits
 	groups []captureGroup
 	size   int // estimated number of compiled instructions
-	// compileCost is the extra number of instructions counted toward the size limit for a
-	// pattern that is slow to compile. regexp2's compile time grows with the square of the
+	// compileCost is a penalty for a pattern that is slow to compile. It is measured in
+	// instructions and counts toward the size limit. regexp2's compile time is quadratic in the
 	// number of quantifiers.
 	compileCost int
 }
@@ -58,9 +58,9 @@ type regexpFlags struct {
 type fragment struct {
 	size     int  // estimated number of compiled instructions
 	nullable bool // the fragment can match the empty string
-	// earlyEmpty is set if the fragment may match the empty string only at some positions, or
-	// may prefer it to a longer match. Repeating such a fragment can give a different result in
-	// Java, which ends a repetition at an empty match even below the minimum count.
+	// earlyEmpty is set if the fragment may match the empty string only at some positions, like
+	// (^|a), or may try the empty match first, like a*?. Java repeats such a fragment
+	// differently: it stops at an empty match, even below the minimum count.
 	earlyEmpty bool
 }
 
@@ -227,8 +227,8 @@ func (p *regexpParser) parseSet() (runeSet, error) {
 	return p.foldCase(runeRange{r, r}), err
 }
 
-// Java's anchors in the syntax of regexp2. No anchor matches between \r and \n. A combining
-// mark on a letter or digit is a word character.
+// These regexp2 patterns emulate Java's ^, $ and \b. They treat \r\n as one line break. A
+// combining mark after a letter or digit counts as part of the word.
 const (
 	lineBreak = `[\r\x85\u2028\u2029]|(?<!\r)\n`
 	inputEnd  = `(?=(?:\r\n|` + lineBreak + `)?\z)`
@@ -240,8 +240,9 @@ const (
 	wordEdge   = `(?<=` + wordBefore + `)(?!` + wordAfter + `)|(?<!` + wordBefore + `)(?=` + wordAfter + `)`
 )
 
-// parseAnchor reads an anchor, if one comes next, and returns its translations for Go's regexp
-// package and for regexp2. The first is correct only for inputs that [Regexp.isLinear] accepts.
+// parseAnchor reads an anchor such as ^ or \b, if one comes next. It returns one translation
+// for Go's regexp package and one for regexp2. The Go translation is correct only if
+// [Regexp.isLinear] is true for the input.
 func (p *regexpParser) parseAnchor() (linear, backtracking string) {
 	switch {
 	case p.flags.multiline && p.accept("^"):
@@ -306,8 +307,8 @@ func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
 	return least, most, nil
 }
 
-// atomStart records the facts about a pattern element that parseQuantifier needs, before the
-// element is parsed.
+// atomStart describes an atom, such as a character or a group, for parseQuantifier. It is
+// filled in before the atom is parsed.
 type atomStart struct {
 	firstGroup        int // index in regexpParser.groups of the element's first group
 	isGroup, captures bool
@@ -331,7 +332,7 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	case p.inLookbehind && most == unbounded:
 		return body, errors.New("a lookbehind needs a maximum length; write {0,100} instead of *")
 	case least > 1 && body.nullable && body.earlyEmpty:
-		return body, errors.New("a minimum count above 1 is not supported on a possibly empty group with an anchor, lookaround, back-reference, lazy or possessive quantifier, or empty alternative")
+		return body, errors.New("a minimum count above 1, such as {2}, is not supported on this group: the group can match the empty string, and contains an anchor, lookaround, back-reference, lazy or possessive quantifier, or empty alternative")
 	case most == unbounded:
 		p.emit(fmt.Sprintf("{%d,}", least))
 	default:
@@ -343,11 +344,11 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 	case p.accept("+"):
 		if start.isGroup && least > 1 { // unlike regexp2, Java also makes each iteration atomic
-			return body, errors.New("a possessive minimum count above 1 is not supported on a group; write (?>...) around the group")
+			return body, errors.New("a possessive minimum count above 1, as in (ab){2}+, is not supported on a group; write (?>...) around the group")
 		}
 		p.emit("+" + mergeBarrier)
-		// A possessive repetition matches the empty string only at positions where it cannot
-		// match more.
+		// A possessive repetition matches the empty string only at some positions: a*+ does so
+		// only if no "a" follows.
 		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 		err = p.makeAtomic(firstGroup)
 	}
@@ -356,8 +357,9 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 	}
 	if loops {
 		p.hasEmptyLoop = p.hasEmptyLoop || body.nullable
-		// Mark only the groups nested in the repeated group. If the repeated group can be
-		// empty, mark it too, because Java may discard its empty capture.
+		// groupInLoop forbids back-references to a group. In ((a)b)*, only the inner group gets
+		// this mark. If the outer group can be empty, it is marked too, because Java may
+		// discard an empty capture.
 		if start.captures && !body.nullable {
 			firstGroup++
 		}

@@ -60,8 +60,8 @@ func (s runeSet) intersect(other runeSet) runeSet {
 	return append(s.complement(), other.complement()...).complement()
 }
 
-// withOtherCases returns the characters in r and their upper- and lower-case variants. Case is
-// ignored only for code points up to the given maximum.
+// withOtherCases returns the characters in r and their upper- and lower-case variants. The
+// second argument is the highest code point to which case folding applies.
 func withOtherCases(r runeRange, last rune) runeSet {
 	s := runeSet{r}
 	add := func(c rune) {

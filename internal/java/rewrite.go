@@ -46,9 +46,10 @@ func (b *PatternBudget) ParseRewrite(regex, replacement string) (*Rewrite, error
 // TryMatches reports whether the expression matches the whole text.
 func (r *Rewrite) TryMatches(text string) (bool, error) { return r.re.Matches(text) }
 
-// TryApply returns the input unchanged unless the expression matches all of it. It then
-// replaces the first match that a search finds, which may be only a prefix of the input.
-// Source: Matcher.matches, Matcher.replaceFirst.
+// TryApply calls [Rewrite.ReplaceFirst] if the expression matches the whole input. Otherwise it
+// returns the input unchanged. ReplaceFirst searches again, so it may replace only a prefix:
+// "a|ab" matches all of "ab", but replaces only "a". Source: Matcher.matches,
+// Matcher.replaceFirst.
 func (r *Rewrite) TryApply(text string) (string, error) {
 	if ok, err := r.re.Matches(text); !ok {
 		return text, err

@@ -142,7 +142,8 @@ func (f filters) rewrittenDatabases() map[string]bool {
 	return rewritten
 }
 
-// checkFilters reports captured tables that the replication filters of every channel exclude.
+// checkFilters reports captured tables that replication filters exclude. If the replica has
+// several channels, a table is reported only if all of them exclude it.
 func (c *checker) checkFilters(ctx context.Context) error {
 	channels := c.status.Channels
 	if len(channels) == 0 || slices.ContainsFunc(channels, func(ch Channel) bool { return ch.filters == filters{} }) {
@@ -186,8 +187,9 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	p := c.addProblem("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		withFix("remove the filter, reload these tables on the replica and take a snapshot of them; or do not capture them")
-	// A connector without an include list is meant to capture only what the replica receives,
-	// so the filters make it unready only if they exclude all its tables.
+	// Without an include list, excluded tables are expected: the connector captures whatever
+	// the replica receives. Such a connector becomes unready only if all of its tables are
+	// excluded.
 	if certain && c.cfg.Filter.HasIncludeList() || len(excluded) == len(tables) {
 		p.markBlocking()
 	}

@@ -26,7 +26,7 @@ func (s *Status) Collect(connector string, to chan<- prometheus.Metric) {
 		if c.Lag >= 0 {
 			gauge("replica_lag_seconds", "How far the replica is behind its source.", c.Lag.Seconds(), labels)
 		}
-		gauge("replica_configured_delay_seconds", "Intended delay of the replica.", c.Delay.Seconds(), labels)
+		gauge("replica_configured_delay_seconds", "Configured replication delay of the replica.", c.Delay.Seconds(), labels)
 	}
 	if len(s.Channels) > 0 && s.ReplicationChecked {
 		gauge("replica_filtered_tables", "Captured tables that replication filters exclude.", float64(s.FilteredTables), nil)

@@ -14,8 +14,8 @@ import (
 	"cdcd/source"
 )
 
-// maxReplicaLag is the replication lag, beyond any configured delay, above which a problem is
-// reported.
+// maxReplicaLag is the threshold for reporting replication lag as a problem. A configured
+// replication delay does not count as lag.
 const maxReplicaLag = time.Minute
 
 // Channel is the state of one replication channel.
@@ -164,8 +164,8 @@ func (t Thread) describeState(name string) string {
 }
 
 // checkWithoutPrivilege warns that the account lacks the privilege to read the replication
-// status. On MariaDB this is an extra privilege that a primary does not need, so there it warns
-// only if the server appears to be a replica.
+// status. On MariaDB, it warns only if the server appears to be a replica, because the account
+// does not need this privilege on a primary.
 func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 	privilege := "REPLICATION CLIENT"
 	if c.info.Flavor == event.MariaDB {

@@ -18,7 +18,8 @@ type Purge struct {
 	Retention time.Duration
 	// Never means that the server does not purge files by age.
 	Never bool
-	// Deadline is the earliest time of the purge, by the local clock.
+	// Deadline is the earliest time at which the server may purge the file. It uses this node's
+	// clock, not the server's.
 	Deadline time.Time
 
 	file    string // oldest binlog file needed; "" if already purged
@@ -34,11 +35,11 @@ func (p Purge) Seconds() float64 {
 	return max(0, time.Until(p.Deadline).Seconds())
 }
 
-// fileHistory remembers between checks when the server last wrote to the oldest binlog file
-// that the connector needs.
+// fileHistory tracks the last write time of the oldest binlog file that the connector needs. It
+// is kept from one check to the next.
 type fileHistory struct {
 	server, name string
-	active       time.Time // server time when this was last seen as the current binlog file
+	active       time.Time // when a check last saw the file in use, in server time
 	lastWrite    time.Time // time of the final write; zero until the next file exists
 }
 
@@ -88,9 +89,9 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	return nil
 }
 
-// oldestNeeded returns the oldest binlog file needed to resume from pos. If pos is in the
-// current file, it avoids listing the binlog files, because the server would open each one and
-// could not rotate its binlog meanwhile.
+// oldestNeeded returns the oldest binlog file needed to resume from pos. It does not list the
+// binlog files if pos is in the current file. Listing is costly: the server opens every file
+// and cannot rotate the binlog meanwhile.
 func (c *checker) oldestNeeded(ctx context.Context, pos event.Position) (binlog.NeededFile, error) {
 	if err := source.InspectBinlogEnd(ctx, c.server, &c.info); err != nil {
 		return binlog.NeededFile{}, err
@@ -123,9 +124,9 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 	if err != nil {
 		return err
 	}
-	// On a replica, a new binlog file gets its timestamp from a transaction on the primary,
-	// which may be ahead of or behind the replica's clock. Prefer the time at which an earlier
-	// check last saw the file in use, because that came from the replica's own clock.
+	// On a replica, the timestamp of a new binlog file comes from a transaction on the primary,
+	// and may be ahead of or behind the replica's clock. Prefer history.active, which an
+	// earlier check read from the replica's own clock.
 	switch {
 	case rotated && !history.active.IsZero():
 		history.lastWrite = history.active
@@ -166,7 +167,7 @@ func (c *checker) warnOfPurge(pos event.Position) {
 			withFix("point database.hostname to a server that still has the binlog, or take a new snapshot with cdcd offsets reset --to now or a new connector")
 	case left > p.Retention/2:
 	case left > 0:
-		c.addProblem("purge soon", "the server may purge binlog file %s from %s on, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)
+		c.addProblem("purge soon", "the server may purge binlog file %s as early as %s, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)
 	case p.written && p.Retention == 0:
 		c.addProblem("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").withFix(fix)
 	default:

@@ -23,8 +23,9 @@ var ErrTooLarge = errors.New("the MySQL protocol message is too large")
 // Options sets the limits of a [Reader].
 type Options struct {
 	MinBuffer, MaxBuffer int // initial and largest size of the buffer, below 16 MiB
-	// MaxMessage limits a multi-packet message: once it exceeds this many bytes, another packet
-	// causes ErrTooLarge. 0 means no limit.
+	// MaxMessage is the size limit in bytes for a multi-packet message, or 0 for no limit. It
+	// is checked before each packet, so the last packet may exceed the limit without causing
+	// ErrTooLarge.
 	MaxMessage     int
 	IgnoreSequence bool // accept any sequence number
 	ReuseLarge     bool // reuse the memory of messages that exceed MaxBuffer
@@ -52,8 +53,8 @@ func NewReader(in io.Reader, sequence byte, opts Options) *Reader {
 	return &Reader{in: in, opts: opts, sequence: sequence, buf: make([]byte, opts.MinBuffer)}
 }
 
-// Next returns the next message, which is valid until the following read. The caller may keep a
-// message larger than Options.MaxBuffer, unless Options.ReuseLarge is set.
+// Next returns the next message, which is valid only until the following read. As an exception,
+// a message larger than Options.MaxBuffer stays valid if Options.ReuseLarge is false.
 func (p *Reader) Next() ([]byte, error) {
 	for {
 		for p.missing > 0 {
@@ -93,10 +94,10 @@ func (p *Reader) Next() ([]byte, error) {
 // Pending reports whether part of the next message has arrived.
 func (p *Reader) Pending() bool { return p.start < p.end || p.large != nil }
 
-// ReadBuffered returns messages that are already fully buffered, without blocking. It stops at
-// the first message that does not start with the given marker byte. It stores the messages,
-// without that byte, in bodies[:n]. The wire result is their raw packets, which the caller may
-// modify until the next read.
+// ReadBuffered reads the messages that are already fully buffered, without blocking. It stops
+// at the first message that does not start with the given marker byte. It stores the messages
+// in bodies[:n], without the marker. The second result contains the same messages as raw
+// packets, which the caller may modify until the next read.
 func (p *Reader) ReadBuffered(bodies [][]byte, marker byte) (n int, wire []byte) {
 	const prefix = HeaderSize + 1
 	buf, at := p.buf[p.start:p.end], 0

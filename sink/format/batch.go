@@ -18,19 +18,19 @@ type Record struct {
 	// Start is the offset of the key in Batch.Data; the value follows it directly. A length of
 	// -1 is a Kafka null.
 	Start, KeyLen, ValueLen int32
-	// Block is where the transaction metadata must be inserted, in bytes before the end of the
-	// value, or 0 for nowhere.
+	// Block is the insertion point of the transaction metadata, counted in bytes back from the
+	// end of the value. If it is 0, nothing is inserted.
 	//
-	// Deprecated: A [Plan] tracks this position internally, even if transforms move the
-	// metadata. [Batch.Take] reads Block only in records that no Plan produced.
+	// Deprecated: A [Plan] tracks the insertion point internally, even if transforms move the
+	// metadata. [Batch.Take] ignores Block in records that a Plan produced.
 	Block int32
-	// Headers are the record's headers as a v2 record batch holds them: varint
-	// count, then per header varint length, name, varint length (-1 for null),
-	// value. Shared between records; never written to.
+	// Headers holds the record's headers in the format of a v2 record batch. A varint count
+	// comes first. Each header then has a name and a value, both prefixed with a varint length
+	// (-1 for null). Records share these bytes, so they must not be modified.
 	Headers []byte
-	// Hash is toPositive(murmur2(key)). For a null key it hashes the topic name, so that a
-	// table without a key stays in order. If Pinned is set, it encodes the partition instead;
-	// use [Record.Partition].
+	// Hash selects the partition; use [Record.Partition] to read it. It is normally
+	// toPositive(murmur2(key)). If the key is null, the topic name is hashed, so that the rows
+	// of a keyless table stay in order. If Pinned is set, Hash encodes the pinned partition.
 	Hash uint32
 	// Row is the index of the record's row in its rows event.
 	Row int32
@@ -64,15 +64,18 @@ func (r *Record) Partition(count int) (int, bool) {
 type Batch struct {
 	Data    []byte
 	Records []Record
-	// Dropped is the number of consecutive changes that transforms dropped at the end of the
-	// last [Plan.Append] call. They still count in the transaction metadata, so the caller must
-	// pass this number to [Counts.Add]; [Batch.Take] counts only dropped changes that precede a
-	// record. It is 0 unless [Config.Counted] is set.
+	// Dropped counts the changes that transforms dropped after the final record of the last
+	// [Plan.Append] call. It is 0 unless [Config.Counted] is set.
+	//
+	// Dropped changes still count in the transaction metadata. [Batch.Take] counts only those
+	// that precede a record, so the caller must pass Dropped to [Counts.Add].
 	Dropped int
-	// BeforeCompile, if not nil, is called before compiling a record whose structure depends on
-	// the row, as it may after transforms. Compiling registers schemas. A caller that fills
-	// batches concurrently waits here for the earlier batches, so that the registry receives
-	// schema versions in order.
+	// BeforeCompile, if not nil, is called before a new record template is compiled. That
+	// happens if transforms make a record's structure depend on the row.
+	//
+	// Compiling registers schemas, and the registry must receive their versions in order. A
+	// caller that fills batches concurrently uses BeforeCompile to wait for the earlier
+	// batches.
 	BeforeCompile func()
 
 	late    []lateRecord
@@ -87,17 +90,17 @@ type scratch struct {
 	row           shape.Row
 	room          shape.Arena // memory for the values of the current row
 
-	// feedRoom is the arena for encoding records that belong to no table, such as transaction
-	// boundaries. It is separate because their input key and value may be allocated in the room
-	// field.
+	// feedRoom is the arena for encoding records that belong to no table, such as a
+	// transaction's BEGIN and END. They cannot use scratch.room, which may still hold their
+	// unencoded key and value.
 	feedRoom shape.Arena
 	feedMeta event.Meta // empty binlog metadata, for records that belong to no table
 
 	states     [feedRecord + 1][]formState // cached per-event output, indexed by recordKind
-	statesUsed [feedRecord + 1]int32       // number of entries of states in use for the current event
+	statesUsed [feedRecord + 1]int32       // how many of scratch.states[kind] the current event uses
 
-	// lastHeaders caches the encoding of lastList, so that records of the same event can share
-	// it.
+	// lastList is the most recently encoded header list, and lastHeaders is its encoding.
+	// Records of the same event share these bytes.
 	lastList    *headerList
 	lastHeaders []byte
 
@@ -126,18 +129,26 @@ func (b *Batch) Reset() {
 // Identity uniquely identifies the records of one rows event. It stays the same if the event is
 // replayed.
 type Identity struct {
-	GTID  string // the source transaction's GTID or file:pos; "" omits cdcd.gtid and cdcd.seq
-	Seq   int64  // number of rows in the transaction before this event
-	Split int    // part number if the transaction spans Kafka transactions, or 0
+	// GTID is the source transaction's GTID or file:pos. If it is "", the cdcd.gtid and
+	// cdcd.seq headers are omitted.
+	GTID string
+	Seq  int64 // number of rows in the transaction before this event
+	// Split is the part number if the source transaction is split into several Kafka
+	// transactions. Otherwise it is 0.
+	Split int
 
-	Stream   string // value of cdcd.stream; "" omits that header and cdcd.revision
-	Revision int64  // cdcd.revision header of the first record
-	Copied   bool   // true for snapshot rows, which all have the same revision
+	// Stream is the value of the cdcd.stream header. If it is "", the cdcd.stream and
+	// cdcd.revision headers are omitted.
+	Stream   string
+	Revision int64 // cdcd.revision header of the first record
+	Copied   bool  // true for snapshot rows, which all have the same revision
 }
 
-// Identify prepends the headers for id to b.Records[from:to]. Records of one row share
-// cdcd.gtid and cdcd.seq. A tombstone shares cdcd.revision with its delete. The delete and
-// create of a key change do not, because a transform may give both the same key.
+// Identify prepends the cdcd.* headers for id to b.Records[from:to]. Records of one row share
+// cdcd.gtid and cdcd.seq. A tombstone has the same cdcd.revision as its delete record.
+//
+// A primary key update produces a delete and a create. These get different revisions, because a
+// transform may give both the same key.
 func (b *Batch) Identify(from, to int, id Identity) {
 	s, first := &b.scratch, id.Revision
 	for i := from; i < to; i++ {
@@ -191,7 +202,8 @@ func (b *Batch) Value(i int) []byte {
 	return b.slice(r.Start+max(r.KeyLen, 0), r.ValueLen)
 }
 
-// slice returns nil only for null. An empty key or value is not null, even if Data is still nil.
+// slice returns a key or value from b.Data. It returns nil for a Kafka null (a negative
+// length), and a non-nil slice for an empty key or value.
 func (b *Batch) slice(start, length int32) []byte {
 	switch {
 	case length < 0:

@@ -51,7 +51,7 @@ func (enc *Encoder) binaryEncoder() func(dst, b []byte) []byte {
 }
 
 // encodedReading returns a [shape.Reading] that converts a binary column to a hex or base64
-// string. It pads the bytes first if r does.
+// string. If r is a [shape.PaddedReading], the bytes are first padded with zeros.
 func encodedReading(r shape.Reading, encode func(dst, b []byte) []byte) shape.Reading {
 	size := 0
 	if padded, ok := r.(shape.PaddedReading); ok {

@@ -45,7 +45,7 @@ func bitsLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.Bit, Num: n}, true
 }
 
-// bitLiteral reads b'101', 0b101, x'4D' and 0x4D.
+// bitLiteral parses a bit or hex literal, such as b'101', 0b101, x'4D' or 0x4D.
 func bitLiteral(text string) (uint64, bool) {
 	digits, base, ok := radixLiteral(text)
 	if !ok {

@@ -17,25 +17,25 @@ type column struct {
 	accepts shape.Kinds // the kinds of row values that are valid for this column
 
 	streamed shape.Reading
-	// snapshot converts snapshot values and defaults. If it is nil, the streamed field is used.
+	// snapshot converts snapshot values and DEFAULT values. If nil, column.streamed converts
+	// them.
 	snapshot shape.Reading
-	// restreamed converts a snapshot value to what would be published for the same value from
-	// the binlog. It is needed only if the binlog stores the value differently; if it is nil,
-	// the streamed field is used.
+	// restreamed converts a snapshot value as if it had come from the binlog. It is set only if
+	// the binlog represents the value differently. If nil, column.streamed is used.
 	restreamed shape.Reading
 
-	// required, if set, converts the values of a NOT NULL column, in place of the streamed and
-	// snapshot fields.
+	// required is an optional conversion for NOT NULL columns. It overrides column.streamed and
+	// column.snapshot.
 	required shape.Reading
-	// errInvalid is the error for an invalid value in a NOT NULL column. If it is nil, the
-	// value is treated as NULL.
+	// errInvalid is the error for an invalid value in a NOT NULL column. If errInvalid is nil,
+	// invalid values are treated as NULL.
 	errInvalid error
 
 	// literal parses a DEFAULT clause, and returns false if it is invalid. literal is nil if
 	// Debezium drops the defaults of this type.
 	literal func(d schema.Default) (event.Value, bool)
 	// exactLiteral parses a DEFAULT clause as the server does, rather than as Debezium does. If
-	// it is nil, the literal field is used.
+	// nil, column.literal is used.
 	exactLiteral func(d schema.Default) (event.Value, bool)
 	zero         shape.Value  // replaces NULL in a NOT NULL column without a default
 	placeholder  *shape.Value // placeholder for a value that the row image omits; nil if the type has none
@@ -43,8 +43,8 @@ type column struct {
 	fallback     *shape.Value // a custom converter's replacement for NULL, if any
 }
 
-// applyNotNull switches a NOT NULL column to the conversion in col.required, if there is one,
-// because such a column cannot publish invalid values as NULL.
+// applyNotNull makes a NOT NULL column convert its values with col.required, if set. Such a
+// column needs its own conversion because it cannot publish an invalid value as NULL.
 func (col *column) applyNotNull(c *schema.Column) {
 	if c.Nullable || col.required == nil {
 		col.errInvalid = nil

@@ -69,13 +69,13 @@ type Config struct {
 	// KeyColumns returns the indexes of the record key's columns, in key order
 	// (message.key.columns). If it is nil or returns none, the table's own key is used.
 	KeyColumns func(t *schema.Table) []int
-	// KeysAsStreamed makes snapshot records write key columns as streamed records do
-	// (cdcd.snapshot.keys.as.streamed).
+	// KeysAsStreamed encodes the key columns of snapshot rows in the same way as those of
+	// binlog rows (cdcd.snapshot.keys.as.streamed).
 	KeysAsStreamed bool
 	// LegacyKeys encodes record keys exactly as cdcd 0.2 did (cdcd.key.compatibility).
 	LegacyKeys bool
-	// DecodeText converts a default that is written in hex from its column's character set
-	// to UTF-8. If it is nil, such a default is published as it is written.
+	// DecodeText converts text from the given character set to UTF-8. It is used for column
+	// defaults that are hex literals. If DecodeText is nil, they are published as written.
 	DecodeText func(charset string, text []byte) (string, bool)
 
 	// Mappers change columns (column.truncate.to.N.chars, column.mask.*,
@@ -84,7 +84,7 @@ type Config struct {
 	Mappers []Mapper
 	// Counted enables counting the changes of each transaction (provide.transaction.metadata).
 	Counted bool
-	// Transforms change the records before they are written (transforms).
+	// Transforms is the chain of single message transforms from the "transforms" property.
 	Transforms transform.Chain
 	// Convert returns the conversion that the "converters" property selects for a column.
 	// The function is optional.
@@ -99,20 +99,20 @@ func (c *Config) Masks() bool {
 	return slices.ContainsFunc(c.Mappers, func(m Mapper) bool { return m.Action.masks })
 }
 
-// DecimalMode is decimal.handling.mode.
+// DecimalMode selects how DECIMAL columns are published.
 type DecimalMode string
 
-// The decimal modes.
+// Values of decimal.handling.mode.
 const (
 	DecimalPrecise DecimalMode = "precise"
 	DecimalDouble  DecimalMode = "double"
 	DecimalString  DecimalMode = "string"
 )
 
-// TimeMode is time.precision.mode.
+// TimeMode selects how date and time columns are published.
 type TimeMode string
 
-// The time modes.
+// Values of time.precision.mode.
 const (
 	TimeAdaptive     TimeMode = "adaptive_time_microseconds"
 	TimeConnect      TimeMode = "connect"
@@ -122,10 +122,10 @@ const (
 	TimeStructured   TimeMode = "structured"
 )
 
-// BinaryMode is binary.handling.mode.
+// BinaryMode selects how binary columns are published.
 type BinaryMode string
 
-// The binary modes.
+// Values of binary.handling.mode.
 const (
 	BinaryBytes     BinaryMode = "bytes"
 	BinaryBase64    BinaryMode = "base64"
@@ -133,19 +133,19 @@ const (
 	BinaryHex       BinaryMode = "hex"
 )
 
-// BigintUnsignedMode is bigint.unsigned.handling.mode.
+// BigintUnsignedMode selects how BIGINT UNSIGNED columns are published.
 type BigintUnsignedMode string
 
-// The modes of BIGINT UNSIGNED.
+// Values of bigint.unsigned.handling.mode.
 const (
 	BigintUnsignedLong    BigintUnsignedMode = "long"
 	BigintUnsignedPrecise BigintUnsignedMode = "precise"
 )
 
-// NameMode is schema.name.adjustment.mode or field.name.adjustment.mode.
+// NameMode selects how schema and field names are adjusted to be valid in Avro.
 type NameMode string
 
-// The name modes.
+// Values of schema.name.adjustment.mode and field.name.adjustment.mode.
 const (
 	NamesAsTheyAre   NameMode = "none"
 	NamesAvro        NameMode = "avro"

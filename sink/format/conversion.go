@@ -93,12 +93,16 @@ func unsupportedTypeError(c *schema.Column, selector, types string) error {
 	return fmt.Errorf("column %s: %s supports only %s, not type %s", c.Name, selector, types, c.TypeText)
 }
 
-// ZeroDate replaces zero dates and NULL with a fallback in columns of type t, which is DATE,
-// DATETIME or TIMESTAMP. The fallback also replaces the column's default, if there is one.
-//
-// Depending on t, text is "yyyy-mm-dd", "yyyy-mm-dd hh:mm:ss" in UTC, or an ISO 8601 instant.
-// If text is empty or "NULL", the field is optional and has no default. time.precision.mode and
+// ZeroDate replaces zero dates and NULL with a fallback value in columns of type t. The
+// fallback also replaces the column's default, if there is one. time.precision.mode and
 // enable.time.adjuster do not apply to the column.
+//
+// The text argument is the fallback. Its format depends on t:
+//   - DATE: "yyyy-mm-dd"
+//   - DATETIME: "yyyy-mm-dd hh:mm:ss" in UTC
+//   - TIMESTAMP: an ISO 8601 instant
+//
+// If the fallback is empty or "NULL", the field is optional and has no default.
 // Source: ZeroDateFallbackConverter.
 func ZeroDate(t schema.Type, text string) (Conversion, error) {
 	var at *time.Time
@@ -116,7 +120,9 @@ func ZeroDate(t schema.Type, text string) (Conversion, error) {
 		switch t {
 		case schema.TypeTimestamp:
 			col = standard.timestampColumn(c)
-			col.streamed = col.snapshot // omits trailing zeros in the fraction
+			// Encode binlog values like snapshot values, without trailing zeros in the
+			// fractional seconds.
+			col.streamed = col.snapshot
 		case schema.TypeDate:
 			col = standard.dateColumn()
 		}

@@ -53,7 +53,8 @@ func (enc *Encoder) epochReading(calendar func(*event.Civil) bool, unit func(us 
 	}}
 }
 
-// isoReading is like epochReading, but produces an ISO 8601 string.
+// isoReading converts a DATETIME to an ISO 8601 string. The calendar function validates and may
+// adjust the date.
 func (enc *Encoder) isoReading(calendar func(*event.Civil) bool) shape.Reading {
 	return shape.ComputedReading{Kind: shape.String, Plain: true, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		c := event.UnpackCivil(v.Num)
@@ -83,8 +84,8 @@ func jdbcDatetime(c *event.Civil) bool {
 func inMicros(us int64) (int64, bool) { return us, true }
 func inMillis(us int64) (int64, bool) { return event.FloorDiv(us, 1000), true }
 
-// inNanos returns false if the time overflows 64 bits of nanoseconds, as it does before 1677
-// and after 2262.
+// inNanos converts microseconds since the epoch to nanoseconds. It returns false if the result
+// overflows int64, as it does before the year 1677 and after 2262.
 func inNanos(us int64) (int64, bool) {
 	return us * 1000, us <= math.MaxInt64/1000 && us >= math.MinInt64/1000
 }

@@ -7,12 +7,15 @@ import (
 	"cdcd/schema"
 )
 
-// storedLiteral returns the literal of a DEFAULT clause as the server stores it in a row,
-// without the escapes that the table definition keeps.
+// storedLiteral returns a column's DEFAULT literal, unescaped, as the server would store it in
+// a row. It returns false if the stored value is uncertain:
+//   - a date is abbreviated;
+//   - the literal has more digits than the column holds;
+//   - a string is written in hex;
+//   - a TIMESTAMP depends on the MySQL session's time zone.
 //
-// It returns false if the stored value is uncertain: for an abbreviated date, more digits than
-// the column holds, a string in hex, or a TIMESTAMP in a session's time zone. SHOW CREATE TABLE
-// produces only the last case, but a CREATE TABLE in the binlog may contain any of them.
+// SHOW CREATE TABLE produces only the last case. A CREATE TABLE in the binlog may contain any
+// of them.
 func storedLiteral(c *schema.Column) (schema.Default, bool) {
 	d := c.Default
 	if d.Quoted {

@@ -26,8 +26,9 @@ const Exactly = 1 << 31
 
 func (r *Record) legacyPartition() (int, bool) { return int(r.Hash &^ Exactly), r.Hash&Exactly != 0 }
 
-// setLegacyPartition also stores PinnedTo in Hash, for callers that still use [Exactly].
-// Partition 0 is stored without that bit, because heartbeats have always had a Hash of 0.
+// setLegacyPartition copies the partition number from r.PinnedTo to r.Hash and sets the
+// deprecated [Exactly] bit, for callers that still read it. Partition 0 does not get the bit,
+// because heartbeats have always had a Hash of 0.
 func (r *Record) setLegacyPartition() {
 	if r.Hash = uint32(r.PinnedTo); r.Hash != 0 {
 		r.Hash |= Exactly
@@ -36,8 +37,9 @@ func (r *Record) setLegacyPartition() {
 
 func (r *Record) setLegacyBlock(fromEnd int) { r.Block = int32(fromEnd) }
 
-// appendLegacyValue appends a record's value. If the deprecated r.Block is set, it also counts
-// r as a change and inserts the transaction metadata at that position.
+// appendLegacyValue appends a record's value, and supports the deprecated field r.Block. If
+// r.Block is set, it counts r as a change and inserts the transaction metadata r.Block bytes
+// before the end of the value.
 func (c *Counts) appendLegacyValue(dst, value []byte, r *Record, table int) []byte {
 	if r.Block <= 0 {
 		return append(dst, value...)

@@ -20,10 +20,12 @@ type Encoder struct {
 	context  []transform.Header // the __debezium.context.* headers
 	tags     []transform.Header // the headers listed in cdcd.context.headers
 
-	// commonHeaders holds the compiled headers of the context and tags fields, which all tables
-	// share.
+	// commonHeaders holds the compiled form of each header in Encoder.context and Encoder.tags.
+	// These headers are the same for all tables.
 	commonHeaders map[transform.Header]*header
-	commonLists   []*headerList // two header lists: context, and context plus tags
+	// commonLists holds two header lists. One has only the Encoder.context headers, and the
+	// other adds Encoder.tags.
+	commonLists []*headerList
 
 	systemTime bool // true if Config.Clock was nil
 

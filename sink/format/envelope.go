@@ -29,7 +29,9 @@ func (p *plan) compile(columns []column) error {
 		p.preEscapeJSON = p.canPreEscapeJSON(after)
 	} else {
 		for kind, change := range changes {
-			if !p.encoder.cfg.Counted || recordKind(kind) == readRecord { // no transaction metadata: transforms get a constant null
+			// If the record gets no transaction metadata, transforms see its transaction field
+			// as a constant null.
+			if !p.encoder.cfg.Counted || recordKind(kind) == readRecord {
 				change.Parts[blockIndex] = &shape.Node{Schema: p.encoder.block.Schema, Source: shape.Constant{}}
 			}
 		}
@@ -37,8 +39,9 @@ func (p *plan) compile(columns []column) error {
 	return p.encoder.initFormSets(p.forms[:], p.formInputs(changes, streamed, snapshot), p.table.ID.String())
 }
 
-// canPreEscapeJSON reports whether the table has JSON columns and their only use is to be
-// written unchanged by the JSON value converter.
+// canPreEscapeJSON reports whether the table's JSON columns can be escaped in advance. That is
+// possible if the JSON value converter writes them unchanged and nothing else reads them. It
+// returns false for a table without JSON columns.
 func (p *plan) canPreEscapeJSON(row *shape.Node) bool {
 	if _, ok := p.encoder.value.(json.Converter); !ok || p.encoder.cfg.SkipUnchanged {
 		return false
@@ -87,8 +90,8 @@ func (p *plan) buildEnvelopes(name string, columns []column) ([]*shape.Node, err
 			}
 		}
 	}
-	// A transform may drop columns whose field names collide, so only using such a column is an
-	// error.
+	// Columns whose field names collide are not an error yet, because a transform may drop
+	// them. Fail only when such a column is read.
 	for i, field := range row.Fields {
 		if err := collisions[field.Name]; err != nil {
 			unusable := &shape.Node{Schema: field.Schema, Source: shape.Computed(func(*shape.Row) (shape.Value, error) { return shape.Value{}, err })}
@@ -139,7 +142,8 @@ func (p *plan) buildKeys(name string, columns []column) (streamed, snapshot *sha
 // fieldNames maps Kafka Connect field names to column names, to detect collisions.
 type fieldNames map[string]string
 
-// add returns an error if another column already has the field name.
+// add records a column's field name. It returns an error if another column already has that
+// field name.
 func (n fieldNames) add(field, column string) error {
 	if other, ok := n[field]; ok {
 		return fmt.Errorf("columns %s and %s have the same field name %s; set field.name.adjustment.mode=avro_unicode, or exclude one of them", other, column, field)

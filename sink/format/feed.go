@@ -7,7 +7,7 @@ import (
 	"cdcd/sink/transform"
 )
 
-// feed writes the records of a topic that belongs to no table, such as heartbeats.
+// feed encodes the records of a metadata topic, such as the heartbeat topic.
 type feed struct {
 	encoder *Encoder
 	topic   string
@@ -26,8 +26,8 @@ func (enc *Encoder) newFeed(topic string, key, value *shape.Schema, pinned bool,
 	return f
 }
 
-// givenNode returns a node for the key (i = 0) or value (i = 1) that the caller supplies in
-// [shape.Row].Given.
+// givenNode returns a node whose value is [shape.Row].Given[i]. Index 0 holds the record's key
+// and index 1 its value.
 func givenNode(s *shape.Schema, i int) *shape.Node {
 	return &shape.Node{Schema: s, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) { return r.Given[i], nil })}
 }
@@ -37,7 +37,8 @@ func (enc *Encoder) commonSchema(name string, fields ...shape.Field) *shape.Sche
 	return shape.StructOf(shape.AdjustSchemaName(string(enc.cfg.SchemaNames), "io.debezium.connector.common."+name), fields...)
 }
 
-// appendRecord appends a record. number is its index among the records of one binlog position.
+// appendRecord appends a record to b. Records at the same binlog position are numbered, and the
+// last argument is this record's number.
 func (f *feed) appendRecord(b *Batch, key, value *shape.Value, number int) error {
 	if f.err != nil {
 		return f.err

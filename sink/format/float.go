@@ -10,9 +10,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// floatColumn maps FLOAT, DOUBLE and REAL. Debezium maps a FLOAT with a scale or more than 24
-// bits to FLOAT64. It maps REAL, which appears only in DDL text, to FLOAT32 although its values
-// are doubles.
+// floatColumn maps FLOAT, DOUBLE and REAL as Debezium does. FLOAT(M,D) and FLOAT(p) with p > 24
+// become FLOAT64. REAL becomes FLOAT32, although its values are doubles. The type name REAL
+// appears only in DDL text.
+//
 // Source: BinlogValueConverters.schemaBuilder, isFloat.
 func floatColumn(c *schema.Column) column {
 	kind := shape.Float64
@@ -38,8 +39,9 @@ func floatLiteral(d schema.Default) (event.Value, bool) {
 // default with that many digits may have been rounded.
 const floatDigits = 6
 
-// storedFloat parses a default and rounds it as the server does: to the column's scale, and to
-// 32 bits for a FLOAT. It returns false if the text may have lost digits.
+// storedFloat parses a column's DEFAULT value and rounds it as the server does: to the column's
+// scale, and to 32 bits for a FLOAT. It returns false if SHOW CREATE TABLE may already have
+// rounded the text.
 func storedFloat(c *schema.Column, text string) (event.Value, bool) {
 	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	if err == nil && c.Scale >= 0 {

@@ -13,14 +13,14 @@ import (
 // form is a compiled record template. It is immutable.
 type form struct {
 	topic      *Topic
-	topicHash  uint32 // used in place of the hash of a null key
+	topicHash  uint32 // selects the partition if the key is null
 	key, value output
 	headers    *headerList
 	partition  *shape.Node // nil to partition by key
 	timestamp  *shape.Node // nil to use the send time
-	lateFields []lateField // where the value needs transaction metadata inserted
-	// complete inserts transaction metadata into nested bytes of the encoded value, as
-	// CloudEvents needs. It may be nil.
+	lateFields []lateField // fields that receive transaction metadata after encoding
+	// complete inserts transaction metadata into a Bytes field of the encoded value, such as
+	// the Avro data of a CloudEvent. It is nil if not needed.
 	complete func(dst []byte, start int, block *shape.Value) []byte
 }
 
@@ -35,8 +35,10 @@ type output struct {
 type formInput struct {
 	transform.Record
 
-	tags   []transform.Header // headers that are added only if the SQL statement sets the tag
-	images []*shape.Node      // the before and after structs of an update
+	// tags are the headers for cdcd.context.headers. Each is added only if a comment in the SQL
+	// statement sets its key.
+	tags   []transform.Header
+	images []*shape.Node // the before and after structs of an update
 }
 
 // formSet holds the compiled templates for one kind of record: either a single template, or a
@@ -47,8 +49,8 @@ type formSet struct {
 }
 
 // rewritesRecords reports whether transforms or the value converter can restructure records. If
-// so, record templates must be compiled on demand: the structure may depend on row values, and
-// an error must not be reported for a kind of record that never occurs.
+// so, record templates are compiled on first use, because the structure may depend on row
+// values. This also avoids errors for kinds of records that never occur.
 func (enc *Encoder) rewritesRecords() bool {
 	_, envelops := enc.value.(shape.Enveloper)
 	return envelops || len(enc.cfg.Transforms) > 0
@@ -128,9 +130,9 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 		return nil, fmt.Errorf("value.converter: topic %s: %w", r.Topic, err)
 	}
 	f.key, f.value = c.keys.outputs[r.Key], c.values.outputs[r.Value]
-	// Reusing the bytes of an update's unchanged columns is safe only if the before and after
-	// structs are converted identically. That holds if the value still contains both original
-	// nodes, because transforms copy any node that they change.
+	// In an update, "after" can reuse the encoded bytes of the unchanged columns in "before".
+	// This is safe only if no transform has changed either struct. Transforms copy what they
+	// change, so check that both original structs are still in the value.
 	if images != nil && f.value.program != nil && containsNode(r.Value, images[0]) && containsNode(r.Value, images[1]) {
 		f.value.program = f.value.program.Repeating()
 	}
@@ -141,9 +143,9 @@ func (c *compiler) compileForm(r *transform.Record, images []*shape.Node) (_ *fo
 	return f, err
 }
 
-// writableBy returns n, or nil if n is schemaless and the output format p needs a schema. Only
-// HoistField produces a schemaless value, when its input is null. Inventing a schema for it
-// would fail the schema registry's compatibility check.
+// writableBy returns the key or value n if serializer p can write it. It returns nil if p needs
+// a schema and n has none. That happens only if the HoistField transform receives null. A
+// made-up schema would fail the registry's compatibility check.
 func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 	c, isJSON := p.(json.Converter)
 	if _, isString := p.(plain.String); n != nil && n.Schema.Schemaless && !isString && (!isJSON || c.Registry != nil) {
@@ -152,7 +154,7 @@ func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 	return n
 }
 
-// applyEnvelope replaces the record's value with the one that the converter builds from the record.
+// applyEnvelope wraps the record's value in the converter's envelope, such as a CloudEvent.
 func (f *form) applyEnvelope(e shape.Enveloper, r *transform.Record) error {
 	envelope, err := e.Envelop(r.Topic, r.Value, r.Header)
 	if r.Value = nil; envelope != nil {
@@ -172,7 +174,8 @@ type outputCache struct {
 	outputs map[*shape.Node]output
 }
 
-// compile compiles the nodes that are neither nil nor cached, in one call of the printer.
+// compile compiles the given keys or values in a single Printer.Compile call, and caches the
+// results. It skips nil and already cached entries.
 func (c *outputCache) compile(nodes ...*shape.Node) error {
 	var missing []*shape.Node
 	for _, n := range nodes {

@@ -94,12 +94,14 @@ func (f *formTree) addPath(r *shape.Row) (*form, error) {
 	return at.form, nil
 }
 
-// newNode runs the transforms with the row values read so far. It returns a leaf, or a decision
-// node if they need another value.
+// newNode runs the transforms with the row values read so far. If the transforms need another
+// value, it returns a decision node that reads the value. Otherwise it returns a leaf.
 func (f *formTree) newNode(answers []shape.Value) (*decisionNode, error) {
 	r, c := f.input.Record, transform.Context{Answers: answers}
 	r.Headers = slices.Clone(r.Headers)
-	if f.input.tags != nil { // transforms may test for tag headers, so branch on which are set
+	// A transform may test for the headers in cdcd.context.headers, so each combination of
+	// present headers needs its own branch.
+	if f.input.tags != nil {
 		mask, err := c.Ask(tagMask)
 		if err != nil {
 			return &decisionNode{readValue: c.Asked}, nil //nolint:nilerr // the error only means that a row value is needed
@@ -143,10 +145,11 @@ func (e payloadSchemaError) Error() string {
 
 func (e payloadSchemaError) Unwrap() error { return e.err }
 
-// Limits of a [formTree], which caches compiled record templates. It evicts entries while it
-// exceeds both maxCachedForms and maxCachedBytes, so it holds many small templates and a useful
-// number of large ones. It also evicts above hardCachedBytes, because the template for one
-// outbox payload can take megabytes.
+// Size limits for the record templates that a [formTree] caches. Templates are evicted in
+// either of these cases:
+//   - Both maxCachedForms and maxCachedBytes are exceeded. This leaves room for many small
+//     templates, or for a useful number of large ones.
+//   - hardCachedBytes is exceeded. The template for one outbox payload can take megabytes.
 const (
 	maxCachedForms  = 1000
 	maxCachedBytes  = 32 << 20

@@ -19,7 +19,7 @@ type HashForm uint8
 
 // String encodings for hashing.
 const (
-	HashSerialized HashForm = iota + 1 // as Java serialises a String (column.mask.hash)
+	HashSerialized HashForm = iota + 1 // Java object serialization (column.mask.hash)
 	HashPlain                          // UTF-8 (column.mask.hash.v2)
 )
 

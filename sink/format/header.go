@@ -188,8 +188,8 @@ func (s *scratch) appendHeaderValue(dst []byte, h *header, shared *shape.EventCa
 	return appendHeader(dst, h.name, s.header), nil
 }
 
-// keepHeaders takes the result of appending one record's headers to s.headers. It stores that
-// slice back in s.headers and returns the appended part.
+// keepHeaders replaces the buffer s.headers with its argument, and returns the new bytes at the
+// end. The argument must be s.headers with one record's headers appended.
 func (s *scratch) keepHeaders(extended []byte) []byte {
 	start := len(s.headers)
 	s.headers = extended
@@ -210,7 +210,8 @@ func appendHeader[V string | []byte](dst []byte, name string, value V) []byte {
 	return append(dst, value...)
 }
 
-// prependHeader puts one header in front of encoded ones.
+// prependHeader appends an encoded header list to dst. The list starts with the given header,
+// followed by the already encoded headers in the last argument.
 func prependHeader(dst []byte, name string, value, others []byte) []byte {
 	count, n := binary.Varint(others)
 	dst = binary.AppendVarint(dst, count+1)

@@ -17,7 +17,7 @@ func (enc *Encoder) Heartbeats(topic string) *Heartbeats {
 		enc.commonSchema("Heartbeat", shape.Field{Name: "ts_ms", Schema: shape.Plain(shape.Int64)}), true)}
 }
 
-// Append appends a heartbeat of the given time, for partition 0.
+// Append appends a heartbeat record for partition 0, with the given time in milliseconds.
 func (h *Heartbeats) Append(b *Batch, ms int64) error {
 	return h.appendRecord(b, &h.server, new(shape.Fields(shape.Integer(shape.Int64, ms))), 0)
 }

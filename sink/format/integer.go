@@ -45,7 +45,8 @@ func integerKind(t schema.Type, unsigned bool) shape.Kind {
 	}
 }
 
-// booleanColumn maps BOOL as written in DDL text.
+// booleanColumn maps a column to Kafka Connect's BOOLEAN, for example a column declared as
+// BOOL.
 func booleanColumn() column {
 	return column{
 		schema:   shape.Schema{Kind: shape.Boolean},
@@ -56,7 +57,8 @@ func booleanColumn() column {
 	}
 }
 
-// flagReading reads 1 if set returns true, and 0 otherwise.
+// flagReading returns a conversion that maps a column value to 1 if set(value) is true, and to
+// 0 otherwise.
 func flagReading(kind shape.Kind, set func(v *event.Value) bool) shape.Reading {
 	return shape.IntegerReading{Kind: kind, Get: func(v *event.Value) (int64, bool) {
 		if set(v) {
@@ -77,8 +79,8 @@ func preciseUnsigned() column {
 	}
 }
 
-// integerLiteral parses a default. It rounds a fraction half up, reads true and false as 1 and
-// 0, and keeps only the low 64 bits.
+// integerLiteral parses a column's DEFAULT as an integer. It rounds a fraction half up, reads
+// true and false as 1 and 0, and keeps only the low 64 bits.
 func integerLiteral(d schema.Default) (event.Value, bool) {
 	n, ok := roundedLiteral(d.Text)
 	if !ok {
@@ -90,8 +92,8 @@ func integerLiteral(d schema.Default) (event.Value, bool) {
 	return event.Value{Kind: event.Int, Num: uint64(n.Int64())}, true
 }
 
-// clampedLiteral is like integerLiteral, but clamps to the largest Java long. Unlike its
-// values, the default of a BIGINT UNSIGNED does not wrap around.
+// clampedLiteral parses the DEFAULT of a BIGINT UNSIGNED column. A default above the largest
+// Java long is clamped to that maximum, whereas row values wrap around.
 func clampedLiteral(d schema.Default) (event.Value, bool) {
 	v, ok := integerLiteral(d)
 	if v.Kind == event.Uint {

@@ -8,9 +8,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// streamKeyColumns makes snapshot records write key columns as streamed records do. It
-// applies to the value too, because consumers match the columns of a row against its key.
-// If a transform derives keys from values, any column may be a key column.
+// streamKeyColumns makes a snapshot encode key columns exactly as binlog streaming does. This
+// affects both the record key and the record value, because consumers compare the two. If a
+// transform derives keys from values, every column is treated as a key column.
 func (enc *Encoder) streamKeyColumns(t *schema.Table, columns []column) {
 	key, all := enc.keyColumns(t), enc.cfg.Transforms.KeysFromValues()
 	for i := range columns {
@@ -35,8 +35,8 @@ type KeyHazards struct {
 	// Snapshot lists columns that may be encoded differently in a snapshot and in the stream.
 	// [Config.KeysAsStreamed] prevents that.
 	Snapshot []int
-	// Text lists columns for which the text that a snapshot selects differs from the binlog
-	// value. No setting prevents that.
+	// Text lists columns whose value in a snapshot's SELECT result differs from their value in
+	// the binlog, such as MySQL JSON columns. No setting prevents that.
 	Text []int
 	// Adjusted lists date columns in which years such as 99 and 1999 produce the same key,
 	// because of enable.time.adjuster.
@@ -56,8 +56,8 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		if c.Implicit || err != nil {
 			continue // Encoder.Plan reports compile errors
 		}
-		// A snapshot reads floating-point columns at full precision only if they are in the
-		// table's own key. Others may be rounded.
+		// A snapshot may round a floating-point column unless the column is in the table's own
+		// key (t.Key).
 		rounded := (c.Type == schema.TypeFloat || c.Type == schema.TypeDouble || c.Type == schema.TypeReal) && !slices.Contains(t.Key, i)
 		switch {
 		case c.Type == schema.TypeJSON && enc.cfg.Connector != "mariadb", rounded && c.Type != schema.TypeFloat && c.Scale >= 0:
@@ -74,9 +74,9 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	return h
 }
 
-// differsInSnapshot reports whether the column can be published differently from a snapshot and
-// from the binlog. It converts known problem values both ways, so the result reflects
-// time.precision.mode and custom converters.
+// differsInSnapshot reports whether a snapshot and the binlog stream may publish the same
+// column value differently. It runs known problem values through both conversions and compares
+// the results, so it accounts for time.precision.mode and custom converters.
 func (col *column) differsInSnapshot(c *schema.Column) bool {
 	var probes []event.Value
 	switch c.Type {

@@ -23,9 +23,9 @@ const (
 	feedRecord = tableKinds
 )
 
-// formInputs returns the table's record templates, indexed by [recordKind]. The changes slice
-// holds the values for createRecord through truncateRecord. The streamed and snapshot arguments
-// are the keys for binlog and snapshot rows; they are nil if the table has no key.
+// formInputs returns the table's record templates, indexed by [recordKind]. changes[k] is the
+// record value for kind k, up to truncateRecord. The other two arguments are the record keys
+// for binlog rows and for snapshot rows. Both are nil if the table has no key.
 func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node) []formInput {
 	context := p.encoder.context
 	toNew, toOld := context, context
@@ -50,7 +50,8 @@ func (p *plan) formInputs(changes []*shape.Node, streamed, snapshot *shape.Node)
 		r.Topic = p.topic
 		inputs[kind] = formInput{Record: r, tags: p.encoder.tags}
 	}
-	inputs[readRecord].tags = nil // tags come from SQL statements, which snapshot rows lack
+	// Snapshot rows have no SQL statement, so they get no headers from SQL comments.
+	inputs[readRecord].tags = nil
 	inputs[updateRecord].images = changes[updateRecord].Parts[:afterIndex+1]
 	return inputs
 }

@@ -16,7 +16,9 @@ import (
 // lateField describes how to replace placeholder bytes in an encoded value with the transaction
 // metadata, or with one of its fields.
 type lateField struct {
-	field int // 1 + index of the transaction metadata field; 0 for all
+	// field selects a field of the transaction metadata, counting from 1. Zero selects the
+	// whole struct.
+	field int
 	size  int // size of the placeholder in bytes
 	write shape.Writer
 }
@@ -25,23 +27,25 @@ type lateField struct {
 // until [Batch.Take] fills it in.
 type lateHeader struct {
 	index int // index among the headers of the record template
-	field int // 1 + index of the transaction metadata field; 0 for all
+	// field selects a field of the transaction metadata, counting from 1. Zero selects the
+	// whole struct.
+	field int
 	write shape.Writer
 }
 
-// lateRecord holds the data that [Batch.Take] needs to count a record and fill in its
-// transaction block.
+// lateRecord describes an encoded record that still lacks its transaction metadata.
+// [Batch.Take] uses it to update the event counts and insert the metadata.
 type lateRecord struct {
 	form *form
 	gaps []shape.Gap // where to insert metadata into the encoded value, in order
 	// changes is added to the transaction's event count before this record's metadata is
-	// computed. It includes this record, unless it is a tombstone, and the changes of the same
-	// event that transforms dropped just before it.
+	// computed. The record itself counts as 1, or as 0 if it is a tombstone. Each change that
+	// transforms dropped since the previous record of the row event adds 1.
 	changes   int
-	prepended int // number of headers inserted before those of the template
+	prepended int // headers added in front later, such as cdcd.unavailable
 }
 
-// containsLate reports whether n is or contains a part of the transaction block.
+// containsLate reports whether n or any node below it holds transaction metadata.
 func containsLate(n *shape.Node) bool {
 	return n != nil && (isLate(n) || slices.ContainsFunc(n.Parts, containsLate))
 }
@@ -57,9 +61,9 @@ func isLate(n *shape.Node) bool {
 // checkLate returns an error if transforms moved the transaction metadata to a part of the
 // record where it cannot be inserted after encoding, such as the key.
 func (enc *Encoder) checkLate(r *transform.Record) error {
-	// The transaction metadata can be the entire value only with the JSON converter. The record
-	// must also have a key: otherwise the value could start at buffer offset 0, which means
-	// "nothing to insert".
+	// A value that consists only of transaction metadata requires the JSON converter and a
+	// record key. Without a key, the value could start at offset 0 of the batch's buffer, and
+	// addLate treats that offset as "nothing to insert".
 	_, isJSON := enc.value.(json.Converter)
 	switch {
 	case containsLate(r.Key):
@@ -75,8 +79,8 @@ func (enc *Encoder) checkLate(r *transform.Record) error {
 	return nil
 }
 
-// appendLateFields appends an entry for each node in n that holds transaction metadata. The
-// argument at is the name and path of n within the record's value.
+// appendLateFields appends a lateField for each node in the tree n that holds transaction
+// metadata. The last argument is the name and path of n within the record's value.
 func (enc *Encoder) appendLateFields(dst []lateField, n *shape.Node, at shape.Field) []lateField {
 	if late, ok := n.Source.(shape.Late); ok {
 		f := lateField{field: late.Field}
@@ -91,10 +95,12 @@ func (enc *Encoder) appendLateFields(dst []lateField, n *shape.Node, at shape.Fi
 	return dst
 }
 
-// addLate records where transaction metadata must be inserted into the current row's encoded
-// value. In b.Data, the value begins at start, and the whole metadata struct belongs at
-// blockAt, unless that is 0. The result is valid until [Batch.Reset], even if b.late is
-// reallocated.
+// addLate notes where to insert transaction metadata into the current row's encoded value. The
+// result is valid until [Batch.Reset], even if b.late is reallocated.
+//
+// Two arguments are offsets into b.Data:
+//   - blockAt: where to insert the whole metadata struct, or 0 for nowhere
+//   - start: the first byte of the value
 func (b *Batch) addLate(f *form, blockAt, start int, counted bool) *lateRecord {
 	b.late = slices.Grow(b.late, 1)[:len(b.late)+1] // unlike append, keeps the element's gaps slice for reuse
 	l := &b.late[len(b.late)-1]
@@ -115,12 +121,12 @@ func (b *Batch) addLate(f *form, blockAt, start int, counted bool) *lateRecord {
 	return l
 }
 
-// appendValue appends an encoded value, replacing its placeholders with the transaction
-// metadata in block.
+// appendValue appends a record's encoded value to dst, and replaces the placeholders in the
+// value with the given transaction metadata.
 func (l *lateRecord) appendValue(dst, value []byte, block *shape.Value) []byte {
 	at, start := 0, len(dst)
-	// Match the fields in order, because the same metadata field may occur twice: as a string
-	// and as a number.
+	// Start each search after the previous match. The same metadata field may occur twice, as a
+	// string and as a number, and each occurrence has its own writer.
 	fields, next := l.form.lateFields, 0
 	for _, g := range l.gaps {
 		for range fields {

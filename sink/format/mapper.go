@@ -103,9 +103,9 @@ var maskedParam = shape.Param{Key: "masked", Value: "true"}
 // rewriter changes the string or bytes in dst[start:] and returns the updated dst.
 type rewriter func(dst []byte, start int) []byte
 
-// rewriteValues applies the change function to every value of the column, except NULL and the
-// default that a converter may write for NULL. In a NOT NULL column, the replacement for NULL
-// is changed like any other value.
+// rewriteValues makes the column apply a rewriter, such as truncation, to its values. NULL is
+// not rewritten, even if the converter writes the column's default in its place. A NOT NULL
+// column publishes a substitute for NULL (col.null), and that substitute is rewritten.
 func (col *column) rewriteValues(c *schema.Column, change rewriter) {
 	col.streamed, col.snapshot = shape.Rewritten(col.streamed, change), shape.Rewritten(col.snapshot, change)
 	changed := func(v shape.Value) shape.Value {

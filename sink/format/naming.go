@@ -17,9 +17,9 @@ type Naming struct {
 	Escape    bool // escape invalid characters instead of replacing them with '_', so names stay distinct
 	// Rename maps a table's default topic to another one (topic.regex). It may be nil.
 	Rename func(topic string) string
-	// KeyField, if not empty, names a field that is appended to the key to distinguish tables
-	// that share a topic (topic.key.field.name). For a table without a key, it is the only key
-	// field.
+	// KeyField is the name of an extra field in the record key (topic.key.field.name), or ""
+	// for none. The field distinguishes tables that share a topic. If a table has no key, the
+	// record key contains only this field.
 	KeyField string
 	// KeyValue derives the value of KeyField from the table's unsanitised default topic. If it
 	// is nil, the value is that topic name.

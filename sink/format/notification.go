@@ -53,9 +53,9 @@ func (p *Notifications) additionalData(data map[string]string) shape.Value {
 // connectorName is the key of additional_data that every notification contains.
 const connectorName = "connector_name"
 
-// dataOrder returns the key order of a java.util.HashMap that is built from Map.of(data) and
-// then receives connector_name. The order of colliding keys is random for each JVM start;
-// dataOrder uses the order in the golden files.
+// dataOrder returns the keys of additional_data in Debezium's order. Debezium copies a
+// Map.of(...) into a java.util.HashMap and then adds connector_name. Keys whose hashes collide
+// change order with each JVM start; for those, dataOrder follows the golden files.
 // Source: InitialSnapshotNotificationService.buildNotificationWith.
 func dataOrder(data map[string]string) []string {
 	names := slices.Sorted(maps.Keys(data))

@@ -44,9 +44,8 @@ func (col *column) beforeSubstitutes(c *schema.Column) substitutes {
 }
 
 // serverDefault returns the value that the server stores if an INSERT omits the column. It
-// returns nil if that value is not constant, as for a generated column or DEFAULT NOW(). MySQL
-// writes such values to the binlog, so they need no substitute, but MariaDB omits virtual
-// columns.
+// returns nil if the value is computed, as for a generated column or DEFAULT NOW(). MySQL logs
+// computed values in the binlog, so no default is needed. MariaDB does not log virtual columns.
 func (col *column) serverDefault(c *schema.Column) *shape.Value {
 	d := c.Default
 	switch {
@@ -61,8 +60,9 @@ func (col *column) serverDefault(c *schema.Column) *shape.Value {
 	}
 }
 
-// literalDefault converts a literal default like a streamed value. It returns nil if the stored
-// value is uncertain or invalid.
+// literalDefault converts a column's literal DEFAULT as if the value came from the binlog. It
+// returns nil if the literal is invalid, or if cdcd cannot determine the exact value that the
+// server stores.
 func (col *column) literalDefault(c *schema.Column) *shape.Value {
 	literal := col.literal
 	if col.exactLiteral != nil {

@@ -25,10 +25,13 @@ type plan struct {
 	forms        [tableKinds]formSet
 	keyColumns   []*shape.Column // compared to detect a key change
 	valueColumns []*shape.Column // the columns that SkipUnchanged compares
-	// unlogged holds the indexes of MariaDB's generated columns, which an update may change
-	// without logging them. It is set only with Config.SkipUnchanged.
-	unlogged      []int
-	preEscapeJSON bool          // the row reader may escape JSON columns; see canPreEscapeJSON
+	// unlogged holds the indexes of a MariaDB table's generated columns. An update can change
+	// these columns without writing them to the binlog. The field is set only with
+	// Config.SkipUnchanged.
+	unlogged []int
+	// preEscapeJSON is true if JSON columns can be escaped for the JSON converter as the row is
+	// decoded; see canPreEscapeJSON.
+	preEscapeJSON bool
 	after         []*shape.Node // the columns of the after image
 }
 
@@ -56,7 +59,8 @@ type writer struct {
 	*Batch
 	*shape.Row // points to Batch.scratch.row
 
-	op      event.Op // the event's operation, or the current row's in a system-versioned table
+	// op is the operation of the rows event. In a system-versioned table, op is set per row.
+	op      event.Op
 	row     int
 	partial bool // true if the row images may omit columns
 }
@@ -77,8 +81,8 @@ func (w *writer) setImages(key, before, after, other []event.Value) {
 	images[shape.Key], images[shape.Before], images[shape.After], images[shape.Other] = key, before, after, other
 }
 
-// setChange selects the row images that provide the key, before and after for the operation
-// w.op.
+// setChange selects the row images for the record's key and for its "before" and "after"
+// fields, depending on the operation w.op.
 func (w *writer) setChange(before, after []event.Value) {
 	switch w.op {
 	case event.Delete:
@@ -114,8 +118,8 @@ func (w *writer) writeRows(r *event.Rows) error {
 	}
 }
 
-// writeTruncate writes the record of a truncated table, which counts as a row. It has neither
-// a key nor a tombstone.
+// writeTruncate writes the record for a TRUNCATE. The record has no key, and no tombstone
+// follows it. It counts as one row.
 // Source: BinlogChangeRecordEmitter.emitTruncateRecord.
 func (w *writer) writeTruncate(skip bool) (err error) {
 	if !skip {
@@ -212,7 +216,8 @@ func (w *writer) writeDelete(kind, tombstoneKind recordKind) error {
 		return err
 	}
 	var keyOf *Record
-	if w.forms[kind].only != nil { // without transforms, the delete's key bytes can be reused
+	// Without transforms, the tombstone can reuse the encoded key of the delete record.
+	if w.forms[kind].only != nil {
 		keyOf = &w.Records[len(w.Records)-1]
 	}
 	return w.appendRecord(tombstone, w.row, keyOf, false)

@@ -16,8 +16,8 @@ var (
 	errNegativePartition = errors.New("a transform chose a negative partition; correct the field from which it reads the partition number")
 )
 
-// formState caches the encoded parts of a record template that are the same for all rows of the
-// current event.
+// formState holds a record template and a cache of its encoded output. The cache contains the
+// parts that all rows of the current event share.
 type formState struct {
 	form       *form
 	key, value shape.EventCache
@@ -25,8 +25,8 @@ type formState struct {
 	headers    []byte             // the encoded headers, unless they depend on the row
 }
 
-// beginEvent marks the output cached for the previous event as stale, and returns an empty row
-// for the new event.
+// beginEvent prepares s for a new event. It invalidates the bytes cached for the previous
+// event, and returns an empty row.
 func (s *scratch) beginEvent(room *shape.Arena) *shape.Row {
 	s.statesUsed, s.lastList = [len(s.statesUsed)]int32{}, nil
 	gaps := s.row.Gaps[:0]
@@ -35,9 +35,11 @@ func (s *scratch) beginEvent(room *shape.Arena) *shape.Row {
 	return &s.row
 }
 
-// selectForm returns the record template for the current row with its cached per-event output,
-// or nil if transforms drop the record. Each kind of record has its own cache entries, so the
-// next event usually finds the same template there and re-encodes only the values that changed.
+// selectForm returns the current row's record template and its cached output. It returns nil if
+// transforms drop the record.
+//
+// Each recordKind has a separate cache. The next event therefore usually finds the same
+// template, and re-encodes only the values that changed.
 func (b *Batch) selectForm(set *formSet, kind recordKind) (_ *formState, err error) {
 	s, f := &b.scratch, set.only
 	if f == nil {
@@ -116,9 +118,9 @@ func (b *Batch) appendRecord(state *formState, row int, keyOf *Record, counted b
 	return nil
 }
 
-// appendOutput encodes a key or a value into b.Data. It returns the length, which is -1 for
-// null, and the offset in b.Data at which the transaction metadata must be inserted, or 0 if
-// there is none.
+// appendOutput encodes a key or a value into b.Data. The returned length is -1 for null.
+// blockAt is the offset in b.Data at which to insert the transaction metadata, or 0 if none is
+// needed.
 func (b *Batch) appendOutput(p *shape.Program, shared *shape.EventCache) (length int32, blockAt int, err error) {
 	if p == nil {
 		return -1, 0, nil

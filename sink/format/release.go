@@ -19,9 +19,9 @@ func (r Release) Version() string {
 	return "3.6.1.Final"
 }
 
-// isJDBCTinyInt reports whether a column has the JDBC type TINYINT. Debezium 3.6 treats every
-// TINYINT as a SMALLINT. Debezium 3.7 does so only for columns that 3.6 wrote to the schema
-// history.
+// isJDBCTinyInt reports whether a column has the JDBC type TINYINT. Debezium 3.6 uses SMALLINT
+// for every TINYINT column. Debezium 3.7 uses TINYINT, except for columns that 3.6 wrote to the
+// schema history; Config.KeepInt16 identifies those.
 func (enc *Encoder) isJDBCTinyInt(id schema.ID, c *schema.Column) bool {
 	return c.Type == schema.TypeTinyInt && enc.cfg.Release == Debezium37 && (enc.cfg.KeepInt16 == nil || !enc.cfg.KeepInt16(id, c.Name))
 }

@@ -82,8 +82,8 @@ func changeSchema() *shape.Schema {
 		shape.Field{Name: "table", Schema: table.Maybe()})
 }
 
-// Append appends a record for partition 0. number is its index among the records of one
-// statement.
+// Append adds the record for c to b, in partition 0. One DDL statement can produce several
+// records; the number argument is this record's index among them.
 func (s *SchemaChanges) Append(b *Batch, c *SchemaChange, number int) error {
 	source, err := s.sourceValue(c)
 	if err != nil {
@@ -149,7 +149,9 @@ func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int
 		shape.Text(c.Name), shape.Integer(shape.Int32, int64(code)), shape.Value{}, name, name,
 		shape.TextOrNull(s.charset(c.Charset)), int32OrNull(typeLength(c)), int32OrNull(typeScale(c)),
 		shape.Integer(shape.Int32, int64(position)), shape.Flag(c.Nullable),
-		auto, auto, // autoIncremented and generated; GENERATED ALWAYS sets neither
+		// These are the autoIncremented and generated fields. A column's GENERATED ALWAYS
+		// clause does not set either of them.
+		auto, auto,
 		s.commentValue(c.Comment, c.Commented()), defaultText(c), quoteLabels(c.Members))
 }
 

@@ -67,7 +67,8 @@ func (enc *Encoder) newSource(database string, table shape.Value) *shape.Node {
 	return block
 }
 
-// changeTime returns the time of a change as microseconds / divisor * multiplier.
+// changeTime returns a function that reads a change's timestamp and converts it from
+// microseconds to another unit. For example, changeTime(1000, 1) yields milliseconds.
 func changeTime(divisor, multiplier int64) shape.EventInt {
 	return func(e *shape.Event) (int64, bool) {
 		return event.FloorDiv(eventMicros(e.Meta), divisor) * multiplier, true

@@ -42,9 +42,9 @@ func typeName(c *schema.Column) string {
 	return name
 }
 
-// typeLength returns the length that Debezium's parser assigns to a type, or -1 if there is
-// none. It is the number of fractional digits for temporal types, 1 for an ENUM, and the number
-// of labels plus separating commas for a SET.
+// typeLength returns the length that Debezium's DDL parser assigns to a column type, or -1 if
+// there is none. For a temporal type, the length is the number of fractional digits. For a SET,
+// each label and each comma counts as 1, so SET('a','bc') has length 3.
 func typeLength(c *schema.Column) int {
 	switch c.Type {
 	case schema.TypeTime, schema.TypeDatetime, schema.TypeTimestamp:

@@ -64,7 +64,7 @@ var (
 	wkb = shape.ComputedReading{Kind: shape.Bytes, Append: func(dst []byte, v *event.Value) ([]byte, bool) {
 		return append(dst, v.Bytes[sridSize:]...), true
 	}}
-	// srid reads an SRID of 0 as null.
+	// srid reads the spatial reference ID (SRID) of a geometry. An SRID of 0 becomes null.
 	srid = shape.IntegerReading{Kind: shape.Int32, Get: func(v *event.Value) (int64, bool) {
 		n := int32(binary.LittleEndian.Uint32(v.Bytes))
 		return int64(n), n != 0

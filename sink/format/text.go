@@ -6,7 +6,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// textColumn maps the character types. The source has already converted their values to UTF-8.
+// textColumn returns the schema and value conversion for a character column, such as VARCHAR.
+// The values are already in UTF-8.
 // Source: JdbcValueConverters.convertString.
 func (enc *Encoder) textColumn() column {
 	placeholder := shape.Text(enc.cfg.Placeholder)
@@ -20,8 +21,8 @@ func (enc *Encoder) textColumn() column {
 	}
 }
 
-// jsonColumn maps JSON. An empty document, which old servers wrote, becomes NULL, or "{}" in a
-// NOT NULL column.
+// jsonColumn returns the schema and value conversion for a JSON column. Old servers could write
+// an empty document. It becomes NULL, or "{}" in a NOT NULL column.
 // Source: io.debezium.data.Json, BinlogValueConverters.convertJson.
 func (enc *Encoder) jsonColumn() column {
 	col := enc.textColumn()

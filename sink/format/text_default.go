@@ -7,10 +7,10 @@ import (
 	"cdcd/schema"
 )
 
-// withTextDefault returns column i of t. If it is a text column whose default is a hex literal,
-// the default is decoded. MySQL shows a default in hex if utf8mb3 cannot represent it, as with
-// an emoji. t itself is not modified, because a connector with [Config.LegacyKeys] still
-// publishes the literal.
+// withTextDefault returns column i of t, with a hex default decoded to text. MySQL shows the
+// default of a text column in hex if utf8mb3 cannot represent it, as with an emoji. The table
+// is not modified, because a connector with [Config.LegacyKeys] may still publish the hex
+// literal.
 func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	d, ok := enc.decodeDefault(&t.Columns[i])
 	if !ok || enc.keepsLegacyBytes(t, i) {
@@ -32,15 +32,17 @@ func (enc *Encoder) keptHexDefaults(t *schema.Table) (columns []int) {
 	return columns
 }
 
-// keepsLegacyBytes reports whether column i may be part of a record key that must match cdcd
-// 0.2 byte for byte. Its default must then not change, because the default appears in the key's
-// schema and replaces NULL.
+// keepsLegacyBytes reports whether column i must keep the default that cdcd 0.2 published. This
+// applies if [Config.LegacyKeys] is set and the column may be part of the record key. A
+// different default would change the key bytes, because the default appears in the key's schema
+// and replaces NULL.
 func (enc *Encoder) keepsLegacyBytes(t *schema.Table, i int) bool {
 	return enc.cfg.LegacyKeys && (slices.Contains(enc.keyColumns(t), i) || enc.cfg.Transforms.KeysFromValues())
 }
 
-// decodeDefault returns the text of a hex literal that is the default of a text column, and
-// false for any other default. Bytes that are not valid text yield no default.
+// decodeDefault decodes a text column's default from a hex literal to text. It returns false
+// for any other column or default. If the bytes are not valid text, the result has no default
+// value.
 func (enc *Encoder) decodeDefault(c *schema.Column) (schema.Default, bool) {
 	if c.Default.Kind != schema.DefaultLiteral || c.Default.Quoted || enc.cfg.DecodeText == nil || !holdsText(c.Type) {
 		return schema.Default{}, false

@@ -9,9 +9,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// timeColumn maps TIME. In MySQL it is a signed duration, but the connect and isostring modes
-// support only a time of day. Other values become NULL. In a NOT NULL column they are published
-// unchanged, whereas Debezium fails or publishes the DEFAULT.
+// timeColumn maps a TIME column. A MySQL TIME is a signed duration, but
+// time.precision.mode=connect and isostring support only a time of day. In those modes, a value
+// such as 25:00:00 becomes NULL. If the column is NOT NULL, cdcd publishes the value unchanged,
+// whereas Debezium fails or publishes the DEFAULT.
+//
 // Source: io.debezium.time.MicroTime, NanoTime, IsoTime.
 func (enc *Encoder) timeColumn(c *schema.Column) column {
 	col := column{accepts: shape.KindsOf(event.Time), literal: timeLiteral, zero: shape.Integer(shape.Int64, 0)}

@@ -37,7 +37,8 @@ func (enc *Encoder) timestampColumn(c *schema.Column) column {
 
 const zonedTimestamp = "io.debezium.time.ZonedTimestamp"
 
-// timestampLiteral reads a default as UTC; a zero date is the zero timestamp.
+// timestampLiteral parses the DEFAULT of a TIMESTAMP column as UTC. A zero date (0000-00-00)
+// becomes the zero timestamp.
 func timestampLiteral(d schema.Default) (event.Value, bool) {
 	v, ok := datetimeLiteral(d)
 	c := event.UnpackCivil(v.Num)

@@ -34,7 +34,7 @@ func (enc *Encoder) Transactions(name string) *Transactions {
 	return &Transactions{encoder: enc, feed: enc.newFeed(enc.cfg.TopicPrefix+enc.cfg.TopicDelimiter+name, key, value, false)}
 }
 
-// Begin appends the record that opens transaction id.
+// Begin appends the BEGIN record of a source transaction.
 func (t *Transactions) Begin(b *Batch, id string, ms int64) error {
 	return t.appendBoundary(b, "BEGIN", id, ms, nil)
 }
@@ -56,7 +56,8 @@ func (t *Transactions) appendBoundary(b *Batch, status, id string, ms int64, c *
 	return t.appendRecord(b, &key, &value, 0)
 }
 
-// Counts returns the counters for transaction id, resuming from the counts in tables.
+// Counts returns the event counters for a source transaction, initialized with the given
+// per-table counts.
 func (t *Transactions) Counts(id string, tables []event.TableCount) *Counts {
 	c := NewCounts(id, tables)
 	block := t.encoder.block
@@ -73,7 +74,9 @@ type Counts struct {
 	total  int64
 	index  map[schema.ID]int // index into Tables
 
-	block lateField // inserts metadata into records that set [Record].Block
+	// block inserts the transaction metadata into records that use the deprecated Record.Block
+	// field.
+	block lateField
 	room  shape.Arena
 	last  shape.Value // the result of lastBlock
 }
@@ -119,17 +122,17 @@ func (c *Counts) dataCollections(room *shape.Arena) shape.Value {
 	return shape.List(list...)
 }
 
-// hashOrder returns the tables in the order of a java.util.HashMap that is keyed by name. It
-// sizes the map for this transaction, whereas Debezium's map keeps the capacity of the largest
-// transaction since it started.
+// hashOrder sorts the tables as Debezium does: in the iteration order of a java.util.HashMap
+// keyed by table name. That order depends on the map's capacity. cdcd sizes the map for each
+// transaction, whereas Debezium reuses one map that never shrinks.
 func hashOrder(tables []event.TableCount) []event.TableCount {
 	out := slices.DeleteFunc(slices.Clone(tables), func(t event.TableCount) bool { return t.Events == 0 })
 	return java.MapOrder(out, func(t event.TableCount) string { return t.Table.String() }, 0)
 }
 
-// Take appends the records from..to-1 of src, which are changes of one table. If c is not nil,
-// it counts them and fills in their transaction blocks. The caller must thus take records in
-// binlog order.
+// Take appends src.Records[from:to] to b. The records must be changes of one table. If c is not
+// nil, Take counts the records in c and fills in their transaction metadata. Calls must
+// therefore be in binlog order.
 func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error {
 	at := 0
 	if c != nil {

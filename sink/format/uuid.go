@@ -8,9 +8,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// uuidColumn maps MariaDB's UUID. The binlog omits trailing zero bytes, and Debezium pads on
-// the left instead, which shifts a UUID that ends in 00. cdcd does the same for compatibility.
-// Debezium drops the default of such a column.
+// uuidColumn maps MariaDB's UUID type. It reproduces two Debezium quirks:
+//   - The binlog omits trailing zero bytes, but Debezium adds them back at the front, so
+//     ab…cd00 is published as 00ab…cd.
+//   - The column's DEFAULT is dropped.
+//
 // Source: io.debezium.data.Uuid, MariaDbValueConverters.
 func uuidColumn() column {
 	return column{
@@ -22,8 +24,8 @@ func uuidColumn() column {
 	}
 }
 
-// appendShiftedUUID formats a UUID from a snapshot as if it came from the binlog, which drops
-// trailing zero bytes.
+// appendShiftedUUID formats a snapshot's UUID as binlog streaming would publish it: trailing
+// zero bytes move to the front. See uuidColumn.
 func appendShiftedUUID(dst []byte, v *event.Value) ([]byte, bool) {
 	return appendUUID(dst, &event.Value{Kind: v.Kind, Bytes: bytes.TrimRight(v.Bytes, "\x00")})
 }

@@ -6,8 +6,8 @@ import (
 	"cdcd/event"
 )
 
-// writeVersioned writes the changes to a MariaDB system-versioned table that a plain SELECT
-// would see. History rows produce no records, but still advance the row number.
+// writeVersioned encodes a row event of a MariaDB system-versioned table. Only changes to
+// current rows produce records. History rows are skipped, but still advance w.row.
 func (w *writer) writeVersioned(r *event.Rows) error {
 	before, after := w.scratch.before, w.scratch.after
 	for ; ; w.row++ {
@@ -31,8 +31,9 @@ func (w *writer) writeVersioned(r *event.Rows) error {
 	}
 }
 
-// fillOmittedValues completes the before image of a deleted row from the after image. The after
-// image is the history row, which differs only in ROW END, and both images contain that column.
+// fillOmittedValues copies the columns that the before image omits from the after image. This
+// is safe for a delete in a system-versioned table: MariaDB logs it as an update that changes
+// only ROW END, and ROW END is in both images.
 func fillOmittedValues(before, after []event.Value) {
 	for i := range before {
 		if before[i].Kind == event.Absent {

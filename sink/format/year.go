@@ -5,9 +5,11 @@ import (
 	"cdcd/sink/shape"
 )
 
-// yearColumn maps YEAR. Debezium's binlog client reads MySQL's 0000 as 1900, and its JDBC
-// driver reads it as 2000 in a snapshot. A default is read as 0, which enable.time.adjuster
-// changes to 2000.
+// yearColumn maps YEAR. As in Debezium, the result for the year 0000 depends on its origin:
+//   - From the binlog, it is 1900.
+//   - From a snapshot (JDBC in Debezium), it is 2000.
+//   - From a DEFAULT clause, it is 0, or 2000 with enable.time.adjuster.
+//
 // Source: io.debezium.time.Year, BinlogValueConverters.convertYearToInt, and
 // SqlDateValueFactory.createFromYear of Connector/J.
 func (enc *Encoder) yearColumn() column {

@@ -18,7 +18,7 @@ const maxVarint = 5
 func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	// Commit also uses buffer space but never blocks, so Append waits on its behalf.
+	// Commit uses buffer space without blocking, so the buffer may already exceed its limit.
 	for k.held > k.cfg.BufferBytes || k.aheadOfBrokers() {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
@@ -148,8 +148,8 @@ func (k *Kafka) growBatch(b *batch, n int) *batch {
 	return b
 }
 
-// push appends b to p's queue, and counts b as unacknowledged in the newest interval (group of
-// records that are committed together).
+// push appends b to p's queue, and counts b as unacknowledged in the newest interval. An
+// interval is a group of records that are committed together.
 func (k *Kafka) push(p *partition, b *batch) { k.pushInto(k.ledger.openInterval(), p, b) }
 
 func (k *Kafka) pushInto(in *interval, p *partition, b *batch) {

@@ -45,9 +45,9 @@ type producer struct {
 
 var noProducer = producer{id: -1, epoch: -1}
 
-// batch holds records for one partition in wire format. Records are appended after the space
-// for the header, which frame fills in. After that the bytes are final, and are resent
-// unchanged until they are acknowledged.
+// batch holds records for one partition in wire format. Its buffer starts with space for the
+// header, and records are appended after that. The frame method fills in the header. The bytes
+// are then final, and are resent unchanged until they are acknowledged.
 type batch struct {
 	buf      []byte
 	records  int32
@@ -57,10 +57,11 @@ type batch struct {
 	// 0 if the records have no explicit timestamps and use the send time.
 	base, latest int64
 
-	// boundary is the number of Commit calls before the batch's last record was added.
+	// boundary identifies the source transaction of the batch's last record. It is the number
+	// of Commit calls that preceded the record.
 	boundary uint64
-	// markLen and markRecords are len(buf) and the record count at the last Commit call before
-	// the batch's last record. The batch can be split there.
+	// markLen and markRecords mark where the batch's last source transaction starts, as an
+	// offset in buf and as a record count. The batch can be split there.
 	markLen     int
 	markRecords int32
 

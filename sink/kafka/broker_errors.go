@@ -20,7 +20,7 @@ func Refused(err error) bool {
 
 // markRetryable marks a broker error as retryable, because an operator may be about to grant an
 // ACL or change a setting. An error that is already marked as retryable or permanent is
-// returned unchanged. The sink applies it to every error that it returns.
+// returned unchanged. Every error that the sink returns passes through markRetryable.
 func markRetryable(err error) error {
 	if _, classified := errors.AsType[target.Error](err); classified || !Refused(err) {
 		return err

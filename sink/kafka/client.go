@@ -36,8 +36,8 @@ type client struct {
 	versions map[int16]int16 // highest supported version by API key; set at most once
 }
 
-// supportedVersion returns wanted, or the brokers' highest version of the API if that is lower.
-// The caller must not depend on fields of the later versions.
+// supportedVersion returns the wanted API version, capped at the highest version that the
+// brokers support. The caller must therefore not rely on fields that older versions lack.
 func (c *client) supportedVersion(key kmsg.Key, wanted int16) int16 {
 	if highest, ok := c.versions[key.Int16()]; ok {
 		return min(wanted, highest)

@@ -54,7 +54,7 @@ type compressor interface {
 	compress(dst, src []byte) []byte
 }
 
-// newCompressor returns nil for None.
+// newCompressor returns the compressor for codec c, or nil if c is None.
 func newCompressor(c Compression) (compressor, error) {
 	switch c {
 	case None:

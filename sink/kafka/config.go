@@ -117,7 +117,7 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// setDefault sets *field to value if it is zero.
+// setDefault assigns value to *field if *field is zero.
 func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {

@@ -150,7 +150,7 @@ func (k *Kafka) refreshLeaders(ctx context.Context) error {
 	return k.refreshTopics(ctx, names)
 }
 
-// refreshTopics is like refreshLeaders, but only for the named topics.
+// refreshTopics reloads the partition leaders of the named topics.
 func (k *Kafka) refreshTopics(ctx context.Context, names []string) error {
 	resp, err := k.client.fetchMetadata(ctx, names)
 	if err == nil {
@@ -165,8 +165,9 @@ func (k *Kafka) refreshTopics(ctx context.Context, names []string) error {
 	return err
 }
 
-// recreateTopics recreates deleted topics. A transactional sink stops instead: the first
-// records of the open transaction may be lost, and consumers must not see only the rest.
+// recreateTopics recreates deleted topics. A transactional sink stops instead, because the
+// deleted topic may have held records of the open Kafka transaction. Consumers must not see a
+// partial transaction.
 func (k *Kafka) recreateTopics(ctx context.Context, resp *kmsg.MetadataResponse) error {
 	var errs []error
 	for i := range resp.Topics {
@@ -186,8 +187,8 @@ func (k *Kafka) recreateTopics(ctx context.Context, resp *kmsg.MetadataResponse)
 	return errors.Join(errs...)
 }
 
-// confirmDeleted records that a broker reported a topic in use as unknown, and reports whether
-// this has lasted long enough to treat the topic as deleted.
+// confirmDeleted is called when a broker returns UNKNOWN_TOPIC_OR_PARTITION for a topic in use.
+// It reports whether the topic has been missing long enough to be treated as deleted.
 func (k *Kafka) confirmDeleted(name string) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -215,7 +216,7 @@ func (k *Kafka) applyLeaders(resp *kmsg.MetadataResponse) error {
 			continue
 		}
 		if len(t.partitions) > before {
-			k.log.Warn("partitions were added to a topic; keys move to other partitions, so their changes are not ordered across this point",
+			k.log.Warn("partitions were added to a topic; keys move to other partitions, so consumers may read a key's new changes before its older ones",
 				zap.String("topic", t.name), zap.Int("before", before), zap.Int("partitions", len(t.partitions)))
 		}
 		for _, p := range t.partitions {
@@ -256,8 +257,8 @@ func (k *Kafka) wakeAll() {
 	}
 }
 
-// await waits for c with k.mu released; the caller must hold k.mu. To shorten the wait, batches
-// are sent without the Config.Linger delay in the meantime.
+// await waits to receive from c. The caller must hold k.mu, which is released during the wait.
+// Batches skip the Config.Linger delay meanwhile, to shorten the wait.
 func (k *Kafka) await(ctx context.Context, c <-chan struct{}) error {
 	k.waiters++
 	k.wakeAll()

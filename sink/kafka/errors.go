@@ -12,7 +12,7 @@ import (
 var (
 	// ErrClosed is returned by calls on a closed sink.
 	ErrClosed = errors.New("sink: closed")
-	// ErrNoTopic means that a topic does not exist and may not be created.
+	// ErrNoTopic means that a topic does not exist and topic creation is disabled.
 	ErrNoTopic = errors.New("topic does not exist and topic.creation is off: create it, or allow its creation")
 	// ErrDeliveryTimeout means that Kafka did not acknowledge a record within
 	// Config.DeliveryTimeout.
@@ -33,7 +33,7 @@ func (e *ResolveError) Error() string {
 
 func (e *ResolveError) Unwrap() error { return e.Err }
 
-// Retry implements [target.Error].
+// Retry implements [target.Error]. A ResolveError is always retryable.
 func (*ResolveError) Retry() (string, bool) { return "takeover", true }
 
 // ProduceError reports a failed write to a partition.
@@ -75,8 +75,9 @@ func annotateMissingACL(err error, operation, topic string) error {
 	return err
 }
 
-// mayBeWritten reports whether a batch that failed with err may still be in the log. It cannot
-// be if the broker rejected it before appending, or if the partition does not exist.
+// mayBeWritten reports whether Kafka may have stored a batch although the request failed with
+// err. It returns false only if the broker rejected the batch before appending it, or the
+// partition does not exist.
 func mayBeWritten(err error) bool {
 	var code kafkago.Error
 	if !errors.As(err, &code) {
@@ -88,8 +89,8 @@ func mayBeWritten(err error) bool {
 		kafkago.OutOfOrderSequenceNumber, kafkago.UnknownProducerId, kafkago.InvalidProducerEpoch:
 		return false
 	}
-	// This includes NOT_LEADER_OR_FOLLOWER, because a broker can lose leadership after it has
-	// appended the batch.
+	// Even after NOT_LEADER_OR_FOLLOWER the batch may be stored, because a broker can lose
+	// leadership after appending it.
 	return true
 }
 

@@ -16,8 +16,8 @@ import (
 )
 
 // Examine checks the brokers, ACLs and topics for problems that would keep a connector from
-// starting or writing records. It does not modify the cluster, and returns when ctx is done at
-// the latest.
+// starting or writing records. It does not modify the Kafka cluster. It returns early if ctx is
+// done.
 func Examine(ctx context.Context, c TxnConfig, n target.Needs) target.Report {
 	c, err := c.withDefaults()
 	if err != nil {

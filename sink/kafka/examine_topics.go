@@ -159,8 +159,8 @@ func (c *checker) checkPosition(ctx context.Context) *target.StateRecord {
 	case Refused(err): // the missing ACL is reported separately
 	case err != nil:
 		c.Found = append(c.Found, event.Finding{Fatal: true, Text: fmt.Sprintf("the connector's binlog position cannot be read from topic %s: %v", target.StateTopic(c.cfg.Connector), err)})
-	// Another cluster wrote the position. The message lists several remedies, so the Fix field
-	// stays empty.
+	// Another cdcd cluster wrote the position. Finding.Fix stays empty, because the error text
+	// already lists several fixes.
 	case p.Foreign != nil:
 		c.Found = append(c.Found, event.Finding{Fatal: true, Text: strings.TrimPrefix(p.Foreign.Error(), "sink: ")})
 	case p.Last != nil:

@@ -40,10 +40,11 @@ type Kafka struct {
 	last        *topic
 	senders     map[int32]*sender
 	ledger      ledger
-	// reached holds the commits and flushes whose records are all acknowledged, oldest first,
-	// until the caller is notified.
+	// reached queues the Commit and Flush calls whose records Kafka has all acknowledged,
+	// oldest first. An entry is removed when its caller is notified.
 	reached []*interval
-	// n is the sequence number of the last commit. After Takeover, only notifyLoop accesses it.
+	// n is the sequence number of the last source position passed to OnCommit. After Takeover,
+	// only notifyLoop accesses n.
 	n    uint64
 	held int64 // bytes counted against Config.BufferBytes
 	// waiters counts the blocked Append and Flush calls. While there are any, Config.Linger is
@@ -107,18 +108,19 @@ func (k *Kafka) connect(ctx context.Context) error {
 	return nil
 }
 
-// Takeover confirms that this node may run the connector, and obtains the last commit number
-// from o. It must be called before Append.
+// Takeover confirms with o that this node may run the connector. It also obtains the sequence
+// number of the last committed source position. Call it before Append.
 func (k *Kafka) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	k.n = g.N
 	return err
 }
 
-// Commit records s as the source position after the records appended so far. It does not block
-// or delay any records. Once those records are acknowledged, OnCommit receives s, in commit
-// order. Of several pending commits with no records between them, only the last is reported.
-// The sink numbers commits itself and ignores s.N.
+// Commit marks s as the source position after the records appended so far. It neither blocks
+// nor delays records. Once Kafka has acknowledged those records, the sink passes s to OnCommit.
+//
+// Positions are reported in order. If several pending positions have no records between them,
+// only the last is reported. The sink ignores s.N and assigns its own sequence numbers.
 func (k *Kafka) Commit(_ context.Context, s event.State) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -175,8 +177,9 @@ func (k *Kafka) spawn(f func()) {
 	})
 }
 
-// withoutLock calls f without the lock, which the caller holds. It locks again even if f panics:
-// the caller's deferred Unlock would otherwise be a fatal error, which cannot be recovered.
+// withoutLock releases k.mu while it calls f. The caller must hold k.mu. The mutex is locked
+// again even if f panics, because the caller's deferred Unlock would otherwise crash the
+// process.
 func (k *Kafka) withoutLock(f func()) {
 	k.mu.Unlock()
 	defer k.mu.Lock()

@@ -79,9 +79,9 @@ func (l *lane) selectPartitions() time.Duration {
 // Produce request is sent to it.
 const secondLaneMinBytes = 1 << 20
 
-// requestBudget returns the maximum size in bytes of l's next Produce request. If much data is
-// ready, the broker's main sending goroutine takes half, and wakes a second one to send the
-// rest concurrently.
+// requestBudget returns the maximum size in bytes of l's next Produce request. A large backlog
+// for one broker is split in half: the main goroutine sends one half, and wakes a second
+// goroutine to send the other concurrently.
 func (l *lane) requestBudget() int {
 	bulk := 0
 	for _, p := range l.ready {

@@ -55,9 +55,9 @@ func (l *ledger) addBatch(in *interval) *interval {
 
 func (l *ledger) ackBatch(in *interval) { in.pending-- }
 
-// commit ends the current group of records at source position s. If there are no records since
-// the previous pending commit, s replaces that commit's position, so that empty commits use no
-// memory.
+// commit ends the current group of records at source position s. If the group is empty and the
+// previous commit is still pending, that commit is moved to s instead. Empty commits therefore
+// use no memory.
 func (l *ledger) commit(s event.State) {
 	if in := l.openInterval(); !in.records && len(l.intervals) > 1 {
 		if last := l.intervals[len(l.intervals)-2]; last.state != nil {

@@ -220,7 +220,7 @@ func (k *propertyParser) loadTruststore(path string) {
 func (k *propertyParser) parseTrustedPEM(pem string) {
 	k.tls.RootCAs = x509.NewCertPool()
 	if !k.tls.RootCAs.AppendCertsFromPEM([]byte(pem)) {
-		k.addError("ssl.truststore.certificates", ": want certificates in PEM")
+		k.addError("ssl.truststore.certificates", ": the value contains no valid PEM certificate")
 	}
 }
 

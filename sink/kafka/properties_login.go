@@ -10,8 +10,8 @@ import (
 	"cdcd/sink/login"
 )
 
-// The properties of OAUTHBEARER. Before Kafka 4.1 the last three were options in
-// sasl.jaas.config, which still works.
+// The properties of OAUTHBEARER. The client ID, secret and scope may also be set as options in
+// sasl.jaas.config, which was the only way before Kafka 4.1.
 const (
 	tokenURL    = "sasl.oauthbearer.token.endpoint.url"               //nolint:gosec // a property name, not a secret
 	tokenClient = "sasl.oauthbearer.client.credentials.client.id"     //nolint:gosec // a property name, not a secret

@@ -1,13 +1,13 @@
 package kafka
 
 const (
-	// minRequestLimit is the lowest value to which the Produce request size is reduced. It is
-	// far below any broker's limit, so size cannot be why such a request fails.
+	// minRequestLimit is the lower bound for the Produce request size limit. A request this
+	// small is far below any broker's limit, so a failure must have another cause.
 	minRequestLimit = 64 << 10
 
-	// A lowered request size limit doubles after a number of successful requests. That number
-	// starts at minGrowAfter and doubles, up to maxGrowAfter, each time the limit is lowered,
-	// so that a broker that drops large requests rarely receives another one.
+	// These are the bounds on how many requests must succeed before a lowered request size
+	// limit is raised again. The required count doubles each time the limit is lowered. A
+	// broker that drops large requests therefore receives them less and less often.
 	minGrowAfter = 16
 	maxGrowAfter = 4096
 )

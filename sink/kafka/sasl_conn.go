@@ -16,9 +16,9 @@ import (
 // sent.
 var errExpired = errors.New("sink: the connection's SASL session is about to expire")
 
-// saslConn is a connection that rejects new requests shortly before its SASL session
-// expires (connections.max.reauth.ms, KIP-368). Otherwise the broker would close it during a
-// request, whose outcome would be unknown. It is not safe for concurrent use.
+// saslConn is a connection that rejects new requests shortly before its SASL session expires
+// (connections.max.reauth.ms, KIP-368). Otherwise the broker would close the connection
+// mid-request, leaving the outcome unknown. A saslConn is not safe for concurrent use.
 type saslConn struct {
 	net.Conn
 	expires time.Time // zero if the session never expires

@@ -22,9 +22,9 @@ type sender struct {
 	k      *Kafka
 	broker int32
 
-	// main and second are the goroutines that send Produce requests. A broker handles a
-	// connection's requests sequentially, so under heavy load the second one sends on another
-	// connection.
+	// main and second are the two goroutines that send Produce requests, each on its own
+	// connection. The second is used under heavy load, because a broker handles only one
+	// request at a time per connection.
 	main, second *lane
 
 	ready       []*partition // partitions with batches to send, oldest first
@@ -32,7 +32,7 @@ type sender struct {
 	disconnects int          // consecutive requests that ended in a disconnect
 
 	succeeded int // successful requests since maxBytes changed
-	growAfter int // successful requests after which a lowered maxBytes doubles
+	growAfter int // a lowered maxBytes doubles after this many successes
 }
 
 // idleWait is how long a goroutine without work sleeps unless it is woken.
@@ -218,10 +218,12 @@ func (k *Kafka) handleFailedBatch(p *partition, broker int32, class Class, repor
 	k.checkDelivery(p)
 }
 
-// renewProducer switches to a new producer ID after the broker rejected p's oldest batch
-// because it lost the producer state. Brokers cannot detect duplicates across producer IDs, so
-// this is safe only if no earlier attempt can have been stored. Otherwise the sink stops, and
-// the connector resumes from the last committed position.
+// renewProducer switches to a new producer ID. It is called when a broker has lost the
+// producer's state and rejects p's oldest batch.
+//
+// Brokers cannot detect duplicates across producer IDs. If an earlier attempt may have written
+// the batch, renewProducer therefore stops the sink instead. The connector then resumes from
+// the last committed position.
 func (k *Kafka) renewProducer(p *partition) {
 	b := p.head
 	if b.maybeWritten || b.renewed {

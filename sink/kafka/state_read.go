@@ -17,7 +17,9 @@ import (
 )
 
 const (
-	readStep  = 64 // number of offsets to search first, from the topic's end
+	// readStep is the number of offsets in the first step of the backward search for the last
+	// state record.
+	readStep  = 64
 	readBytes = 8 << 20
 )
 
@@ -239,7 +241,7 @@ func (h fetchedBatch) validate() error {
 		return fmt.Errorf("record batch at offset %d has magic %d: the topic's message format is too old", h.baseOffset(), h[offMagic])
 	}
 	if crc32.Checksum(h[offAttributes:], castagnoli) != binary.BigEndian.Uint32(h[offCRC:]) {
-		return fmt.Errorf("record batch at offset %d: checksum: %w", h.baseOffset(), kafkago.InvalidMessage)
+		return fmt.Errorf("record batch at offset %d: checksum mismatch: %w", h.baseOffset(), kafkago.InvalidMessage)
 	}
 	return nil
 }

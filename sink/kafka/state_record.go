@@ -19,8 +19,8 @@ import (
 // stateFormat is the version of the state record format. Later versions are rejected.
 const stateFormat = 1
 
-// stateKey is the Kafka key of the records that store the connector's position, so compaction
-// keeps only the latest position.
+// stateKey is the Kafka key of the records that store the connector's position. They all share
+// this key, so compaction keeps only the latest position.
 const stateKey = "state"
 
 // ModeExactlyOnce is the StateRecord.Mode that a transactional sink writes.
@@ -33,10 +33,11 @@ type envelope struct {
 	Data json.RawMessage `json:"data"`
 }
 
-// compressThreshold is the size from which a state topic record is compressed. During a
-// snapshot the record lists every table, so it could otherwise exceed max.message.bytes. A
-// compressed value starts with a varint length whose high bit is set at this size, so a reader
-// can distinguish it from the '{' of JSON.
+// compressThreshold is the minimum size at which a state topic record is compressed. Without
+// compression, a record that lists every table of a snapshot could exceed max.message.bytes.
+//
+// A reader detects compression by the first byte. JSON starts with '{'. A compressed value
+// starts with a varint length, which at this size has its high bit set.
 const compressThreshold = 16 << 10
 
 // maxState limits the decompressed size of a state record.
@@ -136,8 +137,8 @@ var (
 	ErrStateTopic = target.Permanent(errors.New("sink: invalid state topic"))
 )
 
-// checkOrigin returns ErrForeignState unless r was written by c's cdcd cluster, in the Kafka
-// cluster kafkaID.
+// checkOrigin returns ErrForeignState if r was written by a different cdcd cluster, or was
+// copied from a different Kafka cluster.
 func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	adopt := target.ResetCommand(c.Connector, "kafka")
 	switch {
@@ -147,7 +148,7 @@ func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, adopt)
 	case r.Kafka != kafkaID:
 		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s: a copied state topic may not match the data topics. "+
-			"If all records up to its position were copied, resume from it with %s; otherwise use --to last for the position in the raft log, or --to now",
+			"If the data topics were copied completely, resume from the state topic's binlog position with %s; otherwise use --to last for the position in the raft log, or --to now",
 			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, adopt)
 	}
 	return nil

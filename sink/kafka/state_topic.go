@@ -17,9 +17,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// openStateTopic finds or creates the topic that stores the connector's position, and rejects
-// it if its settings would let Kafka delete the position. It runs before any other topic is
-// used, so a failure has no side effects.
+// openStateTopic finds or creates the topic that stores the connector's binlog position. It
+// fails if the topic's settings would let Kafka delete the position. It runs before any other
+// topic is used, so a failure has no side effects.
 func (t *Transactional) openStateTopic(ctx context.Context) error {
 	return t.retryRequest(ctx, "state topic", Write, func(ctx context.Context) (bool, error) {
 		resp, err := t.k.client.fetchMetadata(ctx, []string{t.stateTopic})
@@ -58,7 +58,7 @@ func (t *Transactional) annotateNameCollision(err error) error {
 	if !errors.Is(err, kafkago.InvalidTopic) {
 		return err
 	}
-	return fmt.Errorf("%w: %s: %w; Kafka does not allow topic names that differ only in . and _, so rename one of the two connectors",
+	return fmt.Errorf("%w: %s: %w; Kafka does not allow topic names that differ only in '.' and '_', so rename this connector or the one with the similar name",
 		ErrStateTopic, t.stateTopic, err)
 }
 
@@ -89,8 +89,8 @@ func (t *Transactional) registerStateTopic(ctx context.Context, m *kmsg.Metadata
 // stateSettings lists the settings that the state topic needs so that the last position is kept
 // indefinitely and stays readable.
 var stateSettings = []struct{ name, value, reason string }{
-	{"cleanup.policy", "compact", "the last position must be kept however old it is"},
-	{"retention.ms", "-1", "nothing may be deleted by age if compaction is ever switched off"},
+	{"cleanup.policy", "compact", "the last binlog position must never expire"},
+	{"retention.ms", "-1", "the binlog position must not expire even if compaction is disabled later"},
 	{compressionType, "producer", "records must be read back as they were written"},
 }
 
@@ -129,7 +129,7 @@ func newStateTopic(name string, d TopicDefaults) kmsg.CreateTopicsRequestTopic {
 func (t *Transactional) checkSettings(ctx context.Context) error {
 	values, err := t.k.client.topicConfigs(ctx, t.stateTopic)
 	if errors.Is(err, kafkago.TopicAuthorizationFailed) || errors.Is(err, kafkago.ClusterAuthorizationFailed) {
-		t.k.log.Warn("not authorized to describe the state topic's configuration; cannot verify that it retains the position",
+		t.k.log.Warn("not authorized to describe the state topic's configuration; cannot verify that the topic retains the binlog position",
 			zap.String("topic", t.stateTopic))
 		return nil
 	}
@@ -206,9 +206,10 @@ func configValues(r *kmsg.DescribeConfigsResponseResource) map[string]string {
 	return values
 }
 
-// failDeletedTopic stops the sink because a topic was deleted. For a data topic, the next sink
-// rewrites the whole open transaction. For the state topic the error is permanent, because a
-// recreated topic would not contain the position.
+// failDeletedTopic stops the sink because a topic was deleted. If it was a data topic, the
+// connector opens a new sink and writes the whole Kafka transaction again. If it was the state
+// topic, the error is permanent, because a recreated topic would not contain the binlog
+// position.
 func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 	if topic != g.stateTopic {
 		err = &ResolveError{Op: "metadata", Err: err}
@@ -270,7 +271,7 @@ func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 func (t *Transactional) encodeState(s event.State) (key, value []byte) {
 	value, err := marshalState(t.stateRecord(s))
 	if err != nil {
-		t.k.fail(fmt.Errorf("sink: state record: %w", err))
+		t.k.fail(fmt.Errorf("sink: encode the record for the state topic: %w", err))
 	}
 	return []byte(stateKey), value
 }

@@ -42,7 +42,7 @@ func (t Target) Open(ctx context.Context, h target.Hooks) (target.Sink, error) {
 		if !t.Fallback || !errors.Is(err, ErrTooOld) {
 			return nil, err
 		}
-		t.Logger.Warn("delivery is at least once, since exactly.once.support is only requested and the brokers are too old for exactly-once delivery", zap.String("connector", t.Connector), zap.Error(err))
+		t.Logger.Warn("delivery is at least once, since exactly.once.support is only requested, not required, and the brokers are too old for exactly-once delivery", zap.String("connector", t.Connector), zap.Error(err))
 	}
 	k, err := Open(ctx, t.Config)
 	if err != nil {

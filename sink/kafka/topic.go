@@ -105,9 +105,9 @@ func (k *Kafka) lookupTopicOnce(ctx context.Context, name string) (*topic, error
 // position.
 var errTopicDeleted = errors.New("the topic was deleted while in use")
 
-// applyMetadata updates t's ID and partitions. A new ID or a lower partition count means that
-// the topic was recreated, except that a lower count with the same ID comes from a lagging
-// broker.
+// applyMetadata updates t's ID and partitions. It fails if the topic was recreated, which shows
+// as a new topic ID or fewer partitions. If the ID is known to be unchanged, fewer partitions
+// only mean that the broker's metadata is stale.
 func (t *topic) applyMetadata(m *kmsg.MetadataResponseTopic) error {
 	none := [16]byte{}
 	switch {

@@ -22,8 +22,8 @@ const (
 	maxBulkAttempts   = 8
 )
 
-// discoverTopics looks up the records' unknown topics in bulk. The caller holds the lock, which
-// is released during requests.
+// discoverTopics fetches metadata in bulk for the records' topics that are not cached yet. The
+// caller holds k.mu, which is released during requests.
 func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 	var names []string
 	last := k.lastRef

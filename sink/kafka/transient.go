@@ -10,17 +10,19 @@ import (
 const (
 	// transientGracePeriod is how long a transient error must last before it is logged.
 	transientGracePeriod = time.Second
-	// coordinatorGracePeriod is longer, because a new Kafka cluster creates and loads its
-	// transaction log at the first request.
+	// coordinatorGracePeriod is how long a coordinator error must last before it is logged. It
+	// allows time for a new Kafka cluster to create and load its transaction log at the first
+	// request.
 	coordinatorGracePeriod = 5 * time.Second
-	// maxStreakGap is the longest time between two failures that still count as consecutive. It
-	// is well above the maximum retry delay, so failed retries always count.
+	// maxStreakGap is the longest time between two failures of the same streak. It is well
+	// above the maximum retry delay, so a failed retry always continues the streak.
 	maxStreakGap = 2 * time.Second
 )
 
-// isTransient reports whether f is a retryable broker error that usually clears quickly, as
-// after the creation of a topic, and so need not be logged at once. It excludes ACL and size
-// errors, which need an operator, and timeouts, which have already lasted seconds.
+// isTransient reports whether f is a retryable broker error that usually clears quickly, for
+// example just after a topic is created. Such errors need not be logged at once. ACL and size
+// errors are not transient, because they need an operator. Neither are timeouts, which have
+// already lasted seconds.
 func (f Failure) isTransient() bool {
 	if Unauthorized(f.Err) || tooLarge(f.Err) || errors.Is(f.Err, kafkago.RequestTimedOut) {
 		return false
@@ -35,8 +37,9 @@ func (f Failure) gracePeriod() time.Duration {
 	return transientGracePeriod
 }
 
-// failureStreaks tracks repeated failures per operation and partition. Kafka.failingSince alone
-// would miss one failing partition, because a success on any other partition resets it.
+// failureStreaks tracks repeated failures per operation and partition. The sink-wide
+// Kafka.failingSince cannot detect a single failing partition, because a success on any
+// partition resets that field.
 type failureStreaks map[streakKey]struct{ first, last time.Time }
 
 type streakKey struct {

@@ -181,9 +181,9 @@ func (t *Transactional) PutTables(tables []target.TableRecord) {
 	t.batcher.tables = append(t.batcher.tables, tables...)
 }
 
-// Offer lets the sink commit the records appended so far, in the middle of a source
-// transaction, with s as the position to resume from. The sink does so only to avoid the Kafka
-// transaction timeout. Offer reports whether it did.
+// Offer marks a point inside a source transaction at which the sink may commit to Kafka. s is
+// the position to resume from. The sink accepts the offer only to avoid the Kafka transaction
+// timeout. Offer reports whether the sink accepted.
 func (t *Transactional) Offer(s event.State) bool {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
@@ -198,9 +198,9 @@ func (t *Transactional) Offer(s event.State) bool {
 	return true
 }
 
-// Flush waits until all earlier Commit calls are committed in Kafka and reported to OnCommit.
-// It returns ErrUnfinished if their Kafka transaction also contains the start of an incomplete
-// source transaction, which can happen under load.
+// Flush waits until every position passed to Commit so far is committed in Kafka and reported
+// to OnCommit. Under load, the open Kafka transaction may already contain part of the next
+// source transaction. Flush then returns ErrUnfinished.
 func (t *Transactional) Flush(ctx context.Context) error {
 	k, g := t.k, t.batcher
 	k.mu.Lock()

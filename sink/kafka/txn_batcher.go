@@ -21,8 +21,8 @@ type txnBatcher struct {
 	encode     func(event.State) (key, value []byte)
 
 	active *interval // the Kafka transaction that is being sent, or nil
-	// state is the source position of the last Commit call in the newest Kafka transaction, or
-	// nil if there is no such call yet.
+	// state is the source position that was last passed to Commit. It is nil if Commit has not
+	// been called since the newest Kafka transaction began.
 	state  *event.State
 	since  time.Time // time of the first Commit call in the newest Kafka transaction
 	more   bool      // another Commit call is expected soon
@@ -61,7 +61,8 @@ func (k *Kafka) isVerified(p *partition) bool {
 	return k.batcher == nil || k.canSend(p) && p.written == k.batcher.active
 }
 
-// produceStep returns the Step for classifying Produce errors.
+// produceStep returns WriteTxn if the sink uses Kafka transactions, and Write otherwise. The
+// result determines how Produce errors are handled.
 func (k *Kafka) produceStep() Step {
 	if k.batcher == nil {
 		return Write
@@ -82,9 +83,8 @@ func (g *txnBatcher) trackPartition(in *interval, p *partition) {
 }
 
 // addBoundary records the end of a source transaction. It also ends the newest Kafka
-// transaction if that has reached the size limit, or is being sent and has reached the age
-// limit. The age limit does not apply before sending starts, because a backlog is cheaper to
-// commit in one transaction.
+// transaction if the size or age limit has been reached. The age limit applies only once
+// sending has started, because a backlog is cheaper to commit in one Kafka transaction.
 func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	l := &g.k.ledger
 	if g.state == nil {
@@ -99,8 +99,8 @@ func (g *txnBatcher) addBoundary(s event.State, now time.Time) {
 	wakeUp(g.k.wakeCommit)
 }
 
-// minCommitBytes is the size from which a Kafka transaction is sent at once, even if more
-// source transactions are about to follow.
+// minCommitBytes is the size at which a Kafka transaction stops waiting for more source
+// transactions and is sent.
 const minCommitBytes = 2 << 20
 
 // nextTransactionDelay returns the time until the next transaction is due: zero or less if it
@@ -123,9 +123,10 @@ func (g *txnBatcher) nextTransactionDelay(now time.Time) time.Duration {
 	return g.committed.Add(g.limits.quiet).Sub(now)
 }
 
-// activateNext selects the oldest pending Kafka transaction for sending. A small one ends with
-// its last complete source transaction. A large one keeps accepting records while it is sent,
-// because each commit costs Kafka and cdcd about 10 ms of CPU time regardless of its size.
+// activateNext starts sending the oldest pending Kafka transaction. A small Kafka transaction
+// is closed now, after the last complete source transaction. A large one stays open for more
+// records, to save commits: each commit costs Kafka and cdcd about 10 ms of CPU time,
+// regardless of size.
 func (g *txnBatcher) activateNext() *interval {
 	in := g.k.ledger.intervals[0]
 	if !in.closed && g.state != nil && in.bytes <= g.limits.stream/2 {
@@ -135,9 +136,8 @@ func (g *txnBatcher) activateNext() *interval {
 	return in
 }
 
-// closeIfDrained ends the Kafka transaction that is being sent if all its records are
-// acknowledged and no source transaction is in progress. The source then has no more records
-// ready, so there is no reason to wait.
+// closeIfDrained ends the active Kafka transaction if there is nothing left to wait for: Kafka
+// has acknowledged all its records, and no source transaction is in progress.
 func (g *txnBatcher) closeIfDrained() {
 	if in := g.active; !in.closed && in.pending == 0 && g.state != nil && g.k.ledger.tail == 0 {
 		g.closeAtBoundary()
@@ -157,10 +157,10 @@ func (g *txnBatcher) isStreaming() bool {
 	return in != nil && !in.closed && (g.state == nil || g.k.ledger.tail > g.limits.stream)
 }
 
-// shouldSplit reports whether a large source transaction must be split now for the Kafka
-// transaction to finish within the time limit. It estimates the time to send the buffered
-// records from the throughput so far. It returns false until half of the limit has elapsed,
-// because an earlier estimate is unreliable.
+// shouldSplit reports whether to split a large source transaction now, so that the Kafka
+// transaction finishes within the time limit. It uses the throughput so far to estimate how
+// long the buffered records will take to send. Early estimates are unreliable, so it returns
+// false during the first half of the time limit.
 func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 	if !g.isStreaming() {
 		return false
@@ -218,8 +218,8 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 	}
 }
 
-// markBoundary saves b's current size if Commit has been called since its previous record, so
-// that b can later be split there. It must be called before adding each record.
+// markBoundary remembers where the current source transaction starts in b, so that b can later
+// be split there. Call it before adding each record.
 func (b *batch) markBoundary(boundary uint64) {
 	if b.boundary != boundary || b.records == 0 {
 		b.boundary, b.markLen, b.markRecords = boundary, len(b.buf), b.records

@@ -244,7 +244,7 @@ func checkStateSettings(t *testing.T, c *kafkatest.Cluster) {
 	other := fmt.Sprintf("dot-%d", time.Now().UnixNano())
 	c.CreateTopic(t, target.StateTopic(other+".a"), 1, good)
 	_, err := OpenTransactional(t.Context(), TxnConfig{Config: Config{Brokers: c.Brokers()}, Connector: other + "_a", Cluster: "test"})
-	if !errors.Is(err, ErrStateTopic) || !strings.Contains(err.Error(), "differ only in . and _") {
+	if !errors.Is(err, ErrStateTopic) || !strings.Contains(err.Error(), "differ only in '.' and '_'") {
 		t.Errorf("a topic that collides: %v", err)
 	}
 	f("codec", 1, map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "compression.type": "gzip"}, `compression.type is "gzip"`)

@@ -43,7 +43,8 @@ const coordinatorHintDelay = 5 * time.Second
 
 func (c *coordinatorCache) invalidate() { c.broker = anyBroker }
 
-// send sends req to the coordinator, and reports whether it may have been received.
+// send sends req to the transaction coordinator. The boolean result reports whether the
+// coordinator may have received the request.
 func (c *coordinatorCache) send(ctx context.Context, req kmsg.Request) (kmsg.Response, bool, error) {
 	if c.broker == anyBroker {
 		if err := c.findCoordinator(ctx); err != nil {

@@ -26,17 +26,17 @@ const (
 	maxPollDelay     = 5 * time.Millisecond
 	// fallbackPause is how long to wait for commit markers if the coordinator cannot be polled.
 	fallbackPause = 2 * time.Millisecond
-	// immediatePolls is how many times the coordinator is polled for commit markers without a
-	// pause in between, because even the shortest sleep takes a millisecond.
+	// immediatePolls is the number of polls for commit markers that are sent back to back. A
+	// pause would be too costly at first: even the shortest sleep takes a millisecond.
 	immediatePolls = 4
 	// maxMarkerWait limits the wait for commit markers. The next transaction then starts
 	// anyway, and retries any requests that the broker rejects.
 	maxMarkerWait = time.Second
 )
 
-// adjustDelay tunes the time between a commit and the first poll for its commit markers. The
-// delay shrinks if that poll found the markers written and grows otherwise, so that about one
-// first poll in five is too early.
+// adjustDelay tunes the delay between a Kafka commit and the first poll for its markers. The
+// delay shrinks if that poll found the markers, and grows otherwise. With these step sizes, the
+// first poll is too early about 20% of the time.
 func (s *markerWait) adjustDelay(complete bool) {
 	if complete {
 		s.delay -= s.delay / 32
@@ -72,9 +72,9 @@ func (t *Transactional) awaitMarkers() {
 	}
 }
 
-// handlePollError waits a fixed time for the commit markers after a DescribeTransactions
-// request failed. Polling resumes with the next transaction, unless the error is fatal, such as
-// a missing ACL.
+// handlePollError handles a failed DescribeTransactions poll by waiting a fixed time for the
+// commit markers. A fatal error, such as a missing ACL, also disables polling for later
+// transactions.
 func (t *Transactional) handlePollError(ctx context.Context, err error) {
 	class := Classify(Coordinate, err)
 	t.markerWait.pollingDisabled = class == Fatal

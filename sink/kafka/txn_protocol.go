@@ -49,10 +49,12 @@ func parseCapabilities(resp *kmsg.ApiVersionsResponse) capabilities {
 	return a
 }
 
-// AddPartitionsToTxn v4 or metadata.version 12 identifies Kafka 3.6 or later, which rejects a
-// delayed Produce request for a finished transaction instead of leaving a hanging transaction
-// (KIP-890). Either is sufficient, because future releases may stop advertising v4 to clients
+// These versions of AddPartitionsToTxn and metadata.version identify Kafka 3.6 or later. Either
+// is sufficient, because future releases may stop advertising AddPartitionsToTxn v4 to clients
 // (KAFKA-15757).
+//
+// Kafka 3.6 rejects a Produce request that arrives after its transaction has ended (KIP-890).
+// Older brokers would leave a hanging transaction.
 const (
 	verifyingRequest  = 4
 	verifyingMetadata = 12 // metadata.version 3.6-IV0

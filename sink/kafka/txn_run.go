@@ -40,8 +40,8 @@ func (t *Transactional) awaitTransaction() *interval {
 	return nil
 }
 
-// pollTransaction returns the next Kafka transaction and marks it as active, if it is time to
-// send it. Otherwise it returns how long to wait.
+// pollTransaction activates and returns the next Kafka transaction if one is due. Otherwise it
+// returns how long to wait.
 func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
@@ -51,8 +51,9 @@ func (t *Transactional) pollTransaction(now time.Time) (*interval, time.Duration
 	return t.batcher.activateNext(), 0
 }
 
-// writeTransaction adds partitions to the Kafka transaction as they receive records, and
-// commits it once its last record has been appended and all records are acknowledged.
+// writeTransaction runs one Kafka transaction. It adds each partition to the transaction when
+// the partition receives records. It commits once all records have been appended and
+// acknowledged.
 func (t *Transactional) writeTransaction(in *interval) error {
 	limit := time.NewTimer(t.streamTimeout())
 	defer limit.Stop()
@@ -76,10 +77,9 @@ func (t *Transactional) writeTransaction(in *interval) error {
 	}
 }
 
-// timeoutError returns the error for a source transaction that is still incomplete shortly
-// before the Kafka transaction timeout. With TxnConfig.Split, a transaction that is merely
-// large would have been split by then, so the source must have stalled and the error is
-// retryable.
+// timeoutError returns the error for a source transaction that is still incomplete when the
+// Kafka transaction is about to time out. With TxnConfig.Split, the error is retryable: a large
+// transaction would already have been split, so the source must have stalled.
 func (t *Transactional) timeoutError() error {
 	if t.cfg.Split {
 		return &ResolveError{Op: "a pause in the middle of a source transaction", Err: errPaused}
@@ -88,8 +88,8 @@ func (t *Transactional) timeoutError() error {
 }
 
 // streamTimeout returns how long a Kafka transaction may wait for the end of a large source
-// transaction. With TxnConfig.Split the timeout is longer, so that the source transaction is
-// split before it expires.
+// transaction. With TxnConfig.Split the timeout is longer, which leaves time to split the
+// source transaction first.
 func (t *Transactional) streamTimeout() time.Duration {
 	if t.cfg.Split {
 		return t.cfg.Timeout * 19 / 20
@@ -238,7 +238,8 @@ func (t *Transactional) reportSuccess(n int) {
 	}
 }
 
-// reportFailure reports a failed attempt, except for class Retry, which is normal under load.
+// reportFailure reports a failed Kafka request. It skips errors of class [Retry], because they
+// are normal under load.
 func (t *Transactional) reportFailure(op string, class Class, err error) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()

@@ -43,7 +43,7 @@ type Credentials struct {
 func (c Credentials) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, c.ID) }
 
 // errTryNextSource means that one source has no credentials.
-var errTryNextSource = errors.New("no credentials in this source")
+var errTryNextSource = errors.New("this AWS credential source has no credentials")
 
 // errNoCredentials means that no source has credentials.
 var errNoCredentials = errors.New("no AWS credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, select a profile with awsProfileName in sasl.jaas.config, or attach a role to the instance or pod")

@@ -42,8 +42,9 @@ type OAuth struct {
 // requestTimeout limits a request for a token or credentials.
 const requestTimeout = 10 * time.Second
 
-// Token returns an unexpired token. A token from an endpoint is cached for 80% of its lifetime,
-// or until it expires if refreshing fails. Errors never contain the token or the secret.
+// Token returns an unexpired token. A token from an endpoint is cached, and refreshed after 80%
+// of its lifetime. If the refresh fails, the cached token is used until it expires. Errors
+// never contain the token or the secret.
 func (o *OAuth) Token(ctx context.Context) (string, error) {
 	if path, ok := strings.CutPrefix(o.URL, "file:"); ok {
 		return readTokenFile("/" + strings.TrimLeft(path, "/"))

@@ -20,8 +20,8 @@ var annotationKey = regexp.MustCompile(`"(default|logicalType|precision|scale|or
 var unknownType = regexp.MustCompile(`unknown (?:type|primitive) "(.*)"`)
 
 // parseAvro parses a schema as leniently as a registry does. Package avro would reject an
-// invalid default or decimal, so such attributes are first renamed to custom properties, which
-// it does not validate: "scale" becomes Props["@scale"].
+// invalid default or decimal. To skip that validation, parseAvro renames such attributes to
+// custom properties: "scale" becomes Props["@scale"].
 func parseAvro(text string) (*avro.Schema, error) {
 	s, err := avro.Parse(annotationKey.ReplaceAllString(text, `"@$1":`), allowAnyName())
 	if err == nil {

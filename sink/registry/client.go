@@ -80,8 +80,8 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 func (c *Client) ID(ctx context.Context, s Schema) (int64, error) {
 	key := s
 	if c.cfg.API == Apicurio && c.cfg.Find != Latest {
-		// Cache by schema text alone, as Apicurio's Java client does. A schema that several
-		// subjects share is therefore resolved only under the first one.
+		// Cache by schema text alone, as Apicurio's Java client does. If several subjects share
+		// a schema, the registry is therefore contacted only for the first subject.
 		key.Subject, key.Group = "", ""
 	}
 	if id, ok := c.cachedID(key); ok {
@@ -211,8 +211,8 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 	return false, nil
 }
 
-// errorMessage returns prefix and the message of an error response, or "" if there is no
-// message.
+// errorMessage returns the message in a registry's JSON error response, with prefix prepended.
+// It returns "" if there is no message.
 func errorMessage(body []byte, prefix string) string {
 	var response struct{ Message string }
 	if json.Unmarshal(body, &response) != nil || response.Message == "" {

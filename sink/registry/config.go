@@ -31,8 +31,8 @@ type Config struct {
 	// is nil, they are compared as Avro schemas.
 	Same func(local, registered string) bool
 
-	// OtherSpelling returns a different but equivalent text for a schema. That text is looked
-	// up too, so that an existing registration is reused. It may be nil.
+	// OtherSpelling, if not nil, returns a different but equivalent text for a schema. Both
+	// texts are looked up in the registry, so that an existing registration is reused.
 	OtherSpelling func(text string) string
 	// DisabledRules overrides whether a Confluent data contract rule is disabled. A key is a
 	// rule name, a rule type between underscores such as _ENCRYPT_, or _default_ for all rules.
@@ -72,7 +72,7 @@ const (
 const defaultTimeout = 10 * time.Second
 
 // ParseURLs validates registry URLs. It removes any credentials and returns them separately.
-// Errors never contain them.
+// Errors never contain credentials.
 func ParseURLs(list []string) (urls []string, user *url.Userinfo, err error) {
 	for _, text := range list {
 		u, err := url.Parse(strings.TrimSpace(text))

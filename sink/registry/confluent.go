@@ -38,8 +38,9 @@ func (c *Client) findConfluent(ctx context.Context, s Schema) (int64, error) {
 	return c.postSchema(ctx, s, s.Text, fmt.Sprintf("%s/versions?normalize=%t", subject, c.cfg.Normalize))
 }
 
-// equivalentTexts returns a schema's text and the equivalent text from Config.OtherSpelling, or
-// nil if there is no second text to look up.
+// equivalentTexts returns two texts under which a schema may be registered: the given text, and
+// the variant that Config.OtherSpelling produces. It returns nil if no variant needs to be
+// looked up.
 func (c *Client) equivalentTexts(text string) []string {
 	if c.cfg.OtherSpelling == nil || c.cfg.Normalize {
 		return nil

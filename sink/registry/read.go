@@ -88,13 +88,14 @@ func compileDecoder(text string) (*avro.Schema, error) {
 		if t.Values != nil {
 			fields := []avro.SchemaField{{Name: "key", Type: avro.SchemaNode{Type: "string"}}, {Name: "value", Type: *t.Values}}
 			entry := avro.SchemaNode{Type: "record", Name: fmt.Sprint("@entry", i), Namespace: t.scope, Fields: fields}
-			// The array is wrapped in a record, because a union must not contain two arrays.
+			// Wrap the array in an Avro record. The map may be in a union that already has an
+			// array, and Avro allows only one array per union.
 			fields = []avro.SchemaField{{Name: entriesField, Type: avro.SchemaNode{Type: "array", Items: &entry}}}
 			*t.SchemaNode = avro.SchemaNode{Type: "record", Name: fmt.Sprint("@map", i), Namespace: t.scope, Fields: fields}
 		}
 	}
-	// Store each record's field names in a custom property. decodeRecord needs their order, and
-	// package avro passes it only the properties.
+	// decodeRecord needs the field order of each Avro record, but receives only the schema's
+	// custom properties. Store the field names in such a property.
 	for _, t := range listTypes(root, "") {
 		var names []any
 		for _, f := range t.Fields {

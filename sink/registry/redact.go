@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// errAmbiguousURL replaces a network error for a URL whose credentials may have been parsed as
-// host and port. The network error would reveal them.
+// errAmbiguousURL is returned instead of a network error if the URL's user:password may have
+// been parsed as host:port. The network error would reveal these credentials.
 var errAmbiguousURL = errors.New("the registry URL has an @ after the host; if the password contains /, write it as %2F")
 
 // ambiguousURLError returns errAmbiguousURL in place of a network error that may reveal

@@ -119,7 +119,7 @@ func TestRefused(t *testing.T) {
 	f(403, `no JSON`, "403 Forbidden")
 	f(404, `{"error_code":40401,"message":"Subject not found"}`, "Subject not found", "register the schema")
 	f(409, `{"message":"incompatible, details: [{errorType:'MISSING'}, {oldSchema: '{\"type\":\"record\",\"fields\":[{\"default\":\"s3cret\"}]}'}, {compatibility: 'BACKWARD'}]"}`,
-		"{errorType:'MISSING'}", "{oldSchema: '{…}'}", "BACKWARD", "compatibility does not allow")
+		"{errorType:'MISSING'}", "{oldSchema: '{…}'}", "BACKWARD", "compatibility level does not allow")
 	f(409, `{"message":"Unable to read schema:\n {\n \"type\" : \"}\", \"default\" : \"s3cret\" } at /"}`, "Unable to read schema: {…} at /")
 	f(422, `{"error_code":42201,"message":"Invalid schema {\\\"default\\\":\"s3cret"}`, "Invalid schema {…}", "schema.name.adjustment.mode")
 	f(200, `<html>`, "did not return a schema registry response")

@@ -28,9 +28,9 @@ func (c *Client) checkRules(s Schema, rules ruleSet) error {
 		if r.Mode != "WRITE" && r.Mode != "WRITEREAD" || c.isDisabled(r, rules.EnableAt) {
 			continue
 		}
-		// Confluent's converters run no rules if they only look up the schema ID, so the rule
-		// can be ignored. Encryption rules are the exception, because consumers would still try
-		// to decrypt.
+		// Ignore the rule if the schema ID is only looked up, because Confluent's converters
+		// run no rules in that mode. Never ignore an encryption rule: consumers would still try
+		// to decrypt the fields.
 		if c.cfg.Find == LookUp && !strings.HasPrefix(r.Type, "ENCRYPT") {
 			continue
 		}

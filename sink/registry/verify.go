@@ -9,9 +9,9 @@ import (
 	"net/url"
 )
 
-// Verify detects a registry that was emptied or restored from an old backup. It fetches the
-// schema with the highest ID that this client has received, as a consumer would, because that
-// is the first one to be lost. It does nothing if the client has no ID yet.
+// Verify detects a registry that was emptied or restored from an old backup. It fetches one
+// schema by ID, as a consumer would. It uses the highest ID that this client has received,
+// because the newest schema is lost first. If the client has no ID yet, Verify does nothing.
 //
 // It returns a description of the lost schema, or "" if the ID is valid. An error means that
 // the registry gave no conclusive answer.

@@ -8,11 +8,10 @@ import (
 
 // Builder assembles a [Program].
 type Builder struct {
-	// text is the literal output that has been added but is not yet attached to a step of the
-	// program.
+	// text buffers literal output until it is attached to a step of the [Program].
 	text []byte
-	// late locates the bytes in text that transaction metadata will replace. It is nil if there
-	// are none.
+	// late locates the placeholder for transaction metadata in the text field. It is nil if
+	// there is no placeholder.
 	late *Gap
 	// pending holds the per-event values, such as source.pos, that are not yet attached to a
 	// step.
@@ -43,7 +42,8 @@ func (b *Builder) FactDecimal(from EventInt, null []byte) {
 	b.addEventField(eventField{number: from, null: null, digits: digits.AppendInt, decimal: true})
 }
 
-// FactWord is like FactNumber, but adds a string.
+// FactWord adds a string that all rows of an event share. If the string is unknown, the program
+// writes null.
 func (b *Builder) FactWord(from EventString, null []byte, write func(dst []byte, text string) []byte) {
 	b.addEventField(eventField{word: from, null: null, quoted: write})
 }
@@ -58,9 +58,9 @@ func (b *Builder) Number(f func(dst []byte, n int64) []byte) {
 	b.addStep(step{kind: stepRowNumber, number: f})
 }
 
-// Whole adds a step that calls f with the whole row. If f writes a placeholder for the
-// transaction metadata, which is inserted after encoding, f must store the placeholder's offset
-// in dst in [Row].Late.
+// Whole adds a step that calls f to encode the whole row. Transaction metadata is inserted
+// after encoding. If f writes a placeholder for the metadata, f must set [Row].Late to the
+// placeholder's byte offset in dst.
 func (b *Builder) Whole(f func(dst []byte, r *Row) ([]byte, error)) {
 	b.addStep(step{kind: stepWholeRow, whole: f})
 }
@@ -75,8 +75,8 @@ func (b *Builder) Computed(from Computed, write Writer) {
 	})
 }
 
-// Late adds text as a placeholder for transaction metadata, which replaces it after the record
-// is encoded.
+// Late adds text as a placeholder. After the record is encoded, transaction metadata replaces
+// the placeholder.
 func (b *Builder) Late(text []byte, of Late) {
 	if b.late != nil {
 		b.addEventField(eventField{})
@@ -118,9 +118,9 @@ func (b *Builder) flush() {
 	b.steps[len(b.steps)-1].end = b.takeText()
 }
 
-// maxSharedText is the longest literal prefix, in bytes, that is stored in the [EventCache].
-// Cached text is copied once per event and again per row, so longer text, such as a schema, is
-// written directly to each record instead.
+// maxSharedText limits the bytes of leading literal text that are stored in the [EventCache].
+// Longer text, such as a schema, is written directly to each record. Caching it would cost an
+// extra copy per event.
 const maxSharedText = 256
 
 // flushFields attaches the buffered per-event values to the last step of the program, or to a

@@ -19,16 +19,18 @@ type Cell struct {
 // cellFallback holds the output for column values that are NULL, invalid or missing from the
 // row image. It is rarely needed, so it is kept outside [Cell].
 type cellFallback struct {
-	// These are [Column].Null, [Column].Given and [Column].Lost, already encoded. Each is nil
-	// if unset.
+	// The encoded output for SQL NULL, for a column that an INSERT omitted, and for an unknown
+	// value. They come from Null, Given and Lost in [Column], and are nil if unset.
 	null, serverDefault, placeholder []byte
 	name                             string
 	errInvalid                       error
 }
 
-// NewCell returns a Cell that writes text followed by the encoded value of column c. The null
-// argument is the output for SQL NULL. The write function encodes the substitutes for a missing
-// value (c.Given and c.Lost); it must not replace a null with the schema's default.
+// NewCell returns a Cell that encodes column c. Its arguments include:
+//   - text: literal bytes to write before the value;
+//   - null: the output for SQL NULL;
+//   - write: the encoder of c.Given and c.Lost, which replace a value that the row image omits.
+//     It must not replace a null with the schema's default.
 func NewCell(text []byte, c *Column, encode Encoder, null []byte, write Writer) Cell {
 	r := &cellFallback{null: null, name: c.Name, errInvalid: c.Misfit}
 	if c.Given != nil {

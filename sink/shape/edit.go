@@ -52,8 +52,9 @@ func (n *Node) Open() []*Node {
 	return parts
 }
 
-// Cached returns a node that evaluates n once per row. Each field that [Node.Open] returns
-// evaluates the whole struct, which takes quadratic time if the struct is computed and wide.
+// Cached returns a node that evaluates n at most once per row. Use it before calling
+// [Node.Open] on a computed struct. Otherwise each field evaluates the whole struct again,
+// which takes quadratic time.
 func (n *Node) Cached() *Node {
 	return &Node{Schema: n.Schema, Source: Computed(func(r *Row) (Value, error) {
 		for i := range r.Room.cached {

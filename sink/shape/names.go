@@ -13,8 +13,8 @@ const (
 	namesAvroUnicode = "avro_unicode"
 )
 
-// AdjustSchemaName adjusts the name of a struct schema.
-// Source: SchemaNameAdjuster.
+// AdjustSchemaName makes a schema name valid for Avro, according to
+// schema.name.adjustment.mode. Source: SchemaNameAdjuster.
 func AdjustSchemaName(mode, name string) string {
 	switch mode {
 	case namesAvro:
@@ -25,7 +25,7 @@ func AdjustSchemaName(mode, name string) string {
 	return name
 }
 
-// AdjustFieldName adjusts the name of a field.
+// AdjustFieldName makes a field name valid for Avro, according to field.name.adjustment.mode.
 // Source: FieldNameSelector, FieldNameSanitizer.
 func AdjustFieldName(mode, name string) string {
 	switch mode {
@@ -83,9 +83,9 @@ func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '
 
 func replaceWithUnderscore(uint16) string { return "_" }
 
-// unicodeEscape returns "_u" followed by u in hex. Like Debezium, it prepends two zeros to one
-// or two digits, and does not pad three.
-// Source: UnicodeReplacementFunction.
+// unicodeEscape returns "_u" followed by u in hex. It reproduces Debezium's uneven padding: 0x9
+// becomes _u009, 0xe9 becomes _u00e9, and 0x3b1 becomes _u3b1. Source:
+// UnicodeReplacementFunction.
 func unicodeEscape(u uint16) string {
 	digits := strconv.FormatUint(uint64(u), 16)
 	if len(digits) <= 2 {

@@ -33,14 +33,15 @@ type (
 	EventInt func(e *Event) (int64, bool)
 	// EventString returns a string that all rows of an event share, or false for null.
 	EventString func(e *Event) (string, bool)
-	// Computed computes a value from a row.
+	// Computed is a [Source] whose function is called for each row.
 	Computed func(r *Row) (Value, error)
 	// RowNumber is the number of the row within its event.
 	RowNumber struct{}
-	// Late is the source of a change event's "transaction" field (the transaction block), which
-	// holds the order of the change within its transaction. That order is known only after
-	// encoding, so null is written first and replaced later. Field is 1 + the index of a field
-	// of the block, or 0 for the whole block.
+	// Late supplies a change event's "transaction" field (the transaction block). The block
+	// holds the order of the change within its transaction, which is known only after encoding.
+	// The encoder therefore writes a null that is replaced later.
+	//
+	// Late.Field selects one field of the block, counting from 1. Zero selects the whole block.
 	Late struct{ Field int }
 )
 
@@ -65,11 +66,13 @@ const (
 	After  Image = iota // the row after the change
 	Before              // the row before the change
 	Key                 // the image that provides the record's key
-	Other               // for a key change, the image that Key does not select
+	// Other applies to an update that changes the key. It is the after image if Key selects the
+	// before image, and vice versa.
+	Other
 	imageCount
 )
 
-// Column is a column of a row.
+// Column is a [Source] that reads a value from one column of a row image.
 type Column struct {
 	Image   Image
 	Index   int    // index into the table's columns
@@ -81,9 +84,10 @@ type Column struct {
 	// Misfit is the error to return if the column is NOT NULL and Kafka Connect cannot
 	// represent its value. If Misfit is nil, the Null field is published instead.
 	Misfit error
-	// Given and Lost replace a value that is missing from the row image. Given is the default
-	// that the server stores if an INSERT omits the column. Lost is published if the value is
-	// unknown; if Lost is nil, such a row is an error.
+	// These fields replace a value that is missing from the row image:
+	//   - Given: the default that the server stores if an INSERT omits the column.
+	//   - Lost: the placeholder for an unknown value. If it is nil, an unknown value is an
+	//     error.
 	Given, Lost *Value
 }
 
@@ -101,7 +105,8 @@ func KindsOf(list ...event.Kind) (k Kinds) {
 // Has reports whether kind is in the set.
 func (k Kinds) Has(kind event.Kind) bool { return k&(1<<(kind&31)) != 0 }
 
-// Omits reports whether the row image omits v and its value is unknown.
+// Omits reports whether the column value v is unknown: the row image lacks it, and no server
+// default applies.
 func (c *Column) Omits(v *event.Value) bool { return isUnknown(v.Kind, c.Given != nil) }
 
 // Value returns the column's value in a row.

@@ -6,20 +6,20 @@ import (
 
 // Printer encodes keys and values in one format, like a Kafka Connect converter.
 type Printer interface {
-	// Compile returns a program for each node. Each node is a whole key or value of the topic.
-	// The programs of one call may share common parts.
+	// Compile returns one encoding [Program] for each [Node]. Each Node describes a whole
+	// record key or value. Programs compiled together may share common parts.
 	Compile(topic string, nodes ...*Node) ([]*Program, error)
 	// Writer returns a writer for the topic's keys or values that have schema s.
 	Writer(topic string, s *Schema) (Writer, error)
-	// Gap describes how to insert transaction metadata into field f of an already encoded
-	// record. It returns the number of placeholder bytes to remove and the writer of their
-	// replacement.
+	// Gap describes how to insert transaction metadata into field f after the record is
+	// encoded. It returns the size of the field's placeholder in bytes, and a Writer that
+	// encodes the replacement.
 	Gap(f Field) (size int, w Writer)
 }
 
 // Labeler is a [Printer] that adds record headers to describe the key or value.
 type Labeler interface {
-	// Labels returns the headers for the topic's keys or values that have schema s.
+	// Labels returns the headers to add to a record whose key or value has schema s.
 	Labels(topic string, s *Schema) ([]Label, error)
 }
 
@@ -29,8 +29,8 @@ type Label struct {
 	Value []byte
 }
 
-// Enveloper is a [Printer] that replaces the record's value with one built from the whole
-// record.
+// Enveloper is a [Printer] that wraps a record's value in an envelope, such as a CloudEvent.
+// The envelope may also use the record's topic and headers.
 type Enveloper interface {
 	// Envelop returns the record's new value, or nil for null. The header function returns the
 	// record's last header with the given name, or nil if there is none.
@@ -40,9 +40,9 @@ type Enveloper interface {
 // Envelope is the value that an [Enveloper] builds.
 type Envelope struct {
 	Value *Node
-	// Complete inserts the transaction metadata (block) into the encoded value in dst[start:],
-	// and returns the updated dst. It is needed if the metadata belongs inside a nested Bytes
-	// value, where a [Late] node cannot mark its position. Otherwise it is nil.
+	// Complete inserts the transaction metadata into the encoded value in dst[start:], and
+	// returns the updated dst. Complete is set only if the metadata belongs inside a nested
+	// Bytes value, which cannot contain a [Late] placeholder.
 	Complete func(dst []byte, start int, block *Value) []byte
 }
 

@@ -7,12 +7,16 @@ import "cdcd/event"
 type Program struct {
 	steps       []step
 	eventFields []eventField // values that are the same for all rows of an event
-	ends        []int        // end index in eventFields, for each step that has event fields
+	// ends divides eventFields into groups, one for each step that writes event fields. Each
+	// element is the end index of a group.
+	ends []int
 }
 
-// step is one instruction of a [Program]. It writes, in order: literal text, the row-specific
-// output that the kind field selects, any values that all rows of the event share, and the
-// literal text in the end field.
+// step is one instruction of a [Program]. It writes, in order:
+//   - the literal step.text
+//   - the row-specific output that step.kind selects
+//   - any values that all rows of the event share
+//   - the literal step.end
 type step struct {
 	text   []byte
 	kind   stepKind
@@ -20,7 +24,9 @@ type step struct {
 	cells  []Cell
 	number func(dst []byte, n int64) []byte
 	whole  func(dst []byte, r *Row) ([]byte, error)
-	shared int // 1 + the index into Program.ends; 0 if the step has no event fields
+	// shared selects the values that this step writes for every row of an event. It is a
+	// 1-based index into Program.ends, or 0 if there are no such values.
+	shared int
 	end    []byte
 }
 
@@ -49,8 +55,7 @@ type Row struct {
 	// the output at which the transaction metadata will be inserted, or 0 if there is none.
 	Whole Value
 	Late  int
-	// Gaps are the positions in the output at which single fields of the transaction metadata
-	// will be inserted.
+	// Gaps marks where individual transaction metadata fields will be inserted into the output.
 	Gaps []Gap
 	// Null is set by the program if the whole key or value is a Kafka null.
 	Null bool
@@ -60,9 +65,9 @@ type Row struct {
 // offset. Field is 1 + the index of a metadata field, or 0 for the whole struct.
 type Gap struct{ At, Field int }
 
-// Append encodes a row and appends it to dst. [Program.Share] must have prepared s for the
-// row's event. The late result is the offset in dst at which the transaction metadata must be
-// inserted, or 0 if there is none.
+// Append encodes a row and appends it to dst. Call [Program.Share] first, to fill s with the
+// values that all rows of the event share. The second result is the offset in dst at which to
+// insert the transaction metadata, or 0 if there is none.
 func (p *Program) Append(dst []byte, s *EventCache, r *Row) (out []byte, late int, err error) {
 	r.Late = 0
 	steps := p.steps

@@ -39,8 +39,8 @@ func (r *Arena) Reset() {
 	}
 }
 
-// keepBytes stores bytes, the result of appending to r.bytes, back in r and returns
-// bytes[start:].
+// keepBytes completes an append to r.bytes. It saves the grown slice and returns the appended
+// part, bytes[start:].
 func (r *Arena) keepBytes(bytes []byte, start int) []byte {
 	r.bytes = bytes
 	return bytes[start:len(bytes):len(bytes)]
@@ -83,8 +83,8 @@ type (
 	// StoredReading reads a string or bytes from the row unchanged.
 	StoredReading struct {
 		Kind Kind
-		// Document marks a JSON document, which has many quotes to escape. An empty document is
-		// read as null.
+		// Document is true if the value is JSON text, so encoders should expect to escape many
+		// quotes. An empty document is read as null.
 		Document bool
 	}
 	// ComputedReading computes a string or bytes from the row value.

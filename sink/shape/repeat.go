@@ -13,7 +13,9 @@ func (p *Program) Repeating() *Program {
 	var before, after []int
 	for i := range p.steps {
 		switch t := &p.steps[i]; {
-		case t.kind == stepClose: // a length prefix may shift the bytes that would be copied
+		// Closing a nested message writes its length prefix. That may move the bytes of the
+		// before image, so they cannot be copied.
+		case t.kind == stepClose:
 			return p
 		case t.kind == stepCells && t.image == Before:
 			before = append(before, i)

@@ -30,9 +30,9 @@ func (n *Node) RejectNullFields() *Node {
 	return checked
 }
 
-// rejectNull adds a null check to n, which is the given struct field, or a whole key or value
-// if field is nil. Only constant and computed nodes can be null despite a required schema, so
-// the others need no check.
+// rejectNull adds a null check to n. The field argument is the struct field that n represents,
+// or nil for a whole key or value. Only constant and computed nodes are checked, because only
+// they can be null despite a required schema.
 func (n *Node) rejectNull(field *Field) *Node {
 	if n.Source == nil {
 		return n.RejectNullFields()

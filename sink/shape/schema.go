@@ -19,8 +19,8 @@ const (
 	Array
 	Map
 	Struct
-	// Pending stands for transaction metadata, which is known only after the record is encoded;
-	// see [Late].
+	// Pending is the kind of a placeholder for transaction metadata. The real value is known
+	// only after the record is encoded; see [Late].
 	Pending
 )
 
@@ -43,10 +43,11 @@ type Schema struct {
 	Fields   []Field // set only for a Struct
 	Items    *Schema // schema of Array elements or Map values
 	Keys     *Schema // schema of Map keys
-	// Array is true if Java holds these Bytes in a byte[] instead of a ByteBuffer, as it always
-	// does for a named schema. StringConverter writes the two differently.
+	// Array applies to a Bytes schema. It is true if Java holds the value in a byte[] instead
+	// of a ByteBuffer. StringConverter prints these two types differently. For a named schema,
+	// Java always uses byte[].
 	Array bool
-	// ZeroVersion reports that the version is set although it is 0.
+	// ZeroVersion is true if the version is explicitly 0 rather than unset.
 	ZeroVersion bool
 	// Schemaless is true if the value has no schema in Kafka Connect.
 	Schemaless bool

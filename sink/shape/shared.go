@@ -4,8 +4,10 @@ import "cdcd/digits"
 
 // eventField is literal text followed by a value that all rows of an event share.
 type eventField struct {
-	text   []byte
-	number EventInt // at most one of number and word is set
+	text []byte
+	// The number field reads an integer value, and the word field reads a string. At most one
+	// of the two is set.
+	number EventInt
 	word   EventString
 	null   []byte
 	digits func(dst []byte, n int64) []byte
@@ -44,8 +46,8 @@ func (f *eventField) appendValue(dst []byte, value *fieldValue) []byte {
 	return f.quoted(dst, value.word)
 }
 
-// EventCache caches the output of a program that is the same for all rows of an event. When it is
-// reused for the next event, only the changed values are rewritten.
+// EventCache holds the encoded parts of a record that are the same for all rows of a binlog
+// event. When the cache is reused for the next event, only the changed values are rewritten.
 type EventCache struct {
 	program *Program
 	text    []byte
@@ -53,9 +55,9 @@ type EventCache struct {
 	values  []fieldValue // the cached value of each entry of Program.eventFields
 	next    []byte       // scratch buffer for encoding a changed value
 
-	// These fields locate where transaction metadata is inserted after encoding. The whole
-	// struct goes at parts[lateStep][late]. The fields slice locates single metadata fields,
-	// which only transforms produce.
+	// The fields below record where to insert transaction metadata after encoding. The whole
+	// "transaction" struct goes at byte offset late in parts[lateStep]. A transform may also
+	// copy single fields of that struct; the lateField entries hold their positions.
 	late, lateStep int
 	fields         []lateField
 }
@@ -65,8 +67,9 @@ type lateField struct {
 	step int
 }
 
-// recordGaps adds to r.Gaps the positions in a step's output at which transaction metadata
-// fields will be inserted. start is the offset of the step's cached text in the record buffer.
+// recordGaps appends to r.Gaps the positions at which transaction metadata fields must be
+// inserted, for one program step. The start argument is the offset of that step's cached text
+// in the record buffer.
 func (s *EventCache) recordGaps(step, start int, r *Row) {
 	for _, f := range s.fields {
 		if f.step == step {
@@ -75,7 +78,7 @@ func (s *EventCache) recordGaps(step, start int, r *Row) {
 	}
 }
 
-// Share encodes into s the values that all rows of e share.
+// Share encodes the values that are the same for every row of event e, and caches them in s.
 func (p *Program) Share(s *EventCache, e *Event) {
 	if s.program == p && p.updateShared(s, e) {
 		return

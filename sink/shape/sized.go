@@ -25,8 +25,9 @@ func (r *Arena) closeSection(dst []byte) []byte {
 	return Sized(dst, start)
 }
 
-// Sized writes the length of dst[start+1:] as a varint at start, where the caller has reserved
-// one byte. It moves the data if the varint is longer.
+// Sized fills in the varint length prefix of the data in dst[start+1:]. The caller must have
+// reserved dst[start] for the prefix. If the prefix needs more than one byte, Sized moves the
+// data to make room.
 func Sized(dst []byte, start int) []byte {
 	n := len(dst) - start - 1
 	if n < 0x80 {

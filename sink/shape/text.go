@@ -4,8 +4,8 @@ import (
 	"cdcd/event"
 )
 
-// Rewritten returns a [Reading] that applies the change function to the string or bytes that r
-// produces. That function must rewrite dst[start:] and return the updated dst.
+// Rewritten returns a [Reading] that post-processes the string or bytes from r with a callback.
+// The callback receives the value in dst[start:], rewrites it, and returns the updated dst.
 func Rewritten(r Reading, change func(dst []byte, start int) []byte) ComputedReading {
 	kind, read := appenderFor(r)
 	return ComputedReading{Kind: kind, Append: func(dst []byte, v *event.Value) ([]byte, bool) {

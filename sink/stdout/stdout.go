@@ -25,7 +25,7 @@ type Stdout struct {
 	w       *bufio.Writer
 	opts    Options
 	printed int
-	n       uint64 // the last commit number
+	n       uint64 // sequence number of the last Commit (event.State.N)
 	line    []byte
 }
 
@@ -37,8 +37,8 @@ func New(w io.Writer, o Options) *Stdout {
 	return &Stdout{w: bufio.NewWriter(w), opts: o}
 }
 
-// Takeover confirms that this process may run the connector, and obtains the last commit number
-// from o.
+// Takeover asks o to confirm that this process may run the connector. Later commits are
+// numbered after the last commit that o has stored.
 func (s *Stdout) Takeover(ctx context.Context, o target.Owner) error {
 	g, err := target.TakeoverWithoutFencing(ctx, o)
 	s.n = g.N
@@ -133,8 +133,8 @@ func appendEscaped(dst, text []byte) []byte {
 		r, size := utf8.DecodeRune(text[i:])
 		if affectsTerminal(r) {
 			dst, start = append(dst, text[start:i]...), i+size
-			// In valid JSON such a character can only be white space between tokens, so a space
-			// is equivalent.
+			// In valid JSON, a character below 0x20 can only be white space between tokens, so
+			// a space can replace it.
 			if r < ' ' {
 				dst = append(dst, ' ')
 			} else {

@@ -29,8 +29,8 @@ type classifiedError struct {
 func (e *classifiedError) Unwrap() error         { return e.error }
 func (e *classifiedError) Retry() (string, bool) { return e.class, e.retry }
 
-// TopicError is an error about one topic. The connector uses it to add the MySQL tables that
-// are written to that topic to the message.
+// TopicError is an error about one topic. The connector looks up the topic's source tables and
+// adds their names to the error message.
 type TopicError interface {
 	error
 	// RejectedTopic returns the topic that rejected records, or "" if the cause lies elsewhere.

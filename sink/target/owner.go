@@ -13,9 +13,9 @@ type Owner interface {
 	// before every InitProducerID request, because even a rejected request would abort the
 	// transaction of the node that really runs the connector.
 	Confirm(ctx context.Context) error
-	// Begin stores the producer ID and epoch where all nodes can read them, and chooses the
-	// position to resume from. It must not return until both are durable. Otherwise a stalled
-	// node could wake up, fence the node that replaced it and duplicate that node's records.
+	// Begin chooses the position to resume from, and stores the producer ID and epoch where all
+	// nodes can read them. It must not return until they are durable. Otherwise a stalled node
+	// could wake up, fence its successor and duplicate the successor's records.
 	Begin(ctx context.Context, c Claim) (Grant, error)
 }
 
@@ -30,18 +30,21 @@ type Claim struct {
 	// Last is the last committed position in the state topic, or nil. No other producer can
 	// commit a later one without fencing this sink.
 	Last *StateRecord
-	// Foreign wraps ErrForeignState if another deployment wrote Last, and is nil otherwise.
+	// Foreign is non-nil if another cdcd deployment wrote Claim.Last. It wraps ErrForeignState.
 	Foreign error
 }
 
-// Transactional reports whether the sink uses Kafka transactions. It also checks ProducerID,
-// because older Sink implementations indicate at-least-once delivery only with a negative ID.
+// Transactional reports whether the sink uses Kafka transactions. Checking AtLeastOnce is not
+// enough: older Sink implementations leave it false and set a negative ProducerID instead.
 func (c Claim) Transactional() bool { return !c.AtLeastOnce && c.ProducerID >= 0 }
 
-// Grant is the result of [Owner.Begin]: the counters with which a sink labels its commits.
+// Grant is the result of [Owner.Begin]. It holds the sequence numbers that a sink stores with
+// each committed position.
 type Grant struct {
-	Session uint64 // number of this connector run; never decreases in the state topic
-	N       uint64 // number of the last commit; the next one is N+1
+	// Session numbers this run of the connector. It never decreases from one state topic record
+	// to the next.
+	Session uint64
+	N       uint64 // number of the sink's last commit; the next one is N+1
 }
 
 // TakeoverWithoutFencing implements Takeover for a sink without transactions. It confirms that

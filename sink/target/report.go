@@ -11,8 +11,8 @@ type Report struct {
 
 // Needs describes a connector's requirements for a Kafka cluster.
 type Needs struct {
-	// Plain means that the connector never uses Kafka transactions. Requested means
-	// exactly.once.support=requested: it uses them only if the brokers support them.
+	// Plain means that the connector never uses Kafka transactions. Requested means that it
+	// uses transactions if the brokers support them (exactly.once.support=requested).
 	Plain, Requested bool
 	Tombstones       bool // the connector writes tombstones for deleted rows
 	Topics           []Destination

@@ -5,12 +5,13 @@ import "cdcd/event"
 // StateRecord stores a connector's source position. Each Kafka transaction writes one to the
 // connector's state topic.
 type StateRecord struct {
-	Format  int         `json:"v"`
-	State   event.State `json:"state"`
-	Session uint64      `json:"session"` // number of the connector run that wrote it; never decreases
-	Cluster string      `json:"cluster"` // name of the cdcd cluster
-	Kafka   string      `json:"kafka"`   // id of the Kafka cluster
-	Mode    string      `json:"mode"`
+	Format int         `json:"v"`
+	State  event.State `json:"state"`
+	// Session is the number of the connector run that wrote this record. It never decreases.
+	Session uint64 `json:"session"`
+	Cluster string `json:"cluster"` // name of the cdcd cluster
+	Kafka   string `json:"kafka"`   // id of the Kafka cluster
+	Mode    string `json:"mode"`
 }
 
 // TableRecord is one version of a table definition, as stored in the state topic. Data is
@@ -30,7 +31,7 @@ type Peeked struct {
 	Open bool
 }
 
-// Claim converts p to a [Claim] with the position that a sink would read if it started now.
+// Claim returns the stored position as a sink would see it if it took over the connector now.
 func (p Peeked) Claim() Claim { return Claim{Last: p.Last, Foreign: p.Foreign} }
 
 // ResetCommand returns the command line that resets a connector's position.

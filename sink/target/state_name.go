@@ -18,8 +18,8 @@ var (
 	notInNames = regexp.MustCompile(`[^a-zA-Z0-9]+`)
 )
 
-// StateTopic returns the name of a connector's state topic. If the connector name is too long
-// or has illegal characters, the topic name contains a sanitized prefix and a hash of it.
+// StateTopic returns the name of a connector's state topic. A connector name that is too long
+// or has illegal characters is shortened, sanitized and followed by a hash of the full name.
 func StateTopic(connector string) string {
 	if name := statePrefix + connector; topicName.MatchString(connector) && len(name) <= maxTopic {
 		return name

@@ -32,8 +32,8 @@ type Hooks struct {
 }
 
 // Sink is an open connection to a [Target]. After an error it can only be closed. Its errors
-// should implement [Error]. If one does not, the connector retries only if it is a network
-// error.
+// should implement [Error]. Among errors that do not, the connector retries only network
+// errors.
 type Sink interface {
 	Writer
 	Examiner
@@ -50,8 +50,8 @@ type Writer interface {
 	// Append copies the batch's records. It blocks while the sink's buffer is full.
 	Append(ctx context.Context, b *format.Batch) error
 	// Commit marks the end of a source transaction at position s, without blocking. Once all
-	// earlier records are durable, Hooks.Committed receives s or a later position, with N set
-	// to the commit's sequence number.
+	// earlier records are durable, Hooks.Committed receives s or a later position. The sink
+	// sets State.N in that call to the commit's sequence number.
 	Commit(ctx context.Context, s event.State) error
 	// Flush waits until all earlier commits are durable and have been reported to
 	// Hooks.Committed.
@@ -61,15 +61,16 @@ type Writer interface {
 }
 
 // Transactional is a Sink that stores records, table definitions and the source position
-// atomically. Its Takeover fences the node that ran the connector before, and its Close
-// discards uncommitted records.
+// atomically. Its Takeover method fences the node that previously ran the connector. Its Close
+// method discards uncommitted records.
 type Transactional interface { //nolint:interfacebloat // exactly-once delivery needs all of these methods
 	Sink
 	// CommitWithNext is like Commit, but signals that another source transaction follows soon,
 	// so the sink may wait and commit both together.
 	CommitWithNext(ctx context.Context, s event.State) error
-	// Offer lets the sink commit the records appended so far, in the middle of a source
-	// transaction, with s as the position to resume from. It reports whether the sink does so.
+	// Offer lets the sink commit the appended records in the middle of a source transaction. s
+	// is the position to resume from after such a commit. Offer returns true if the sink
+	// chooses to commit.
 	Offer(s event.State) bool
 	// PutTables adds table definitions to the next commit, so that they can be restored if
 	// cdcd's data directory is lost.

@@ -95,7 +95,8 @@ func isConnectType(s *shape.Schema) bool {
 	return false
 }
 
-// castNode returns a node of another type, with a new schema that is optional if n's is.
+// castNode returns a node that casts n's value to the given type. The new schema keeps n's
+// optional flag and its converted default.
 func (t *castTypes) castNode(n *shape.Node, to shape.Kind) (*shape.Node, error) {
 	from, convert := n.Schema, castValue
 	if t.legacy {

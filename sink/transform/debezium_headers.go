@@ -42,7 +42,9 @@ func (t *headerToValue) Apply(c *Context, r *Record) (_ bool, err error) {
 	}
 	if r.IsTombstone() {
 		if t.move {
-			r.Deleted = nil // Kafka Connect now stops sharing the delete event's headers
+			// In Kafka Connect, a move copies the header list, so the tombstone no longer
+			// shares it with the delete event.
+			r.Deleted = nil
 		}
 		return true, nil
 	}
@@ -70,10 +72,9 @@ func (t *headerToValue) listedHeaders(r *Record) (list []headerField) {
 	return list
 }
 
-// insertFields returns struct n with the header values in list inserted as fields. It sets
-// top-level fields first and then nested ones, creating parent structs as needed. If
-// keepSchemas is true, an overwritten field keeps its schema if the new value has the same
-// scalar type.
+// insertFields returns a copy of struct n with the given headers inserted as fields. It sets
+// top-level fields before nested ones, and creates missing parent structs. With keepSchemas, a
+// field that is overwritten by a value of the same scalar type keeps its schema.
 func insertFields(n *shape.Node, list []headerField, keepSchemas bool) (*shape.Node, error) {
 	f, err := copyFields(n, true)
 	if err != nil {

@@ -26,8 +26,9 @@ func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// differsFrom02 is always true, because cdcd 0.2 did not replace nulls with their defaults. It
-// also converted a geometry that is the record's whole value.
+// differsFrom02 reports that this transform behaved differently in cdcd 0.2. That release did
+// not replace nulls with their defaults. It also converted a top-level geometry value, not only
+// geometry fields.
 func (fieldMapper) differsFrom02() bool { return true }
 
 func (t fieldMapper) mapStruct(n *shape.Node, replaceNull bool) *shape.Node {

@@ -6,9 +6,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// checkFieldNames returns an error if a transform has left two fields with one name in the key
-// or the value. Kafka Connect cannot build such a schema either. Only top-level fields are
-// checked, because no transform appends to a nested struct without checking the name.
+// checkFieldNames returns an error if a transform produced a duplicate field name in the
+// record's key or value. Kafka Connect rejects such a schema too. Only top-level fields are
+// checked, because transforms check the names of the nested fields that they add.
 func checkFieldNames(input, output *Record) error {
 	for _, part := range []struct {
 		name          string
@@ -30,9 +30,9 @@ func checkFieldNames(input, output *Record) error {
 	return nil
 }
 
-// hasDuplicate reports whether a struct, at any depth, has two fields with this name.
-// Duplicates in a transform's input come from colliding column names. They are tolerated,
-// because a later transform may drop them; reading one is an error.
+// hasDuplicate reports whether s or a nested struct has two fields with the given name. A
+// transform's input can have such fields if column names collide. This is allowed, because a
+// later transform may drop the fields. Reading a duplicate field is an error.
 func hasDuplicate(s *shape.Schema, name string) bool {
 	count := 0
 	for _, f := range s.Fields {

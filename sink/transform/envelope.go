@@ -6,10 +6,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// requireField returns a field that a transform cannot work without.
+// requireField returns the nested field of n at path, or an error if the field is missing.
 //
-// A record keeps its schema name when a transform drops, renames or flattens its fields, so
-// [Record.IsEnvelope] does not guarantee any field or type.
+// This check is needed even if [Record.IsEnvelope] is true. An earlier transform may have
+// dropped, renamed or flattened fields without changing the schema name.
 func requireField(n *shape.Node, path ...string) (*shape.Node, error) {
 	for _, name := range path {
 		if n = n.Field(name); n == nil {

@@ -116,7 +116,7 @@ type expander struct {
 	scalars [shape.Bytes + 1]*shape.Schema   // one shared schema per scalar type
 	indexes map[*shape.Schema]map[string]int // field index by name, for structs with many fields
 
-	values, nameBytes int // number of values and bytes of field names in the record
+	values, nameBytes int // the record's value count and total field name length
 }
 
 // fieldName returns a JSON object key, adjusted according to field.name.adjustment.mode.
@@ -230,8 +230,8 @@ func (x *expander) addField(s *shape.Schema, name string, value int32) error {
 	}
 }
 
-// inferArray takes the schema of the items from the first item that is not null. Objects with
-// different schemas are merged into a struct that is not optional.
+// inferArray infers the schema of a JSON array from its first non-null item. If the items are
+// objects with different schemas, it merges the schemas into one required struct.
 func (x *expander) inferArray(i int32) (*shape.Schema, error) {
 	var sample int32
 	for sample = range x.doc.items(i) {
@@ -274,8 +274,8 @@ func equalInferred(a, b *shape.Schema) bool {
 		slices.EqualFunc(a.Fields, b.Fields, func(f, g shape.Field) bool { return f.Name == g.Name && equalInferred(f.Schema, g.Schema) })
 }
 
-// mergeFields merges the second struct schema into the first. It adds missing fields, and
-// replaces BYTES fields, because that type only means that the JSON value was null.
+// mergeFields merges the second struct schema into the first. It adds the missing fields. It
+// also replaces fields of type BYTES, which is only a placeholder type for a JSON null.
 func (x *expander) mergeFields(into, from *shape.Schema) {
 	for _, f := range from.Fields {
 		switch i := x.findField(into, f.Name); {
@@ -287,8 +287,8 @@ func (x *expander) mergeFields(into, from *shape.Schema) {
 	}
 }
 
-// fitValue returns an error if JSON value i does not match schema s. It extends s with nested
-// fields that appear only in later items of an array; Debezium drops such fields.
+// fitValue returns an error if JSON value i does not match schema s. If a later item of an
+// array has a new nested field, fitValue adds the field to s. Debezium drops such fields.
 func (x *expander) fitValue(i int32, s *shape.Schema) error {
 	switch {
 	case x.isNull(i) && s.Optional:
@@ -341,8 +341,8 @@ func (x *expander) hasCollidingKeys(i int32) bool {
 	return false
 }
 
-// memberTokens returns the token indexes of the items of JSON array i. For an object, it
-// returns those of its values in the field order of s, with 0 for a missing field.
+// memberTokens returns the token index of each value in JSON array or object i. For an object,
+// the indexes follow the field order of s, and 0 marks a missing field.
 func (x *expander) memberTokens(i int32, s *shape.Schema) []int32 {
 	if s.Kind == shape.Array {
 		return slices.AppendSeq(make([]int32, 0, x.doc.countItems(i)), x.doc.items(i))
@@ -426,8 +426,8 @@ func (x *expander) compositeValue(i int32, s *shape.Schema) shape.Value {
 	return shape.Fields(items...)
 }
 
-// schemaEncoder represents an inferred schema as a [shape.Value], so that [Context.Ask] can use
-// it as the cache key of a record template.
+// schemaEncoder converts the schema of a JSON payload to a [shape.Value]. [Context.Ask] uses
+// that value as a cache key, so payloads with equal schemas share a compiled record template.
 type schemaEncoder struct{ fields, pathBytes int }
 
 // encode converts s to a value, naming each struct by its dotted path. It limits the total

@@ -46,7 +46,9 @@ func renamedList(o *Options, name, oldName string) []string {
 	if slices.Equal(list, old) {
 		return list
 	}
-	if o.affectsKey = true; o.changedSince02() { // cdcd 0.2 merged both lists; an upgrade must not expose fields
+	// cdcd 0.2 merged both lists. Keep doing so in 0.2 compatibility mode, so that an upgrade
+	// does not expose excluded fields.
+	if o.affectsKey = true; o.changedSince02() {
 		return append(list, old...)
 	}
 	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect if " + name + " is set, as in Kafka Connect"})

@@ -127,8 +127,8 @@ func repeatStep(b []byte, order binary.ByteOrder, step wkbStep) (rest []byte, ok
 }
 
 // newGeometryFormat returns a transform that adds the SRID to a geometry's WKB bytes, or
-// removes it. The "format" option names the source format in Debezium 3.6, but the target
-// format in 3.7. The transform recognizes 3.7 by version 2 of the geometry schema.
+// removes it. The "format" option names the input format in Debezium 3.6, but the output format
+// in 3.7. The transform behaves like 3.7 if the geometry schema has version 2 or later.
 // Source: io.debezium.transforms.GeometryFormatTransformer.
 func newGeometryFormat(o *Options) Transform {
 	ewkb := o.readEnum("format", "wkb", "ewkb") == "ewkb"

@@ -2,8 +2,8 @@ package transform
 
 import "slices"
 
-// legacyTransform is a transform whose output may differ from release 0.2. It reproduces that
-// release if Context.legacyKeys is set.
+// legacyTransform is a transform whose behaviour has changed since cdcd 0.2. If
+// Context.legacyKeys is set, the transform behaves as in 0.2.
 type legacyTransform interface {
 	// differsFrom02 reports whether the output can differ from release 0.2 with the configured
 	// options.
@@ -29,9 +29,9 @@ func (chain Chain) KeepLegacyKeys(keep func(step string) bool) {
 	}
 }
 
-// changedSince02 is called by a transform's constructor if its options produce different output
-// than in cdcd 0.2. The call makes [withLegacyVariant] run the constructor a second time. It
-// returns true only in that second run, which must build a transform that behaves as in 0.2.
+// changedSince02 records that the transform's output with these options has changed since cdcd
+// 0.2. If a constructor calls it, [withLegacyVariant] runs the constructor a second time. The
+// result is true only in the second run, which must build a transform that behaves as in 0.2.
 func (o *Options) changedSince02() (legacy bool) {
 	o.changed = true
 	return o.as02
@@ -73,8 +73,8 @@ func (t *legacyPair) Apply(c *Context, r *Record) (bool, error) {
 	return t.current.Apply(c, r)
 }
 
-// currentTransform returns the step's transform. If the step also has a version that behaves as
-// in cdcd 0.2, it returns the current one.
+// currentTransform returns the step's transform with this release's behaviour, never the
+// variant that imitates cdcd 0.2.
 func (s *Step) currentTransform() Transform {
 	if pair, ok := s.Transform.(*legacyPair); ok {
 		return pair.current

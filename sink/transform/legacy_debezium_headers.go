@@ -6,8 +6,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// differsFrom02 is always true, because whether the output differs from cdcd 0.2 depends on the
-// record's fields, which are not known yet.
+// differsFrom02 assumes that the output differs from that of cdcd 0.2. The real answer depends
+// on the record's fields, which are not known yet.
 func (*headerToValue) differsFrom02() bool { return true }
 
 // insert02 copies headers into fields as cdcd 0.2 did: it uses the last header of each name, in
@@ -22,7 +22,8 @@ func (t *headerToValue) insert02(r *Record) (n *shape.Node, err error) {
 	return n, err
 }
 
-// differsFrom02 reports whether a header name has surrounding blanks, which release 0.2 removed.
+// differsFrom02 reports whether the output differs from that of cdcd 0.2, which trimmed white
+// space around header names.
 func (t *changedFields) differsFrom02() bool {
 	return strings.TrimSpace(t.changedHeader) != t.changedHeader || strings.TrimSpace(t.unchangedHeader) != t.unchangedHeader
 }

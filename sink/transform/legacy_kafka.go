@@ -8,8 +8,10 @@ import (
 	"cdcd/sink/shape"
 )
 
-// castAs02 reproduces castValue of release 0.2, which converted a decimal as a string, trimmed
-// strings, and rounded to 64 bits before rounding to 32.
+// castAs02 casts a value as cdcd 0.2 did. It differs from castValue in three ways:
+//   - A decimal that is cast to a boolean is always false.
+//   - A string is trimmed before it is cast to a boolean.
+//   - A cast to float32 rounds to float64 first.
 func castAs02(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, error) {
 	switch {
 	case v.Null():

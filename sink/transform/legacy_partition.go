@@ -8,18 +8,21 @@ import (
 	"cdcd/sink/shape"
 )
 
-// partition02 is a schema name that marks a partition number as chosen by PartitionRouting in
-// cdcd 0.2 compatibility mode. A later EventRouter resets the record's partition unless it has
-// this mark.
+// partition02 marks a partition number that EventRouter must keep instead of resetting it. In
+// cdcd 0.2 compatibility mode, PartitionRouting sets this mark as the schema name of
+// Record.Partition.
 const partition02 = "cdcd.Partition02"
 
-// differsFrom02 is always true, because whether partitions differ from cdcd 0.2 depends on the
-// column types, which are not known yet.
+// differsFrom02 always returns true. Records may go to other partitions than in cdcd 0.2 for
+// some column types, and the types are not known yet.
 func (*partitionRouting) differsFrom02() bool { return true }
 
-// followPath02 finds a field of partition.payload.fields as cdcd 0.2 did. It ignores spaces
-// within names, and skips a field that is always null even if it has a default. If the
-// "transaction" struct is null, each of its fields evaluates to its 1-based index.
+// followPath02 looks up a field listed in partition.payload.fields, with the quirks of cdcd
+// 0.2:
+//   - Spaces within names are ignored.
+//   - A field that is always null is skipped, even if it has a default.
+//   - If the "transaction" struct is null, its first field evaluates to 1, its second to 2, and
+//     so on.
 func followPath02(n *shape.Node, path []string, image string) *shape.Node {
 	names := strings.Split(strings.ReplaceAll(strings.Join(path, "."), " ", ""), ".")
 	if block := n.Field("transaction"); block != nil && block.IsNull() && len(names) == 2 && names[0] == "transaction" {
@@ -33,8 +36,9 @@ func followPath02(n *shape.Node, path []string, image string) *shape.Node {
 	return n
 }
 
-// hashFunction02 reproduces release 0.2, which hashed a date or time as its integer value and
-// an array as 0, and applied Murmur to the hashCode of every type.
+// hashFunction02 returns the partition hash function of cdcd 0.2. A date or time hashes as its
+// integer value, and an array as 0. Murmur, if selected, is always applied to the value's
+// hashCode, whatever the type.
 func (t *partitionRouting) hashFunction02(s *shape.Schema) func(shape.Value) int32 {
 	return func(v shape.Value) int32 {
 		h := int32(v.Num)

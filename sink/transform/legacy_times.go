@@ -24,8 +24,8 @@ func (t *timestampConverter) differsFrom02() bool {
 	return !slices.ContainsFunc(t.format.Parts(), refused)
 }
 
-// legacyConversions follows release 0.2, which parsed and formatted with package time, let Unix
-// times overflow, and did not truncate days to 32 bits.
+// legacyConversions returns the timestamp conversions of cdcd 0.2. They parse and format with
+// Go's time package, let Unix times overflow, and do not truncate day counts to 32 bits.
 func (t *timestampConverter) legacyConversions() timeConversions {
 	c := timeConversions{
 		multiply: func(n, factor int64) int64 { return n * factor },
@@ -46,7 +46,8 @@ func (t *timestampConverter) legacyConversions() timeConversions {
 		if at, err := time.Parse(string(layout), string(text)); err == nil {
 			return at.UnixMilli(), nil
 		}
-		return t.format.Parse(text) // release 0.2 failed here, so there is no output to preserve
+		// cdcd 0.2 rejected this input, so using the current parser changes no existing output.
+		return t.format.Parse(text)
 	}
 	c.format = t.appendLegacy
 	return c

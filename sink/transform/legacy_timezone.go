@@ -7,8 +7,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// differsFrom02 is always true, because whether the output differs from cdcd 0.2 depends on
-// column defaults and values, which are not known yet.
+// differsFrom02 always returns true, to be safe. The differences from cdcd 0.2 depend on column
+// defaults and row values, which are not known yet.
 func (*timezone) differsFrom02() bool { return true }
 
 // selectFields02 selects the fields to convert as cdcd 0.2 did. That release converted whole

@@ -46,7 +46,9 @@ func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
 		}
 		part := f.parts[i]
 		mask, err := t.maskValue(part.Schema)
-		if _, late := part.Source.(shape.Late); late { // transaction metadata: unknown yet but never null, so always mask it
+		// Transaction metadata is known only after encoding. It is never null, so it can be
+		// masked without checking its value.
+		if _, late := part.Source.(shape.Late); late {
 			if err != nil {
 				return false, fmt.Errorf("field %s: %w", name, err)
 			}

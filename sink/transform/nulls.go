@@ -2,9 +2,10 @@ package transform
 
 import "cdcd/sink/shape"
 
-// prepareNulls makes the step see nulls as it would in Kafka Connect. It replaces a key or
-// value that is null in the current row with a constant null, and tracks whether a tombstone
-// still shares its delete event's headers.
+// prepareNulls adjusts r so that the transform handles nulls and tombstones as it would in
+// Kafka Connect. If the key or value is null in the current row, it becomes a constant null. If
+// this step stops a tombstone from sharing the headers of its delete event, r.Deleted is
+// cleared.
 func (s *Step) prepareNulls(c *Context, r *Record) error {
 	if r.Deleted != nil && s.copiesHeadersOfDelete(r) {
 		r.Deleted = nil
@@ -23,8 +24,9 @@ func (s *Step) prepareNulls(c *Context, r *Record) error {
 }
 
 // resolveNull returns a constant null if n is null in the current row, and n otherwise.
-// Transforms see only record templates, so they need this to recognize a tombstone when a
-// nullable column or an outbox payload has become the whole value.
+// Transforms work on record templates, not rows, so they can recognize a tombstone only by a
+// constant null. This matters if the whole record value is a nullable column or an outbox
+// payload.
 func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 	switch n.Source.(type) {
 	case nil, shape.Constant, shape.Late:
@@ -44,9 +46,9 @@ func resolveNull(c *Context, n *shape.Node) (*shape.Node, error) {
 	return n, err
 }
 
-// unhoistNulls restores a null key or value that HoistField wrapped in a schemaless map, if
-// this step would read its fields. This is needed because cdcd does not implement Kafka
-// Connect's transforms for schemaless values.
+// unhoistNulls undoes HoistField for a null key or value, if this step would read its fields.
+// HoistField wraps such a null in a schemaless map, and cdcd's transforms do not support
+// schemaless values.
 func (s *Step) unhoistNulls(r *Record) {
 	for _, side := range []side{keySide, valueSide} {
 		if n := side.nodePtr(r); *n != nil && (*n).Schema.Schemaless && s.readsFields(side) {
@@ -55,7 +57,8 @@ func (s *Step) unhoistNulls(r *Record) {
 	}
 }
 
-// readsFields reports whether the transform may read the fields of the key or of the value.
+// readsFields reports whether the transform may read fields from the given side of a record
+// (key or value).
 func (s *Step) readsFields(of side) bool {
 	switch t := s.currentTransform().(type) {
 	case *hoistField, *regexRouter, *timestampRouter, *insertHeader, *dropHeaders, drop:
@@ -68,10 +71,10 @@ func (s *Step) readsFields(of side) bool {
 	return of == valueSide
 }
 
-// copiesHeadersOfDelete reports whether this step, in Kafka Connect, would copy the headers of
-// the delete event that precedes tombstone r. The two records initially share one header list.
-// After a copy, headers that later steps add to the delete event no longer appear on the
-// tombstone.
+// copiesHeadersOfDelete reports whether this step would stop tombstone r from sharing headers
+// with its delete event. In Kafka Connect, the two records share one header list until a
+// transform copies the delete event's headers. Headers added to the delete event after that do
+// not appear on the tombstone.
 //
 // Source: SourceRecord.newRecord.
 func (s *Step) copiesHeadersOfDelete(r *Record) bool {

@@ -16,11 +16,12 @@ type Options struct {
 	known map[string]string // the options that the transform has read, with their defaults
 	errs  []OptionError
 
-	// changed is true if these options produce different output than in cdcd 0.2. as02 is true
-	// while the version of the transform that behaves as in 0.2 is built.
+	// The "changed" flag is true if cdcd 0.2 produced different output for these options. The
+	// "as02" flag is true while building the 0.2-compatible variant of the transform.
 	changed, as02 bool
-	// affectsKey makes any difference from cdcd 0.2 count as a change to record keys, even if
-	// the transform does not modify the key itself.
+	// affectsKey makes cdcd 0.2 key compatibility apply to this transform, even if it does not
+	// modify the key. For example, RegexRouter sets it because a later transform may copy the
+	// topic name into the key.
 	affectsKey    bool
 	ignoreRemoved bool
 	warnings      []OptionError

@@ -44,7 +44,9 @@ func newOutbox(o *Options) Transform {
 		id: o.readString("table.field.event.id", "id"), key: o.readString("table.field.event.key", "aggregateid"),
 		payload: o.readString("table.field.event.payload", "payload"), timestamp: o.readString("table.field.event.timestamp", ""),
 		version: o.readString("table.field.event.schema.version", ""), routeBy: o.readString("route.by.field", "aggregatetype"),
-		topic: o.compileRewrite("route.topic.regex", // trimmed, because Debezium passes both to Kafka's RegexRouter
+		// The regex and its replacement are trimmed, because Debezium passes them to Kafka's
+		// RegexRouter.
+		topic: o.compileRewrite("route.topic.regex",
 			o.readTrimmed("route.topic.regex", "(?<routedByValue>.*)"), o.readTrimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
 		ignoreMissing:    o.readEnum("table.field.additional.missing", "error", "ignore") == "ignore",
 		tombstoneOnEmpty: o.readBool("route.tombstone.on.empty.payload", false),
@@ -258,7 +260,8 @@ func (t *outbox) buildEnvelope(c *Context, row, payload *shape.Node, route strin
 // eventTime returns the record's timestamp: the column named by table.field.event.timestamp, or
 // the change event's ts_ms if that option is unset or the column is NULL.
 func (t *outbox) eventTime(envelope, row *shape.Node) *shape.Node {
-	processed, missing := requireField(envelope, "ts_ms") // the error matters only if the timestamp column is NULL
+	// A missing ts_ms is reported later, and only if the timestamp column is NULL.
+	processed, missing := requireField(envelope, "ts_ms")
 	if t.timestamp == "" {
 		return processed
 	}

@@ -63,9 +63,8 @@ func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	return f, nil
 }
 
-// add appends a field. If a field with that name already holds the same column or constant, it
-// is replaced, which loses nothing. Any other duplicate name makes [Chain.Apply] reject the
-// record.
+// add appends a field. An existing field with the same name and the same source column or
+// constant is replaced. Any other duplicate name makes [Chain.Apply] reject the record.
 func (f *fields) add(name string, part *shape.Node) {
 	if i := slices.Index(f.names, name); i >= 0 && sameSource(f.parts[i], part) {
 		f.parts[i] = part

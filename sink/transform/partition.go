@@ -82,9 +82,9 @@ func (t *partitionRouting) Apply(c *Context, r *Record) (bool, error) {
 	return true, nil
 }
 
-// changedImage returns "before" or "after": the field that the prefix "change" refers to in
-// partition.payload.fields. It returns "" if the operation is unknown, and also reports whether
-// the event is a truncate.
+// changedImage resolves the prefix "change" in partition.payload.fields. It returns "before"
+// for a delete, "after" for other row changes, and "" if the operation is unknown. The second
+// result reports whether the event is a truncate.
 func changedImage(envelope *shape.Node) (name string, truncated bool) {
 	if before, after, err := requireImages(envelope); err == nil {
 		if after.IsNull() {

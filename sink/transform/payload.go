@@ -15,10 +15,12 @@ import (
 
 // Limits of an outbox payload that is expanded. docs/reference/limits.md lists them.
 const (
-	maxPayloadDepth     = 1000     // Jackson's limit, which also applies to Debezium
-	maxPayloadValues    = 1 << 20  // limit for the JSON text, and for the expanded record
-	maxPayloadFields    = 100_000  // fields in the inferred schema
-	maxPayloadNameBytes = 16 << 20 // total bytes of schema field paths, or of record field names
+	maxPayloadDepth  = 1000    // Jackson's limit, which also applies to Debezium
+	maxPayloadValues = 1 << 20 // values in the JSON text, or in the expanded record
+	maxPayloadFields = 100_000 // fields in the inferred schema
+	// maxPayloadNameBytes limits the total size of the field names in a record. The same limit
+	// applies to the field paths in the inferred schema.
+	maxPayloadNameBytes = 16 << 20
 )
 
 // payloadLimitError names the limit that a payload exceeds.
@@ -86,7 +88,9 @@ func parseJSONDocument(text []byte) (jsonDocument, error) {
 		}
 		end := endOfToken(text, at)
 		d.tokens = append(d.tokens, jsonToken{start: int32(at), end: int32(end), next: int32(len(d.tokens) + 1)})
-		if len(d.tokens)-min(keys, len(d.tokens)/2) > maxPayloadValues { // keys counts colons, so cap it in case the JSON is invalid
+		// Count only values, not object keys. The number of keys is estimated from the colons.
+		// Invalid JSON may have extra colons, so subtract at most half of the tokens.
+		if len(d.tokens)-min(keys, len(d.tokens)/2) > maxPayloadValues {
 			return jsonDocument{}, errPayloadValues
 		}
 		at = end - 1

@@ -33,8 +33,8 @@ type logicalRouter struct {
 	identity *java.Rewrite // derives the key field from the original topic; nil uses it unchanged
 	adjust   string        // schema.name.adjustment.mode
 
-	// identity02 is like identity, but with the whitespace around key.field.regex trimmed, as
-	// in cdcd 0.2. It is nil if there is no such whitespace.
+	// identity02 derives the key field as cdcd 0.2 did, which trimmed the whitespace around
+	// key.field.regex. It is nil if the regex has no such whitespace.
 	identity02 *java.Rewrite
 }
 
@@ -60,7 +60,9 @@ func newLogicalRouter(o *Options, field string, caches ...string) Transform {
 	}
 	t.identity = o.compileRewrite("key.field.regex", regex, replacement)
 	if trimmed := strings.TrimSpace(regex); trimmed != regex {
-		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement) // if invalid, cdcd 0.2 produced no keys to stay compatible with
+		// Ignore the error. If the trimmed regex is invalid, cdcd 0.2 wrote no keys with it, so
+		// no compatibility is needed.
+		t.identity02, _ = o.patterns.ParseRewrite(trimmed, replacement)
 	}
 	return t
 }
@@ -74,7 +76,9 @@ func (t *logicalRouter) Apply(c *Context, r *Record) (bool, error) {
 	if err != nil || topic == "" {
 		return true, err
 	}
-	r.Topic, r.Deleted = topic, nil // a tombstone no longer shares headers with its delete event
+	// In Kafka Connect this transform copies the headers, so a tombstone stops sharing them
+	// with its delete event. Clearing r.Deleted reproduces that.
+	r.Topic, r.Deleted = topic, nil
 	if r.Key, err = t.routeKey(c, keySide.nonNullNode(r), old, topic); err != nil {
 		return false, err
 	}

@@ -17,8 +17,9 @@ type rowErrors struct {
 	annotated map[*shape.Node]*shape.Node
 }
 
-// beginStep sets the transform name to report in the errors of nodes that are created from now
-// on. Nodes that exist before the first transform keep their errors unchanged.
+// beginStep records the name of the transform that is about to run. Errors in the fields that
+// this transform computes will include the name. Errors in the record's original fields name no
+// transform.
 func (e *rowErrors) beginStep(step string, r *Record) {
 	if e.annotated == nil {
 		e.annotated = map[*shape.Node]*shape.Node{}
@@ -37,9 +38,11 @@ func (e *rowErrors) annotateRecord(r *Record) {
 	}
 }
 
-// annotateNode returns n, or a copy in which newly computed fields add the transform and field
-// names to their errors. The whole argument names the enclosing key, value or header; path
-// locates n within it, and is "" at the top level.
+// annotateNode wraps the fields that the current transform computes, so that their errors name
+// the transform and the field. It returns a copy of n, or n itself if there is nothing to wrap.
+//
+// "whole" names the key, value or header that contains n. "path" is n's field path, and is
+// empty at the top level.
 func (e *rowErrors) annotateNode(n *shape.Node, whole, path string) *shape.Node {
 	if n == nil {
 		return nil

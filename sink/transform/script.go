@@ -54,8 +54,8 @@ func newScript(o *Options, option string, result shape.Kind) script {
 	return t
 }
 
-// shouldEvaluate reports whether the expression is evaluated for a record. If not, keep reports whether
-// the record passes unchanged or is dropped.
+// shouldEvaluate reports whether the expression applies to record r. If it does not, the second
+// result is true to keep r unchanged and false to drop r.
 func (t *script) shouldEvaluate(r *Record) (applies, keep bool, err error) {
 	if t.topics != nil {
 		if matches, err := t.topics.Matches(r.Topic); !matches {
@@ -68,8 +68,8 @@ func (t *script) shouldEvaluate(r *Record) (applies, keep bool, err error) {
 	return true, true, nil
 }
 
-// evaluate returns the result of the expression for r. A constant result is computed once; any
-// other is requested for each row through [Context.Ask].
+// evaluate returns the result of the expression for r. A constant expression is evaluated once.
+// Otherwise [Context.Ask] arranges for it to be evaluated for each row.
 func (t *script) evaluate(c *Context, r *Record) (shape.Value, error) {
 	headers := make(map[string]*shape.Node, len(r.Headers))
 	for _, h := range r.Headers {
@@ -106,7 +106,9 @@ func (t *filter) Apply(c *Context, r *Record) (bool, error) {
 	return v.Num != 0, err
 }
 
-// contentRouter sends records to the topic that an expression returns. Null keeps the topic.
+// contentRouter sends each record to the topic that an expression returns. If the expression
+// returns null, the record keeps its original topic.
+//
 // Source: io.debezium.transforms.ContentBasedRouter.
 type contentRouter struct{ script }
 
@@ -125,7 +127,9 @@ func (t *contentRouter) Apply(c *Context, r *Record) (bool, error) {
 	return true, err
 }
 
-// drop drops every record. A predicate selects the records.
+// drop is a transform that discards every record it receives. Users combine it with a predicate
+// to discard only some records.
+//
 // Source: org.apache.kafka.connect.transforms.Filter.
 type drop struct{}
 

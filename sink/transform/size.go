@@ -90,18 +90,20 @@ func (t *recordSize) excessBytes(r *Record) *shape.Node {
 // Source: BinlogOffsetContext.getOffset.
 func offsetSize(m *event.Meta) int64 {
 	switch {
-	case m.Snapshot == event.LastRow: // entries: server, gtids, file, pos, ts_sec
+	case m.Snapshot == event.LastRow: // 100 bytes each for server, gtids, file, pos and ts_sec
 		return 500
-	case m.Snapshot != "": // entries: server, gtids, file, pos, ts_sec, snapshot
+	case m.Snapshot != "": // the same five entries, plus "snapshot"
 		return 600
 	case m.Txn != nil && m.Txn.GTID != "":
 		return 800
 	}
-	return 700 // entries: server, file, pos, ts_sec, server_id, event, row
+	// Debezium counts 100 bytes each for server, file, pos, ts_sec, server_id, event and row.
+	return 700
 }
 
-// truncatableColumns returns one entry per field of a row image: the field, with null replaced
-// by its default, if it is a string or bytes, and nil otherwise.
+// truncatableColumns returns the fields of a row image, with nil in place of each field that is
+// not a string or bytes. The returned fields replace a null value with their default, unless
+// c.legacyKeys is set.
 func truncatableColumns(c *Context, row *shape.Node) []*shape.Node {
 	if !isStruct(row) {
 		return nil
@@ -144,7 +146,9 @@ func (t *recordSize) truncateRow(row *shape.Node, columns, otherImage []*shape.N
 			case length >= 0:
 				v.Bytes = v.Bytes[:length]
 			case column != original:
-				return original.Value(r) // not truncated, so keep a null instead of its default
+				// Nothing was truncated. Return the original value, because v may hold the
+				// column's default in place of a null.
+				return original.Value(r)
 			}
 			return v, nil
 		})}

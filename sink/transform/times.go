@@ -89,7 +89,8 @@ func (t *timestampConverter) currentConversions() timeConversions {
 	return c
 }
 
-// connectDays returns the value of Kafka Connect's Date, which wraps around at 32 bits.
+// connectDays converts epoch milliseconds to a Kafka Connect Date: days since the epoch,
+// truncated to 32 bits.
 func connectDays(millis int64) (int64, error) {
 	days := event.FloorDiv(millis, millisPerDay)
 	if days < math.MinInt64/millisPerDay {
@@ -147,7 +148,7 @@ func (t *timestampConverter) Apply(c *Context, r *Record) (keep bool, err error)
 	return true, nil
 }
 
-// schemaFor returns the schema of n after the conversion, which has no default.
+// schemaFor returns the schema of n's converted value. The schema has no default value.
 func (t *timestampConverter) schemaFor(n *shape.Node) *shape.Schema {
 	if n.Schema.Optional {
 		return t.targetSchema().Maybe()
@@ -155,7 +156,8 @@ func (t *timestampConverter) schemaFor(n *shape.Node) *shape.Schema {
 	return t.targetSchema()
 }
 
-// convertNode returns n with the target type.
+// convertNode returns a node that converts the value of n to the type in the target.type
+// option.
 func (t *timestampConverter) convertNode(n *shape.Node, c *timeConversions) (*shape.Node, error) {
 	toMillis, err := t.millisReader(n.Schema, c)
 	if err != nil {

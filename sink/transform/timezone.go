@@ -18,7 +18,8 @@ type timezone struct {
 	zone    *time.Location
 	items   []string // the items of include.list or exclude.list
 	include bool
-	// convertDefaults replaces a NULL with the converted default, as Debezium 3.6 does.
+	// convertDefaults replaces a NULL with the column's default before the time zone is
+	// converted, as Debezium 3.6 does.
 	convertDefaults bool
 }
 

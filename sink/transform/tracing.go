@@ -54,8 +54,8 @@ func (t *tracing) Apply(c *Context, r *Record) (bool, error) {
 // traceparent matches the W3C format: version, trace, span and flags.
 var traceparent = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
-// traceContext returns the traceparent and the tracestate in serialized java.util.Properties.
-// Both are empty if the traceparent is invalid.
+// traceContext parses text in java.util.Properties format and returns the values of traceparent
+// and tracestate. Both are empty if traceparent is invalid.
 func traceContext(text string) (context [2]string) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)

@@ -18,9 +18,9 @@ type Record struct {
 	Headers    []Header
 	Partition  *shape.Node // an Int32; if nil or null, the key selects the partition
 	Timestamp  *shape.Node // an Int64 in milliseconds; nil uses the send time
-	// Deleted is, for a tombstone, the value of the preceding delete event. In Kafka Connect
-	// the two records share one header list until a transform copies it; Deleted is then set to
-	// nil.
+	// Deleted is set only for a tombstone, and holds the value of the preceding delete event.
+	// In Kafka Connect these two records share one header list. A transform that copies the
+	// list ends the sharing, and sets Deleted to nil.
 	Deleted *shape.Node
 
 	predicateErr error // error from a Predicate, whose signature has no error result
@@ -73,11 +73,13 @@ type Context struct {
 }
 
 // errNeedsRowValue interrupts a chain until the caller supplies a row value.
-var errNeedsRowValue = errors.New("a transform needs a row value")
+var errNeedsRowValue = errors.New("the transform's result depends on a value in the row")
 
-// Ask returns a row value that determines the record's structure or topic. It takes the next
-// entry of c.Answers; if there is none, it stores question in c.Asked and returns an error. A
-// record template is compiled for each distinct value, so there should be few of them.
+// Ask returns a row value that a transform needs in order to choose the record's structure or
+// topic. The value is the next entry of c.Answers. If no entry is left, Ask stores its argument
+// in c.Asked and returns an error, so that the chain's caller can compute the value.
+//
+// Use Ask only if there are few distinct values, because each needs its own record template.
 func (c *Context) Ask(question shape.Computed) (shape.Value, error) {
 	if len(c.Answers) == 0 {
 		c.Asked = question
@@ -114,8 +116,8 @@ type Predicate func(r *Record) bool
 // Chain is an ordered list of transforms.
 type Chain []Step
 
-// Logged returns a copy of the chain whose steps write to log. Steps log when a record is
-// compiled, not for each row.
+// Logged returns a copy of the chain that uses the given logger. Transforms log when a record
+// template is compiled, not for each row.
 func (chain Chain) Logged(log *zap.Logger) Chain {
 	logged := slices.Clone(chain)
 	for i := range logged {

@@ -105,15 +105,16 @@ func (u *unwrap) Apply(c *Context, r *Record) (bool, error) {
 }
 
 // addTombstoneHeaders applies add.headers to a tombstone. In Kafka Connect, a tombstone may
-// share its header list with the preceding delete event; if so, it also gets the headers that
-// are added to that event.
+// share its header list with the preceding delete event. Headers that are added to the delete
+// event then appear on the tombstone too.
 func (u *unwrap) addTombstoneHeaders(c *Context, r *Record) error {
 	if r.Deleted != nil {
 		if err := u.addHeaders(c, r, r.Deleted); err != nil {
 			return err
 		}
 	}
-	r.Deleted = nil // unwrapping copies the delete's headers, which ends the sharing
+	// This transform copies the delete event's headers, so the tombstone no longer shares them.
+	r.Deleted = nil
 	for _, h := range u.headers {
 		if h.field == "op" {
 			r.Headers = append(r.Headers, Header{Name: h.name, Value: stringNode("d")})
@@ -297,9 +298,9 @@ func defaultParent(field string) string {
 	return envelopeSource
 }
 
-// resolve returns the field that an item of add.fields or add.headers refers to, with an
-// optional schema. It looks in the struct ref.parent, then at the top level of the change
-// event, and returns nil if neither has the field.
+// resolve returns the field that an item of add.fields or add.headers refers to, or nil if
+// there is none. It searches the struct ref.parent first, then the top level of the change
+// event. The result's schema is marked as optional.
 func (ref reference) resolve(c *Context, envelope *shape.Node) (*shape.Node, error) {
 	parent := envelope
 	if ref.parent != "" {

@@ -29,8 +29,8 @@ func (l Literals) Encode(literal string, asSent bool) ([]byte, bool) {
 	return cs.encode(literal)
 }
 
-// encode converts text from UTF-8 to character set c. It returns false if a character has no
-// encoding in c, more than one, or one longer than two bytes.
+// encode converts text from UTF-8 to character set c. It returns false unless every character
+// has exactly one encoding in c. Only encodings of one or two bytes are supported.
 func (c *charset) encode(text string) ([]byte, bool) {
 	if c.transcode == nil || c.ascii && isASCII([]byte(text)) {
 		return []byte(text), true

@@ -18,8 +18,12 @@ var charsetTables string
 type charTable struct {
 	blocks string // code points of multibyte characters, in blocks of 32
 	single string // code points of one-byte characters
-	double string // block number for each 32 two-byte codes from 0x8000
-	triple string // block number for each 32 three-byte codes (lead byte 0x8F)
+	// double maps two-byte codes, starting at 0x8000, to block numbers. Each entry covers 32
+	// consecutive codes.
+	double string
+	// triple maps three-byte codes (lead byte 0x8F) to block numbers. Each entry covers 32
+	// consecutive codes.
+	triple string
 	// quad maps the four-byte codes of GB18030. It holds the number of ranges, followed by the
 	// first index and first code point of each range.
 	quad string

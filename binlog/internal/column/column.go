@@ -147,13 +147,13 @@ func isBlob(w uint8) bool {
 func checkMetadata(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) error {
 	if meta.Unsigned != nil && IsNumeric(w.Type) && w.Type != schema.WireYear &&
 		meta.Unsigned[i] != (def.Unsigned || def.Zerofill) {
-		return fmt.Errorf("%w: the column is UNSIGNED in only one of them", errColumnType)
+		return fmt.Errorf("%w: the binlog and the definition disagree on whether the column is UNSIGNED", errColumnType)
 	}
 	if meta.Collations == nil || !isText(def.Type) {
 		return nil
 	}
 	if c := meta.Collations[i]; c != 0 && (c == BinaryCollation) != isBinary(def) {
-		return fmt.Errorf("%w: one is text and the other is binary", errColumnType)
+		return fmt.Errorf("%w: the binlog and the definition disagree on whether the column is text or binary", errColumnType)
 	}
 	return nil
 }

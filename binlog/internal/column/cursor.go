@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRowShort reports a row image that ends inside a value.
-var ErrRowShort = errors.New("the row image is shorter than its table map requires")
+var ErrRowShort = errors.New("the row image is too short for the columns in its table map")
 
 // Cursor reads values off the row images of an event.
 type Cursor struct {
@@ -21,8 +21,10 @@ type Cursor struct {
 
 // Workspace holds the converted values of the current row.
 type Workspace struct {
-	scratch   []byte            // buffer for converted text
-	documents []printedDocument // cached JSON text, because most updates do not change JSON columns
+	scratch []byte // buffer for converted text
+	// documents caches the text of JSON columns. Most updates leave them unchanged, so the text
+	// can be reused.
+	documents []printedDocument
 }
 
 // printedDocument caches the conversion of one column's value from binary JSON to text.

@@ -90,8 +90,8 @@ func (d *jsonDiff) apply(j *jsonPrinter, root *jsonNode) error {
 	return d.applyToParent(j, parent, &d.path[len(d.path)-1])
 }
 
-// resolveLeg returns the index of the member of n that one step of a JSON path selects. It
-// first parses n's members if needed.
+// resolveLeg looks up one step of a JSON path, such as .name or [2], in the object or array n.
+// It returns an index into n.members, which it parses on first use.
 func (n *jsonNode) resolveLeg(j *jsonPrinter, leg *jsonLeg) (at int, found bool, err error) {
 	if leg.cell && !n.isArray() || !leg.cell && !n.isObject() {
 		return 0, false, errJSONDiffTarget

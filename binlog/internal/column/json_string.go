@@ -24,7 +24,8 @@ func (j *jsonPrinter) appendQuoted(dst, b []byte, start, end int) []byte {
 		le.PutUint64(out[n:n+word], w)
 		all, special = all|w, special|needsEscape(w)
 	}
-	// Load the eight bytes that end with the string, and shift out those that precede b[at].
+	// Read the rest of the string, b[at:end], with one load: take b[end-8:end] and shift out
+	// the bytes before b[at].
 	before := uint(word-(end-at)) * 8
 	w := le.Uint64(b[end-word:end]) >> before
 	if special|needsEscape(w)<<before != 0 {

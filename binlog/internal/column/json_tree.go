@@ -75,8 +75,8 @@ func (n *jsonNode) searchKey(key []byte) (int, bool) {
 	})
 }
 
-// readKey returns key i of an object. It counts the key's bytes as consumed, to detect corrupt
-// documents with overlapping values.
+// readKey returns key i of an object. It adds the key's length to the count of bytes read. That
+// count exposes a corrupt document whose values overlap.
 func (j *jsonPrinter) readKey(c *jsonContainer, i int) ([]byte, error) {
 	start, n := c.keyAt(i)
 	if start+n > len(c.b) {
@@ -85,8 +85,8 @@ func (j *jsonPrinter) readKey(c *jsonContainer, i int) ([]byte, error) {
 	return c.b[start : start+n], j.claimBytes(n)
 }
 
-// printNode prints a JSON value from its parsed members if a diff has changed it, and otherwise
-// from its binary form.
+// printNode prints a JSON value. A value that a partial update has changed is printed from
+// n.members. Any other value is printed from its binary form.
 func (j *jsonPrinter) printNode(n *jsonNode) error {
 	if !n.expanded {
 		return j.printValue(n.t, n.raw)

@@ -27,7 +27,7 @@ type MySQL struct {
 	GNO uint64
 }
 
-// String prints the GTID as gtid_next would.
+// String formats the GTID as uuid:number or uuid:tag:number.
 func (g *MySQL) String() string {
 	return string(strconv.AppendUint(g.SID.appendPrefix(make([]byte, 0, 64)), g.GNO, 10))
 }
@@ -72,7 +72,7 @@ type sidIntervals struct {
 type MySQLSet struct {
 	sids []sidIntervals // sorted by sid; never changed once shared
 	hot  int            // index in sids of the entry that Add extended last
-	end  uint64         // if nonzero, the true end of the last interval of sids[hot]
+	end  uint64         // if nonzero, overrides the end of sids[hot]'s last interval
 	next *MySQLSet      // preallocated result of adding transaction end+1, or nil
 }
 
@@ -284,8 +284,8 @@ func parseUUID(s string, u *[16]byte) bool {
 	return err == nil && copy(u[:], b) == 16 && len(b) == 16
 }
 
-// Divide splits the set into the GTIDs whose server UUID the match function accepts, and the
-// rest. The results share no memory with s.
+// Divide splits the set in two by server UUID. The first result holds the GTIDs for which
+// match(uuid) is true, and the second holds the rest. The results share no memory with s.
 func (s *MySQLSet) Divide(match func(source string) bool) (yes, no *MySQLSet) {
 	yes, no = &MySQLSet{}, &MySQLSet{}
 	for _, e := range s.Without(yes).sids {

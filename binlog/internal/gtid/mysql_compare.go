@@ -8,8 +8,9 @@ import (
 // Empty reports whether the set contains no GTID.
 func (s *MySQLSet) Empty() bool { return len(s.sids) == 0 }
 
-// Continues reports whether s comes entirely after the given set: for each server UUID and tag
-// in s, the given set has transaction numbers too, and all of them precede those in s.
+// Continues reports whether every GTID in s comes after those in the earlier set. For example,
+// uuid:7-9 continues uuid:1-5. Each server UUID and tag of s is compared separately, and must
+// also occur in the earlier set.
 func (s *MySQLSet) Continues(earlier *MySQLSet) bool {
 	for _, e := range s.sids {
 		i := slices.IndexFunc(earlier.sids, func(o sidIntervals) bool { return o.sid == e.sid })
@@ -27,8 +28,8 @@ func (s *MySQLSet) Continues(earlier *MySQLSet) bool {
 // [MySQLSet.Add].
 func (s *MySQLSet) Includes(o *MySQLSet) bool { return len(o.Without(s.flattenHot()).sids) == 0 }
 
-// flattenHot returns an equal set with s.end folded into the intervals, so that they can be
-// read directly.
+// flattenHot returns an equal set whose intervals contain all GTIDs. The intervals of s may be
+// incomplete, because [MySQLSet.Add] records the newest GTIDs only in s.end.
 func (s *MySQLSet) flattenHot() *MySQLSet {
 	if s.end == 0 {
 		return s
@@ -53,8 +54,9 @@ func (s *MySQLSet) HasSource(uuid string) bool {
 	return slices.ContainsFunc(s.sids, func(e sidIntervals) bool { return e.sid.serverUUID() == uuid })
 }
 
-// StartsBefore reports whether the lowest transaction number for the given server UUID is lower
-// in s than in o. Each GTID tag is compared separately, and only if both sets contain it.
+// StartsBefore reports whether s starts at a lower transaction number than o for the given
+// server UUID. For example, uuid:3-9 starts before uuid:5-6. With tagged GTIDs, it returns true
+// if this holds for any tag that both sets contain.
 func (s *MySQLSet) StartsBefore(o *MySQLSet, uuid string) bool {
 	return slices.ContainsFunc(o.sids, func(e sidIntervals) bool {
 		i, found := searchSID(s.sids, e.sid)

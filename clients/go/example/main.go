@@ -90,7 +90,8 @@ func (s service) prepare(ctx context.Context) error {
 	return tx.Commit()
 }
 
-// handle writes the read model and the service's own table in one transaction.
+// handle applies a change to the local copy of the orders, and adds a shipment if the order is
+// paid. Both writes are in one transaction.
 func (s service) handle(ctx context.Context, r cdcd.Record) error {
 	change, err := s.decoder.Change(ctx, r)
 	if err != nil {

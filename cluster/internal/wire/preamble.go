@@ -92,9 +92,9 @@ func (a replyStatus) String() string {
 	case statusOK:
 		return "welcome"
 	case wrongCluster:
-		return "it is addressed to another cluster"
+		return "the peer expected a different cluster at this address"
 	case wrongNode:
-		return "it is addressed to another node"
+		return "the peer expected a different node at this address"
 	case unsupportedProtocol:
 		return errUnsupported.Error()
 	case wrongCertificate:
@@ -102,7 +102,7 @@ func (a replyStatus) String() string {
 	case excludedNode:
 		return "a cluster recovery excluded the peer"
 	case undecided:
-		return "the peer's membership is not known yet"
+		return "cannot check yet whether the peer is a member of the cluster"
 	}
 	return fmt.Sprintf("status %d", byte(a))
 }
@@ -147,7 +147,7 @@ func readReply(r io.Reader) (reply, error) {
 }
 
 // asError converts the server's reply to an error, or nil if the connection was accepted. p is
-// the message that the client sent, and address is the server's.
+// the message that the client sent to the given address.
 func (r reply) asError(p preamble, address string) error {
 	switch r.status {
 	case statusOK:

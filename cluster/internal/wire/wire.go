@@ -407,8 +407,8 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	if err != nil {
 		return nil, err
 	}
-	// Without TLS only loopback addresses may be allowed. Check that after name resolution and
-	// before any data is sent.
+	// Run checkPlaintext in the dialer, so that it sees the resolved IP address before any data
+	// is sent.
 	d := net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return w.checkPlaintext(resolved) }}
 	raw, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -421,8 +421,8 @@ func (w *Wire) connect(ctx context.Context, node string, p Purpose) (*wireConn, 
 	interrupt := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	err = c.sendPreamble(ctx, preamble{p, w.cfg.Cluster, w.cfg.Node, node}, address)
 	if !interrupt() && err == nil {
-		// ctx ended just as the handshake succeeded. That set a deadline in the past, so the
-		// connection is unusable.
+		// ctx ended just as the handshake succeeded. The AfterFunc callback sets a deadline in
+		// the past, so the connection is unusable.
 		err = context.Cause(ctx)
 	}
 	if err != nil {

@@ -404,7 +404,7 @@ func TestWire_RefusalsDoNotFloodTheLog(t *testing.T) {
 	w.cfg.Cluster = "test"
 	refused(t, w, "n3", ErrOtherNode)
 	eventually(t, "both reasons are logged", func() bool {
-		return logs.FilterMessageSnippet("another cluster").Len() > 0 && logs.FilterMessageSnippet("another node").Len() > 0
+		return logs.FilterMessageSnippet("a different cluster").Len() > 0 && logs.FilterMessageSnippet("a different node").Len() > 0
 	})
 	if logs.Len() > dials/2 {
 		t.Errorf("%d refusals are logged", logs.Len())

@@ -22,7 +22,7 @@ type batch struct {
 	tally Tally
 
 	hasBoundary bool // the batch contains a transaction boundary
-	end         int  // entries before the last transaction end, or 0
+	end         int  // entries[:end] precede the last transaction boundary
 
 	queued event.State // the connector state last queued for commit
 }
@@ -39,7 +39,7 @@ func (b *batch) isFull(queueBytes int64) bool {
 	return b.bytes >= enough || int64(len(b.entries))*entryOverhead >= 4*enough
 }
 
-// addRows adds a row event. first is set for the first one of a transaction.
+// addRows adds a row event to the batch. Pass first=true for a transaction's first row event.
 func (b *batch) addRows(r *event.Rows, plan format.Plan, first bool) {
 	e := b.addEntry(r.Size)
 	e.rows, e.plan, e.first = r, plan, first
@@ -93,9 +93,9 @@ func (b *batch) flush(ctx context.Context, q *queue, s *event.State, more bool) 
 	return nil
 }
 
-// countUnsharedTables returns the number of snapshot progress entries in s that do not share
-// memory with the previous state. The queue uses it to estimate the memory that s occupies. It
-// is usually 0 while streaming.
+// countUnsharedTables counts the per-table snapshot progress entries that s does not share with
+// the previous connector state. The queue uses the count to estimate the memory size of s. The
+// count is usually 0 while streaming.
 func countUnsharedTables(last, s event.State) (n int) {
 	if s.Snapshot != nil && s.Snapshot != last.Snapshot {
 		n += len(s.Snapshot.Tables)

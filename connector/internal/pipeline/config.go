@@ -37,8 +37,8 @@ type Config struct {
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently
 	OnTableChange func([]schema.Change)
-	// OnRead is called with the binlog position read so far and the sequence number of the last
-	// transaction end.
+	// OnRead is called with the binlog position read so far. The last argument is the sequence
+	// number of the latest commit point, as returned by Metrics.Accepted.
 	OnRead func(file string, offset, boundary uint64)
 }
 
@@ -59,13 +59,14 @@ type EncodeFunc func(*format.Batch) error
 
 // Metrics counts a pipeline's work.
 type Metrics interface {
-	// Accepted adds the counts of a batch that was read at about the given time. It returns a
-	// sequence number for the batch's last transaction end, or 0 if no transaction ended in the
-	// batch.
+	// Accepted adds a batch of source items to the metrics. The time is roughly when the batch
+	// was read. If a source transaction ends in the batch, Accepted returns a sequence number
+	// for the batch's commit point. Otherwise it returns 0.
 	Accepted(t *Tally, now time.Time) (boundary uint64)
 	// Idle records that the server has nothing more to send.
 	Idle()
-	// Encoded counts records before they are appended to the sink.
+	// Encoded adds an encoded batch to the metrics. It is called before the batch is appended
+	// to the sink.
 	Encoded(b *format.Batch)
 	// WatchQueue registers a function that returns the size of the pipeline's queue in bytes.
 	WatchQueue(bytes func() int64)

@@ -8,18 +8,19 @@ import (
 	"cdcd/sink/format"
 )
 
-// metadataRecord is a record that is ordered with the rows but goes to its own topic, such as a
-// schema change or a transaction's BEGIN.
+// metadataRecord is a record that is not a row change, such as a schema change or a
+// transaction's BEGIN. It is queued in order with the rows, but goes to its own topic.
 //
-// It passes through the queue like rows and is committed in the same Kafka transaction as the
-// state that follows it, so a crash neither loses nor duplicates it. Its content depends only
-// on the binlog and is the same if it is written again. A heartbeat is the exception: it has no
-// binlog position and precedes a state that records the reader's progress. If it is lost, the
-// next one replaces it.
+// A crash neither loses nor duplicates the record, because it is committed in the same Kafka
+// transaction as the next binlog position. Its content depends only on the binlog, so a replay
+// produces the same record.
 //
-// In a split transaction, the state records how many row events are durable. A transaction is
-// split only after rows, never after a metadata record, so BEGIN is committed with the first
-// part and END with the last.
+// A heartbeat is the exception. It has no binlog position of its own, and is committed with the
+// reader's current position. If a heartbeat is lost, the next one replaces it.
+//
+// A source transaction may be split into several Kafka transactions. Progress is then stored as
+// a count of row events, so a split never comes directly after a metadata record. BEGIN is
+// committed with the first part and END with the last.
 type metadataRecord interface {
 	// encode appends the Kafka records to b. It does nothing for BEGIN and END records, which
 	// are encoded later, in binlog order.
@@ -37,15 +38,16 @@ type funcRecord struct {
 func (n funcRecord) encode(b *format.Batch) error { return n.records(b) }
 func (n funcRecord) txnID() string                { return n.txn }
 
-// Heartbeats configures a heartbeat record at the first transaction boundary after each interval.
-// Debezium also writes one inside a transaction, but no position could be stored with it there.
+// Heartbeats configures heartbeat records. When the interval has elapsed, a heartbeat is
+// written at the next transaction boundary. Unlike Debezium, cdcd writes none inside a
+// transaction, because it could not store a binlog position there.
 type Heartbeats struct {
 	Printer   *format.Heartbeats
 	Interval  time.Duration
 	Immediate bool // the first heartbeat does not wait for the interval
 	Now       func() time.Time
-	// Action, if set, runs concurrently with the stream until ctx ends, and is notified of each
-	// heartbeat. Its error stops the pipeline.
+	// Action, if set, runs heartbeat.action.query in its own goroutine until ctx ends. The
+	// channel notifies it of each heartbeat. If Action returns an error, the pipeline stops.
 	Action func(ctx context.Context, due <-chan struct{}) error
 }
 
@@ -77,8 +79,9 @@ func (p *pipeline) addIdleHeartbeat() {
 	}
 }
 
-// addSchemaChanges adds the schema change records of a DDL statement. When a partly published
-// transaction is resumed, it skips a statement in the part that was already published.
+// addSchemaChanges adds the schema change records of a DDL statement. It skips a statement that
+// was already published, which can happen when the connector resumes in the middle of a
+// transaction.
 func (p *pipeline) addSchemaChanges(d event.DDL) {
 	if p.SchemaChanges == nil || d.Meta.Txn == nil {
 		return

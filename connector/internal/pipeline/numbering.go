@@ -9,9 +9,9 @@ import (
 	"cdcd/sink/target"
 )
 
-// numbering tracks the progress of delivery to the sink: the state after the last complete
-// source transaction, and the rows of the current one. If a transaction was partly published
-// before a restart, counting resumes from the stored state.
+// numbering tracks how much has been delivered to the sink. It holds the connector state after
+// the last complete source transaction, and counts the rows delivered since then. After a
+// restart in the middle of a transaction, counting resumes from the stored state.
 type numbering struct {
 	base  event.State
 	split event.Split // progress within the current source transaction
@@ -85,8 +85,9 @@ func (t *task) inTransaction() bool {
 	return t.metadata.txnID() != ""
 }
 
-// nextIdentity returns the header values for the next records: the GTID and row number if ids
-// is true, and the part number if the source transaction spans several Kafka transactions.
+// nextIdentity returns the header values for the next records. The ids argument enables the
+// GTID and the row number. The part number is set if the source transaction spans several Kafka
+// transactions.
 func (n *numbering) nextIdentity(ids bool) format.Identity {
 	id := format.Identity{}
 	if n.split.Part > 0 {
@@ -116,13 +117,14 @@ func (n *numbering) offerSplit(out target.Sink, c *chunk, m *txnMetadata) {
 	}
 }
 
-// errSplitMismatch means that the stream did not resume with the partly committed transaction.
-var errSplitMismatch = errors.New("the server did not resend the split transaction whose first part is already published; " +
+// errSplitMismatch means that the connector stopped after publishing part of a source
+// transaction, but the binlog resumed with a different transaction.
+var errSplitMismatch = errors.New("the server did not resend the split transaction, which is only partly published to Kafka; " +
 	"choose where to resume with cdcd offsets reset")
 
-// alreadyCommitted reports whether a row event was published before a restart, in an earlier
-// part of a source transaction that spans several Kafka transactions. p.rows must already count
-// the event.
+// alreadyCommitted reports whether row event r was already published before a restart. That is
+// possible if a source transaction spans several Kafka transactions. The caller must first
+// count r in p.rows.
 func (p *pipeline) alreadyCommitted(r *event.Rows) (bool, error) {
 	s := p.state.Split
 	if s == nil || p.rows > s.Events {

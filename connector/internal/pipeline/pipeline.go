@@ -43,10 +43,11 @@ type pipeline struct {
 	txnMetadata *txnMetadata // nil unless provide.transaction.metadata is set
 }
 
-// Run moves items until the source ends, an error occurs or ctx ends. If the source ends with
-// io.EOF, all items read are still delivered. If it fails, the completed transactions are
-// delivered if the sink accepts them within a short timeout. Run returns the first error, which
-// may be that of ctx.
+// Run moves items from the source to the sink until the source ends, an error occurs or ctx is
+// done. It returns the first error, which may be ctx's error.
+//
+// After io.EOF from the source, Run still delivers every item that was read. After any other
+// source error, Run tries for a short time to deliver the complete transactions.
 func Run(ctx context.Context, c Config) (Result, error) {
 	return newPipeline(c).run(ctx)
 }
@@ -70,7 +71,9 @@ func (p *pipeline) run(ctx context.Context) (Result, error) {
 	p.Metrics.WatchQueue(p.queue.sizeBytes)
 	g, ctx := errgroup.WithContext(ctx)
 	defer p.queue.wakeOnDone(ctx)()
-	var end error // holds io.EOF, which must not cancel the other stages
+	// The source's io.EOF is saved here. Returning it to the errgroup would cancel the other
+	// stages.
+	var end error
 	spawn := func(stage func() error) {
 		g.Go(func() (err error) {
 			defer panics.Recover(ctx, &err)
@@ -166,8 +169,8 @@ func (p *pipeline) reportPosition(file string, offset uint64) {
 	}
 }
 
-// updateMetrics adds the batch's counts to the metrics. It stores the sequence number of the
-// last transaction end in p.state, for measuring commit lag.
+// updateMetrics adds the batch's counts to the metrics. To measure commit lag, the metrics
+// number the transaction boundaries. The newest number is saved in p.state.Boundary.
 func (p *pipeline) updateMetrics() {
 	if boundary := p.Metrics.Accepted(&p.batch.tally, p.batchStart); boundary > 0 {
 		p.state.Boundary = boundary
@@ -317,9 +320,11 @@ func (p *pipeline) endTransaction(c *event.Commit) {
 	p.addState(&c.Position)
 }
 
-// handleRotation advances the stored position to an idle server's current binlog file, so that
-// it does not refer to a file that will be purged. A GTID-only position is left unchanged,
-// because resuming by file would repeat the transactions that the server skips by GTID.
+// handleRotation advances the stored position when an idle server starts a new binlog file.
+// Otherwise the position would stay in a file that is eventually purged.
+//
+// A position with only GTIDs is left unchanged. The server skips already-read transactions by
+// GTID, and resuming by file would repeat them.
 func (p *pipeline) handleRotation(pos event.Position) {
 	if last := p.state.Position.File; last != "" && pos.File != last {
 		p.addState(&pos)
@@ -348,8 +353,8 @@ func (p *pipeline) encodeLoop(ctx context.Context) {
 	}
 }
 
-// encodeChunk encodes the chunk's events into c.batch. A row event that SkipRows skips produces
-// no records, even if some of its rows were readable.
+// encodeChunk encodes the chunk's events into c.batch. If the SkipRows callback chooses to skip
+// an unreadable row event, all rows of the event are dropped, even the readable ones.
 func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
 	var t *task
 	defer panics.RecoverAt(ctx, &err, func() string {

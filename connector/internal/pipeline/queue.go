@@ -18,9 +18,9 @@ type task struct {
 	metadata metadataRecord // a non-row record; nil if rows is set
 	// first is set for the first captured row event of a transaction.
 	first bool
-	// unanchored is set if batching dropped the commit point just before the task's source
-	// transaction. The transaction's start position is then unknown, so the sink must not
-	// commit in the middle of it.
+	// unanchored is set if the start position of the task's source transaction is unknown,
+	// because batching dropped the preceding commit point (see boundary). The sink must not
+	// commit in the middle of such a transaction.
 	unanchored bool
 
 	end   int // index in chunk.batch after the task's last record
@@ -30,13 +30,15 @@ type task struct {
 	dropped int
 }
 
-// chunk is a sequence of tasks that one worker encodes. It either ends with a commit point or
-// contains none. A chunk without one lies within a single source transaction, unless batching
-// dropped the commit points (see task.unanchored).
+// chunk is a sequence of tasks that one worker encodes. If a chunk contains commit points (see
+// boundary), it ends at the last of them. Otherwise it is usually part of a single source
+// transaction; task.unanchored marks the exception.
 type chunk struct {
-	tasks  []task
-	commit *boundary // the commit after the chunk; nil mid-transaction
-	bytes  int64     // the bytes that the chunk adds to queue.size
+	tasks []task
+	// commit holds the connector state to commit after the chunk. It is nil if the chunk ends
+	// inside a source transaction.
+	commit *boundary
+	bytes  int64 // the bytes that the chunk adds to queue.size
 	batch  format.Batch
 	err    error
 	done   chan struct{} // closed by the worker after batch and err are set
@@ -76,7 +78,9 @@ type queue struct {
 // commit there.
 type boundary struct {
 	state event.State
-	more  bool // another commit follows shortly
+	// more is true if another commit point follows shortly, so the sink may commit both
+	// together.
+	more bool
 }
 
 // entry is a queue element: a task to encode or, if commit is set, the end of a source
@@ -84,7 +88,8 @@ type boundary struct {
 type entry struct {
 	task
 	commit *boundary
-	tables int // snapshot progress entries that commit keeps in memory
+	// tables counts the per-table snapshot progress entries that commit.state keeps in memory.
+	tables int
 	bytes  int64
 }
 
@@ -151,10 +156,12 @@ func (q *queue) add(ctx context.Context, entries []entry) bool {
 	return true
 }
 
-// coalesceBoundaries is called when the last entry is a commit point. It drops the previous
-// commit point if both fit in one chunk, because only a chunk's last one is committed. This
-// saves memory in a snapshot, in which each commit point lists all remaining tables: with
-// 10,000 small tables, a dozen of them would fill the queue.
+// coalesceBoundaries drops the second-to-last commit point if it would share a chunk with the
+// last one. Nothing is lost, because only a chunk's last commit point is committed. The queue
+// must end with a commit point.
+//
+// This saves memory during a snapshot, when each commit point lists all remaining tables. With
+// 10,000 small tables, a dozen commit points would fill the queue.
 func (q *queue) coalesceBoundaries() {
 	last, earlier, bytes := len(q.waiting)-1, -1, int64(0)
 	for i := last - 1; i >= q.head; i-- {
@@ -174,8 +181,8 @@ func (q *queue) coalesceBoundaries() {
 	}
 	dropped, kept := &q.waiting[earlier], &q.waiting[last]
 	q.size -= min(dropped.cost(), kept.cost())
-	// Count the larger size, because the remaining state may still reference the table lists of
-	// the dropped one.
+	// Keep the larger count, because the kept commit point may still reference the dropped
+	// commit point's table lists.
 	kept.tables = max(dropped.tables, kept.tables)
 	q.waiting = slices.Delete(q.waiting, earlier, earlier+1)
 }
@@ -222,8 +229,9 @@ func (q *queue) dropFront(n int) {
 	q.waiting, q.head = q.waiting[:kept], 0
 }
 
-// chunkLength returns the number of entries in the next chunk: up to the last transaction end
-// within chunkBytes or, if there is none, as many as fit.
+// chunkLength returns the number of entries in the next chunk. It takes as many entries as fit
+// in chunkBytes. If those include the end of a source transaction, the chunk stops at the last
+// such end.
 func chunkLength(entries []entry) int {
 	bytes, last := int64(0), 0
 	for i := range entries {
@@ -280,7 +288,7 @@ func (q *queue) awaitEarlier(c *chunk) {
 	}
 }
 
-// maxReused is the largest buffer capacity, in bytes, with which a chunk is kept for reuse.
+// maxReused is a limit in bytes: a chunk with a larger buffer is discarded instead of reused.
 const maxReused = 4 << 20
 
 // releaseChunk removes the oldest chunk after it has been delivered.

@@ -12,10 +12,10 @@ type Revisions struct {
 // revisions numbers row records, so that a consumer can determine which of two is newer; see
 // docs/reference/revisions.md. It is a hybrid logical clock over the source's commit times.
 //
-// Without Kafka transactions, records may be published before their state is stored. They must
-// get the same revisions when they are written again, or a new change could reuse a revision
-// that a consumer has seen. In that mode the clock therefore advances only with binlog content,
-// or is stored before any record uses it.
+// Without Kafka transactions, records may be published again after a crash. They must get the
+// same revisions as before. Otherwise a new change could reuse a revision that a consumer has
+// seen. In that mode, every advance of the clock must therefore be derived from the binlog, or
+// be stored before a record uses the new value.
 type revisions struct {
 	Revisions
 	atomic bool // records and position are committed atomically

@@ -12,8 +12,8 @@ import (
 var ErrUndecided = errors.New("rows of a rolled-back transaction were already published, and at-least-once delivery cannot retract them; " +
 	"set exactly.once.support=required to prevent this (the published rows remain in the topics)")
 
-// RollbackError ends a session whose source returned rows that were then rolled back. The next
-// session reads the transaction again and skips them.
+// RollbackError means that the connector read rows from a source transaction that was then
+// rolled back. The connector restarts, reads the transaction again and skips those rows.
 type RollbackError struct {
 	Group string // the transaction's ID; "" if the server discarded it in a crash
 	at    event.Position
@@ -26,8 +26,8 @@ func (e *RollbackError) Error() string {
 	return fmt.Sprintf("transaction %s was rolled back; discarding its rows", e.Group)
 }
 
-// rollbackError returns the error that ends the session, so that no part of the open
-// transaction is committed.
+// rollbackError returns the error for a source transaction that was rolled back. The error ends
+// this run of the connector, so that none of the transaction's rows are committed to Kafka.
 func (p *pipeline) rollbackError(r event.Rollback) error {
 	if !p.Atomic {
 		return fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)

@@ -2,14 +2,15 @@ package pipeline
 
 import "cdcd/event"
 
-// Tally counts the items of a batch that are not yet in the metrics.
+// Tally counts the row events, bytes and transactions of a batch until they are added to the
+// metrics.
 type Tally struct {
 	Events, Bytes, Transactions int
 	Newest                      int64 // the time of the last row event, in microseconds
 
 	Bounded bool
-	// Before and After are the times of the earliest change before, and the earliest change
-	// after, the batch's last transaction end.
+	// The end of the last complete transaction splits the batch in two. Before is the time of
+	// the earliest change in the first part. After is the same for the second part.
 	Before, After changeTime
 }
 

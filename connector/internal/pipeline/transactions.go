@@ -8,7 +8,7 @@ import (
 	"cdcd/sink/format"
 )
 
-// beginRecord is the BEGIN record of a transaction.
+// beginRecord is the BEGIN event that is published to Debezium's transaction metadata topic.
 type beginRecord struct {
 	txn     event.Txn
 	id      string // the transaction ID in Debezium's format
@@ -16,7 +16,7 @@ type beginRecord struct {
 	resumed bool // BEGIN was already published before a restart
 }
 
-// endRecord is the END record of a transaction.
+// endRecord is the END event that is published to Debezium's transaction metadata topic.
 type endRecord struct {
 	txn event.Txn
 	ms  int64
@@ -38,8 +38,8 @@ func newBeginRecord(b event.Begin, split *event.Split) *beginRecord {
 }
 
 // txnMetadata adds Debezium's transaction metadata: the BEGIN and END records, and the
-// transaction field of each change record. It runs in orderLoop after encoding, because
-// concurrent workers cannot know how many events precede theirs.
+// "transaction" field of each change record. The metadata numbers the events in order, which
+// the concurrent encoding workers cannot do. It is therefore added afterwards, in orderLoop.
 type txnMetadata struct {
 	printer *format.Transactions
 	current *format.Counts // event counts of the open transaction, or nil
@@ -47,8 +47,8 @@ type txnMetadata struct {
 }
 
 // resumeCounts restores the event counts of a source transaction that was partly published
-// before a restart. If transaction metadata was disabled when it began, the rest of it gets no
-// metadata either.
+// before a restart. If the first part was published without transaction metadata, so is the
+// rest.
 func (m *txnMetadata) resumeCounts(id string, split event.Split) {
 	m.current = nil
 	if split.Counts != nil {
@@ -56,8 +56,8 @@ func (m *txnMetadata) resumeCounts(id string, split event.Split) {
 	}
 }
 
-// appendTask appends a task's records to m.spare: either src.Records[from:t.end], or a new
-// BEGIN or END record.
+// appendTask appends the records of task t to the output batch, m.spare. BEGIN and END records
+// are encoded here. Other records are taken from src.Records[from:t.end].
 func (m *txnMetadata) appendTask(t *task, src *format.Batch, from int, split event.Split) error {
 	switch n := t.metadata.(type) {
 	case *beginRecord:

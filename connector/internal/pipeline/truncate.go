@@ -20,8 +20,9 @@ func (p *pipeline) addTruncates(ctx context.Context, d event.DDL) error {
 	return nil
 }
 
-// statementMeta returns the metadata that Debezium reports for a statement: times in whole
-// milliseconds, and no thread ID, which it records only for transactions.
+// statementMeta adjusts m to match Debezium's metadata for a statement such as TRUNCATE. Times
+// are truncated to milliseconds. The thread ID is removed, because Debezium reports it only for
+// transactions.
 // Source: BinlogStreamingChangeEventSource.handleQueryEvent.
 func statementMeta(m event.Meta) event.Meta {
 	m.Micros -= m.Micros % 1000

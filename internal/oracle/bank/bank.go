@@ -23,10 +23,12 @@ const (
 // Bank is a test workload of money transfers and other writes in one database. Its methods may
 // be called concurrently.
 type Bank struct {
-	// Big is the maximum row count of a large transaction. Huge is the average row count of a
-	// rare, very large transaction, or 0 for none. Pace is the interval between a clerk's
-	// transactions. Beside is the database in which uncaptured tables are created and dropped;
-	// "" disables all DDL. Set these fields before Run.
+	// Set these fields before Run:
+	//   - Big is the maximum row count of a large transaction.
+	//   - Huge is the average row count of a rare, very large transaction, or 0 for none.
+	//   - Pace is the interval between one worker's transactions.
+	//   - Beside is the database in which uncaptured tables are created and dropped. If it is
+	//     "", no DDL runs at all.
 	Big    int
 	Huge   int
 	Pace   time.Duration
@@ -168,8 +170,8 @@ type entry struct {
 	committed time.Time
 }
 
-// recordCommit appends the row with ID p.next to the list, and advances to the worker's next
-// ID.
+// recordCommit records that the worker has just committed ledger row p.next to the database,
+// and advances p.next to the worker's next row ID.
 func (p *pending) recordCommit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

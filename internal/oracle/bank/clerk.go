@@ -62,7 +62,6 @@ func (c *clerk) commitLedgerEntry(ctx context.Context) error {
 	return err
 }
 
-// txnOutcome is the outcome of a transaction.
 type txnOutcome int
 
 const (
@@ -71,8 +70,8 @@ const (
 	outcomeUnknown // the server became unavailable
 )
 
-// classifyOutcome derives a transaction's outcome from the error of its COMMIT. It returns an
-// error only for a failure that a valid transaction cannot cause.
+// classifyOutcome derives a transaction's outcome from the error of its COMMIT. A deadlock, a
+// lost connection and a server shutdown are expected. Any other error is returned.
 func classifyOutcome(err error) (txnOutcome, error) {
 	var serverErr *mysql.MySQLError
 	switch {

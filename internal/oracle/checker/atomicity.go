@@ -14,8 +14,8 @@ func checkAtomicity(h *history) []Violation {
 				fmt.Sprintf("change %d of %d is missing, but other changes are present", m.seq, h.source.groups[m.group].count)))
 		}
 	}
-	// For each source transaction, firstTxn holds 1 + the index of the Kafka transaction in
-	// which it starts, or 0 if no record has been seen yet.
+	// firstTxn maps each source transaction to the Kafka transaction in which it starts. The
+	// values are indexes plus one, so that 0 means "not seen yet".
 	firstTxn := make([]int32, len(h.source.groups))
 	h.forEachRecord(func(p *partition, r *record) {
 		txn := h.log.txnOf(r.segment)
@@ -41,9 +41,9 @@ func (l *log) describeTxn(txn int32) string {
 		t.producer, t.epoch, p.topic, p.number, s.marker, s.leader)
 }
 
-// checkBank verifies that no source transaction of the money transfer workload changes the sum
-// of the balance column, so a consumer that stops between two transactions sees the correct
-// total. Insert-only transactions create the accounts and may change the sum.
+// checkBank verifies that every source transaction of the money transfer workload preserves the
+// total balance. A consumer that stops between two transactions then sees the correct total.
+// Insert-only transactions are exempt, because they create the accounts.
 func checkBank(h *history) []Violation {
 	type account struct {
 		delta   int64

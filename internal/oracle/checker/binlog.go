@@ -250,8 +250,8 @@ func (b *branch) addSavepoint(name string) {
 	b.savepoints = append(b.savepoints, savepoint{name, len(b.changes)})
 }
 
-// rollbackTo discards the changes made after a savepoint. None needs to be kept, because a
-// row-format binlog logs changes to non-transactional tables outside the transaction.
+// rollbackTo discards all changes made after a savepoint. Non-transactional tables need no
+// special case, because a row-format binlog logs their changes outside the transaction.
 func (b *branch) rollbackTo(name string) error {
 	for i, m := range slices.Backward(b.savepoints) {
 		if strings.EqualFold(m.name, name) {

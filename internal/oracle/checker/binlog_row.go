@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// rowReader reads the lines of one row event's row:
+// rowReader parses one row change from the output of mysqlbinlog -v:
 //
 //	UPDATE `d`.`t`
 //	WHERE
@@ -50,8 +50,8 @@ func (r *rowReader) parseLine(line []byte) error {
 	return nil
 }
 
-// beginImage stores the hash of the current row image and begins a before ('b') or after ('a')
-// image.
+// beginImage finishes the current row image and starts the next one. The section argument is
+// 'b' for a before image and 'a' for an after image.
 func (r *rowReader) beginImage(section byte) {
 	r.storeImage()
 	r.section, r.kinds = section, r.kinds[:0]
@@ -85,7 +85,8 @@ func (r *rowReader) addColumn(value []byte, k kind) {
 	}
 }
 
-// finishRow returns the current row, if there is one.
+// finishRow completes the row that is being parsed, and returns it with its column types. It
+// returns false if no row of a captured table is being parsed.
 func (r *rowReader) finishRow() (change, layout, bool) {
 	if !r.captured || r.section == 0 {
 		return change{}, "", false

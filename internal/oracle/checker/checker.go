@@ -23,9 +23,9 @@ type Config struct {
 	// transaction's changes across all captured tables.
 	Tables []Table
 	// From and To are optional binlog positions (a GTID set, or file:pos). Source transactions
-	// that began before From or end after To need not be in the topics. If From is set, the
-	// comparison of topics with final table contents (I5) passes only if the tables were empty
-	// at that position.
+	// that begin before From or end after To need not be in the topics. If From is set, the
+	// tables must have been empty at that position. Otherwise the topics will not match the
+	// final table contents (invariant I5).
 	From, To string
 	// NoTombstones corresponds to tombstones.on.delete=false.
 	NoTombstones bool

@@ -55,8 +55,9 @@ func readDecisions(ctx context.Context, cl *kgo.Client, parts []*partition) ([]d
 	return out, nil
 }
 
-// parseDecision reads a record of __transaction_state. ok is true only if the record commits or
-// aborts a transaction that includes a checked partition, that is, one listed in the index map.
+// parseDecision reads a commit or abort decision from a record of __transaction_state. ok is
+// false for any other record. It is also false if the index map contains none of the
+// transaction's partitions.
 func parseDecision(r *rawRecord, index map[string]map[int32]int32) (d decision, ok bool, err error) {
 	if r.value == nil || len(r.key) < 2 || r.key[0] != 0 || r.key[1] != 0 {
 		return d, false, nil

@@ -63,8 +63,8 @@ func parseEvent(value []byte) (envelope, operation, error) {
 	return e, operation(e.op[1]), nil
 }
 
-// sumRow hashes the before or after object of a JSON event, so that it equals the hash of the
-// same row from the binlog. l holds the column types. It returns 0 for null.
+// sumRow hashes the "before" or "after" row of a JSON event, using the column types in l. The
+// same row read from the binlog has the same hash. A null row hashes to 0.
 func (m *image) sumRow(row []byte, l layout) (uint64, error) {
 	if len(row) == 0 || row[0] != '{' {
 		return 0, nil

@@ -10,7 +10,7 @@ const nullKey = 1
 // finalTable holds a table's rows, keyed by row hash. It is nil if the table was not read.
 type finalTable map[uint64]finalRow
 
-// finalRow holds the number of identical rows and their key as text.
+// finalRow is a distinct row of a MySQL table: how often it occurs, and its key as text.
 type finalRow struct {
 	count int
 	key   string

@@ -81,8 +81,9 @@ func (h *history) seenOperations() []byte {
 	return out
 }
 
-// isComplete reports whether the bit set saw contains exactly the kinds of record that a row
-// change of type op must produce. A primary key update produces a delete and a create.
+// isComplete reports whether a row change produced exactly the expected kinds of Kafka record.
+// The last argument is a bit set of the kinds that were found. A primary key update produces a
+// delete and a create.
 func (h *history) isComplete(op operation, saw byte) bool {
 	deleted := sawDelete
 	if h.tombstones {
@@ -132,11 +133,12 @@ func formatOperations(saw byte) string {
 	return string(b)
 }
 
-// describeMismatch returns how a record differs from the change that its headers name, or "".
+// describeMismatch compares a Kafka record with the binlog change identified by the record's
+// headers. It returns the difference, or "" if there is none.
 func (h *history) describeMismatch(p *partition, r *record) string {
 	switch {
-	// A snapshot record has no GTID to look up, and decodeRecord has already reported an
-	// unknown GTID.
+	// Skip snapshot records, which have no GTID. Also skip records with an unknown GTID, which
+	// decodeRecord has already reported.
 	case r.op == snapshot || r.group == unknownGroup:
 		return ""
 	case r.group == noGroup:
@@ -252,7 +254,7 @@ func (h *history) strayKeys() []Violation {
 	var partitionOf map[uint64]int32
 	table := int16(-1)
 	h.forEachRecord(func(p *partition, r *record) {
-		if p.table != table { // partitions are sorted by topic
+		if p.table != table { // a new topic starts; records are visited topic by topic
 			table, partitionOf = p.table, map[uint64]int32{}
 		}
 		if r.key == nullKey {

@@ -70,7 +70,8 @@ func (l *log) segmentsOf(producer int64) []int32 {
 	return out
 }
 
-// usesProtocol2 reports whether the markers bump the epoch, as transaction protocol 2 does.
+// usesProtocol2 reports whether the producer used Kafka's transaction protocol 2, in which
+// every commit marker bumps the producer epoch.
 func (l *log) usesProtocol2(segments []int32) bool {
 	for _, i := range segments {
 		if s := l.segments[i]; s.commit && s.records > 0 && !s.bumped {

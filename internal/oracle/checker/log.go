@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Record operations that do not occur in the binlog.
+// These operations occur only in Kafka records, never in the binlog.
 const (
 	tombstone operation = 't'
 	snapshot  operation = 'r'
@@ -80,13 +80,13 @@ type abortedTxn struct {
 	first    int64
 }
 
-// kafkaTxn is a committed Kafka transaction, joined over all partitions.
+// kafkaTxn is a committed Kafka transaction, with its writes to all partitions.
 type kafkaTxn struct {
 	producer int64
 	epoch    int16
 	segments []int32
-	// state is the index in log.states of the transaction's record in the state topic, or -1 if
-	// it has none.
+	// state identifies the record that the transaction wrote to the state topic. It is an index
+	// into log.states, or -1 if there is no such record.
 	state int32
 }
 

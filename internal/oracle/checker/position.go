@@ -125,7 +125,8 @@ func (p position) contains(source string, number uint64, end filePosition) bool 
 	return end.compare(p.filePos) <= 0
 }
 
-// describeRegression describes how q is behind p. It returns "" if q is at or after p.
+// describeRegression returns a message if moving from position p to q goes backwards, and ""
+// otherwise.
 func (p position) describeRegression(q position) string {
 	switch {
 	case (p.gtids == nil) != (q.gtids == nil) || (p.domains == nil) != (q.domains == nil):

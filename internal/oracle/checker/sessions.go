@@ -31,8 +31,8 @@ func checkChain(h *history) []Violation {
 	return out
 }
 
-// checkableStates returns the records of the state topic that follow the last one removed by
-// compaction or retention.
+// checkableStates returns the intact tail of the state topic, from which compaction and
+// retention have removed no records.
 func (h *history) checkableStates() []state {
 	return h.log.states[h.firstCheckable():]
 }
@@ -73,8 +73,9 @@ func checkSessions(h *history) []Violation {
 	return out
 }
 
-// firstCheckableGroup returns the index of the first source transaction whose position was
-// committed to the uncompacted part of the state topic, or 0 if compaction removed nothing.
+// firstCheckableGroup returns the index of the first source transaction that can be checked
+// against the state topic. The state records of earlier transactions may have been compacted
+// away. It returns 0 if compaction removed nothing.
 func (h *history) firstCheckableGroup() int32 {
 	first := int32(h.firstCheckable())
 	if first == 0 && h.log.statePart().completeFrom == 0 {
@@ -118,8 +119,9 @@ func checkPositions(h *history) []Violation {
 	return out
 }
 
-// lastStates returns, for each source transaction, the index of the last state topic record
-// that was committed together with any of its change events, or -1.
+// lastStates maps each source transaction to the index of a record in the state topic, or to
+// -1. The record is the one committed to Kafka together with the source transaction's last
+// change events.
 func (h *history) lastStates() []int32 {
 	out := make([]int32, len(h.source.groups))
 	for i := range out {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Table is a captured table.
+// Table names a captured table and the topic to compare it with.
 type Table struct {
 	Database, Name string
 	Topic          string

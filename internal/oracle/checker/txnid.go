@@ -51,7 +51,8 @@ type filePosition struct {
 	offset int64
 }
 
-// compare orders positions. A longer file name has a higher sequence number.
+// compare orders positions by file, then by offset. Shorter file names sort first, so that
+// binlog.999999 precedes binlog.1000000.
 func (p filePosition) compare(q filePosition) int {
 	switch {
 	case len(p.file) != len(q.file):

@@ -16,8 +16,7 @@ const (
 	text    kind = 's'
 )
 
-// layout holds one byte for each column of a table, which specifies how the column is compared
-// (see the type kind).
+// layout specifies how a table's columns are compared. Byte i is the [kind] of column i.
 type layout string
 
 func (l layout) kindAt(column int) kind {
@@ -38,7 +37,7 @@ func newImage() *image { return &image{seed: maphash.MakeSeed()} }
 
 func (m *image) reset() { m.bytes, m.columns = m.bytes[:0], 0 }
 
-// sum returns the row's hash. It is never 0, which means no row.
+// sum returns the row's hash. The hash is never 0, because 0 is reserved for "no row".
 func (m *image) sum() uint64 {
 	return max(1, maphash.Bytes(m.seed, binary.AppendUvarint(m.bytes, uint64(m.columns))))
 }
@@ -61,8 +60,8 @@ func (m *image) addText(k kind, value []byte) {
 	m.addValue(k, 's', value)
 }
 
-// addInteger adds a decimal integer. A negative value equals the unsigned value with the same
-// bits.
+// addInteger appends an integer, given as decimal text, to the row. Only its bits are compared:
+// in a TINYINT, -1 equals 255.
 func (m *image) addInteger(k kind, value []byte) {
 	v, ok := parseInteger(value)
 	if k == text || !ok {

@@ -39,8 +39,8 @@ func checkAborted(l *log) []Violation {
 	return out
 }
 
-// consumer compares the records that a read_committed consumer receives with those that are
-// committed according to the raw transaction markers.
+// consumer checks that a read_committed consumer receives exactly the committed records. The
+// transaction markers in the raw batches determine which records are committed.
 type consumer struct {
 	log  *log
 	at   map[string]map[int32]*progress

@@ -93,8 +93,8 @@ func (c *Case) decodeKeyOrValue(r Record, side string, data *string) (*string, e
 	return c.decodeCloudEvent(text)
 }
 
-// Patterns for two fields of a CloudEvent: the schema URL, whose registry address differs
-// between runs and must be removed, and the data, which may be base64-encoded Avro.
+// Patterns for two fields of a CloudEvent. schemaURL is used to remove the registry address,
+// which differs between runs. eventData finds the payload, which may be base64-encoded Avro.
 var (
 	schemaURL = regexp.MustCompile(`("dataschema":")[^"]*(/schemas/ids/)`)
 	eventData = regexp.MustCompile(`"data":"([^"]*)"}$`)

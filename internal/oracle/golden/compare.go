@@ -12,12 +12,13 @@ import (
 
 // Mask selects the fields that a comparison ignores.
 type Mask struct {
-	// Live masks the fields that differ between two runs: source times, file, GTID, thread, and
-	// for MariaDB the position. A replay of the recorded binlog leaves it false.
+	// Live masks the source fields that differ between runs against a live server: times,
+	// binlog file, GTID, thread and, on MariaDB, the position. Leave it false when replaying a
+	// recorded binlog.
 	Live    bool
 	MariaDB bool
-	// Positions, together with Live, also masks source.pos. Set it if binlog positions depend
-	// on the MySQL user name or on timing, or for a blocking snapshot, for which Debezium
+	// Positions masks source.pos if Live is also set. Use it if binlog positions depend on the
+	// MySQL user name or on timing. Also use it for a blocking snapshot, because Debezium then
 	// reports a position inside the signal's transaction.
 	Positions bool
 	// Unordered ignores the order of records within a partition, for snapshots that use several
@@ -197,9 +198,9 @@ func (m Mask) Diff(want, got []Record) string {
 	return ""
 }
 
-// countSnapshotMarkers counts records by topic and by source.snapshot. The values "first" and
-// "last" are distinguished only in totals across all topics, because timing decides which table
-// starts or ends the snapshot.
+// countSnapshotMarkers counts records by topic and by source.snapshot value. Within a topic,
+// "first" and "last" share one count, because timing decides which table starts or ends the
+// snapshot. Each also has its own total across all topics.
 func countSnapshotMarkers(rs []Record) map[string]int {
 	n := map[string]int{}
 	for _, r := range rs {

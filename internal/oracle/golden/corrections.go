@@ -2,8 +2,8 @@ package golden
 
 import "strings"
 
-// corrections replace recorded text with the output of a newer Debezium. An empty topic matches
-// every topic. testdata/golden/README.md explains each one.
+// corrections updates the golden files to the output of a newer Debezium, by text replacement.
+// An empty topic matches every topic. testdata/golden/README.md explains each correction.
 var corrections = []struct{ topic, recorded, now string }{
 	{"", `"x\\,y"`, `"x,y"`}, // the label of an ENUM
 	{".types.t_enum", `=x\,y`, "=x,y"},

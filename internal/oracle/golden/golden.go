@@ -94,7 +94,8 @@ func testdataDir() string {
 	return filepath.Join(filepath.Dir(file), "..", "..", "..", "testdata")
 }
 
-// The file of a case's records, and the directory of its binlog files.
+// The locations of a test case's Kafka records and binlog files, relative to the case's
+// directory.
 const (
 	eventsFile = "events.jsonl"
 	binlogDir  = "binlog"
@@ -118,7 +119,7 @@ func Copied() ([]string, error) {
 	return slices.DeleteFunc(kept, func(name string) bool { return slices.Contains(replayed, name) }), err
 }
 
-// listCases returns the cases in a directory that contain the given file.
+// listCases returns the names of the test cases that match testdata/<dir>/*/<file>.
 func listCases(dir, file string) ([]string, error) {
 	files, err := filepath.Glob(filepath.Join(testdataDir(), dir, "*", file))
 	var names []string
@@ -296,8 +297,8 @@ func (c *Case) Topic(name string) []Record {
 	return out
 }
 
-// Happened returns records without those of rolled-back changes. Recordings contain such
-// records because Debezium publishes the rows of a transaction that ends in XA ROLLBACK.
+// Happened filters out the records of rolled-back changes. Recordings contain such records
+// because Debezium publishes the rows of a transaction that ends in XA ROLLBACK.
 func (c *Case) Happened(records []Record) []Record {
 	return slices.DeleteFunc(records, func(r Record) bool {
 		return strings.HasSuffix(c.Name, "txmeta") && r.Value != nil && strings.Contains(*r.Value, `"v":"xarb"`)

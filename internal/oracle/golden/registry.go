@@ -84,15 +84,15 @@ func (r *Registry) Config(c *Case) map[string]string {
 	return props
 }
 
-// asApicurio lists the cases that keep Apicurio's converter although they set
-// apicurio.registry.as-confluent. key_avro_of_all needs it for a value of type bytes, which
+// asApicurio lists the test cases in which [Registry.Config] must not replace Apicurio's
+// converter with Confluent's. For example, key_avro_of_all has a value of type bytes, which
 // Confluent's converter would write without Avro encoding.
 var asApicurio = []string{"key_avro_of_all", "ce_avro_basic_named"}
 
 // Check compares the schemas that cdcd registered with those that Debezium registered for the
-// case. Their order is compared only within a topic, because Debezium does not register a
-// schema until a record needs it. Schemas with several subjects are skipped, because Apicurio's
-// client registered them only under the first.
+// test case. The registration order is compared per topic only, because Debezium registers
+// schemas lazily. A schema that several subjects share is skipped, because Apicurio's client
+// registers it only under the first subject.
 func (r *Registry) Check(t *testing.T, c *Case) {
 	t.Helper()
 	r.mu.Lock()
@@ -123,8 +123,8 @@ func (r *Registry) Check(t *testing.T, c *Case) {
 	}
 }
 
-// groupByTopic returns the schemas of each topic, each prefixed with its subject's suffix, such
-// as "key".
+// groupByTopic groups schema texts by topic. For example, a schema with the subject
+// "orders-key" is listed under "orders" as "key <text>".
 func groupByTopic(schemas []Schema) map[string][]string {
 	topics := map[string][]string{}
 	for _, s := range schemas {

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// canonicalize returns the representative of all states that behave like s, apart from names
-// and numbering. This reduces an unbounded number of crashes, moves and takeovers to a finite
-// number of states.
+// canonicalize normalizes s, so that model states that differ only in names and numbering
+// become equal. This keeps the number of states finite, however many crashes, moves and
+// takeovers occur.
 func (m *Model) canonicalize(s state) state {
 	for i := range s.owners {
 		m.collapseStaleOwner(&s, &s.owners[i])
@@ -20,7 +20,7 @@ func (m *Model) canonicalize(s state) state {
 	return s
 }
 
-// dropDeadRequests drops the requests that can no longer have an effect, whenever they arrive.
+// dropDeadRequests removes the abandoned requests that can no longer have any effect.
 func (s *state) dropDeadRequests() {
 	for i, q := range s.abandoned {
 		if s.isDead(q) {
@@ -29,9 +29,9 @@ func (s *state) dropDeadRequests() {
 	}
 }
 
-// isDead reports whether a request can no longer have an effect. It relies on epochs, sequence
-// numbers within an epoch, sessions and generations never decreasing. An EndTxn of the previous
-// epoch may get a reply, but changes nothing.
+// isDead reports whether a request is too old to have an effect. A dead request stays dead,
+// because the counters compared here never decrease (sequence numbers restart only in a new
+// epoch). An EndTxn of the previous epoch is dead too: it may get a reply, but changes nothing.
 func (s *state) isDead(q request) bool {
 	switch q.kind {
 	case openSession:
@@ -47,11 +47,14 @@ func (s *state) isDead(q request) bool {
 	return false
 }
 
-// collapseStaleOwner clears the fields of a process whose producer epoch is outdated. All its
-// requests will be rejected, so those fields would only multiply equivalent states.
+// collapseStaleOwner clears the fields of a process whose producer epoch is outdated. Kafka
+// rejects that process's requests, so the fields no longer matter. Clearing them reduces the
+// number of states to explore.
 func (m *Model) collapseStaleOwner(s *state, o *owner) {
 	if o.at == session && o.gen < s.session.gen {
-		o.id = 0 // raft rejects an old generation, whatever the session ID
+		// The process has an outdated assignment (generation), so raft rejects its session. The
+		// session ID is irrelevant.
+		o.id = 0
 	}
 	if o.epoch == s.txn.epoch || m.mayLearn(s, o) {
 		return
@@ -63,7 +66,7 @@ func (m *Model) collapseStaleOwner(s *state, o *owner) {
 	stale := owner{at: data, gen: o.gen}
 	switch {
 	case !m.has(KeepBatch):
-	case o.at == end: // its pending batch may have been committed
+	case o.at == end: // the process's last batch may already be committed
 		stale.at = end
 	default:
 		stale.n, stale.base, stale.pos, stale.id = o.n, o.base, o.base, m.keptSession(o)
@@ -71,7 +74,8 @@ func (m *Model) collapseStaleOwner(s *state, o *owner) {
 	*o = stale
 }
 
-// mayLearn reports whether the broker would recognise a repeated EndTxn.
+// mayLearn reports whether process o can still learn that its Kafka transaction committed, by
+// resending EndTxn.
 func (m *Model) mayLearn(s *state, o *owner) bool {
 	committed := s.txn.status == prepareCommit || s.txn.status == completeCommit
 	return m.Level == TV2 && o.at == end && committed && o.epoch+1 == s.txn.epoch
@@ -89,9 +93,11 @@ func (s *state) renumberEpochs() {
 	s.txn.epoch = firstEpoch
 }
 
-// rankGenerations renumbers the generations (versions of the connector's assignment) that are
-// in use as 1, 2, 3 and so on. s.session.gen and s.done.last.gen serve only as thresholds, so
-// they get no number of their own: it only matters which generations are below them.
+// rankGenerations renumbers the generations in use as 1, 2, 3 and so on. A generation
+// identifies one assignment of the connector to a node.
+//
+// s.session.gen and s.done.last.gen are only used to test whether another generation is older.
+// They are therefore rounded up to the next number instead of getting their own.
 func (s *state) rankGenerations() {
 	holders := [...]*uint8{
 		&s.place.gen, &s.txn.state.gen, &s.owners[0].gen, &s.owners[1].gen,
@@ -111,8 +117,9 @@ func (s *state) rankGenerations() {
 	s.session.gen, s.done.last.gen = rank(s.session.gen), rank(s.done.last.gen)
 }
 
-// renumberSessions compacts the session IDs. It preserves their order and adjacency, because a
-// new ID is an existing one plus one, and is then compared with the others.
+// renumberSessions compacts the session IDs: for example, 1, 2, 9 becomes 1, 2, 4. Gaps shrink
+// but do not vanish. A new ID is an existing ID plus one, so closing a gap would change how the
+// new ID compares with the others.
 func (s *state) renumberSessions() {
 	holders := [...]*uint8{
 		&s.session.id, &s.done.last.id, &s.txn.state.id,

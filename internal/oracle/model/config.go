@@ -20,25 +20,26 @@ func (l Level) String() string { return fmt.Sprintf("TV%d", uint8(l)) }
 // Order is the order of the steps in which a process takes a connector over.
 type Order uint8
 
-// The possible orders of a takeover. Confirm asks raft whether the connector is still assigned
-// to the process. Session registers the process in raft as the new writer.
+// The possible orders of the takeover steps. To "register in raft" is to become the connector's
+// new writer.
 const (
 	SessionLast Order = iota // InitProducerID, read the position, register in raft
 	ReadLast                 // InitProducerID, register in raft, read the position
 	ReadFirst                // unsafe: read the position before InitProducerID
 )
 
-// Comparison selects when a process that takes a connector over compares raft with the state
-// topic. The connector halts if raft's copy of the position is newer than Kafka's (Kafka lost
-// data), or if Kafka has a higher session ID than raft (a writer is unknown to raft).
+// Comparison selects when a connector's new owner compares raft with the state topic. The
+// connector halts on either of two mismatches:
+//   - Raft has a newer position than Kafka, so Kafka lost data.
+//   - Kafka has a higher session ID than raft, so a writer is unknown to raft.
 type Comparison uint8
 
-// The ways to compare raft with Kafka.
+// The points at which a new owner can compare raft with the state topic.
 const (
 	NotCompared  Comparison = iota
 	ComparedLate            // query raft some time after reading the state topic
-	// ComparedConfirmed is like ComparedLate, but a process that no longer owns the connector
-	// stops without reporting the mismatch.
+	// ComparedConfirmed queries raft after reading the state topic, like ComparedLate. A
+	// process reports a mismatch only if it still owns the connector; otherwise it just stops.
 	ComparedConfirmed
 	// ComparedEarly reads raft's copy of the position before InitProducerID, and raft's newest
 	// session ID after reading the state topic.
@@ -60,7 +61,7 @@ const (
 	// the batch, without reading the committed position first.
 	KeepBatch
 	RetryEnd     // an unanswered EndTxn is resent, and its reply is trusted
-	CutAnywhere  // Kafka transactions end within source transactions, too
+	CutAnywhere  // a Kafka transaction may end inside a source transaction
 	Ahead        // the stored position is one source transaction too far
 	StateOutside // the position is written outside the Kafka transaction
 	RaftLost     // a fault: the raft cluster loses its disks and is rebuilt
@@ -82,8 +83,8 @@ type Config struct {
 	Source  []int // record count of each source transaction
 	Old     int   // maximum number of abandoned requests in flight
 	Compare Comparison
-	// Strict makes raft reject a process that registers as the writer as soon as the connector
-	// has been reassigned, even if the new owner has not registered yet.
+	// Strict makes raft reject the old owner's registration as soon as the connector is
+	// reassigned. Without Strict, raft rejects it only after the new owner has registered.
 	Strict bool
 	Waive  Rule // an invariant whose violations are ignored
 }

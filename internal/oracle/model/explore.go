@@ -12,7 +12,7 @@ type Result struct {
 	Depth    int   // distance of the farthest state from the start
 	Broken   Rule  // the violated rule, or None
 	Trace    Trace // the shortest run that violates the rule
-	Finished bool  // a state is reachable in which the whole source is committed
+	Finished bool  // some run commits all source transactions
 }
 
 // Explore visits every reachable state breadth-first, and stops at the first that breaks a

@@ -48,7 +48,8 @@ func (s *state) abortAndFence() {
 	s.txn.status = prepareAbort
 }
 
-// addPartitions opens the transaction under TV1.
+// addPartitions models AddPartitionsToTxn, which opens a Kafka transaction under
+// transaction.version 1.
 func (s *state) addPartitions(q request) reply {
 	switch {
 	case q.epoch != s.txn.epoch:
@@ -74,7 +75,8 @@ func (m *Model) produce(s *state, q request) reply {
 		return concurrent
 	case q.seq < *next:
 		return ok
-	case q.seq > *next && *next > 0: // an epoch's first batch may have any sequence number
+	// A sequence gap is rejected, except in the first batch of a producer epoch.
+	case q.seq > *next && *next > 0:
 		return refused
 	}
 	*next = q.seq + 1
@@ -117,8 +119,9 @@ func (m *Model) endTxn(s *state, q request) reply {
 	return m.decideTxn(t, q.kind == commit)
 }
 
-// endedBefore returns the reply, under transaction protocol 2, to an EndTxn with the previous
-// epoch. The broker treats the request as a retry if that epoch ended with a commit.
+// endedBefore returns the reply to an EndTxn that carries the previous producer epoch
+// (transaction.version 2). If that epoch's transaction was committed, the broker treats the
+// request as a retry.
 func (t *txn) endedBefore() reply {
 	switch t.status {
 	case prepareCommit:
@@ -141,8 +144,8 @@ func (m *Model) decideTxn(t *txn, commits bool) reply {
 	return ok
 }
 
-// writeMarkers writes the markers of the decided transaction, which makes its records
-// readable or drops them.
+// writeMarkers writes a Kafka transaction's commit or abort markers. A commit makes the
+// transaction's records readable, and an abort drops them.
 func (m *Model) writeMarkers(s *state) {
 	t := &s.txn
 	if t.status == prepareCommit {
@@ -172,8 +175,8 @@ func (m *Model) applyCommit(s *state) {
 	}
 }
 
-// publishState commits r to the state topic, together with the given number of data records,
-// and checks r against the previous commit.
+// publishState models a Kafka commit of the state record r and the given number of data
+// records. It reports a violation if r is inconsistent with the earlier commits.
 func (m *Model) publishState(s *state, count uint8, r record) {
 	last := s.done.last
 	s.done.count += count

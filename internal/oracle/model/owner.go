@@ -24,9 +24,10 @@ func (m *Model) handleConfirmed(s *state, o *owner) {
 	m.completeStep(s, o)
 }
 
-// restartTakeover makes a process start taking the connector over again, after a request was
-// rejected or its outcome is unknown. Unless the process keeps a batch in memory or skips the
-// ownership check, this is the same as becoming idle.
+// restartTakeover restarts process o's takeover of the connector, after a request was rejected
+// or had an unknown outcome. Normally the process just becomes idle. It goes straight to the
+// first takeover step if it keeps a batch in memory (KeepBatch) or skips the ownership check
+// (NoConfirm).
 func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
 	keeps := m.has(KeepBatch) && (o.keepBatch == 1 || isRefused && o.at >= join && o.at < end)
 	switch {
@@ -41,8 +42,8 @@ func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
 	m.enterStep(s, o, 0)
 }
 
-// keptSession returns the session ID under which a process resends a rejected batch, or 0 if it
-// will register a new ID in raft.
+// keptSession returns the session ID that process o uses to resend a rejected batch. It returns
+// 0 if o must first register a new session ID in raft.
 func (m *Model) keptSession(o *owner) uint8 {
 	if m.has(NoSession) {
 		return o.id
@@ -106,8 +107,8 @@ func (m *Model) beginTxn(o *owner) {
 	}
 }
 
-// readState models process o reading the last committed record of the state topic. If o has
-// already registered a session ID in raft, it ignores the ID in that record.
+// readState models process o reading the last committed record of the state topic. The process
+// adopts the record's session ID, unless it has already registered its own ID in raft.
 func (m *Model) readState(s *state, o *owner) {
 	last := s.done.last
 	o.n, o.pos = last.n, last.pos
@@ -121,10 +122,12 @@ func (m *Model) readState(s *state, o *owner) {
 	m.completeStep(s, o)
 }
 
-// detectsMismatch reports whether process o finds that raft and Kafka disagree: either raft
-// knew of a later commit than the state topic contains, or the state topic has a higher session
-// ID than raft. A delayed query for raft's session ID need not be modelled, because that ID
-// only grows.
+// detectsMismatch reports whether process o finds that raft and Kafka disagree in either of
+// these ways:
+//   - Raft recorded a later Kafka commit than the state topic contains.
+//   - The state topic has a higher session ID than raft.
+//
+// Raft's session ID only grows, so a delay in querying it need not be modelled.
 func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	if m.Compare == NotCompared || m.has(RaftLost) {
 		return false
@@ -136,8 +139,8 @@ func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	return o.mirror > o.n || newest > 0 && s.done.last.id > newest
 }
 
-// checkMirror models process i checking that raft knows of no later commit than the one that
-// the process read from the state topic.
+// checkMirror models process i comparing raft with Kafka. The last Kafka commit recorded in
+// raft must not be newer than the commit that the process read from the state topic.
 func (m *Model) checkMirror(s *state, i uint8) {
 	o := &s.owners[i]
 	switch {
@@ -222,8 +225,7 @@ func (m *Model) finishTxn(s *state, o *owner) {
 	m.beginTxn(o)
 }
 
-// mayCut reports whether a transaction may end after the record just written. mayContinue
-// reports whether another record may follow in it.
+// mayCut reports whether the Kafka transaction may end after the record just written.
 func (m *Model) mayCut(o owner) bool      { return m.whole[o.pos] || m.has(CutAnywhere) }
 func (m *Model) mayContinue(o owner) bool { return o.pos < m.total }
 

@@ -12,10 +12,10 @@ func (s *state) confirmOwner(i uint8) bool {
 	return s.place == placement{owner: i, gen: s.owners[i].gen}
 }
 
-// applySession applies the raft command by which a process registers as the connector's writer.
-// As in package offsets, it is rejected once a process with a later assignment has registered.
-// With Config.Strict, it is rejected as soon as the connector is reassigned; for the sender,
-// that is equivalent to a crash.
+// applySession applies the raft command that registers a process as the connector's writer. As
+// in package offsets, the command is rejected if a process with a later assignment has
+// registered. Config.Strict rejects the command earlier, as soon as the connector is
+// reassigned. For the sender, that rejection is equivalent to a crash.
 func (m *Model) applySession(s *state, q request) reply {
 	stale := q.state.gen < s.session.gen || m.Strict && q.state.gen < s.place.gen
 	if stale || q.state.id <= s.session.id {
@@ -33,9 +33,9 @@ func (s *state) loseRaft() {
 	s.mirror = 0
 }
 
-// nextMirror returns the commit number that raft's copy of the connector state may advance to.
-// This is the last Kafka commit, even if its markers are not yet written. Raft accepts the
-// update only from the most recently registered writer.
+// nextMirror returns the commit number that raft may store next. That is the number of the last
+// committed Kafka transaction, even if its commit markers are not written yet. If another
+// writer has registered in raft since, the stored number stays unchanged.
 func (s *state) nextMirror() uint8 {
 	last := s.done.last
 	if s.txn.status == prepareCommit && s.txn.states > 0 {

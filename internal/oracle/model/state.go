@@ -41,8 +41,8 @@ type txn struct {
 	state  record
 }
 
-// status is the state of the transaction. CompleteAbort is represented as empty, because every
-// request has the same effect in both.
+// status is the Kafka coordinator's transaction state. The model merges Kafka's CompleteAbort
+// state into Empty, because every request has the same effect in both states.
 type status uint8
 
 const (
@@ -61,8 +61,8 @@ type committed struct {
 	last  record
 }
 
-// point is the protocol step that a process is at. In every step except idle, confirm, read and
-// compare, the process is waiting for a reply.
+// point is a process's current step in the protocol. The process is waiting for a reply in
+// every step except "idle", "confirm", "read" and "compare".
 type point uint8
 
 const (
@@ -80,16 +80,18 @@ const (
 
 // owner is the in-memory state of a process that may run the connector.
 type owner struct {
-	at          point
-	gen         uint8
-	epoch       uint8
-	id          uint8 // session ID
-	n           uint8 // number of the last commit that the process knows of
-	base        uint8 // source position of the last commit; only with KeepBatch
-	pos         uint8 // next record to be written
-	dataSeq     uint8
-	stateSeq    uint8
-	mirror      uint8 // raft's last commit number when ownership was confirmed
+	at       point
+	gen      uint8
+	epoch    uint8
+	id       uint8 // session ID
+	n        uint8 // number of the last commit that the process knows of
+	base     uint8 // source position of the last commit; only with KeepBatch
+	pos      uint8 // next record to be written
+	dataSeq  uint8
+	stateSeq uint8
+	// mirror is the number of the last Kafka commit copied to raft. The process reads it when
+	// it confirms ownership.
+	mirror      uint8
 	seenSession uint8 // raft's newest session ID when ownership was confirmed
 	keepBatch   uint8 // 1 while the process holds a rejected batch to resend
 }
@@ -99,7 +101,8 @@ type request struct {
 	kind  kind
 	epoch uint8
 	seq   uint8
-	state record // payload: pos for produce, gen and id for openSession
+	// A produce request sets state.pos. An openSession request sets state.gen and state.id.
+	state record
 }
 
 type kind uint8
@@ -136,8 +139,8 @@ const (
 	Position          // the stored position is the end of the committed records
 	Chain             // each commit's number is the previous one plus one
 	SessionOrder      // session IDs in the state topic never decrease
-	RaftOrder         // no process commits after one with a later assignment
-	NoAlarm           // no owner reports a raft/Kafka mismatch unless data was lost
+	RaftOrder         // processes commit to Kafka in the order of their assignments
+	NoAlarm           // a raft/Kafka mismatch is reported only if data was lost
 )
 
 var ruleNames = [...]string{
@@ -150,7 +153,8 @@ var ruleNames = [...]string{
 
 func (r Rule) String() string { return ruleNames[r] }
 
-// firstEpoch is the initial epoch. It leaves room for two older epochs.
+// firstEpoch is the initial producer epoch. renumberEpochs uses the values 0 and 1 for stale
+// epochs.
 const firstEpoch = 2
 
 func initialState() state {

@@ -30,7 +30,8 @@ const (
 	stops
 )
 
-// visit is called for each transition of a state. It must not keep the pointer.
+// visit is a callback that receives a transition and the resulting model state. It must not
+// retain the *state.
 type visit func(step, *state)
 
 // visitSuccessors calls f for every transition of s.

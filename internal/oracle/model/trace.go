@@ -107,7 +107,7 @@ func yesNo(b bool) string {
 	return "no"
 }
 
-// describeReply describes the reply to a request that was served.
+// describeReply formats the reply to the step's request for a trace.
 func (e step) describeReply(after *state) string {
 	switch {
 	case e.reply == concurrent:

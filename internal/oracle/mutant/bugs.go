@@ -15,7 +15,7 @@ const (
 	NoSession Bug = "NoSession"
 	// BlindEndTxn repeats an EndTxn whose outcome is unknown.
 	BlindEndTxn Bug = "BlindEndTxn"
-	// MidCommit commits while a source transaction is half written.
+	// MidCommit commits the Kafka transaction in the middle of a source transaction.
 	MidCommit Bug = "MidCommit"
 	// AheadPosition commits a binlog position that is one source transaction ahead of the
 	// records.
@@ -24,8 +24,8 @@ const (
 	SharedState Bug = "SharedState"
 	// MidReconnect reconnects in the middle of a source transaction.
 	MidReconnect Bug = "MidReconnect"
-	// Zombie makes a node whose batch was rejected fence the node that now runs the connector,
-	// and resend the batch.
+	// Zombie makes a connector's old node keep writing. When Kafka rejects a batch, the old
+	// node fences the new node and resends the batch.
 	Zombie Bug = "Zombie"
 	// Stubborn makes a node keep running a connector that has moved to another node. Tests
 	// combine it with bugs that only show while both nodes run the connector.
@@ -38,8 +38,9 @@ const (
 	Crashes Bug = "Crashes"
 )
 
-// Replace declares that a daemon with the bug calls a function literal instead of a function or
-// method of the same package. Inside the literal, a call reaches the original:
+// Replace declares how to inject a bug. The second argument is a function or method of the
+// calling package. The third is a function literal that replaces it in builds with the bug. The
+// replacement can still call the original:
 //
 //	var _ = mutant.Replace(mutant.Stubborn, (*Manager).stop, func(m *Manager, name string) {
 //		if name == "" {
@@ -47,5 +48,5 @@ const (
 //		}
 //	})
 //
-// Replace does nothing at run time. [Overlay] reads its calls from the source.
+// Replace does nothing at run time. [Overlay] finds the Replace calls in the source code.
 func Replace[F any](bug Bug, _, _ F) Bug { return bug }

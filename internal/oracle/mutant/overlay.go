@@ -21,8 +21,9 @@ const (
 	originalSuffix = "Unmutated" // appended to the name of a replaced function
 )
 
-// Overlay applies bugs to the module at the absolute path root, and writes the changed files to
-// dir. It returns the argument for go build -overlay. A bug that replaces nothing is an error.
+// Overlay injects bugs into copies of a module's source files, and writes the copies to dir.
+// The root argument is the module's absolute path. Overlay returns the argument for go build
+// -overlay. It fails if a bug is not declared in any mutations_test.go.
 func Overlay(root, dir string, bugs ...Bug) (string, error) {
 	o := overlay{bugs: bugs, fset: token.NewFileSet(), changed: map[string]*ast.File{}}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -118,8 +119,8 @@ func funcName(f *ast.FuncDecl) string {
 	return "(" + types.ExprString(f.Recv.List[0].Type) + ")." + f.Name.Name
 }
 
-// substituteFunc renames the original function, and returns a declaration that gives its former
-// name to the function literal.
+// substituteFunc replaces a function f with a function literal. It renames f to fUnmutated, and
+// returns a new declaration of f with the literal's body.
 func substituteFunc(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl {
 	name := original.Name.Name
 	original.Name.Name += originalSuffix

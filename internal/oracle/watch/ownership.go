@@ -11,14 +11,14 @@ import (
 	"cdcd/internal/testenv/daemontest"
 )
 
-// OwnershipWatcher verifies invariant I10: at most one node ever reports running a connector
-// under a given generation, and every failed connector has an error message. Each assignment of
-// a connector to a node has a new generation, so it does not matter when the nodes are polled.
-// Its methods may be called concurrently.
+// OwnershipWatcher verifies that no two nodes report running the same generation of a
+// connector, and that every failed connector has an error message (invariant I10). A generation
+// identifies one assignment of a connector to a node, so the nodes need not be polled
+// simultaneously. It is safe to use the watcher concurrently.
 type OwnershipWatcher struct {
 	mu         sync.Mutex // guards the fields below
 	owners     map[placement]string
-	reported   map[placement]bool // a missing error message was already reported
+	reported   map[placement]bool // true once checkFailureReason has recorded a violation
 	samples    int
 	violations []string
 }
@@ -91,8 +91,8 @@ func (h *OwnershipWatcher) Violations() []string {
 	return slices.Clone(h.violations)
 }
 
-// Summary returns a line with the numbers of status responses checked and of connector
-// assignments seen running.
+// Summary returns a line with two counts: the status responses checked, and the connector
+// assignments that ran.
 func (h *OwnershipWatcher) Summary() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

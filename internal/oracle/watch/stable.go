@@ -16,13 +16,14 @@ import (
 // it, abort the transaction and write the markers.
 const abortGrace = 15 * time.Second
 
-// maxSampleGap is how long a partition may go unobserved before the timer for its stalled last
-// stable offset restarts. Such a gap suggests that the broker was down and could not abort the
-// transaction.
+// maxSampleGap is the longest expected time between two samples of a partition. A longer gap
+// suggests that the broker was down and could not abort transactions, so the watcher restarts
+// the partition's stall timer.
 const maxSampleGap = 3 * time.Second
 
-// StableOffsetWatcher verifies I9: an open transaction does not stall a partition's last stable offset for
-// longer than the transaction timeout plus 15 s. Its methods may be called concurrently.
+// StableOffsetWatcher verifies that no open transaction holds back a partition's last stable
+// offset for longer than the transaction timeout plus 15 s (invariant I9). It is safe for
+// concurrent use.
 type StableOffsetWatcher struct {
 	limit      time.Duration
 	mu         sync.Mutex // guards the fields below

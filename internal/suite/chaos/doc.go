@@ -1,9 +1,10 @@
 // Package chaos contains only tests. They inject faults around the real daemon and verify
 // exactly-once delivery.
 //
-// TestCrash covers each row of the design's crash table. A proxy in front of the brokers holds
-// back the relevant frame, so each crash point is reached reliably and without hooks in the
-// product. The test then kills a process, drops a reply or delays the frame.
+// TestCrash injects a fault at each of a fixed list of crash points. A proxy in front of the
+// brokers holds back the relevant Kafka protocol frame, so each point is reached reliably and
+// without hooks in the daemon. The test then kills a process, drops a reply or delays the
+// frame.
 //
 // TestRandom injects random faults while a verifiable workload runs. It prints its seed; set
 // CDCD_SEED to repeat a run.

@@ -227,8 +227,9 @@ func (c *Cluster) Daemons() map[string]*daemontest.Daemon {
 	return out
 }
 
-// Hold holds back the next matching Kafka request or response of any node. The callback sets up
-// the match on each node's proxy. Hold returns nil if ctx ends first.
+// Hold intercepts one Kafka request or response and delays it until it is released. The
+// callback is called for each node's proxy and selects the message to intercept. The first
+// match on any node wins. Hold returns nil if ctx ends before a match.
 func (c *Cluster) Hold(ctx context.Context, hold func(*proxy.Kafka) *proxy.Hold) *proxy.Hold {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -23,8 +23,8 @@ type comparison struct {
 // diff describes the first difference between the records of two connector runs, or returns "".
 // A run that stops with an error loses its last batch, so its records may end early.
 func (c *comparison) diff(want, got result) string {
-	// Both runs must fail or both succeed. The exception is a second run that writes extra
-	// records, because a transform or converter may reject those.
+	// Both runs must fail, or both must succeed. However, if the second run may write extra
+	// records, it may fail alone: a transform or converter may reject an extra record.
 	if (want.err == nil) != (got.err == nil) && (want.err != nil || c.topics == nil) {
 		return fmt.Sprintf("only one session stops\nwant error: %v\ngot error:  %v", want.err, got.err)
 	}

@@ -25,7 +25,7 @@ type schemaCache map[string]decodeFunc
 
 const maxCachedSchemas = 2000
 
-// schemaError is a failure to decode, with the schema's text.
+// schemaError is a decoding error that includes the text of the schema used.
 type schemaError struct {
 	err    error
 	schema string
@@ -119,8 +119,8 @@ func (d *decoder) decodeFramed(compile func(string) (decodeFunc, error), idSize 
 	return d.decodeRegistered(compile, int64(binary.BigEndian.Uint32(data[idSize-3:])), data[1+idSize:])
 }
 
-// decodeConfluentAvro follows Confluent's serializer, which writes a value of the type bytes
-// without its length.
+// decodeConfluentAvro decodes the output of Confluent's Avro serializer. If the whole schema is
+// "bytes", that serializer omits Avro's length prefix.
 func (d *decoder) decodeConfluentAvro(data []byte) (any, error) {
 	if len(data) >= 5 && data[0] == 0 {
 		if schema := d.registry.texts[int64(binary.BigEndian.Uint32(data[1:]))]; schema == `"bytes"` || strings.HasPrefix(schema, `{"type":"bytes"`) {

@@ -59,9 +59,10 @@ func compileProtobuf(text string) (decodeFunc, error) {
 	}
 	files, err := compileProto(imports, map[string]string{"record.proto": fieldMeta.ReplaceAllString(text, ";")})
 	return func(data []byte) (any, error) {
-		// Do not decode a top-level decimal, date or time, because it does not match its
-		// schema. Like Confluent's converter, cdcd labels it as DoubleValue of wrappers.proto
-		// (message index 0). A real DoubleValue starts with the tag byte 9.
+		// Return a top-level decimal, date or time undecoded, because its bytes do not match
+		// its schema. Both cdcd and Confluent's converter declare such a value as
+		// google.protobuf.DoubleValue (message index 0). A real DoubleValue is recognized by
+		// its first byte, the tag 9.
 		if strings.Contains(text, "package google.protobuf;") && len(data) > 1 && data[0] == 0 && data[1] != 9 {
 			return data, nil
 		}

@@ -49,7 +49,8 @@ func (c configuration) String() string {
 	return b.String()
 }
 
-// chainMatches reports whether a property of a transform or predicate matches an expression.
+// chainMatches reports whether a regular expression matches any transforms.* or predicates.*
+// property, written as name=value.
 func (c configuration) chainMatches(expression string) bool {
 	re := compileOptional(expression)
 	for name, value := range c.properties() {
@@ -72,7 +73,9 @@ type testCase struct {
 	workload      *workload
 	option        independentOption // the option that the test toggles
 	optionOn      setting
-	restartAt     int // index of the commit to restart from, modulo the commit count
+	// restartAt is a random number that selects the checkpoint from which the test restarts the
+	// connector.
+	restartAt int
 }
 
 // generator generates the random parts of a test case.
@@ -177,8 +180,9 @@ func (d *generator) corruptSetting(s setting) {
 	s.properties[pick(d, slices.Sorted(maps.Keys(s.properties)))] = pick(d, []string{"", "x", "-1", ",", ":", ".", "(", "$9", "a:b:c:d"})
 }
 
-// drawSetting generates connector properties from a template of options.go. If the template
-// starts with a Java class name, that name is stored under the key classProperty.
+// drawSetting generates random connector properties from a template in options.go. If the
+// template starts with a Java class name, classProperty names the property that is set to that
+// class.
 func (d *generator) drawSetting(template, classProperty, prefix string) setting {
 	s := setting{template: template, properties: map[string]string{}}
 	for item := range strings.SplitSeq(d.expandTemplate(template), "; ") {

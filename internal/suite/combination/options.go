@@ -56,16 +56,16 @@ func optionTemplates() []option {
 }
 
 // independentOption is a connector option that must change only specific headers, fields and
-// topics. Each string except the template is a regular expression; an empty one matches
-// nothing.
+// topics. A test checks this by comparing the records with the option on and off. All string
+// fields except "template" are regular expressions; an empty one matches nothing.
 type independentOption struct {
 	percent  int
 	template string
 	headers  string // names of the headers that the option adds or changes
 	fields   string // names of the value fields that the option changes
 	topics   string // topics to which the option adds records
-	// unless matches the transform and predicate properties that make the option affect other
-	// data too. The comparison is then skipped.
+	// The on/off comparison is skipped if a transform or predicate property matches this
+	// pattern. With such a property, the option may change other data too.
 	unless string
 }
 
@@ -75,8 +75,8 @@ func independentOptions() []independentOption {
 		{percent: 30, template: "include.schema.changes=true", topics: "^p$"},
 		{percent: 70, template: "tombstones.on.delete=true", headers: `cdcd\.revision`, topics: `\.shop\.`},
 		{percent: 20, template: "heartbeat.interval.ms=1000", topics: "heartbeat"},
-		// The percentage is 0 because random notification IDs would fail the restart
-		// comparison.
+		// Never enable notifications in the base configuration. Their IDs are random, so the
+		// records would differ after a restart.
 		{percent: 0, template: "notification.enabled.channels=sink; notification.sink.topic.name=notes", topics: "^notes$"},
 		{percent: 30, template: "cdcd.event.headers=true", headers: `cdcd\.(gtid|seq)`},
 		{percent: 30, template: "cdcd.revision.headers=true", headers: `cdcd\.(revision|stream)`},

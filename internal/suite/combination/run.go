@@ -23,9 +23,11 @@ type suite struct {
 
 	refused, stopped, completed int
 	productive                  int // completed cases that wrote records
-	toggled, restarted          int // cases whose option or restart check compared any records
-	records                     int
-	reported                    map[string]bool
+	// These count the cases in which checkIndependence and checkRestart, respectively, compared
+	// at least one record.
+	toggled, restarted int
+	records            int
+	reported           map[string]bool
 }
 
 // Run runs the test cases that the environment selects. See the package documentation.

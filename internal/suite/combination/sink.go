@@ -47,7 +47,7 @@ func (r *record) String() string {
 	return b.String()
 }
 
-// abbreviate quotes a key or value, without an embedded schema.
+// abbreviate quotes a record key or value for a message. It omits the "schema" field of JSON.
 func abbreviate(b []byte) string {
 	if b == nil {
 		return "null"
@@ -65,8 +65,8 @@ type checkpoint struct {
 	streaming bool // the connector had started to read the binlog
 }
 
-// splitPoint identifies a point inside a source transaction at which the sink may commit, by
-// the number of rows events before it.
+// splitPoint is a point inside a source transaction at which the sink may commit. The events
+// field counts the binlog row events before that point.
 type splitPoint struct {
 	transaction string
 	events      int

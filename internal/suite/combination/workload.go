@@ -34,7 +34,7 @@ type rowsEvent struct {
 	rows    []change
 	partial bool // columns are missing, as with binlog_row_image=MINIMAL
 	tagged  bool // the SQL has a comment with values for cdcd.context.headers
-	split   bool // commit after this event, if transactions may be split
+	split   bool // the sink may commit mid-transaction after this event
 }
 
 type change struct{ before, after []event.Value }

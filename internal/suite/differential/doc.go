@@ -1,7 +1,8 @@
 // Package differential compares cdcd's transforms with the real classes of Kafka Connect and
-// Debezium. From a seed it draws a chain of transforms, converters, a table and changes. cdcd
-// encodes each change twice: with the chain, and without it as the input for package javatest.
-// The golden tests show that this input is Debezium's.
+// Debezium. Each case has a random transform chain, converters, a table and changes, all
+// generated from a seed. cdcd encodes each change with and without the transforms. Package
+// javatest then applies the Java transforms to the untransformed record. The golden tests
+// verify that untransformed records match Debezium's.
 //
 // A case passes if:
 //

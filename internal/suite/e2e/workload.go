@@ -55,8 +55,8 @@ func mustExec(t *testing.T, db *sql.DB, stmt string) {
 	}
 }
 
-// Arguments of workload.run for a workload that runs until it is cancelled. It pauses after
-// each transaction, because tests need continuous activity rather than volume.
+// Pass these to workload.run to make changes until the context is cancelled. pace is the pause
+// after each transaction: tests need continuous activity rather than volume.
 const (
 	endless = math.MaxInt
 	pace    = 10 * time.Millisecond

@@ -1,6 +1,8 @@
-// Package packaging tests what make install and make package produce, outside the checkout.
+// Package packaging tests the output of "make install" and "make package" outside the source
+// tree.
 //
-// With CDCD_TEST_ALL, root and debootstrap, it installs each package in a chroot of a minimal
-// Debian 12 and runs the README's commands there. A chroot has no systemd as process 1, so
-// Debian's daemonless systemctl starts the unit. It ignores the unit's sandbox settings.
+// The full tests need CDCD_TEST_ALL, root privileges and debootstrap. They install each package
+// in a minimal Debian 12 chroot and run the README's commands there. systemd does not run in a
+// chroot, so Debian's daemonless systemctl starts the unit. That tool ignores the unit's
+// sandbox settings.
 package packaging

@@ -26,7 +26,7 @@ type worker struct {
 	Debezium string `json:"-"`
 	// Scripting adds Debezium's scripting transforms.
 	Scripting bool `json:"scripting"`
-	// Tracing adds OpenTelemetry.
+	// Tracing runs Debezium with OpenTelemetry.
 	Tracing bool `json:"tracing"`
 }
 

@@ -16,7 +16,7 @@ import (
 // Release is the major and minor version of a release.
 type Release string
 
-// The releases that this tree must stay compatible with.
+// The releases that the current code must stay compatible with.
 const (
 	V01  Release = "0.1"
 	V02  Release = "0.2"
@@ -42,25 +42,27 @@ func (r Release) Program(ctx context.Context) (string, error) {
 	return r.cachedFile(ctx, "", "cdcd", "go", "build", "-buildvcs=false", "-o", "{}", "./cmd/cdcd")
 }
 
-// Apidiff returns the command that runs apidiff, without arguments.
+// Apidiff returns the command line that runs the apidiff tool. The caller appends the tool's
+// arguments.
 func Apidiff() []string {
 	return []string{"go", "run", "golang.org/x/exp/cmd/apidiff@v0.0.0-20261211212107-2c960c75c82f"}
 }
 
-// API returns the path of a file with the release's exported API, in the format of Apidiff.
-// It fails like [Release.Program].
+// API returns the path of a file that lists the release's exported API, in apidiff's format.
+// The error wraps [fetch.ErrUnavailable] if the git history does not contain the release.
 func (r Release) API(ctx context.Context) (string, error) {
 	return r.cachedFile(ctx, "-api", "names", append(Apidiff(), "-m", "-w", "{}", "cdcd")...)
 }
 
-// PackageAPI is [Release.API] for one package.
+// PackageAPI returns the path of a file that lists one package's exported API, in apidiff's
+// format.
 func (r Release) PackageAPI(ctx context.Context, path string) (string, error) {
 	return r.cachedFile(ctx, "-api-"+strings.ReplaceAll(path, "/", "-"), "names", append(Apidiff(), "-w", "{}", path)...)
 }
 
-// cachedFile runs a command in the release's source tree, unless its output file is already
-// cached, and returns the path of that file. In the command, {} stands for that path. The
-// suffix is appended to the name of the cache directory.
+// cachedFile returns the path of a cached file. If the file is missing, cachedFile creates it
+// by running the command in the release's source tree. In the command, {} stands for the output
+// path. The suffix is appended to the name of the cache directory.
 func (r Release) cachedFile(ctx context.Context, suffix, file string, command ...string) (string, error) {
 	got, err := fetch.Item{
 		Name: "cdcd-" + string(r) + suffix, Recipe: strings.Join(append(command, r.commitHash(), runtime.Version()), " "),

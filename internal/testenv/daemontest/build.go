@@ -36,8 +36,9 @@ type binary struct {
 	path string
 }
 
-// buildCached builds cdcd in the cache, so that go build relinks it only if it has changed. It
-// then links or copies the binary to path, because the next build replaces the cached file.
+// buildCached builds cdcd and places the binary at path. It builds in the cache directory, so
+// that go build can skip an up-to-date binary. The next build replaces the cached file, so path
+// gets a hard link or a copy.
 func buildCached(ctx context.Context, path string) error {
 	cache, err := fetch.Dir()
 	if err != nil {

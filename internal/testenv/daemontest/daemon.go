@@ -184,7 +184,7 @@ func (d *Daemon) Read(name string) string {
 	return string(text)
 }
 
-// Start starts the process; it does not wait until it is ready.
+// Start starts the daemon without waiting for it to become ready.
 func (d *Daemon) Start() {
 	d.t.Helper()
 	d.cmd = d.newCommand(context.WithoutCancel(d.t.Context()), "run")

@@ -104,10 +104,11 @@ func (d *Daemon) Until(limit time.Duration, description string, cond func() bool
 // timeoutFactor extends timeouts to allow for a busy machine.
 const timeoutFactor = 4
 
-// Until polls cond until it is true. It fails the test if the channel is closed first or the
-// wait times out. limit is the timeout for an idle machine, and is multiplied by timeoutFactor.
-// Take care when changing the timeout message or a description: internal/tools/rerun matches
-// them to recognize flaky tests.
+// Until polls cond until it is true. It fails the test if the channel is closed first, or after
+// a timeout of limit*timeoutFactor. Choose a limit that suits an idle machine.
+//
+// internal/tools/rerun recognizes flaky tests by the timeout message, which includes the
+// description. Take care when changing either.
 func Until(t testing.TB, limit time.Duration, description string, ended <-chan struct{}, cond func() bool) {
 	t.Helper()
 	limit *= timeoutFactor

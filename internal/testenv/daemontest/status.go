@@ -48,8 +48,8 @@ type Placement struct {
 // Status requests /status. ok is false if the daemon does not respond within a second.
 func (d *Daemon) Status() (s Status, ok bool) {
 	code, body := d.sendGet("/status", time.Second)
-	// Ignore the error: the status of components that tests do not read may not fit the type
-	// Part.
+	// Ignore the error. The JSON of some components may not match the Part struct, but no test
+	// reads those components.
 	_ = json.Unmarshal([]byte(body), &s)
 	return s, code == http.StatusOK
 }

@@ -114,8 +114,8 @@ type Header struct {
 	Value []byte
 }
 
-// Event holds the records of one change, before any transform. JsonConverter has written their
-// keys, values and headers, with schemas and with replace.null.with.default=false.
+// Event holds the records of one change, before any transform. Their keys, values and headers
+// are in JsonConverter's format, with schemas and with replace.null.with.default=false.
 type Event struct {
 	Records       []Record
 	OffsetEntries int // number of entries in Debezium's source offset map

@@ -18,7 +18,7 @@ type Dir struct {
 }
 
 // TempDir creates a directory with a short path that contains the process ID. It also removes
-// directories that exited processes left behind.
+// the directories of processes that have exited.
 func TempDir() (*Dir, error) { return tempDir(os.TempDir()) }
 
 // DataDir is like TempDir, but for server data. It uses CDCD_TEST_DATA as the parent if that is

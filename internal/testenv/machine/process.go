@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Process is a child process. It is killed when this process dies, however
-// that happens. Its methods may be called concurrently.
+// Process is a child process that is killed when its parent exits for any reason. Its methods
+// may be called concurrently.
 type Process struct {
 	cmd  *exec.Cmd
 	done chan struct{}

@@ -118,7 +118,8 @@ func mysql56Dist() dist {
 	}
 }
 
-// Paths of mysqlbinlog. Each can read the binlogs of older and newer servers of its flavor.
+// Paths of mysqlbinlog and mariadb-binlog. Each tool also reads the binlogs of older and newer
+// versions of its server.
 const (
 	mysqlPrinter   = "usr/bin/mysqlbinlog"
 	mariadbPrinter = "usr/bin/mariadb-binlog"

@@ -21,8 +21,8 @@ func Dumps(ctx context.Context, db *sql.DB) (ids []string, err error) {
 	return ids, err
 }
 
-// KillDumps kills all binlog dump threads and returns their number. It may be 0 while a replica
-// is waiting to reconnect.
+// KillDumps kills all binlog dump threads and returns their count. The count may be 0 while a
+// replica is waiting to reconnect.
 func (s *Server) KillDumps(ctx context.Context, db *sql.DB) (int, error) {
 	ids, err := Dumps(ctx, db)
 	for _, id := range ids {

@@ -22,8 +22,9 @@ var idle idlePool
 
 // idlePool holds reusable servers, oldest first.
 type idlePool struct {
-	mu      sync.Mutex // guards the fields below
-	enabled bool       // reuse is on; set by Main, which stops the servers at the end
+	mu sync.Mutex // guards the fields below
+	// enabled turns on server reuse. Main sets it, and stops the servers after all tests.
+	enabled bool
 	servers []pooledServer
 }
 

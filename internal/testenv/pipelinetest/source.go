@@ -91,8 +91,9 @@ func (b *Backlog) takeTransaction() *event.Transaction {
 	return nil
 }
 
-// TwoTables returns one transaction per argument, with that many rows events. Pairs of events
-// alternate between two tables, and the size of each event is half of [ChunkBytes].
+// TwoTables returns test transactions. Each argument is the number of rows events in one
+// transaction. The table alternates after every two events. Each event's size is half of
+// [ChunkBytes].
 func TwoTables(sizes ...int) (items []event.Item) {
 	tables := []*schema.Table{{ID: schema.ID{Database: "d", Name: "one"}}, {ID: schema.ID{Database: "d", Name: "two"}}}
 	pos := uint64(0)

@@ -16,7 +16,7 @@ import (
 var addressAPIs = []kmsg.Key{kmsg.Metadata, kmsg.FindCoordinator, kmsg.DescribeCluster, kmsg.Produce, kmsg.Fetch}
 
 // rewriteResponse replaces the broker addresses in a response frame with those of the proxies.
-// It returns a frame without addresses unchanged.
+// If the frame contains no addresses, it is returned unchanged.
 func (k *Kafka) rewriteResponse(c call, frame []byte) ([]byte, error) {
 	if !slices.Contains(addressAPIs, c.key) {
 		return frame, nil

@@ -21,9 +21,9 @@ type apiError struct {
 	code int16
 }
 
-// Refusals returns the number of responses of an API that had one of the error codes. For
-// Produce, it counts partitions. Only Produce and EndTxn are supported. A response is counted
-// when it reaches the proxy, even if the client has disconnected.
+// Refusals counts the responses to a Kafka API that contained any of the given error codes.
+// Only Produce and EndTxn are supported. For Produce, each partition counts separately. A
+// response is counted when it reaches the proxy, even if the client has disconnected.
 func (k *Kafka) Refusals(key kmsg.Key, codes ...int16) int {
 	k.errorCounts.mu.Lock()
 	defer k.errorCounts.mu.Unlock()

@@ -13,9 +13,9 @@ import (
 // maxFrame is Kafka's request size limit, socket.request.max.bytes.
 const maxFrame = 100 << 20
 
-// Sizes in bytes of the start of a Kafka message. Each begins with its length. A request
-// continues with the API key, API version and correlation ID, and a response with only the
-// correlation ID.
+// Sizes in bytes of the leading fields of a Kafka frame. Every frame starts with its length. A
+// request header holds the API key, API version and correlation ID. A response header holds
+// only the correlation ID.
 const (
 	lengthSize         = 4
 	requestHeaderSize  = 8

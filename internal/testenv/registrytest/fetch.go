@@ -66,8 +66,8 @@ func classArchiveItem(server fetch.Entry) fetch.Item {
 func archivePath(dir string) string { return filepath.Join(dir, "classes.jsa") }
 
 // serverCommand returns the command that runs the registry with the given port and data path.
-// The H2 database writes without delay, so that schemas survive a kill, and has a long lock
-// timeout, so that concurrent requests do not fail.
+// In the registry's H2 database, WRITE_DELAY=0 lets schemas survive a kill, and a long
+// LOCK_TIMEOUT keeps concurrent requests from failing.
 func serverCommand(program string, flags []string, port *machine.Port, data string) *exec.Cmd {
 	args := append([]string{"-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}, flags...)
 	cmd := exec.CommandContext(context.Background(), "java", append(args,

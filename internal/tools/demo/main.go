@@ -85,8 +85,8 @@ func createShop(ctx context.Context, server *mysqltest.Server) (*sql.DB, error) 
 	return db, nil
 }
 
-// runDemo runs cdcd, changes rows and prints events until it is interrupted or DEMO_EXIT ends
-// it.
+// runDemo runs cdcd, changes rows and prints the events until interrupted. With DEMO_EXIT=1, it
+// stops after exitAfterEvents events.
 func runDemo(ctx context.Context, binary string, server *mysqltest.Server, db *sql.DB) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

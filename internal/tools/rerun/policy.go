@@ -37,12 +37,12 @@ var (
 	// internal/oracle/checker or internal/oracle/watch.
 	violation = regexp.MustCompile(`^(I\d+( \w+)?|views|bank): |violation|-want|\+want`)
 	// daemonWait matches any timeout message of daemontest.Until. startupWait matches only
-	// timeouts while a server or connector starts. Only those may be rerun, because any other
-	// timeout could mean that a record was lost.
+	// timeouts while a server or connector starts. A test may be rerun only after a startup
+	// timeout, because any other timeout could mean that a record was lost.
 	daemonWait  = regexp.MustCompile(`^not .*after \d`)
 	startupWait = regexp.MustCompile(`^not ((.* )?(ready|leads|runs|streams?|answers|placed|reads? the binlog)|a node runs \S+) after \d`)
 	// recordCheck matches a failure message about comparing records or waiting for them. Such a
-	// test is not rerun even after a timeout, because a lost record also causes one.
+	// test is never rerun, because even a timeout could mean that a record was lost.
 	recordCheck = regexp.MustCompile(`\b(want|differs?|arrived?s?|records?|rows?|changes?|transactions?|written|complete)\b`)
 )
 

@@ -116,7 +116,8 @@ func (r *results) checkPackage(id testID, output string) {
 }
 
 var (
-	// messagePattern matches the output of one t.Log, t.Error or t.Fatal, with its further lines.
+	// messagePattern matches the output of one t.Log, t.Error or t.Fatal call, which may span
+	// several lines.
 	messagePattern = regexp.MustCompile(`(?m) {4}[\w.-]+\.\w+:\d+: (.*(?:\n {8}.*)*)`)
 	seedPattern    = regexp.MustCompile(`CDCD_SEED=\d+`)
 )

@@ -101,9 +101,8 @@ func storedEncoder(r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// computedEncoder returns an encoder that writes the output of the read function with a length
-// prefix. If text is true, invalid UTF-8 is re-encoded as Java does, using the end of dst as
-// scratch space.
+// computedEncoder returns an encoder that writes a length prefix followed by the output of
+// read(). With text=true, it re-encodes invalid UTF-8 as Java does.
 func computedEncoder(read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		start := len(dst)

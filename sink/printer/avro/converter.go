@@ -18,8 +18,8 @@ type Converter struct {
 	BareBytes bool
 	// FieldDocs copies the doc of a field's schema to the field (discard.type.doc.default).
 	FieldDocs bool
-	// BareRecords writes an optional struct that is the whole key or value as a record instead
-	// of a union, as Apicurio's converter does.
+	// BareRecords applies if the whole key or value is an optional struct. The struct is then
+	// written as a plain Avro record instead of a union with null, as in Apicurio's converter.
 	BareRecords bool
 	// ScaleLast puts the precision and scale of a decimal after its logicalType, as release 3
 	// of Apicurio's converter does.
@@ -32,8 +32,7 @@ type Converter struct {
 	// such as the magic byte and schema ID. It is called when a record template is compiled,
 	// not for each row. If it is nil, no such bytes are written.
 	Register func(Schema) ([]byte, error)
-	// Label returns the record headers that identify the schema of a key or value. It may be
-	// nil.
+	// Label, if not nil, returns the record headers that identify the schema of a key or value.
 	Label func(Schema) ([]shape.Label, error)
 }
 
@@ -66,7 +65,8 @@ func (c Converter) buildSchema(topic string, s *shape.Schema) (Schema, error) {
 	return Schema{Topic: topic, Name: c.fullName(s), Text: text}, err
 }
 
-// topLevel returns the schema that is registered for a whole key or value.
+// topLevel returns the schema to register for a key or value with schema s. The result is s,
+// except that BareRecords makes an optional struct required.
 func (c Converter) topLevel(s *shape.Schema) *shape.Schema {
 	if !c.BareRecords || s.Kind != shape.Struct || !s.Optional {
 		return s

@@ -7,8 +7,8 @@ import (
 	"cdcd/sink/shape"
 )
 
-// recordNames assigns names to the Avro record types in one schema. Avro defines a name once
-// and refers to it afterwards, so Kafka Connect structs that differ need different names.
+// recordNames assigns names to the record types in one Avro schema. Avro allows only one
+// definition per name, so different Kafka Connect structs need different names.
 type recordNames struct {
 	assigned map[recordKey]string
 	taken    map[string]bool // the full names in use
@@ -34,12 +34,14 @@ func newRecordNames() recordNames {
 }
 
 // assignName returns the name of the Avro record type for a Kafka Connect struct, and whether
-// that type is already defined. If a different type has the name, it appends a number, starting
-// at 2. If byName is true, structs with the same name always use the same type.
+// that type is already defined. If a different type has the name, a number is appended: Value,
+// Value2, Value3.
 //
-// Otherwise, unnamed structs use the same type only if their schemas are equal, as in
-// Confluent's converter. Named structs need only have the same binary encoding: for example,
-// two geometry columns may differ in their comments.
+// Two structs that request the same name share one type in these cases:
+//   - byName is true.
+//   - Both have no Kafka Connect name and their schemas are equal, as in Confluent's converter.
+//   - Both are named and have the same binary encoding. An example is two geometry columns that
+//     differ only in their comments.
 func (r recordNames) assignName(namespace, name string, s *shape.Schema, byName bool) (assigned string, defined bool) {
 	key := recordKey{fullName: qualifyName(namespace, name)}
 	if !byName {
@@ -56,8 +58,9 @@ func (r recordNames) assignName(namespace, name string, s *shape.Schema, byName 
 	return assigned, false
 }
 
-// layoutID returns the same number for schemas whose non-null values have the same encoding. If
-// exact is true, their metadata and defaults must be equal too.
+// layoutID returns an ID for a schema's binary encoding. Two schemas get the same ID if they
+// encode non-null values identically. With exact=true, their metadata and defaults must be
+// equal too.
 func (r recordNames) layoutID(s *shape.Schema, exact bool) int {
 	if n, ok := r.layouts[layoutKey{s, exact}]; ok {
 		return n

@@ -98,8 +98,8 @@ func appendText(dst, text []byte) []byte {
 	return insertLength(java.AppendUTF8(append(dst, 0), text), start)
 }
 
-// insertLength writes the length of dst[start+1:] at start, where the caller has reserved one
-// byte. It moves the data if the length needs more.
+// insertLength writes the length of dst[start+1:] as a varint at dst[start]. The caller has
+// reserved one byte there. If the varint is longer, the data is moved to make room.
 func insertLength(dst []byte, start int) []byte {
 	n := len(dst) - start - 1
 	if n < 64 {

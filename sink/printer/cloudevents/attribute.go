@@ -40,9 +40,9 @@ func (e *composer) convertAttribute(name string, n *shape.Node) *shape.Node {
 	return &shape.Node{Schema: s, Source: withDefault(n).Source}
 }
 
-// withDefault returns a node that replaces null with the default of n's schema. Unlike
-// [shape.Node.Defaulted], it keeps evaluating a [shape.EventString] once per event instead of
-// once per row.
+// withDefault returns a node that replaces null with the default of n's schema. A
+// [shape.EventString] is still evaluated only once per event; [shape.Node.Defaulted] would
+// evaluate it for every row.
 func withDefault(n *shape.Node) *shape.Node {
 	word, ok := n.Source.(shape.EventString)
 	if !ok || n.Schema.Default == nil {
@@ -114,9 +114,9 @@ func (e *composer) requiredHeader(name string) *shape.Node {
 	})}
 }
 
-// errorNode defers e.err until a row is encoded, because a null record value is not an error:
-// it produces a null CloudEvent. The node's schema has the zero Kind, by which
-// [Converter.Compile] recognizes it.
+// errorNode returns a node that fails with e.err when a row is encoded. The error is deferred
+// because a null record value must still succeed and produce a null CloudEvent.
+// [Converter.Compile] recognizes the node by Schema.Kind == 0.
 func (e *composer) errorNode() *shape.Node {
 	cause := fmt.Errorf("value.converter: %w", e.err)
 	return &shape.Node{Schema: &shape.Schema{}, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {

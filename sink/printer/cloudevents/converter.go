@@ -8,14 +8,15 @@ import (
 
 // Converter writes CloudEvents. Its fields are the converter's properties.
 type Converter struct {
-	// Events encodes the events (serializer.type). Data encodes their data attribute as bytes
-	// (data.serializer.type). If Data is nil, Events encodes the data inline.
+	// Events is the serializer of the whole CloudEvent (serializer.type). Data serializes only
+	// the "data" attribute, to bytes (data.serializer.type). If Data is nil, the attribute is
+	// encoded inline with the rest of the CloudEvent.
 	Events, Data shape.Printer
 	// Registry is the schema registry URL for the dataschema attribute.
 	Registry string
-	// Apart registers the schema of the data attribute as if for the topic "<topic>-data". This
-	// is needed if the schema of the enclosing CloudEvent uses the topic's own registry
-	// subject.
+	// Apart selects a separate registry subject for the schema of the "data" attribute. The
+	// subject is derived from "<topic>-data". Set Apart if the CloudEvent's own schema already
+	// uses the topic's subject.
 	Apart bool
 
 	Connector  string // "mysql" or "mariadb"
@@ -44,9 +45,9 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return c.Events.Compile(topic, nodes...)
 }
 
-// compileErrorNode returns a program for a record that cannot be converted to a CloudEvent. It
-// writes a Kafka null if the record's value is null and fails otherwise, so it registers no
-// schema.
+// compileErrorNode returns the encoder for a record that cannot be converted to a CloudEvent.
+// The encoder writes a null value unchanged and fails on any other value. It therefore needs no
+// registered schema.
 func compileErrorNode(n *shape.Node) *shape.Program {
 	var b shape.Builder
 	b.Whole(func(dst []byte, r *shape.Row) ([]byte, error) {

@@ -21,9 +21,10 @@ func (e *composer) contentType() string {
 	return "application/json"
 }
 
-// buildData returns the data attribute of the CloudEvent. It is the record's whole value for
-// MariaDB, or if the metadata comes from headers. Otherwise it contains only the before and
-// after fields.
+// buildData returns the data attribute of the CloudEvent. Normally the data contains only the
+// "before" and "after" fields. If the source is MariaDB or the metadata comes from headers, the
+// data is the whole record value.
+//
 // Source: RecordAndMetadataBaseImpl.dataSchema, RecordAndMetadataHeaderImpl.dataSchema.
 func (e *composer) buildData() eventData {
 	s := shape.Schema{Kind: shape.Struct, Name: "io.debezium.connector." + e.Connector + ".Data"}

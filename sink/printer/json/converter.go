@@ -134,8 +134,9 @@ func (c *compiler) compileNode(n *shape.Node) {
 	}
 }
 
-// compileFields compiles the fields of a struct. Adjacent columns become one program step, and
-// their encoders are cached for the table's other kinds of record.
+// compileFields compiles the fields of a struct. Adjacent columns become one program step.
+// Their encoders are cached, because the table's other record templates usually have the same
+// columns.
 func (c *compiler) compileFields(n *shape.Node) {
 	c.Text('{')
 	for i := 0; i < len(n.Parts); {

@@ -72,9 +72,9 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 	return programs, nil
 }
 
-// kafkaNullIfRequired turns a null key or value with a required schema into a Kafka null, as
-// Confluent's converter does. Such nulls occur if a transform extracts a field of a deleted
-// row.
+// kafkaNullIfRequired handles a key or value that is null although its schema is not optional.
+// Like Confluent's converter, it makes the Kafka record's key or value null. This case occurs
+// if a transform extracts a field of a deleted row.
 func kafkaNullIfRequired(n *shape.Node) *shape.Node {
 	if _, computed := n.Source.(shape.Computed); n.Schema.Optional || n.Schema.Default != nil || !computed && !n.IsNull() {
 		return n

@@ -11,8 +11,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// types maps Kafka Connect types to JSON Schema types. connectTypes holds the connect.type
-// values, which distinguish types that map to the same name.
+// types maps Kafka Connect types to JSON Schema types. Several can map to the same type: int8
+// and int16 are both "integer". connectTypes holds the connect.type annotation that
+// distinguishes them.
 var (
 	types = [...]string{
 		shape.Int8: "integer", shape.Int16: "integer", shape.Int32: "integer", shape.Int64: "integer",
@@ -25,8 +26,8 @@ var (
 	}
 )
 
-// schemaText returns the schema text to register. In a oneOf, null always comes first, as it
-// does since version 1.14.6 of the Java library.
+// schemaText returns the schema text to register. In a oneOf, null always comes first. That
+// matches Confluent's converter with version 1.14.6 or later of its JSON library.
 // Source: JsonSchemaData.fromConnectSchema, org.everit.json.schema.ToStringVisitor.
 func (c Converter) schemaText(s *shape.Schema) string {
 	w := schemaWriter{Converter: c}
@@ -213,8 +214,9 @@ func (w *schemaWriter) writeDefault(s *shape.Schema, v *shape.Value) {
 	}
 }
 
-// writeNumber writes a number that is in Java's format. Confluent's converter removes trailing
-// zeros unless there is an exponent, parses the result as a BigDecimal, and prints that.
+// writeNumber writes a number as Confluent's converter does. The input must be formatted as in
+// Java. The converter removes trailing zeros from a number without an exponent, and then prints
+// the number as a BigDecimal.
 func (w *schemaWriter) writeNumber(text []byte) {
 	if w.LegacyNumbers {
 		w.text = append(w.text, bytes.TrimSuffix(text, []byte(".0"))...)

@@ -5,8 +5,9 @@ import (
 	"cdcd/sink/shape"
 )
 
-// appender appends a value with schema s. If the value contains transaction metadata, which is
-// inserted after encoding, it sets *late to the offset in dst where that belongs.
+// appender appends a value with schema s to dst. Transaction metadata is inserted later, after
+// encoding. If the value has such metadata, the appender sets *late to the insertion offset in
+// dst.
 type appender func(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte
 
 // compileNodes returns programs that evaluate a whole value and then encode it.

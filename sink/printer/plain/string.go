@@ -66,7 +66,7 @@ func appendJava(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte {
 	return appendJavaInteger(dst, s, v.Int64())
 }
 
-// appendText appends a string as Java encodes it.
+// appendText appends text as UTF-8. It replaces invalid sequences as Java does.
 func appendText(dst, text []byte) []byte {
 	if utf8.Valid(text) {
 		return append(dst, text...)
@@ -90,7 +90,9 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 		switch fields[i].Kind {
 		case 0:
 			continue
-		case shape.Pending: // transaction metadata: inserted later after a comma, so never first
+		// Transaction metadata is inserted here later. It is written with a leading comma, so
+		// it must not be the first field.
+		case shape.Pending:
 			*late = len(dst)
 			continue
 		}
@@ -103,9 +105,9 @@ func appendJavaStruct(dst []byte, s *shape.Schema, fields []shape.Value, late *i
 	return append(dst, '}')
 }
 
-// appendJavaBytes appends Java's toString of a Bytes value, which omits the content. A
-// ByteBuffer prints its length. A byte[] prints its identity hash, for which this function
-// writes 0.
+// appendJavaBytes appends a Bytes value as Java's toString prints it. For a ByteBuffer, Java
+// prints only the length. For a byte[], Java prints an identity hash; cdcd always writes
+// "[B@0". A decimal is printed as a number.
 func appendJavaBytes(dst []byte, s *shape.Schema, b []byte) []byte {
 	switch {
 	case s.Name == shape.DecimalName:

@@ -112,7 +112,8 @@ func timeEncoder(f field, get func(v *event.Value) (int64, bool)) shape.Encoder 
 	}
 }
 
-// errTimeOutOfRange reports a TIME in a NOT NULL column that is not a time of day.
+// errTimeOutOfRange means that a TIME value is negative or above 24 hours. It applies only to
+// NOT NULL columns.
 var errTimeOutOfRange = errors.New("a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode")
 
 func floatEncoder(f field, r shape.FloatReading) shape.Encoder {
@@ -152,9 +153,8 @@ func storedEncoder(f field, r shape.StoredReading) shape.Encoder {
 	}
 }
 
-// computedEncoder returns an encoder that writes the output of the read function as a
-// length-delimited field. If text is true, invalid UTF-8 is re-encoded as Java does, using the
-// end of dst as scratch space.
+// computedEncoder returns an encoder that writes a computed string or bytes as a
+// length-delimited field. For a string (text=true), it replaces invalid UTF-8 as Java does.
 func computedEncoder(f field, read shape.Appender, text bool) shape.Encoder {
 	return func(dst []byte, v *event.Value) []byte {
 		begin := len(dst)

@@ -18,8 +18,9 @@ func Same(ours, registered string) bool {
 // resolveTypes replaces the type of each field with its full name, without a leading dot.
 func resolveTypes(words []string) []string {
 	declared := map[string]bool{}
-	scopes := map[int]string{} // enclosing message name, by token index of a field's type
-	stack := []string{""}      // full names of the open blocks, each with a trailing dot
+	// scopes maps the token index of each field type to the name of the enclosing message.
+	scopes := map[int]string{}
+	stack := []string{""} // full names of the open blocks, each with a trailing dot
 	for i, word := range words {
 		scope := stack[len(stack)-1]
 		switch {

@@ -14,9 +14,10 @@ type Converter struct {
 	Wrappers  bool // wrapper.for.nullables
 	KeepNulls bool // ignore.default.for.nullables
 	Scrub     bool // scrub.invalid.names
-	// LegacySchemas generates schemas as cdcd 0.2 did: wrappers.proto lacks json_name, and
-	// sibling structs with the same name share one message type. The schema ID is part of the
-	// key bytes, so a changed schema would move keys to other partitions.
+	// LegacySchemas generates the same schemas as cdcd 0.2, so that keys stay in their
+	// partitions. A different schema would get a new ID, and the ID is part of the key bytes.
+	// In 0.2, wrappers.proto lacks json_name, and sibling structs with the same name share one
+	// message type.
 	LegacySchemas bool
 	// Register registers a schema and returns the bytes that precede each encoded key or value,
 	// such as the magic byte and schema ID. It is called when a record template is compiled,
@@ -44,7 +45,7 @@ func (c Converter) Writer(topic string, s *shape.Schema) (shape.Writer, error) {
 	return func(dst []byte, v *shape.Value) []byte { return c.appendWhole(append(dst, prefix...), s, v) }, err
 }
 
-// appendWhole appends a whole key or value.
+// appendWhole appends a record's key or value as a top-level Protobuf message.
 func (c Converter) appendWhole(dst []byte, s *shape.Schema, v *shape.Value) []byte {
 	if s.Kind == shape.Struct {
 		return c.appendFields(dst, s, v.Items)
@@ -109,8 +110,8 @@ func (c *compiler) compileProgram(prefix []byte, n *shape.Node) *shape.Program {
 	})
 }
 
-// compileFields compiles the fields of a struct. Adjacent columns become one program step, and
-// their encoders are cached for the table's other kinds of record.
+// compileFields compiles the fields of a struct. Adjacent columns are encoded in one program
+// step. Their encoders are cached, so that the table's other record templates can reuse them.
 func (c *compiler) compileFields(n *shape.Node) {
 	for i := 0; i < len(n.Parts); {
 		count := shape.LeadingColumns(n.Parts[i:])

@@ -71,10 +71,12 @@ func (s scope) add(name string) error {
 	return validateName(name)
 }
 
-// formatMessage returns the definition of a message and its nested messages. Nested messages
-// are generated at their first use, which determines the order of imports, and are written
-// after the fields. The text is returned in pieces, because joining it at each level would take
-// cubic time in the depth.
+// formatMessage returns the .proto text of a message: first its fields, then its nested
+// messages. Each nested message is generated when a field first uses it; this determines the
+// order of imports.
+//
+// The caller joins the returned strings. Joining them in each recursive call would take
+// O(depth³) time.
 func (w *schemaWriter) formatMessage(name string, s *shape.Schema, indent string) ([]string, error) {
 	var fields strings.Builder
 	var nested []string

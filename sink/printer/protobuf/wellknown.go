@@ -75,7 +75,7 @@ func (c Converter) wrapperSchema(topic string, s *shape.Schema) (Schema, []byte,
 	return Schema{Topic: topic, Name: "google.protobuf." + w.name, Text: text}, indexes, nil
 }
 
-// wrappersText is wrappers.proto without the options of its fields.
+// wrappersText is the text of Google's wrappers.proto, with field options removed.
 const wrappersText = `syntax = "proto3";
 package google.protobuf;
 

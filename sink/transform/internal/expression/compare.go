@@ -89,7 +89,8 @@ func (f *frame) javaEquals(a, b *value) (bool, error) {
 	case classSchema:
 		return equalSchemas(refOf[shape.Schema](a), refOf[shape.Schema](b)), f.chargeWork(workPerClockCheck / 64)
 	}
-	return false, unsupportedFor(*a, *b) // Java compares most others by identity, which is not tracked
+	// Java compares most other classes by object identity, which this package does not track.
+	return false, unsupportedFor(*a, *b)
 }
 
 // equalStructs reports whether two structs have equal schemas and field values. Nulls are not
@@ -126,8 +127,9 @@ func isLate(n *shape.Node) bool {
 	return late
 }
 
-// identical implements Groovy's ===, which compares object identity. For equal values the
-// result is known only if Java caches or interns them; otherwise it returns an error.
+// identical implements Groovy's ===, which compares object identity. Unequal values are never
+// identical. Equal values are identical if Java caches or interns them, as it does small
+// integers. For other equal values, the identity is unknown and the result is an error.
 func (f *frame) identical(a, b *value) (bool, error) {
 	if equal, err := f.javaEquals(a, b); a.class != b.class || err == nil && !equal {
 		return false, nil

@@ -105,7 +105,8 @@ func toNumber(to class) function {
 	}
 }
 
-// numberValue returns a method such as Number.intValue.
+// numberValue implements Java methods such as Number.intValue, which convert a number to the
+// given class.
 func numberValue(to class) function {
 	convert := toNumber(to)
 	return func(f *frame, args []value) (value, error) {
@@ -119,7 +120,8 @@ func numberValue(to class) function {
 	}
 }
 
-// isNumberMethod returns a method such as isInteger.
+// isNumberMethod implements Groovy string methods such as isInteger, which report whether a
+// string parses as a number of class c.
 func isNumberMethod(c class) function {
 	convert := toNumber(c)
 	return onText(func(f *frame, args []value) (value, error) {

@@ -39,8 +39,8 @@ func (d decimal) toValue(c class) (value, error) {
 
 func errTooManyDigits() error { return fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits) }
 
-// chargeDecimalWork counts arithmetic on very large or very precise numbers towards the next
-// check of the evaluation's time limit.
+// chargeDecimalWork accounts for slow arithmetic on very large or very precise numbers. The
+// evaluation's time limit is checked at least once per 64 such operations.
 func (f *frame) chargeDecimalWork(a, b *value) error {
 	if a.ref == nil && b.ref == nil && max(a.scale, -a.scale, b.scale, -b.scale) < 100 {
 		return nil
@@ -173,9 +173,9 @@ func (d decimal) round(digits int) decimal {
 	return decimal{n.Quo(n.Add(n, d.Unscaled), mulPow10(big.NewInt(1), digits)), d.Scale - digits}
 }
 
-// divideDecimals returns the exact quotient if there is one. Otherwise it rounds twice: to ten
-// more digits than the longer operand has, and then to a scale of at least ten.
-// Source: BigDecimalMath.divideImpl.
+// divideDecimals divides as Groovy does. A terminating quotient is exact. Any other quotient,
+// such as 1/3, is rounded twice: first to a precision of max(operand precisions)+10, then to a
+// scale of max(operand scales, 10). Source: BigDecimalMath.divideImpl.
 func divideDecimals(dividend, divisor *value) decimal {
 	const extraPrecision, minScale = 10, 10
 	a, b := dividend.toDecimal(), divisor.toDecimal()

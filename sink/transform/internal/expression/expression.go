@@ -18,7 +18,8 @@ const (
 	// GraalJS is JavaScript with the proxy objects that Debezium passes to GraalJS: a struct has
 	// properties, but no methods.
 	GraalJS
-	// JavaScript is JavaScript on any other engine. A struct also has its Java methods.
+	// JavaScript is JavaScript on an engine other than GraalJS: a struct has both properties
+	// and Java methods.
 	JavaScript
 
 	anyJavaScript = GraalJS | JavaScript
@@ -42,7 +43,7 @@ type Expression struct {
 // independently of any row.
 type Record struct {
 	Topic      string
-	Key, Value *shape.Node            // nil means null without a schema
+	Key, Value *shape.Node            // nil if the key or value is null and has no schema
 	Headers    map[string]*shape.Node // the last header of each name
 }
 

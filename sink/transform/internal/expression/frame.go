@@ -44,7 +44,7 @@ type usage struct {
 
 func newFrame(e *Expression) *frame { return &frame{variables: make([]value, e.variables)} }
 
-// reset prepares the frame for another row, and drops its references to this one.
+// reset prepares the frame for the next row. It drops all references to the previous row.
 func (f *frame) reset() {
 	clear(f.variables)
 	clear(f.arena)

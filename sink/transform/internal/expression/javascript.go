@@ -14,8 +14,8 @@ import (
 	"cdcd/internal/java"
 )
 
-// In JavaScript every Java number but a BigDecimal is a primitive number. A BigDecimal is an
-// object that converts to its string. Other Java objects can only be tested for null.
+// JavaScript sees Java numbers as primitive numbers, except for BigDecimal. A BigDecimal is an
+// object that converts to a string. Other Java objects can only be tested for null.
 
 func (v *value) isJSNumber() bool { return v.isIntegral() || v.isFloating() }
 

@@ -35,8 +35,8 @@ type token struct {
 	startsLine bool
 }
 
-// tokenPattern has one group for each tokenKind. It includes operators that the parser does not
-// support, so that they are not read as two supported ones.
+// tokenPattern has one capture group for each tokenKind. It also matches unsupported operators.
+// Otherwise <<, for example, would be read as two < tokens.
 var tokenPattern = regexp.MustCompile(`^(?:([A-Za-z_$][\w$]*)` +
 	`|(0[xXbB]\w*|(?:\d[\d_]*(?:\.\d[\d_]*)?|\.\d[\d_]*)(?:[eE][-+]?\d+)?\w*)` +
 	"|(['\"`])" +
@@ -133,7 +133,8 @@ func (l *lexer) skipSpace(at int) (end int, lineBreak bool) {
 			if !closed {
 				l.failAt(at, "unterminated comment")
 			}
-			// In Groovy a comment that spans lines ends a statement only if no code follows it.
+			// Do not set lineBreak for line breaks inside the comment. In Groovy, code directly
+			// after the closing */ continues the statement.
 			at += len(comment) + len("/**/")
 			if after = strings.TrimLeft(after, " \t"); strings.HasPrefix(after, "/*") && strings.ContainsAny(comment, "\r\n") {
 				l.failAt(at, "a comment directly after a multi-line comment is not supported; start the second comment on a new line")

@@ -158,7 +158,8 @@ func (p *parser) appendSlashyEscape(text []byte, at int) ([]byte, int) {
 	return append(text, '\\'), at
 }
 
-// startsInterpolation reports whether the dollar sign at the position starts an expression.
+// startsInterpolation reports whether the dollar sign at p.source[at] starts an interpolated
+// expression.
 func (p *parser) startsInterpolation(at int, quote byte) bool {
 	rest := p.source[at+1:]
 	switch {

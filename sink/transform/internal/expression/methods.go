@@ -100,7 +100,8 @@ var methods = []method{
 	{"split", anyJavaScript, 1, 1, onText(jsSplit)},
 }
 
-// call applies the method. Only equals and toString of Groovy accept a null receiver.
+// call invokes the method on args[0]. A null receiver is an error, except for Groovy's equals()
+// and toString().
 func (m method) call(f *frame, args []value) (value, error) {
 	if args[0].isNull() && (m.languages != Groovy || m.name != "equals" && m.name != "toString") {
 		return value{}, errNullReceiver

@@ -139,7 +139,7 @@ func groovyProperty(f *frame, args []value) (value, error) {
 	return value{}, unsupportedFor(*v)
 }
 
-// groovySubscript implements receiver[index].
+// groovySubscript implements Groovy's index operator, as in a[i].
 func groovySubscript(f *frame, args []value) (value, error) {
 	v, index := &args[0], &args[1]
 	switch {

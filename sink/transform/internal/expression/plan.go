@@ -12,7 +12,8 @@ import (
 // evaluator computes the value of a syntax tree node for the row in f.
 type evaluator func(f *frame) (value, error)
 
-// planned is a syntax tree node that is compiled for records of one structure.
+// planned is the compiled form of a syntax tree node. It is valid only for records with the
+// structure that it was compiled for.
 type planned struct {
 	evaluate evaluator
 	// constant is the precomputed value. It is nil if the node depends on the row, has a side
@@ -32,21 +33,25 @@ func planError(err error) planned {
 // the row.
 var errNeedsRow = errors.New("the value depends on the row")
 
-// unreadFieldError is an [errNeedsRow] for an operation that only reads a record field, such as
-// value.after.id. The planner replaces the operation with a direct read of that field.
+// unreadFieldError means that an operation cannot be precomputed because it is a plain field
+// access, such as value.after.id. The planner then compiles a direct read of the field. The
+// error wraps [errNeedsRow].
 type unreadFieldError struct{ node *shape.Node }
 
 func (*unreadFieldError) Error() string { return errNeedsRow.Error() }
 func (*unreadFieldError) Unwrap() error { return errNeedsRow }
 
-// planner turns the syntax tree into evaluators. It runs every operation whose operands are constant.
+// planner compiles the syntax tree into evaluator functions. It precomputes every operation
+// whose operands are constant.
 type planner struct {
 	expression *Expression
 	record     *Record // nil during Parse, when no record is known yet
-	frame      *frame  // never reset, because constant lists point into its memory
-	constants  map[*variable]*value
-	// unsupported is the first error from a constant operation that is unsupported or exceeds a
-	// limit.
+	// frame is the memory for evaluating constants. It is never reset, because precomputed
+	// lists point into it.
+	frame     *frame
+	constants map[*variable]*value
+	// unsupported is the first ErrUnsupported or errLimit that occurred while precomputing
+	// constants.
 	unsupported error
 }
 
@@ -144,7 +149,8 @@ func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator
 	}
 }
 
-// stringLiteral matches a string literal. Group 1 is set if it is the name of a field or header.
+// stringLiteral matches a string literal. Capture group 1 is non-empty if the literal names a
+// field or header, as in get('id').
 var stringLiteral = regexp.MustCompile(`((?:[\w\])]\??\[|\.(?:get\w*|field|containsKey)\()\s*)?('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)|([~(]\s*)/(?:[^/\\]|\\.)*/`)
 
 // abbreviate shortens expression text to one line for an error message. It keeps the end, which

@@ -19,7 +19,8 @@ func (p *parser) parsePostfix(n node, start int) node {
 		switch {
 		case p.language != Groovy:
 			link.safe, link.shortCircuits = safe, behindSafe
-		case safe: // Groovy's ?. skips only this call, not its arguments or later calls
+		// In Groovy, null?.f(x).g() skips only f. It still evaluates x and calls g.
+		case safe:
 			link.apply = keepingNull(link.apply)
 		}
 		n, behindSafe = link, behindSafe || safe

@@ -187,7 +187,8 @@ func (f *frame) readField(v *value, name []byte, withDefault bool) (value, error
 		}
 		result, err := f.read(field)
 		if result.class == classString && string(name) == "op" && strings.HasSuffix(s.Name, ".Envelope") {
-			result.flag = true // marks op as interned: it is a string constant in Debezium
+			// Java interns the value of "op", because Debezium sets it from a string constant.
+			result.flag = true
 		}
 		return result, err
 	}

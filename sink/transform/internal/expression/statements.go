@@ -122,8 +122,8 @@ func (p *parser) assign(target *variable, start int, n node) node {
 	return &assignment{target: target, value: n}
 }
 
-// checkResult rejects an expression that can end in a GString or a Matcher. Both look like valid
-// results, but Debezium fails on them.
+// checkResult rejects an expression that can evaluate to a Groovy GString or Matcher. Both look
+// like valid results, but Debezium fails on them.
 func (p *parser) checkResult(n node) {
 	switch n := n.(type) {
 	case *operation:

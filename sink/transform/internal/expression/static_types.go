@@ -1,9 +1,11 @@
 package expression
 
-// Groovy is typed dynamically, but its compiler uses the types of number literals, conversions and
-// typed variables in comparisons and in conditional expressions. This file reproduces both.
+// Groovy is dynamically typed, but its compiler knows the types of number literals, conversions
+// and typed variables. These static types affect comparisons and conditional expressions. This
+// file reproduces those effects.
 
-// staticType is the number type that Groovy's compiler knows for a node. The zero value is Object.
+// staticType is the numeric type that Groovy's compiler infers for an expression. The zero
+// value stands for java.lang.Object: no numeric type is known.
 type staticType struct {
 	class     class
 	primitive bool
@@ -31,9 +33,9 @@ func staticTypeOf(n node) staticType {
 	return staticType{}
 }
 
-// wideningConversion returns a function that converts the result of a conditional expression to
-// the wider numeric type of its branches a and b, or nil if none is needed. For example, true ?
-// 1 : 2L is a Long.
+// wideningConversion returns a function that converts the result of "cond ? a : b" to the wider
+// of the two numeric types. For example, "true ? 1 : 2L" is a Long. It returns nil if no
+// conversion is needed.
 // Source: WideningCategories.lowestUpperBound.
 func wideningConversion(a, b node) function {
 	x, y := staticTypeOf(a).class, staticTypeOf(b).class

@@ -30,9 +30,9 @@ type (
 		apply      function
 		operands   []node
 		start, end int // byte offsets in the source text
-		// opaque is classGString or classMatcher if the operation always returns that type, and
-		// zero otherwise. Debezium rejects both as the result of an expression, so the parser
-		// checks for them.
+		// opaque marks an operation that always returns a Groovy GString (classGString) or a
+		// Matcher (classMatcher). It is zero otherwise. The parser checks this field because
+		// Debezium rejects both types as the result of an expression.
 		opaque     class
 		staticType staticType
 		// shortCircuits is true for the operations that follow ?. in a JavaScript chain, such
@@ -40,8 +40,8 @@ type (
 		shortCircuits bool
 		safe          bool // the operator is ?. in JavaScript
 	}
-	// fallback is a short-circuit operator: &&, ||, ?: or ??. Its value is the left operand if
-	// keepsLeft returns true for it; only otherwise is the right operand evaluated.
+	// fallback is a short-circuit operator: &&, ||, ?: or ??. If keepsLeft(left) is true, the
+	// result is the left operand. Otherwise the right operand is evaluated.
 	fallback struct {
 		left, right   node
 		keepsLeft     func(v *value) bool

@@ -13,8 +13,9 @@ import (
 	"cdcd/internal/java"
 )
 
-// Strings are held in UTF-8, but Java and JavaScript index and compare UTF-16 units. The functions
-// in this file convert only if a string contains a character for which the two differ.
+// This package stores strings in UTF-8, but Java and JavaScript index and compare strings by
+// UTF-16 code unit. The functions in this file convert a string only if its characters could
+// make the result differ.
 
 // surrogateLead is the first byte of a UTF-16 surrogate in its three-byte UTF-8 form.
 const surrogateLead = 0xED

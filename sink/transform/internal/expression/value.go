@@ -33,14 +33,17 @@ const (
 	classByteArray   // stored in value.bytes
 	classList        // stored in value.items
 	classStringArray // stored in value.items
-	classRange       // value.items holds the bounds; value.flag excludes the second
-	classMap         // value.num holds the number of entries
-	classStruct      // value.ref is a *shape.Node, or a *shape.Schema for value.items
-	classSchema      // value.ref is a *shape.Schema
-	classField       // value.ref is a *shape.Field
-	classHeaders     // all headers of a record; value.ref is a *Record
-	classHeader      // one record header; value.ref is a *shape.Node
-	classMatcher     // value.bytes is the input, .ref the *java.Regexp, .flag the result
+	// A classRange has its bounds in value.items. If value.flag is set, the end is exclusive.
+	classRange
+	classMap // value.num holds the number of entries
+	// A classStruct has two forms. Either value.ref is a *shape.Node, or value.ref is a
+	// *shape.Schema and value.items holds the fields.
+	classStruct
+	classSchema  // value.ref is a *shape.Schema
+	classField   // value.ref is a *shape.Field
+	classHeaders // all headers of a record; value.ref is a *Record
+	classHeader  // one record header; value.ref is a *shape.Node
+	classMatcher // value.bytes is the input, .ref the *java.Regexp, .flag the result
 	// classNullProxy is the proxy object that Debezium passes to GraalJS for a null key or
 	// value. It is not null, but reading any of its properties fails.
 	classNullProxy
@@ -72,7 +75,7 @@ type value struct {
 	flag  bool
 	scale int32
 	num   int64
-	bytes []byte // a string is in UTF-8, with three bytes for an unpaired surrogate
+	bytes []byte // strings are UTF-8; an unpaired surrogate takes 3 bytes
 	items []value
 	ref   any
 }
