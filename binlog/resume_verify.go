@@ -19,7 +19,7 @@ var errPositionMismatch error = positionMismatchError{}
 type positionMismatchError struct{}
 
 func (positionMismatchError) Error() string {
-	return "the server's binlog no longer matches the position"
+	return "the server's binlog no longer matches the position that the connector stored"
 }
 
 func (positionMismatchError) Is(target error) bool { return target == ErrMoved }

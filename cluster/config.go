@@ -111,7 +111,7 @@ func (t Timing) validate() error {
 		return fmt.Errorf("invalid cluster timing: the timeouts must satisfy lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
 	}
 	if t.Beat >= t.Grant || t.Grant >= t.Silence {
-		return fmt.Errorf("invalid cluster timing: the durations must satisfy beat %s < grant %s < silence %s", t.Beat, t.Grant, t.Silence)
+		return fmt.Errorf("invalid cluster timing: the durations must satisfy Timing.Beat %s < Timing.Grant %s < Timing.Silence %s", t.Beat, t.Grant, t.Silence)
 	}
 	return nil
 }

@@ -64,9 +64,9 @@ func (n *Node) serveConfigure(ctx context.Context, c offsets.Configure) error {
 }
 
 // configureThroughOldLeader stores a connector's configuration if the leader runs an older
-// release and the cluster is at storage format level 1. That level has no compare-and-set command, so
-// this node checks the configuration's revision itself. The check can miss a concurrent change
-// made through another node.
+// release and the cluster is at storage format level 1. That level has no compare-and-set
+// command, so this node checks the configuration's revision itself. The check can miss a
+// concurrent change made through another node.
 func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configure) error {
 	n.oldLeaderMu.Lock()
 	defer n.oldLeaderMu.Unlock()

@@ -133,8 +133,8 @@ type ConnectorView struct {
 	Phase string `json:"phase"`
 	Error string `json:"error,omitempty"`
 	// ReportAge is the number of seconds since the leader last received the connector's status.
-	// If no node reports on the connector, ReportAge measures the live node that has been
-	// silent the longest.
+	// If no node reports on the connector, ReportAge is the age of the stalest status report
+	// among live nodes.
 	ReportAge float64 `json:"reportAge,omitempty"`
 	// LagSeconds is the lag behind the source database, or -1 if unknown. CommitLagSeconds is
 	// the age of the oldest change that has been read but not committed to Kafka. Load is the

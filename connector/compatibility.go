@@ -248,7 +248,7 @@ func (f *compatChecker) warnIncompatible(t *schema.Table, c *registry.Config, ol
 	for _, b := range registry.Breaks(old.Text, next.Text) {
 		f.log.Warn("DDL changed a table in a way that violates BACKWARD compatibility, the schema registry default; the table's next row would stop the connector",
 			zap.Stringer("table", t.ID), zap.String("column", b.Column()), zap.String("rule", b.String()), zap.String("subject", next.Subject),
-			zap.String("fix", "set the subject's compatibility to NONE before the next row, and restore it afterwards"))
+			zap.String("fix", "set the subject's compatibility to NONE before a row of the table changes, and restore it once the new schema is registered"))
 	}
 }
 

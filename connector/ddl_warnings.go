@@ -99,7 +99,7 @@ func (w *warningTracker) warnUnloggedChanges(changes []schema.UnloggedChange, po
 		}
 	}
 	if more := len(changes) - maxLoggedNames; more > 0 {
-		log.Warn("a statement also changed rows in other tables without writing row events; these tables are not logged individually", zap.Int("count", more),
+		log.Warn("a statement also changed rows in other tables without row events; these tables are not logged individually", zap.Int("count", more),
 			zap.String("operation", changes[0].Operation), zap.String("position", position))
 	}
 }

@@ -84,9 +84,9 @@ func (s *session) translatePosition(ctx context.Context, srv *source.Server, inf
 }
 
 // adaptGTIDSet adjusts a position's GTID set after a failover, if gtid.source.* excludes some
-// GTID sources. The new server may have purged transactions from those sources. With
-// gtid.source.filter.dml.events, their rows would not be published anyway, so they are marked
-// as read. Without that option, the purged transactions stop the connector.
+// GTID sources. The new server may have purged transactions from those sources. If
+// gtid.source.filter.dml.events is true (the default), their rows would not be published
+// anyway, so they are marked as read. If it is false, they stop the connector.
 func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (event.Position, error) {
 	if !s.cfg.Sources.IsSet() || info.Position.GTIDs == nil {
 		return pos, nil
@@ -100,7 +100,7 @@ func (s *session) adaptGTIDSet(info source.ServerInfo, pos event.Position) (even
 		return pos, err
 	}
 	if set.String() != pos.GTIDs.String() {
-		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.*, because the new server lacks them or has purged them; any DDL in the purged transactions is missed",
+		s.deps.Logger.Warn("failover: skipping transactions excluded by gtid.source.* that the new server lacks or has purged; any DDL in the purged transactions is missed",
 			zap.Stringer("read", pos.GTIDs), zap.Stringer("from", set))
 	}
 	pos.GTIDs = set

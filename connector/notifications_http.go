@@ -79,7 +79,7 @@ func (q *postQueue) pop() func(context.Context) {
 }
 
 // webhook is the "http" notification channel.
-// Source: HttpNotificationChannel.
+// Source: Debezium's HttpNotificationChannel.
 type webhook struct {
 	cfg   config.WebhookConfig
 	queue *postQueue

@@ -34,7 +34,7 @@ func (c *Connector) recoverDefinition(ctx context.Context, err error) error {
 		return err
 	case u.Map == nil:
 		return fmt.Errorf("%w. Cannot determine which tables the statement changes. For each changed table, set the new definition with %s; "+
-			"if the statement changes no table, run that command with the current definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
+			"if the statement changes no table, skip it: run that command with the current definition of any table", err, schemaSetCommand(c.cfg.Name, "DB.TABLE", u.Group))
 	case c.alreadyRecovered(u):
 		return fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}

@@ -113,9 +113,9 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case !c.Transactional():
 		return known.State, nil
 	case c.Last == nil && resetToKafka:
-		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start from scratch with %s, or pass a binlog position to --to", ErrStateLost, to("now"))
+		return event.State{}, fmt.Errorf("%w; the position in raft was cleared by a reset. Start like a new connector with %s, or pass a binlog position to --to", ErrStateLost, to("now"))
 	case c.Last == nil && known.Fenced && known.State.N > 0:
-		return event.State{}, fmt.Errorf("%w. The raft log has a position (Kafka commit %d, at %s). Resume there with %s (records may repeat unless cdcd was stopped gracefully), or skip all unread changes with %s",
+		return event.State{}, fmt.Errorf("%w. The raft log has a position (Kafka commit %d at %s). Resume there with %s (records may repeat unless cdcd was stopped gracefully), or skip all unread changes with %s",
 			ErrStateLost, known.State.N, known.State.Position, to("last"), to("now"))
 	case c.Last == nil, unfenced && !resetToKafka && known.Writer > c.Last.Session:
 		return known.State, nil

@@ -172,8 +172,9 @@ func (a *advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.Serve
 	}
 }
 
-// unloggedColumns returns the qualified names of the captured generated columns. It omits
-// system-versioning period columns, which are NOT NULL and are logged.
+// unloggedColumns returns the qualified names of the captured generated columns, which
+// MariaDB 11.8 logs only for inserts. It omits NOT NULL columns: those are the period columns
+// of system versioning, which are always logged.
 func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []string) {
 	for _, t := range tables {
 		if !filter.Table(t.ID) {

@@ -137,8 +137,8 @@ func (n *topicTracker) run(ctx context.Context, node *cluster.Node, log *zap.Log
 }
 
 // storeNewTopics adds the recently used topics to each connector's topic list in raft. It
-// stores nothing if the cluster's storage format level is below Level2, because older nodes could not
-// read the raft command.
+// stores nothing if the cluster's storage format level is below Level2, because older nodes
+// could not read the raft command.
 func (n *topicTracker) storeNewTopics(ctx context.Context, node *cluster.Node) error {
 	for connector, topics := range n.nextRound() {
 		var fresh []string

@@ -55,8 +55,8 @@ func withoutName(props property.Map) property.Map {
 }
 
 // checkFileLevel returns offsets.ErrLevel if a connector file uses properties that require
-// "cdcd cluster finalize" first. It always accepts a file that matches the stored
-// configuration, which is nil for a new connector.
+// "cdcd cluster finalize" first. It skips the check if the stored configuration (nil for a new
+// connector) cannot be decrypted but matches the file apart from its secrets.
 func (s submission) checkFileLevel(f configfile.Connector, stored []byte) error {
 	if stored != nil && equalExceptSealed(s.key, f, stored) {
 		return nil

@@ -70,8 +70,8 @@ func LoadSettings(path string, log *zap.Logger) (Settings, error) {
 	return s, nil
 }
 
-// checkFile validates a connector file. Once a secret store has been found unavailable, it
-// skips the files that use one; those are validated when their connectors start.
+// checkFile validates a connector file. After any secret store has been unavailable, checkFile
+// skips all files that use secret stores. They are validated when their connectors start.
 func (s Settings) checkFile(f configfile.Connector, storeUnavailable *bool, log *zap.Logger) error {
 	if *storeUnavailable && property.Asks(f.Config) {
 		return nil

@@ -66,7 +66,7 @@ type DDL struct {
 type Commit struct {
 	Position Position
 	Micros   int64     // commit time, in microseconds since the epoch
-	Snapshot *Progress // snapshot progress to store; nil once no longer needed
+	Snapshot *Progress // snapshot progress to store; nil clears the stored progress
 	Signals  *Signals  // updated pending signal requests; nil if unchanged
 }
 

@@ -94,8 +94,8 @@ type Escaper interface {
 	EscapeJSON()
 }
 
-// Escaped is the [Value.Num] of a JSON value whose Bytes can be embedded directly in
-// a JSON string. Quotes and backslashes are escaped, and the text is valid UTF-8 without
+// Escaped is a flag in [Value.Num]. It marks a JSON value whose Bytes can be embedded directly
+// in a JSON string: quotes and backslashes are escaped, and the text is valid UTF-8 without
 // four-byte characters.
 const Escaped = 1
 

@@ -76,10 +76,10 @@ func (s *State) deleteConnector(c DeleteConnector) error {
 // Owns returns nil if the node may open a [Session] to run the named connector. Two conditions
 // must hold:
 //   - g is the generation of the connector's current assignment.
-//   - That assignment names this node, or no node.
+//   - That assignment does not name another node.
 //
-// In old raft logs, a connector may have no assignment. Then g must be at least the generation
-// of its newest session.
+// In old raft logs, a connector may never have been assigned. Then g must be at least the
+// generation of the connector's newest session.
 func (s *State) Owns(node, name string, g Generation) error {
 	conn := s.lookupConnector(name)
 	switch p := conn.placement; {
@@ -139,7 +139,7 @@ func (s *State) mirrorOne(e Entry) error {
 		return err
 	}
 	if e.Offset.N < conn.offset.N {
-		return fmt.Errorf("%w: request is for commit number %d of connector %s, stored number is %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
+		return fmt.Errorf("%w: request is for Kafka commit %d of connector %s, stored offset is from commit %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
 	}
 	conn.offset, conn.writer = normalizeOffset(e.Offset), conn.session
 	return nil

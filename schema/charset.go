@@ -67,8 +67,9 @@ func charsetOf(collation, fallback string) (string, error) {
 // for the character set.
 type encoding struct{ charset, collation string }
 
-// resolve returns the character set and collation that the clause selects. A clause without a
-// character set uses the base encoding. CHARACTER SET DEFAULT uses the parent encoding.
+// resolve returns the character set and collation that the clause selects. The base argument
+// applies if the clause has no character set, and the parent argument for CHARACTER SET
+// DEFAULT. In ALTER TABLE, for example, they are the table's and the database's encodings.
 func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 	e := base
 	var err error

@@ -53,7 +53,7 @@ func (r *packetReader) Next(_, after []event.Value) (bool, error) {
 	return true, nil
 }
 
-// Again returns a reader of the same buffer. See [event.RowReader].
+// Again returns an independent reader of the same rows. It must be called before Next.
 func (r *packetReader) Again() event.RowReader {
 	r.buffers = nil // the buffer is now shared and cannot be recycled
 	return newPacketReader(r.decoder, r.packets)

@@ -44,8 +44,8 @@ func (c *textColumn) compileTemporal(def *schema.Column) error {
 }
 
 // compileYear chooses the decoder for a YEAR column. A YEAR(2) column prints 0000 and 2000
-// alike, so the query selects YEAR(column) instead, which returns 1900 for 0000. Source:
-// MariaDB sql/field.cc, Field_year::get_date.
+// alike, so the query selects YEAR(column) instead, which returns 1900 for 0000.
+// Source: MariaDB sql/field.cc, Field_year::get_date.
 func (c *textColumn) compileYear(def *schema.Column) {
 	c.decode = decodeYear
 	if def.Length == 2 {

@@ -68,7 +68,7 @@ func (d Decoder) Boundary(ctx context.Context, r Record) (Boundary, error) {
 		valid = valid && ok
 	}
 	if !valid {
-		return Boundary{}, r.errorf("neither BEGIN nor END: expected a valid record from the transaction topic")
+		return Boundary{}, r.errorf("the status field is neither BEGIN nor END: expected a valid record from the transaction topic")
 	}
 	if b.Transaction == "" {
 		return Boundary{}, r.errorf("the cdcd.gtid header is missing: set cdcd.event.headers=true on the connector")

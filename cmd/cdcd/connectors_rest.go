@@ -170,7 +170,7 @@ func connectorsShowCommand(config *string) *cobra.Command {
 		c.print(cmd.OutOrStdout())
 		return nil
 	})
-	jsonFlags(cmd, &asJSON, "print JSON, including the secrets that the node returns")
+	jsonFlags(cmd, &asJSON, "print JSON; implies --show-secrets")
 	cmd.Flags().BoolVar(&showSecrets, "show-secrets", false, "do not mask passwords and other values that may be secret, such as transform options")
 	return cmd
 }

@@ -62,7 +62,7 @@ func TestParseConfig_MaskErrors(t *testing.T) {
 	f("", "column.truncate.to.2147483647.chars")
 	f(`column.mask.hash.MD2.with.salt.********: unknown hash algorithm "MD2"; use MD5, `, "column.mask.hash.MD2.with.salt.pepper")
 	f(`column.mask.hash.v2.with.salt.********: unknown hash algorithm "v2"`, "column.mask.hash.v2.with.salt.pepper")
-	f("column.mask.hash.********: is not supported yet: ignoring it, as Debezium does, would publish values unmasked", "column.mask.hash.SHA-256.with.slat.pepper")
+	f("column.mask.hash.********: is not supported yet: ignoring this property, as Debezium does, would publish values unmasked", "column.mask.hash.SHA-256.with.slat.pepper")
 	f("column.mask.hash.v2.SHA-256.x.with.salt.********: is not supported yet", "column.mask.hash.v2.SHA-256.x.with.salt.pepper")
 	f("column.mask.with.65536.chars: the length in the property name must be at most 65535", "column.mask.with.65536.chars")
 	f("column.truncate.to.2147483648.chars: the length in the property name must be at most 2147483647", "column.truncate.to.2147483648.chars")

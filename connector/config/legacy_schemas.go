@@ -19,7 +19,7 @@ func (p *parser) legacyStructNames(converter string) bool {
 	ofKey := p.countTransforms("HoistField$Key", "ValueToKey")
 	ofValue := p.countTransforms("HoistField$Value", "HeaderToValue", "EventRouter", "SetSchemaMetadata$Key", "SetSchemaMetadata$Value")
 	return ofKey > 0 && ofKey+ofValue > 1 &&
-		p.legacyKeySchema(converter, converter, "the key schema may get a different registry id if the key has nested structs")
+		p.legacyKeySchema(converter, converter, "if a record key has nested structs, its schema id may differ from the one in cdcd 0.2")
 }
 
 // legacyUnions reports whether Apicurio's converter must write an optional struct as the Avro

@@ -86,7 +86,7 @@ func (p *parser) confluentAvro(name, prefix string) registryPrinter {
 		NoMeta:      !p.v.Bool(prefix + "connect.meta.data"),
 		KeepNulls:   p.v.Bool(prefix + "ignore.default.for.nullables"),
 		Scrub:       p.v.Bool(prefix + "scrub.invalid.names"),
-		FieldDocs:   p.v.Bool(docs) && !p.legacyKeySchema(name, docs, "the key schema gets a different registry id if a key column has a comment"),
+		FieldDocs:   p.v.Bool(docs) && !p.legacyKeySchema(name, docs, "if a key column has a comment, the key's schema id differs from the one in cdcd 0.2"),
 		BareBytes:   true,
 		LegacyNames: p.legacyStructNames(name),
 	}

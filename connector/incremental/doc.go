@@ -1,13 +1,13 @@
 // Package incremental processes signals and takes incremental snapshots.
 //
-// A [Stream] wraps the binlog stream. Between two transactions it applies signals and inserts
-// the chunks that were read meanwhile. Signals arrive as rows of the signal table, or through
+// A [Stream] wraps the binlog stream. Between two transactions it applies signals and emits
+// the snapshot chunks that were read meanwhile. Signals arrive as rows of the signal table, or through
 // an [Inbox], which HTTP and the other [Channels] fill.
 //
 // Two signals need the connector's run loop, and so end the stream with an error: [ErrBlocking]
-// for a blocking snapshot, and [MoveError] for another binlog position.
+// to take a blocking snapshot, and [MoveError] to move to another binlog position.
 //
-//	stream.go    the stream; waker.go interrupts its wait, stop.go ends it
+//	stream.go    the stream; waker.go interrupts a blocked read, stop.go ends the stream
 //	actions.go   the action of each signal
 //	chunk.go     a chunk, from its query until its rows are emitted
 //	reader.go    the queries; watermarks.go for servers without GTIDs

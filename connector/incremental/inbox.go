@@ -83,7 +83,7 @@ var (
 	ErrNotStreaming = errors.New("the connector is not streaming")
 	// ErrBusy means that the stream did not accept the signal in time. The signal had no
 	// effect.
-	ErrBusy = errors.New("the stream did not accept the signal in time")
+	ErrBusy = errors.New("the connector did not accept the signal in time")
 	// ErrUnsettled means that a signal was accepted but is not known to be durable. After a
 	// crash it is either applied or lost entirely.
 	ErrUnsettled = errors.New("the signal was accepted, but is not confirmed as stored")

@@ -7,8 +7,8 @@ import (
 
 // parseSignalRow extracts a signal from a row inserted into the signal table. The first three
 // columns are the ID, type and data, regardless of their names. It returns false if there are
-// fewer columns, or a value is neither a string nor an ENUM label. NULL, and a DEFAULT that is
-// not a string, are returned as "".
+// fewer columns, the type is empty, or a value is not a string, an ENUM label or NULL. NULL is
+// returned as "".
 // Source: RelationalDatabaseConnectorConfig.parseSignallingMessage.
 func parseSignalRow(t *schema.Table, row []event.Value) (id, kind, data string, ok bool) {
 	if len(t.Columns) < 3 || len(row) < 3 {

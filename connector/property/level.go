@@ -56,7 +56,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 		}
 	}
 	if differsBetweenConverters(props, name) {
-		raise(2, "using different values for key.converter and value.converter")
+		raise(2, "setting this option differently for key.converter and value.converter")
 	}
 	if strings.EqualFold(value, d.Default) {
 		return need, feature

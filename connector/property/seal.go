@@ -29,13 +29,18 @@ const (
 // sealedEncoding is strict and unpadded, so that each ciphertext has exactly one encoding.
 var sealedEncoding = base64.RawURLEncoding.Strict()
 
-// Errors from encrypting and decrypting property values. Do not reword errNoKeyToOpen or
-// errDoesNotOpen: [SaysUnopened] matches their text in errors from other nodes, which may run
-// an older release.
+// Do not reword these strings. [SaysUnopened] looks for them in errors from other nodes, and so
+// do older releases.
+const (
+	noKeyMarker    = "the value is sealed, and there is no cluster.secret to open it with"
+	wrongKeyMarker = "the sealed value does not open: cluster.secret differs from the one it was sealed with, or the value was sealed for another connector or property, or has been changed"
+)
+
+// Errors from encrypting and decrypting property values.
 var (
 	errNoKey        = errors.New("cannot encrypt the value without cluster.secret; set it, or use a reference such as ${env:NAME} or ${file:/path}")
-	errNoKeyToOpen  = errors.New("the value is sealed, and there is no cluster.secret to open it with")
-	errDoesNotOpen  = errors.New("the sealed value does not open: cluster.secret differs from the one it was sealed with, or the value was sealed for another connector or property, or has been changed")
+	errNoKeyToOpen  = errors.New("cannot decrypt the value; set cluster.secret (" + noKeyMarker + ")")
+	errDoesNotOpen  = errors.New("cannot decrypt the value; restore the original cluster.secret, or set the property again (" + wrongKeyMarker + ")")
 	errPartlySealed = errors.New("an encrypted ${sealed:…} must be the entire value, with no text around it")
 )
 
@@ -147,7 +152,7 @@ func (k Key) Open(connector string, m Map) (Map, error) {
 // SaysUnopened reports whether an error message, possibly from another node, is about a sealed
 // value that could not be decrypted.
 func SaysUnopened(text string) bool {
-	return strings.Contains(text, errDoesNotOpen.Error()) || strings.Contains(text, errNoKeyToOpen.Error())
+	return strings.Contains(text, wrongKeyMarker) || strings.Contains(text, noKeyMarker)
 }
 
 func (k Key) seal(connector, name, value string) (string, error) {

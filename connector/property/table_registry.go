@@ -88,7 +88,7 @@ func apicurioOptions(name, side string) []Definition {
 		supported(option+"headers."+side+".globalId.name", Text, "").since(3).note("renames the header `apicurio."+side+".globalId`"),
 		supported(option+"headers."+side+".contentId.name", Text, "").since(3).note("renames the header `apicurio."+side+".contentId`"),
 		supported(option+"as-confluent", Bool, "false").note("Apicurio 2 only: writes a 4-byte schema ID before the payload, like Confluent; requires `headers.enabled=false`"),
-		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("selects a 4-byte or 8-byte schema ID before the payload; Apicurio's classes only. Apicurio 3 defaults to `Default4ByteIdHandler`"),
+		supported(option+"id-handler", Class, serde+"DefaultIdHandler").since(3).note("selects a 4-byte or 8-byte schema ID before the payload; Apicurio's built-in handler classes only. Apicurio 3 defaults to `Default4ByteIdHandler`"),
 		supported(option+"use-id", Choice, "globalId").withChoices("globalId", "contentId").note("the kind of schema ID in records. Apicurio 3 defaults to `contentId`"),
 		supported(option+"artifact-resolver-strategy", Class, serde+"strategy.TopicIdStrategy").since(3).
 			note("also accepts `SimpleTopicIdStrategy` and, with Avro, `RecordIdStrategy`, `TopicRecordIdStrategy` and `QualifiedRecordIdStrategy`"),

@@ -343,7 +343,9 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 		p.emit("?")
 		body.earlyEmpty = body.earlyEmpty || body.nullable || least == 0
 	case p.accept("+"):
-		if start.isGroup && least > 1 { // unlike regexp2, Java also makes each iteration atomic
+		// Java never backtracks into an earlier iteration to reach the minimum count. The
+		// regexp2 library does, so the results could differ.
+		if start.isGroup && least > 1 {
 			return body, errors.New("a possessive minimum count above 1, as in (ab){2}+, is not supported on a group; write (?>...) around the group")
 		}
 		p.emit("+" + mergeBarrier)

@@ -164,7 +164,7 @@ func (c *checker) warnOfPurge(pos event.Position) {
 	switch left := time.Until(p.Deadline); {
 	case p.file == "":
 		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s; the connector cannot resume there", pos).
-			withFix("point database.hostname to a server that still has the binlog, or take a new snapshot with cdcd offsets reset --to now or a new connector")
+			withFix("point database.hostname to a server that still has the binlog, or take a new snapshot (create a new connector, or clear the position with cdcd offsets reset --to now)")
 	case left > p.Retention/2:
 	case left > 0:
 		c.addProblem("purge soon", "the server may purge binlog file %s as early as %s, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)

@@ -42,8 +42,8 @@ func positiveFlagColumn(kind shape.Kind) column {
 	return col
 }
 
-// jdbcSink is the Debezium converter that BooleanToInt16, RealToFloat and StringWithCharset
-// implement.
+// jdbcSink is the name of a Debezium converter class. BooleanToInt16, RealToFloat and
+// StringWithCharset reproduce its behavior.
 const jdbcSink = "JdbcSinkDataTypesConverter"
 
 // BooleanToInt16 converts values above 0 to 1, and all others to 0.

@@ -39,8 +39,8 @@ func (p *plan) compile(columns []column) error {
 	return p.encoder.initFormSets(p.forms[:], p.formInputs(changes, streamed, snapshot), p.table.ID.String())
 }
 
-// canPreEscapeJSON reports whether the table's JSON columns can be escaped in advance. That is
-// possible if the JSON value converter writes them unchanged and nothing else reads them. It
+// canPreEscapeJSON reports whether the table's JSON columns can be escaped as they are decoded.
+// That is possible if they are only copied into JSON strings in the record value. It
 // returns false for a table without JSON columns.
 func (p *plan) canPreEscapeJSON(row *shape.Node) bool {
 	if _, ok := p.encoder.value.(json.Converter); !ok || p.encoder.cfg.SkipUnchanged {

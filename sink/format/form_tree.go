@@ -31,7 +31,7 @@ type decisionNode struct {
 	size      int            // estimated bytes, without the children
 
 	mu       sync.RWMutex
-	children map[string]*decisionNode // keyed by the encoded row value; guarded by mu
+	children map[string]*decisionNode // keyed by the value that this node reads; guarded by mu
 }
 
 func (n *decisionNode) child(answer []byte) *decisionNode {

@@ -44,7 +44,7 @@ func typeName(c *schema.Column) string {
 
 // typeLength returns the length that Debezium's DDL parser assigns to a column type, or -1 if
 // there is none. For a temporal type, the length is the number of fractional digits. For a SET,
-// each label and each comma counts as 1, so SET('a','bc') has length 3.
+// each label and each comma counts as 1, so SET('a','bc') has length 3. An ENUM has length 1.
 func typeLength(c *schema.Column) int {
 	switch c.Type {
 	case schema.TypeTime, schema.TypeDatetime, schema.TypeTimestamp:

@@ -105,14 +105,14 @@ func parseTable(key string, value []byte) (target.TableRecord, error) {
 	version, sum, ok := strings.Cut(strings.TrimPrefix(key, "table/"), "/")
 	n, err := strconv.ParseUint(version, 10, 64)
 	if !ok || err != nil {
-		return target.TableRecord{}, fmt.Errorf("table record: invalid key %q", key)
+		return target.TableRecord{}, fmt.Errorf("table definition in the state topic: invalid key %q", key)
 	}
 	t := target.TableRecord{Version: event.TableVersion(n)}
 	if t.Data, err = decompressValue(value, maxTable); err != nil {
-		return t, fmt.Errorf("table record %s: %w", key, err)
+		return t, fmt.Errorf("decompress table definition %s in the state topic: %w", key, err)
 	}
 	if checksum(t.Data) != sum {
-		return t, fmt.Errorf("table record %s: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))
+		return t, fmt.Errorf("table definition %s in the state topic: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))
 	}
 	return t, nil
 }

@@ -78,8 +78,9 @@ func (t *Transactional) writeTransaction(in *interval) error {
 }
 
 // timeoutError returns the error for a source transaction that is still incomplete when the
-// Kafka transaction is about to time out. With TxnConfig.Split, the error is retryable: a large
-// transaction would already have been split, so the source must have stalled.
+// Kafka transaction is about to time out. With TxnConfig.Split, size cannot be the cause,
+// because large source transactions are split in time. The binlog stream must have stalled, so
+// the error is retryable.
 func (t *Transactional) timeoutError() error {
 	if t.cfg.Split {
 		return &ResolveError{Op: "a pause in the middle of a source transaction", Err: errPaused}

@@ -84,8 +84,8 @@ func startsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '
 func replaceWithUnderscore(uint16) string { return "_" }
 
 // unicodeEscape returns "_u" followed by u in hex. It reproduces Debezium's uneven padding: 0x9
-// becomes _u009, 0xe9 becomes _u00e9, and 0x3b1 becomes _u3b1. Source:
-// UnicodeReplacementFunction.
+// becomes _u009, 0xe9 becomes _u00e9, and 0x3b1 becomes _u3b1.
+// Source: UnicodeReplacementFunction.
 func unicodeEscape(u uint16) string {
 	digits := strconv.FormatUint(uint64(u), 16)
 	if len(digits) <= 2 {

@@ -21,7 +21,7 @@ import (
 const maxLiteralDepth = 100
 
 var (
-	errNotTyped    = errors.New("the literal is a string")
+	errNotTyped    = errors.New("cannot parse the literal as a type other than string")
 	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would silently change")
 	errLiteralSize = errors.New("the literal is nested too deeply, or contains a number that is too large")
 	errLiteralMix  = errors.New("the literal mixes dates or times with numbers in one list or map, which is not supported")
@@ -226,8 +226,8 @@ func alignLiterals(list []typedLiteral) (*shape.Schema, error) {
 	return common, nil
 }
 
-// joinLiterals joins the literals, writing separators[i%len(separators)] before item i. For
-// example, ",:" produces k:v,k:v.
+// joinLiterals joins the literals, cycling through the separators from the second one. With
+// ",:", a list of alternating keys and values becomes k:v,k:v.
 func joinLiterals(list []typedLiteral, separators string) string {
 	var b strings.Builder
 	for i, l := range list {

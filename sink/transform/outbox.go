@@ -44,8 +44,7 @@ func newOutbox(o *Options) Transform {
 		id: o.readString("table.field.event.id", "id"), key: o.readString("table.field.event.key", "aggregateid"),
 		payload: o.readString("table.field.event.payload", "payload"), timestamp: o.readString("table.field.event.timestamp", ""),
 		version: o.readString("table.field.event.schema.version", ""), routeBy: o.readString("route.by.field", "aggregatetype"),
-		// The regex and its replacement are trimmed, because Debezium passes them to Kafka's
-		// RegexRouter.
+		// Debezium passes these two options to Kafka's RegexRouter, which trims whitespace.
 		topic: o.compileRewrite("route.topic.regex",
 			o.readTrimmed("route.topic.regex", "(?<routedByValue>.*)"), o.readTrimmed("route.topic.replacement", "outbox.event.${routedByValue}")),
 		ignoreMissing:    o.readEnum("table.field.additional.missing", "error", "ignore") == "ignore",

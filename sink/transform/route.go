@@ -76,8 +76,8 @@ func (t *logicalRouter) Apply(c *Context, r *Record) (bool, error) {
 	if err != nil || topic == "" {
 		return true, err
 	}
-	// In Kafka Connect this transform copies the headers, so a tombstone stops sharing them
-	// with its delete event. Clearing r.Deleted reproduces that.
+	// A tombstone shares the headers of its delete event, to which r.Deleted links. In Kafka
+	// Connect this transform copies the headers, so remove that link.
 	r.Topic, r.Deleted = topic, nil
 	if r.Key, err = t.routeKey(c, keySide.nonNullNode(r), old, topic); err != nil {
 		return false, err

@@ -59,7 +59,7 @@ func newTimezone(o *Options) Transform {
 	}
 	for _, item := range t.items {
 		if parts := javaSplit(item, ":"); parts[0] == "" || len(parts) > 3 || len(parts) == 3 && !isZoneScope(parts[0]) {
-			o.addError(option, "%q: want source:table, source:table:field, topic:topic, topic:topic:field or name:field", item)
+			o.addError(option, "%q: want source:<table>[:<field>], topic:<topic>[:<field>] or <table or topic>:<field>", item)
 		}
 	}
 	return t

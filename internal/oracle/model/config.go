@@ -53,7 +53,7 @@ const (
 // to test which steps are necessary.
 type Change uint16
 
-// The modelled departures from the protocol.
+// Each constant removes or alters one step of the takeover and commit protocol.
 const (
 	NoConfirm Change = 1 << iota // InitProducerID is sent without confirming ownership in raft
 	NoSession                    // a process writes without registering in raft as the writer

@@ -226,6 +226,7 @@ func (m *Model) finishTxn(s *state, o *owner) {
 }
 
 // mayCut reports whether the Kafka transaction may end after the record just written.
+// mayContinue reports whether another record may follow in that transaction.
 func (m *Model) mayCut(o owner) bool      { return m.whole[o.pos] || m.has(CutAnywhere) }
 func (m *Model) mayContinue(o owner) bool { return o.pos < m.total }
 

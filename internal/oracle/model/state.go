@@ -84,8 +84,8 @@ type owner struct {
 	gen      uint8
 	epoch    uint8
 	id       uint8 // session ID
-	n        uint8 // number of the last commit that the process knows of
-	base     uint8 // source position of the last commit; only with KeepBatch
+	n        uint8 // number of the last Kafka commit that the process knows of
+	base     uint8 // source position of the last Kafka commit; only with KeepBatch
 	pos      uint8 // next record to be written
 	dataSeq  uint8
 	stateSeq uint8

@@ -77,7 +77,7 @@ func testAddedTables(t *testing.T, server *mysqltest.Server) {
 		t.Fatal(err)
 	}
 	out := apply(`$d.a,$o\..*`)
-	_, commands, _ := strings.Cut(out, "streams:\n")
+	_, commands, _ := strings.Cut(out, "then run:\n")
 	if strings.Count(commands, "\n") != 2 {
 		t.Fatalf("want an incremental and a blocking command:\n%s", out)
 	}

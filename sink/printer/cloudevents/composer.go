@@ -156,7 +156,7 @@ func (e *composer) schemaName() string {
 	}
 	v, ok := name.Known()
 	if !ok {
-		e.setError("cannot derive the schema name, because the database name depends on the row; set schema.cloudevents.name")
+		e.setError("cannot derive the schema name, because the source.db field can differ between rows; set schema.cloudevents.name")
 	}
 	return shape.AdjustSchemaName(e.Adjust, string(v.Bytes))
 }

@@ -90,8 +90,8 @@ func newFrame(open []byte) frame {
 	return frame{open: slices.Clip(append(open, `,"payload":`...)), end: []byte{'}'}}
 }
 
-// compiler compiles the key or value templates of a table into programs that write JSON. The
-// templates share most of their columns, so it caches the column encoders.
+// compiler builds the JSON writers for a table's record keys or values. Inserts, updates and
+// deletes write mostly the same columns, so it caches the column encoders.
 type compiler struct {
 	Converter
 

@@ -203,7 +203,7 @@ func jsToString(f *frame, args []value) (value, error) {
 var inheritedProperties = strings.Fields(`constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString
 	toString valueOf __proto__ __defineGetter__ __defineSetter__ __lookupGetter__ __lookupSetter__`)
 
-var errNullProxy = errors.New("the key or value is null, which GraalJS cannot test for; test keySchema or valueSchema instead")
+var errNullProxy = errors.New("the key or value is null, which GraalJS cannot test for; in JavaScript, compare keySchema or valueSchema with null instead")
 
 // jsProperty implements receiver.name and receiver[index]. A missing field is undefined.
 func jsProperty(f *frame, args []value) (value, error) {

@@ -199,8 +199,8 @@ func (p *parser) compilePattern(n node, position int) *java.Regexp {
 	return re
 }
 
-// literalString returns the text of n, a regular expression or its replacement. It fails unless
-// n is a string literal, because patterns are compiled at parse time.
+// literalString returns the text of n, and fails unless n is a string literal. Regular
+// expressions and their replacements must be literals, because they are compiled at parse time.
 func (p *parser) literalString(n node, position int) string {
 	l, ok := n.(*literal)
 	if !ok || l.value.class != classString {
