@@ -80,7 +80,9 @@ func TestFatalErrors(t *testing.T) {
 			c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: injected, Count: -1})
 			k := open(t, c.ListenAddrs(), nil)
 			orders := &format.Topic{Name: "orders"}
-			numbered(t, k, orders, 0, 1, 1)
+			if err := k.Append(t.Context(), batchOf(orders, "a", "0")); err != nil {
+				t.Fatal(err)
+			}
 			if err := k.Flush(t.Context()); !errors.Is(err, want) || !strings.Contains(err.Error(), "orders-0") {
 				t.Fatalf("flush: %v", err)
 			}
