@@ -211,6 +211,19 @@ func TestStarter_WritesTheNoteBeforeTheStart(t *testing.T) {
 	}
 }
 
+func TestStarter_SkipsOutdatedAssignment(t *testing.T) {
+	m := connector.NewManager(t.Context(), func(connector.Job) (*connector.Connector, error) { return nil, errors.ErrUnsupported })
+	s := openStarter(t.Context(), m, t.TempDir(), func(string) uint64 { return 7 }, zap.NewNop())
+	defer s.close()
+	s.assign([]connector.Job{{Name: "a", Generation: 1, Revision: 6}, {Name: "b", Generation: 1, Revision: 7}}, true)
+	await(t, "a connector starts", func() bool { return len(m.Runs()) > 0 })
+	if runs := m.Runs(); len(runs) != 1 || runs[0].Name != "b" {
+		t.Errorf("started %v, want only b", runs)
+	}
+	s.assign([]connector.Job{{Name: "a", Generation: 1, Revision: 7}, {Name: "b", Generation: 1, Revision: 7}}, true)
+	await(t, "both connectors start", func() bool { return len(m.Runs()) == 2 })
+}
+
 func TestRunner_PanicWhileLoadingAConfiguration(t *testing.T) {
 	r := &runner{log: zap.NewNop()}
 	c, err := r.buildSafely(connector.Job{Name: "a"}, func() (*connector.Connector, error) { panic("password") })

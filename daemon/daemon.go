@@ -99,6 +99,17 @@ func (d *Daemon) startRaft(ctx context.Context, cfg Config, registry *prometheus
 
 // run makes the node available for connectors and submits its connector files to the cluster.
 func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.Connector) error {
+	s := submission{registry: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
+		v, err := d.node.LeaderView(ctx)
+		return err == nil && decryptsOnOtherNodes(v, connector), err
+	}}
+	// A connector whose file was edited must not start until the file is submitted. The old
+	// configuration could skip the changes of an added table, or publish a newly excluded column.
+	changed, err := s.changedConnectors(files)
+	if err != nil {
+		return err
+	}
+	d.runner.starter.setHeld(changed)
 	d.node.Run(ctx, d.runner)
 	trackingCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	d.stopTracking = cancel
@@ -109,10 +120,6 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
-	s := submission{registry: d.node, key: key, dataDir: d.dataDir, log: d.log, rejected: d.rejected, worker: d.runner.worker, decryptsElsewhere: func(ctx context.Context, connector string) (bool, error) {
-		v, err := d.node.LeaderView(ctx)
-		return err == nil && decryptsOnOtherNodes(v, connector), err
-	}}
 	// The monitors start after Sync, because they need an up-to-date raft state.
 	d.tracking.Go(func() { d.monitors.run(trackingCtx, d.node, key, d.worker, d.log) })
 	if err := d.checkReferences(ctx, s); err != nil {
@@ -129,6 +136,7 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.node.Sync(ctx); err != nil {
 		return err
 	}
+	d.runner.starter.setHeld(nil)
 	d.submitted.Store(true)
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/cluster"
@@ -33,7 +34,7 @@ func silentPort(t *testing.T) string {
 }
 
 // startNode starts a daemon with the node and cluster sections in yaml, and with connector files.
-func startNode(t *testing.T, yaml string, files map[string]property.Map) (*Daemon, Settings, *observer.ObservedLogs) {
+func startNode(t *testing.T, yaml string, files map[string]property.Map, opts ...zap.Option) (*Daemon, Settings, *observer.ObservedLogs) {
 	t.Helper()
 	dir := folder{t, t.TempDir()}
 	dir.write("cdcd.yaml", yaml+"http: {listen: '127.0.0.1:0'}\nconnectors: .\nkafka: {bootstrap.servers: '127.0.0.1:"+silentPort(t)+"'}\n")
@@ -46,7 +47,7 @@ func startNode(t *testing.T, yaml string, files map[string]property.Map) (*Daemo
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := Start(t.Context(), s, zap.New(core))
+	d, err := Start(t.Context(), s, zap.New(core, opts...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,6 +110,40 @@ func TestUnfinalized_Files(t *testing.T) {
 	await(t, "the files are stored", func() bool {
 		return isNewer("changed") && isNewer("new") && !refused("file of connector changed") && !refused("file of connector new")
 	})
+}
+
+// TestStart_EditedFile restarts a node with one edited and one unchanged file, and delays the
+// submission of the edited file. Only the unchanged connector may start in the meantime.
+func TestStart_EditedFile(t *testing.T) {
+	t.Parallel()
+	data, port := t.TempDir(), silentPort(t)
+	yaml, props := singleYAML(t, data), shopWith(property.Map{"database.port": port})
+	files := map[string]property.Map{"edited": props, "unchanged": props}
+	awaitBoth := func(t *testing.T, d *Daemon) {
+		t.Helper()
+		await(t, "both connectors run", func() bool { return len(d.runner.manager.Runs()) == 2 })
+	}
+	t.Run("first start", func(t *testing.T) {
+		d, _, _ := startNode(t, yaml, files)
+		awaitBoth(t, d)
+	})
+
+	var started map[string]startNote
+	delaySubmission := zap.Hooks(func(e zapcore.Entry) error {
+		if strings.Contains(e.Message, "file replaces the configuration") {
+			await(t, "a connector starts", func() bool {
+				started, _ = readStartNotes(data)
+				return len(started) > 0
+			})
+		}
+		return nil
+	})
+	files["edited"] = shopWith(property.Map{"database.port": port, "column.exclude.list": "shop.customers.email"})
+	d, _, _ := startNode(t, yaml, files, delaySubmission)
+	if _, ok := started["unchanged"]; !ok || len(started) != 1 {
+		t.Errorf("started before the edited file was stored: %v; want only the unchanged connector", started)
+	}
+	awaitBoth(t, d)
 }
 
 func TestAuditLog_IgnoresLogLevel(t *testing.T) {

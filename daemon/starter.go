@@ -39,16 +39,17 @@ type starter struct {
 	// should not run anywhere in the cluster.
 	revision func(name string) uint64
 
-	assigned chan struct{}
-	stop     context.CancelFunc
-	running  sync.WaitGroup
-	saved    map[string]startNote // contents of starts.json; owned by the run goroutine
+	changed chan struct{}
+	stop    context.CancelFunc
+	running sync.WaitGroup
+	saved   map[string]startNote // contents of starts.json; owned by the run goroutine
 	// saveErr is the result of the last write of starts.json. It is owned by the run goroutine.
 	saveErr error
 
 	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
 	granted bool
+	held    []string // connectors that must not start yet
 }
 
 // openStarter loads the start attempts that the previous process recorded in starts.json, and
@@ -65,7 +66,7 @@ func openStarter(ctx context.Context, m *connector.Manager, dir string, revision
 			log.Warn("an earlier process exited uncleanly while a connector was starting", zap.String("connector", name), zap.Int("attempts", note.Attempts))
 		}
 	}
-	s := &starter{manager: m, dir: dir, log: log, revision: revision, assigned: make(chan struct{}, 1), saved: notes, guard: newCrashGuard(maps.Clone(notes))}
+	s := &starter{manager: m, dir: dir, log: log, revision: revision, changed: make(chan struct{}, 1), saved: notes, guard: newCrashGuard(maps.Clone(notes))}
 	ctx, s.stop = context.WithCancel(context.WithoutCancel(ctx))
 	s.running.Go(func() { s.run(ctx) })
 	return s
@@ -98,8 +99,27 @@ func (s *starter) assign(jobs []connector.Job, granted bool) {
 	s.guard.assign(jobs)
 	s.clearSuspectsLocked()
 	s.manager.Assign(s.guard.admittedJobs(), granted)
+	s.wakeUp()
+}
+
+// setHeld prevents the named connectors from starting, and releases all others.
+func (s *starter) setHeld(names []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.held = names
+	s.wakeUp()
+}
+
+// mustWaitLocked reports whether a connector is held, or its assignment has an outdated
+// configuration. Assignments arrive asynchronously, so they can lag behind the raft state.
+func (s *starter) mustWaitLocked(j connector.Job) bool {
+	return slices.Contains(s.held, j.Name) || j.Revision < s.revision(j.Name)
+}
+
+// wakeUp makes the run goroutine look for connectors to start.
+func (s *starter) wakeUp() {
 	select {
-	case s.assigned <- struct{}{}:
+	case s.changed <- struct{}{}:
 	default:
 	}
 }
@@ -121,7 +141,7 @@ func (s *starter) run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		select {
-		case <-s.assigned:
+		case <-s.changed:
 		case <-tick.C:
 		case <-ctx.Done():
 			return
@@ -136,7 +156,7 @@ func (s *starter) step(now time.Time) {
 	if !s.guard.isSettled() {
 		s.guard.observeRuns(s.manager.Runs(), now)
 	}
-	starting := s.guard.next(now)
+	starting := slices.DeleteFunc(s.guard.next(now), s.mustWaitLocked)
 	notes := s.guard.notesToSave(starting, now)
 	s.mu.Unlock()
 

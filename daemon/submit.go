@@ -57,6 +57,21 @@ type registry interface {
 	Apply(ctx context.Context, c offsets.Command) error
 }
 
+// changedConnectors returns the names of the connectors whose files are new or were edited
+// since this node last submitted them.
+func (s submission) changedConnectors(files []configfile.Connector) (names []string, err error) {
+	before, err := readSubmitted(s.dataDir)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range files {
+		if !s.matchesFile(before[f.Name], f) {
+			names = append(names, f.Name)
+		}
+	}
+	return names, nil
+}
+
 // submitFiles stores the new and changed connector files in the cluster. The local raft state
 // must be up to date. The result lists the files to retry later, for one of these reasons:
 //   - Only other nodes can decrypt the connector's stored configuration.
