@@ -148,9 +148,10 @@ func (g *crashGuard) clearAttempt(a *attempt) {
 
 // next returns the connectors that may start now. Connectors suspected of crashing the process
 // start one at a time, in order of fewest start attempts. All others start immediately.
-func (g *crashGuard) next(now time.Time) (jobs []connector.Job) {
+// Connectors for which skip returns true are ignored.
+func (g *crashGuard) next(now time.Time, skip func(connector.Job) bool) (jobs []connector.Job) {
 	var queued []connector.Job
-	for _, j := range g.withheldJobs() {
+	for _, j := range slices.DeleteFunc(g.withheldJobs(), skip) {
 		switch n := g.suspects[j.Name].Attempts; {
 		case n == 0:
 			jobs = append(jobs, j)

@@ -22,6 +22,7 @@ type guardedNode struct {
 	disk  map[string]startNote
 	now   time.Time
 	jobs  []connector.Job
+	held  string                   // a connector that must not start yet
 	runs  map[string]connector.Run // overrides the status of a running connector
 }
 
@@ -55,7 +56,7 @@ func (n *guardedNode) step(d time.Duration) {
 		runs = append(runs, r)
 	}
 	n.guard.observeRuns(runs, n.now)
-	starting := n.guard.next(n.now)
+	starting := n.guard.next(n.now, func(j connector.Job) bool { return j.Name == n.held })
 	n.disk = n.guard.notesToSave(starting, n.now)
 	n.guard.recordStarts(starting, n.now)
 }
@@ -74,6 +75,13 @@ func (n *guardedNode) wantRunning(want string) {
 	if got := strings.Join(names, " "); got != want {
 		n.t.Fatalf("running %q, want %q; notes %v", got, want, n.disk)
 	}
+}
+
+func TestCrashGuard_HeldSuspectDoesNotBlockOthers(t *testing.T) {
+	n := newGuardedNode(t, "a", "b")
+	n.held = "a"
+	n.crash()
+	n.wantRunning("b")
 }
 
 func TestCrashGuard_BlamesOnlyTheCause(t *testing.T) {

@@ -125,7 +125,22 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 	if err := d.checkReferences(ctx, s); err != nil {
 		return err
 	}
-	waiting, err := s.submitFiles(ctx, files)
+	if err := d.submitAndRelease(ctx, s, files); err != nil {
+		return err
+	}
+	d.submitted.Store(true)
+	return nil
+}
+
+// submitAndRelease submits the connector files, and then lets the held connectors start. If a
+// file cannot be stored yet, it is retried in the background, and its connector uses the stored
+// configuration in the meantime.
+func (d *Daemon) submitAndRelease(ctx context.Context, s submission, files []configfile.Connector) error {
+	// Wait for the added-table checks last, so that an unreachable server delays no connector.
+	first := s
+	first.checks = new(sync.WaitGroup)
+	defer first.checks.Wait()
+	waiting, err := first.submitFiles(ctx, files)
 	if err != nil {
 		return err
 	}
@@ -137,7 +152,6 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 		return err
 	}
 	d.runner.starter.setHeld(nil)
-	d.submitted.Store(true)
 	return nil
 }
 

@@ -28,9 +28,9 @@ const (
 	startsInterval = 100 * time.Millisecond
 )
 
-// starter passes the connectors assigned to this node to the connector manager, as soon as the
-// [crashGuard] allows them to start. It first records each start in starts.json, so that a
-// crash can be attributed to the connector.
+// starter passes the connectors assigned to this node to the connector manager, once their
+// configuration is current and the [crashGuard] allows them to start. It first records each
+// start in starts.json, so that a crash can be attributed to the connector.
 type starter struct {
 	manager *connector.Manager
 	dir     string
@@ -156,7 +156,7 @@ func (s *starter) step(now time.Time) {
 	if !s.guard.isSettled() {
 		s.guard.observeRuns(s.manager.Runs(), now)
 	}
-	starting := slices.DeleteFunc(s.guard.next(now), s.mustWaitLocked)
+	starting := s.guard.next(now, s.mustWaitLocked)
 	notes := s.guard.notesToSave(starting, now)
 	s.mu.Unlock()
 

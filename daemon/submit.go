@@ -41,7 +41,8 @@ type submission struct {
 	// fullLog is nil in the first attempt.
 	fullLog *zap.Logger
 	// checks tracks the goroutines that look for newly captured tables. They run concurrently,
-	// because each may wait for a database server. It is set by submitFiles.
+	// because each may wait for a database server. If checks is nil, submitFiles waits for them;
+	// otherwise the caller does.
 	checks *sync.WaitGroup
 	// rejected lists the invalid connector files. Their entries stay in submitted.json, so that
 	// a repaired file is not mistaken for a new one at a later start.
@@ -58,7 +59,8 @@ type registry interface {
 }
 
 // changedConnectors returns the names of the connectors whose files are new or were edited
-// since this node last submitted them.
+// since this node last submitted them. After cluster.secret changes, files with encrypted
+// values also count as edited.
 func (s submission) changedConnectors(files []configfile.Connector) (names []string, err error) {
 	before, err := readSubmitted(s.dataDir)
 	if err != nil {
@@ -81,8 +83,10 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 	if err != nil {
 		return nil, err
 	}
-	s.checks = new(sync.WaitGroup)
-	defer s.checks.Wait()
+	if s.checks == nil {
+		s.checks = new(sync.WaitGroup)
+		defer s.checks.Wait()
+	}
 	submitted := map[string]json.RawMessage{}
 	for _, f := range files {
 		if s.matchesFile(before[f.Name], f) {
