@@ -26,7 +26,7 @@ func TestSubmit_AddedTablesWithoutServer(t *testing.T) {
 			"connector.class": "MySql", "database.hostname": host, "database.port": port, "database.user": "u", "database.password": password,
 			"database.server.id": "7", "topic.prefix": "p", "table.include.list": list,
 		}
-		if _, err := s.submitFiles(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil {
+		if _, err := submitAndWait(t.Context(), s, []configfile.Connector{{Name: "shop", Config: config}}); err != nil {
 			t.Fatal(err)
 		}
 		return logs.FilterMessageSnippet("cannot check whether the configuration adds tables").Len()

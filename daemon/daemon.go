@@ -137,10 +137,9 @@ func (d *Daemon) run(ctx context.Context, key property.Key, files []configfile.C
 // configuration in the meantime.
 func (d *Daemon) submitAndRelease(ctx context.Context, s submission, files []configfile.Connector) error {
 	// Wait for the added-table checks last, so that an unreachable server delays no connector.
-	first := s
-	first.checks = new(sync.WaitGroup)
-	defer first.checks.Wait()
-	waiting, err := first.submitFiles(ctx, files)
+	var checks sync.WaitGroup
+	defer checks.Wait()
+	waiting, err := s.submitFiles(ctx, files, &checks)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -67,7 +68,9 @@ func (d *Daemon) resubmitFiles(ctx context.Context, s submission, files []config
 		if len(undecryptable) == 0 && level == submitted {
 			continue
 		}
-		left, err := s.submitFiles(ctx, files)
+		var checks sync.WaitGroup
+		left, err := s.submitFiles(ctx, files, &checks)
+		checks.Wait()
 		if err != nil {
 			d.log.Warn("cannot submit the connector files to the cluster; retrying", zap.Error(err))
 			_ = retry.Sleep(ctx, resubmitInterval-pause) // the next iteration returns if ctx has ended

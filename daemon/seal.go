@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"cdcd/cluster"
@@ -40,10 +41,10 @@ func secretKey(c Config, files []configfile.Connector) (property.Key, error) {
 // releases treated fewer properties as secrets, and rejecting those files now would prevent the
 // upgrade.
 func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
-	stored, err := readSubmitted(data)
+	changed, err := submission{dataDir: data}.changedConnectors(files)
 	errs := []error{err}
 	for _, f := range files {
-		if (submission{}).matchesFile(stored[f.Name], f) {
+		if !slices.Contains(changed, f.Name) {
 			continue
 		}
 		if names := property.HasLiteralSecrets(f.Config); len(names) > 0 {

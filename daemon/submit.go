@@ -40,10 +40,6 @@ type submission struct {
 	// fullLog holds the original logger during retries, because s.log then logs only errors.
 	// fullLog is nil in the first attempt.
 	fullLog *zap.Logger
-	// checks tracks the goroutines that look for newly captured tables. They run concurrently,
-	// because each may wait for a database server. If checks is nil, submitFiles waits for them;
-	// otherwise the caller does.
-	checks *sync.WaitGroup
 	// rejected lists the invalid connector files. Their entries stay in submitted.json, so that
 	// a repaired file is not mistaken for a new one at a later start.
 	rejected rejectedFiles
@@ -60,32 +56,29 @@ type registry interface {
 
 // changedConnectors returns the names of the connectors whose files are new or were edited
 // since this node last submitted them. After cluster.secret changes, files with encrypted
-// values also count as edited.
+// values also count as edited. If submitted.json is unreadable, it returns all names and the
+// error.
 func (s submission) changedConnectors(files []configfile.Connector) (names []string, err error) {
 	before, err := readSubmitted(s.dataDir)
-	if err != nil {
-		return nil, err
-	}
 	for _, f := range files {
 		if !s.matchesFile(before[f.Name], f) {
 			names = append(names, f.Name)
 		}
 	}
-	return names, nil
+	return names, err
 }
 
 // submitFiles stores the new and changed connector files in the cluster. The local raft state
 // must be up to date. The result lists the files to retry later, for one of these reasons:
 //   - Only other nodes can decrypt the connector's stored configuration.
 //   - The file requires "cdcd cluster finalize" first.
-func (s submission) submitFiles(ctx context.Context, files []configfile.Connector) (waiting rejectedFiles, err error) {
+//
+// The checks for newly captured tables run in the background, because each may wait for a
+// database server. The caller must call checks.Wait, even after an error.
+func (s submission) submitFiles(ctx context.Context, files []configfile.Connector, checks *sync.WaitGroup) (waiting rejectedFiles, err error) {
 	before, err := readSubmitted(s.dataDir)
 	if err != nil {
 		return nil, err
-	}
-	if s.checks == nil {
-		s.checks = new(sync.WaitGroup)
-		defer s.checks.Wait()
 	}
 	submitted := map[string]json.RawMessage{}
 	for _, f := range files {
@@ -94,7 +87,7 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 			s.logUnchangedFile(f)
 			continue
 		}
-		switch config, err := s.submitFile(ctx, f, before[f.Name]); {
+		switch config, err := s.submitFile(ctx, f, before[f.Name], checks); {
 		case errors.Is(err, errOtherSecret), errors.Is(err, offsets.ErrLevel):
 			waiting = waiting.add(f, err)
 			if before[f.Name] != nil {
@@ -149,7 +142,7 @@ func (s submission) logUnchangedFile(f configfile.Connector) {
 // submitFile stores a connector file in the cluster, unless that would undo a newer change. It
 // returns the file's configuration with its secrets encrypted. The before argument is the
 // configuration that this node last submitted, or nil.
-func (s submission) submitFile(ctx context.Context, f configfile.Connector, before []byte) ([]byte, error) {
+func (s submission) submitFile(ctx context.Context, f configfile.Connector, before []byte, checks *sync.WaitGroup) ([]byte, error) {
 	stored := s.storedConfig(f)
 	if stored != nil && s.matchesFile(stored, f) {
 		return stored, nil
@@ -184,7 +177,7 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 	if err := s.registry.Apply(ctx, offsets.PutConnector{Connector: f.Name, Config: config, File: s.fileOrigin(f, stored)}); err != nil {
 		return nil, fmt.Errorf("submit connector %s to the cluster: %w", f.Name, err)
 	}
-	s.checks.Go(func() { change.warnAddedTables(ctx, cmp.Or(s.fullLog, s.log)) })
+	checks.Go(func() { change.warnAddedTables(ctx, cmp.Or(s.fullLog, s.log)) })
 	return config, nil
 }
 

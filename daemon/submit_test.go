@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"strings"
+	"sync"
 	"testing"
 
 	"go.uber.org/zap"
@@ -56,6 +57,13 @@ func (f *files) secret(text string) {
 	}
 }
 
+// submitAndWait submits connector files and waits for the added-table checks.
+func submitAndWait(ctx context.Context, s submission, all []configfile.Connector) (rejectedFiles, error) {
+	var checks sync.WaitGroup
+	defer checks.Wait()
+	return s.submitFiles(ctx, all, &checks)
+}
+
 // starts has the node start while the file says version, "" for no file.
 func (f *files) starts(version string) {
 	f.t.Helper()
@@ -64,7 +72,7 @@ func (f *files) starts(version string) {
 		all = []configfile.Connector{{Name: "shop", Config: property.Map{"topic.prefix": version, "database.password": "hunter2"}, Path: "shop.json"}}
 	}
 	s := submission{registry: f.to, key: f.key, dataDir: f.data, log: f.log, decryptsElsewhere: f.good, rejected: f.refused}
-	waiting, err := s.submitFiles(f.t.Context(), all)
+	waiting, err := submitAndWait(f.t.Context(), s, all)
 	if err != nil {
 		f.t.Fatal(err)
 	}

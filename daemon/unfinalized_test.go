@@ -183,7 +183,7 @@ func TestUnfinalized_NewSecretKeepsUnchangedFile(t *testing.T) {
 	changed["topic.prefix"] = "other"
 	for want, config := range []property.Map{props, changed} {
 		_ = node.to.Apply(t.Context(), offsets.PutConnector{Connector: "shop", Config: stored})
-		if waiting, err := s.submitFiles(t.Context(), []configfile.Connector{{Name: "shop", Config: config}}); err != nil || len(waiting) != want {
+		if waiting, err := submitAndWait(t.Context(), s, []configfile.Connector{{Name: "shop", Config: config}}); err != nil || len(waiting) != want {
 			t.Errorf("%v: waiting %v, %v", config, waiting, err)
 		}
 	}
