@@ -18,11 +18,11 @@ import (
 )
 
 // startInDocker starts one broker in a container, with the image's transaction.version and JVM
-// options. It returns fetch.ErrUnavailable for several brokers or another transaction version,
-// so that Open falls back to local processes.
+// options. It returns fetch.ErrUnavailable for several brokers, another transaction version
+// or Metered, so that Open falls back to local processes.
 func startInDocker(_ context.Context, config Config, logf fetch.Logf) (*Cluster, error) {
-	if config.Brokers > 1 || config.TransactionVersion != 2 {
-		return nil, fmt.Errorf("%w: the Docker provider supports only one broker with transaction.version 2", fetch.ErrUnavailable)
+	if config.Brokers > 1 || config.TransactionVersion != 2 || config.Metered {
+		return nil, fmt.Errorf("%w: the Docker provider supports only one unmetered broker with transaction.version 2", fetch.ErrUnavailable)
 	}
 	pool, err := dockertest.NewPool("")
 	if err == nil {

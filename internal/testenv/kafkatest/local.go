@@ -181,17 +181,24 @@ func (p *process) start(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	return p.runClass("kafka.Kafka")
+	if !p.config.Metered {
+		return p.runClass("kafka.Kafka")
+	}
+	flag, err := p.countersFlag(ctx)
+	if err != nil {
+		return err
+	}
+	return p.runClass("kafka.Kafka", flag)
 }
 
 // runClass starts a Kafka or ZooKeeper main class with the properties file.
-func (p *process) runClass(class string) error {
+func (p *process) runClass(class string, jvmFlags ...string) error {
 	log, err := os.OpenFile(p.logFile(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = log.Close() }()
-	cmd := p.javaCommand(context.Background(), class, p.propertiesFile())
+	cmd := p.javaCommand(context.Background(), append(jvmFlags, class, p.propertiesFile())...)
 	cmd.Stdout, cmd.Stderr = log, log
 	p.running, err = machine.Start(cmd)
 	return err

@@ -30,11 +30,13 @@ type Config struct {
 	// JVM replaces the default JVM options, which favor a fast startup. Benchmarks pass
 	// []string{"-server"} to use the optimizing compiler.
 	JVM []string
+	// Metered enables [Cluster.Usage]. It requires a JDK.
+	Metered bool
 }
 
 // needsOwnBrokers reports whether the configuration requires dedicated brokers.
 func (c Config) needsOwnBrokers() bool {
-	return c.Own || c.Release != "" || c.ZooKeeper || c.TransactionVersion != 0 || len(c.Properties) > 0 || c.Heap != "" || len(c.JVM) > 0
+	return c.Own || c.Metered || c.Release != "" || c.ZooKeeper || c.TransactionVersion != 0 || len(c.Properties) > 0 || c.Heap != "" || len(c.JVM) > 0
 }
 
 // withDefaults returns c with defaults for the unset fields.
